@@ -31,7 +31,7 @@ pub(crate) use sold::{Sold, SoldNumber};
 
 use crate::change::SeatState;
 use crate::id_table::IdTable;
-use crate::ids::ChannelId;
+use crate::ids::{BuyerId, ChannelId, HoldId, PartnerId};
 use crate::pieces::Pieces;
 use crate::rejection::Rejection;
 use crate::rules::SaleRules;
@@ -98,6 +98,18 @@ impl Floor {
         self.deadlines.warm();
         self.usage.warm();
         self.ended.warm();
+    }
+
+    /// See `Sale::warm_for`.
+    #[inline]
+    pub(crate) fn warm_hold(&self, hold: HoldId) {
+        self.holds.warm_id(hold.0);
+    }
+
+    /// See `Sale::warm_for`.
+    #[inline]
+    pub(crate) fn warm_buyer(&self, partner: PartnerId, buyer: BuyerId) {
+        self.usage.warm_buyer(partner, buyer);
     }
 
     /// See `Sale::raise_level`.

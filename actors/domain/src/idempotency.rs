@@ -130,6 +130,7 @@ impl Idempotency {
         self.index.warm(self.hash(Key::new(partner, key)));
     }
 
+    #[inline]
     fn hash(&self, key: Key) -> u64 {
         hash_id(self.seed, key.id()) ^ mix(self.seed, u64::from(key.partner.0))
     }
@@ -245,6 +246,7 @@ impl Idempotency {
     }
 
     /// Whether something is to be forgotten, which may make other keys ones that nobody knows of.
+    #[inline]
     pub(crate) fn has_old(&self, now_ms: u64) -> bool {
         let oldest = self.successes.first();
         oldest.is_some_and(|oldest| oldest.at_ms.saturating_add(REMEMBERED_MS) <= now_ms)
@@ -290,6 +292,7 @@ impl Idempotency {
         }
     }
 
+    #[inline]
     fn watermark(&self, partner: PartnerId) -> Option<u64> {
         let at = self
             .watermarks

@@ -10,11 +10,13 @@ mod prices;
 mod room;
 mod tickets;
 mod views;
+mod warm;
 
 pub use apply::TIME_MAX_MS;
 pub use payments::{Due, PaymentCounts, Step};
 pub use prices::{Enquiry, Priced};
 pub use views::{Counts, HoldNow};
+pub use warm::{Touches, Upcoming};
 
 use std::sync::Arc;
 

@@ -9,6 +9,9 @@ const REFERENCE_MAX: u32 = u32::MAX - 1;
 
 const PLACES_MIN: usize = 16;
 
+/// Places behind the home place within which most searches end.
+const CHAIN_USUAL: usize = 4;
+
 #[derive(Clone, Debug, Default)]
 pub(crate) struct TagIndex {
     /// Tag in the high half, reference + 1 in the low half; 0 is empty. A power of two of them.
@@ -51,7 +54,10 @@ impl TagIndex {
     /// reads overlap, while searches wait for one another.
     #[inline]
     pub(crate) fn warm(&self, hash: u64) {
-        core::hint::black_box(self.places.get(self.home(hash >> 32)).copied());
+        let home = self.home(hash >> 32);
+        core::hint::black_box(self.places.get(home).copied());
+        // A chain often runs on into the next cache line.
+        core::hint::black_box(self.places.get(home.wrapping_add(CHAIN_USUAL)).copied());
     }
 
     /// Adds a reference that is not there yet.

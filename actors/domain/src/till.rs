@@ -83,6 +83,12 @@ impl Till {
         self.bills.warm();
     }
 
+    /// See `Sale::warm_for`.
+    #[inline]
+    pub(crate) fn warm_order(&self, order: OrderId) {
+        self.bills.warm_id(order.0);
+    }
+
     /// How many orders there are, cancelled ones included.
     pub(crate) fn len(&self) -> usize {
         self.bills.len()

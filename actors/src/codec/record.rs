@@ -4,8 +4,9 @@
 //! queue, log and network copy its bytes.
 
 use domain::command::{Command, CommandKind, Request};
-use domain::ids::{BuyerId, ChannelId, IdempotencyKey, PartnerId};
+use domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId};
 use domain::room::Token;
+use domain::sale::{Touches, Upcoming};
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 use super::Fields;
@@ -98,6 +99,7 @@ pub fn encode(request: &Request<'_>, out: &mut Vec<u8>) -> Result<(), Malformed>
 
 /// Splits a record into header and body; `None`: it is cut off, or of a kind that this version does not know. The
 /// slice is one whole record, as `Records` gives it.
+#[inline]
 pub fn split(record: &[u8]) -> Option<(Header, &[u8])> {
     let mut fields = Fields(record);
     let _len = fields.u16()?;
@@ -119,6 +121,7 @@ pub fn split(record: &[u8]) -> Option<(Header, &[u8])> {
 }
 
 /// The number of the kind of a whole record, as `Records` gives it.
+#[inline]
 pub fn kind_number(record: &[u8]) -> u8 {
     record.get(2).copied().unwrap_or_default()
 }
@@ -157,13 +160,34 @@ pub fn buyer(body: &[u8]) -> Option<BuyerId> {
     fields.id().map(BuyerId)
 }
 
+/// Glances at the ids at the front of a record, for `Sale::warm_for`. Only the commands of a rush are worth it.
+#[inline]
+pub fn upcoming(record: &[u8]) -> Option<Upcoming> {
+    let (header, body) = split(record)?;
+    let mut fields = Fields(body);
+    let touches = match header.kind {
+        CommandKind::PlaceHold | CommandKind::PlaceHoldWithPass => {
+            Touches::NewHold(HoldId(fields.id()?), BuyerId(fields.id()?))
+        }
+        CommandKind::ConfirmHold => Touches::NewOrder(HoldId(fields.id()?), OrderId(fields.id()?)),
+        _ => Touches::Unknown,
+    };
+    Some(Upcoming {
+        partner: header.partner,
+        key: header.key,
+        touches,
+    })
+}
+
 /// Reads a record into a request; lists are put into `scratch`.
+#[inline]
 pub fn decode<'a>(record: &'a [u8], scratch: &'a mut Scratch) -> Result<Request<'a>, Malformed> {
     let (header, body) = split(record).ok_or(Malformed)?;
     read(header, body, scratch)
 }
 
 /// As `decode`, of a record that was split.
+#[inline]
 pub fn read<'a>(
     header: Header,
     body: &'a [u8],
@@ -212,6 +236,7 @@ impl<'a> Records<'a> {
 impl<'a> Iterator for Records<'a> {
     type Item = &'a [u8];
 
+    #[inline]
     fn next(&mut self) -> Option<&'a [u8]> {
         let len = self
             .rest

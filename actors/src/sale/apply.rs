@@ -137,13 +137,17 @@ impl Owner {
         let mut broken: Option<(u32, String)> = None;
         let mut count = OutcomeCount::default();
         if let State::Live { sale, journal } = &mut self.state {
-            warm(sale, &records);
+            sale.warm();
             journal.warm();
             self.change_log.warm();
             let watches = self.term.is_some() && sale.room().is_some();
             // Counted once in the cluster, where somebody is told.
             let tells = answering.has_callers();
+            let mut ahead = Records::new(&records);
             for (number, bytes) in (0..).zip(Records::new(&records)) {
+                if number % WARMED_AT_ONCE == 0 {
+                    warm_next(sale, &mut ahead);
+                }
                 let before = sale.revision();
                 let request = record::decode(bytes, &mut self.scratch);
                 let buyer = match &request {
@@ -342,17 +346,18 @@ impl Asks {
     }
 }
 
-/// Commands whose keys are worth a look ahead.
-const WARMED_MAX: usize = 16;
+/// Commands that are looked ahead at together.
+const WARMED_AT_ONCE: u32 = 32;
 
-/// See `Sale::warm`.
-fn warm(sale: &Sale, records: &[u8]) {
-    sale.warm();
-    for bytes in Records::new(records).take(WARMED_MAX) {
-        if let Some((header, _)) = record::split(bytes) {
-            sale.warm_key(header.partner, header.key);
-        }
+/// Reads the next records first and touches the sale afterwards, so that nothing stands between the cache misses.
+fn warm_next(sale: &Sale, ahead: &mut Records<'_>) {
+    let mut upcoming = [None; WARMED_AT_ONCE as usize];
+    let mut count = 0;
+    for (place, bytes) in upcoming.iter_mut().zip(ahead) {
+        *place = record::upcoming(bytes);
+        count += 1;
     }
+    sale.warm_for(&upcoming[..count]);
 }
 
 /// Applies what a record says. It was checked where it was made; one that is no command all the same, as an older

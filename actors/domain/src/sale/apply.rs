@@ -6,7 +6,6 @@ use crate::command::{Command, Request, Retry};
 use crate::digest::mix;
 use crate::digest_words::rejection_words;
 use crate::idempotency::Recall;
-use crate::ids::{IdempotencyKey, PartnerId};
 use crate::outcome::{Done, Outcome, SeatRuns};
 use crate::rejection::Rejection;
 use crate::sale::Sale;
@@ -56,20 +55,6 @@ impl Sale {
             None => hold_ms,
             Some(room) => hold_ms.min(room.next_event_ms().unwrap_or(u64::MAX)),
         }
-    }
-
-    /// Reads a little of all that a command needs and drops it: of a sale that sells now and then
-    /// nothing is in the processor's caches, and these reads overlap, while a command's wait for one
-    /// another. Worth its while once for the commands that come together.
-    pub fn warm(&self) {
-        self.memory.warm();
-        self.floor.warm();
-        self.till.warm();
-    }
-
-    /// As `warm`, for one command among those that come together.
-    pub fn warm_key(&self, partner: PartnerId, key: IdempotencyKey) {
-        self.memory.warm_key(partner, key);
     }
 
     /// Whether the last command was cut off (by a panic) while it was changing the sale. Then the

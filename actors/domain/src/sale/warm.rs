@@ -1,0 +1,49 @@
+//! Touches the memory that commands will need, so that cache misses overlap instead of following one another.
+//! Only speed depends on it: nothing here changes the sale.
+
+use crate::ids::{BuyerId, HoldId, IdempotencyKey, OrderId, PartnerId};
+use crate::sale::Sale;
+
+/// A command that is about to be applied, as far as its first bytes say.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Upcoming {
+    pub partner: PartnerId,
+    pub key: IdempotencyKey,
+    pub touches: Touches,
+}
+
+/// The ids that a command will look up beside its key.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Touches {
+    Unknown,
+    NewHold(HoldId, BuyerId),
+    NewOrder(HoldId, OrderId),
+}
+
+impl Sale {
+    /// Touches what every command needs. Pays once a batch for a sale that sells now and then.
+    pub fn warm(&self) {
+        self.memory.warm();
+        self.floor.warm();
+        self.till.warm();
+    }
+
+    /// Touches the places in the sale's tables that these commands will look at. Pays for a large sale, whose tables
+    /// do not fit into the caches.
+    pub fn warm_for(&self, commands: &[Option<Upcoming>]) {
+        for command in commands.iter().flatten() {
+            self.memory.warm_key(command.partner, command.key);
+            match command.touches {
+                Touches::Unknown => {}
+                Touches::NewHold(hold, buyer) => {
+                    self.floor.warm_hold(hold);
+                    self.floor.warm_buyer(command.partner, buyer);
+                }
+                Touches::NewOrder(hold, order) => {
+                    self.floor.warm_hold(hold);
+                    self.till.warm_order(order);
+                }
+            }
+        }
+    }
+}
