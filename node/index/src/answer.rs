@@ -87,6 +87,17 @@ impl Found<'_> {
         Ok(())
     }
 
+    /// Rounds a place down to its time if the caller may not know of its row: it may become a page token.
+    fn nameable(&self, place: Place) -> Place {
+        match self.query.among {
+            None => place,
+            Some(_) => Place {
+                at_ms: place.at_ms,
+                ..Place::default()
+            },
+        }
+    }
+
     /// The place from which on chunks were not read: `None` when all were.
     fn chunks(&mut self, limit: usize) -> Result<Option<Place>, StoreFault> {
         let metas = self.index.archive.metas.iter();
@@ -96,6 +107,7 @@ impl Found<'_> {
             .collect();
         chunks.sort_unstable();
         for (read, (first, number)) in chunks.iter().enumerate() {
+            let first = &self.nameable(*first);
             let before = |row: &&Row| row.place() < *first;
             let enough = || self.rows.iter().filter(before).count() > limit;
             if *first > self.from && (read >= CHUNKS_MAX || enough()) {

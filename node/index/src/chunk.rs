@@ -192,6 +192,10 @@ impl Meta {
         of_kind
             && in_time
             && query
+                .among
+                .as_ref()
+                .is_none_or(|among| among.iter().any(|sale| self.may_have(Tag::Sale(sale.0))))
+            && query
                 .event
                 .is_none_or(|sale| self.may_have(Tag::Sale(sale.0)))
             && query

@@ -1,5 +1,7 @@
 //! What can be asked, and what comes back.
 
+use std::collections::BTreeSet;
+
 use domain::ids::{BuyerId, PartnerId, SaleId};
 
 use super::row::{Row, RowState};
@@ -17,6 +19,8 @@ pub enum Kind {
 pub struct Query {
     pub kind: Kind,
     pub event: Option<SaleId>,
+    /// The events that the caller may know of; `None` is all.
+    pub among: Option<BTreeSet<SaleId>>,
     pub partner: Option<PartnerId>,
     pub buyer: Option<BuyerId>,
     /// Empty: any.
@@ -63,6 +67,10 @@ impl Query {
     pub(super) fn matches_but_state(&self, row: &Row) -> bool {
         (self.kind == Kind::Holds || row.order.is_some())
             && self.event.is_none_or(|event| event == row.sale)
+            && self
+                .among
+                .as_ref()
+                .is_none_or(|among| among.contains(&row.sale))
             && self.partner.is_none_or(|partner| partner == row.partner)
             && self.buyer.is_none_or(|buyer| buyer == row.buyer)
             && self.from_ms.is_none_or(|from| from <= row.at_ms)

@@ -8,15 +8,16 @@ mod buying;
 mod catalogue;
 mod deadline;
 mod ending;
+mod guard;
 mod input;
 mod meter;
 mod metrics;
-mod named;
 mod orders;
 mod output;
 mod payment_page;
 mod payments;
 mod place;
+pub mod policy;
 mod prices;
 mod reasons;
 mod sales;
@@ -38,8 +39,7 @@ use cluster::components::WallClock;
 use domain::ids::{ChannelId, PartnerId, SaleId};
 use proto::channel::v1::FailureReason;
 use tokio::sync::watch;
-use tonic::Status;
-use tonic::metadata::MetadataMap;
+use tonic::{Request, Status};
 
 use crate::access::challenge::{Challenge, ProofOfWork};
 use crate::access::pass::PassKeys;
@@ -209,19 +209,15 @@ impl Partners {
         Arc::clone(&self.risk)
     }
 
-    /// The partner that calls, by its key.
-    fn caller(&self, metadata: &MetadataMap) -> Result<Caller, Status> {
-        let authorization = metadata
-            .get("authorization")
-            .and_then(|value| value.to_str().ok());
-        self.door
-            .partner(authorization)
-            .map_err(status::unauthenticated)
+    /// Returns the partner that the guard has let in.
+    fn caller<T>(&self, request: &Request<T>) -> Result<Caller, Status> {
+        let caller = request.extensions().get().cloned();
+        caller.ok_or_else(|| status::internal("the call has passed no guard"))
     }
 
     /// The partner that calls, if it may call once more at this moment.
-    fn admitted(&self, metadata: &MetadataMap) -> Result<Caller, Status> {
-        let caller = self.caller(metadata)?;
+    fn admitted<T>(&self, request: &Request<T>) -> Result<Caller, Status> {
+        let caller = self.caller(request)?;
         self.limit
             .check(caller.partner, 1)
             .map_err(status::over_limit)?;
@@ -244,8 +240,8 @@ impl Partners {
 
     /// The same for a call that only reports: it has a rate of its own, and goes first when the node
     /// is crowded, so that selling goes on.
-    fn admitted_to_report(&self, metadata: &MetadataMap) -> Result<Caller, Status> {
-        let caller = self.caller(metadata)?;
+    fn admitted_to_report<T>(&self, request: &Request<T>) -> Result<Caller, Status> {
+        let caller = self.caller(request)?;
         self.reports
             .check(caller.partner, 1)
             .map_err(status::over_limit)?;
@@ -260,7 +256,7 @@ impl Partners {
 }
 
 /// The span of a call, where it is traced.
-fn traced<T>(request: &tonic::Request<T>) -> Option<Arc<CallSpan>> {
+fn traced<T>(request: &Request<T>) -> Option<Arc<CallSpan>> {
     request.extensions().get().cloned()
 }
 
@@ -304,16 +300,17 @@ enum Entrance {
 const READER: &str = "x-onsale-reader";
 
 impl Entrance {
-    fn reader(&self, lane: Lane, metadata: &MetadataMap) -> Result<Reader, Status> {
+    fn reader<T>(&self, lane: Lane, request: &Request<T>) -> Result<Reader, Status> {
         match self {
             Entrance::Partners(partners) => {
                 let caller = match lane {
-                    Lane::Selling => partners.admitted(metadata)?,
-                    Lane::Reporting => partners.admitted_to_report(metadata)?,
+                    Lane::Selling => partners.admitted(request)?,
+                    Lane::Reporting => partners.admitted_to_report(request)?,
                 };
                 Ok(Reader::of(&caller))
             }
-            Entrance::Peers(_) => metadata
+            Entrance::Peers(_) => request
+                .metadata()
                 .get(READER)
                 .and_then(|value| value.to_str().ok()?.split_once('/'))
                 .and_then(|(partner, channel)| {

@@ -33,6 +33,13 @@ impl Trust<'_> {
         };
         let shows = self.shows.map(|folder| {
             let key = read(&folder.join(CALLER_KEY))?;
+            // The HTTP client would panic.
+            if !tls::is_pair(&read(&folder.join(CALLER_CERTIFICATE))?, &key) {
+                bail!(
+                    "{}: {CALLER_CERTIFICATE} does not belong to {CALLER_KEY}; `onsale certs caller KEY_ID` makes both",
+                    folder.display()
+                );
+            }
             let key = PrivateKey::from_pem(&key)
                 .with_context(|| format!("{}", folder.join(CALLER_KEY).display()))?;
             anyhow::Ok(ClientCert::new_with_certs(

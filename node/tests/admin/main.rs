@@ -2,6 +2,7 @@
 
 mod ask;
 mod calls;
+mod certificates;
 mod hop;
 mod matrix;
 mod payments;

@@ -58,6 +58,7 @@ impl Shop {
             listen: provider.clone(),
             secret: SECRET.into(),
             news: news.collect(),
+            authority: None,
             misbehave: 0.0,
             seed: 1,
         };

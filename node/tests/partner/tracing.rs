@@ -232,7 +232,7 @@ async fn nobodys_unreadable_message_takes_no_trace() {
         let codec: ProstCodec<Unreadable, PlaceHoldResponse> = ProstCodec::default();
         let refused = calls.unary(traced(asked, true), path.clone(), codec).await;
         let refused = refused.expect_err("cannot be read");
-        assert_ne!(refused.code(), Code::Unauthenticated);
+        assert_eq!(refused.code() == Code::Unauthenticated, is_nobody);
         assert_eq!(told_parent(refused.metadata()).is_none(), is_nobody);
     }
     assert_eq!(house.told.parts(1).await.len(), 1, "the partner's");

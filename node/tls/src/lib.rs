@@ -13,7 +13,7 @@ mod verifier;
 
 pub use greeting::Listener;
 pub use names::{Name, Owner};
-pub use net::Client;
+pub use net::{Client, is_pair};
 pub use trouble::explain;
 
 use std::fmt;

@@ -8,6 +8,7 @@ use async_trait::async_trait;
 use cluster::components::{Incoming, Io, Net};
 use rustls::pki_types::pem::PemObject as _;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName};
+use rustls::sign::CertifiedKey;
 use rustls::{ClientConfig, RootCertStore};
 use tokio_rustls::TlsConnector;
 
@@ -70,6 +71,15 @@ fn speaks_plain(error: &io::Error) -> bool {
         || matches!(error.kind(), UnexpectedEof | ConnectionReset | BrokenPipe)
 }
 
+/// Returns whether a certificate and a private key, both in PEM, belong together.
+pub fn is_pair(certificate: &[u8], key: &[u8]) -> bool {
+    let certificate = CertificateDer::from_pem_slice(certificate);
+    let (Ok(certificate), Ok(key)) = (certificate, PrivateKeyDer::from_pem_slice(key)) else {
+        return false;
+    };
+    CertifiedKey::from_der(vec![certificate], key, &cryptography()).is_ok()
+}
+
 /// Calls partners' addresses of nodes, as the programs of partners do.
 pub struct Client {
     net: Arc<dyn Net>,
@@ -111,6 +121,12 @@ impl Client {
             net,
             config: Arc::new(config),
         })
+    }
+
+    /// Calls the nodes' HTTP addresses instead.
+    pub fn for_http_1(mut self) -> Client {
+        Arc::make_mut(&mut self.config).alpn_protocols = vec![b"http/1.1".to_vec()];
+        self
     }
 }
 

@@ -5,7 +5,8 @@ use std::io;
 use rustls::pki_types::UnixTime;
 use rustls::{AlertDescription, CertificateError, Error, InconsistentKeys};
 
-const RENEW: &str = "`onsale certs node` makes a new one";
+const RENEW: &str =
+    "`onsale certs node` makes a new one for a node, `onsale certs caller` for a key";
 
 /// An error of a handshake, as the end that sees it would tell a person.
 pub fn explain(error: &io::Error) -> String {
@@ -26,7 +27,8 @@ pub(crate) fn refused(error: &Error) -> String {
         Error::InvalidCertificate(fault) => certificate(fault),
         Error::AlertReceived(alert) => alerted(*alert),
         Error::InconsistentKeys(InconsistentKeys::KeyMismatch) => {
-            "does not belong to the key beside it: one of the two was replaced without the other".into()
+            "does not belong to the key beside it: one of the two was replaced without the other; copy both, \
+             or make both with `onsale certs node`".into()
         }
         Error::NoCertificatesPresented => {
             "the other end shows no certificate: it may speak without TLS, or have no certificate of a node".into()
@@ -46,15 +48,14 @@ fn certificate(fault: &CertificateError) -> String {
             day(*not_before)
         ),
         CertificateError::UnknownIssuer | CertificateError::BadSignature => {
-            "the other end's certificate was signed by an authority that is not known here: it is of another cluster, \
-             or not of a node"
-                .into()
+            format!("the other end's certificate was signed by an authority that is not known here: it is of another \
+                 cluster, or not of a node; {RENEW}")
         }
         CertificateError::NotValidForName | CertificateError::NotValidForNameContext { .. } => {
-            "the other end's certificate is not that of a node".into()
+            "the other end's certificate does not have the name that was called; `onsale certs node --host NAME` adds it".into()
         }
         CertificateError::InvalidPurpose | CertificateError::InvalidPurposeContext { .. } => {
-            "the other end's certificate was made for something else".into()
+            format!("the other end's certificate was made for something else; {RENEW}")
         }
         other => format!("the other end's certificate cannot be used: {other:?}"),
     }
@@ -68,11 +69,11 @@ fn alerted(alert: AlertDescription) -> String {
         }
         // Of an authority with the same name the signature does not fit.
         AlertDescription::UnknownCA | AlertDescription::DecryptError => {
-            "was signed by an authority that is not known there".into()
+            format!("was signed by an authority that is not known there; {RENEW}")
         }
         AlertDescription::CertificateRequired => "is missing: only nodes are let in there".into(),
         AlertDescription::BadCertificate | AlertDescription::AccessDenied => {
-            "is not one that it takes".into()
+            format!("is not one that it takes; {RENEW}")
         }
         other => return format!("the other end ended it: {other:?}"),
     };

@@ -145,9 +145,42 @@ async fn certificates_that_are_not_a_nodes_are_refused_with_the_cause() {
     });
     let why = from_elsewhere.await;
     assert!(
-        why.contains("UnknownCA") || why.contains("another cluster") || why.contains("not known"),
+        why.contains("not known") && why.contains("`onsale certs node`"),
         "{why}"
     );
+}
+
+#[tokio::test]
+async fn a_callers_certificate_does_not_open_the_address_for_nodes() {
+    let house = House::new("east");
+    let peers = house.open(2).between_nodes(Arc::new(Tcp));
+    let (address, mut incoming) = listen(peers.as_ref()).await;
+    let authorities = Authorities::read(house.of(1).parent().unwrap()).unwrap();
+    let shown = authorities.caller("00ab12cd", now_s()).unwrap();
+    let (certificate, key) = (shown.join(CALLER_CERTIFICATE), shown.join(CALLER_KEY));
+    let trusts = house.of(1).join("nodes.pem");
+    let caller = Client::new(Arc::new(To(address)), &trusts, Some((&certificate, &key))).unwrap();
+    let (called, known) = meet(caller.dial("peer.onsale:1"), &mut incoming).await;
+    assert!(called.is_err(), "was let in");
+    let why = tls::explain(&known.expect_err("was let in"));
+    assert!(
+        why.contains("not of a node") && why.contains("`onsale certs node`"),
+        "{why}"
+    );
+}
+
+/// Reaches one address, whichever name is called.
+struct To(String);
+
+#[async_trait::async_trait]
+impl Net for To {
+    async fn dial(&self, _: &str) -> std::io::Result<Box<dyn Io>> {
+        Tcp.dial(&self.0).await
+    }
+
+    async fn listen(&self, address: &str) -> std::io::Result<Incoming> {
+        Tcp.listen(address).await
+    }
 }
 
 #[test]
@@ -184,7 +217,10 @@ fn a_node_says_itself_what_is_wrong_with_its_certificate() {
     let half = Tls::open(place(&house.of(1), 1), Arc::new(SystemWall));
     says(
         half.unwrap_err().to_string(),
-        &["one of the two was replaced without the other"],
+        &[
+            "one of the two was replaced without the other",
+            "`onsale certs node`",
+        ],
     );
     std::fs::copy(other.of(1).join("peer.key"), house.of(1).join("peer.key")).unwrap();
     let foreign = Tls::open(place(&house.of(1), 1), Arc::new(SystemWall));

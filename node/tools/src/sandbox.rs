@@ -13,6 +13,7 @@ mod page;
 mod switches;
 
 use std::net::TcpListener;
+use std::path::PathBuf;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use actix_web::web::{Data, get, post, put};
@@ -43,6 +44,9 @@ pub struct Args {
     /// Where nodes take its news, like http://127.0.0.1:7200/payments/sandbox/news; several are tried in turn.
     #[arg(long = "news", value_name = "URL", required = true)]
     pub news: Vec<String>,
+    /// The authority of the nodes' certificates, for news by https://: a file like certs/nodes.pem.
+    #[arg(long, env = "ONSALE_AUTHORITY", value_name = "FILE")]
+    pub authority: Option<PathBuf>,
     /// The share of its news that come twice, late or never, from 0 to 1.
     #[arg(long, default_value_t = 0.0)]
     pub misbehave: f64,
@@ -70,6 +74,7 @@ pub fn run(args: Args) -> anyhow::Result<()> {
         listen,
         secret,
         news,
+        authority,
         misbehave,
         seed,
     } = args;
@@ -77,7 +82,9 @@ pub fn run(args: Args) -> anyhow::Result<()> {
         bail!("--misbehave is a share from 0 to 1, not {misbehave}");
     }
     let targets: Vec<news::Target> = (news.iter())
-        .map(|url| url.parse().with_context(|| format!("--news {url}")))
+        .map(|url| {
+            news::Target::new(url, authority.as_deref()).with_context(|| format!("--news {url}"))
+        })
         .collect::<anyhow::Result<_>>()?;
     let listener = TcpListener::bind(&listen).with_context(|| format!("--listen {listen}"))?;
     let switches = Switches {

@@ -43,10 +43,12 @@ fn query() -> impl Strategy<Value = Query> {
         prop::option::weighted(0.3, 0..4_u128),
         prop::option::weighted(0.2, (0..40_u128, 0..2_u128)),
     );
-    (kind, states, who, time(), time(), 1..5_usize).prop_map(
-        |(kind, states, (event, partner, buyer, id), from_ms, to_ms, limit)| Query {
+    let among = prop::option::weighted(0.3, prop::sample::subsequence(SALES.to_vec(), 0..=2));
+    (kind, states, among, who, time(), time(), 1..5_usize).prop_map(
+        |(kind, states, among, (event, partner, buyer, id), from_ms, to_ms, limit)| Query {
             kind,
             event: event.map(SaleId),
+            among: among.map(|sales| sales.into_iter().map(SaleId).collect()),
             partner: partner.map(PartnerId),
             buyer: buyer.map(BuyerId),
             states,

@@ -254,6 +254,7 @@ fn fits(query: &Query, row: &Row) -> bool {
     let Query {
         kind,
         event,
+        among,
         partner,
         buyer,
         states,
@@ -278,6 +279,9 @@ fn fits(query: &Query, row: &Row) -> bool {
             partner.map(|partner| partner.0.into()),
             row.partner.0.into(),
         )
+        || among
+            .as_ref()
+            .is_some_and(|among| !among.contains(&row.sale))
         || not(buyer.map(|buyer| buyer.0), row.buyer.0)
         || !states.is_empty() && !states.contains(&row.state)
         || from_ms.is_some_and(|from| row.at_ms < from)

@@ -164,6 +164,7 @@ pub struct Caller {
     pub partner: PartnerId,
     pub channel: ChannelId,
     pub name: Arc<str>,
+    pub role: Role,
     /// Of whose events; `None`: of all.
     pub organiser: Option<Arc<str>>,
     key_id: Arc<str>,
@@ -193,6 +194,14 @@ pub enum Refused {
     OtherAudience,
     #[error("the token's issuer is not known here")]
     OtherIssuer,
+    #[error(
+        "the token must name exactly one role of Onsale, in the claim that `role_claim` of its issuer says"
+    )]
+    NoRole,
+    #[error(
+        "the token must name exactly one organiser, in the claim that `organiser_claim` of its issuer says"
+    )]
+    NoOrganiser,
     #[error("this key does not sell: calls of partners need the key of a partner or a box office")]
     SellsNothing,
     #[error("this node is joining its cluster and does not know the API keys yet")]
@@ -204,12 +213,7 @@ pub enum Refused {
 pub struct Door {
     keys: Arc<dyn Keys>,
     issuers: Arc<Issuers>,
-    /// Known to this process alone: who writes it before a key's id has seen the certificate.
-    seal: Arc<str>,
 }
-
-/// The scheme by which this process notes that a certificate named a key.
-const CERTIFIED: &str = "Certified";
 
 /// An end that no clock reaches is looked at again after this.
 const LOOK_AGAIN: Duration = Duration::from_secs(3600);
@@ -219,31 +223,37 @@ impl Door {
         Door {
             keys,
             issuers: Arc::default(),
-            seal: Arc::default(),
         }
     }
 
-    /// Also lets in whom certificates name, and whom these issuers vouch for.
-    pub fn with(self, seal: [u8; 16], issuers: Arc<Issuers>) -> Door {
-        let seal: String = seal.iter().map(|byte| format!("{byte:02x}")).collect();
-        Door {
-            seal: seal.into(),
-            ..self.vouched_by(issuers)
-        }
-    }
-
+    /// Also lets in the people whom these issuers vouch for.
     pub fn vouched_by(self, issuers: Arc<Issuers>) -> Door {
         Door { issuers, ..self }
     }
 
-    /// The `authorization` of a caller whose certificate names a key; only this process can make it.
-    pub fn certified(&self, key_id: &str) -> Option<String> {
-        (!self.seal.is_empty()).then(|| format!("{CERTIFIED} {}{key_id}", self.seal))
+    /// Identifies a caller whose verified certificate names a key.
+    pub fn certified(&self, key_id: &str) -> Result<Identity, Refused> {
+        self.in_time(key_id, self.record(key_id)?)
+    }
+
+    /// Returns the partner whose key a verified certificate names.
+    pub fn certified_partner(&self, key_id: &str) -> Result<Caller, Refused> {
+        self.seller(|| self.certified(key_id))
     }
 
     /// The partner that the value of an `authorization` header stands for. Nobody comes in before the keys are
     /// known: events and passes are in the same map, and would be refused for good.
     pub fn partner(&self, authorization: Option<&str>) -> Result<Caller, Refused> {
+        self.seller(|| self.identify(authorization))
+    }
+
+    fn seller(
+        &self,
+        identify: impl FnOnce() -> Result<Identity, Refused>,
+    ) -> Result<Caller, Refused> {
+        if !self.keys.are_known() {
+            return Err(Refused::Unknown);
+        }
         let Identity {
             key_id,
             role,
@@ -251,10 +261,7 @@ impl Door {
             partner,
             ends_ms,
             mark,
-        } = match self.keys.are_known() {
-            true => self.identify(authorization)?,
-            false => return Err(Refused::Unknown),
-        };
+        } = identify()?;
         let partner = partner
             .filter(|_| role.may(Right::Sell))
             .ok_or(Refused::SellsNothing)?;
@@ -262,6 +269,7 @@ impl Door {
             partner: partner.id,
             channel: partner.channel,
             name: partner.name.into(),
+            role,
             organiser,
             key_id,
             mark,
@@ -274,10 +282,6 @@ impl Door {
         let value = authorization.ok_or(Refused::Missing)?;
         let (scheme, text) = value.split_once(' ').ok_or(Refused::Invalid)?;
         let text = text.trim();
-        if scheme == CERTIFIED && !self.seal.is_empty() {
-            let key_id = text.strip_prefix(&*self.seal).ok_or(Refused::Invalid)?;
-            return self.in_time(key_id, self.record(key_id)?);
-        }
         if !scheme.eq_ignore_ascii_case("bearer") {
             return Err(Refused::Invalid);
         }
@@ -570,17 +574,12 @@ mod tests {
     }
 
     #[test]
-    fn only_this_process_says_what_a_certificate_has_shown() {
+    fn a_certificate_opens_as_long_as_its_key_does() {
         let made = key::make([1; 36]);
-        let table = || Table::new([(made.key_id.clone(), record(&made, false))]);
-        let door = Door::new(table()).with([7; 16], Arc::default());
-        let shown = door.certified(&made.key_id).unwrap();
-        assert!(door.partner(Some(&shown)).is_ok());
-        let other = Door::new(table()).with([8; 16], Arc::default());
-        assert_eq!(other.partner(Some(&shown)), Err(Refused::Invalid));
-        let none = Door::new(table());
-        assert_eq!(none.certified(&made.key_id), None);
-        let guessed = format!("{CERTIFIED} {}", made.key_id);
-        assert_eq!(none.partner(Some(&guessed)), Err(Refused::Invalid));
+        let table = Table::new([(made.key_id.clone(), record(&made, false))]);
+        let door = Door::new(table.clone());
+        assert!(door.certified_partner(&made.key_id).is_ok());
+        table.change(BTreeMap::clear);
+        assert_eq!(door.certified_partner(&made.key_id), Err(Refused::Invalid));
     }
 }

@@ -15,6 +15,7 @@ use ring::signature::{
 };
 use serde::Deserialize;
 use serde::de::IgnoredAny;
+use serde_json::Value;
 use tokio::sync::Notify;
 use tokio::time::{Instant, sleep, timeout};
 
@@ -65,7 +66,7 @@ enum PublicKey {
 
 #[derive(Deserialize)]
 struct KeySet {
-    keys: Vec<serde_json::Value>,
+    keys: Vec<Value>,
 }
 
 #[derive(Deserialize)]
@@ -110,7 +111,7 @@ struct Claims {
     exp: f64,
     nbf: Option<f64>,
     #[serde(flatten)]
-    more: BTreeMap<String, serde_json::Value>,
+    more: BTreeMap<String, Value>,
 }
 
 impl Issuers {
@@ -221,6 +222,41 @@ impl PublicKey {
     }
 }
 
+/// Returns the values of a claim, which may be one or a list. Dots lead into objects: `realm_access.roles`.
+fn claim<'a>(claims: &'a BTreeMap<String, Value>, name: &str) -> &'a [Value] {
+    let nested = || {
+        let mut steps = name.split('.');
+        let first = claims.get(steps.next()?)?;
+        steps.try_fold(first, |object, step| object.get(step))
+    };
+    match claims.get(name).or_else(nested) {
+        None | Some(Value::Null) => &[],
+        Some(Value::Array(values)) => values,
+        Some(value) => std::slice::from_ref(value),
+    }
+}
+
+/// Finds the one role of ours among those of other services. Partners have keys, never an issuer's token.
+fn role_in(values: &[Value]) -> Result<Role, Refused> {
+    let roles = values
+        .iter()
+        .filter_map(|value| Role::read(value.as_str()?));
+    let mut roles = roles.filter(|role| *role != Role::Partner);
+    let first = roles.next();
+    first
+        .filter(|first| roles.all(|role| role == *first))
+        .ok_or(Refused::NoRole)
+}
+
+/// Refuses a claim that cannot be read: taking it as absent would open every organiser's events.
+fn organiser_in(values: &[Value]) -> Result<Option<&str>, Refused> {
+    match values {
+        [] => Ok(None),
+        [Value::String(name)] => Ok(Some(name.trim()).filter(|name| !name.is_empty())),
+        _ => Err(Refused::NoOrganiser),
+    }
+}
+
 impl Issuer {
     fn read(&self, token: &str, now_ms: u64) -> Result<Identity, Refused> {
         let Claims {
@@ -245,16 +281,10 @@ impl Issuer {
         } else if nbf.is_some_and(|nbf| nbf > now_s + LEEWAY_S) {
             return Err(Refused::NotYet);
         }
-        let text = |claim: &str| more.get(claim).and_then(|value| value.as_str());
-        let role = text(&self.config.role_claim).and_then(Role::read);
-        // A partner is somebody whom this cluster knows: its programs have keys.
-        let role = role
-            .filter(|role| *role != Role::Partner)
-            .ok_or(Refused::Invalid)?;
-        let organiser = text(&self.config.organiser_claim).filter(|name| !name.trim().is_empty());
-        let needs_organiser = matches!(role, Role::Organiser | Role::BoxOffice | Role::Scanner);
-        if needs_organiser && organiser.is_none() {
-            return Err(Refused::Invalid);
+        let role = role_in(claim(&more, &self.config.role_claim))?;
+        let organiser = organiser_in(claim(&more, &self.config.organiser_claim))?;
+        if role.needs_organiser() && organiser.is_none() {
+            return Err(Refused::NoOrganiser);
         }
         let name = format!("{sub} at {iss}");
         Ok(Identity::vouched(
@@ -403,6 +433,19 @@ mod tests {
     }
 
     #[tokio::test]
+    async fn claims_may_be_lists_and_may_be_nested() {
+        let listed = claims(r#", "onsale_organiser": ["Opera"]"#)
+            .replace(r#""auditor""#, r#"["offline_access", "Auditor"]"#);
+        let known = House::new().read(ED, &listed);
+        assert_eq!(known, Ok((Role::Auditor, Some("Opera".into()))));
+        let text = r#"{"realm_access": {"roles": ["sre"]}, "https://a.example/role": "sre"}"#;
+        let claims = serde_json::from_str(text).unwrap();
+        for name in ["realm_access.roles", "https://a.example/role"] {
+            assert_eq!(role_in(claim(&claims, name)), Ok(Role::Sre), "{name}");
+        }
+    }
+
+    #[tokio::test]
     async fn what_is_not_said_for_us_and_now_is_refused() {
         let house = House::new();
         let good = claims("");
@@ -422,9 +465,18 @@ mod tests {
             ),
             (good.replace("\"exp\"", "\"end\""), Refused::Invalid),
             (good.replace("\"aud\"", "\"for\""), Refused::Invalid),
-            (good.replace("auditor", "admin"), Refused::Invalid),
-            (good.replace("auditor", "partner"), Refused::Invalid),
-            (good.replace("auditor", "organiser"), Refused::Invalid),
+            (good.replace("auditor", "admin"), Refused::NoRole),
+            (good.replace("auditor", "partner"), Refused::NoRole),
+            (good.replace("auditor", "organiser"), Refused::NoOrganiser),
+            (
+                good.replace(r#""auditor""#, r#"["auditor", "sre"]"#),
+                Refused::NoRole,
+            ),
+            (claims(r#", "onsale_organiser": 17"#), Refused::NoOrganiser),
+            (
+                claims(r#", "onsale_organiser": ["A", "B"]"#),
+                Refused::NoOrganiser,
+            ),
             (
                 good.replace("login.example", "other.example"),
                 Refused::Invalid,

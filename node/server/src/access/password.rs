@@ -6,6 +6,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 
 use argon2::password_hash::{PasswordHash, PasswordHasher as _, PasswordVerifier as _, SaltString};
 use argon2::{Algorithm, Argon2, Params, Version};
+use sha2::{Digest as _, Sha256};
 use tokio::sync::Semaphore;
 
 use super::limit::{OverLimit, RateLimit};
@@ -29,7 +30,7 @@ fn argon2() -> Argon2<'static> {
 }
 
 /// The hash of a password, with its salt and parameters, as text.
-pub fn hash(password: &str, salt: [u8; 16]) -> anyhow::Result<String> {
+fn hash(password: &str, salt: [u8; 16]) -> anyhow::Result<String> {
     let failed = |error: argon2::password_hash::Error| {
         anyhow::anyhow!("the password cannot be hashed: {error}")
     };
@@ -58,7 +59,8 @@ pub enum NotLooked {
 pub struct Passwords {
     lane: Arc<Semaphore>,
     waiting: AtomicUsize,
-    by_name: RateLimit<String>,
+    /// Keyed by the digest of a name, whose length the caller chooses.
+    by_name: RateLimit<[u8; 32]>,
 }
 
 impl Default for Passwords {
@@ -79,10 +81,29 @@ impl Passwords {
         password: String,
         hash: Option<Arc<str>>,
     ) -> Result<bool, NotLooked> {
-        self.by_name
-            .check(name.to_owned(), 1)
-            .map_err(NotLooked::TooOften)?;
-        let _place = Waiting::take(&self.waiting).ok_or(NotLooked::Busy)?;
+        let place = Waiting::take(&self.waiting).ok_or(NotLooked::Busy)?;
+        let counted = self.by_name.check(Sha256::digest(name).into(), 1);
+        counted.map_err(NotLooked::TooOften)?;
+        let check =
+            move || matches(&password, hash.as_deref().unwrap_or(NOBODYS)) && hash.is_some();
+        self.in_turn(place, check).await
+    }
+
+    /// Hashes a new password, in the same lane.
+    pub async fn hash(
+        &self,
+        password: String,
+        salt: [u8; 16],
+    ) -> Result<anyhow::Result<String>, NotLooked> {
+        let place = Waiting::take(&self.waiting).ok_or(NotLooked::Busy)?;
+        self.in_turn(place, move || hash(&password, salt)).await
+    }
+
+    async fn in_turn<T: Send + 'static>(
+        &self,
+        _place: Waiting<'_>,
+        work: impl FnOnce() -> T + Send + 'static,
+    ) -> Result<T, NotLooked> {
         let permit = Arc::clone(&self.lane)
             .acquire_owned()
             .await
@@ -90,8 +111,7 @@ impl Passwords {
         let looked = tokio::task::spawn_blocking(move || {
             // Also of a caller who has gone: another must not begin beside it.
             let _permit = permit;
-            let is_right = matches(&password, hash.as_deref().unwrap_or(NOBODYS));
-            is_right && hash.is_some()
+            work()
         });
         looked.await.map_err(|_| NotLooked::Busy)
     }

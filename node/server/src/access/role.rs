@@ -188,6 +188,16 @@ impl Role {
             || (self.may(Right::ManageKeys) && other.rights().iter().all(|right| self.may(*right)))
     }
 
+    /// Returns whether this role may revoke keys of another. Organisers dismiss their staff, not their auditors.
+    pub fn may_dismiss(self, other: Role) -> bool {
+        self == Role::Operator || (self.may(Right::ManageKeys) && other.needs_organiser())
+    }
+
+    /// Returns whether this role is always bound to one organiser.
+    pub fn needs_organiser(self) -> bool {
+        matches!(self, Role::Scanner | Role::BoxOffice | Role::Organiser)
+    }
+
     pub fn write(self) -> pb::Role {
         match self {
             Role::Partner => pb::Role::Partner,

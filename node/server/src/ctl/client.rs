@@ -149,13 +149,7 @@ impl Client {
             self.agent.run(request.body(body)?)
         };
         sent.map_err(|error| {
-            let hint = match error.to_string() {
-                text if text.contains("UnknownIssuer") => {
-                    "; --authority names the file of who signed its certificate, like certs/nodes.pem"
-                }
-                text if text.contains("InvalidContentType") => "; it speaks without TLS: --url http://…",
-                _ => "",
-            };
+            let hint = hint(&error.to_string());
             anyhow!("{} does not answer: {error}{hint}", self.url)
         })
     }
@@ -189,5 +183,25 @@ impl Client {
                     .unwrap_or_default()
             ),
         }
+    }
+}
+
+/// Names the cause of a failed handshake, and what helps.
+fn hint(error: &str) -> &'static str {
+    let says = |words: &[&str]| words.iter().any(|word| error.contains(word));
+    if says(&["UnknownIssuer", "BadSignature"]) {
+        "; another authority has signed its certificate: --authority names that one's file, like certs/nodes.pem"
+    } else if says(&["InvalidContentType"]) {
+        "; it speaks without TLS: --url http://…"
+    } else if says(&["CertificateExpired"]) {
+        "; your certificate has ended or has not begun: `onsale certs caller KEY_ID` makes a new one"
+    } else if says(&["UnknownCA", "DecryptError"]) {
+        "; your certificate is of another cluster: `onsale certs caller KEY_ID` makes one for this one"
+    } else if says(&["not valid for name"]) {
+        "; `onsale certs node ID --host NAME` adds the name"
+    } else if says(&["certificate expired"]) {
+        "; `onsale certs node ID` makes a new one"
+    } else {
+        ""
     }
 }

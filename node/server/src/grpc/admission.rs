@@ -146,7 +146,7 @@ impl AdmissionService for Admission {
 
     async fn join(&self, request: Request<JoinRequest>) -> Result<Response<JoinResponse>, Status> {
         let partners = self.partners()?;
-        let caller = partners.admitted(request.metadata())?;
+        let caller = partners.admitted(&request)?;
         let until = deadline::of_call(request.metadata(), partners.config.timeout)?;
         let traced = super::traced(&request);
         let mut message = request.into_inner();
@@ -162,7 +162,7 @@ impl AdmissionService for Admission {
         request: Request<JoinManyRequest>,
     ) -> Result<Response<JoinManyResponse>, Status> {
         let partners = self.partners()?;
-        let caller = partners.caller(request.metadata())?;
+        let caller = partners.caller(&request)?;
         let until = deadline::of_call(request.metadata(), partners.config.timeout)?;
         let traced = super::traced(&request);
         let message = request.into_inner();
@@ -229,8 +229,7 @@ impl AdmissionService for Admission {
         &self,
         request: Request<StatusRequest>,
     ) -> Result<Response<StatusResponse>, Status> {
-        let (reader, until) =
-            place::read(&self.rooms.entrance, Lane::Reporting, request.metadata())?;
+        let (reader, until) = place::read(&self.rooms.entrance, Lane::Reporting, &request)?;
         let StatusRequest { event_id, visitor } = request.into_inner();
         let visitors = vec![one(&visitor)?];
         let places = self
@@ -246,8 +245,7 @@ impl AdmissionService for Admission {
         &self,
         request: Request<StatusManyRequest>,
     ) -> Result<Response<StatusManyResponse>, Status> {
-        let (reader, until) =
-            place::read(&self.rooms.entrance, Lane::Reporting, request.metadata())?;
+        let (reader, until) = place::read(&self.rooms.entrance, Lane::Reporting, &request)?;
         let request = request.into_inner();
         let visitors = many(&request.visitors)?;
         let copy = copy_for(&request);
@@ -263,10 +261,9 @@ impl AdmissionService for Admission {
         request: Request<WatchPlaceRequest>,
     ) -> Result<Response<Self::WatchPlaceStream>, Status> {
         let partners = self.partners()?;
-        let caller = partners.caller(request.metadata())?;
+        let caller = partners.caller(&request)?;
         let ends_after = deadline::timeout(request.metadata())?;
-        let (reader, until) =
-            place::read(&self.rooms.entrance, Lane::Reporting, request.metadata())?;
+        let (reader, until) = place::read(&self.rooms.entrance, Lane::Reporting, &request)?;
         let WatchPlaceRequest { event_id, visitor } = request.into_inner();
         let (sale, visitor) = (SaleId(event_id), one(&visitor)?);
         let places = self
@@ -294,7 +291,7 @@ impl AdmissionService for Admission {
         request: Request<LeaveRequest>,
     ) -> Result<Response<LeaveResponse>, Status> {
         let partners = self.partners()?;
-        let caller = partners.admitted(request.metadata())?;
+        let caller = partners.admitted(&request)?;
         let until = deadline::of_call(request.metadata(), partners.config.timeout)?;
         let traced = super::traced(&request);
         let message = request.into_inner();
@@ -309,7 +306,7 @@ impl AdmissionService for Admission {
         request: Request<ClaimRequest>,
     ) -> Result<Response<ClaimResponse>, Status> {
         let partners = self.partners()?;
-        let (reader, until) = place::read(&self.rooms.entrance, Lane::Selling, request.metadata())?;
+        let (reader, until) = place::read(&self.rooms.entrance, Lane::Selling, &request)?;
         let ClaimRequest { event_id, visitor } = request.into_inner();
         let (event, visitor) = (SaleId(event_id), one(&visitor)?);
         let place = self
@@ -343,8 +340,7 @@ impl AdmissionService for Admission {
         &self,
         request: Request<ProofRequest>,
     ) -> Result<Response<ProofResponse>, Status> {
-        let (reader, until) =
-            place::read(&self.rooms.entrance, Lane::Reporting, request.metadata())?;
+        let (reader, until) = place::read(&self.rooms.entrance, Lane::Reporting, &request)?;
         let message = request.into_inner();
         let (sale, visitor) = (SaleId(message.event_id), one(&message.visitor)?);
         let replica =
@@ -382,7 +378,7 @@ impl AdmissionService for Admission {
         request: Request<ListPassKeysRequest>,
     ) -> Result<Response<ListPassKeysResponse>, Status> {
         let partners = self.partners()?;
-        partners.admitted(request.metadata())?;
+        partners.admitted(&request)?;
         let keys = partners.pass_keys.pass_keys();
         let keys = keys.into_iter().map(|key| PassKey {
             key_id: key.key_id,

@@ -45,7 +45,6 @@ pub async fn buy<T: Future<Output = Result<Vec<Ticket>, Status>>>(
     request: Request<BuyTicketsRequest>,
     tickets: impl FnOnce(Request<GetTicketsRequest>) -> T,
 ) -> Result<Response<BuyTicketsResponse>, Status> {
-    sales.must_know_caller(request.metadata())?;
     let (metadata, extensions, message) = request.into_parts();
     let BuyTicketsRequest {
         hold,

@@ -46,7 +46,7 @@ impl CatalogueService for Catalogue {
         &self,
         request: Request<ListEventsRequest>,
     ) -> Result<Response<ListEventsResponse>, Status> {
-        let (reader, _) = place::read(&self.entrance, Lane::Reporting, request.metadata())?;
+        let (reader, _) = place::read(&self.entrance, Lane::Reporting, &request)?;
         let ListEventsRequest {
             page_size,
             page_token,
@@ -69,18 +69,26 @@ impl CatalogueService for Catalogue {
         };
         violations.none(()).map_err(status::bad_request)?;
         // One more than asked tells whether there is a next page.
-        let mut entries = self
-            .entrance
-            .whereabouts()
-            .events_after(SaleId(after), page_size + 1);
+        let (mut entries, mut after) = (Vec::new(), SaleId(after));
+        while entries.len() <= page_size {
+            let found = self
+                .entrance
+                .whereabouts()
+                .events_after(after, page_size + 1);
+            let Some(last) = found.last() else { break };
+            after = last.sale;
+            entries.extend(
+                found
+                    .into_iter()
+                    .filter(|event| reader.bound.knows(&event.organiser)),
+            );
+        }
         let has_more = entries.len() > page_size;
         entries.truncate(page_size);
         let next_page_token = match entries.last() {
             Some(last) if has_more => format!("{:x}", last.sale.0),
             _ => String::new(),
         };
-        // A page may be shorter than asked for, as long as it says that there are more.
-        entries.retain(|event| reader.bound.knows(&event.organiser));
         Ok(Response::new(ListEventsResponse {
             events: entries.into_iter().map(event).collect(),
             next_page_token,
@@ -91,7 +99,7 @@ impl CatalogueService for Catalogue {
         &self,
         request: Request<GetEventRequest>,
     ) -> Result<Response<GetEventResponse>, Status> {
-        let (reader, until) = place::read(&self.entrance, Lane::Reporting, request.metadata())?;
+        let (reader, until) = place::read(&self.entrance, Lane::Reporting, &request)?;
         let message = request.into_inner();
         let sale = SaleId(message.event_id);
         let replica = match place::find(&self.entrance, reader, sale, Copy::Any, until).await? {
@@ -139,7 +147,7 @@ impl CatalogueService for Catalogue {
         &self,
         request: Request<GetSeatMapRequest>,
     ) -> Result<Response<GetSeatMapResponse>, Status> {
-        let (reader, until) = place::read(&self.entrance, Lane::Reporting, request.metadata())?;
+        let (reader, until) = place::read(&self.entrance, Lane::Reporting, &request)?;
         let message = request.into_inner();
         let sale = SaleId(message.event_id);
         let replica = match place::find(&self.entrance, reader, sale, Copy::Any, until).await? {

@@ -10,6 +10,7 @@ use tonic::codegen::http;
 use tonic::{Code, Status};
 use tower::{Layer, Service};
 
+use super::guard::identify;
 use super::metrics::{Method, RpcMetrics};
 use super::slow_calls::SlowCalls;
 use crate::access::Door;
@@ -67,14 +68,13 @@ impl Meter {
         }
     }
 
-    /// A caller without a key is nobody, and not told of. It is looked at here and not by the answer's
-    /// code: a message that cannot be read is refused before anybody asks for the key.
-    fn trace(&self, method: Method, headers: &http::HeaderMap) -> Option<Arc<CallSpan>> {
+    /// Begins the span of a traced call. Callers without a key are never traced.
+    fn trace<B>(&self, method: Method, request: &http::Request<B>) -> Option<Arc<CallSpan>> {
         if !method.is_partners() {
             return None;
         }
-        let header = |name: &str| headers.get(name)?.to_str().ok();
-        let is_known = || self.door.partner(header("authorization")).is_ok();
+        let header = |name: &str| request.headers().get(name)?.to_str().ok();
+        let is_known = || identify(&self.door, request).is_ok();
         let state = || header(STATE_HEADER);
         let parent = header(TRACE_HEADER);
         self.tracer.call_of(method.label(), parent, state, is_known)
@@ -114,7 +114,7 @@ where
     fn call(&mut self, mut request: http::Request<Q>) -> Self::Future {
         let method = Method::of(request.uri().path());
         let parent = request.headers().get(TRACE_HEADER).cloned();
-        let traced = self.meter.trace(method, request.headers());
+        let traced = self.meter.trace(method, &request);
         if let Some(traced) = &traced {
             request.extensions_mut().insert(Arc::clone(traced));
         }

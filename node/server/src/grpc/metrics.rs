@@ -12,6 +12,8 @@ use prometheus::{
 use proto::{PARTNER_METHODS, partner_method};
 use tonic::Code;
 
+use super::policy::{POLICIES, Policy};
+
 /// Calls of health checks, and all that nobody offers.
 const HEALTH_PATH: &str = "/grpc.health.v1.Health/Check";
 const OTHERS: [&str; 2] = ["health", "other"];
@@ -64,6 +66,11 @@ impl Method {
             },
             Method,
         )
+    }
+
+    /// Returns `None` for health, reflection and unknown methods, which need no key.
+    pub fn policy(self) -> Option<Policy> {
+        POLICIES.get(self.0).copied()
     }
 
     /// Of the partners' services.

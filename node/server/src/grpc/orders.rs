@@ -33,11 +33,11 @@ pub async fn watch(
     entrance: &Entrance,
     request: Request<WatchOrdersRequest>,
 ) -> Result<Orders, Status> {
-    let reader = entrance.reader(Lane::Reporting, request.metadata())?;
+    let reader = entrance.reader(Lane::Reporting, &request)?;
     let ends_after = deadline::timeout(request.metadata())?;
     let ending = match entrance {
         Entrance::Partners(partners) => {
-            let caller = partners.caller(request.metadata())?;
+            let caller = partners.caller(&request)?;
             futures::FutureExt::boxed(ending(partners, caller, ends_after))
         }
         Entrance::Peers(_) => futures::FutureExt::boxed(timed_out(ends_after)),

@@ -68,8 +68,6 @@ impl PaymentsService for Payments {
         let Entrance::Partners(partners) = &self.entrance else {
             return Err(Status::unimplemented("peers forward commands"));
         };
-        // Before anything that was sent is looked at.
-        partners.caller(request.metadata())?;
         let mut request = request;
         let page = Page::of(request.get_mut(), &partners.config.providers);
         let page = page.map_err(status::bad_request)?;
@@ -88,7 +86,7 @@ impl PaymentsService for Payments {
         &self,
         request: Request<GetPaymentRequest>,
     ) -> Result<Response<GetPaymentResponse>, Status> {
-        let (reader, until) = place::read(&self.entrance, Lane::Selling, request.metadata())?;
+        let (reader, until) = place::read(&self.entrance, Lane::Selling, &request)?;
         let payment = self.read(request.into_inner(), reader, until).await?;
         Ok(Response::new(GetPaymentResponse {
             payment: Some(payment),

@@ -8,7 +8,7 @@ use cluster::level::Level;
 use domain::ids::SaleId;
 use proto::channel::v1::FailureReason;
 use tokio::time::Instant;
-use tonic::metadata::{MetadataMap, MetadataValue};
+use tonic::metadata::MetadataValue;
 use tonic::{Request, Status};
 
 use crate::access::Bound;
@@ -129,13 +129,13 @@ pub fn passed_on<T>(message: T, reader: Reader, until: Option<Instant>) -> Reque
 }
 
 /// Who reads and until when.
-pub fn read(
+pub fn read<T>(
     entrance: &Entrance,
     lane: Lane,
-    metadata: &MetadataMap,
+    request: &Request<T>,
 ) -> Result<(Reader, Instant), Status> {
-    let reader = entrance.reader(lane, metadata)?;
-    let until = deadline::of_call(metadata, entrance.timeout())?;
+    let reader = entrance.reader(lane, request)?;
+    let until = deadline::of_call(request.metadata(), entrance.timeout())?;
     Ok((reader, until))
 }
 

@@ -27,7 +27,7 @@ impl PricesService for Prices {
         &self,
         request: Request<GetPriceListRequest>,
     ) -> Result<Response<GetPriceListResponse>, Status> {
-        let (reader, until) = place::read(&self.0, Lane::Reporting, request.metadata())?;
+        let (reader, until) = place::read(&self.0, Lane::Reporting, &request)?;
         let message = request.into_inner();
         let sale = SaleId(message.event_id);
         let replica = match place::find(&self.0, reader, sale, Copy::Any, until).await? {
@@ -47,7 +47,7 @@ impl PricesService for Prices {
         &self,
         request: Request<QuoteTicketsRequest>,
     ) -> Result<Response<QuoteTicketsResponse>, Status> {
-        let (reader, until) = place::read(&self.0, Lane::Selling, request.metadata())?;
+        let (reader, until) = place::read(&self.0, Lane::Selling, &request)?;
         let message = request.into_inner();
         let Asked {
             spots,

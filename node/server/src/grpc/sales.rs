@@ -20,7 +20,6 @@ use proto::channel::v1::{
     WatchOrdersRequest,
 };
 use tokio::time::Instant;
-use tonic::metadata::MetadataMap;
 use tonic::{Request, Response, Status};
 
 use super::input::{self, Stamp, ToRecord, Violations};
@@ -52,14 +51,6 @@ impl Sales {
         Sales {
             entrance,
             names: SeatNames::default(),
-        }
-    }
-
-    /// Refuses who has no key before anything that was sent is looked at.
-    pub(super) fn must_know_caller(&self, metadata: &MetadataMap) -> Result<(), Status> {
-        match &self.entrance {
-            Entrance::Partners(partners) => partners.caller(metadata).map(|_| ()),
-            Entrance::Peers(_) => Ok(()),
         }
     }
 
@@ -128,7 +119,7 @@ impl Sales {
         let Entrance::Partners(partners) = &self.entrance else {
             return Err(Status::unimplemented("peers forward commands"));
         };
-        let caller = partners.admitted(request.metadata())?;
+        let caller = partners.admitted(&request)?;
         let deadline = deadline::of_call(request.metadata(), partners.config.timeout)?;
         let traced = super::traced(&request);
         let message = request.into_inner();
@@ -270,7 +261,7 @@ impl SalesService for Sales {
         &self,
         request: Request<GetHoldRequest>,
     ) -> Result<Response<GetHoldResponse>, Status> {
-        let (reader, until) = place::read(&self.entrance, Lane::Selling, request.metadata())?;
+        let (reader, until) = place::read(&self.entrance, Lane::Selling, &request)?;
         let message = request.into_inner();
         let id = HoldId(read_id("hold_id", &message.hold_id)?);
         let name_seats = message.name_seats;
@@ -303,7 +294,7 @@ impl SalesService for Sales {
         &self,
         request: Request<GetOrderRequest>,
     ) -> Result<Response<GetOrderResponse>, Status> {
-        let (reader, until) = place::read(&self.entrance, Lane::Selling, request.metadata())?;
+        let (reader, until) = place::read(&self.entrance, Lane::Selling, &request)?;
         let message = request.into_inner();
         let id = OrderId(read_id("order_id", &message.order_id)?);
         let name_seats = message.name_seats;

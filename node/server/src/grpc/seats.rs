@@ -46,7 +46,7 @@ impl SeatsService for Seats {
         &self,
         request: Request<GetSeatsRequest>,
     ) -> Result<Response<GetSeatsResponse>, Status> {
-        let (reader, until) = place::read(&self.0, Lane::Reporting, request.metadata())?;
+        let (reader, until) = place::read(&self.0, Lane::Reporting, &request)?;
         let message = request.into_inner();
         let copy = if message.linearizable {
             Copy::Leaders
@@ -73,11 +73,11 @@ impl SeatsService for Seats {
         &self,
         request: Request<WatchSeatsRequest>,
     ) -> Result<Response<Self::WatchSeatsStream>, Status> {
-        let reader = self.0.reader(Lane::Reporting, request.metadata())?;
+        let reader = self.0.reader(Lane::Reporting, &request)?;
         let ends_after = deadline::timeout(request.metadata())?;
         let ending = match &self.0 {
             Entrance::Partners(partners) => {
-                let caller = partners.caller(request.metadata())?;
+                let caller = partners.caller(&request)?;
                 ending(partners, caller, ends_after).boxed()
             }
             Entrance::Peers(_) => timed_out(ends_after).boxed(),

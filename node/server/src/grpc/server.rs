@@ -27,9 +27,9 @@ use tonic_health::server::HealthReporter;
 
 use super::admission::{Admission, Rooms, Waits};
 use super::catalogue::Catalogue;
+use super::guard::Guard;
 use super::meter::Meter;
 use super::metrics::RpcMetrics;
-use super::named::Named;
 use super::payments::Payments;
 use super::place::Whereabouts;
 use super::prices::Prices;
@@ -45,6 +45,8 @@ use super::{Entrance, Partners};
 /// it: ten sessions may wait at once.
 const STREAM_WINDOW: u32 = 256 << 10;
 const CONNECTION_WINDOW: u32 = 32 << 20;
+/// The largest message for health and reflection, which anybody may call.
+const KEYLESS_BYTES_MAX: usize = 4 << 10;
 const KEEPALIVE_EVERY: Duration = Duration::from_secs(20);
 const KEEPALIVE_TIMEOUT: Duration = Duration::from_secs(10);
 const READINESS_EVERY: Duration = Duration::from_millis(100);
@@ -70,10 +72,18 @@ pub async fn serve(
     // Before the first connection is taken: no service is ever unknown.
     tell_health(&health, ServingStatus::NotServing).await;
     let mut services = RoutesBuilder::default();
-    services.add_service(health_service);
-    services.add_service(descriptors().build_v1()?);
+    services.add_service(health_service.max_decoding_message_size(KEYLESS_BYTES_MAX));
+    services.add_service(
+        descriptors()
+            .build_v1()?
+            .max_decoding_message_size(KEYLESS_BYTES_MAX),
+    );
     // Older clients, Python's among them, know no other.
-    services.add_service(descriptors().build_v1alpha()?);
+    services.add_service(
+        descriptors()
+            .build_v1alpha()?
+            .max_decoding_message_size(KEYLESS_BYTES_MAX),
+    );
     let entrance = Entrance::Partners(partners.clone());
     let admission = Admission::new(Rooms::new(entrance.clone(), partners.waits.clone()));
     let bytes_max = config.message_bytes_max;
@@ -114,7 +124,6 @@ pub async fn serve(
         let _ = going_down.wait_for(|down| *down).await;
     };
     let served = Server::builder()
-        .layer(Named(partners.door.clone()))
         .layer(Meter::new(
             partners.metrics.clone(),
             partners.tracer.clone(),
@@ -122,6 +131,7 @@ pub async fn serve(
             SlowCalls::new(config.slow_call),
         ))
         .layer(DateLayer::new(partners.wall.clone()))
+        .layer(Guard(partners.door.clone()))
         .layer(Reasons { bytes_max })
         .initial_stream_window_size(STREAM_WINDOW)
         .initial_connection_window_size(CONNECTION_WINDOW)

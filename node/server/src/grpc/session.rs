@@ -62,12 +62,7 @@ impl SessionService for Sessions {
         request: Request<Streaming<SessionRequest>>,
     ) -> Result<Response<Session>, Status> {
         let partners = self.partners.clone();
-        let caller = partners.caller(request.metadata())?;
-        if caller.bound() != Bound::default() {
-            return Err(Status::permission_denied(
-                "sessions sell events of all organisers, and this key is for one: use the plain calls",
-            ));
-        }
+        let caller = partners.caller(&request)?;
         let ends_after = deadline::timeout(request.metadata())?;
         let ending = ending(&partners, caller.clone(), ends_after);
         let stamp = Stamp::of(&caller);

@@ -155,6 +155,8 @@ pub fn unauthenticated(refused: Refused) -> Status {
         Refused::Invalid
         | Refused::OtherAudience
         | Refused::OtherIssuer
+        | Refused::NoRole
+        | Refused::NoOrganiser
         | Refused::SellsNothing => "API_KEY_INVALID",
         Refused::Unknown => {
             let reason = failure_name(FailureReason::NoLeader);
@@ -167,6 +169,15 @@ pub fn unauthenticated(refused: Refused) -> Status {
         }
     };
     status(Code::Unauthenticated, reason, &refused.to_string(), None)
+}
+
+pub fn forbidden(why: &str) -> Status {
+    status(
+        Code::PermissionDenied,
+        failure_name(FailureReason::Forbidden),
+        why,
+        None,
+    )
 }
 
 pub fn over_limit(over: OverLimit) -> Status {

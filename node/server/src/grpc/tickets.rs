@@ -197,7 +197,7 @@ impl TicketsService for Tickets {
         &self,
         request: Request<GetTicketsRequest>,
     ) -> Result<Response<GetTicketsResponse>, Status> {
-        let (reader, until) = place::read(&self.entrance, Lane::Selling, request.metadata())?;
+        let (reader, until) = place::read(&self.entrance, Lane::Selling, &request)?;
         let message = request.into_inner();
         match self.read(&message, reader, until).await {
             Err(refused) if status::is(&refused, Rejection::NoTicketSecret) => {

@@ -43,6 +43,9 @@ const UNKNOWN_BODY_LIMIT: Duration = Duration::from_secs(10);
 const BODY_LIMIT: Duration = Duration::from_secs(60);
 const CALL_LIMIT: Duration = Duration::from_secs(30);
 
+/// The name of a joining node in logs and hops. No key and no person can have it.
+const JOINING: &str = "a node that joins";
+
 /// Change feeds open on one node.
 const FEEDS: usize = 256;
 
@@ -161,7 +164,7 @@ impl Call {
         let admin = &self.door.admin;
         let shown = header(&self.request, AUTHORIZATION.as_str());
         let joins = || Operator {
-            key_id: "a node that joins".into(),
+            key_id: JOINING.into(),
             role: Role::Operator,
             organiser: None,
         };
@@ -170,11 +173,11 @@ impl Call {
             Some(Certified::Key(key_id)) if shown.is_none() => {
                 return admin.authorize_certified(key_id);
             }
-            Some(Certified::Node(_)) => match header(&self.request, CALLER_HEADER) {
-                // Another node has seen the certificate of whoever asks.
-                Some(key_id) => return admin.authorize_certified(key_id),
-                None if lets_nodes_join => return Ok(joins()),
-                None => {}
+            Some(Certified::Node(node)) => match header(&self.request, CALLER_HEADER) {
+                None | Some(JOINING) if lets_nodes_join => return Ok(joins()),
+                // That node has verified the caller's certificate.
+                Some(key_id) if admin.is_member(*node) => return admin.authorize_certified(key_id),
+                _ => {}
             },
             _ => {}
         }
@@ -446,6 +449,12 @@ async fn read(
         )
         .with("max_bytes", max)
     };
+    // Nothing is ever unpacked: a small body could stand for a huge one.
+    if header(request, "content-encoding").is_some_and(is_compression) {
+        return Err(Problem::bad_request(
+            "content-encoding: send the body uncompressed",
+        ));
+    }
     let announced = header(request, "content-length").and_then(|n| n.parse().ok());
     if announced.is_some_and(|length: usize| length > max) {
         return Err(too_large());
@@ -466,6 +475,14 @@ async fn read(
     actix_web::rt::time::timeout(limit, whole)
         .await
         .map_err(|_| Problem::bad_request("the body did not arrive in time"))?
+}
+
+/// Some clients put their character set into this header, which does no harm.
+fn is_compression(encoding: &str) -> bool {
+    let known = ["gzip", "x-gzip", "deflate", "br", "zstd", "compress"];
+    known
+        .iter()
+        .any(|name| encoding.trim().eq_ignore_ascii_case(name))
 }
 
 /// The token of `authorization: Bearer …`.

@@ -42,7 +42,8 @@ pub async fn show(call: Call) -> Response {
 
 pub async fn recommendations(call: Call) -> Response {
     let event_id = call.number("event_id")?;
-    call.answer(move |admin| async move { admin.recommend(event_id).await })
+    let by = call.operator()?;
+    call.answer(move |admin| async move { admin.recommend(event_id, &by).await })
         .await
 }
 

@@ -88,7 +88,7 @@ pub async fn list(call: Call) -> Response {
 pub async fn join(call: Call) -> Response {
     let node = call.json::<Join>()?.into_node()?;
     if let Some(Certified::Node(certified)) = call.request.conn_data()
-        && !call.came_over_a_hop()
+        && !(call.came_over_a_hop() && call.door.admin.is_member(*certified))
         && *certified != node.node_id
     {
         let why = format!(

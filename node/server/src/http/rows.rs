@@ -1,13 +1,21 @@
 //! Operators' routes as rows: method, path, policy, handler. Each file of handlers has its own.
 
 use std::collections::BTreeMap;
+use std::rc::Rc;
 
 use actix_web::http::Method;
 use actix_web::web::{self, ServiceConfig};
-use actix_web::{Handler, HttpRequest, Resource, Responder, Route};
+use actix_web::{Handler, HttpRequest, HttpResponse, Resource, Route};
+use futures::future::LocalBoxFuture;
 
 use super::door::Call;
+use super::problem::Problem;
 use crate::access::role::Right;
+
+type Response = Result<HttpResponse, Problem>;
+
+/// One type for all handlers: actix's machinery around each further one would be compiled again.
+type AnyHandler = Rc<dyn Fn(Call) -> LocalBoxFuture<'static, Response>>;
 
 /// Who may call a route, and how much they may send.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -68,6 +76,10 @@ pub fn methods(request: &HttpRequest) -> Option<String> {
     Some(methods.join(", "))
 }
 
+fn route(method: Method, handler: AnyHandler) -> Route {
+    web::method(method).to(move |call: Call| handler(call))
+}
+
 #[derive(Default)]
 pub struct Rows {
     by_path: BTreeMap<&'static str, Vec<(Method, Policy, Route)>>,
@@ -76,44 +88,47 @@ pub struct Rows {
 impl Rows {
     pub fn get<H>(&mut self, path: &'static str, policy: Policy, handler: H)
     where
-        H: Handler<(Call,), Output: Responder + 'static>,
+        H: Handler<(Call,), Output = Response>,
     {
         self.add(Method::GET, path, policy, handler);
     }
 
     pub fn post<H>(&mut self, path: &'static str, policy: Policy, handler: H)
     where
-        H: Handler<(Call,), Output: Responder + 'static>,
+        H: Handler<(Call,), Output = Response>,
     {
         self.add(Method::POST, path, policy, handler);
     }
 
     pub fn put<H>(&mut self, path: &'static str, policy: Policy, handler: H)
     where
-        H: Handler<(Call,), Output: Responder + 'static>,
+        H: Handler<(Call,), Output = Response>,
     {
         self.add(Method::PUT, path, policy, handler);
     }
 
     pub fn patch<H>(&mut self, path: &'static str, policy: Policy, handler: H)
     where
-        H: Handler<(Call,), Output: Responder + 'static>,
+        H: Handler<(Call,), Output = Response>,
     {
         self.add(Method::PATCH, path, policy, handler);
     }
 
     pub fn delete<H>(&mut self, path: &'static str, policy: Policy, handler: H)
     where
-        H: Handler<(Call,), Output: Responder + 'static>,
+        H: Handler<(Call,), Output = Response>,
     {
         self.add(Method::DELETE, path, policy, handler);
     }
 
     fn add<H>(&mut self, method: Method, path: &'static str, policy: Policy, handler: H)
     where
-        H: Handler<(Call,), Output: Responder + 'static>,
+        H: Handler<(Call,), Output = Response>,
     {
-        let route = web::method(method.clone()).to(handler);
+        let route = route(
+            method.clone(),
+            Rc::new(move |call| Box::pin(handler.call((call,)))),
+        );
         let rows = self.by_path.entry(path).or_default();
         rows.push((method, policy, route));
     }

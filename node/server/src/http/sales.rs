@@ -6,9 +6,8 @@ use domain::ids::{HoldId, OrderId};
 use super::bodies::{self, SearchQuery};
 use super::door::Call;
 use super::events::decided;
-use super::problem::{Problem, Reason};
+use super::problem::Problem;
 use super::rows::{Rows, needs};
-use super::views::id_text;
 use crate::access::role::Right;
 
 type Response = Result<HttpResponse, Problem>;
@@ -45,63 +44,32 @@ pub fn rows(rows: &mut Rows) {
 const ORDER_STATES: [&str; 2] = ["paid", "cancelled"];
 const HOLD_STATES: [&str; 4] = ["held", "released", "expired", "confirmed"];
 
-/// As where there is none: others' are nothing to know of.
-fn unknown(reason: Reason) -> Problem {
-    Problem::new(reason, "the index of this node does not have it")
-}
-
 pub async fn orders(call: Call) -> Response {
     let search = call.query::<SearchQuery>()?.into_search(&ORDER_STATES)?;
-    let operator = call.operator()?;
-    call.answer(move |admin| async move {
-        let mut page = admin.find_orders(search).await?;
-        page.orders
-            .retain(|order| admin.is_known_to(order.event_id, &operator));
-        Ok(page)
-    })
-    .await
+    let by = call.operator()?;
+    call.answer(move |admin| async move { admin.find_orders(search, &by).await })
+        .await
 }
 
 pub async fn order(call: Call) -> Response {
     let order_id = bodies::id("order_id", call.text("order_id"))?;
-    let operator = call.operator()?;
-    call.answer(move |admin| async move {
-        let order = admin.find_order(order_id).await?;
-        match admin.is_known_to(order.event_id, &operator) {
-            true => Ok(order),
-            false => Err(unknown(Reason::UnknownOrder)
-                .with("order_id", id_text(order_id))
-                .into()),
-        }
-    })
-    .await
+    let by = call.operator()?;
+    call.answer(move |admin| async move { admin.find_order(order_id, &by).await })
+        .await
 }
 
 pub async fn holds(call: Call) -> Response {
     let search = call.query::<SearchQuery>()?.into_search(&HOLD_STATES)?;
-    let operator = call.operator()?;
-    call.answer(move |admin| async move {
-        let mut page = admin.find_holds(search).await?;
-        page.holds
-            .retain(|hold| admin.is_known_to(hold.event_id, &operator));
-        Ok(page)
-    })
-    .await
+    let by = call.operator()?;
+    call.answer(move |admin| async move { admin.find_holds(search, &by).await })
+        .await
 }
 
 pub async fn hold(call: Call) -> Response {
     let hold_id = bodies::id("hold_id", call.text("hold_id"))?;
-    let operator = call.operator()?;
-    call.answer(move |admin| async move {
-        let hold = admin.find_hold(hold_id).await?;
-        match admin.is_known_to(hold.event_id, &operator) {
-            true => Ok(hold),
-            false => Err(unknown(Reason::UnknownHold)
-                .with("hold_id", id_text(hold_id))
-                .into()),
-        }
-    })
-    .await
+    let by = call.operator()?;
+    call.answer(move |admin| async move { admin.find_hold(hold_id, &by).await })
+        .await
 }
 
 pub async fn cancel(call: Call) -> Response {

@@ -132,9 +132,16 @@ impl Admin {
 
     /// Whoever a certificate has named.
     pub fn authorize_certified(&self, key_id: &str) -> Result<Operator, Problem> {
-        let door = &self.parts.door;
-        let shown = door.certified(key_id);
-        door.identify(shown.as_deref()).map(known).map_err(refused)
+        self.parts
+            .door
+            .certified(key_id)
+            .map(known)
+            .map_err(refused)
+    }
+
+    /// Returns whether a node belongs to the cluster. A removed one still has its certificate.
+    pub fn is_member(&self, node_id: u64) -> bool {
+        self.parts.cluster.map().nodes.contains_key(&node_id)
     }
 
     /// Refuses an event of another organiser as one that there is not.
@@ -143,12 +150,6 @@ impl Admin {
             true => Ok(()),
             false => Err(Problem::unknown_event(event_id)),
         }
-    }
-
-    /// Whether an event is theirs to know of.
-    pub fn is_known_to(&self, event_id: u64, operator: &Operator) -> bool {
-        let own = operator.organiser.as_deref();
-        own.is_none_or(|own| self.must_be_of(event_id, own).is_ok())
     }
 
     /// Returns whether a node that asks to join with this token knows the cluster's secret.

@@ -22,7 +22,6 @@ use super::time;
 use crate::access::Door;
 use crate::access::issuer::Issuers;
 use crate::access::risk::RiskScorer;
-use crate::access::secret::random;
 use crate::gateway::{self, Forwarding, Gateway, GatewayMetrics};
 use crate::grpc::{self, Partners, RpcMetrics, Waits};
 use crate::http::forward::Forward;
@@ -137,12 +136,7 @@ impl Engine {
         tokio::spawn(follow_level(Arc::downgrade(&sales), cluster.clone()));
         let metrics = GatewayMetrics::new(registry)?;
         let gateway = Gateway::new(gateway_config, Arc::clone(&place) as _, metrics);
-        let door = Door::new(Arc::clone(&place) as _);
-        let door = match &tls {
-            Some(_) => door.with(random()?, issuers),
-            // Nobody shows certificates.
-            None => door.vouched_by(issuers),
-        };
+        let door = Door::new(Arc::clone(&place) as _).vouched_by(issuers);
         let (going_down, goes_down) = watch::channel(false);
         let incoming = components
             .net

@@ -1,22 +1,24 @@
 //! News on their way to the nodes: tried again and again until one takes them.
 
-use std::str::FromStr;
+use std::path::Path;
+use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Context as _, bail};
 use bytes::Bytes;
+use cluster::components::Net;
 use http_body_util::{BodyExt as _, Full};
 use hyper::Request;
 use hyper::client::conn::http1::{SendRequest, handshake};
 use hyper_util::rt::TokioIo;
 use payments::sandbox::Standing;
 use payments::signature::standard;
-use tokio::net::TcpStream;
 use tokio::sync::mpsc;
 use tokio::time::{sleep, timeout};
 
 use super::books::Way;
 use super::now_s;
+use crate::load::connect::Tcp;
 
 /// News that wait. Beyond this they are lost, and nodes ask.
 const QUEUE: usize = 65_536;
@@ -28,24 +30,35 @@ const TRIES: u32 = 20;
 const PAUSE_MAX: Duration = Duration::from_secs(30);
 
 /// Where a node takes news.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone)]
 pub struct Target {
+    net: Arc<dyn Net>,
     address: String,
     path: String,
 }
 
-impl FromStr for Target {
-    type Err = anyhow::Error;
-
-    fn from_str(url: &str) -> anyhow::Result<Target> {
-        let rest = url
-            .strip_prefix("http://")
-            .context("must begin with http://")?;
+impl Target {
+    pub fn new(url: &str, authority: Option<&Path>) -> anyhow::Result<Target> {
+        let (scheme, rest) = url.split_once("://").unwrap_or_default();
+        let net: Arc<dyn Net> = match scheme {
+            "http" => Arc::new(Tcp),
+            "https" => {
+                let authority = authority.context("needs --authority, like certs/nodes.pem")?;
+                let client = tls::Client::new(Arc::new(Tcp), authority, None);
+                Arc::new(
+                    client
+                        .with_context(|| authority.display().to_string())?
+                        .for_http_1(),
+                )
+            }
+            _ => bail!("must begin with http:// or https://"),
+        };
         let (address, path) = rest.split_once('/').context("has no path")?;
         if !address.contains(':') {
-            bail!("needs a port, like http://{address}:7200/{path}");
+            bail!("needs a port, like {scheme}://{address}:7200/{path}");
         }
         Ok(Target {
+            net,
             address: address.to_owned(),
             path: format!("/{path}"),
         })
@@ -157,9 +170,8 @@ async fn deliver(
 }
 
 async fn connect(target: &Target) -> Option<SendRequest<Full<Bytes>>> {
-    let stream = timeout(ANSWER_LIMIT, TcpStream::connect(&target.address)).await;
+    let stream = timeout(ANSWER_LIMIT, target.net.dial(&target.address)).await;
     let stream = stream.ok()?.ok()?;
-    stream.set_nodelay(true).ok()?;
     let (sender, connection) = handshake(TokioIo::new(stream)).await.ok()?;
     tokio::spawn(connection);
     Some(sender)

@@ -102,18 +102,22 @@ impl AddKey {
             text(field, value.as_deref().unwrap_or_default(), false)?;
         }
         let organiser = organiser.unwrap_or_default().trim().to_owned();
-        if matches!(role, Role::Scanner | Role::BoxOffice | Role::Organiser) && organiser.is_empty()
-        {
+        if role.needs_organiser() && organiser.is_empty() {
             let why = format!("organiser: must say for whose events the role {role} is");
             return Err(Problem::bad_request(why));
         }
         let at = |field, text: Option<String>| text.map(|text| instant(field, &text)).transpose();
+        let from_ms = at("from", from)?.unwrap_or(0);
+        let until_ms = at("until", until)?;
+        if until_ms.is_some_and(|until_ms| until_ms <= from_ms) {
+            return Err(Problem::bad_request("until: must be later than from"));
+        }
         Ok(KeyToMake {
             partner_id,
             role,
             organiser,
-            from_ms: at("from", from)?.unwrap_or(0),
-            until_ms: at("until", until)?.unwrap_or(0),
+            from_ms,
+            until_ms: until_ms.unwrap_or(0),
             holder: holder.unwrap_or_default(),
             person: person(log_in, password)?,
         })

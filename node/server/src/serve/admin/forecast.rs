@@ -158,25 +158,30 @@ impl Admin {
         Ok(present.map(|(version, _)| version))
     }
 
-    pub async fn recommend(&self, event_id: u64) -> Answer<views::RecommendationList> {
+    pub async fn recommend(
+        &self,
+        event_id: u64,
+        by: &Operator,
+    ) -> Answer<views::RecommendationList> {
         // A sale without a replica here is in another node's index.
         self.replica(event_id)?;
         let index = self.index()?;
         let key = random().map_err(|error| Problem::new(Reason::Internal, error.to_string()))?;
         let sale = SaleId(event_id);
-        let found = self.recommendations.of(sale, RECOMMENDED_MAX, index, &key);
+        let found = self.recommendations.of(sale, usize::MAX, index, &key);
         let found = found.await.map_err(super::search::failed)?;
         let map = self.parts.cluster.map();
         let named = found.recommendations.iter().filter_map(|of| {
-            Some(views::Recommended {
+            let event = map.sales.get(&of.event.0)?;
+            by.knows(&event.organiser).then(|| views::Recommended {
                 event_id: of.event.0,
-                name: map.sales.get(&of.event.0)?.name.clone(),
+                name: event.name.clone(),
                 likeness: of.likeness,
             })
         });
         Ok(views::RecommendationList {
             event_id,
-            recommendations: named.collect(),
+            recommendations: named.take(RECOMMENDED_MAX).collect(),
             orders: found.orders,
             age_s: found.age.as_secs(),
             events_missing: found.sales_missing,

@@ -12,6 +12,16 @@ use crate::http::problem::{Problem, Reason};
 /// A token and its end, Unix milliseconds.
 type Token = (String, u64);
 
+pub(super) fn not_looked(why: NotLooked) -> Problem {
+    match why {
+        NotLooked::Busy => {
+            Problem::new(Reason::Busy, "too many log in at once").retry_after_ms(1000)
+        }
+        NotLooked::TooOften(over) => Problem::new(Reason::Busy, "this name was tried too often")
+            .retry_after_ms(over.retry_after.as_millis() as u32),
+    }
+}
+
 impl Admin {
     pub async fn log_in(
         &self,
@@ -28,14 +38,7 @@ impl Admin {
                 Reason::Unauthenticated,
                 "name or password is wrong",
             )),
-            Err(NotLooked::Busy) => {
-                let busy = Problem::new(Reason::Busy, "too many log in at once");
-                Err(busy.retry_after_ms(1000))
-            }
-            Err(NotLooked::TooOften(over)) => {
-                let often = Problem::new(Reason::Busy, "this name was tried too often");
-                Err(often.retry_after_ms(over.retry_after.as_millis() as u32))
-            }
+            Err(why) => Err(not_looked(why)),
         }
     }
 

@@ -8,10 +8,11 @@ use proto::log::v1::map_change::Change;
 use proto::log::v1::{self as log, PutKey, RevokeKey};
 
 use super::Admin;
+use super::log_in::not_looked;
 use super::refusals::map_failed;
+use crate::access::key;
 use crate::access::role::Role;
 use crate::access::secret::random;
-use crate::access::{key, password};
 use crate::http::api::{Answer, KeyToMake, Operator};
 use crate::http::problem::{Problem, Reason};
 use crate::http::views::{KeyList, KeyView, NewKey, PartnerList, PartnerView, moment_text};
@@ -100,6 +101,7 @@ impl Admin {
             );
             return Err(Problem::new(Reason::Forbidden, why).into());
         }
+        self.must_not_outlive(by, until_ms)?;
         let plain = from_ms == 0
             && until_ms == 0
             && organiser.is_empty()
@@ -131,12 +133,8 @@ impl Admin {
                     None => made.text.rsplit('_').next().unwrap_or_default().to_owned(),
                 };
                 let salt = random().map_err(failed)?;
-                let hashed = password.clone();
-                let hash = tokio::task::spawn_blocking(move || password::hash(&hashed, salt)).await;
-                let hash = hash
-                    .map_err(anyhow::Error::from)
-                    .flatten()
-                    .map_err(failed)?;
+                let hash = self.passwords.hash(password.clone(), salt).await;
+                let hash = hash.map_err(not_looked)?.map_err(failed)?;
                 let access = log::Access {
                     password_hash: hash,
                     ..access
@@ -178,13 +176,35 @@ impl Admin {
         })
     }
 
-    pub async fn remove_key(&self, by: &Operator, key_id: String) -> Answer<()> {
+    /// Refuses a key that would last longer than the key that makes it.
+    fn must_not_outlive(&self, by: &Operator, until_ms: u64) -> Result<(), Problem> {
         let map = self.parts.cluster.map();
-        if let Some(key) = map.keys.get(&key_id).map(key_view)
-            && by.organiser.is_some()
-            && !by.knows(&key.organiser)
-        {
-            return Err(map_failed(MapFailure::Rejected(MapRejection::UnknownKey)));
+        let own = map.keys.get(&by.key_id).and_then(|key| key.access.as_ref());
+        let ends_ms = own.map_or(0, |access| access.until_ms);
+        if ends_ms == 0 || (1..=ends_ms).contains(&until_ms) {
+            return Ok(());
+        }
+        let why = format!(
+            "until: must be {} at the latest, when your own key ends",
+            moment_text(ends_ms)
+        );
+        Err(Problem::new(Reason::Forbidden, why))
+    }
+
+    pub async fn remove_key(&self, by: &Operator, key_id: String) -> Answer<()> {
+        if by.organiser.is_some() {
+            // A key that this node has not heard of yet may be anybody's.
+            let map = self.parts.cluster.map();
+            let key = map
+                .keys
+                .get(&key_id)
+                .filter(|key| by.knows(&key_view(key).organiser));
+            let unknown = || map_failed(MapFailure::Rejected(MapRejection::UnknownKey));
+            let role = role_of(key.ok_or_else(unknown)?);
+            if !by.role.may_dismiss(role) {
+                let why = format!("only an operator revokes a key of the role {role}");
+                return Err(Problem::new(Reason::Forbidden, why).into());
+            }
         }
         let revoke = Change::RevokeKey(RevokeKey { key_id });
         let changed = self.parts.cluster.change_map(revoke).await;
@@ -192,13 +212,22 @@ impl Admin {
     }
 }
 
-fn key_view(key: &ApiKey) -> KeyView {
-    let plain = match key.operator {
-        true => Role::Operator,
-        false => Role::Partner,
+fn role_of(key: &ApiKey) -> Role {
+    let plain = if key.operator {
+        Role::Operator
+    } else {
+        Role::Partner
     };
+    let named = key
+        .access
+        .as_ref()
+        .and_then(|access| Role::of(access.role()));
+    named.unwrap_or(plain)
+}
+
+fn key_view(key: &ApiKey) -> KeyView {
     let access = key.access.clone().unwrap_or_default();
-    let role = Role::of(access.role()).unwrap_or(plain);
+    let role = role_of(key);
     let at = |ms: u64| (ms != 0).then(|| moment_text(ms));
     KeyView {
         key_id: key.key_id.clone(),

@@ -8,15 +8,15 @@ use cluster::types::NodeId;
 use domain::ids::{BuyerId, ChannelId, HoldId, OrderId, PartnerId, SaleId};
 
 use super::Admin;
-use crate::http::api::{Answer, Search};
+use crate::http::api::{Answer, Operator, Search};
 use crate::http::problem::{Problem, Reason};
 use crate::http::views::{HoldPage, HoldRow, OrderPage, OrderRow, id_text, key_text, moment_text};
 use index::{Index, Kind, Page, Query, QueryFault, Row, RowState};
 
 impl Admin {
-    pub async fn find_orders(&self, search: Search) -> Answer<OrderPage> {
-        let elsewhere = self.elsewhere_of(&search);
-        let page = self.search(Kind::Orders, search).await?;
+    pub async fn find_orders(&self, search: Search, by: &Operator) -> Answer<OrderPage> {
+        let elsewhere = self.elsewhere_of(&search, by);
+        let page = self.search(Kind::Orders, search, by).await?;
         Ok(OrderPage {
             orders: page.rows.iter().map(order_row).collect(),
             next_page: page.next_page_token,
@@ -25,9 +25,9 @@ impl Admin {
         })
     }
 
-    pub async fn find_holds(&self, search: Search) -> Answer<HoldPage> {
-        let elsewhere = self.elsewhere_of(&search);
-        let page = self.search(Kind::Holds, search).await?;
+    pub async fn find_holds(&self, search: Search, by: &Operator) -> Answer<HoldPage> {
+        let elsewhere = self.elsewhere_of(&search, by);
+        let page = self.search(Kind::Holds, search, by).await?;
         Ok(HoldPage {
             holds: page.rows.iter().map(hold_row).collect(),
             next_page: page.next_page_token,
@@ -36,10 +36,12 @@ impl Admin {
         })
     }
 
-    pub async fn find_order(&self, order_id: u128) -> Answer<OrderRow> {
-        let page = self.find(Kind::Orders, order_id).await?;
+    pub async fn find_order(&self, order_id: u128, by: &Operator) -> Answer<OrderRow> {
+        let page = self
+            .find(Kind::Orders, order_id, self.events_of(by))
+            .await?;
         let Some(row) = page.rows.first() else {
-            let absent = absent(Reason::UnknownOrder, &page, &self.sales_elsewhere());
+            let absent = absent(Reason::UnknownOrder, &page, &self.sales_elsewhere(by));
             return Err(absent.with("order_id", id_text(order_id)).into());
         };
         Ok(OrderRow {
@@ -48,10 +50,10 @@ impl Admin {
         })
     }
 
-    pub async fn find_hold(&self, hold_id: u128) -> Answer<HoldRow> {
-        let page = self.find(Kind::Holds, hold_id).await?;
+    pub async fn find_hold(&self, hold_id: u128, by: &Operator) -> Answer<HoldRow> {
+        let page = self.find(Kind::Holds, hold_id, self.events_of(by)).await?;
         let Some(row) = page.rows.first() else {
-            let absent = absent(Reason::UnknownHold, &page, &self.sales_elsewhere());
+            let absent = absent(Reason::UnknownHold, &page, &self.sales_elsewhere(by));
             return Err(absent.with("hold_id", id_text(hold_id)).into());
         };
         Ok(HoldRow {
@@ -62,27 +64,36 @@ impl Admin {
 
     /// Returns whose hold it is or was, if this node's index knows it.
     pub(super) async fn placed_by(&self, hold: HoldId) -> Option<(PartnerId, ChannelId)> {
-        let page = self.find(Kind::Holds, hold.0).await.ok()?;
+        let page = self.find(Kind::Holds, hold.0, None).await.ok()?;
         page.rows.first().map(|row| (row.partner, row.channel))
     }
 
     /// Sales whose orders are in other nodes' indexes only.
-    fn sales_elsewhere(&self) -> Elsewhere {
+    fn sales_elsewhere(&self, by: &Operator) -> Elsewhere {
         let map = self.parts.cluster.map();
-        elsewhere(&map, self.parts.cluster.node_id())
+        elsewhere(&map, self.parts.cluster.node_id(), by.organiser.as_deref())
     }
 
     /// A search in one event is answered where that event is.
-    fn elsewhere_of(&self, search: &Search) -> usize {
+    fn elsewhere_of(&self, search: &Search, by: &Operator) -> usize {
         match search.event {
             Some(_) => 0,
-            None => self.sales_elsewhere().sales,
+            None => self.sales_elsewhere(by).sales,
         }
     }
 
-    async fn find(&self, kind: Kind, id: u128) -> Answer<Page> {
+    /// Returns the events of the caller's organiser; `None` for callers who may know of all.
+    fn events_of(&self, by: &Operator) -> Option<BTreeSet<SaleId>> {
+        let own = by.organiser.as_deref()?;
+        let map = self.parts.cluster.map();
+        let sales = map.sales.values().filter(|sale| sale.organiser == own);
+        Some(sales.map(|sale| SaleId(sale.sale_id)).collect())
+    }
+
+    async fn find(&self, kind: Kind, id: u128, among: Option<BTreeSet<SaleId>>) -> Answer<Page> {
         let query = Query {
             kind,
+            among,
             id: Some(id),
             limit: 1,
             ..Query::default()
@@ -90,7 +101,7 @@ impl Admin {
         Ok(self.ask(query).await?)
     }
 
-    async fn search(&self, kind: Kind, search: Search) -> Answer<Page> {
+    async fn search(&self, kind: Kind, search: Search, by: &Operator) -> Answer<Page> {
         let Search {
             event,
             partner,
@@ -102,12 +113,16 @@ impl Admin {
             page_size,
         } = search;
         if let Some(event_id) = event {
+            if let Some(own) = &by.organiser {
+                self.must_be_of(event_id, own)?;
+            }
             // A sale without a replica here is in another node's index.
             self.replica(event_id)?;
         }
         let query = Query {
             kind,
             event: event.map(SaleId),
+            among: self.events_of(by),
             partner: partner.map(PartnerId),
             buyer: buyer.map(BuyerId),
             states: state.as_deref().map(states).unwrap_or_default(),
@@ -151,12 +166,13 @@ struct Elsewhere {
     nodes: BTreeSet<NodeId>,
 }
 
-fn elsewhere(map: &Map, here: NodeId) -> Elsewhere {
+fn elsewhere(map: &Map, here: NodeId, organiser: Option<&str>) -> Elsewhere {
     let mut elsewhere = Elsewhere::default();
     for sale in map.sales.values() {
         // What was only reserved has no orders.
         let group = map.groups.get(&sale.group);
         if let Some(group) = group
+            && organiser.is_none_or(|own| own == sale.organiser)
             && sale.state != SaleState::Reserved
             && !group.replicas.contains(&here)
         {
@@ -302,11 +318,12 @@ mod tests {
             map.sales.insert(sale_id, sale(sale_id, group, state));
         }
         let of = |node| {
-            let Elsewhere { sales, nodes } = elsewhere(&map, node);
+            let Elsewhere { sales, nodes } = elsewhere(&map, node, None);
             (sales, Vec::from_iter(nodes))
         };
         assert_eq!(of(1), (2, vec![4]));
         assert_eq!(of(2), (0, vec![]));
         assert_eq!(of(4), (1, vec![1]));
+        assert_eq!(elsewhere(&map, 1, Some("Circus")).sales, 0);
     }
 }

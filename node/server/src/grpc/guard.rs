@@ -1,0 +1,85 @@
+//! Checks who calls an rpc against its policy, before a byte of the message is read: a caller without a key can
+//! make the node neither wait nor buffer. Services find the [`Caller`] among the request's extensions.
+
+use std::future::{Ready, ready};
+use std::task::{Context, Poll};
+
+use cluster::components::Certified;
+use futures::future::Either;
+use tonic::Status;
+use tonic::codegen::http;
+use tower::{Layer, Service};
+
+use super::metrics::Method;
+use super::policy::{Policy, Scope};
+use super::status;
+use crate::access::{Caller, Door, Refused};
+
+/// Identifies a caller by key or token, or else by the certificate of the connection.
+pub fn identify<B>(door: &Door, request: &http::Request<B>) -> Result<Caller, Refused> {
+    let shown = request.headers().get(http::header::AUTHORIZATION);
+    match (shown, request.extensions().get()) {
+        (None, Some(Certified::Key(key_id))) => door.certified_partner(key_id),
+        _ => door.partner(shown.and_then(|value| value.to_str().ok())),
+    }
+}
+
+fn admit<B>(door: &Door, request: &http::Request<B>, policy: Policy) -> Result<Caller, Status> {
+    let caller = identify(door, request).map_err(status::unauthenticated)?;
+    if !caller.role.may(policy.right) {
+        let (right, role) = (policy.right, caller.role);
+        return Err(status::forbidden(&format!(
+            "this needs {right}, which is not for the role {role}"
+        )));
+    }
+    if policy.scope == Scope::Cluster && caller.organiser.is_some() {
+        return Err(status::forbidden(
+            "this rpc serves events of all organisers, and this key is for one: use the unary calls",
+        ));
+    }
+    Ok(caller)
+}
+
+#[derive(Clone)]
+pub struct Guard(pub Door);
+
+impl<S> Layer<S> for Guard {
+    type Service = Guarded<S>;
+
+    fn layer(&self, inner: S) -> Guarded<S> {
+        Guarded {
+            inner,
+            door: self.0.clone(),
+        }
+    }
+}
+
+#[derive(Clone)]
+pub struct Guarded<S> {
+    inner: S,
+    door: Door,
+}
+
+impl<S, Q, B> Service<http::Request<Q>> for Guarded<S>
+where
+    S: Service<http::Request<Q>, Response = http::Response<B>>,
+    B: Default,
+{
+    type Response = S::Response;
+    type Error = S::Error;
+    type Future = Either<S::Future, Ready<Result<S::Response, S::Error>>>;
+
+    fn poll_ready(&mut self, cx: &mut Context<'_>) -> Poll<Result<(), S::Error>> {
+        self.inner.poll_ready(cx)
+    }
+
+    fn call(&mut self, mut request: http::Request<Q>) -> Self::Future {
+        if let Some(policy) = Method::of(request.uri().path()).policy() {
+            match admit(&self.door, &request, policy) {
+                Ok(caller) => request.extensions_mut().insert(caller),
+                Err(refused) => return Either::Right(ready(Ok(refused.into_http()))),
+            };
+        }
+        Either::Left(self.inner.call(request))
+    }
+}

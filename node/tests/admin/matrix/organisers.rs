@@ -1,0 +1,99 @@
+//! Two organisers on one cluster: the contents of answers that both may ask for, and the keys that they manage.
+
+use proto::channel::v1 as pb;
+use serde_json::{Value, json};
+
+use super::house::{House, OTHERS, OURS, best, id, id_text};
+use crate::ask::until;
+
+#[test]
+fn lists_searches_and_recommendations_name_nothing_of_another_organiser() {
+    let mut house = House::start();
+    let (_, key) = house.key(json!({ "role": "organiser", "organiser": OURS }));
+    let (_, counter) =
+        house.key(json!({ "role": "box-office", "organiser": OURS, "partner_id": 1 }));
+    house.key(json!({ "role": "scanner", "organiser": OTHERS }));
+    let [ours, theirs, unrelated] = [OURS, OTHERS, OTHERS].map(|organiser| house.event(organiser));
+    for event in [ours, theirs, unrelated] {
+        house.put_on_sale(event);
+    }
+    // The same ten people buy both, the other organiser's first.
+    let mut last = id();
+    for _ in 0..10 {
+        let buyer = id();
+        house.order(best(unrelated, 1));
+        for event in [theirs, ours] {
+            last = house.order(pb::PlaceHoldRequest {
+                buyer: buyer.clone(),
+                ..best(event, 1)
+            });
+        }
+    }
+    until("the index has all orders", || {
+        let orders = house.done("GET", "/v1/orders", "");
+        (orders["orders"].as_array()?.len() == 30).then_some(())
+    });
+    let get = |path: &str| house.ask(&key, "GET", path, "");
+    let names_others = |text: String| text.contains(OTHERS) || text.contains(&theirs.to_string());
+    let recommendations = format!("/v1/events/{ours}/recommendations");
+    for path in [
+        "/v1/events",
+        "/v1/keys",
+        "/v1/orders",
+        "/v1/holds",
+        &recommendations,
+    ] {
+        assert!(
+            names_others(house.done("GET", path, "").to_string()),
+            "{path}"
+        );
+        let seen = get(path);
+        assert_eq!(seen.status, 200, "{path}");
+        assert!(!names_others(seen.text()), "{path}: {}", seen.text());
+    }
+    let page = get("/v1/orders?page_size=10").json();
+    assert_eq!(
+        page["orders"][9]["order_id"],
+        id_text(&last),
+        "a page is full of their own"
+    );
+    assert_eq!(page["next_page"], Value::Null);
+    assert_eq!(
+        get(&format!("/v1/orders?event={theirs}")).problem(),
+        "UNKNOWN_EVENT"
+    );
+
+    let listed: Result<pb::ListEventsResponse, _> = house.rpc(
+        Some(&format!("Bearer {counter}")),
+        "list_events",
+        pb::ListEventsRequest {
+            page_size: 1,
+            ..Default::default()
+        },
+    );
+    let listed = listed.expect("is listed");
+    assert_eq!(
+        (listed.events[0].event_id, &*listed.next_page_token),
+        (ours, "")
+    );
+}
+
+#[test]
+fn an_organiser_neither_outlives_their_key_nor_dismisses_their_auditor() {
+    let mut house = House::start();
+    let (_, key) = house
+        .key(json!({ "role": "organiser", "organiser": OURS, "until": "2098-01-01T00:00:00Z" }));
+    let (auditor, _) = house.key(json!({ "role": "auditor", "organiser": OURS }));
+    let make = |until: Option<&str>| {
+        let body = json!({ "role": "organiser", "organiser": OURS, "from": "2030-01-01T00:00:00Z", "until": until });
+        house
+            .ask(&key, "POST", "/v1/keys", &body.to_string())
+            .status
+    };
+    assert_eq!(make(None), 403);
+    assert_eq!(make(Some("2099-01-01T00:00:00Z")), 403);
+    assert_eq!(make(Some("2029-01-01T00:00:00Z")), 400);
+    assert_eq!(make(Some("2098-01-01T00:00:00Z")), 201);
+    let revoked = house.ask(&key, "DELETE", &format!("/v1/keys/{auditor}"), "");
+    assert_eq!(revoked.problem(), "FORBIDDEN");
+}

@@ -1,0 +1,200 @@
+//! The HTTP routes as rows of the matrix, each with a request that succeeds.
+
+use onsale::http::Policy;
+use serde_json::{Value, json};
+
+use super::credentials::Credential;
+use super::house::{House, OTHERS, OURS, PRICES, ROOM, best, fresh, id, id_text};
+use super::{DONE, Row, Sample};
+use crate::HALL;
+use crate::ask::Asked;
+
+/// Replaces the keys that sign the cluster's tokens.
+pub const ENDS_TOKENS: &str = "POST /v1/pass-keys";
+
+const SEAT: &str = r#"{"seats": [{"section": 0, "seat": 3}]}"#;
+const SCANNER: &str = r#"{"role": "scanner", "organiser": "Opera"}"#;
+
+struct Route {
+    method: &'static str,
+    path: &'static str,
+    policy: Policy,
+}
+
+pub fn rows() -> impl Iterator<Item = Box<dyn Row>> {
+    let route = |(method, path, policy): (String, _, _)| Route {
+        method: method.leak(),
+        path,
+        policy,
+    };
+    let mut routes: Vec<_> = onsale::http::policies().into_iter().map(route).collect();
+    // Nodes that are taken in and never start would hold up an upgrade.
+    routes.sort_by_key(|route| {
+        (
+            route.name() == ENDS_TOKENS,
+            route.path.starts_with("/v1/nodes"),
+        )
+    });
+    routes.into_iter().map(|route| Box::new(route) as _)
+}
+
+impl Row for Route {
+    fn name(&self) -> String {
+        format!("{} {}", self.method, self.path)
+    }
+
+    fn refusal(&self, credential: &Credential) -> Option<&'static str> {
+        let names_event = self.path.contains("{event_id}");
+        let is_stranger = credential.organiser == Some(OTHERS);
+        let is_for_cluster = !names_event && !self.policy.knows_organisers;
+        if credential.role.is_none() {
+            return Some("401 UNAUTHENTICATED");
+        } else if is_stranger && names_event {
+            return Some("404 UNKNOWN_EVENT");
+        } else if !credential.may(self.policy.right.name())
+            || (is_for_cluster && credential.organiser.is_some())
+        {
+            return Some("403 FORBIDDEN");
+        }
+        match (self.method, self.path) {
+            _ if !is_stranger => None,
+            ("POST", "/v1/events" | "/v1/keys") => Some("403 FORBIDDEN"),
+            (_, "/v1/orders/{order_id}") => Some("404 UNKNOWN_ORDER"),
+            (_, "/v1/holds/{hold_id}") => Some("404 UNKNOWN_HOLD"),
+            (_, "/v1/keys/{key_id}") => Some("404 UNKNOWN_KEY"),
+            // Lists: `organisers.rs` looks into them.
+            _ => None,
+        }
+    }
+
+    fn is_repeatable(&self) -> bool {
+        self.method == "GET" || self.tail() == "/price-proposals"
+    }
+
+    fn sample<'a>(&self, house: &'a House) -> Sample<'a> {
+        let (method, path, body) = (self.method, self.filled_path(house), self.body());
+        Box::new(move |credential| {
+            let mut asked = Asked::nobody(method, &path).body(&body);
+            if let Some(shown) = &credential.shows {
+                asked = asked.header("authorization", shown);
+            }
+            // The body of a feed never ends.
+            let mut answer = asked.begin(&house.local.nodes()[0].http_address);
+            if answer.status().is_success() {
+                return DONE.into();
+            }
+            let text = answer.body_mut().read_to_string().expect("has a body");
+            house.has_no_secret(&text);
+            let problem: Value = serde_json::from_str(&text).expect("is JSON");
+            format!(
+                "{} {}",
+                answer.status().as_u16(),
+                problem["reason"].as_str().expect("has one")
+            )
+        })
+    }
+}
+
+/// Describes a node that never starts.
+fn absent_node(id: u64) -> Value {
+    let [peer, partner, http] =
+        [1, 2, 3].map(|port| format!("127.1.{}.{}:{port}", id / 250, id % 250 + 1));
+    json!({ "node_id": id, "peer_address": peer, "partner_address": partner, "http_address": http })
+}
+
+impl Route {
+    fn tail(&self) -> &'static str {
+        self.path
+            .strip_prefix("/v1/events/{event_id}")
+            .unwrap_or(self.path)
+    }
+
+    /// Makes what the path names.
+    fn filled_path(&self, house: &House) -> String {
+        let event = std::cell::LazyCell::new(|| self.event(house));
+        let parts = self.path.split('/').map(|part| match part {
+            "{event_id}" => event.to_string(),
+            "{order_id}" => id_text(&house.order(best(*event, 1))),
+            "{hold_id}" => id_text(&house.hold(best(*event, 1)).hold_id),
+            "{key_id}" => house.done("POST", "/v1/keys", SCANNER)["key_id"]
+                .as_str()
+                .expect("is text")
+                .into(),
+            "{node_id}" if self.method == "DELETE" || self.path.ends_with("/drain") => {
+                let node = fresh();
+                house.done("POST", "/v1/nodes", &absent_node(node).to_string());
+                if self.method == "DELETE" {
+                    house.done("POST", &format!("/v1/nodes/{node}/drain"), "");
+                }
+                node.to_string()
+            }
+            "{node_id}" | "{group_id}" => "1".into(),
+            word => word.into(),
+        });
+        let query = match (self.method, self.tail()) {
+            ("POST", "/v1/events") => "?name=New&test_mode=true&dedupe=true&organiser=Opera",
+            ("GET", "/changes") => "?from=0",
+            _ => "",
+        };
+        parts.collect::<Vec<_>>().join("/") + query
+    }
+
+    /// Makes an event, and brings it to where the request fits.
+    fn event(&self, house: &House) -> u64 {
+        let event = house.event(OURS);
+        let post =
+            |verb, body| drop(house.done("POST", &format!("/v1/events/{event}/{verb}"), body));
+        match (self.method, self.tail()) {
+            (_, "" | "/open") | ("POST", "/queue") => {}
+            (_, "/queue" | "/queue/times" | "/queue/removals") => house.fill_lobby(event, ROOM),
+            (_, "/queue/evidence") => house.fill_lobby(event, ROOM),
+            (_, "/queue/beacon") => {
+                house.fill_lobby(event, &ROOM.replace('}', r#", "beacon": true}"#))
+            }
+            _ => house.put_on_sale(event),
+        }
+        match self.tail() {
+            "/resume" => post("pause", ""),
+            "/reopen" => post("close", ""),
+            "/unblock" => post("block", SEAT),
+            "/queue/evidence" | "/queue/beacon" => house.close_lobby(event),
+            _ => {}
+        }
+        event
+    }
+
+    fn body(&self) -> String {
+        let body = match (self.method, self.tail()) {
+            ("GET" | "DELETE", _) => return String::new(),
+            (_, "/v1/events") => return HALL.into(),
+            (_, "/block" | "/unblock") => return SEAT.into(),
+            ("POST", "/queue") | (_, "/queue/times") => return ROOM.into(),
+            (_, "/prices") => return PRICES.into(),
+            (_, "/v1/keys") => return SCANNER.into(),
+            (_, "") => json!({ "venue": "Arena" }),
+            (_, "/note") => json!({ "note": "Doors at seven" }),
+            (_, "/rules") => json!({ "buyer_limit": 6 }),
+            (_, "/queue") => json!({ "paused": true, "closed": false, "hold_ms": 0 }),
+            (_, "/queue/beacon") => json!({ "beacon": "ab".repeat(32) }),
+            (_, "/queue/trust") => json!({ "partner_id": 1 }),
+            (_, "/queue/removals") => json!({ "visitor": "1001", "reason": 1 }),
+            (_, "/tickets/check") => json!({ "code": "x" }),
+            (_, "/price-proposals") => {
+                json!({ "categories": [{ "name": "Front", "price": 30, "floor": 20, "cap": 40, "step": 1 }] })
+            }
+            (_, "/price-decisions") => json!({ "proposal_id": id_text(&id()), "approve": true }),
+            (_, "/payments/{order_id}/refund") => json!({ "charge": "ch_1" }),
+            (_, "/v1/partners") => json!({ "name": "Shop" }),
+            (_, "/v1/nodes") => absent_node(9),
+            (_, "/v1/nodes/{node_id}/replace") => json!({}),
+            (_, "/v1/nodes/{node_id}/log-filter") => json!({ "filter": "info,onsale=trace" }),
+            (_, "/v1/nodes/{node_id}/sampling") => json!({ "ratio": 1.0 }),
+            (_, "/v1/groups/{group_id}/transfer") => json!({ "to": 1 }),
+            (_, "/v1/invitations") => {
+                json!({ "id": format!("{:032x}", fresh()), "sealed": "AAAA" })
+            }
+            _ => return String::new(),
+        };
+        body.to_string()
+    }
+}

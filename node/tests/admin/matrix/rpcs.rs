@@ -1,0 +1,154 @@
+//! The partners' rpcs as rows of the matrix, each with a request that succeeds.
+
+use onsale::grpc::policy::{POLICIES, Policy, Scope};
+use proto::channel::v1 as pb;
+use tonic::Code;
+use tonic_types::StatusExt as _;
+
+use super::credentials::Credential;
+use super::house::{House, OTHERS, OURS, ROOM, VISITOR, best, id};
+use super::{DONE, Row, Sample};
+
+struct Rpc {
+    method: proto::Method,
+    policy: Policy,
+}
+
+pub fn rows() -> impl Iterator<Item = Box<dyn Row>> {
+    let rpcs = proto::PARTNER_METHODS.into_iter().zip(POLICIES);
+    rpcs.map(|(method, policy)| Box::new(Rpc { method, policy }) as _)
+}
+
+fn sending<'a>(
+    house: &'a House,
+    label: &'static str,
+    message: impl prost::Message + Clone + 'static,
+) -> Sample<'a> {
+    Box::new(move |credential| {
+        let Err(status) = house.rpc::<_, ()>(credential.shows.as_deref(), label, message.clone())
+        else {
+            return DONE.into();
+        };
+        house.has_no_secret(&format!("{status:?}"));
+        let reason = status
+            .get_details_error_info()
+            .expect("has a reason")
+            .reason;
+        match status.code() {
+            Code::Unauthenticated => "Unauthenticated".into(),
+            code => format!("{code:?} {reason}"),
+        }
+    })
+}
+
+impl Row for Rpc {
+    fn name(&self) -> String {
+        self.method.path.into()
+    }
+
+    fn refusal(&self, credential: &Credential) -> Option<&'static str> {
+        match (self.policy.scope, credential.organiser) {
+            _ if !credential.may(self.policy.right.name()) => Some("Unauthenticated"),
+            (Scope::Cluster, Some(_)) => Some("PermissionDenied FORBIDDEN"),
+            (Scope::Event, Some(OTHERS)) => Some("NotFound UNKNOWN_EVENT"),
+            _ => None,
+        }
+    }
+
+    fn is_repeatable(&self) -> bool {
+        false
+    }
+
+    #[allow(clippy::needless_update)] // the macro cannot know which messages have further fields
+    fn sample<'a>(&self, house: &'a House) -> Sample<'a> {
+        let (label, event_id) = (self.method.label, house.event(OURS));
+        if self.method.path.contains("AdmissionService") {
+            house.fill_lobby(event_id, ROOM);
+        } else {
+            house.put_on_sale(event_id);
+        }
+        if matches!(label, "claim" | "proof") {
+            house.close_lobby(event_id);
+        }
+        let hold = || house.hold(best(event_id, 1)).hold_id;
+        let order = || house.order(best(event_id, 1));
+        let payment = || pb::StartPaymentRequest {
+            event_id,
+            idempotency_key: id(),
+            hold_id: hold(),
+            order_id: id(),
+            ..Default::default()
+        };
+        macro_rules! of_event {
+            ($message:ident $(, $field:ident: $value:expr)*) => {
+                sending(house, label, pb::$message { event_id, $($field: $value,)* ..Default::default() })
+            };
+        }
+        match label {
+            "list_events" | "list_pass_keys" | "session" => sending(house, label, ()),
+            "join" => of_event!(JoinRequest, visitor: id()),
+            "join_many" => of_event!(JoinManyRequest, visitors: vec![id()]),
+            "status" => of_event!(StatusRequest, visitor: VISITOR),
+            "status_many" => of_event!(StatusManyRequest, visitors: vec![VISITOR]),
+            "watch_place" => of_event!(WatchPlaceRequest, visitor: VISITOR),
+            "leave" => of_event!(LeaveRequest, visitor: VISITOR),
+            "claim" => of_event!(ClaimRequest, visitor: VISITOR),
+            "proof" => of_event!(ProofRequest, visitor: VISITOR),
+            "get_event" => of_event!(GetEventRequest),
+            "get_seat_map" => of_event!(GetSeatMapRequest),
+            "get_seats" => of_event!(GetSeatsRequest),
+            "watch_seats" => of_event!(WatchSeatsRequest),
+            "watch_orders" => of_event!(WatchOrdersRequest),
+            "get_price_list" => of_event!(GetPriceListRequest),
+            "quote_tickets" => {
+                let tickets = Some(pb::TicketCount {
+                    ticket_type: "adult".into(),
+                    count: 1,
+                });
+                of_event!(QuoteTicketsRequest, lines: vec![pb::QuoteLine { tickets, ..Default::default() }])
+            }
+            "place_hold" => sending(house, label, best(event_id, 1)),
+            "get_hold" => of_event!(GetHoldRequest, hold_id: hold()),
+            "extend_hold" => {
+                of_event!(ExtendHoldRequest, idempotency_key: id(), hold_id: hold(), ttl_s: 600)
+            }
+            "release_hold" => of_event!(ReleaseHoldRequest, idempotency_key: id(), hold_id: hold()),
+            "release_seats" => {
+                let held = house.hold(best(event_id, 2));
+                let one = pb::SeatRun {
+                    count: 1,
+                    ..held.seats[0]
+                };
+                of_event!(ReleaseSeatsRequest, idempotency_key: id(), hold_id: held.hold_id, seats: vec![one])
+            }
+            "confirm_hold" => {
+                of_event!(ConfirmHoldRequest, idempotency_key: id(), hold_id: hold(), payment_reference: "cash".into())
+            }
+            "get_order" => of_event!(GetOrderRequest, order_id: order()),
+            "cancel_order" => {
+                of_event!(CancelOrderRequest, idempotency_key: id(), order_id: order())
+            }
+            "get_tickets" => of_event!(GetTicketsRequest, order_id: order()),
+            "reissue_ticket" => {
+                of_event!(ReissueTicketRequest, idempotency_key: id(), order_id: order(), place: 1)
+            }
+            "buy_tickets" => {
+                let buy = pb::BuyTicketsRequest {
+                    hold: Some(best(event_id, 1)),
+                    payment_reference: "cash".into(),
+                    draw: false,
+                };
+                sending(house, label, buy)
+            }
+            "start_payment" => sending(house, label, payment()),
+            "get_payment" => {
+                let payment = payment();
+                house
+                    .as_shop("start_payment", payment.clone())
+                    .expect("begins");
+                of_event!(GetPaymentRequest, order_id: payment.order_id)
+            }
+            other => panic!("{other} needs a sample"),
+        }
+    }
+}
