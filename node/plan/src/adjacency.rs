@@ -52,9 +52,15 @@ pub(super) fn around(seats: &[Point]) -> Option<Vec<usize>> {
     }
     let pitch = pitch(nearest.into_iter())?;
     let count = seats.len() as f64;
+    // By position first, so that neither the sums nor ties of angles depend on how the seats are listed.
+    let mut ring: Vec<usize> = (0..seats.len()).collect();
+    ring.sort_by(|a, b| {
+        let (a, b) = (seats[*a], seats[*b]);
+        a.x.total_cmp(&b.x).then(a.y.total_cmp(&b.y))
+    });
     let middle = Point {
-        x: seats.iter().map(|seat| seat.x).sum::<f64>() / count,
-        y: seats.iter().map(|seat| seat.y).sum::<f64>() / count,
+        x: ring.iter().map(|at| seats[*at].x).sum::<f64>() / count,
+        y: ring.iter().map(|at| seats[*at].y).sum::<f64>() / count,
     };
     if depth(seats, middle) < pitch * TABLE_DEPTH_PITCHES {
         return None;
@@ -63,7 +69,6 @@ pub(super) fn around(seats: &[Point]) -> Option<Vec<usize>> {
         let from = seats[*index].minus(middle);
         from.y.atan2(from.x)
     };
-    let mut ring: Vec<usize> = (0..seats.len()).collect();
     ring.sort_by(|a, b| angle(a).total_cmp(&angle(b)));
     let start = ring.iter().position(|index| *index == 0)?;
     ring.rotate_left(start);
@@ -205,6 +210,18 @@ mod tests {
         assert!(around(&points(&seats)).is_some());
         seats.push((2.0, 2.0));
         assert_eq!(around(&points(&seats)), None);
+    }
+
+    #[test]
+    fn seats_in_one_direction_from_the_middle_keep_their_sequence_however_they_are_listed() {
+        let ring = |seats: [(f64, f64); 5]| {
+            let ring = around(&seats.map(|(x, y)| Point { x, y })).expect("is a table");
+            ring.into_iter().map(|at| seats[at]).collect::<Vec<_>>()
+        };
+        let mut seats = [(4.0, 0.0), (0.0, 3.0), (0.0, 5.0), (-4.0, 0.0), (0.0, -4.0)];
+        let first = ring(seats);
+        seats.swap(1, 2);
+        assert_eq!(ring(seats), first);
     }
 
     #[test]
