@@ -42,6 +42,7 @@ const PAGES: &[(&str, &str)] = pages![
     "actor-failed.md",
     "apply-lag.md",
     "calls-shed.md",
+    "certificate-ends.md",
     "disk-filling.md",
     "disk-full.md",
     "figures-stand-still.md",
