@@ -16,6 +16,7 @@ from pathlib import Path
 
 from . import draw, expressions, promql, reasons
 from .expressions import GRAFANA
+from .secured import SecuredNode
 
 NODES = 3
 SALE_MAX_S = 480
@@ -74,7 +75,7 @@ class Sale:
 class Prometheus:
     """Scrapes some nodes every second with our rules."""
 
-    def __init__(self, addresses, folder):
+    def __init__(self, addresses, folder, *jobs):
         with socket.socket() as free:
             free.bind(("127.0.0.1", 0))
             self.address = f"127.0.0.1:{free.getsockname()[1]}"
@@ -82,7 +83,7 @@ class Prometheus:
         config.write_text(json.dumps({
             "global": {"scrape_interval": "1s", "evaluation_interval": "1s"},
             "rule_files": [str(GRAFANA / "alerts" / "*.yaml")],
-            "scrape_configs": [{"job_name": "onsale", "static_configs": [{"targets": addresses}]}],
+            "scrape_configs": [{"job_name": "onsale", "static_configs": [{"targets": addresses}]}, *jobs],
         }))
         self.words = (folder / "prometheus.log").open("w")
         self.process = subprocess.Popen(
@@ -195,11 +196,12 @@ def run(onsale, pictures=None):
     """The text of a node's metrics after the sale, and what became of each expression. Where `pictures` is
     a folder, the boards are drawn there."""
     folder = Path(tempfile.mkdtemp(prefix="onsale-grafana-"))
-    sale = prometheus = None
+    sale = prometheus = secured = None
     try:
+        secured = SecuredNode(onsale, folder)
         sale = Sale(onsale, folder)
         addresses = sale.addresses()
-        prometheus = Prometheus(addresses, folder)
+        prometheus = Prometheus(addresses, folder, secured.job())
         prometheus.wait_until_up()
         begun = time.time()
         sale.wait()
@@ -216,7 +218,7 @@ def run(onsale, pictures=None):
         executed, empty, failed = execute(prometheus, begun, ended)
         return texts, (executed, empty, failed + prometheus.pages())
     finally:
-        for part in (prometheus, sale):
+        for part in (prometheus, sale, secured):
             if part is not None:
                 part.stop()
         shutil.rmtree(folder, ignore_errors=True)

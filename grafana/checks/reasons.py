@@ -12,8 +12,6 @@ MAY_BE_EMPTY = [
     ("ALERTS{", "nothing burns"),
     ("onsale_raft_snapshot_write_seconds", "a group writes a snapshot after much log, and a short sale has little"),
     ("onsale_raft_snapshot_install_seconds", "as onsale_raft_snapshot_write_seconds"),
-    ("onsale_certificate", "the nodes of the check go without TLS"),
-    ("onsale_tls_refused_total", "as onsale_certificate"),
 ]
 
 # Series that a node does not have yet when it has just started: they come with the first call.
