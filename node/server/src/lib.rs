@@ -30,6 +30,7 @@ pub mod grpc;
 pub mod http;
 pub mod observe;
 pub mod outside;
+mod price_trial;
 pub mod providers;
 pub mod recommend;
 mod refusal;

@@ -6,7 +6,7 @@ use tonic::Request;
 use tonic::transport::Endpoint;
 
 use crate::CLUSTER;
-use crate::ask::{event, get, patch, put, until};
+use crate::ask::{event, get, patch, post, put, until};
 
 const LIST: &str = "zone = \"Europe/Berlin\"\ncurrency = \"EUR\"\ntype = { id = \"adult\" }\n\
                     prices = { Front = 30, Middle = 25, Back = 20 }\n\
@@ -89,4 +89,44 @@ fn a_rule_for_a_section_that_is_not_there_is_refused_with_its_place() {
         "{detail}"
     );
     assert_eq!(list("stalls").status, 200);
+}
+
+#[test]
+fn a_list_is_checked_and_explained_without_being_put() {
+    assert_eq!(
+        post("/v1/prices/check", LIST).send(0).json()["rules"][0],
+        "matinee"
+    );
+    let broken = post("/v1/prices/check", &LIST.replace("off = 20", "off = 200")).send(0);
+    assert!(
+        broken.status >= 400 && broken.text().contains("line 8, column"),
+        "{}",
+        broken.text()
+    );
+
+    let path = format!("/v1/events/{}/prices", event("Tried"));
+    for node in 0..3 {
+        let beside = post(&format!("{path}/check"), &LIST.replace("Back", "Roof"))
+            .send(node)
+            .json();
+        assert_eq!(beside["without_price"][0], "Back", "{beside}");
+        assert_eq!(beside["not_in_plan"][0], "Roof");
+    }
+    assert_eq!(get(&path).send(0).problem(), "NO_PRICES");
+
+    let explain = |query: &str| post(&format!("/v1/prices/explain?{query}"), LIST).send(0);
+    let saturday = explain("ticket=Front:adult:2&ticket=Back&starts_at=2027-02-06T14:00:00Z");
+    assert_eq!(saturday.json()["total"], 6_400, "{}", saturday.text());
+    assert_eq!(
+        explain("ticket=Front").json()["skipped"][0]["rule"],
+        "matinee"
+    );
+    for wrong in [
+        "",
+        "tickets=Front",
+        "ticket=Roof",
+        "ticket=Front::600&ticket=Back::600",
+    ] {
+        assert_eq!(explain(wrong).problem(), "BAD_REQUEST", "{wrong}");
+    }
 }

@@ -8,10 +8,19 @@ use super::events::decided;
 use super::problem::Problem;
 use super::rows::{Rows, needs};
 use crate::access::role::Right;
+use crate::price_trial::Question;
 
 type Response = Result<HttpResponse, Problem>;
 
 pub fn rows(rows: &mut Rows) {
+    let trial = needs(Right::ManageEvents);
+    rows.post("/v1/prices/check", trial.by_organiser(), check);
+    rows.post("/v1/prices/explain", trial.by_organiser(), explain);
+    rows.post(
+        "/v1/events/{event_id}/prices/check",
+        trial,
+        check_beside_plan,
+    );
     rows.get(
         "/v1/events/{event_id}/prices",
         needs(Right::ReadEvents),
@@ -55,4 +64,47 @@ async fn put(call: Call) -> Response {
         admin.set_prices(event_id, key, &file).await
     })
     .await
+}
+
+async fn check(call: Call) -> Response {
+    let file = call.body.clone();
+    call.answer(|admin| async move { admin.check_prices(None, file).await })
+        .await
+}
+
+async fn check_beside_plan(call: Call) -> Response {
+    let (event_id, file) = (call.number("event_id")?, call.body.clone());
+    call.answer(|admin| async move { admin.check_prices(Some(event_id), file).await })
+        .await
+}
+
+async fn explain(call: Call) -> Response {
+    let (question, file) = (question(call.query()?)?, call.body.clone());
+    call.answer(|admin| async move { admin.explain_prices(question, file).await })
+        .await
+}
+
+/// Reads a query pair by pair, because `ticket` and `code` may be repeated.
+fn question(pairs: Vec<(String, String)>) -> Result<Question, Problem> {
+    let mut question = Question::default();
+    for (name, value) in pairs {
+        let no_number = |_| Problem::bad_request(format!("{name}: {value:?} is not a number"));
+        match name.as_str() {
+            "ticket" => question.tickets.push(value),
+            "code" => question.codes.push(value),
+            "at" => question.at = Some(value),
+            "starts_at" => question.starts_at = Some(value),
+            "member" => question.member = Some(value),
+            "channel" => question.channel = Some(value.parse().map_err(no_number)?),
+            "sold" => question.sold = value.parse().map_err(no_number)?,
+            "used" => question.used = value.parse().map_err(no_number)?,
+            _ => {
+                let known = "ticket, code, at, starts_at, member, channel, sold, used";
+                return Err(Problem::bad_request(format!(
+                    "query: {name:?} is none of {known}"
+                )));
+            }
+        }
+    }
+    Ok(question)
 }

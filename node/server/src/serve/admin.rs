@@ -12,6 +12,7 @@ mod log_in;
 mod members;
 mod payments;
 mod people;
+mod price_trials;
 mod prices;
 mod queue;
 mod reads;

@@ -133,6 +133,7 @@ impl Route {
         });
         let query = match (self.method, self.tail()) {
             ("POST", "/v1/events") => "?name=New&test_mode=true&dedupe=true&organiser=Opera",
+            ("POST", "/v1/prices/explain") => "?ticket=Front",
             ("GET", "/changes") => "?from=0",
             _ => "",
         };
@@ -169,7 +170,9 @@ impl Route {
             (_, "/v1/events") => return HALL.into(),
             (_, "/block" | "/unblock") => return SEAT.into(),
             ("POST", "/queue") | (_, "/queue/times") => return ROOM.into(),
-            (_, "/prices") => return PRICES.into(),
+            (_, "/prices" | "/prices/check" | "/v1/prices/check" | "/v1/prices/explain") => {
+                return PRICES.into();
+            }
             (_, "/v1/keys") => return SCANNER.into(),
             (_, "") => json!({ "venue": "Arena" }),
             (_, "/note") => json!({ "note": "Doors at seven" }),

@@ -3,9 +3,9 @@
 use comfy_table::CellAlignment;
 use prices::{Currency, Quote};
 
-use super::super::prices::Report;
 use super::with;
 use crate::http::views::Earnings;
+use crate::price_trial::Report;
 
 /// Categories against types.
 pub fn prices(report: &Report) -> String {
