@@ -141,6 +141,9 @@ impl Terms {
                     .iter()
                     .fold(0, |sum, weight| sum.saturating_add(*weight));
                 let amount = whole.saturating_sub(*price).max(0);
+                if amount == 0 {
+                    return within(stock.budget, 0);
+                }
                 share(amount, weights, rests, shares);
                 chosen
                     .iter()
@@ -149,11 +152,7 @@ impl Terms {
             }
         }
         let sum = off.iter().fold(0_i64, |sum, off| sum.saturating_add(*off));
-        // Other kinds give all or nothing: a part of "three for two" is something else.
-        match stock.budget {
-            Some(budget) if sum > budget => Err(Skip::Budget),
-            _ => Ok(sum),
-        }
+        within(stock.budget, sum)
     }
 
     /// What a percentage takes off a price: the rest is rounded to a step, halves up.
@@ -164,5 +163,13 @@ impl Terms {
         let (steps, rest) = divided(price, left_ppm, whole);
         let rounded = steps.saturating_add(i64::from(rest >= whole.saturating_sub(rest)));
         price.saturating_sub(rounded.saturating_mul(step))
+    }
+}
+
+/// Gives all of a discount or nothing: a part of "three for two" is something else.
+fn within(budget: Option<i64>, sum: i64) -> Result<i64, Skip> {
+    match budget {
+        Some(budget) if sum > budget => Err(Skip::Budget),
+        _ => Ok(sum),
     }
 }
