@@ -52,7 +52,7 @@ pub(super) fn around(seats: &[Point]) -> Option<Vec<usize>> {
     }
     let pitch = pitch(nearest.into_iter())?;
     let count = seats.len() as f64;
-    // By position first, so that neither the sums nor ties of angles depend on how the seats are listed.
+    // Sorts by position first, so that neither the sums nor ties of angles depend on how the seats are listed.
     let mut ring: Vec<usize> = (0..seats.len()).collect();
     ring.sort_by(|a, b| {
         let (a, b) = (seats[*a], seats[*b]);

@@ -138,7 +138,7 @@ impl House {
         }
         let (_, key) = self.key(json!({ "partner_id": partner }));
         all.push(credential("partner", bearer(&key), Some("partner"), None));
-        // What stands for a key: by OAuth's client credentials, and by a person's password.
+        // Tokens that stand for a key: by OAuth's client credentials, and by a person's password.
         let operator = self.local.operator_key().to_owned();
         self.secrets.push(operator);
         let (key_id, key) = self.key(json!({ "role": "sre" }));
