@@ -1,0 +1,89 @@
+//! A notice to a buyer, and its layout as plain text. The sentences are in `languages`.
+
+mod languages;
+
+use crate::text::line;
+
+/// A message to a buyer. Amounts and times are already formatted.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Notice {
+    /// A mail address or a phone number.
+    pub to: String,
+    pub name: String,
+    /// `en` or `zh`, with or without a region. Other languages get English.
+    pub language: String,
+    pub event: String,
+    pub order: String,
+    pub about: About,
+}
+
+/// The occasion of a notice.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum About {
+    Order {
+        total: String,
+        tickets: Vec<NoticeTicket>,
+    },
+    Tickets {
+        tickets: Vec<NoticeTicket>,
+    },
+    OpeningSoon {
+        at: String,
+    },
+    Refund {
+        amount: String,
+    },
+    /// The notice offers a refund until `answer_until`, unless that is empty.
+    Moved {
+        to: String,
+        answer_until: String,
+    },
+    Cancelled,
+}
+
+/// A ticket as a notice shows it.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct NoticeTicket {
+    pub place: String,
+    pub code: String,
+    /// A picture that is attached to mails unless it is empty.
+    pub svg: String,
+}
+
+pub(crate) struct Words {
+    pub subject: String,
+    pub text: String,
+    /// One line for an SMS, without the tickets.
+    pub short: String,
+}
+
+impl Notice {
+    pub(crate) fn words(&self) -> Words {
+        let phrases = languages::phrases(self);
+        let mut short = line(&phrases.news);
+        let mut text = format!("{}\n\n{short}\n", line(&phrases.greeting));
+        for (number, ticket) in (1..).zip(self.tickets()) {
+            text += &format!("\n{number}. {}\n", line(&ticket.place));
+            if !ticket.code.is_empty() {
+                text += &format!("   {}\n", line(&ticket.code));
+            }
+        }
+        if !self.order.is_empty() {
+            let order = line(&phrases.order);
+            text += &format!("\n{order}\n");
+            short += &format!(" {order}");
+        }
+        Words {
+            subject: line(&phrases.subject),
+            text,
+            short,
+        }
+    }
+
+    pub(crate) fn tickets(&self) -> &[NoticeTicket] {
+        match &self.about {
+            About::Order { tickets, .. } | About::Tickets { tickets } => tickets,
+            _ => &[],
+        }
+    }
+}

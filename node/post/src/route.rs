@@ -1,0 +1,131 @@
+//! Reads a destination's `to` and checks the keys that depend on it. Errors begin with the key.
+
+use std::path::PathBuf;
+
+use payments::signature::standard::Key;
+use ureq::http::Uri;
+
+use crate::guard::{Guard, Inside};
+use crate::smtp::{Mailbox, Security};
+use crate::{Carries, DestinationConfig};
+
+const FORMS: &str = "to: must be an address with https://, http://, smtps://, smtp:// or file:";
+
+/// The checked way to a destination.
+pub enum Route {
+    Webhook(Uri, Guard),
+    Smtp(Security, Mailbox, Guard),
+    Folder(PathBuf),
+}
+
+impl Route {
+    pub fn read(config: &DestinationConfig, inside: &Inside) -> Result<Route, String> {
+        if let Some(path) = config.to.strip_prefix("file:") {
+            return folder(config, path);
+        }
+        let uri: Uri = config.to.parse().map_err(|_| FORMS)?;
+        match uri.scheme_str() {
+            Some("https") => webhook(config, guard(&uri, 443, inside)?, uri),
+            Some("http") => webhook(config, guard(&uri, 80, inside)?, uri),
+            Some("smtps") => smtp(config, guard(&uri, 465, inside)?, &uri),
+            Some("smtp") => smtp(config, guard(&uri, 587, inside)?, &uri),
+            _ => Err(FORMS.into()),
+        }
+    }
+}
+
+fn guard(uri: &Uri, usual_port: u16, inside: &Inside) -> Result<Guard, String> {
+    let authority = uri.authority().ok_or(FORMS)?;
+    if authority.as_str().contains('@') {
+        return Err("to: must not contain a login".into());
+    }
+    let port = match authority.port_u16() {
+        None if authority.as_str() == authority.host() => usual_port,
+        None | Some(0) => return Err("to: the port must be 1 to 65535".into()),
+        Some(port) => port,
+    };
+    let host = authority.host().trim_matches(['[', ']']);
+    Guard::new(host, port, inside).map_err(|cause| format!("to: {cause}"))
+}
+
+fn webhook(config: &DestinationConfig, guard: Guard, uri: Uri) -> Result<Route, String> {
+    if uri.scheme_str() == Some("http") {
+        if !guard.is_named() {
+            return Err("to: http:// needs a host named in post.inside; use https://".into());
+        }
+        unused("http://", &[("authority", &config.authority)])?;
+    }
+    unused(
+        "a webhook",
+        &[("user", &config.user), ("from", &config.from)],
+    )?;
+    let key = Key::read(&config.secret);
+    if key.secret().is_empty() {
+        return Err("secret: a webhook needs a shared secret for its signatures".into());
+    }
+    if config.secret.starts_with("whsec_") && key.secret() == config.secret.as_bytes() {
+        return Err("secret: whsec_ must be followed by base64".into());
+    }
+    Ok(Route::Webhook(uri, guard))
+}
+
+fn smtp(config: &DestinationConfig, guard: Guard, uri: &Uri) -> Result<Route, String> {
+    if config.carries != Carries::Mail {
+        return Err("carries: must be \"mail\" for a mail server".into());
+    }
+    if uri.path().len() > 1 || uri.query().is_some() {
+        return Err("to: a mail server has only a host and a port".into());
+    }
+    if config.user.is_empty() != config.secret.is_empty() {
+        return Err("user: must be set together with secret".into());
+    }
+    let from = Mailbox::read(&config.from).ok_or("from: must be `address` or `Name <address>`")?;
+    let security = if uri.scheme_str() == Some("smtps") {
+        Security::Tls
+    } else if guard.is_named() && config.authority.is_empty() {
+        Security::Plain
+    } else {
+        Security::StartTls
+    };
+    Ok(Route::Smtp(security, from, guard))
+}
+
+fn folder(config: &DestinationConfig, path: &str) -> Result<Route, String> {
+    if path.is_empty() {
+        return Err("to: file: must be followed by a folder".into());
+    }
+    unused(
+        "a folder",
+        &[
+            ("secret", &config.secret),
+            ("user", &config.user),
+            ("from", &config.from),
+            ("authority", &config.authority),
+        ],
+    )?;
+    Ok(Route::Folder(path.into()))
+}
+
+fn unused(route: &str, keys: &[(&str, &str)]) -> Result<(), String> {
+    match keys.iter().find(|(_, value)| !value.is_empty()) {
+        Some((key, _)) => Err(format!("{key}: has no effect for {route}")),
+        None => Ok(()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_mail_server_outside_needs_starttls() {
+        let config = DestinationConfig {
+            carries: Carries::Mail,
+            to: "smtp://mail.example".into(),
+            from: "a@shop.example".into(),
+            ..Default::default()
+        };
+        let route = Route::read(&config, &Inside::default());
+        assert!(matches!(route, Ok(Route::Smtp(Security::StartTls, ..))));
+    }
+}

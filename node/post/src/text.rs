@@ -1,0 +1,39 @@
+//! Makes foreign text safe for headers, logs and file names.
+
+use ring::digest::{SHA256, digest};
+
+/// Replaces line breaks and other control characters with spaces.
+pub fn line(text: &str) -> String {
+    text.replace(
+        |c: char| c.is_control() || matches!(c, '\u{2028}' | '\u{2029}'),
+        " ",
+    )
+}
+
+/// Returns the first 200 characters as one line.
+pub fn excerpt(text: &str) -> String {
+    line(text).trim().chars().take(200).collect()
+}
+
+/// Checks that the text has 1 to `length_max` of `a-z 0-9 - _`.
+pub fn is_name(text: &str, length_max: usize) -> bool {
+    (1..=length_max).contains(&text.len())
+        && text
+            .bytes()
+            .all(|byte| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'-' | b'_'))
+}
+
+/// Returns a plain id unchanged, and `+` with a hash for any other.
+///
+/// Capitals are not plain, because some file systems ignore case.
+pub fn token(id: &str) -> String {
+    if id.len() <= 200 && id.split('.').all(|part| is_name(part, 200)) {
+        return id.to_owned();
+    }
+    let hash = digest(&SHA256, id.as_bytes());
+    let hex: String = hash.as_ref()[..20]
+        .iter()
+        .map(|byte| format!("{byte:02x}"))
+        .collect();
+    format!("+{hex}")
+}

@@ -1,0 +1,27 @@
+//! The cryptography of TLS, and the authorities that may sign a receiver's certificate.
+
+use std::sync::Arc;
+
+use rustls::RootCertStore;
+use rustls::pki_types::CertificateDer;
+use rustls::pki_types::pem::PemObject;
+
+/// Reads the authorities of a PEM file, or those of this machine if `file` is empty.
+pub fn authorities(file: &str) -> Result<Vec<CertificateDer<'static>>, String> {
+    if file.is_empty() {
+        return Ok(rustls_native_certs::load_native_certs().certs);
+    }
+    let found: Vec<_> = CertificateDer::pem_file_iter(file)
+        .and_then(Iterator::collect)
+        .map_err(|error| format!("authority: {file}: {error}"))?;
+    let (usable, _) = RootCertStore::empty().add_parsable_certificates(found.clone());
+    if usable == 0 {
+        return Err(format!("authority: {file}: has no certificate"));
+    }
+    Ok(found)
+}
+
+#[allow(deprecated, reason = "the alternative to ring needs cmake")]
+pub fn cryptography() -> Arc<rustls::crypto::CryptoProvider> {
+    Arc::new(rustls::crypto::ring::default_provider())
+}

@@ -1,0 +1,44 @@
+//! Checks of the configuration. Nothing here is opened or called.
+
+use post::Config;
+use serde_json::{Value, json};
+
+fn with(key: &str, value: Value) -> serde_json::Result<Config> {
+    let mut destination = json!({ "name": "a", "to": "https://a.example/hush", "secret": "hush" });
+    destination[key] = value;
+    serde_json::from_value(json!({ "inside": ["Printer"], "destinations": [destination] }))
+}
+
+#[test]
+fn a_fault_names_its_key_and_no_secret() {
+    for (key, value) in [
+        ("name", json!("A")),
+        ("per_s", json!(0)),
+        ("timeout_ms", json!(0)),
+        ("secret", json!("")),
+        ("secret", json!("whsec_hush!")),
+        ("user", json!("a")),
+        ("to", json!("file:")),
+        ("to", json!("ftp://a.example")),
+        ("to", json!("http://a.example")),
+        ("to", json!("https://[::1]")),
+        ("to", json!("https://a.example:99999")),
+        ("to", json!("https://a:hush@a.example")),
+    ] {
+        let config = with(key, value).unwrap();
+        let fault = config.check().unwrap_err();
+        assert!(fault.contains(&format!("].{key}: ")), "{fault}");
+        assert!(!format!("{fault} {config:?}").contains("hush"));
+    }
+}
+
+#[test]
+fn the_table_is_checked_as_a_whole() {
+    assert!(with("unknown", json!(1)).is_err());
+    let mut config = with("to", json!("http://printer")).unwrap();
+    config.check().unwrap();
+    config.destinations.push(config.destinations[0].clone());
+    assert!(config.check().unwrap_err().contains("twice"));
+    config.inside.push("10.0.0.0/33".into());
+    assert!(config.check().unwrap_err().starts_with("post.inside"));
+}

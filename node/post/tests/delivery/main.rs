@@ -1,0 +1,63 @@
+//! Delivers letters to loopback servers and folders that the tests set up.
+
+mod config;
+mod folder;
+mod server;
+mod smtp;
+mod webhook;
+
+use std::sync::Arc;
+
+use post::{
+    About, Adapter, Config, DestinationConfig, Letter, Notice, NoticeTicket, Receipt, Undelivered,
+};
+
+fn open(destination: DestinationConfig) -> Arc<dyn Adapter> {
+    open_with(&["127.0.0.1"], destination)
+}
+
+fn open_with(inside: &[&str], mut destination: DestinationConfig) -> Arc<dyn Adapter> {
+    destination.name = "test".into();
+    let config = Config {
+        inside: inside.iter().map(ToString::to_string).collect(),
+        destinations: vec![destination],
+    };
+    config.open().unwrap().remove(0).1
+}
+
+fn letter() -> Letter {
+    let ticket = NoticeTicket {
+        place: "Row 3".into(),
+        code: "CODE".into(),
+        svg: "<svg/>".into(),
+    };
+    Letter {
+        id: "order-7".into(),
+        kind: "onsale.order.placed".into(),
+        source: "/sales/1".into(),
+        subject: "7".into(),
+        at_ms: 1500,
+        sequence: 9,
+        previous: 4,
+        data: serde_json::json!({ "order": 7 }),
+        notice: Some(Notice {
+            to: "ada@buyer.example".into(),
+            name: "Ada".into(),
+            language: "fr".into(),
+            event: "Aida".into(),
+            order: "7".into(),
+            about: About::Tickets {
+                tickets: vec![ticket],
+            },
+        }),
+    }
+}
+
+#[track_caller]
+fn assert_fails(outcome: Result<Receipt, Undelivered>, kind: &str, cause: &str) {
+    let failure = outcome.unwrap_err().to_string();
+    assert!(
+        failure.starts_with(kind) && failure.contains(cause),
+        "{failure}"
+    );
+}

@@ -1,0 +1,146 @@
+//! Webhooks against receivers that work, refuse or misbehave.
+
+use std::io::{self, Read, Write};
+use std::net::TcpListener;
+use std::time::Duration;
+
+use payments::signature::standard::{Headers, Key, check};
+use post::{DestinationConfig, Undelivered};
+
+use crate::server::{Identity, endless, read_until, serve};
+use crate::{assert_fails, letter, open, open_with};
+
+const SECRET: &str = "whsec_c2VjcmV0";
+
+fn hook(port: u16) -> DestinationConfig {
+    DestinationConfig {
+        to: format!("http://127.0.0.1:{port}/hook"),
+        secret: SECRET.into(),
+        ..Default::default()
+    }
+}
+
+/// Checks the signature of each request and answers with `status`.
+fn receive(mut stream: impl Read + Write, status: &str) -> io::Result<()> {
+    loop {
+        let head = read_until(&mut stream, "\r\n\r\n")?;
+        let header = |name| {
+            head.lines()
+                .find_map(|line| line.strip_prefix(name))
+                .unwrap()
+        };
+        let mut body = vec![0; header("content-length: ").parse().unwrap()];
+        stream.read_exact(&mut body)?;
+        let headers = Headers {
+            id: header("webhook-id: "),
+            timestamp: header("webhook-timestamp: "),
+            signature: header("webhook-signature: "),
+        };
+        let now_s = jiff::Timestamp::now().as_second() as u64;
+        check(&Key::read(SECRET), headers, &body, now_s).unwrap();
+        write!(stream, "HTTP/1.1 {status}\r\ncontent-length: 18\r\n\r\n")?;
+        stream.write_all(br#"{"reference":"T1"}"#)?;
+    }
+}
+
+#[test]
+fn signed_letters_share_a_connection() {
+    let adapter = open(hook(serve(|stream| receive(stream, "200 OK"))));
+    for _ in 0..3 {
+        assert_eq!(adapter.deliver(&letter()).unwrap().reference, "T1");
+    }
+}
+
+#[test]
+fn the_status_decides_between_refused_and_later() {
+    for status in [302, 307, 400, 401, 403, 404, 408, 410, 422, 429, 500] {
+        let port = serve(move |stream| receive(stream, &format!("{status} No\r\nlocation: /b")));
+        let kind = if matches!(status, 400 | 422) {
+            "refused"
+        } else {
+            "postponed"
+        };
+        assert_fails(
+            open(hook(port)).deliver(&letter()),
+            kind,
+            &format!("HTTP {status}"),
+        );
+    }
+}
+
+#[test]
+fn a_receiver_can_ask_for_a_bounded_pause() {
+    for (value, pause_s) in [
+        ("7", Some(7)),
+        ("Fri, 01 Jan 2100 00:00:00 GMT", Some(3600)),
+        ("soon", None),
+    ] {
+        let port = serve(move |stream| receive(stream, &format!("429 No\r\nretry-after: {value}")));
+        let Err(Undelivered::Later { after, .. }) = open(hook(port)).deliver(&letter()) else {
+            panic!("{value}")
+        };
+        assert_eq!(after, pause_s.map(Duration::from_secs));
+    }
+}
+
+#[test]
+fn a_receiver_that_hangs_up_or_drips_gets_the_letter_later() {
+    assert_fails(
+        open(hook(serve(|_| Ok(())))).deliver(&letter()),
+        "postponed",
+        "",
+    );
+    for start in ["HTTP/1.1 200 OK\r\nx: ", "HTTP/1.1 200 OK\r\n\r\n"] {
+        let adapter = open(DestinationConfig {
+            timeout_ms: 200,
+            ..hook(endless(start, "x".into()))
+        });
+        assert_fails(adapter.deliver(&letter()), "postponed", "timeout");
+    }
+}
+
+#[test]
+fn an_endless_answer_is_cut_off() {
+    let port = endless("HTTP/1.1 200 OK\r\n\r\n", "x".repeat(20_000));
+    assert_eq!(open(hook(port)).deliver(&letter()).unwrap().reference, "");
+}
+
+#[test]
+fn tls_needs_a_trusted_certificate() {
+    for is_trusted in [true, false] {
+        let identity = Identity::new("localhost");
+        let authority = if is_trusted {
+            identity.authority()
+        } else {
+            String::new()
+        };
+        let port = serve(move |stream| receive(identity.wrap(stream), "200 OK"));
+        let outcome = open(DestinationConfig {
+            to: format!("https://localhost:{port}"),
+            authority,
+            ..hook(port)
+        })
+        .deliver(&letter());
+        if is_trusted {
+            outcome.unwrap();
+        } else {
+            assert_fails(outcome, "postponed", "certificate");
+        }
+    }
+}
+
+#[test]
+fn a_name_that_resolves_to_the_inside_is_not_called() {
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    listener.set_nonblocking(true).unwrap();
+    let port = listener.local_addr().unwrap().port();
+    for (scheme, mut config) in [("https", hook(port)), ("smtp", crate::smtp::relay(port))] {
+        config.to = format!("{scheme}://localhost:{port}");
+        assert_fails(
+            open_with(&[], config).deliver(&letter()),
+            "postponed",
+            "post.inside",
+        );
+    }
+    assert!(listener.accept().is_err());
+}
