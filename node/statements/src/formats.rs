@@ -1,0 +1,182 @@
+//! Recognises a table by its header and feeds its records to the provider's reader.
+
+mod alipay;
+pub mod camt;
+mod paypal;
+mod sandbox;
+mod stripe;
+mod wechat;
+mod xml;
+
+use std::io::{self, BufRead};
+
+use jiff::tz::TimeZone;
+
+use crate::table::{Cells, Splitter, Table, column};
+use crate::{Item, Options, Row, money};
+
+/// The reader of one provider's table.
+trait Format {
+    /// Returns the columns that must be present. Alternatives are separated by `|`.
+    fn columns(&self) -> &'static [&'static str];
+
+    /// Reads a title or a total. Returns false for any other record.
+    fn frame(&mut self, _: Cells<'_>, _: &mut Context<'_>) -> Result<bool, String> {
+        Ok(false)
+    }
+
+    fn row(&mut self, cells: Cells<'_>, context: &Context<'_>) -> Result<Row, String>;
+
+    /// Checks whether the file may end here.
+    fn is_complete(&self) -> bool {
+        true
+    }
+}
+
+/// The settings, the position and the output of a reader.
+pub struct Context<'a> {
+    pub zone: TimeZone,
+    pub options: &'a Options,
+    pub emit: &'a mut dyn FnMut(Item),
+    pub line: u64,
+    pub has_broken_rows: bool,
+}
+
+/// Reads a table whose header is within `start`. Returns false if no header is known.
+pub fn read(start: &str, text: &mut dyn BufRead, context: &mut Context<'_>) -> io::Result<bool> {
+    let Some(Layout {
+        mut format,
+        delimiter,
+        header,
+    }) = detect(start)?
+    else {
+        return Ok(false);
+    };
+    let mut table = Table::new(text, delimiter, header.len());
+    let mut is_below_header = false;
+    while let Some(record) = table.record()? {
+        context.line = record.line;
+        let outcome = record.cells.and_then(|values| {
+            let cells = Cells {
+                header: &header,
+                values: &values,
+            };
+            if header
+                .iter()
+                .enumerate()
+                .all(|(index, name)| column(cells.at(index)) == *name)
+            {
+                is_below_header = true;
+            } else if !values.iter().all(String::is_empty) && !format.frame(cells, context)? {
+                match cells
+                    .check_width()
+                    .and_then(|()| format.row(cells, context))
+                {
+                    Ok(row) => context.row(row),
+                    Err(cause) if is_below_header => return Err(cause),
+                    // People write titles above the header.
+                    Err(_) => {}
+                }
+            }
+            Ok(())
+        });
+        if let Err(cause) = outcome {
+            context.broken(cause, record.text);
+        }
+    }
+    if !format.is_complete() {
+        context.wrong_total("the file ends before its totals".into());
+    }
+    Ok(true)
+}
+
+struct Layout {
+    format: Box<dyn Format>,
+    delimiter: u8,
+    header: Vec<String>,
+}
+
+fn detect(start: &str) -> io::Result<Option<Layout>> {
+    for delimiter in *b",;\t|" {
+        let mut splitter = Splitter::new(delimiter);
+        for line in start.split(['\r', '\n']).take(200) {
+            let mut header: Vec<_> = splitter
+                .split(line)
+                .unwrap_or_default()
+                .iter()
+                .map(|name| column(name))
+                .collect();
+            while header.pop_if(|name| name.is_empty()).is_some() {}
+            let count = |name: &str| header.iter().filter(|known| *known == name).count();
+            let formats: [Box<dyn Format>; 5] = [
+                Box::new(sandbox::Sandbox),
+                Box::new(stripe::Stripe::new(&header)),
+                Box::<alipay::Alipay>::default(),
+                Box::<wechat::Wechat>::default(),
+                Box::<paypal::Paypal>::default(),
+            ];
+            for format in formats {
+                let columns = format.columns();
+                let missing: Vec<_> = columns
+                    .iter()
+                    .copied()
+                    .filter(|names| !names.split('|').any(|name| count(name) == 1))
+                    .collect();
+                if missing.is_empty() {
+                    return Ok(Some(Layout {
+                        format,
+                        delimiter,
+                        header,
+                    }));
+                }
+                if missing.len() * 3 <= columns.len() {
+                    return Err(io::Error::other(format!(
+                        "the header must have each of these columns once: {}",
+                        missing.join(", ")
+                    )));
+                }
+            }
+        }
+    }
+    Ok(None)
+}
+
+impl Context<'_> {
+    fn row(&mut self, row: Row) {
+        (self.emit)(Item::Row(Row {
+            line: self.line,
+            ..row
+        }));
+    }
+
+    fn broken(&mut self, cause: String, text: String) {
+        self.has_broken_rows = true;
+        (self.emit)(Item::Broken {
+            line: self.line,
+            cause,
+            text,
+        });
+    }
+
+    fn wrong_total(&mut self, cause: String) {
+        (self.emit)(Item::WrongTotal {
+            line: self.line,
+            cause,
+        });
+    }
+
+    /// Reports the first total that is wrong. Each is a name, the stated text, its decimals and the sum of the rows.
+    fn check_totals(&mut self, totals: &[(&str, &str, usize, i128)]) -> Result<(), String> {
+        for &(name, stated, decimals, sum) in totals {
+            // A broken row is missing from the sums and has been reported already.
+            if i128::from(money::parse(stated, decimals)?) != sum && !self.has_broken_rows {
+                self.wrong_total(format!(
+                    "the file gives {stated} as {name}, and its rows give {}",
+                    money::number(sum, decimals)
+                ));
+                break;
+            }
+        }
+        Ok(())
+    }
+}

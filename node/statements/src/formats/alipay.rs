@@ -1,0 +1,91 @@
+//! Reads the details of Alipay's daily bill. Its period and totals are sentences in lines that begin with `#`.
+
+use super::{Context, Format};
+use crate::table::Cells;
+use crate::{Item, Row, RowKind, time};
+
+#[derive(Default)]
+pub struct Alipay {
+    charges: Sum,
+    refunds: Sum,
+    is_complete: bool,
+}
+
+#[derive(Default)]
+struct Sum {
+    rows: i128,
+    received: i128,
+}
+
+impl Format for Alipay {
+    fn columns(&self) -> &'static [&'static str] {
+        &[
+            "支付宝交易号",
+            "商户订单号",
+            "业务类型",
+            "完成时间",
+            "订单金额(元)",
+            "商家实收(元)",
+            "服务费(元)",
+        ]
+    }
+
+    fn frame(&mut self, cells: Cells<'_>, context: &mut Context<'_>) -> Result<bool, String> {
+        let Some(text) = cells.at(0).strip_prefix('#') else {
+            return Ok(false);
+        };
+        let between = |before, after| {
+            let found = text
+                .split_once(before)
+                .and_then(|(_, rest)| rest.split_once(after));
+            found.map_or("", |(value, _)| value.trim())
+        };
+        if text.starts_with("起始日期") {
+            let (from_ms, _) = time::parse(between("起始日期：[", ']'), &time::BEIJING)?;
+            let (until_ms, _) = time::parse(between("终止日期：[", ']'), &time::BEIJING)?;
+            (context.emit)(Item::Period { from_ms, until_ms });
+        }
+        for (title, sum) in [
+            ("交易合计：", &mut self.charges),
+            ("退款合计：", &mut self.refunds),
+        ] {
+            if text.starts_with(title) {
+                self.is_complete = true;
+                let Sum { rows, received } = std::mem::take(sum);
+                context.check_totals(&[
+                    ("the number of rows", between(title, '笔'), 0, rows),
+                    ("the sum", between("共", '元'), 2, received),
+                ])?;
+            }
+        }
+        Ok(true)
+    }
+
+    fn row(&mut self, cells: Cells<'_>, _: &Context<'_>) -> Result<Row, String> {
+        let (kind, sum) = match cells.get("业务类型") {
+            "交易" => (RowKind::Charge, &mut self.charges),
+            "退款" => (RowKind::Refund, &mut self.refunds),
+            other => return Err(format!("the kind {other:?} is not known")),
+        };
+        self.is_complete = false;
+        sum.rows += 1;
+        sum.received += i128::from(cells.number("商家实收(元)", 2)?);
+        let (at_ms, offset_s) = time::parse(cells.get("完成时间"), &time::BEIJING)?;
+        Ok(Row {
+            kind,
+            reference: cells.id("商户订单号")?,
+            refund: cells.id("退款批次号/请求号")?,
+            theirs: cells.id("支付宝交易号")?,
+            at_ms,
+            offset_s,
+            amount: cells.number("订单金额(元)", 2)?,
+            fee_milli: -cells.number_or_zero("服务费(元)", 2)? * 1000,
+            currency: "CNY".into(),
+            ..Row::default()
+        })
+    }
+
+    fn is_complete(&self) -> bool {
+        self.is_complete
+    }
+}

@@ -1,0 +1,230 @@
+//! Reads a bank statement in ISO 20022 camt.053. Each transaction of a batch becomes a row.
+
+use std::collections::BTreeMap;
+use std::io::{self, BufRead};
+use std::mem::take;
+
+use super::{Context, xml};
+use crate::{Row, RowKind, money, time};
+
+/// Reads all statements of a document. Returns false if it has none.
+pub fn read(text: &mut dyn BufRead, context: &mut Context<'_>) -> io::Result<bool> {
+    let (mut statement, mut is_known) = (Statement::default(), false);
+    xml::walk(text, |path, text, line| {
+        let Some((_, path)) = path.split_once("/BkToCstmrStmt/Stmt") else {
+            return;
+        };
+        is_known = true;
+        context.line = line;
+        statement.close(path, text, context);
+    })?;
+    Ok(is_known)
+}
+
+#[derive(Default)]
+struct Statement {
+    opening: Option<i64>,
+    closing: Option<i64>,
+    decimals: usize,
+    booked: i128,
+    entry: Entry,
+    /// The balance or the transaction that is being read.
+    open: Fields,
+}
+
+#[derive(Default)]
+struct Entry {
+    fields: Fields,
+    /// The latest transaction. It waits because a lone transaction takes the entry's amount.
+    last: Option<Fields>,
+    /// The sum of the transactions that became rows.
+    batch: Option<i128>,
+}
+
+impl Statement {
+    fn close(&mut self, path: &str, text: &str, context: &mut Context<'_>) {
+        match path {
+            "" => take(self).check(context),
+            "/Bal" => {
+                if let Err(cause) = self.balance() {
+                    context.broken(cause, String::new());
+                }
+            }
+            "/Ntry" => self.booked += take(&mut self.entry).finish(context),
+            "/Ntry/NtryDtls/TxDtls" => {
+                self.open.line = context.line;
+                if let Some(earlier) = self.entry.last.replace(take(&mut self.open)) {
+                    self.entry.book_part(&earlier, context);
+                }
+            }
+            _ => {
+                if let Some(name) = path
+                    .strip_prefix("/Ntry/NtryDtls/TxDtls/")
+                    .or(path.strip_prefix("/Bal/"))
+                {
+                    self.open.add(name, text);
+                } else if let Some(name) = path.strip_prefix("/Ntry/") {
+                    self.entry.fields.add(name, text);
+                }
+            }
+        }
+    }
+
+    fn balance(&mut self) -> Result<(), String> {
+        let balance = take(&mut self.open);
+        let (amount, currency) = balance.amount(&balance)?;
+        self.decimals = money::decimals(&currency);
+        match balance.get("Tp/CdOrPrtry/Cd") {
+            "OPBD" | "PRCD" => self.opening = Some(amount),
+            "CLBD" => self.closing = Some(amount),
+            _ => {}
+        }
+        Ok(())
+    }
+
+    fn check(self, context: &mut Context<'_>) {
+        if let Some((opening, closing)) = self.opening.zip(self.closing) {
+            compare(
+                "the closing balance",
+                closing,
+                i128::from(opening) + self.booked,
+                self.decimals,
+                context,
+            );
+        }
+    }
+}
+
+fn compare(name: &str, stated: i64, sum: i128, decimals: usize, context: &mut Context<'_>) {
+    if i128::from(stated) != sum && !context.has_broken_rows {
+        let [stated, sum] = [stated.into(), sum].map(|value| money::number(value, decimals));
+        context.wrong_total(format!(
+            "the file gives {stated} as {name}, and its rows give {sum}"
+        ));
+    }
+}
+
+impl Entry {
+    fn is_booked(&self) -> bool {
+        !matches!(self.fields.get("Sts/Cd|Sts"), "PDNG" | "INFO" | "FUTR")
+    }
+
+    /// Emits the last row and returns the booked amount.
+    fn finish(mut self, context: &mut Context<'_>) -> i128 {
+        let (last, line) = (self.last.take().unwrap_or_default(), context.line);
+        if self.batch.is_none() {
+            return self.book(&last, &self.fields, context);
+        }
+        self.book_part(&last, context);
+        context.line = line;
+        match self.fields.amount(&self.fields) {
+            Ok((amount, currency)) => {
+                compare(
+                    "the sum of a batch",
+                    amount,
+                    self.batch.unwrap_or(0),
+                    money::decimals(&currency),
+                    context,
+                );
+                amount.into()
+            }
+            Err(cause) => {
+                context.broken(cause, String::new());
+                0
+            }
+        }
+    }
+
+    fn book_part(&mut self, transaction: &Fields, context: &mut Context<'_>) {
+        if self.is_booked() {
+            context.line = transaction.line;
+            let amount = self.book(transaction, transaction, context);
+            *self.batch.get_or_insert(0) += amount;
+        }
+    }
+
+    /// Emits a transaction with the amount in `priced`, and returns that amount.
+    fn book(&self, transaction: &Fields, priced: &Fields, context: &mut Context<'_>) -> i128 {
+        if !self.is_booked() {
+            return 0;
+        }
+        let reference = match transaction.get("Refs/EndToEndId") {
+            "NOTPROVIDED" => "",
+            reference => reference,
+        };
+        let hints = [
+            transaction.get("RmtInf/Strd/CdtrRefInf/Ref"),
+            transaction.get("RmtInf/Ustrd|AddtlTxInf"),
+            self.fields.get("AddtlNtryInf"),
+        ]
+        .join(" ");
+        let is_returned = matches!(self.fields.get("RvslInd"), "true" | "1");
+        match (
+            priced.amount(&self.fields),
+            time::parse(self.fields.get("BookgDt/Dt|BookgDt/DtTm"), &context.zone),
+        ) {
+            (Ok((amount, currency)), Ok((at_ms, offset_s))) => {
+                context.row(Row {
+                    kind: if is_returned {
+                        RowKind::Returned
+                    } else {
+                        RowKind::Bank
+                    },
+                    reference: reference.into(),
+                    theirs: self.fields.get("AcctSvcrRef").into(),
+                    hints: hints.trim().into(),
+                    at_ms,
+                    offset_s,
+                    amount,
+                    currency,
+                    ..Row::default()
+                });
+                amount.into()
+            }
+            (Err(cause), _) | (_, Err(cause)) => {
+                context.broken(cause, format!("{reference} {hints}"));
+                0
+            }
+        }
+    }
+}
+
+/// The texts below an element, by path. Repeated elements are joined with a space.
+#[derive(Default)]
+struct Fields {
+    line: u64,
+    texts: BTreeMap<String, String>,
+}
+
+impl Fields {
+    fn add(&mut self, path: &str, text: &str) {
+        if !text.is_empty() {
+            self.texts
+                .entry(path.into())
+                .or_default()
+                .extend([text, " "]);
+        }
+    }
+
+    /// Returns the first text found. Paths are separated by `|`.
+    fn get(&self, paths: &str) -> &str {
+        paths
+            .split('|')
+            .find_map(|path| self.texts.get(path))
+            .map_or("", |text| text.trim_end())
+    }
+
+    /// Returns the signed amount and its currency. Version 02 gives the direction only in the entry.
+    fn amount(&self, entry: &Fields) -> Result<(i64, String), String> {
+        let currency = money::currency(self.get("Amt/Ccy|AmtDtls/TxAmt/Amt/Ccy"))?;
+        let amount = money::parse(
+            self.get("Amt|AmtDtls/TxAmt/Amt"),
+            money::decimals(&currency),
+        )?;
+        match (self.get("CdtDbtInd"), entry.get("CdtDbtInd")) {
+            ("CRDT", _) | ("", "CRDT") => Ok((amount, currency)),
+            ("DBIT", _) | ("", "DBIT") => Ok((-amount, currency)),
+            (other, _) => Err(format!("the direction {other:?} is neither CRDT nor DBIT")),
+        }
+    }
+}

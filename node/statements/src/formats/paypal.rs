@@ -1,0 +1,123 @@
+//! Reads PayPal's settlement report. The first cell gives the kind of line, and amounts are unsigned minor units.
+
+use std::collections::BTreeMap;
+
+use super::{Context, Format};
+use crate::table::Cells;
+use crate::{Item, Row, RowKind, money, time};
+
+#[derive(Default)]
+pub struct Paypal {
+    /// Gross credits, gross debits, fee credits and fee debits of the section, by currency.
+    sums: BTreeMap<String, [i128; 4]>,
+    rows: i128,
+    /// False in a section that began in an earlier file. Its totals cannot be checked.
+    has_section_start: bool,
+    is_complete: bool,
+}
+
+impl Format for Paypal {
+    fn columns(&self) -> &'static [&'static str] {
+        &[
+            "ch",
+            "transaction_id",
+            "transaction_event_code",
+            "transaction_completion_date",
+            "transaction_debit_or_credit",
+            "gross_transaction_amount",
+            "gross_transaction_currency",
+            "fee_debit_or_credit",
+            "fee_amount",
+        ]
+    }
+
+    fn frame(&mut self, cells: Cells<'_>, context: &mut Context<'_>) -> Result<bool, String> {
+        match cells.at(0).to_ascii_uppercase().as_str() {
+            "SH" => {
+                *self = Self {
+                    has_section_start: true,
+                    ..Self::default()
+                };
+                let (from_ms, _) = time::parse(cells.at(1), &context.zone)?;
+                let (last_ms, _) = time::parse(cells.at(2), &context.zone)?;
+                (context.emit)(Item::Period {
+                    from_ms,
+                    until_ms: last_ms + 1000,
+                });
+            }
+            "SF" if self.has_section_start => {
+                let sums = self.sums.remove(cells.at(1)).unwrap_or_default();
+                let names = ["gross credits", "gross debits", "fee credits", "fee debits"];
+                context.check_totals(
+                    &[0, 1, 2, 3].map(|index| (names[index], cells.at(index + 2), 0, sums[index])),
+                )?;
+            }
+            "SC" if self.has_section_start => {
+                context.check_totals(&[("the number of rows", cells.at(1), 0, self.rows)])?
+            }
+            "FF" => self.is_complete = true,
+            "RH" | "FH" | "SF" | "SC" | "RF" | "RC" => {}
+            _ => return Ok(false),
+        }
+        Ok(true)
+    }
+
+    fn row(&mut self, cells: Cells<'_>, context: &Context<'_>) -> Result<Row, String> {
+        let currency = money::currency(cells.get("gross_transaction_currency"))?;
+        let amount = signed(
+            cells.number("gross_transaction_amount", 0)?,
+            cells.get("transaction_debit_or_credit"),
+        )?;
+        let fee = signed(
+            cells.number_or_zero("fee_amount", 0)?,
+            cells.get("fee_debit_or_credit"),
+        )?;
+        let fee_currency = cells.get("fee_currency");
+        if fee != 0 && !fee_currency.is_empty() && !fee_currency.eq_ignore_ascii_case(&currency) {
+            return Err(format!(
+                "the fee is in {fee_currency} and the amount in {currency}"
+            ));
+        }
+        self.rows += 1;
+        let sums = self.sums.entry(currency.clone()).or_default();
+        sums[usize::from(amount < 0)] += i128::from(amount.abs());
+        sums[2 + usize::from(fee < 0)] += i128::from(fee.abs());
+        let kind = match cells.get("transaction_event_code") {
+            "T1107" if amount > 0 => RowKind::RefundFailed,
+            "T1107" => RowKind::Refund,
+            "T1106" | "T1201" | "T1202" if amount > 0 => RowKind::DisputeWon,
+            "T1106" | "T1201" => RowKind::Dispute,
+            code if code.starts_with("T00") && amount >= 0 => RowKind::Charge,
+            code if code.starts_with("T04") => RowKind::Payout,
+            code if code.starts_with('T') => RowKind::Other,
+            code => return Err(format!("{code:?} is not an event code like T0006")),
+        };
+        let (at_ms, offset_s) =
+            time::parse(cells.get("transaction_completion_date"), &context.zone)?;
+        Ok(Row {
+            kind,
+            reference: cells.id("invoice_id")?,
+            theirs: cells.id("transaction_id")?,
+            hints: [cells.get("paypal_reference_id"), cells.get("custom_field")].join(" "),
+            at_ms,
+            offset_s,
+            amount,
+            fee_milli: -fee * 1000,
+            currency,
+            ..Row::default()
+        })
+    }
+
+    fn is_complete(&self) -> bool {
+        self.is_complete
+    }
+}
+
+fn signed(amount: i64, direction: &str) -> Result<i64, String> {
+    match direction {
+        "CR" => Ok(amount),
+        "DR" => Ok(-amount),
+        "" if amount == 0 => Ok(0),
+        _ => Err(format!("the direction {direction:?} is neither CR nor DR")),
+    }
+}

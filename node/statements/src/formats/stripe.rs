@@ -1,0 +1,101 @@
+//! Reads Stripe's itemized payout reconciliation. The user chooses its columns, and amounts are in major units.
+
+use super::{Context, Format};
+use crate::table::Cells;
+use crate::{Row, RowKind, money, table, time};
+
+pub struct Stripe {
+    /// The columns of metadata. One of them may hold our reference.
+    metadata: Vec<String>,
+}
+
+impl Stripe {
+    pub fn new(header: &[String]) -> Self {
+        Self {
+            metadata: header
+                .iter()
+                .filter(|name| name.starts_with("payment_metadata["))
+                .cloned()
+                .collect(),
+        }
+    }
+
+    fn reference(&self, cells: Cells<'_>, context: &Context<'_>) -> Result<String, String> {
+        if let Some(name) = &context.options.reference_column {
+            let name = table::column(name);
+            return if cells.header.contains(&name) {
+                cells.id(&name)
+            } else {
+                Err(format!("the header has no column {name}"))
+            };
+        }
+        match &self.metadata[..] {
+            [only] => cells.id(only),
+            _ => cells.id("payment_metadata[order]|payment_metadata[reference]"),
+        }
+    }
+}
+
+impl Format for Stripe {
+    fn columns(&self) -> &'static [&'static str] {
+        &[
+            "created_utc|created",
+            "currency",
+            "gross",
+            "fee",
+            "reporting_category",
+            "source_id|charge_id",
+        ]
+    }
+
+    fn row(&mut self, cells: Cells<'_>, context: &Context<'_>) -> Result<Row, String> {
+        let currency = money::currency(cells.get("currency"))?;
+        let decimals = money::decimals(&currency);
+        let (mut amount, mut fee) = (
+            cells.number("gross", decimals)?,
+            cells.number_or_zero("fee", decimals)?,
+        );
+        if !cells.get("net").is_empty() && cells.number("net", decimals)? != amount - fee {
+            return Err(format!(
+                "gross less fee is {}, but net is {}",
+                money::show(amount - fee, &currency),
+                cells.get("net")
+            ));
+        }
+        let kind = match cells
+            .get("reporting_category")
+            .to_ascii_lowercase()
+            .as_str()
+        {
+            "charge" => RowKind::Charge,
+            "refund" => RowKind::Refund,
+            "refund_failure" => RowKind::RefundFailed,
+            "dispute" | "charge_failure" => RowKind::Dispute,
+            "dispute_reversal" => RowKind::DisputeWon,
+            "payout" | "payout_reversal" => RowKind::Payout,
+            "fee" => {
+                (amount, fee) = (0, fee - amount);
+                RowKind::Other
+            }
+            "" => return Err("the reporting category is empty".into()),
+            _ => RowKind::Other,
+        };
+        let (at_ms, offset_s) = match cells.get("created_utc") {
+            "" => time::parse(cells.get("created"), &context.zone)?,
+            utc => time::parse(utc, &jiff::tz::TimeZone::UTC)?,
+        };
+        Ok(Row {
+            kind,
+            reference: self.reference(cells, context)?,
+            theirs: cells.id("source_id|charge_id")?,
+            hints: [cells.get("charge_id"), cells.get("payment_intent_id")].join(" "),
+            at_ms,
+            offset_s,
+            amount,
+            fee_milli: fee * 1000,
+            currency,
+            is_paid_out: !cells.get("automatic_payout_id").is_empty(),
+            ..Row::default()
+        })
+    }
+}

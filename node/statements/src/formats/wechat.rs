@@ -1,0 +1,106 @@
+//! Reads WeChat Pay's trade bill. Refunds have columns of their own, and the last two lines are totals.
+
+use super::{Context, Format};
+use crate::table::Cells;
+use crate::{Row, RowKind, money, time};
+
+/// The columns of the totals, each with the column that it sums. Older accounts use the second names.
+const TOTALS: [(&str, &str); 5] = [
+    ("应结订单总金额|总交易额", "应结订单金额|总金额"),
+    ("退款总金额|总退款金额", "退款金额"),
+    ("手续费总金额", "手续费"),
+    ("订单总金额", "订单金额"),
+    ("申请退款总金额", "申请退款金额"),
+];
+/// The order's amount comes first because the settled amount lacks some vouchers.
+const AMOUNT: &str = "订单金额|总金额|应结订单金额";
+
+#[derive(Default)]
+pub struct Wechat {
+    rows: i128,
+    sums_milli: [i128; TOTALS.len()],
+    totals_header: Option<Vec<String>>,
+    is_complete: bool,
+}
+
+impl Format for Wechat {
+    fn columns(&self) -> &'static [&'static str] {
+        &[
+            "交易时间",
+            "微信订单号",
+            "商户订单号",
+            "交易状态",
+            "货币种类",
+            "手续费",
+            AMOUNT,
+        ]
+    }
+
+    fn frame(&mut self, cells: Cells<'_>, context: &mut Context<'_>) -> Result<bool, String> {
+        if cells.at(0) == "总交易单数" {
+            self.totals_header = Some(cells.values.to_vec());
+            return Ok(true);
+        }
+        let Some(header) = self.totals_header.take() else {
+            return Ok(false);
+        };
+        let cells = Cells {
+            header: &header,
+            ..cells
+        };
+        let mut totals = vec![("the number of rows", cells.at(0), 0, self.rows)];
+        for ((name, _), sum) in TOTALS.into_iter().zip(self.sums_milli) {
+            let stated = cells.get(name);
+            // The sum of fees may be rounded to cents.
+            if !stated.is_empty() && money::parse(stated, 2) != Ok(money::round(sum)) {
+                totals.push((name, stated, 5, sum));
+            }
+        }
+        *self = Self {
+            is_complete: true,
+            ..Self::default()
+        };
+        context.check_totals(&totals).map(|()| true)
+    }
+
+    fn row(&mut self, cells: Cells<'_>, _: &Context<'_>) -> Result<Row, String> {
+        let (at_ms, offset_s) = time::parse(cells.get("交易时间"), &time::BEIJING)?;
+        self.is_complete = false;
+        self.rows += 1;
+        for ((_, name), sum) in TOTALS.into_iter().zip(&mut self.sums_milli) {
+            *sum += i128::from(cells.number_or_zero(name, 5)?);
+        }
+        let currency = money::currency(cells.get("货币种类"))?;
+        let decimals = money::decimals(&currency);
+        let row = Row {
+            reference: cells.id("商户订单号")?,
+            at_ms,
+            offset_s,
+            fee_milli: cells.number_or_zero("手续费", decimals + 3)?,
+            currency,
+            ..Row::default()
+        };
+        match cells.get("交易状态") {
+            "SUCCESS" => Ok(Row {
+                kind: RowKind::Charge,
+                theirs: cells.id("微信订单号")?,
+                amount: cells.number(AMOUNT, decimals)?,
+                ..row
+            }),
+            "REFUND" | "REVOKED" => Ok(Row {
+                kind: RowKind::Refund,
+                refund: cells.id("商户退款单号")?,
+                theirs: cells.id("微信退款单号")?,
+                hints: cells.id("微信订单号")?,
+                amount: -cells.number("申请退款金额|退款金额", decimals)?,
+                is_pending: !matches!(cells.get("退款状态"), "SUCCESS" | ""),
+                ..row
+            }),
+            other => Err(format!("the state {other:?} is not known")),
+        }
+    }
+
+    fn is_complete(&self) -> bool {
+        self.is_complete
+    }
+}

@@ -1,0 +1,34 @@
+//! Reconciles the statements of payment providers with our orders and their tickets.
+//!
+//! ```text
+//! files ─ source ─ table ─ formats ─ rows ─┐
+//!                                          ├─ join ─ compare ─ proposals ─ differences, summary
+//! orders ──────────────────────────────────┘ (spill) (coverage)
+//! ```
+//!
+//! [`reconcile()`] does all of it, and [`read`] only reads one file. The crate changes no order and calls no provider.
+
+#![forbid(unsafe_code)]
+
+mod compare;
+mod coverage;
+mod difference;
+mod formats;
+mod join;
+mod money;
+mod order;
+mod proposals;
+mod reconcile;
+mod row;
+mod source;
+mod spill;
+mod summary;
+mod table;
+mod time;
+
+pub use difference::{Difference, DifferenceKind};
+pub use order::{Kind, Movement, Order};
+pub use reconcile::{Error, Options, reconcile};
+pub use row::{Item, Row, RowKind};
+pub use source::read;
+pub use summary::Summary;

@@ -1,0 +1,108 @@
+//! Reads and prints amounts without floating point.
+
+/// Returns the decimals of a currency by ISO 4217.
+pub fn decimals(currency: &str) -> usize {
+    match currency {
+        "BIF" | "CLP" | "DJF" | "GNF" | "ISK" | "JPY" | "KMF" | "KRW" | "PYG" | "RWF" | "UGX"
+        | "UYI" | "VND" | "VUV" | "XAF" | "XOF" | "XPF" => 0,
+        "BHD" | "IQD" | "JOD" | "KWD" | "LYD" | "OMR" | "TND" => 3,
+        _ => 2,
+    }
+}
+
+pub fn currency(text: &str) -> Result<String, String> {
+    if text.len() == 3 && text.bytes().all(|byte| byte.is_ascii_alphabetic()) {
+        Ok(text.to_ascii_uppercase())
+    } else {
+        Err(format!("{text:?} is not a currency code like EUR"))
+    }
+}
+
+/// Returns a number times ten to the power of `decimals`. The result can be multiplied by 1,000 without overflow.
+pub fn parse(text: &str, decimals: usize) -> Result<i64, String> {
+    let wrong = || format!("{text:?} is not a number with at most {decimals} decimals");
+    let (sign, digits) = match text.strip_prefix(['-', '−']) {
+        Some(digits) => (-1, digits),
+        None => (1, text.strip_prefix('+').unwrap_or(text)),
+    };
+    let (whole, mut part) = digits.rsplit_once(['.', ',']).unwrap_or((digits, ""));
+    let mark = digits[whole.len()..].chars().next();
+    if part.len() == 3 && decimals < 3 && part.bytes().all(|byte| byte.is_ascii_digit()) {
+        return Err(format!(
+            "{text:?} is ambiguous: write at most {decimals} decimals and no thousands separator"
+        ));
+    }
+    part = part.trim_end_matches('0');
+    let groups =
+        whole.split(|c: char| Some(c) != mark && (c.is_whitespace() || ".,'’".contains(c)));
+    if digits.is_empty()
+        || whole.is_empty()
+        || part.len() > decimals
+        || groups.clone().skip(1).any(|group| group.len() != 3)
+    {
+        return Err(wrong());
+    }
+    let zeros = std::iter::repeat_n('0', decimals - part.len());
+    let mut value = 0;
+    for digit in groups.flat_map(str::chars).chain(part.chars()).chain(zeros) {
+        value = value * 10 + i64::from(digit.to_digit(10).ok_or_else(wrong)?);
+        if value > 1_000_000_000_000_000 {
+            return Err(format!("{text:?} is too large"));
+        }
+    }
+    Ok(sign * value)
+}
+
+/// Rounds thousandths to minor units, halves away from zero.
+pub fn round(milli: i128) -> i64 {
+    ((milli + 500 * milli.signum()) / 1000).clamp(i64::MIN.into(), i64::MAX.into()) as i64
+}
+
+pub fn show(amount: i64, currency: &str) -> String {
+    format!("{} {currency}", number(amount.into(), decimals(currency)))
+}
+
+/// Prints a result of [`parse`].
+pub fn number(value: i128, decimals: usize) -> String {
+    if decimals == 0 {
+        return value.to_string();
+    }
+    let unit = 10_i128.pow(decimals as u32);
+    let sign = if value < 0 { "-" } else { "" };
+    format!(
+        "{sign}{}.{:0decimals$}",
+        value.abs() / unit,
+        value.abs() % unit
+    )
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_number_is_read_exactly_or_refused() {
+        for text in [
+            "-1234.5",
+            "-1.234,50",
+            "-1,234.50",
+            "−1 234,5",
+            "-1234.50000",
+        ] {
+            assert_eq!(parse(text, 2), Ok(-123_450), "{text}");
+        }
+        for text in [
+            "",
+            "-",
+            "1,000",
+            "1.234.5",
+            "12,34.5",
+            "1e3",
+            "0.0001",
+            "99999999999999999999",
+        ] {
+            assert!(parse(text, 2).is_err(), "{text}");
+        }
+        assert_eq!(show(-5, "KWD"), "-0.005 KWD");
+    }
+}

@@ -1,0 +1,80 @@
+//! Our side of a reconciliation, as the caller supplies it.
+
+use serde::{Deserialize, Serialize};
+
+/// The money and the tickets under one payment reference.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Order {
+    /// Our reference as sent to the provider, or the payment reference of a partner that collects the money.
+    pub reference: String,
+    /// The number of valid tickets that this money pays for.
+    pub tickets: u32,
+    /// True if, by our books, the money still pays for tickets that cost something.
+    pub is_paid: bool,
+    /// All movements except refunds that failed.
+    pub movements: Vec<Movement>,
+}
+
+/// Money that moved, or is due to move, by our books.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Movement {
+    pub kind: Kind,
+    /// The provider's id. It may be empty.
+    pub theirs: String,
+    /// Minor units, signed as the merchant sees them.
+    pub amount: i64,
+    pub currency: String,
+    /// Unix time. A refund has the time at which it was promised or confirmed.
+    pub at_ms: u64,
+    /// False for a refund that we still owe or await.
+    pub is_done: bool,
+    /// The expected fee in minor units, positive when the provider takes it.
+    pub fee: Option<i64>,
+}
+
+/// The reason for a movement.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Kind {
+    Charge,
+    Refund,
+    Dispute,
+    DisputeWon,
+}
+
+impl Order {
+    /// Adds another order with the same reference. Shares of one charge add up.
+    pub(crate) fn merge(&mut self, other: Order) {
+        self.tickets = self.tickets.saturating_add(other.tickets);
+        self.is_paid |= other.is_paid;
+        for new in other.movements {
+            let same = self.movements.iter_mut().find(|old| {
+                [old.kind, new.kind] == [Kind::Charge; 2]
+                    && old.theirs == new.theirs
+                    && old.currency == new.currency
+            });
+            if let Some(old) = same {
+                old.amount = old.amount.saturating_add(new.amount);
+                old.fee = old.fee.zip(new.fee).map(|(a, b)| a.saturating_add(b));
+            } else {
+                self.movements.push(new);
+            }
+        }
+    }
+}
+
+impl Movement {
+    pub(crate) fn describe(&self) -> String {
+        let kind = match self.kind {
+            Kind::Charge => "charge",
+            Kind::Refund => "refund",
+            Kind::Dispute => "dispute",
+            Kind::DisputeWon => "won dispute",
+        };
+        format!(
+            "{kind} of {} at {}",
+            crate::money::show(self.amount, &self.currency),
+            crate::time::show(self.at_ms)
+        )
+    }
+}

@@ -1,0 +1,156 @@
+//! Runs a reconciliation: reads both sides, joins them and tallies the verdicts.
+
+mod tally;
+
+use std::io;
+use std::path::PathBuf;
+
+use crate::coverage::{Coverage, Days};
+use crate::join::{Entry, Join};
+use crate::{Difference, DifferenceKind, Item, Order, Row, Summary};
+use tally::Tally;
+
+/// The settings of a reconciliation.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Options {
+    /// The start of the period in Unix time. The default is the start of the statements' first day.
+    pub from_ms: Option<u64>,
+    /// The exclusive end of the period. The default is the end of the statements' last day.
+    pub until_ms: Option<u64>,
+    /// A movement this close to midnight may be in the neighbouring statement. The default is ten minutes.
+    pub grace_ms: u64,
+    /// Prefixes of our references. If any are given, a row is skipped unless it has one or belongs to a given order.
+    pub prefixes: Vec<String>,
+    /// The IANA zone of times without an offset. The default is UTC. Alipay and WeChat Pay always use Beijing time.
+    pub time_zone: Option<String>,
+    /// The column of a Stripe report that holds our reference.
+    pub reference_column: Option<String>,
+    /// The folder for temporary files. The default is the system's.
+    pub temp_dir: Option<PathBuf>,
+}
+
+impl Default for Options {
+    fn default() -> Self {
+        Self {
+            from_ms: None,
+            until_ms: None,
+            grace_ms: 600_000,
+            prefixes: Vec::new(),
+            time_zone: None,
+            reference_column: None,
+            temp_dir: None,
+        }
+    }
+}
+
+/// The reason why a reconciliation could not finish.
+#[derive(Debug, thiserror::Error)]
+pub enum Error {
+    #[error("cannot read {}: {cause}", file.display())]
+    Statement { file: PathBuf, cause: io::Error },
+    #[error("cannot read our orders: {0}")]
+    Orders(io::Error),
+    #[error("cannot use temporary files: {0}")]
+    Temporary(io::Error),
+    #[error("{0}")]
+    Options(String),
+}
+
+/// Compares statements with orders and calls `report` for each difference.
+///
+/// Neither side needs to be sorted. The same input gives the same sequence of differences. Orders are consumed before
+/// any file is read, so a connection that supplies them does not sit idle.
+pub fn reconcile(
+    files: &[PathBuf],
+    orders: impl Iterator<Item = io::Result<Order>>,
+    options: &Options,
+    mut report: impl FnMut(Difference),
+) -> Result<Summary, Error> {
+    if options
+        .until_ms
+        .is_some_and(|until_ms| until_ms <= options.from_ms.unwrap_or(0))
+    {
+        return Err(Error::Options("the period must end after it begins".into()));
+    }
+    let folder = options.temp_dir.clone().unwrap_or_else(std::env::temp_dir);
+    let mut join = Join::new(&folder).map_err(Error::Temporary)?;
+    let mut tally = Tally::new(files, options, &mut report);
+    for order in orders {
+        let mut order = order.map_err(Error::Orders)?;
+        tally.summary.orders += 1;
+        if order.reference.is_empty() {
+            order.reference = format!("order {} without a reference", tally.summary.orders);
+        }
+        for movement in &mut order.movements {
+            movement.currency.make_ascii_uppercase();
+        }
+        join.add_order(&order).map_err(Error::Temporary)?;
+    }
+    let coverage = read_all(files, options, &mut join, &mut tally)?;
+    join.run(&mut |joined| tally.add(joined, &coverage))
+        .map_err(Error::Temporary)?;
+    Ok(tally.finish(&coverage))
+}
+
+fn read_all(
+    files: &[PathBuf],
+    options: &Options,
+    join: &mut Join,
+    tally: &mut Tally<'_>,
+) -> Result<Coverage, Error> {
+    let (mut provider_days, mut bank_days) = (Days::default(), Days::default());
+    for (file, path) in files.iter().enumerate() {
+        let (mut has_period, mut has_wrong_total, mut written) = (false, false, Ok(()));
+        let mut add = |row, is_broken| {
+            if written.is_ok() {
+                written = join.add_row(&Entry {
+                    file,
+                    is_broken,
+                    row,
+                });
+            }
+        };
+        crate::read(path, options, |item| match item {
+            Item::Row(row) => {
+                tally.summary.rows += 1;
+                let days = if row.is_bank() {
+                    &mut bank_days
+                } else {
+                    &mut provider_days
+                };
+                days.add_row(&row, has_period);
+                add(row, false);
+            }
+            Item::Broken { line, cause, text } => {
+                tally.report(Difference::new(DifferenceKind::BrokenRow, cause).at(path, line));
+                add(
+                    Row {
+                        hints: text,
+                        ..Row::default()
+                    },
+                    true,
+                );
+            }
+            Item::WrongTotal { line, cause } => {
+                // One lost row spoils several totals.
+                if !std::mem::replace(&mut has_wrong_total, true) {
+                    tally.report(Difference::new(DifferenceKind::WrongTotal, cause).at(path, line));
+                }
+            }
+            Item::Period { from_ms, until_ms } => {
+                has_period = true;
+                provider_days.add_period(from_ms, until_ms);
+            }
+        })?;
+        written.map_err(Error::Temporary)?;
+    }
+    // A bank statement does not stand in for the provider's statement of that day.
+    Ok(Coverage::new(
+        if provider_days.is_empty() {
+            bank_days
+        } else {
+            provider_days
+        },
+        options,
+    ))
+}

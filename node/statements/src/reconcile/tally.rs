@@ -1,0 +1,189 @@
+//! Turns joined rows and their verdicts into differences, counts and sums.
+
+use std::collections::BTreeMap;
+use std::mem::take;
+use std::path::PathBuf;
+
+use crate::compare::{Fault, Verdict, compare};
+use crate::coverage::{Coverage, Place};
+use crate::join::{Entry, Joined};
+use crate::proposals::{Likeness, Proposals};
+use crate::{Difference, DifferenceKind, Options, Order, Row, RowKind, Summary, money, time};
+
+pub struct Tally<'a> {
+    pub summary: Summary,
+    files: &'a [PathBuf],
+    options: &'a Options,
+    report: &'a mut dyn FnMut(Difference),
+    proposals: Proposals,
+    /// The number of our movements on each missing day, and the reference of one.
+    missing_days: BTreeMap<u64, (u64, String)>,
+    fees_milli: BTreeMap<String, i128>,
+    payouts_milli: BTreeMap<String, i128>,
+}
+
+impl<'a> Tally<'a> {
+    pub fn new(
+        files: &'a [PathBuf],
+        options: &'a Options,
+        report: &'a mut dyn FnMut(Difference),
+    ) -> Self {
+        Self {
+            summary: Summary::default(),
+            files,
+            options,
+            report,
+            proposals: Proposals::default(),
+            missing_days: BTreeMap::new(),
+            fees_milli: BTreeMap::new(),
+            payouts_milli: BTreeMap::new(),
+        }
+    }
+
+    pub fn add(&mut self, joined: Joined, coverage: &Coverage) {
+        match joined {
+            Joined::Repeated => self.summary.repeated += 1,
+            Joined::Alone(entry) if entry.is_broken => {}
+            Joined::Alone(entry) => self.alone(&entry, coverage),
+            Joined::Order(order, entries) => {
+                entries.iter().for_each(|entry| self.sum(&entry.row));
+                for verdict in compare(&order, &entries, coverage) {
+                    self.verdict(&order, verdict, coverage);
+                }
+            }
+        }
+    }
+
+    pub fn report(&mut self, difference: Difference) {
+        *self.summary.differences.entry(difference.kind).or_default() += 1;
+        (self.report)(difference);
+    }
+
+    pub fn finish(mut self, coverage: &Coverage) -> Summary {
+        take(&mut self.proposals)
+            .finish()
+            .for_each(|difference| self.report(difference));
+        for (day, (count, example)) in take(&mut self.missing_days) {
+            let midnight = time::show(day * time::DAY_MS);
+            let date = midnight.trim_end_matches("T00:00:00Z");
+            let detail = format!(
+                "no statement covers {date} (our movements: {count}, for example of {example:?})"
+            );
+            self.report(Difference::new(DifferenceKind::DayMissing, detail));
+        }
+        let [fees, payouts] = [self.fees_milli, self.payouts_milli].map(|sums| {
+            sums.into_iter()
+                .filter(|(_, milli)| *milli != 0)
+                .map(|(currency, milli)| (currency, money::round(milli)))
+                .collect()
+        });
+        let period = &coverage.period;
+        Summary {
+            period_ms: (period.end != u64::MAX).then_some((period.start, period.end)),
+            fees,
+            payouts,
+            ..self.summary
+        }
+    }
+
+    fn verdict(&mut self, order: &Order, verdict: Verdict<'_>, coverage: &Coverage) {
+        let reference = &order.reference;
+        match verdict {
+            Verdict::Matched => self.summary.matched += 1,
+            Verdict::Awaited => self.summary.awaited += 1,
+            Verdict::Extra(entry, _) if self.is_outside(&entry.row) => self.skip(&entry.row),
+            Verdict::Differs(entry, fault) | Verdict::Extra(entry, fault) => {
+                self.report(self.of_row(reference, entry, fault))
+            }
+            Verdict::Tickets((kind, detail)) => {
+                self.report(Difference::new(kind, detail).about(reference, ""))
+            }
+            Verdict::Absent(_, Place::Outside) => self.summary.outside += 1,
+            Verdict::Absent(_, Place::MissingDay(day)) => {
+                self.missing_days
+                    .entry(day)
+                    .or_insert_with(|| (0, reference.clone()))
+                    .0 += 1
+            }
+            Verdict::Absent(ours, Place::Covered) => {
+                let detail = format!(
+                    "no statement has our {} (valid tickets: {})",
+                    ours.describe(),
+                    order.tickets
+                );
+                let difference = Difference::new(DifferenceKind::WithUsOnly, detail)
+                    .about(reference, &ours.theirs);
+                self.hold(
+                    (
+                        time::day(ours.at_ms, coverage.offset_s),
+                        ours.amount,
+                        ours.currency.clone(),
+                    ),
+                    difference,
+                );
+            }
+        }
+    }
+
+    fn alone(&mut self, entry: &Entry, coverage: &Coverage) {
+        let (row, prefixes) = (&entry.row, &self.options.prefixes);
+        self.sum(row);
+        let is_ours = |name: &str| prefixes.iter().any(|prefix| name.starts_with(prefix));
+        let has_prefix = is_ours(&row.reference) || (row.is_bank() && row.names().any(is_ours));
+        if self.is_outside(row) || !(has_prefix || prefixes.is_empty()) {
+            self.skip(row);
+        } else if matches!(row.kind, RowKind::Payout | RowKind::Other)
+            || (row.is_bank() && !has_prefix)
+        {
+            self.summary.unrelated += 1;
+        } else {
+            let detail = format!("the provider has a {} that fits no order", row.describe());
+            let difference = self.of_row(
+                &row.reference,
+                entry,
+                (DifferenceKind::AtProviderOnly, detail),
+            );
+            self.hold(
+                (
+                    time::day(row.at_ms, coverage.offset_s),
+                    row.amount,
+                    row.currency.clone(),
+                ),
+                difference,
+            );
+        }
+    }
+
+    fn is_outside(&self, row: &Row) -> bool {
+        !(self.options.from_ms.unwrap_or(0)..self.options.until_ms.unwrap_or(u64::MAX))
+            .contains(&row.at_ms)
+    }
+
+    fn of_row(&self, reference: &str, entry: &Entry, (kind, detail): Fault) -> Difference {
+        Difference::new(kind, detail)
+            .about(reference, &entry.row.theirs)
+            .at(&self.files[entry.file], entry.row.line)
+    }
+
+    fn hold(&mut self, likeness: Likeness, difference: Difference) {
+        if let Some(difference) = self.proposals.hold(likeness, difference) {
+            self.report(difference);
+        }
+    }
+
+    fn sum(&mut self, row: &Row) {
+        *self.fees_milli.entry(row.currency.clone()).or_default() += i128::from(row.fee_milli);
+        let paid_milli = match row.kind {
+            RowKind::Payout => -row.amount * 1000,
+            _ if row.is_paid_out => row.amount * 1000 - row.fee_milli,
+            _ => return,
+        };
+        *self.payouts_milli.entry(row.currency.clone()).or_default() += i128::from(paid_milli);
+    }
+
+    /// Counts a row as skipped and takes its fee out of the sum.
+    fn skip(&mut self, row: &Row) {
+        self.summary.skipped += 1;
+        *self.fees_milli.entry(row.currency.clone()).or_default() -= i128::from(row.fee_milli);
+    }
+}

@@ -1,0 +1,137 @@
+//! Unpacks and decodes a file, and passes the text to the reader of its format. File names decide nothing.
+
+use std::fs::File;
+use std::io::{self, BufRead, BufReader, Read};
+use std::path::Path;
+
+use encoding_rs::{Encoding, GB18030, UTF_8, UTF_16BE, UTF_16LE, WINDOWS_1252};
+use encoding_rs_io::DecodeReaderBytesBuilder;
+use jiff::tz::TimeZone;
+
+use crate::formats::{self, Context, camt};
+use crate::{Error, Item, Options};
+
+const UNKNOWN: &str = "the format is not known: expected a statement of Stripe, Alipay, WeChat Pay, PayPal or the \
+    sandbox with its header line, or camt.053";
+
+/// Reads one statement as a stream and passes each finding to `emit`.
+///
+/// Fails if the file as a whole cannot be read. A broken row is an [`Item`], and reading goes on.
+pub fn read(path: &Path, options: &Options, mut emit: impl FnMut(Item)) -> Result<(), Error> {
+    let zone = match &options.time_zone {
+        Some(name) => TimeZone::get(name).map_err(|_| {
+            Error::Options(format!("{name:?} is not a time zone like Europe/Berlin"))
+        })?,
+        None => TimeZone::UTC,
+    };
+    let mut context = Context {
+        zone,
+        options,
+        emit: &mut emit,
+        line: 0,
+        has_broken_rows: false,
+    };
+    unpack(path, &mut context).map_err(|cause| Error::Statement {
+        file: path.into(),
+        cause,
+    })
+}
+
+fn unpack(path: &Path, context: &mut Context<'_>) -> io::Result<()> {
+    let mut file = BufReader::new(File::open(path)?);
+    match file.fill_buf()? {
+        [] => Err(io::Error::other("the file is empty")),
+        [0x1f, 0x8b, ..] => decode(&mut flate2::bufread::MultiGzDecoder::new(file), context),
+        [b'P', b'K', 3, 4, ..] => unzip(file, context),
+        _ => decode(&mut file, context),
+    }
+}
+
+fn unzip(file: BufReader<File>, context: &mut Context<'_>) -> io::Result<()> {
+    let mut archive = zip::ZipArchive::new(file)?;
+    if archive.index_for_name("xl/workbook.xml").is_some() {
+        return Err(io::Error::other(
+            "this is an Excel workbook: use the provider's file, or save it as CSV",
+        ));
+    }
+    let mut statements = Vec::new();
+    for index in 0..archive.len() {
+        let member = archive.by_index(index)?;
+        let (name, ..) = encoding(member.name_raw()).decode(member.name_raw());
+        // Alipay's summary (汇总) repeats the totals of the details.
+        if member.is_file()
+            && !["汇总", "__MACOSX", ".DS_Store"]
+                .iter()
+                .any(|word| name.contains(word))
+        {
+            statements.push(index);
+        }
+    }
+    match statements[..] {
+        [index] => decode(&mut archive.by_index(index)?, context),
+        _ => Err(io::Error::other(format!(
+            "the archive holds {} files besides summaries: unpack it and name each statement",
+            statements.len()
+        ))),
+    }
+}
+
+fn decode(bytes: &mut dyn Read, context: &mut Context<'_>) -> io::Result<()> {
+    let mut head = Vec::new();
+    bytes.take(1 << 16).read_to_end(&mut head)?;
+    let encoding = encoding(&head);
+    let (start, ..) = encoding.decode(&head);
+    let text = DecodeReaderBytesBuilder::new()
+        .encoding(Some(encoding))
+        .bom_override(true)
+        .build(head.as_slice().chain(bytes));
+    let mut text = BufReader::new(text);
+    let is_known = if start.trim_start().starts_with('<') {
+        camt::read(&mut text, context)?
+    } else {
+        formats::read(&start, &mut text, context)?
+    };
+    if is_known {
+        Ok(())
+    } else {
+        Err(io::Error::other(UNKNOWN))
+    }
+}
+
+/// Guesses the encoding from the first bytes. A byte order mark overrides the guess.
+fn encoding(head: &[u8]) -> &'static Encoding {
+    let zeros = |first| {
+        head.iter()
+            .skip(first)
+            .step_by(2)
+            .filter(|byte| **byte == 0)
+            .count()
+    };
+    if zeros(0).abs_diff(zeros(1)) > head.len() / 16 {
+        return if zeros(1) > zeros(0) {
+            UTF_16LE
+        } else {
+            UTF_16BE
+        };
+    }
+    let valid: usize = head
+        .utf8_chunks()
+        .map(|chunk| chunk.valid().chars().filter(|c| !c.is_ascii()).count())
+        .sum();
+    let invalid = head
+        .utf8_chunks()
+        .filter(|chunk| !chunk.invalid().is_empty())
+        .count();
+    // One damaged byte must not change how the rest of a file is read.
+    if valid >= 4 * invalid {
+        UTF_8
+    } else if head
+        .windows(4)
+        .any(|run| run.iter().all(|byte| !byte.is_ascii()))
+    {
+        // Western text has no four accented letters in a row.
+        GB18030
+    } else {
+        WINDOWS_1252
+    }
+}

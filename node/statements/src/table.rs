@@ -1,0 +1,233 @@
+//! Cuts text into records and finds cells by the name of their column. It knows no provider.
+
+use std::collections::VecDeque;
+use std::io::{self, BufRead};
+
+use csv_core::{ReadFieldResult, Reader, ReaderBuilder};
+
+use crate::money;
+
+const LINE_BYTES_MAX: usize = 1 << 16;
+const CELL_LINES_MAX: usize = 32;
+
+/// The records of a text. A quote that never closes spoils only its own line.
+pub struct Table<'a> {
+    text: &'a mut dyn BufRead,
+    splitter: Splitter,
+    width: usize,
+    ahead: VecDeque<String>,
+    line: u64,
+}
+
+pub struct Record {
+    pub line: u64,
+    pub text: String,
+    pub cells: Result<Vec<String>, String>,
+}
+
+impl<'a> Table<'a> {
+    pub fn new(text: &'a mut dyn BufRead, delimiter: u8, width: usize) -> Self {
+        Self {
+            text,
+            splitter: Splitter::new(delimiter),
+            width,
+            ahead: VecDeque::new(),
+            line: 0,
+        }
+    }
+
+    pub fn record(&mut self) -> io::Result<Option<Record>> {
+        self.look_ahead(1)?;
+        let Some(text) = self.ahead.pop_front() else {
+            return Ok(None);
+        };
+        self.line += 1;
+        let line = self.line;
+        let cells = if text.len() >= LINE_BYTES_MAX {
+            Err("the line is longer than 64 KiB".into())
+        } else if let Some(cells) = self.splitter.split(&text) {
+            Ok(cells)
+        } else {
+            self.continued(text.clone())?
+                .ok_or_else(|| "a quote is not closed".into())
+        };
+        Ok(Some(Record { line, text, cells }))
+    }
+
+    /// Joins the following lines to an open quote, unless one of them is a whole row itself.
+    fn continued(&mut self, mut text: String) -> io::Result<Option<Vec<String>>> {
+        self.look_ahead(CELL_LINES_MAX)?;
+        for (index, next) in self.ahead.iter().enumerate() {
+            if self
+                .splitter
+                .split(next)
+                .is_some_and(|cells| cells.len() >= self.width)
+            {
+                break;
+            }
+            text.extend(["\n", next]);
+            if let Some(cells) = self.splitter.split(&text) {
+                self.ahead.drain(..=index);
+                self.line += index as u64 + 1;
+                return Ok(Some(cells));
+            }
+        }
+        Ok(None)
+    }
+
+    fn look_ahead(&mut self, lines: usize) -> io::Result<()> {
+        while self.ahead.len() < lines && !self.text.fill_buf()?.is_empty() {
+            let mut line = Vec::new();
+            loop {
+                let bytes = self.text.fill_buf()?;
+                let length = bytes
+                    .iter()
+                    .position(|byte| matches!(byte, b'\r' | b'\n'))
+                    .unwrap_or(bytes.len());
+                let end = bytes.get(length).copied();
+                line.extend_from_slice(&bytes[..length.min(LINE_BYTES_MAX - line.len())]);
+                self.text.consume(length + usize::from(end.is_some()));
+                if end == Some(b'\r') && self.text.fill_buf()?.starts_with(b"\n") {
+                    self.text.consume(1);
+                }
+                if end.is_some() || length == 0 {
+                    break;
+                }
+            }
+            self.ahead
+                .push_back(String::from_utf8_lossy(&line).into_owned());
+        }
+        Ok(())
+    }
+}
+
+/// Cuts one record into trimmed cells.
+pub struct Splitter {
+    parser: Reader,
+    delimiter: char,
+}
+
+impl Splitter {
+    pub fn new(delimiter: u8) -> Self {
+        Self {
+            parser: ReaderBuilder::new().delimiter(delimiter).build(),
+            delimiter: delimiter.into(),
+        }
+    }
+
+    /// Returns `None` if the text ends inside quotes.
+    pub fn split(&mut self, text: &str) -> Option<Vec<String>> {
+        let delimiter = self.delimiter;
+        if text.is_empty() {
+            return Some(Vec::new());
+        }
+        // WeChat Pay quotes nothing, so a quote in a name of goods is an ordinary letter.
+        if text.starts_with('`') && !text.contains(&format!("{delimiter}\"`")) {
+            return Some(at_backticks(text.split(delimiter)));
+        }
+        self.parser.reset();
+        let input = [text.as_bytes(), b"\n"].concat();
+        let (mut rest, mut cell, mut cells) = (&input[..], vec![0; input.len()], Vec::new());
+        loop {
+            let (ReadFieldResult::Field { record_end }, read, written) =
+                self.parser.read_field(rest, &mut cell)
+            else {
+                return None;
+            };
+            cells.push(
+                std::str::from_utf8(&cell[..written])
+                    .ok()?
+                    .trim()
+                    .to_owned(),
+            );
+            rest = &rest[read..];
+            if record_end {
+                if cells[0].starts_with('`') {
+                    cells = at_backticks(cells.iter().map(String::as_str));
+                }
+                return Some(cells);
+            }
+        }
+    }
+}
+
+/// Returns WeChat Pay's values. A piece without a backtick continues the value before it.
+fn at_backticks<'a>(pieces: impl Iterator<Item = &'a str>) -> Vec<String> {
+    let mut cells = Vec::<String>::new();
+    for piece in pieces.map(str::trim).filter(|piece| !piece.is_empty()) {
+        if let Some(value) = piece.strip_prefix('`') {
+            cells.push(value.into());
+        } else if let Some(last) = cells.last_mut() {
+            last.extend([",", piece]);
+        }
+    }
+    cells
+}
+
+/// Returns the name of a column in the form in which names are compared.
+pub fn column(name: &str) -> String {
+    name.to_lowercase()
+        .replace(' ', "_")
+        .replace('（', "(")
+        .replace('）', ")")
+}
+
+/// The cells of a record under their header.
+#[derive(Clone, Copy)]
+pub struct Cells<'a> {
+    pub header: &'a [String],
+    pub values: &'a [String],
+}
+
+impl<'a> Cells<'a> {
+    pub fn at(self, index: usize) -> &'a str {
+        self.values.get(index).map_or("", String::as_str)
+    }
+
+    /// Returns the cell of the first of `names` that the header has, or an empty text. Names are separated by `|`.
+    pub fn get(self, names: &str) -> &'a str {
+        let index = names
+            .split('|')
+            .find_map(|name| self.header.iter().position(|known| known == name));
+        index.map_or("", |index| self.at(index))
+    }
+
+    pub fn number(self, names: &str, decimals: usize) -> Result<i64, String> {
+        money::parse(self.get(names), decimals).map_err(|cause| format!("column {names}: {cause}"))
+    }
+
+    pub fn number_or_zero(self, names: &str, decimals: usize) -> Result<i64, String> {
+        if self.get(names).is_empty() {
+            Ok(0)
+        } else {
+            self.number(names, decimals)
+        }
+    }
+
+    /// Returns an identifier, unless saving the file has damaged it.
+    pub fn id(self, names: &str) -> Result<String, String> {
+        let id = self.get(names);
+        if id.contains('\u{fffd}') {
+            Err(format!(
+                "column {names}: {id:?} is in another encoding than the start of the file"
+            ))
+        } else if id.contains("E+") && id.replace(',', ".").parse::<f64>().is_ok() {
+            Err(format!(
+                "column {names}: a spreadsheet has rounded the id to {id}"
+            ))
+        } else {
+            Ok(id.into())
+        }
+    }
+
+    /// Checks that no cell has slipped into another column.
+    pub fn check_width(self) -> Result<(), String> {
+        let (found, expected) = (self.values.len(), self.header.len());
+        if found < expected || self.values[expected..].iter().any(|cell| !cell.is_empty()) {
+            return Err(format!(
+                "the row has {found} cells and the header has {expected}"
+            ));
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,266 @@
+//! Plants faults in sandbox statements and checks that each gives one difference of the right kind.
+
+use statements::DifferenceKind::*;
+use statements::{Difference, DifferenceKind, Kind, Movement, Options, Order, Summary, reconcile};
+
+/// 2026-09-01 12:00 UTC.
+const NOON: u64 = 1_788_264_000_000;
+const DAY: u64 = 86_400_000;
+
+fn order(name: &str, at_ms: u64) -> Order {
+    let charge = Movement {
+        kind: Kind::Charge,
+        theirs: format!("ch_{name}"),
+        amount: 5000,
+        currency: "EUR".into(),
+        at_ms,
+        is_done: true,
+        fee: Some(30),
+    };
+    Order {
+        reference: name.into(),
+        tickets: 2,
+        is_paid: true,
+        movements: vec![charge],
+    }
+}
+
+fn refunded(name: &str, amount: i64, is_done: bool) -> Order {
+    let mut order = order(name, NOON);
+    order.movements.push(Movement {
+        kind: Kind::Refund,
+        theirs: format!("ch_{name}/1"),
+        amount,
+        is_done,
+        fee: None,
+        ..order.movements[0].clone()
+    });
+    order
+}
+
+fn charge(name: &str, at_ms: u64) -> String {
+    format!("{at_ms},charge,{name},ch_{name},5000,EUR,30\n")
+}
+
+fn refund(name: &str, amount: i64) -> String {
+    let kind = if amount < 0 {
+        "refund"
+    } else {
+        "refund_failed"
+    };
+    format!("2026-09-01T13:00:00Z,{kind},{name},ch_{name}/1,{amount},EUR,0\n")
+}
+
+fn run(files: &[String], orders: &[Order], options: &Options) -> (Vec<Difference>, Summary) {
+    let folder = tempfile::tempdir().unwrap();
+    let paths: Vec<_> = (0..files.len())
+        .map(|index| folder.path().join(format!("{index}.csv")))
+        .collect();
+    for (path, rows) in paths.iter().zip(files) {
+        std::fs::write(
+            path,
+            format!("time,kind,payment,id,amount,currency,fee\n{rows}"),
+        )
+        .unwrap();
+    }
+    let mut found = Vec::new();
+    let summary = reconcile(
+        &paths,
+        orders.iter().cloned().map(Ok),
+        options,
+        |difference| found.push(difference),
+    )
+    .unwrap();
+    found.sort_by_key(|difference| difference.reference.clone());
+    (found, summary)
+}
+
+fn named(found: &[Difference]) -> Vec<(&str, DifferenceKind)> {
+    found
+        .iter()
+        .map(|one| (one.reference.as_str(), one.kind))
+        .collect()
+}
+
+#[test]
+fn ten_planted_faults_are_named_among_many_sound_payments() {
+    let mut rows = [
+        charge("a", NOON),
+        charge("c", NOON).replace("5000,EUR,30", "4000,EUR,25"),
+        charge("d", NOON).replace("EUR", "USD"),
+        charge("e", NOON).replace(",30", ",31"),
+        charge("f", NOON) + &refund("f", -100),
+        charge("g", NOON).replace("ch_g", "ch_again") + &charge("g", NOON),
+        charge("h", NOON) + &refund("h", -5000),
+        charge("i", NOON),
+        charge("j", NOON).replace("5000", "5ooo"),
+    ]
+    .concat();
+    let mut orders = ["b", "c", "d", "e", "g", "j"]
+        .map(|name| order(name, NOON))
+        .to_vec();
+    orders.extend([
+        refunded("f", -100, false),
+        refunded("h", -5000, true),
+        Order {
+            tickets: 0,
+            ..order("i", NOON)
+        },
+    ]);
+    // These are enough to reach the temporary files.
+    for number in 0..30_000 {
+        rows += &charge(&format!("n{number}"), NOON);
+        orders.push(order(&format!("n{number}"), NOON));
+    }
+    let (found, summary) = run(&[rows], &orders, &Options::default());
+    assert_eq!(
+        named(&found),
+        [
+            ("", BrokenRow),
+            ("a", AtProviderOnly),
+            ("b", WithUsOnly),
+            ("c", Amount),
+            ("d", Currency),
+            ("e", Fee),
+            ("f", State),
+            ("g", Twice),
+            ("h", TicketWithoutPayment),
+            ("i", PaymentWithoutTicket)
+        ]
+    );
+    assert!(
+        found[0]
+            .to_string()
+            .contains("0.csv:13): column amount: \"5ooo\"")
+    );
+    assert_eq!(found[1].proposal.as_deref(), Some("b, ch_b"));
+    assert_eq!(found[7].theirs, "ch_again");
+    assert_eq!((summary.rows, summary.matched), (30_011, 30_005));
+    assert_eq!(
+        serde_json::to_value(&summary).unwrap()["differences"]["with_us_only"],
+        1
+    );
+}
+
+#[test]
+fn overlap_counts_once_and_a_copy_within_a_file_is_twice() {
+    let both = charge("a", NOON) + &charge("b", NOON).repeat(2);
+    let (found, summary) = run(
+        &[charge("b", NOON), both.clone(), both],
+        &[order("a", NOON), order("b", NOON)],
+        &Options::default(),
+    );
+    assert_eq!(named(&found), [("b", Twice)]);
+    assert_eq!((summary.repeated, summary.fees["EUR"]), (4, 90));
+}
+
+#[test]
+fn a_missing_day_is_one_difference_and_the_edges_are_none() {
+    let late = NOON + DAY / 2 - 60_000;
+    let orders = [
+        order("before", NOON - DAY),
+        order("a", NOON),
+        order("late", late),
+        order("b", NOON + DAY),
+        order("c", NOON + DAY),
+        order("d", NOON + 2 * DAY),
+        order("last", late + 2 * DAY),
+    ];
+    let files = [charge("a", NOON), charge("d", NOON + 2 * DAY)];
+    let (found, summary) = run(&files, &orders, &Options::default());
+    assert_eq!(
+        (named(&found), summary.outside),
+        (vec![("", DayMissing)], 2)
+    );
+    assert!(found[0].detail.contains("2026-09-02 (our movements: 3"));
+    let (found, _) = run(
+        &files,
+        &orders,
+        &Options {
+            from_ms: Some(0),
+            ..Options::default()
+        },
+    );
+    assert_eq!(named(&found), [("", DayMissing); 2]);
+}
+
+#[test]
+fn an_empty_statement_does_not_agree_with_paid_orders() {
+    let (found, _) = run(&[String::new()], &[order("a", NOON)], &Options::default());
+    assert_eq!(named(&found), [("", DayMissing)]);
+}
+
+#[test]
+fn a_failed_refund_cancels_out_unless_we_think_it_done() {
+    let rows =
+        ["a", "b", "c"].map(|name| charge(name, NOON) + &refund(name, -100) + &refund(name, 100));
+    let (found, summary) = run(
+        &rows,
+        &[
+            order("a", NOON),
+            refunded("b", -100, true),
+            refunded("c", -100, false),
+        ],
+        &Options::default(),
+    );
+    assert_eq!((named(&found), summary.awaited), (vec![("b", State)], 1));
+}
+
+#[test]
+fn ids_find_orders_and_prefixes_skip_other_events() {
+    let rows = [
+        charge("x1", NOON).replace(",x1,", ",,"),
+        refund("x1", -100).replace(",x1,", ",typo,"),
+        charge("x2", NOON),
+        charge("y1", NOON),
+    ];
+    let (found, summary) = run(
+        &rows,
+        &[refunded("x1", -100, true)],
+        &Options {
+            prefixes: vec!["x".into()],
+            ..Options::default()
+        },
+    );
+    assert_eq!(named(&found), [("x2", AtProviderOnly)]);
+    assert_eq!(
+        (summary.matched, summary.skipped, summary.fees["EUR"]),
+        (2, 1, 60)
+    );
+}
+
+#[test]
+fn one_payment_must_cover_all_orders_that_name_it() {
+    let rows = [
+        charge("a", NOON).replace("5000,EUR,30", "10000,EUR,60"),
+        charge("b", NOON),
+    ];
+    let (found, _) = run(
+        &rows,
+        &["a", "a", "b", "b"].map(|name| order(name, NOON)),
+        &Options::default(),
+    );
+    assert_eq!(named(&found), [("b", Amount)]);
+}
+
+#[test]
+fn a_broken_row_costs_only_itself() {
+    let long = "x".repeat(100_000);
+    for (old, new, cause) in [
+        ("5000", "\"5000", "quote"),
+        (",30", "", "6 cells"),
+        ("charge", "gift", "kind"),
+        ("ch_a", "4.2E+27", "spreadsheet"),
+        ("1788264000000", "01/09/2026 12:00", "year first"),
+        ("EUR", &long, "64 KiB"),
+    ] {
+        let rows = charge("a", NOON).replace(old, new) + &charge("b", NOON);
+        let (found, summary) = run(
+            &[rows],
+            &[order("a", NOON), order("b", NOON)],
+            &Options::default(),
+        );
+        assert_eq!((named(&found), summary.matched), (vec![("", BrokenRow)], 1));
+        assert!(found[0].detail.contains(cause), "{}", found[0]);
+    }
+}

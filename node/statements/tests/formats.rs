@@ -1,0 +1,212 @@
+//! Reads statements as providers write them, as people save them again, and damaged.
+
+use std::io::{Read, Write};
+use std::path::{Path, PathBuf};
+
+use encoding_rs::{GBK, WINDOWS_1252};
+use serde_json::{Value, json};
+use statements::{Error, Item, Options, Row};
+
+const SAMPLES: [(&str, &str); 5] = [
+    ("stripe", "stripe_payout.csv"),
+    ("alipay", "alipay_bill.zip"),
+    ("wechat", "wechatpay_trade.csv"),
+    ("paypal", "paypal_settlement.csv"),
+    ("camt", "bank_camt053.xml"),
+];
+
+fn samples() -> Option<PathBuf> {
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../shared/data/statements");
+    if !folder.exists() {
+        eprintln!("SKIPPED: {} is not there", folder.display());
+        return None;
+    }
+    Some(folder)
+}
+
+fn text(path: &Path) -> String {
+    if let Ok(text) = std::fs::read_to_string(path) {
+        return text.replace(['\u{feff}', '\r'], "");
+    }
+    let mut archive = zip::ZipArchive::new(std::fs::File::open(path).unwrap()).unwrap();
+    let mut bytes = Vec::new();
+    archive
+        .by_index(0)
+        .unwrap()
+        .read_to_end(&mut bytes)
+        .unwrap();
+    GBK.decode(&bytes).0.replace('\r', "")
+}
+
+/// Returns the rows without their line numbers, and the faults.
+fn read(bytes: impl AsRef<[u8]>) -> Result<(Vec<Row>, Vec<Item>), Error> {
+    let mut file = tempfile::NamedTempFile::new().unwrap();
+    file.write_all(bytes.as_ref()).unwrap();
+    let (mut rows, mut faults) = (Vec::new(), Vec::new());
+    statements::read(file.path(), &Options::default(), |item| match item {
+        Item::Row(row) => rows.push(Row { line: 0, ..row }),
+        Item::Period { .. } => {}
+        fault => faults.push(fault),
+    })?;
+    Ok((rows, faults))
+}
+
+fn check_saved_again(text: &str) {
+    let mut gzip = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::fast());
+    gzip.write_all(text.as_bytes()).unwrap();
+    let legacy = if text.contains('单') {
+        GBK
+    } else {
+        WINDOWS_1252
+    };
+    let marked = format!("\u{feff}{text}");
+    let forms: [Vec<u8>; 9] = [
+        gzip.finish().unwrap(),
+        legacy.encode(text).0.into(),
+        marked.encode_utf16().flat_map(u16::to_le_bytes).collect(),
+        text.encode_utf16().flat_map(u16::to_be_bytes).collect(),
+        marked.into(),
+        text.replace(',', ";").into(),
+        text.replace('\n', "\r\n\r\n").into(),
+        text.replace('\n', "\r").into(),
+        text.replace('\n', "\n,,,\n")
+            .replace("currency", "Currency")
+            .into(),
+    ];
+    for (index, form) in forms.iter().enumerate() {
+        assert_eq!(
+            read(form).unwrap(),
+            read(text).unwrap(),
+            "form {index} of {text}"
+        );
+    }
+}
+
+#[test]
+fn the_samples_give_the_expected_rows_in_every_form() {
+    let Some(folder) = samples() else { return };
+    let expected: Value = serde_json::from_str(&text(&folder.join("rows.json"))).unwrap();
+    for (name, file) in SAMPLES {
+        let (rows, faults) = read(std::fs::read(folder.join(file)).unwrap()).unwrap();
+        let expected = expected[name].as_array().unwrap();
+        assert_eq!((rows.len(), faults), (expected.len(), vec![]), "{name}");
+        for (row, expected) in rows.iter().zip(expected) {
+            let of = |key: &str| expected[key].as_str().unwrap();
+            let scaled = |key, by: f64| (of(key).parse::<f64>().unwrap() * by).round() as i64;
+            assert_eq!(
+                json!([row.kind, row.theirs, row.currency]),
+                json!([of("kind"), of("theirs"), of("currency")])
+            );
+            assert_eq!(
+                (row.amount, row.fee_milli),
+                (scaled("gross", 1e2), scaled("fee", -1e5))
+            );
+            assert!(
+                jiff::Timestamp::from_millisecond(row.at_ms as i64)
+                    .unwrap()
+                    .to_string()
+                    .starts_with(of("when"))
+            );
+            match of("ours") {
+                "NOTPROVIDED" => assert_eq!(row.reference, ""),
+                ours if !row.refund.is_empty() => assert_eq!(row.refund, ours),
+                ours if row.reference.is_empty() => assert_eq!(row.hints.trim(), ours),
+                ours => assert_eq!(row.reference, ours),
+            }
+        }
+        check_saved_again(&text(&folder.join(file)));
+    }
+}
+
+#[test]
+fn damage_to_a_sample_is_one_fault() {
+    let Some(folder) = samples() else { return };
+    for ((name, file), amount) in SAMPLES[1..].iter().zip(["256.00", "99.90", "133", "95.83"]) {
+        let text = text(&folder.join(file));
+        let (all, faults) = read(text.replace(amount, "7")).unwrap();
+        assert!(
+            matches!(faults[..], [Item::WrongTotal { .. }]),
+            "{name}: {faults:?}"
+        );
+        let (rest, faults) = read(text.replace(amount, "x")).unwrap();
+        let expected = text.lines().position(|line| line.contains(amount)).unwrap() as u64 + 1;
+        assert!(
+            matches!(faults[..], [Item::Broken { line, .. }] if line == expected),
+            "{name}: {faults:?}"
+        );
+        assert_eq!(rest.len(), all.len() - 1);
+        for length in (0..text.len()).step_by(7) {
+            if let Ok((rows, faults)) = read(&text.as_bytes()[..length]) {
+                assert!(
+                    rows.len() == all.len() || !faults.is_empty(),
+                    "{name} cut at {length}"
+                );
+            }
+        }
+    }
+}
+
+#[test]
+fn a_wechat_bill_survives_a_spreadsheet_that_quotes_every_cell() {
+    let Some(folder) = samples() else { return };
+    let text = text(&folder.join("wechatpay_trade.csv"));
+    let quoted = text.replace(',', "\",\"").replace('\n', "\"\n\"");
+    assert_eq!(read(format!("\"{quoted}\"")).unwrap(), read(text).unwrap());
+}
+
+#[test]
+fn fees_and_payouts_of_the_samples_add_up() {
+    let Some(folder) = samples() else { return };
+    let files = SAMPLES.map(|(_, file)| folder.join(file));
+    let summary =
+        statements::reconcile(&files, std::iter::empty(), &Options::default(), drop).unwrap();
+    assert_eq!(
+        json!(summary.fees),
+        json!({"CNY": 214 + 98, "EUR": 2773 + 284})
+    );
+    assert_eq!(json!(summary.payouts), json!({"EUR": 27227 + 9583}));
+}
+
+#[test]
+fn titles_accents_and_cells_of_two_lines_are_read() {
+    let text = "September\ntime,kind,payment,id,amount,currency,fee,note\n2026/9/1 8:00,charge,Zoë,ch_1,500,jpy,,\"one\ntwo\"\n";
+    let (rows, faults) = read(text).unwrap();
+    assert_eq!(
+        (rows[0].reference.as_str(), rows[0].amount, faults),
+        ("Zoë", 500, vec![])
+    );
+    check_saved_again(text);
+}
+
+#[test]
+fn a_transfer_in_version_02_is_found_by_its_text() {
+    let mut file = tempfile::NamedTempFile::new().unwrap();
+    let text = "<Document><BkToCstmrStmt><Stmt><Ntry><Amt Ccy='CHF'>12.5</Amt><CdtDbtInd>CRDT</CdtDbtInd><Sts>BOOK</Sts>\
+        <BookgDt><Dt>2026-09-01</Dt></BookgDt><NtryDtls><TxDtls><RmtInf><Ustrd>Rock &amp; roll ORDER77, thanks</Ustrd>\
+        </RmtInf></TxDtls></NtryDtls></Ntry></Stmt></BkToCstmrStmt></Document>";
+    file.write_all(text.as_bytes()).unwrap();
+    let order = r#"{"reference": "ORDER77", "tickets": 1, "is_paid": true, "movements": [{"kind": "charge", "theirs": "",
+        "amount": 1250, "currency": "CHF", "at_ms": 1788264000000, "is_done": true}]}"#;
+    let orders = std::iter::once(Ok(serde_json::from_str(order).unwrap()));
+    let summary = statements::reconcile(
+        &[file.path().into()],
+        orders,
+        &Options::default(),
+        |found| panic!("{found}"),
+    );
+    assert_eq!(summary.unwrap().matched, 1);
+}
+
+#[test]
+fn an_unreadable_file_is_refused_with_its_cause() {
+    for (text, cause) in [
+        ("", "empty"),
+        ("a,b\n1,2", "format is not known"),
+        ("time,kind,payment,id,currency,fee", "once: amount"),
+        ("<!DOCTYPE a><a/>", "DOCTYPE"),
+        ("<Document>\n<a>", "line 2: the file ends"),
+    ] {
+        let message = read(text).unwrap_err().to_string();
+        assert!(message.contains(cause), "{message}");
+    }
+}
