@@ -79,6 +79,20 @@ bugs! {
         /// The order is there before its money.
         OrderBeforeMoney => "an order is placed before it is paid",
     }
+    OF_SERVICE {
+        EntersTwice => "a ticket enters twice",
+        UploadCountsTwice => "a scan that is sent twice counts twice",
+        OldCodeLives => "the code of a ticket that was given away still enters",
+        DisputedEnters => "a ticket enters while its payment is disputed",
+        UsedTicketReturned => "a ticket is refunded after it has entered",
+        TicketsRenumbered => "the code of a returned ticket opens the gate for its neighbour",
+        KeptFeeRefundedLater => "a fee that was kept goes back with the next ticket",
+        PolicyNotLocked => "an order is refunded by a later policy",
+        StaleDealClosed => "an exchange is carried out after its credit has shrunk",
+        SweepSkipsOne => "a cancelled event leaves an order out",
+        LeaseEndedEarly => "leased seats go on sale while the box office sells them",
+        EarlierReportForgotten => "a box office's earlier report is forgotten",
+    }
     OF_ROOMS {
         /// The gateway has looked at the pass; what it was used for is kept nowhere.
         PassAtTheEdge => "a pass is checked only at the edge",

@@ -65,6 +65,11 @@ pub enum Fact {
         partner: PartnerId,
         seats: u32,
     },
+    /// Some tickets of the order went back; it has so many left.
+    OrderShrunk {
+        order: OrderId,
+        seats: u32,
+    },
     OrderCancelled {
         order: OrderId,
     },

@@ -7,23 +7,39 @@
 #[macro_use]
 mod kind;
 
+mod ask_reminder;
 mod block_seats;
 mod block_seats_for;
+mod cancel_event;
 mod cancel_order;
 mod close_payment;
+mod close_period;
 mod close_sale;
 mod confirm_hold;
+mod describe_order;
+mod describe_ticket;
+mod end_lease;
 mod expire_holds;
 mod extend_hold;
+mod give_ticket;
 mod join_room;
+mod lease_seats;
 mod leave_room;
+mod make_deal;
 mod move_room;
+mod offer_ticket;
 mod open_room;
 mod open_sale;
 mod pause_sale;
 mod place_hold;
+mod postpone_event;
 mod record_charge;
+mod record_delivery;
+mod record_dispute;
+mod record_receipt;
 mod record_refund;
+mod record_scan;
+mod record_transfer;
 mod refund_charge;
 mod reissue_ticket;
 mod release_hold;
@@ -31,20 +47,32 @@ mod release_seats;
 mod release_visitors;
 mod remove_visitor;
 mod reopen_sale;
+mod report_lease;
 mod resume_sale;
+mod return_tickets;
+mod review_unusual;
+mod rewind_post;
+mod service;
 mod set_beacon;
 mod set_note;
+mod set_policy;
 mod set_prices;
 mod set_room;
 mod set_rules;
 mod set_ticket_secret;
 mod start_payment;
+mod sweep_orders;
+mod take_back;
 mod unblock_purpose;
 mod unblock_seats;
 
 pub use confirm_hold::PaymentReference;
 pub use kind::{About, AskedBy, Load, Retry, Seats};
+pub use make_deal::{MakeDeal, Payer};
 pub use place_hold::{CategoryChoice, HoldLine, PlaceHold};
+pub use record_delivery::Delivery;
+pub use record_transfer::Transfer;
+pub use service::Service;
 pub use set_room::SetRoom;
 
 use std::sync::Arc;
@@ -75,6 +103,13 @@ commands! {
     8  ReleaseSeats       "release_seats"    Partner  Frees   Remembered Other    2;
     9  ReissueTicket      "reissue_ticket"   Partner  Neither Remembered Other    2;
     10 StartPayment       "start_payment"    Partner  Neither Remembered Checkout 2;
+    11 ReturnTickets      "return_tickets"   Partner  Frees   Remembered Other    2;
+    12 MakeDeal           "make_deal"        Partner  Frees   Remembered Other    2;
+    13 GiveTicket         "give_ticket"      Partner  Neither Remembered Other    2;
+    14 OfferTicket        "offer_ticket"     Partner  Neither Remembered Other    2;
+    15 DescribeTicket     "describe_ticket"  Partner  Neither Remembered Other    2;
+    16 DescribeOrder      "describe_order"   Partner  Neither Remembered Other    2;
+    17 AskReminder        "ask_reminder"     Partner  Neither Repeated   Other    2;
     32 OpenSale           "open_sale"        Operator Frees   Remembered Other    1;
     33 PauseSale          "pause_sale"       Operator Neither Remembered Other    1;
     34 ResumeSale         "resume_sale"      Operator Frees   Remembered Other    1;
@@ -105,6 +140,22 @@ commands! {
     64 RecordCharge       "record_charge"    Provider Neither Repeated   Checkout 2;
     65 RecordRefund       "record_refund"    Provider Neither Repeated   Other    2;
     66 ClosePayment       "close_payment"    Provider Neither Repeated   Other    2;
+    70 SetPolicy          "set_policy"       Operator Neither Remembered Other    2;
+    71 TakeBack           "take_back"        Operator Frees   Remembered Other    2;
+    72 CancelEvent        "cancel_event"     Operator Neither Remembered Other    2;
+    73 PostponeEvent      "postpone_event"   Operator Neither Remembered Other    2;
+    74 LeaseSeats         "lease_seats"      Operator Neither Remembered Other    2;
+    75 ReportLease        "report_lease"     Operator Frees   Repeated   Other    2;
+    76 EndLease           "end_lease"        Operator Frees   Remembered Other    2;
+    77 RecordTransfer     "record_transfer"  Operator Neither Repeated   Other    2;
+    78 ClosePeriod        "close_period"     Operator Neither Remembered Other    2;
+    79 ReviewUnusual      "review_unusual"   Operator Neither Repeated   Other    2;
+    80 RewindPost         "rewind_post"      Operator Neither Remembered Other    2;
+    81 RecordReceipt      "record_receipt"   Operator Neither Repeated   Other    2;
+    82 RecordScan         "record_scan"      Operator Neither Repeated   Other    2;
+    83 RecordDispute      "record_dispute"   Provider Frees   Repeated   Other    2;
+    84 RecordDelivery     "record_delivery"  Leader   Neither Repeated   Other    2;
+    85 SweepOrders        "sweep_orders"     Leader   Frees   Repeated   Other    2;
 }
 
 impl CommandKind {
@@ -222,6 +273,8 @@ pub enum Command<'a> {
         order: OrderId,
         reference: PaymentReference,
     },
+    /// Everything that follows a purchase.
+    Service(Box<Service>),
     /// Proposed by the leader when something is due; it only moves the sale's `now`.
     ExpireHolds,
 
@@ -304,6 +357,7 @@ impl Command<'_> {
             Command::RecordRefund { .. } => CommandKind::RecordRefund,
             Command::ClosePayment { .. } => CommandKind::ClosePayment,
             Command::RefundCharge { .. } => CommandKind::RefundCharge,
+            Command::Service(service) => service.kind(),
             Command::ExpireHolds => CommandKind::ExpireHolds,
             Command::OpenRoom(_) => CommandKind::OpenRoom,
             Command::MoveRoom { .. } => CommandKind::MoveRoom,
@@ -377,6 +431,7 @@ impl Sale {
             } => self.record_refund(*order, charge, *number, *is_done),
             Command::ClosePayment { order, provider } => self.close_payment(*order, *provider),
             Command::RefundCharge { order, reference } => self.refund_charge(*order, reference),
+            Command::Service(service) => self.serve(request, service, changes),
             Command::ExpireHolds => Ok(self.done(0, SeatRuns::default())),
             Command::OpenRoom(plan) => self.open_room(plan),
             Command::MoveRoom {

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use crate::ids::{OrderId, SeatRef};
 
 /// A ticket by its order's number in the sale and its place there, both counted from 0.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct TicketNumber {
     pub order: u32,
     pub place: u16,

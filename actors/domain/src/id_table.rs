@@ -78,6 +78,19 @@ impl<V: Clone> IdTable<V> {
             .map(|(_, value)| value)
     }
 
+    /// Changes a record, which begins as the default if there is none.
+    pub(crate) fn change(&mut self, id: u128, change: impl FnOnce(&mut V))
+    where
+        V: Default,
+    {
+        if !self.contains(id) {
+            self.insert(id, V::default());
+        }
+        if let Some(value) = self.get_mut(id) {
+            change(value);
+        }
+    }
+
     /// All records as they are now.
     pub(crate) fn slab(&self) -> Slab<V> {
         self.slab.clone()
@@ -133,6 +146,11 @@ impl<V: Clone> IdTable<V> {
     pub(crate) fn nth(&self, number: u32) -> Option<(u128, &V)> {
         let (id, value) = self.slab.get(number as usize)?.as_ref()?;
         Some((*id, value))
+    }
+
+    /// Returns the number of places, vacant ones included.
+    pub(crate) fn places(&self) -> u32 {
+        self.slab.len() as u32
     }
 
     /// As `iter`, with the ids.

@@ -15,13 +15,14 @@ use crate::hold::Hold;
 use crate::id_table::Slab;
 use crate::idempotency::Remembered;
 use crate::ids::{OrderId, Revision};
+use crate::office::OfficeImage;
 use crate::order::Order;
 use crate::rejection::Phase;
 use crate::room::state::RoomState;
 use crate::rules::SaleRules;
 use crate::sale::Sale;
 use crate::state::SaleState;
-use crate::till::{Bill, Feed, Payment, PricesImage};
+use crate::till::{Bill, Feed, Payment, Prices, PricesImage};
 use crate::venue::Venue;
 
 /// Shares with the sale, and with other images of it, whatever did not change in between.
@@ -42,6 +43,7 @@ pub struct SaleImage {
     gate: Gate,
     payments: Option<Slab<Payment>>,
     feed: Feed,
+    office: Option<Box<OfficeImage>>,
     note: String,
 }
 
@@ -66,6 +68,10 @@ impl Sale {
             gate: self.gate.clone(),
             payments: self.till.payments_slab(),
             feed: self.till.feed().clone(),
+            office: self.is_served.then(|| {
+                let forfeits = self.till.prices().map(Prices::forfeits);
+                Box::new(self.office.image(forfeits.unwrap_or_default()))
+            }),
             note: self.note.clone(),
         }
     }
@@ -150,6 +156,7 @@ impl SaleImage {
             gate: self.gate.clone(),
             payments: self.payments(),
             feed: self.feed.state(),
+            office: self.office.as_deref().map(OfficeImage::state),
             prices: self
                 .prices
                 .as_ref()

@@ -31,6 +31,9 @@ pub fn check(sale: &Sale) -> Vec<Violation> {
     check_orders(sale, &mut claim);
     sale.till.check(&sale.floor, &mut claim);
     check_payments(sale, &mut claim);
+    if sale.is_served {
+        sale.check_office(&mut claim);
+    }
     check_memory(sale, &mut claim);
     check_room(sale, &mut claim);
     found

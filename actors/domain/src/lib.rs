@@ -9,6 +9,7 @@
 //!       idempotency          ├─ floor: seats, best available, holds, limits, what is sold; knows no money
 //!                            ├─ till:  orders, payments and what tickets cost; knows no seats
 //!                            ├─ gate:  which tickets are good; knows no prices
+//!                            ├─ office: what follows a purchase: policy, scans, returns, books, news
 //!                            └─ room:  who waits, who was let in, how fast, if the sale has one
 //!   price: what tickets cost, by the rules of a price list; the till asks it
 //!   image: as it is now ──► state: restore, full hash        invariants: what must always be true
@@ -28,7 +29,11 @@
     clippy::disallowed_macros
 )]
 
+#[macro_use]
+pub mod stored;
+
 mod bits;
+pub mod books;
 #[cfg(feature = "bugs")]
 pub mod bugs;
 #[cfg(not(feature = "bugs"))]
@@ -37,6 +42,7 @@ pub mod change;
 pub mod command;
 mod digest;
 mod digest_words;
+pub mod entry;
 mod floor;
 mod gate;
 pub mod hold;
@@ -45,9 +51,11 @@ mod idempotency;
 pub mod ids;
 mod image;
 pub mod invariants;
+pub mod office;
 pub mod order;
 pub mod outcome;
 mod pieces;
+pub mod policy;
 pub mod price;
 pub mod rejection;
 pub mod room;
@@ -65,6 +73,6 @@ pub use gate::{Gate, Reissued, Ticket, TicketNumber};
 pub use image::{Earned, Earnings, SaleImage};
 pub use sale::Sale;
 pub use till::{
-    Charge, ChargeName, FeedState, Lapsed, Lot, Money, OrderMark, OrderNews, Payment, PriceList,
-    PricesState, Stage,
+    Charge, ChargeName, Dispute, DisputeStage, FeedState, Forfeit, Lapsed, Later, Lot, Money,
+    OrderMark, OrderNews, Payment, PriceList, PricesState, Refund, Stage,
 };

@@ -107,6 +107,14 @@ impl<T> Pieces<T> {
     }
 }
 
+impl<T> FromIterator<T> for Pieces<T> {
+    fn from_iter<I: IntoIterator<Item = T>>(items: I) -> Self {
+        let mut pieces = Pieces::default();
+        items.into_iter().for_each(|item| pieces.push(item));
+        pieces
+    }
+}
+
 impl<T: Clone> Pieces<T> {
     /// Copies the item's piece first if it is shared.
     #[inline]

@@ -6,6 +6,7 @@
 //! open.
 
 mod list;
+mod plain;
 mod reduce;
 mod share;
 mod tax;
@@ -16,6 +17,7 @@ pub use list::{
     CATEGORIES_MAX, FEES_MAX, Fee, FeePer, ID_MAX, Limits, List, TYPES_MAX, TicketType, Unpriced,
     Who,
 };
+pub(crate) use plain::part_of;
 pub use tax::{Per, Round, Taxes};
 pub use whole::{Basket, Off, Paid, Price, Spot};
 pub use wishes::{TicketWish, Wishes, Word};

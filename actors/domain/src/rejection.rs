@@ -205,6 +205,57 @@ rejections! {
         Unknown Never "there is no such payment";
     70 PaysForAnOrder
         Conflict Never "the money pays for an order: cancel the order, and it goes back";
+    71 TicketReturned
+        Conflict Never "the ticket was returned, exchanged or resold";
+    72 TicketUsed
+        Conflict Never "the ticket has entered";
+    73 OrderDisputed
+        Conflict Never "the order's payment is disputed";
+    /// `until_ms` is when the last chance ended; 0: there never was one.
+    74 NotReturnable { until_ms: u64 => a }
+        Conflict Never "the event's policy does not take these tickets back, or not any more";
+    75 RefundTooSmall { refund: u64 => a }
+        Conflict Never "the event's policy refunds less than was asked for: ReturnTickets accepts that";
+    76 ExchangeUneven { given: u32 => a, taken: u32 => b }
+        Unusable Never "an exchange takes as many tickets as it gives; only with a hold may it take more";
+    77 HandoverForbidden
+        Conflict Never "the event's policy does not let the ticket change hands in this way";
+    78 AmountNotAllowed { most: u64 => a }
+        Unusable Never "the amount is beyond what is allowed";
+    79 NotOnOffer
+        Conflict Never "the ticket is not on offer, or not at this price";
+    80 OfferTaken
+        Conflict Later "a buyer is paying for the ticket";
+    81 AlreadyNamed
+        Conflict Never "the ticket has another holder, or the order another referral code";
+    82 MediumInUse
+        Taken Never "another ticket has this medium";
+    83 UnknownReferral
+        Unusable Never "the order's policy has no such referral code";
+    84 UnknownVoucher
+        Unusable Never "there is no such voucher, or it is used up";
+    85 NoReminders
+        Conflict Never "the event sends no reminders, or its sale has opened";
+    86 EventCancelled
+        Conflict Never "the event is cancelled";
+    87 EntryRefused
+        Conflict Never "the ticket does not open this gate now";
+    88 NoPointOfSale
+        Conflict Never "the event's policy does not name the partner as a point of sale";
+    89 LeaseRunning { until_ms: u64 => a }
+        Conflict Later "a box office may still sell these tickets";
+    90 RiskNotAccepted { unreported: u32 => a }
+        Conflict Never "the unreported tickets may have been sold, and their codes will die: name their number to accept that";
+    91 ReferenceInUse
+        Taken Never "another transfer has this reference";
+    92 PeriodInvalid { closed_until_ms: u64 => a }
+        Conflict Never "a period ends after the last closed one, and not in the future";
+    93 UnknownDestination
+        Unknown Never "the event's policy has no such destination";
+    94 TooMuchToKeep { max: u32 => a }
+        UsedUp Never "a text or a list would be longer than a sale keeps";
+    95 TicketGivenAway
+        Conflict Never "a ticket of the order was given away: name the tickets that are meant";
 }
 
 impl Rejection {

@@ -4,17 +4,25 @@
 //! bytes. The sale actor calls it with what the log committed.
 
 mod apply;
+mod exact_hold;
 mod hopeless;
+mod office;
 mod payments;
+mod postings;
 mod prices;
+mod returns;
 mod room;
 mod tickets;
 mod views;
 mod warm;
+mod watch;
 
 pub use apply::TIME_MAX_MS;
+pub use office::OfficeCounts;
 pub use payments::{Due, PaymentCounts, Step};
 pub use prices::{Enquiry, Priced};
+pub use returns::ReturnQuote;
+pub(crate) use returns::{Leaving, Rest};
 pub use views::{Counts, HoldNow};
 pub use warm::{Touches, Upcoming};
 
@@ -25,6 +33,7 @@ use crate::floor::Floor;
 use crate::gate::Gate;
 use crate::idempotency::Idempotency;
 use crate::ids::Revision;
+use crate::office::{Office, OfficeState};
 use crate::outcome::SeatRun;
 use crate::rejection::Phase;
 use crate::room::Room;
@@ -50,6 +59,9 @@ pub struct Sale {
     pub(crate) floor: Floor,
     pub(crate) till: Till,
     pub(crate) gate: Gate,
+    pub(crate) office: Box<Office>,
+    /// Prices, money or a service have opened the office. Until then no command looks into it, and no snapshot has it.
+    pub(crate) is_served: bool,
     pub(crate) room: Option<Box<Room>>,
     pub(crate) memory: Idempotency,
     /// For the box office; empty: none.
@@ -75,6 +87,8 @@ impl Sale {
             floor,
             till: Till::new(hash_seed),
             gate: Gate::default(),
+            office: Box::new(Office::new(hash_seed, OfficeState::default())),
+            is_served: false,
             room: None,
             note: String::new(),
             changing: false,

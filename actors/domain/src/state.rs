@@ -14,6 +14,7 @@ use crate::floor::{Purpose, SectionPlanes};
 use crate::gate::Gate;
 use crate::hold::Hold;
 use crate::ids::{IdempotencyKey, PartnerId, Revision};
+use crate::office::OfficeState;
 use crate::order::Order;
 use crate::outcome::Done;
 use crate::rejection::{Phase, Rejection};
@@ -57,6 +58,8 @@ pub struct SaleState {
     /// Sorted by order.
     pub payments: Vec<Payment>,
     pub feed: FeedState,
+    /// `None`: it was never opened.
+    pub office: Option<OfficeState>,
 }
 
 /// A success the idempotency table remembers.

@@ -11,10 +11,12 @@ mod prices;
 
 pub(crate) use feed::Feed;
 pub use feed::{FeedState, OrderMark, OrderNews};
-pub use payments::{Charge, ChargeName, Lapsed, Lot, Money, Payment, Stage};
+pub use payments::{
+    Charge, ChargeName, Dispute, DisputeStage, Lapsed, Later, Lot, Money, Payment, Refund, Stage,
+};
 pub(crate) use payments::{Payments, Verdict};
 pub use price_list::PriceList;
-pub use prices::PricesState;
+pub use prices::{Forfeit, PricesState};
 pub(crate) use prices::{NewPrice, Owners, Prices, PricesImage, Wanted};
 
 use std::sync::Arc;
@@ -25,6 +27,7 @@ use crate::floor::{Floor, SoldNumber};
 use crate::hold::Hold;
 use crate::id_table::{IdTable, Slab};
 use crate::ids::{HoldId, OrderId, PartnerId};
+use crate::office::Deal;
 use crate::order::OrderState;
 use crate::price::Word;
 use crate::rejection::Rejection;
@@ -65,6 +68,12 @@ pub(crate) struct NewOrder(OrderId);
 pub(crate) struct Cancellable {
     order: OrderId,
     sold: SoldNumber,
+}
+
+impl Cancellable {
+    pub(crate) fn sold(&self) -> SoldNumber {
+        self.sold
+    }
 }
 
 impl Till {
@@ -274,10 +283,10 @@ impl Till {
         &mut self,
         NewOrder(order): NewOrder,
         hold: &Hold,
-        (provider, money): (Word, Money),
+        (provider, money, deal): (Word, Money, Option<Box<Deal>>),
         (at_ms, hash_seed): (u64, u64),
     ) {
-        let new = NewPayment::new(order, hold, provider, money, at_ms);
+        let new = NewPayment::new(order, hold, provider, money, deal, at_ms);
         self.payments_or_new(hash_seed).begin(new);
     }
 
@@ -350,9 +359,6 @@ impl Till {
         if let Some(prices) = &mut self.prices {
             prices.cancel(order, floor.buyer_of_sold(sold));
         }
-        if let Some(payments) = &mut self.payments {
-            payments.cancel(order);
-        }
         sold
     }
 
@@ -368,7 +374,15 @@ impl Till {
         let pays = |payment: &Payment| match payment.stage {
             Stage::Awaiting => {
                 payments.awaited_by(payment.hold) == Some(payment.order)
-                    && self.owed_for(payment.hold) == Some(payment.money)
+                    && (payment.deal.is_some()
+                        || self.owed_for(payment.hold) == Some(payment.money))
+            }
+            // Money that was kept, credited or lost outlives its order.
+            _ if payment
+                .paying()
+                .is_some_and(|charge| charge.later.is_some()) =>
+            {
+                true
             }
             _ => (self.bill(payment.order)).is_some_and(|bill| bill.state == OrderState::Paid),
         };

@@ -1,11 +1,14 @@
-//! `CancelOrder`: its seats are free at once. The order stays, cancelled. In every phase.
+//! `CancelOrder`: its seats are free at once and all its money goes back. The order stays, cancelled. In every phase.
+//!
+//! It is refused where the event's policy would keep something: `ReturnTickets` is for that.
 
 use crate::change::{Change, Fact, SeatState};
 use crate::command::Request;
 use crate::ids::OrderId;
-use crate::outcome::Done;
+use crate::outcome::{Done, SeatRuns};
 use crate::rejection::Rejection;
 use crate::sale::Sale;
+use crate::till::Cancellable;
 
 impl Sale {
     pub(crate) fn cancel_order(
@@ -15,13 +18,33 @@ impl Sale {
         changes: &mut Vec<Change>,
     ) -> Result<Done, Rejection> {
         let order = self.till.check_cancel(id, request.partner)?;
+        let seats = if self.is_served {
+            let leaving = self.check_return(id, &[], request.partner, self.now_ms)?;
+            if leaving.kept() > 0 {
+                return Err(Rejection::RefundTooSmall {
+                    refund: leaving.refund().unsigned_abs(),
+                });
+            }
+            self.refund(leaving, changes)
+        } else {
+            self.end_order(id, order, changes)
+        };
+        Ok(self.done(0, seats))
+    }
 
+    /// Frees all seats of an order. Its money is the caller's matter.
+    pub(crate) fn end_order(
+        &mut self,
+        id: OrderId,
+        order: Cancellable,
+        changes: &mut Vec<Change>,
+    ) -> SeatRuns {
         self.changing = true;
         let sold = self.till.cancel(order, &self.floor);
         self.note_change(id);
         let seats = self.floor.give_back(sold);
         self.tell_seats(seats.as_slice(), SeatState::Sold, SeatState::Free, changes);
         self.emit(changes, Fact::OrderCancelled { order: id });
-        Ok(self.done(0, seats))
+        seats
     }
 }

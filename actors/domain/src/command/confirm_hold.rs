@@ -8,7 +8,7 @@ use crate::command::Request;
 use crate::floor::Earmark;
 use crate::ids::{HoldId, OrderId};
 use crate::order::OrderState;
-use crate::outcome::Done;
+use crate::outcome::{Done, SeatRuns};
 use crate::rejection::Rejection;
 use crate::sale::Sale;
 use crate::till::{Bill, NewOrder};
@@ -100,6 +100,23 @@ impl Sale {
         payment: &PaymentReference,
         changes: &mut Vec<Change>,
     ) -> Done {
+        let partner = held.hold().partner;
+        let seats = self.place_order(held, (order, new), payment, changes);
+        if self.is_served {
+            self.post_sale(order, partner);
+        }
+        self.done(0, seats)
+    }
+
+    /// As `sell`, but the caller posts its money.
+    #[inline]
+    pub(super) fn place_order(
+        &mut self,
+        held: Earmark,
+        (order, new): (OrderId, NewOrder),
+        payment: &PaymentReference,
+        changes: &mut Vec<Change>,
+    ) -> SeatRuns {
         self.changing = true;
         let (sold, hold) = self.floor.sell(held);
         let id = hold.id;
@@ -124,6 +141,6 @@ impl Sale {
                 seats: runs.seats(),
             },
         );
-        self.done(0, runs)
+        runs
     }
 }

@@ -190,7 +190,7 @@ impl Sale {
     }
 
     /// Returns the price category of a place.
-    fn category(&self, place: SeatRef) -> u16 {
+    pub(crate) fn category(&self, place: SeatRef) -> u16 {
         match self.venue.sections.get(usize::from(place.section)) {
             Some(SectionPlan::General { category, .. }) => *category,
             _ => self.floor.category(place).unwrap_or(u16::MAX),

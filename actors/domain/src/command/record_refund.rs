@@ -1,6 +1,8 @@
 //! `RecordRefund`: a payment provider says how a refund went. One that failed is owed again.
 
+use crate::books::Cause;
 use crate::ids::OrderId;
+use crate::office::What;
 use crate::outcome::{Done, SeatRuns};
 use crate::rejection::Rejection;
 use crate::sale::Sale;
@@ -14,10 +16,20 @@ impl Sale {
         number: u16,
         is_done: bool,
     ) -> Result<Done, Rejection> {
+        let is_lost = self.till.payments_mut()?.charge(order, name)?.1.is_lost();
+
         self.changing = true;
-        let payments = self.till.payments_mut()?;
-        if payments.record_refund(order, name, number, is_done)? {
+        let is_news = self.with_cash(order, |till| {
+            till.payments_mut()?
+                .record_refund(order, name, number, is_done)
+        });
+        if is_lost {
+            self.office.books.draft_loss();
+        }
+        self.post(Cause::Refund, order);
+        if is_news? {
             self.note_change(order);
+            self.tell(order, What::PaymentChanged);
         }
         Ok(self.done(0, SeatRuns::default()))
     }

@@ -1,5 +1,6 @@
 //! `RefundCharge`: somebody has looked at money that fits no order, and sends it back.
 
+use crate::books::Cause;
 use crate::command::PaymentReference;
 use crate::ids::OrderId;
 use crate::outcome::{Done, SeatRuns};
@@ -13,7 +14,9 @@ impl Sale {
         reference: &PaymentReference,
     ) -> Result<Done, Rejection> {
         self.changing = true;
-        self.till.payments_mut()?.refund(order, reference)?;
+        let refunded = self.with_cash(order, |till| till.payments_mut()?.refund(order, reference));
+        self.post(Cause::Stray, order);
+        refunded?;
         Ok(self.done(0, SeatRuns::default()))
     }
 }

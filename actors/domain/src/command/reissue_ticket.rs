@@ -1,8 +1,11 @@
-//! `ReissueTicket`: the ticket gets another code, and the old one opens no gate any more: it was lost, or is somebody
-//! else's now. In every phase.
+//! `ReissueTicket`: the ticket gets another code, and the old one opens no gate any more: it was lost, or somebody has seen
+//! it. Holder and entries stay. In every phase.
 
+use super::service::at_most;
 use crate::command::Request;
+use crate::gate::Ticket;
 use crate::ids::OrderId;
+use crate::office::What;
 use crate::outcome::{Done, SeatRuns};
 use crate::rejection::Rejection;
 use crate::sale::Sale;
@@ -15,13 +18,26 @@ impl Sale {
         place: u16,
     ) -> Result<Done, Rejection> {
         self.till.check_paid(order, request.partner)?;
-        let tickets = self.tickets(order)?;
-        let ticket = tickets.get(usize::from(place));
-        let ticket = ticket.ok_or(Rejection::UnknownTicket)?;
+        let ticket = self.ticket_of(order, place)?;
+        self.check_unleased(order)?;
+        self.check_reissue(&ticket)?;
 
         self.changing = true;
-        self.gate.reissue(ticket.number);
-        self.note_change(order);
+        self.reissue(&ticket);
         Ok(self.done(0, SeatRuns::default()))
+    }
+
+    /// Refuses a ticket that has had its last code: the old one would stay good.
+    pub(super) fn check_reissue(&self, ticket: &Ticket) -> Result<(), Rejection> {
+        at_most(
+            usize::from(ticket.generation).saturating_add(1),
+            u16::MAX.into(),
+        )
+    }
+
+    pub(super) fn reissue(&mut self, ticket: &Ticket) {
+        self.gate.reissue(ticket.number);
+        self.note_change(ticket.order);
+        self.tell(ticket.order, What::Reissued);
     }
 }

@@ -2,10 +2,14 @@
 //! Holds stay as they are. The outcome names no seats, because they may be many thousand runs; the
 //! changes do.
 
+use crate::books::Cause;
 use crate::change::{Change, Fact, SeatState};
+use crate::ids::OrderId;
+use crate::office::{Office, OfficeState};
 use crate::outcome::{Done, SeatRuns};
 use crate::rejection::{Phase, Rejection};
 use crate::sale::Sale;
+use crate::till::Payments;
 
 impl Sale {
     pub(crate) fn reopen_sale(&mut self, changes: &mut Vec<Change>) -> Result<Done, Rejection> {
@@ -21,6 +25,9 @@ impl Sale {
             self.till.begin_trial();
         }
         self.gate.clear();
+        if self.is_served {
+            self.reopen_office();
+        }
         let runs = self.floor.give_all_back();
         self.tell_seats(&runs, SeatState::Sold, SeatState::Free, changes);
         if self.phase != Phase::Open {
@@ -30,5 +37,27 @@ impl Sale {
         let seats = seats.fold(0, u32::saturating_add);
         self.emit(changes, Fact::SaleReopened { seats });
         Ok(self.done(0, SeatRuns::default()))
+    }
+
+    /// Keeps only the policy. The new books open with the money that providers still have or owe.
+    fn reopen_office(&mut self) {
+        let policy = self.office.desk.policies.pop();
+        // Providers keep their numbers, so the sequence of the payments does not matter.
+        let providers = self.books().providers().to_vec();
+        *self.office = Office::new(
+            self.hash_seed,
+            OfficeState {
+                providers,
+                ..OfficeState::default()
+            },
+        );
+        if let Some((_, policy)) = policy {
+            self.put_policy(policy);
+        }
+        for payment in self.till.payments().into_iter().flat_map(Payments::all) {
+            self.office.books.draft_cash(payment, 1);
+        }
+        self.office.books.draft_loss();
+        self.post(Cause::Opening, OrderId(0));
     }
 }

@@ -21,7 +21,10 @@ impl Sale {
         if self.till.sells_by(list) {
             return Ok(self.done(0, SeatRuns::default()));
         }
-        let prices = self.till.prices().filter(|prices| prices.are_used());
+        let prices = self
+            .till
+            .prices()
+            .filter(|prices| prices.are_used() || self.office.transfers.len() > 0);
         if let Some(present) = prices.and_then(|prices| prices.list(prices.version())) {
             // Earnings in two currencies cannot be added up.
             let money = |list: &PriceList| (list.list.currency.clone(), list.list.decimals);
@@ -34,6 +37,7 @@ impl Sale {
             return Err(Rejection::TooManyPriceLists);
         }
         self.changing = true;
+        self.is_served = true;
         if !has_room {
             self.till.forget_prices(&self.floor);
         }

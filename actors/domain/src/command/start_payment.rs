@@ -35,7 +35,9 @@ impl Sale {
         let hold = held.hold();
         let (deadline_ms, seats) = (hold.deadline_ms, hold.seats.clone());
         let now = (self.now_ms, self.hash_seed);
-        self.till.await_payment(new, hold, (provider, money), now);
+        self.till
+            .await_payment(new, hold, (provider, money, None), now);
+        self.watch_try(order, hold.partner, hold.buyer);
         Ok(self.done(deadline_ms, seats))
     }
 }

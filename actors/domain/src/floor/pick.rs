@@ -101,7 +101,7 @@ impl Floor {
     }
 
     /// Checks that the seats and sections exist, are of the right kind and named once.
-    fn check_places(&mut self, ask: &PlaceHold<'_>) -> Result<(), Rejection> {
+    pub(crate) fn check_places(&mut self, ask: &PlaceHold<'_>) -> Result<(), Rejection> {
         for seat in ask.seats {
             self.seats.check_seat(*seat)?;
         }

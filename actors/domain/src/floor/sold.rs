@@ -6,8 +6,9 @@ use crate::floor::Floor;
 use crate::floor::ended::Ending;
 use crate::floor::holds::Earmark;
 use crate::hold::Hold;
-use crate::ids::{BuyerId, ChannelId, PartnerId};
+use crate::ids::{BuyerId, ChannelId, PartnerId, SeatRef};
 use crate::outcome::{SeatRun, SeatRuns};
+use crate::rejection::Rejection;
 
 #[derive(Clone, Debug)]
 pub(crate) struct Sold {
@@ -79,6 +80,39 @@ impl Floor {
         }
         self.usage.give_back(partner, buyer, channel, seats.seats());
         seats
+    }
+
+    /// Frees a part of what was sold.
+    pub(crate) fn give_part_back(
+        &mut self,
+        SoldNumber(number): SoldNumber,
+        freed: &SeatRuns,
+        kept: SeatRuns,
+    ) {
+        if let Some(sold) = self.sold.get_mut(number as usize) {
+            sold.seats = kept;
+            self.usage
+                .give_back(sold.partner, sold.buyer, sold.channel, freed.seats());
+            self.shift_all(freed.as_slice(), SeatState::Sold, SeatState::Free);
+        }
+    }
+
+    /// Sorts and joins runs, and refuses seats that are named twice.
+    pub(crate) fn each_once(&self, runs: &[SeatRun]) -> Result<SeatRuns, Rejection> {
+        self.seats
+            .each_once(runs)
+            .map(|runs| SeatRuns::from_slice(&runs))
+    }
+
+    /// Joins places of one order into runs.
+    pub(crate) fn runs_of(&self, places: impl Iterator<Item = SeatRef>) -> SeatRuns {
+        let single = places.map(|SeatRef { section, seat }| SeatRun {
+            section,
+            count: 1,
+            first: seat,
+        });
+        self.each_once(&single.collect::<Vec<_>>())
+            .unwrap_or_default()
     }
 
     /// Frees all that is sold and forgets whose it was. Returns the seats.

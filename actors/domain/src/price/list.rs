@@ -306,7 +306,7 @@ impl List {
     }
 
     /// Adds up what the tickets of a price come to with fees and taxes.
-    pub(super) fn add_up(&self, price: &mut Price, channel: ChannelId) {
+    pub(crate) fn add_up(&self, price: &mut Price, channel: ChannelId) {
         let mut taxed = Vec::with_capacity(price.tickets.len().saturating_mul(2));
         for ticket in &price.tickets {
             let kind = self.types.get(usize::from(ticket.kind));

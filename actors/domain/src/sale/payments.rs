@@ -23,6 +23,8 @@ pub enum Due {
         /// Counts the refunds of this charge, from 0 on.
         number: u16,
         money: Money,
+        /// Otherwise the whole charge goes back, whatever the provider calls its amount.
+        is_part: bool,
     },
 }
 
@@ -78,6 +80,17 @@ impl Sale {
         self.till.payments()?.get(order)
     }
 
+    /// Returns the payment at a place below `payment_places`. A payment keeps its place, but only on this replica.
+    pub fn payment_at(&self, place: u32) -> Option<&Payment> {
+        Some(self.till.payments()?.table().nth(place)?.1)
+    }
+
+    pub fn payment_places(&self) -> u32 {
+        self.till
+            .payments()
+            .map_or(0, |known| known.table().places())
+    }
+
     /// Tells whoever follows the orders that something has happened to one.
     pub(crate) fn note_change(&mut self, order: OrderId) {
         // Before that no snapshot held it.
@@ -110,20 +123,25 @@ impl Sale {
             .map(|payment| Due::Ask {
                 order: payment.order,
                 provider: payment.provider,
-                is_over: payment.stage != Stage::Awaiting,
+                is_over: !payment.is_awaited_at(before_ms),
             })
             .filter(|due| is_free(due.order(), due.step()));
         let owing = payments
             .owing()
             .filter(|payment| is_free(payment.order, Step::Refund));
         let refunds = owing.flat_map(|payment| {
-            let owed = (payment.charges.iter()).filter(|charge| charge.lot == Lot::Owed);
-            owed.map(|charge| Due::Refund {
+            let owed = (payment.charges.iter())
+                .flat_map(|charge| charge.due().map(move |refund| (charge, refund)));
+            owed.map(|(charge, refund)| Due::Refund {
                 order: payment.order,
                 provider: payment.taker(charge),
                 reference: charge.reference.clone(),
-                number: charge.failed,
-                money: charge.money,
+                number: refund.number,
+                money: Money {
+                    amount: refund.amount,
+                    ..charge.money
+                },
+                is_part: charge.lot == Lot::Pays,
             })
         });
         refunds.take(most).chain(asks.take(most)).collect()

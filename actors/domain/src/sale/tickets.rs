@@ -1,10 +1,15 @@
-//! What can be read of tickets. There are as many as an order has places, and none of an order that is not paid.
+//! Reads tickets. There are as many as an order has places, and none of an order that is not paid.
 
+use crate::bugs::{Bug, planted};
+use crate::entry::{Bearer, Conflict, Reason};
 use crate::gate::{Ticket, TicketNumber};
 use crate::ids::{OrderId, SeatRef};
+use crate::office::{Fate, Mark, Source, Stub};
 use crate::order::OrderState;
+use crate::outcome::SeatRuns;
 use crate::rejection::Rejection;
 use crate::sale::Sale;
+use crate::till::{Charge, Payment};
 
 impl Sale {
     /// The secret from which codes of tickets are computed; `None`: nobody has asked for one yet.
@@ -12,46 +17,149 @@ impl Sale {
         self.gate.secret
     }
 
-    /// The tickets of an order in the sequence of its places.
-    pub fn tickets(&self, id: OrderId) -> Result<Vec<Ticket>, Rejection> {
-        let bill = self.till.bill(id).ok_or(Rejection::UnknownOrder)?;
-        if bill.state != OrderState::Paid {
-            return Err(Rejection::OrderCancelled);
-        }
-        let number = bill.sold;
-        let sold = self.floor.sold(number).ok_or(Rejection::UnknownOrder)?;
-        let priced = self.price_of_order(id);
-        let places = sold.seats.as_slice().iter().flat_map(|run| {
+    /// Returns the places of runs one by one. Standing places have seat 0.
+    pub(crate) fn places_of(&self, seats: &SeatRuns) -> impl Iterator<Item = SeatRef> {
+        seats.as_slice().iter().flat_map(|run| {
             let is_seated = self.floor.is_seated(run.section);
             (0..u32::from(run.count)).map(move |at| SeatRef {
                 section: run.section,
                 seat: run.first.saturating_add(if is_seated { at } else { 0 }),
             })
-        });
-        let tickets = (0_u16..=u16::MAX).zip(places).map(|(at, place)| {
-            let number = TicketNumber {
-                order: number.count(),
-                place: at,
-            };
-            let paid = priced
-                .as_ref()
-                .and_then(|priced| priced.price.tickets.get(usize::from(at)));
-            Ticket {
-                number,
-                order: id,
-                generation: self.gate.generation(number),
-                kind: paid.map(|paid| paid.kind),
-                place,
-            }
-        });
+        })
+    }
+
+    /// The tickets of an order in the sequence of its places.
+    pub fn tickets(&self, id: OrderId) -> Result<Vec<Ticket>, Rejection> {
+        self.tickets_at(id, |_| true)
+    }
+
+    fn tickets_at(
+        &self,
+        id: OrderId,
+        is_wanted: impl Fn(u16) -> bool,
+    ) -> Result<Vec<Ticket>, Rejection> {
+        let bill = self.till.bill(id).ok_or(Rejection::UnknownOrder)?;
+        if bill.state != OrderState::Paid {
+            return Err(Rejection::OrderCancelled);
+        }
+        let sold = self.floor.sold(bill.sold).ok_or(Rejection::UnknownOrder)?;
+        let price = self.till.prices().and_then(|prices| prices.of_order(id));
+        let case = self.case(id).filter(|_| !planted(Bug::TicketsRenumbered));
+        let gone = case.map_or(&[][..], |case| &case.gone);
+        let numbers = (0..=u16::MAX).filter(|place| gone.binary_search(place).is_err());
+        let all = numbers.zip(self.places_of(&sold.seats).enumerate());
+        let tickets = all
+            .filter(|(number, _)| is_wanted(*number))
+            .map(|(number, (at, place))| {
+                let number = TicketNumber {
+                    order: bill.sold.count(),
+                    place: number,
+                };
+                Ticket {
+                    number,
+                    order: id,
+                    generation: self.gate.generation(number),
+                    kind: price
+                        .and_then(|price| price.tickets.get(at))
+                        .map(|paid| paid.kind),
+                    place,
+                }
+            });
         Ok(tickets.collect())
     }
 
     /// The ticket with this number, if its order is paid.
     pub fn ticket(&self, number: TicketNumber) -> Result<Ticket, Rejection> {
         let order = self.till.nth(number.order);
-        let tickets = self.tickets(order.ok_or(Rejection::UnknownTicket)?)?;
-        let ticket = tickets.get(usize::from(number.place)).copied();
-        ticket.ok_or(Rejection::UnknownTicket)
+        self.ticket_of(order.ok_or(Rejection::UnknownTicket)?, number.place)
+    }
+
+    pub(crate) fn ticket_of(&self, order: OrderId, place: u16) -> Result<Ticket, Rejection> {
+        match self.tickets_at(order, |other| other == place)?.pop() {
+            Some(ticket) => Ok(ticket),
+            None if u32::from(place) < self.issued(order) => Err(Rejection::TicketReturned),
+            None => Err(Rejection::UnknownTicket),
+        }
+    }
+
+    /// Returns the number of tickets that an order had when it was placed.
+    pub fn issued(&self, order: OrderId) -> u32 {
+        let sold = self
+            .till
+            .bill(order)
+            .and_then(|bill| self.floor.sold(bill.sold));
+        let gone = self.case(order).map_or(0, |case| case.gone.len() as u32);
+        sold.map_or(0, |sold| sold.seats.seats().saturating_add(gone))
+    }
+
+    /// Returns a ticket's type and section. The type of a ticket without a price is empty.
+    pub fn bearer(&self, ticket: &Ticket) -> Bearer<'_> {
+        let kind = self.till.prices().and_then(|prices| {
+            let known = prices.list(prices.of_order(ticket.order)?.version)?;
+            known.list.types.get(usize::from(ticket.kind?))
+        });
+        Bearer {
+            kind: kind.map_or("", |kind| &kind.id),
+            section: Some(ticket.place.section),
+        }
+    }
+
+    pub fn stub(&self, ticket: TicketNumber) -> Option<&Stub> {
+        self.office.stubs.get(ticket)
+    }
+
+    /// Returns the tickets with a mark, from a number on.
+    pub fn marked(&self, mark: Mark, from: TicketNumber) -> impl Iterator<Item = TicketNumber> {
+        self.office.stubs.marked(mark, from)
+    }
+
+    /// Returns whether some of the money that pays for an order is disputed.
+    pub fn is_disputed(&self, order: OrderId) -> bool {
+        self.funds(order).iter().any(|fund| match fund.source {
+            Source::Payment { order } => self
+                .payment(order)
+                .and_then(Payment::paying)
+                .is_some_and(Charge::is_disputed),
+            Source::Partner | Source::Voucher { .. } => false,
+        })
+    }
+
+    /// Returns why a ticket of a paid order opens no gate at present, whatever the entry rules say.
+    pub fn barred(&self, ticket: &Ticket) -> Option<Reason> {
+        let is_offered = self
+            .stub(ticket.number)
+            .is_some_and(|stub| stub.offer.is_some());
+        let is_disputed = self.is_disputed(ticket.order) && !planted(Bug::DisputedEnters);
+        if self.desk().fate == Fate::Cancelled {
+            return Some(Reason::Canceled);
+        }
+        (is_offered || is_disputed).then_some(Reason::Blocked)
+    }
+
+    /// Returns the ticket if this generation of it is good.
+    pub fn good_ticket(&self, number: TicketNumber, generation: u16) -> Result<Ticket, Reason> {
+        let ticket = self.ticket(number).map_err(|why| match why {
+            Rejection::UnknownTicket => Reason::Invalid,
+            _ => Reason::Canceled,
+        })?;
+        if ticket.generation != generation {
+            return Err(Reason::Revoked);
+        }
+        self.barred(&ticket).map_or(Ok(ticket), Err)
+    }
+
+    /// Returns the passages on a ticket that gates without a network should have refused.
+    pub fn conflicts(&self, number: TicketNumber) -> Vec<Conflict> {
+        let scans = self.stub(number).map_or(&[][..], |stub| &stub.scans);
+        let ticket = self.ticket(number).ok();
+        let unknown = Bearer {
+            kind: "",
+            section: None,
+        };
+        let bearer = ticket.map_or(unknown, |ticket| self.bearer(&ticket));
+        let mut conflicts = self.policy().entry.conflicts(bearer, scans);
+        // A ticket that went back no longer knows its type.
+        conflicts.retain(|conflict| ticket.is_some() || conflict.reason != Reason::Product);
+        conflicts
     }
 }

@@ -19,6 +19,7 @@ use crate::order::{Order, OrderState};
 use crate::outcome::{Done, SeatRuns};
 use crate::rules::{ChannelRules, SaleRules};
 use crate::state::{RememberedRejection, RememberedSuccess, SaleState, Watermark};
+use crate::stored::Stored as _;
 use crate::till::FeedState;
 use crate::venue::{RowPlan, SeatPlan, SectionPlan, Venue};
 
@@ -55,7 +56,7 @@ impl SaleState {
         let has_gate = self.gate != Gate::default();
         let has_payments = !self.payments.is_empty();
         let has_feed = self.feed != FeedState::default();
-        let is_released = self.purposes.is_empty() && self.note.is_empty();
+        let is_released = self.purposes.is_empty() && self.note.is_empty() && self.office.is_none();
         if is_released && !has_prices && !has_gate && !has_payments && !has_feed {
             return released;
         }
@@ -91,6 +92,9 @@ impl SaleState {
                 words.add(u64::from(*number))
             });
         }
+        if let Some(office) = &self.office {
+            office.put(&mut words.buffer);
+        }
         words.flush();
         words.hasher.digest()
     }
@@ -121,6 +125,7 @@ impl SaleState {
             gate: _,
             payments: _,
             feed: _,
+            office: _,
         } = self;
         let mut words = Words {
             hasher: Xxh3::with_seed(*hash_seed),

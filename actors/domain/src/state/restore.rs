@@ -4,6 +4,7 @@
 
 use crate::bugs::{Bug, planted};
 use crate::floor::Sold;
+use crate::office::Office;
 use crate::order::{Order, OrderState};
 use crate::room::Room;
 use crate::room::state::RoomFault;
@@ -45,6 +46,7 @@ pub enum StateFault {
     Gate,
     Payments,
     Feed,
+    Office,
 }
 
 impl core::fmt::Display for StateFault {
@@ -63,6 +65,7 @@ impl core::fmt::Display for StateFault {
             StateFault::Purposes => write!(f, "the purposes of blocked seats are not valid"),
             StateFault::Prices => write!(f, "the prices are not valid"),
             StateFault::Gate => write!(f, "tickets that were given out anew are not valid"),
+            StateFault::Office => write!(f, "the office is not valid"),
             StateFault::Feed => write!(f, "changes of orders are not valid"),
             StateFault::Payments => write!(f, "the payments are not valid"),
             StateFault::Room(fault) => write!(f, "the waiting room is not valid: {fault:?}"),
@@ -98,6 +101,7 @@ impl Sale {
             gate,
             payments,
             feed,
+            office,
         } = state;
         let mut sale = Sale::new(&venue, rules, hash_seed).map_err(StateFault::Venue)?;
         sale.phase = phase;
@@ -146,11 +150,20 @@ impl Sale {
         if !(sale.till).restore_prices(prices, hash_seed, &sale.floor) {
             return Err(StateFault::Prices);
         }
-        let (till, floor) = (&sale.till, &sale.floor);
-        let places = |order| {
-            let bill = till.nth(order).and_then(|id| till.bill(id))?;
-            floor.sold(bill.sold).map(|sold| sold.seats.seats())
-        };
+        sale.is_served = office.is_some() || sale.till.prices().is_some();
+        if let Some(office) = office {
+            if !office.is_sound() {
+                return Err(StateFault::Office);
+            }
+            for forfeit in &office.forfeits {
+                sale.till
+                    .prices_mut()
+                    .ok_or(StateFault::Office)?
+                    .forfeit(forfeit.clone());
+            }
+            *sale.office = Office::new(hash_seed, office);
+        }
+        let places = |number| sale.till.nth(number).map(|order| sale.issued(order));
         if !gate.is_sound(places) {
             return Err(StateFault::Gate);
         }

@@ -41,6 +41,10 @@ pub struct FeedState {
 }
 
 impl Feed {
+    pub(crate) fn trials(&self) -> u32 {
+        self.trials
+    }
+
     pub(crate) fn state(&self) -> FeedState {
         FeedState {
             trials: self.trials,

@@ -3,6 +3,10 @@
 //! Remembered is how a payment stands, not what was told of it. News that changes nothing is passed over, so it does
 //! not matter how often, how late or in which sequence it comes.
 
+mod later;
+
+pub use later::{Dispute, DisputeStage, Later, Refund};
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
@@ -11,6 +15,7 @@ use crate::command::PaymentReference;
 use crate::hold::Hold;
 use crate::id_table::{IdTable, Slab};
 use crate::ids::{BuyerId, ChannelId, HoldId, OrderId, PartnerId};
+use crate::office::Deal;
 use crate::outcome::SeatRuns;
 use crate::price::{Price, Word};
 use crate::rejection::Rejection;
@@ -79,8 +84,9 @@ pub struct Charge {
     pub reference: PaymentReference,
     pub money: Money,
     pub lot: Lot,
-    /// Refunds of it that failed. The next one has this number.
+    /// Refunds of it that failed, and those of its parts. The next one has this number.
     pub failed: u16,
+    pub later: Option<Box<Later>>,
 }
 
 /// What an order was for whose hold has ended: it may still get the same places, if they are free.
@@ -109,22 +115,39 @@ pub struct Payment {
     pub is_open: bool,
     pub lapsed: Option<Box<Lapsed>>,
     pub charges: Vec<Charge>,
+    pub deal: Option<Box<Deal>>,
 }
 
 impl Payment {
     /// Returns whether money has to go back.
     pub(crate) fn is_owing(&self) -> bool {
-        self.charges.iter().any(|charge| charge.lot == Lot::Owed)
+        self.charges
+            .iter()
+            .any(|charge| charge.due().next().is_some())
+    }
+
+    /// Returns when a deal without a hold has to be paid. Other payments end with their hold.
+    pub fn deal_ends_ms(&self) -> Option<u64> {
+        let unheld = self.deal.as_ref().filter(|deal| !deal.has_hold());
+        unheld.map(|_| self.asked_at_ms.saturating_add(Deal::PAYING_MS))
+    }
+
+    pub(crate) fn is_awaited_at(&self, now_ms: u64) -> bool {
+        self.stage == Stage::Awaiting && self.deal_ends_ms().is_none_or(|end_ms| now_ms < end_ms)
     }
 
     /// Returns whether no provider may take money for it, and all that came has gone back.
     pub fn is_at_rest(&self) -> bool {
-        let is_back = |charge: &Charge| charge.lot == Lot::Refunded;
+        let is_back = |charge: &Charge| {
+            charge.lot == Lot::Refunded
+                || charge.is_lost()
+                || charge.lot == Lot::Pays && charge.refunded() == charge.money.amount
+        };
         !self.is_open && self.charges.iter().all(is_back)
     }
 
     pub(crate) fn is_unmatched(&self) -> bool {
-        (self.charges.iter()).any(|charge| charge.lot == Lot::Unmatched)
+        (self.charges.iter()).any(|charge| charge.lot == Lot::Unmatched && !charge.is_lost())
     }
 
     /// Returns the provider that has taken a charge.
@@ -234,8 +257,12 @@ impl Payments {
         !self.open.is_empty() || !self.owing.is_empty()
     }
 
-    pub(super) fn all(&self) -> impl Iterator<Item = &Payment> {
+    pub(crate) fn all(&self) -> impl Iterator<Item = &Payment> {
         self.known.iter()
+    }
+
+    pub(crate) fn table(&self) -> &IdTable<Payment> {
+        &self.known
     }
 
     pub(super) fn slab(&self) -> Slab<Payment> {
@@ -316,7 +343,7 @@ impl Payments {
         };
         self.change(order, |payment| {
             payment.stage = Stage::Over;
-            payment.lapsed = price.map(|price| {
+            payment.lapsed = price.filter(|_| payment.deal.is_none()).map(|price| {
                 Box::new(Lapsed {
                     seats: hold.seats.clone(),
                     price,
@@ -338,7 +365,9 @@ impl Payments {
         };
         match payment.find(name) {
             // More came under the same name.
-            Some(known) if known.lot == Lot::Unmatched && known.money != money => {}
+            Some(known)
+                if known.lot == Lot::Unmatched && known.money != money && known.later.is_none() => {
+            }
             Some(_) if planted(Bug::ChargeCountedTwice) => {}
             Some(_) => return Ok(Verdict::Known),
             None if payment.charges.len() >= CHARGES_MAX => return Err(Rejection::TooManyPayments),
@@ -381,6 +410,7 @@ impl Payments {
                 is_open: false,
                 lapsed: None,
                 charges: Vec::new(),
+                deal: None,
             });
         }
         self.change(order, |payment| {
@@ -397,6 +427,7 @@ impl Payments {
                 money,
                 lot,
                 failed: 0,
+                later: None,
             });
         });
     }
@@ -415,93 +446,6 @@ impl Payments {
             }
         });
         true
-    }
-
-    /// The order is no more: what paid for it goes back.
-    pub(super) fn cancel(&mut self, order: OrderId) {
-        self.change(order, |payment| {
-            payment.stage = Stage::Over;
-            let mut charges = payment.charges.iter_mut();
-            if let Some(charge) = charges.find(|charge| charge.lot == Lot::Pays) {
-                charge.lot = match planted(Bug::RefundForgotten) {
-                    true => Lot::Refunded,
-                    false => Lot::Owed,
-                };
-            }
-        });
-    }
-
-    /// All orders are no more.
-    pub(super) fn cancel_all(&mut self) {
-        let paid = self.all().filter(|payment| payment.stage == Stage::Paid);
-        let mut paid: Vec<OrderId> = paid.map(|payment| payment.order).collect();
-        paid.sort_unstable();
-        paid.into_iter().for_each(|order| self.cancel(order));
-    }
-
-    fn set_charge(&mut self, order: OrderId, place: usize, set: impl FnOnce(&mut Charge)) {
-        self.change(order, |payment| {
-            if let Some(charge) = payment.charges.get_mut(place) {
-                set(charge);
-            }
-        });
-    }
-
-    /// Says how refund `number` of a charge went. A refund may fail long after it was confirmed; then it is owed again.
-    /// Returns whether that is news.
-    pub(crate) fn record_refund(
-        &mut self,
-        order: OrderId,
-        name: &ChargeName,
-        number: u16,
-        is_done: bool,
-    ) -> Result<bool, Rejection> {
-        let payment = self.get(order).ok_or(Rejection::UnknownPayment)?;
-        let place = payment.place(name).ok_or(Rejection::UnknownPayment)?;
-        let charge = payment.charges.get(place);
-        let is_expected = charge.is_some_and(|charge| {
-            let is_ignored = planted(Bug::RefundFailureIgnored) && charge.lot == Lot::Refunded;
-            charge.failed == number
-                && !is_ignored
-                && match charge.lot {
-                    Lot::Owed => true,
-                    Lot::Refunded => !is_done,
-                    Lot::Pays | Lot::Unmatched => false,
-                }
-        });
-        if is_expected {
-            self.set_charge(order, place, |charge| {
-                if is_done {
-                    charge.lot = Lot::Refunded;
-                } else {
-                    charge.lot = Lot::Owed;
-                    charge.failed = charge.failed.saturating_add(1);
-                }
-            });
-        }
-        Ok(is_expected)
-    }
-
-    /// Sends money back that was unmatched. Of charges with one name, that which has waited longest.
-    pub(crate) fn refund(
-        &mut self,
-        order: OrderId,
-        reference: &PaymentReference,
-    ) -> Result<(), Rejection> {
-        let payment = self.get(order).ok_or(Rejection::UnknownPayment)?;
-        let named = |charge: &Charge| charge.reference == *reference;
-        let is_meant = |charge: &Charge| named(charge) && charge.lot == Lot::Unmatched;
-        match payment.charges.iter().position(is_meant) {
-            Some(place) => {
-                self.set_charge(order, place, |charge| charge.lot = Lot::Owed);
-                Ok(())
-            }
-            None => match payment.charges.iter().find(|charge| named(charge)) {
-                Some(known) if known.lot == Lot::Pays => Err(Rejection::PaysForAnOrder),
-                Some(_) => Ok(()),
-                None => Err(Rejection::UnknownPayment),
-            },
-        }
     }
 
     /// Returns the payments that are not as they should be; `pays` says for how much an order stands or a hold waits.
@@ -540,6 +484,7 @@ impl NewPayment {
         hold: &Hold,
         provider: Word,
         money: Money,
+        deal: Option<Box<Deal>>,
         at_ms: u64,
     ) -> NewPayment {
         NewPayment(Payment {
@@ -555,6 +500,7 @@ impl NewPayment {
             is_open: true,
             lapsed: None,
             charges: Vec::new(),
+            deal,
         })
     }
 }

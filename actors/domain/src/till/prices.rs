@@ -6,8 +6,10 @@
 
 mod again;
 mod given;
+mod rest;
 
 pub(crate) use given::{Given, Owners};
+pub use rest::Forfeit;
 
 use std::sync::Arc;
 
@@ -36,6 +38,7 @@ pub(crate) struct Prices {
     of_holds: IdTable<Arc<Price>>,
     /// Those of cancelled orders stay.
     of_orders: IdTable<Arc<Price>>,
+    forfeits: Vec<Forfeit>,
     scratch: Scratch,
     stock: Vec<Stock>,
 }
@@ -91,6 +94,7 @@ impl Prices {
             given: Vec::new(),
             of_holds: IdTable::new(hash_seed),
             of_orders: IdTable::new(hash_seed),
+            forfeits: Vec::new(),
             scratch: Scratch::default(),
             stock: Vec::new(),
         };
@@ -340,6 +344,7 @@ impl Prices {
     /// Forgets the prices of all orders.
     pub(crate) fn clear_orders(&mut self, owners: &Owners<'_>) {
         self.of_orders.clear();
+        self.forfeits.clear();
         self.recount(owners);
     }
 

@@ -2,6 +2,7 @@
 
 use super::prices::hash_price;
 use super::{Words, hash_all, hash_text};
+use crate::stored::Stored as _;
 use crate::till::{Charge, Lapsed, Money, Payment};
 
 pub(super) fn hash_payment(payment: &Payment, words: &mut Words) {
@@ -18,7 +19,11 @@ pub(super) fn hash_payment(payment: &Payment, words: &mut Words) {
         is_open,
         lapsed,
         charges,
+        deal,
     } = payment;
+    if let Some(deal) = deal {
+        deal.put(&mut words.buffer);
+    }
     for id in [order.0, hold.0, buyer.0] {
         words.add_id(id);
     }
@@ -39,7 +44,11 @@ pub(super) fn hash_payment(payment: &Payment, words: &mut Words) {
             money,
             lot,
             failed,
+            later,
         } = charge;
+        if let Some(later) = later {
+            later.put(&mut words.buffer);
+        }
         if let Some(provider) = elsewhere {
             hash_text(provider.as_str(), words);
         }

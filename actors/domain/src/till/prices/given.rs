@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use super::{Prices, Version};
+use super::{Forfeit, Prices, Version};
 use crate::bugs::{Bug, planted};
 use crate::floor::{Buyer, Floor};
 use crate::id_table::IdTable;
@@ -90,6 +90,15 @@ impl Given {
             let orders = counted.and_then(|counted| counted.get(&person));
             orders.copied().unwrap_or(0) >= most
         })
+    }
+
+    /// Counts a forfeit, if it is of this rule.
+    pub(super) fn add(&mut self, forfeit: &Forfeit) {
+        if self.is_of(&forfeit.rule) {
+            self.tickets = self.tickets.saturating_add(forfeit.tickets);
+            self.amount = self.amount.saturating_add(forfeit.amount);
+            self.orders = self.orders.saturating_add(forfeit.orders);
+        }
     }
 
     fn take(&mut self, of_rule: &[Off], buyer: Option<Buyer>) {
@@ -223,6 +232,7 @@ impl Prices {
             given: nothing.collect(),
             of_holds: IdTable::new(0),
             of_orders: IdTable::new(0),
+            forfeits: Vec::new(),
             scratch: Default::default(),
             stock: Vec::new(),
         };
@@ -237,6 +247,9 @@ impl Prices {
                 let returned = anew.returned(price);
                 anew.count(&returned, buyer, false);
             }
+        }
+        for forfeit in &self.forfeits {
+            anew.forfeit(forfeit.clone());
         }
         anew.given
     }

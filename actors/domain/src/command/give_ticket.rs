@@ -1,0 +1,54 @@
+//! `GiveTicket`: the ticket gets another holder and another code. The old code and its medium are dead at once.
+
+use super::service::{Served, served, short};
+use crate::bugs::{Bug, planted};
+use crate::gate::Ticket;
+use crate::ids::{OrderId, PartnerId};
+use crate::office::Fate;
+use crate::policy::Handover;
+use crate::rejection::Rejection;
+use crate::sale::Sale;
+
+impl Sale {
+    pub(super) fn give_ticket(
+        &mut self,
+        partner: PartnerId,
+        ticket: (OrderId, u16),
+        holder: &String,
+    ) -> Served {
+        short([holder])?;
+        let (ticket, _) = self.check_handover(partner, ticket, Handover::Gift)?;
+
+        self.changing = true;
+        self.office.stubs.change(ticket.number, |stub| {
+            stub.holder.clone_from(holder);
+            (stub.medium, stub.offer, stub.is_given) = (String::new(), None, true);
+        });
+        if !planted(Bug::OldCodeLives) {
+            self.reissue(&ticket);
+        }
+        served()
+    }
+
+    /// Finds a ticket that may change hands in this way. Returns it with the most that its policy allows.
+    pub(super) fn check_handover(
+        &self,
+        partner: PartnerId,
+        (order, place): (OrderId, u16),
+        way: Handover,
+    ) -> Result<(Ticket, Handover), Rejection> {
+        let number = self.till.check_paid(order, partner)?.count();
+        let ticket = self.ticket_of(order, place)?;
+        let allowed = self.office.policy_at(number).handover;
+        if allowed < way {
+            return Err(Rejection::HandoverForbidden);
+        }
+        if self.desk().fate == Fate::Cancelled {
+            return Err(Rejection::EventCancelled);
+        }
+        self.check_unused(order, &[ticket])?;
+        self.check_untaken(ticket.number)?;
+        self.check_reissue(&ticket)?;
+        Ok((ticket, allowed))
+    }
+}

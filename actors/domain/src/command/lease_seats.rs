@@ -1,0 +1,64 @@
+//! `LeaseSeats`: a block of places becomes one order of a point of sale, which sells its tickets without a network.
+//!
+//! The places are sold as far as everybody else knows, so nothing is sold twice, and their codes open gates at once. They cost
+//! the list price of the first ticket type, without fees. `ReportLease` and `EndLease` bring back the rest.
+
+use super::service::{Served, at_most};
+use super::{PaymentReference, Request};
+use crate::change::Change;
+use crate::ids::{BuyerId, HoldId, OrderId};
+use crate::office::{Lease, LeaseStage};
+use crate::outcome::SeatRun;
+use crate::policy::SellerKind;
+use crate::rejection::{Phase, Rejection};
+use crate::sale::Sale;
+
+const LEASES_MAX: usize = 10_000;
+
+impl Sale {
+    pub(super) fn lease_seats(
+        &mut self,
+        request: &Request<'_>,
+        (order, seats): (OrderId, &[SeatRun]),
+        until_ms: u64,
+        changes: &mut Vec<Change>,
+    ) -> Served {
+        if self.phase != Phase::Open {
+            return Err(Rejection::NotOnSale { phase: self.phase });
+        }
+        let seller = self.policy().seller(request.partner);
+        if seller.is_none_or(|seller| seller.kind != SellerKind::PointOfSale) {
+            return Err(Rejection::NoPointOfSale);
+        }
+        at_most(self.desk().leases.len(), LEASES_MAX)?;
+        let new = self.till.check_new(order)?;
+        let hold = self.passing_hold(
+            HoldId(order.0),
+            BuyerId(0),
+            request.partner,
+            request.channel,
+        );
+        if self.floor.hold(hold.id).is_some() {
+            return Err(Rejection::HoldIdInUse);
+        }
+        let places = self.check_exactly(&hold, seats)?;
+        let left = self.floor.quota_left(request.channel);
+        if !self.rules().channels.is_empty() && places.seats() > left {
+            return Err(Rejection::ChannelQuota { left });
+        }
+        let price = self.list_price(&places, core::iter::repeat(""), None)?;
+        let held = self.hold_exactly(hold, &places, price, changes)?;
+
+        let reference = PaymentReference::new(b"lease").unwrap_or_default();
+        let sold = self.sell(held, (order, new), &reference, changes);
+        let lease = Lease {
+            until_ms,
+            stage: LeaseStage::Open,
+            sold: Vec::new(),
+            lost: Vec::new(),
+        };
+        self.change_case(order, |case| case.lease = Some(lease));
+        self.office.desk.leases.push(order);
+        Ok(sold.seats)
+    }
+}

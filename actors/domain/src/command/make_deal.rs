@@ -1,0 +1,220 @@
+//! `MakeDeal`: an order that is paid for with more than money: an exchange, a voucher, or a resale.
+//!
+//! If nothing is left to pay, or the partner collects it, the deal is carried out at once. Otherwise it waits with its
+//! payment, and `RecordCharge` checks it again and carries it out; if it no longer holds, the money goes back. Both halves
+//! always happen in one command, so nobody is ever without a seat or has both.
+
+mod check;
+
+pub(super) use check::Agreed;
+use check::{Given, Taken};
+
+use super::service::{Served, served};
+use super::{PaymentReference, Request};
+use crate::books::{Account, Cause};
+use crate::bugs::{Bug, planted};
+use crate::change::Change;
+use crate::ids::{BuyerId, HoldId, OrderId};
+use crate::office::{Deal, Fund, Source, Stub};
+use crate::outcome::SeatRuns;
+use crate::price::Word;
+use crate::rejection::Rejection;
+use crate::sale::Sale;
+use crate::till::{Money, NewOrder, Payment};
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct MakeDeal {
+    /// The new order.
+    pub order: OrderId,
+    /// The hold that becomes it; for a deal without one, an id that no hold has.
+    pub hold: HoldId,
+    /// The buyer in a resale. A hold knows its own.
+    pub buyer: BuyerId,
+    pub deal: Deal,
+    pub payer: Payer,
+}
+
+/// The way in which the rest is paid.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Payer {
+    /// The partner has collected at most this amount.
+    Partner {
+        reference: PaymentReference,
+        most: i64,
+    },
+    Provider {
+        provider: Word,
+    },
+}
+
+stored!(MakeDeal: order hold buyer deal payer);
+stored!(Payer: 1 Partner { reference most }, 2 Provider { provider });
+
+impl Sale {
+    pub(super) fn make_deal(
+        &mut self,
+        request: &Request<'_>,
+        ask: &MakeDeal,
+        changes: &mut Vec<Change>,
+    ) -> Served {
+        let owner = self.passing_hold(ask.hold, ask.buyer, request.partner, request.channel);
+        let agreed = self.check_deal(&ask.deal, ask.order, owner, self.now_ms)?;
+        self.till.check_unawaited(ask.hold)?;
+        let new = self.till.check_new(ask.order)?;
+        let provider = match &ask.payer {
+            Payer::Partner { most, .. } if agreed.due > *most => {
+                return Err(Rejection::PriceAboveMaximum {
+                    total: agreed.due.unsigned_abs(),
+                });
+            }
+            Payer::Partner { reference, .. } => {
+                return Ok(self.close_deal(agreed, (ask.order, new), reference, changes));
+            }
+            Payer::Provider { .. } if agreed.due == 0 => {
+                let reference = PaymentReference::new(b"credit").unwrap_or_default();
+                return Ok(self.close_deal(agreed, (ask.order, new), &reference, changes));
+            }
+            Payer::Provider { provider } => *provider,
+        };
+        self.till.check_payments()?;
+
+        self.changing = true;
+        let money = Money {
+            currency: self.currency(),
+            amount: agreed.due,
+        };
+        let asked = (provider, money, Some(Box::new(ask.deal.clone())));
+        self.till
+            .await_payment(new, &agreed.owner, asked, (self.now_ms, self.hash_seed));
+        if let Deal::Resale { ticket, .. } = ask.deal {
+            self.office.stubs.change(ticket, |stub| {
+                stub.offer
+                    .iter_mut()
+                    .for_each(|offer| offer.taker = Some(ask.order));
+            });
+        }
+        self.watch_try(ask.order, agreed.owner.partner, agreed.owner.buyer);
+        served()
+    }
+
+    /// Checks a deal again when its money has come, by the deadlines of the time at which it was asked for.
+    pub(super) fn check_paid_deal(&mut self, payment: &Payment, deal: &Deal) -> Option<Agreed> {
+        let owner = self.passing_hold(
+            payment.hold,
+            payment.buyer,
+            payment.partner,
+            payment.channel,
+        );
+        let agreed = self
+            .check_deal(deal, payment.order, owner, payment.asked_at_ms)
+            .ok();
+        agreed.filter(|agreed| agreed.due == payment.money.amount || planted(Bug::StaleDealClosed))
+    }
+
+    /// Carries out both halves. The money of a provider is in the draft already.
+    pub(super) fn close_deal(
+        &mut self,
+        agreed: Agreed,
+        (order, new): (OrderId, NewOrder),
+        reference: &PaymentReference,
+        changes: &mut Vec<Change>,
+    ) -> SeatRuns {
+        self.changing = true;
+        let Agreed {
+            due,
+            owner,
+            given,
+            taken,
+        } = agreed;
+        let partner = owner.partner;
+        let (mut amount, mut heritage, mut holders) = (due, None, Vec::new());
+        let (cause, mut funds) = match given {
+            Given::Voucher { key, credit } => {
+                self.load_voucher(key, credit.saturating_neg());
+                let source = Source::Voucher { key };
+                (
+                    Cause::Sale,
+                    vec![Fund {
+                        source,
+                        amount: credit,
+                    }],
+                )
+            }
+            Given::Tickets { old, credit } => {
+                heritage = self
+                    .case(old.order.id)
+                    .map(|case| (case.contact.clone(), case.referral.clone()));
+                holders.extend(
+                    old.tickets
+                        .iter()
+                        .map(|ticket| self.stub(ticket.number).cloned()),
+                );
+                let (seats, funds) = self.take_back(old, credit, changes);
+                let tally = &mut self.office.desk.tally;
+                tally.exchanged = tally.exchanged.saturating_add(seats.seats());
+                (Cause::Exchange, funds)
+            }
+            Given::Resold { old, profit } => {
+                amount = due.saturating_sub(profit);
+                self.draft(Account::ResaleProfit, profit.saturating_neg());
+                self.change_case(old.order.id, |case| {
+                    case.profit = case.profit.saturating_add(profit)
+                });
+                self.take_back(old, 0, changes);
+                let tally = &mut self.office.desk.tally;
+                tally.resold = tally.resold.saturating_add(1);
+                (Cause::Resale, Vec::new())
+            }
+        };
+        let held = match taken {
+            Taken::Hold(held) => Some(held),
+            Taken::Places(places, price) => self.hold_exactly(owner, &places, price, changes).ok(),
+        };
+        let seats = held.map(|held| self.place_order(held, (order, new), reference, changes));
+        self.hand_down(order, holders);
+        for payer in paid_by(&funds) {
+            self.change_case(payer, |case| case.heirs.push(order));
+        }
+        let source = self
+            .payment(order)
+            .map_or(Source::Partner, |_| Source::Payment { order });
+        let mut at_partner = Vec::new();
+        if source == Source::Partner && due > 0 {
+            at_partner.push((self.now_ms, due));
+            self.draft(Account::Partner { partner }, due);
+        }
+        funds.push(Fund { source, amount });
+        funds.retain(|fund| fund.amount > 0);
+        let (contact, referral) = heritage.unwrap_or_default();
+        self.change_case(order, |case| {
+            (case.funds, case.at_partner, case.referral) = (funds, at_partner, referral)
+        });
+        self.draft_earnings(order);
+        self.address(order, &contact);
+        self.post(cause, order);
+        seats.unwrap_or_default()
+    }
+
+    /// Gives new tickets the holders and media of the old ones, or an exchange would be a way to hand a ticket on.
+    fn hand_down(&mut self, order: OrderId, old: Vec<Option<Stub>>) {
+        for (ticket, old) in self.tickets(order).into_iter().flatten().zip(old) {
+            if let Some(old) = old {
+                self.office.stubs.change(ticket.number, |stub| {
+                    *stub = Stub {
+                        offer: None,
+                        scans: Vec::new(),
+                        ..old
+                    }
+                });
+            }
+        }
+    }
+}
+
+/// Returns the orders whose payments are among the funds.
+fn paid_by(funds: &[Fund]) -> impl Iterator<Item = OrderId> {
+    funds.iter().filter_map(|fund| match fund.source {
+        Source::Payment { order } => Some(order),
+        Source::Partner | Source::Voucher { .. } => None,
+    })
+}

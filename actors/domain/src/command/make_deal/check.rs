@@ -1,0 +1,196 @@
+//! Checks a deal, and works out what is left to pay. It changes nothing.
+
+use super::paid_by;
+use crate::command::service::at_most;
+use crate::floor::{Closed, Earmark};
+use crate::gate::TicketNumber;
+use crate::hold::Hold;
+use crate::ids::{OrderId, PartnerId};
+use crate::office::{Deal, Fate};
+use crate::outcome::{SeatRun, SeatRuns};
+use crate::price::{Paid, Price};
+use crate::rejection::{Phase, Rejection};
+use crate::sale::{Leaving, Rest, Sale};
+
+/// The most payments that one order may rest on, and the most exchanges that may rest on one payment.
+const FUNDS_MAX: usize = 16;
+const HEIRS_MAX: usize = 1_000;
+
+/// A deal that a check has found possible.
+#[must_use]
+pub(in crate::command) struct Agreed {
+    /// The money that is left to pay.
+    pub(super) due: i64,
+    pub(super) owner: Hold,
+    pub(super) given: Given,
+    pub(super) taken: Taken,
+}
+
+pub(super) enum Given {
+    Tickets {
+        old: Leaving,
+        credit: i64,
+    },
+    Voucher {
+        key: u128,
+        credit: i64,
+    },
+    /// Another buyer's ticket, and what that buyer gains beyond its price.
+    Resold {
+        old: Leaving,
+        profit: i64,
+    },
+}
+
+pub(super) enum Taken {
+    Hold(Earmark),
+    /// Places that are free, or will be once the other half is done.
+    Places(SeatRuns, Option<Price>),
+}
+
+impl Sale {
+    /// The deadlines of the policy are those of `at_ms`.
+    pub(super) fn check_deal(
+        &mut self,
+        deal: &Deal,
+        order: OrderId,
+        owner: Hold,
+        at_ms: u64,
+    ) -> Result<Agreed, Rejection> {
+        if self.desk().fate == Fate::Cancelled {
+            return Err(Rejection::EventCancelled);
+        }
+        if !deal.has_hold() && self.floor.hold(owner.id).is_some() {
+            return Err(Rejection::HoldIdInUse);
+        }
+        let total = self.till.owed_for(owner.id).map_or(0, |money| money.amount);
+        let held = self.floor.check_hold(owner.id, owner.partner);
+        let (credit, given) = match deal {
+            Deal::Resale { ticket, price } => {
+                return self.check_resale(*ticket, *price, order, owner);
+            }
+            Deal::Move { old, places, seats } => {
+                let old = self.check_given(*old, places, owner.partner, at_ms)?;
+                return self.check_move(old, seats, owner);
+            }
+            Deal::Voucher { key } => {
+                let left = self.voucher(*key).filter(|left| *left > 0);
+                let credit = left.ok_or(Rejection::UnknownVoucher)?.min(total);
+                (credit, Given::Voucher { key: *key, credit })
+            }
+            Deal::Exchange { old, places } => {
+                let old = self.check_given(*old, places, owner.partner, at_ms)?;
+                let taken = held.as_ref().map_err(|why| *why)?.hold().seats.seats();
+                // Fewer new tickets than old ones would be a return that passes the ladder by.
+                let given = old.tickets.len() as u32;
+                if taken < given {
+                    return Err(Rejection::ExchangeUneven { given, taken });
+                }
+                let credit = old.refund().min(total);
+                (credit, Given::Tickets { old, credit })
+            }
+        };
+        let held = held?;
+        Ok(Agreed {
+            due: total.saturating_sub(credit),
+            owner: held.hold().clone(),
+            given,
+            taken: Taken::Hold(held),
+        })
+    }
+
+    fn check_given(
+        &self,
+        old: OrderId,
+        places: &[u16],
+        partner: PartnerId,
+        at_ms: u64,
+    ) -> Result<Leaving, Rejection> {
+        let leaving = self.check_exchange(old, places, partner, at_ms)?;
+        let funds = self.funds(old);
+        at_most(funds.len(), FUNDS_MAX)?;
+        for case in paid_by(&funds).filter_map(|order| self.case(order)) {
+            at_most(case.heirs.len(), HEIRS_MAX)?;
+        }
+        Ok(leaving)
+    }
+
+    /// Buyer and channel end with as many places as before, so no pass, limit or quota is asked.
+    fn check_move(
+        &mut self,
+        old: Leaving,
+        seats: &[SeatRun],
+        owner: Hold,
+    ) -> Result<Agreed, Rejection> {
+        if self.phase != Phase::Open {
+            return Err(Rejection::NotOnSale { phase: self.phase });
+        }
+        let owner = Hold {
+            buyer: old.order.buyer,
+            channel: old.order.channel,
+            ..owner
+        };
+        let places = self.check_exactly(&owner, seats)?;
+        let (given, taken) = (old.tickets.len() as u32, places.seats());
+        if taken != given {
+            return Err(Rejection::ExchangeUneven { given, taken });
+        }
+        let exactly = self.exactly(&places);
+        let picked = self.floor.pick(&exactly.ask(&owner), &Closed::default())?;
+        self.floor.give_up(picked);
+        let kinds = old.tickets.iter().map(|ticket| self.bearer(ticket).kind);
+        let price = self.list_price(&places, kinds, Some(owner.channel))?;
+        let total = price.as_ref().map_or(0, |price| price.total);
+        let credit = old.refund().min(total);
+        Ok(Agreed {
+            due: total.saturating_sub(credit),
+            owner,
+            given: Given::Tickets { old, credit },
+            taken: Taken::Places(places, price),
+        })
+    }
+
+    fn check_resale(
+        &self,
+        number: TicketNumber,
+        asked: i64,
+        order: OrderId,
+        owner: Hold,
+    ) -> Result<Agreed, Rejection> {
+        let offer = self.stub(number).and_then(|stub| stub.offer);
+        let offer = offer
+            .filter(|offer| offer.price == asked)
+            .ok_or(Rejection::NotOnOffer)?;
+        if offer.taker != Some(order) {
+            self.check_untaken(number)?;
+        }
+        // The place is sold already, so only the buyer's limit counts, and no quota.
+        if let Err(limit @ Rejection::LimitPerBuyer { .. }) =
+            self.floor
+                .check_limits(owner.partner, owner.buyer, owner.channel, 1)
+        {
+            return Err(limit);
+        }
+        let ticket = self.ticket(number)?;
+        self.check_unused(ticket.order, &[ticket])?;
+        let (priced, face) = self.face_value(&ticket)?;
+        let mut old = self.check_leaving(ticket.order, &[number.place], Rest::AsItIs)?;
+        let paid = Paid {
+            price: asked.min(face.price),
+            ..face
+        };
+        let price = priced
+            .by
+            .list
+            .price_plainly(priced.price.version, self.now_ms, vec![paid]);
+        (old.for_tickets, old.for_fees) = (old.refund().min(price.total), 0);
+        let profit = asked.saturating_sub(paid.price);
+        let places = self.floor.runs_of([ticket.place].into_iter());
+        Ok(Agreed {
+            due: price.total.saturating_add(profit),
+            owner,
+            given: Given::Resold { old, profit },
+            taken: Taken::Places(places, Some(price)),
+        })
+    }
+}

@@ -1,0 +1,78 @@
+//! `OfferTicket`: a ticket is put up for resale, or withdrawn if there is no price. Either gives it another code, and while
+//! it is on offer no code opens a gate. `MakeDeal` buys it.
+
+use super::service::{Served, served};
+use crate::gate::{Ticket, TicketNumber};
+use crate::ids::{OrderId, PartnerId};
+use crate::office::Offer;
+use crate::policy::Handover;
+use crate::price::{AMOUNT_MAX, Paid};
+use crate::rejection::Rejection;
+use crate::sale::{Priced, Sale};
+
+impl Sale {
+    pub(super) fn offer_ticket(
+        &mut self,
+        partner: PartnerId,
+        ticket: (OrderId, u16),
+        price: Option<i64>,
+    ) -> Served {
+        let (ticket, allowed) = self.check_handover(partner, ticket, Handover::FaceValue)?;
+        let (_, face) = self.face_value(&ticket)?;
+        let most = if allowed == Handover::Free {
+            AMOUNT_MAX
+        } else {
+            face.price
+        };
+        match price {
+            Some(price) if !(0..=most).contains(&price) => {
+                return Err(Rejection::AmountNotAllowed {
+                    most: most.unsigned_abs(),
+                });
+            }
+            None if self
+                .stub(ticket.number)
+                .is_none_or(|stub| stub.offer.is_none()) =>
+            {
+                return Err(Rejection::NotOnOffer);
+            }
+            _ => {}
+        }
+
+        self.changing = true;
+        let offer = price.map(|price| Offer { price, taker: None });
+        self.office
+            .stubs
+            .change(ticket.number, |stub| stub.offer = offer);
+        self.reissue(&ticket);
+        served()
+    }
+
+    /// Returns what was paid for a ticket, without fees.
+    pub(super) fn face_value(&self, ticket: &Ticket) -> Result<(Priced, Paid), Rejection> {
+        let priced = self
+            .price_of_order(ticket.order)
+            .ok_or(Rejection::NoPrices)?;
+        let at = self
+            .tickets(ticket.order)?
+            .iter()
+            .position(|other| other == ticket);
+        let paid = at.and_then(|at| priced.price.tickets.get(at)).copied();
+        Ok((priced, paid.ok_or(Rejection::UnknownTicket)?))
+    }
+
+    /// Returns whether a buyer is paying for a ticket on offer.
+    pub fn is_taken(&self, ticket: TicketNumber, now_ms: u64) -> bool {
+        let taker = self
+            .stub(ticket)
+            .and_then(|stub| self.payment(stub.offer?.taker?));
+        taker.is_some_and(|payment| payment.is_awaited_at(now_ms))
+    }
+
+    pub(super) fn check_untaken(&self, ticket: TicketNumber) -> Result<(), Rejection> {
+        if self.is_taken(ticket, self.now_ms) {
+            return Err(Rejection::OfferTaken);
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,31 @@
+//! `PostponeEvent`: tickets stay good and nothing is refunded unasked. `SweepOrders` tells the buyers, who may return their
+//! tickets for all that they cost until the given time.
+
+use super::service::{Served, served};
+use crate::office::Fate;
+use crate::rejection::Rejection;
+use crate::sale::Sale;
+
+impl Sale {
+    pub(super) fn postpone_event(&mut self, starts_at_ms: u64, answer_until_ms: u64) -> Served {
+        match self.desk().fate {
+            Fate::Cancelled => return Err(Rejection::EventCancelled),
+            Fate::Postponed {
+                starts_at_ms: start,
+                answer_until_ms: until,
+                ..
+            } if (start, until) == (starts_at_ms, answer_until_ms) => return served(),
+            _ => {}
+        }
+
+        self.changing = true;
+        let orders = self.orders_placed();
+        self.office.desk.fate = Fate::Postponed {
+            starts_at_ms,
+            answer_until_ms,
+            orders,
+        };
+        self.office.desk.swept = 0;
+        served()
+    }
+}

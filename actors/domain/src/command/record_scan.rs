@@ -1,0 +1,71 @@
+//! `RecordScan`: a ticket passes a gate. The node that made the record has checked the code's signature.
+//!
+//! A gate with a network asks, and the log decides between two that ask at once. A gate without one reports what it did: such
+//! a scan is always kept, with its own time, and may show up as a conflict.
+
+use super::service::{Served, at_most, served, short};
+use crate::bugs::{Bug, planted};
+use crate::entry::Scan;
+use crate::gate::TicketNumber;
+use crate::rejection::Rejection;
+use crate::sale::Sale;
+
+/// Enough for a yearly card that goes in and out every day.
+const SCANS_MAX: usize = 1_000;
+
+impl Sale {
+    pub(super) fn record_scan(
+        &mut self,
+        number: TicketNumber,
+        generation: u16,
+        scan: &Scan,
+    ) -> Served {
+        short([&scan.gate])?;
+        let issued = self
+            .nth_order(number.order)
+            .map_or(0, |order| self.issued(order));
+        if u32::from(number.place) >= issued {
+            return Err(Rejection::UnknownTicket);
+        }
+        let before = self.stub(number).map_or(&[][..], |stub| &stub.scans);
+        if before.iter().any(|known| known.is_same(scan)) && !planted(Bug::UploadCountsTwice) {
+            return served();
+        }
+        at_most(before.len().saturating_add(1), SCANS_MAX)?;
+        let ticket = self.good_ticket(number, generation);
+        let at_ms = if scan.is_offline {
+            scan.at_ms.min(self.now_ms)
+        } else {
+            self.now_ms
+        };
+        let scan = Scan {
+            at_ms,
+            fault: ticket.err(),
+            ..scan.clone()
+        };
+        let entry = &self.policy().entry;
+        let passes =
+            ticket.is_ok_and(|ticket| entry.judge(self.bearer(&ticket), before, &scan).is_ok());
+        if !passes && !scan.is_offline {
+            return Err(Rejection::EntryRefused);
+        }
+        let is_first = scan.is_entry() && !before.iter().any(Scan::is_entry);
+
+        self.changing = true;
+        let tally = &mut self.office.desk.tally;
+        tally.entered = tally.entered.saturating_add(is_first.into());
+        self.office.stubs.change(number, |stub| {
+            stub.scans.reserve_exact(1);
+            stub.scans.push(scan);
+            // Within a millisecond, uploads stand by their ids and the others by the log.
+            stub.scans.sort_by_key(|scan| {
+                (
+                    scan.at_ms,
+                    !scan.is_offline,
+                    scan.is_offline.then_some(scan.id),
+                )
+            });
+        });
+        served()
+    }
+}

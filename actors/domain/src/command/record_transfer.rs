@@ -1,0 +1,94 @@
+//! `RecordTransfer`: money has moved outside any order. Each reference is posted once; a negative amount corrects a mistake.
+
+use super::service::{Served, at_most, served};
+use crate::books::{Account, Cause};
+use crate::ids::{OrderId, PartnerId};
+use crate::office::{ROWS_MAX, key_of};
+use crate::price::{AMOUNT_MAX, Word};
+use crate::rejection::Rejection;
+use crate::sale::Sale;
+use crate::stored::Stored as _;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Transfer {
+    ProviderFee {
+        provider: Word,
+    },
+    ProviderPayout {
+        provider: Word,
+    },
+    OrganiserPaid,
+    /// A negative amount: the partner has paid in what it collected.
+    PartnerPaid {
+        partner: PartnerId,
+    },
+    CommissionBack {
+        partner: PartnerId,
+    },
+    TaxPaid {
+        rate_ppm: u32,
+    },
+    ResaleProfitPaid,
+    /// Without a provider the money came to the bank.
+    VoucherSold {
+        key: u128,
+        provider: Option<Word>,
+    },
+}
+
+stored!(Transfer: 1 ProviderFee { provider }, 2 ProviderPayout { provider }, 3 OrganiserPaid, 4 PartnerPaid { partner },
+    5 CommissionBack { partner }, 6 TaxPaid { rate_ppm }, 7 ResaleProfitPaid, 8 VoucherSold { key provider });
+
+impl Sale {
+    pub(super) fn record_transfer(
+        &mut self,
+        reference: &str,
+        transfer: Transfer,
+        amount: i64,
+    ) -> Served {
+        self.till.prices().ok_or(Rejection::NoPrices)?;
+        let (name, said) = (key_of(reference), key_of((transfer, amount).to_bytes()));
+        match self.office.transfers.get(name) {
+            Some(known) if *known == said => return served(),
+            Some(_) => return Err(Rejection::ReferenceInUse),
+            None => at_most(self.office.transfers.len(), ROWS_MAX)?,
+        }
+        let most = match transfer {
+            Transfer::VoucherSold { key, .. } if amount < 0 => self.voucher(key).unwrap_or(0),
+            _ => AMOUNT_MAX,
+        };
+        if amount.saturating_abs() > most {
+            return Err(Rejection::AmountNotAllowed {
+                most: most.unsigned_abs(),
+            });
+        }
+
+        self.changing = true;
+        let office = &mut *self.office;
+        office.transfers.insert(name, said);
+        let mut at = |name| Account::Provider {
+            provider: office.books.provider(name),
+        };
+        let (debit, credit) = match transfer {
+            Transfer::ProviderFee { provider } => (Account::ProviderCost, at(provider)),
+            Transfer::ProviderPayout { provider } => (Account::Bank, at(provider)),
+            Transfer::OrganiserPaid => (Account::Organiser, Account::Bank),
+            Transfer::PartnerPaid { partner } => (Account::Partner { partner }, Account::Bank),
+            Transfer::CommissionBack { partner } => {
+                (Account::Partner { partner }, Account::Organiser)
+            }
+            Transfer::TaxPaid { rate_ppm } => (Account::Tax { rate_ppm }, Account::Bank),
+            Transfer::ResaleProfitPaid => (Account::ResaleProfit, Account::Bank),
+            Transfer::VoucherSold { key, provider } => {
+                office
+                    .vouchers
+                    .change(key, |left| *left = left.wrapping_add(amount));
+                (provider.map_or(Account::Bank, at), Account::Vouchers)
+            }
+        };
+        self.draft(debit, amount);
+        self.draft(credit, amount.saturating_neg());
+        self.post(Cause::Transfer, OrderId(0));
+        served()
+    }
+}

@@ -1,0 +1,97 @@
+//! `ReportLease`: a box office says which tickets it has sold. With its last report the others go back on sale.
+//!
+//! Reports add up, so one may come twice. A ticket that was taken back before it was reported is listed as lost.
+
+use super::service::{Served, served};
+use crate::books::Cause;
+use crate::bugs::{Bug, planted};
+use crate::change::Change;
+use crate::ids::OrderId;
+use crate::office::{Lease, LeaseStage, Stub};
+use crate::rejection::Rejection;
+use crate::sale::{Rest, Sale};
+
+impl Sale {
+    pub(super) fn report_lease(
+        &mut self,
+        order: OrderId,
+        sold: &[u16],
+        is_last: bool,
+        changes: &mut Vec<Change>,
+    ) -> Served {
+        let is_open = self.lease(order)?.stage == LeaseStage::Open;
+        let issued = self.issued(order);
+        if sold.iter().any(|place| u32::from(*place) >= issued) {
+            return Err(Rejection::UnknownTicket);
+        }
+        let tickets = self.tickets(order).unwrap_or_default();
+
+        self.changing = true;
+        self.change_lease(order, |lease| {
+            if planted(Bug::EarlierReportForgotten) {
+                lease.sold.clear();
+            }
+            for place in sold {
+                let is_good = tickets
+                    .binary_search_by_key(place, |ticket| ticket.number.place)
+                    .is_ok();
+                let is_sold = is_good || lease.sold.binary_search(place).is_ok();
+                let list = if is_sold {
+                    &mut lease.sold
+                } else {
+                    &mut lease.lost
+                };
+                if let Err(at) = list.binary_search(place) {
+                    list.insert(at, *place);
+                }
+            }
+        });
+        if is_open && is_last {
+            return self.close_lease(order, LeaseStage::Reported, changes);
+        }
+        served()
+    }
+
+    pub fn lease(&self, order: OrderId) -> Result<&Lease, Rejection> {
+        let lease = self.case(order).and_then(|case| case.lease.as_ref());
+        lease.ok_or(Rejection::UnknownOrder)
+    }
+
+    /// Returns the places of a lease that were neither reported as sold nor seen at a gate.
+    pub fn unreported(&self, order: OrderId) -> Vec<u16> {
+        let sold = self.lease(order).map_or(&[][..], |lease| &lease.sold);
+        let numbers = self
+            .tickets(order)
+            .into_iter()
+            .flatten()
+            .map(|ticket| ticket.number);
+        let unused = numbers.filter(|number| !self.stub(*number).is_some_and(Stub::has_entered));
+        unused
+            .map(|number| number.place)
+            .filter(|place| sold.binary_search(place).is_err())
+            .collect()
+    }
+
+    pub(super) fn change_lease(&mut self, order: OrderId, change: impl FnMut(&mut Lease)) {
+        self.change_case(order, |case| case.lease.iter_mut().for_each(change));
+    }
+
+    pub(super) fn close_lease(
+        &mut self,
+        order: OrderId,
+        stage: LeaseStage,
+        changes: &mut Vec<Change>,
+    ) -> Served {
+        self.changing = true;
+        self.change_lease(order, |lease| lease.stage = stage);
+        let unsold = self.unreported(order);
+        match self.check_leaving(order, &unsold, Rest::AsItIs) {
+            Ok(leaving) if !unsold.is_empty() => {
+                let (seats, _) = self.take_back(leaving, 0, changes);
+                self.post(Cause::Return, order);
+                Ok(seats)
+            }
+            _ => served(),
+        }
+    }
+}

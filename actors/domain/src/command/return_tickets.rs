@@ -1,0 +1,38 @@
+//! `ReturnTickets`: some tickets of an order, or all if none is named, go back by the ladder that it was bought under.
+//! Their seats are free and their codes dead at once.
+
+use super::service::Served;
+use crate::books::Cause;
+use crate::change::Change;
+use crate::ids::{OrderId, PartnerId};
+use crate::outcome::SeatRuns;
+use crate::rejection::Rejection;
+use crate::sale::{Leaving, Sale};
+
+impl Sale {
+    pub(super) fn return_tickets(
+        &mut self,
+        partner: PartnerId,
+        (order, places): (OrderId, &[u16]),
+        refund_least: i64,
+        changes: &mut Vec<Change>,
+    ) -> Served {
+        let leaving = self.check_return(order, places, partner, self.now_ms)?;
+        if leaving.refund() < refund_least {
+            return Err(Rejection::RefundTooSmall {
+                refund: leaving.refund().unsigned_abs(),
+            });
+        }
+        Ok(self.refund(leaving, changes))
+    }
+
+    /// Takes tickets back for money, and posts that.
+    pub(super) fn refund(&mut self, leaving: Leaving, changes: &mut Vec<Change>) -> SeatRuns {
+        let order = leaving.order.id;
+        let (seats, _) = self.take_back(leaving, 0, changes);
+        let tally = &mut self.office.desk.tally;
+        tally.returned = tally.returned.saturating_add(seats.seats());
+        self.post(Cause::Return, order);
+        seats
+    }
+}

@@ -1,0 +1,277 @@
+//! The commands that follow a purchase. All are rare and from log level 2 on, so they share one boxed variant of `Command`.
+//!
+//! Places are those of tickets in their order, counted from 0.
+
+use std::sync::Arc;
+
+use super::{CommandKind, Delivery, MakeDeal, Request, Transfer};
+use crate::change::Change;
+use crate::entry::Scan;
+use crate::gate::TicketNumber;
+use crate::ids::OrderId;
+use crate::office::{Contact, TEXT_MAX};
+use crate::outcome::{Done, SeatRun, SeatRuns};
+use crate::policy::Policy;
+use crate::rejection::Rejection;
+use crate::sale::Sale;
+use crate::till::{ChargeName, Dispute};
+
+/// Each is described in its own file.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Service {
+    ReturnTickets {
+        order: OrderId,
+        places: Vec<u16>,
+        refund_least: i64,
+    },
+    MakeDeal {
+        ask: MakeDeal,
+    },
+    GiveTicket {
+        order: OrderId,
+        place: u16,
+        holder: String,
+    },
+    OfferTicket {
+        order: OrderId,
+        place: u16,
+        price: Option<i64>,
+    },
+    DescribeTicket {
+        order: OrderId,
+        place: u16,
+        holder: Option<String>,
+        medium: Option<String>,
+    },
+    DescribeOrder {
+        order: OrderId,
+        contact: Option<Contact>,
+        referral: String,
+    },
+    AskReminder {
+        contact: Contact,
+    },
+    SetPolicy {
+        policy: Arc<Policy>,
+    },
+    TakeBack {
+        order: OrderId,
+        places: Vec<u16>,
+    },
+    CancelEvent,
+    PostponeEvent {
+        starts_at_ms: u64,
+        answer_until_ms: u64,
+    },
+    LeaseSeats {
+        order: OrderId,
+        seats: Vec<SeatRun>,
+        until_ms: u64,
+    },
+    ReportLease {
+        order: OrderId,
+        sold: Vec<u16>,
+        is_last: bool,
+    },
+    EndLease {
+        order: OrderId,
+        unreported: u32,
+    },
+    RecordTransfer {
+        reference: String,
+        transfer: Transfer,
+        amount: i64,
+    },
+    ClosePeriod {
+        until_ms: u64,
+    },
+    ReviewUnusual {
+        up_to: u32,
+    },
+    RewindPost {
+        destination: String,
+        next: u32,
+    },
+    RecordReceipt {
+        order: OrderId,
+        destination: String,
+        text: String,
+    },
+    RecordScan {
+        ticket: TicketNumber,
+        generation: u16,
+        scan: Scan,
+    },
+    RecordDispute {
+        order: OrderId,
+        charge: ChargeName,
+        dispute: Dispute,
+    },
+    RecordDelivery {
+        delivery: Delivery,
+    },
+    SweepOrders,
+}
+
+macro_rules! services {
+    ($( $number:literal $kind:ident $({ $( $field:ident )+ })?, )+) => {
+        stored!(Service: $( $number $kind $({ $( $field )+ })? ),+);
+        $( const _: () = assert!(CommandKind::$kind as u8 == $number); )+
+
+        impl Service {
+            pub fn kind(&self) -> CommandKind {
+                match self {
+                    $( Service::$kind { .. } => CommandKind::$kind, )+
+                }
+            }
+        }
+
+        /// A pattern that matches the kind of every `Service`. `CommandKind` has to be in scope.
+        #[macro_export]
+        macro_rules! service_kinds {
+            () => { $( CommandKind::$kind )|+ };
+        }
+    };
+}
+
+services! {
+    11 ReturnTickets { order places refund_least },
+    12 MakeDeal { ask },
+    13 GiveTicket { order place holder },
+    14 OfferTicket { order place price },
+    15 DescribeTicket { order place holder medium },
+    16 DescribeOrder { order contact referral },
+    17 AskReminder { contact },
+    70 SetPolicy { policy },
+    71 TakeBack { order places },
+    72 CancelEvent,
+    73 PostponeEvent { starts_at_ms answer_until_ms },
+    74 LeaseSeats { order seats until_ms },
+    75 ReportLease { order sold is_last },
+    76 EndLease { order unreported },
+    77 RecordTransfer { reference transfer amount },
+    78 ClosePeriod { until_ms },
+    79 ReviewUnusual { up_to },
+    80 RewindPost { destination next },
+    81 RecordReceipt { order destination text },
+    82 RecordScan { ticket generation scan },
+    83 RecordDispute { order charge dispute },
+    84 RecordDelivery { delivery },
+    85 SweepOrders,
+}
+
+impl From<Service> for super::Command<'static> {
+    fn from(service: Service) -> Self {
+        super::Command::Service(Box::new(service))
+    }
+}
+
+/// The seats that a service has freed or sold.
+pub(super) type Served = Result<SeatRuns, Rejection>;
+
+/// The answer of a service that moves no seats.
+pub(super) fn served() -> Served {
+    Ok(SeatRuns::default())
+}
+
+/// Refuses a text or a list that is longer than a sale keeps.
+pub(super) fn at_most(len: usize, max: usize) -> Result<(), Rejection> {
+    if len > max {
+        return Err(Rejection::TooMuchToKeep { max: max as u32 });
+    }
+    Ok(())
+}
+
+pub(super) fn short<'a>(texts: impl IntoIterator<Item = &'a String>) -> Result<(), Rejection> {
+    texts
+        .into_iter()
+        .try_for_each(|text| at_most(text.len(), TEXT_MAX))
+}
+
+impl Sale {
+    #[cold]
+    pub(super) fn serve(
+        &mut self,
+        request: &Request<'_>,
+        service: &Service,
+        changes: &mut Vec<Change>,
+    ) -> Result<Done, Rejection> {
+        use Service::*;
+        let partner = request.partner;
+        let seats = match service {
+            ReturnTickets {
+                order,
+                places,
+                refund_least,
+            } => self.return_tickets(partner, (*order, places), *refund_least, changes),
+            MakeDeal { ask } => self.make_deal(request, ask, changes),
+            GiveTicket {
+                order,
+                place,
+                holder,
+            } => self.give_ticket(partner, (*order, *place), holder),
+            OfferTicket {
+                order,
+                place,
+                price,
+            } => self.offer_ticket(partner, (*order, *place), *price),
+            DescribeTicket {
+                order,
+                place,
+                holder,
+                medium,
+            } => self.describe_ticket(partner, (*order, *place), holder.as_ref(), medium.as_ref()),
+            DescribeOrder {
+                order,
+                contact,
+                referral,
+            } => self.describe_order(partner, *order, contact.as_ref(), referral),
+            AskReminder { contact } => self.ask_reminder(partner, contact),
+            SetPolicy { policy } => self.set_policy(policy),
+            TakeBack { order, places } => self.take_back_tickets(*order, places, changes),
+            CancelEvent => self.cancel_event(changes),
+            PostponeEvent {
+                starts_at_ms,
+                answer_until_ms,
+            } => self.postpone_event(*starts_at_ms, *answer_until_ms),
+            LeaseSeats {
+                order,
+                seats,
+                until_ms,
+            } => self.lease_seats(request, (*order, seats), *until_ms, changes),
+            ReportLease {
+                order,
+                sold,
+                is_last,
+            } => self.report_lease(*order, sold, *is_last, changes),
+            EndLease { order, unreported } => self.end_lease(*order, *unreported, changes),
+            RecordTransfer {
+                reference,
+                transfer,
+                amount,
+            } => self.record_transfer(reference, *transfer, *amount),
+            ClosePeriod { until_ms } => self.close_period(*until_ms),
+            ReviewUnusual { up_to } => self.review_unusual(*up_to),
+            RewindPost { destination, next } => self.rewind_post(destination, *next),
+            RecordReceipt {
+                order,
+                destination,
+                text,
+            } => self.record_receipt(*order, destination, text),
+            RecordScan {
+                ticket,
+                generation,
+                scan,
+            } => self.record_scan(*ticket, *generation, scan),
+            RecordDispute {
+                order,
+                charge,
+                dispute,
+            } => self.record_dispute(*order, charge, *dispute, changes),
+            RecordDelivery { delivery } => self.record_delivery(delivery),
+            SweepOrders => self.sweep_orders(changes),
+        }?;
+        self.is_served = true;
+        Ok(self.done(0, seats))
+    }
+}

@@ -1,0 +1,129 @@
+//! The record of an order to which something happened after its purchase. Most orders have none.
+
+use crate::ids::OrderId;
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Case {
+    /// The places of tickets that went back while others stayed, sorted. Those that stay keep their numbers.
+    pub gone: Vec<u16>,
+    /// The money that pays for the tickets that stay. It goes back to where it came from, the last first.
+    pub funds: Vec<Fund>,
+    /// Orders that this order's payment has paid for through exchanges.
+    pub heirs: Vec<OrderId>,
+    /// The sum that went back to the buyer, or is on its way.
+    pub returned: i64,
+    /// The profit of resales, which no refund can carry: the operator pays it out.
+    pub profit: i64,
+    /// The money that the partner has collected and has to pay back, with its times.
+    pub at_partner: Vec<(u64, i64)>,
+    pub referral: String,
+    pub contact: Contact,
+    /// The newest word of each destination about this order, such as a tracking or an invoice number.
+    pub receipts: Vec<(String, String)>,
+    pub lease: Option<Lease>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Fund {
+    pub source: Source,
+    pub amount: i64,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Source {
+    /// The order's partner has collected it.
+    Partner,
+    /// A provider has taken it for this order or for one that was exchanged.
+    Payment {
+        order: OrderId,
+    },
+    Voucher {
+        key: u128,
+    },
+}
+
+/// The addresses of a buyer. Each that is not empty asks for its kind of post.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Contact {
+    pub name: String,
+    pub language: String,
+    pub mail: String,
+    pub phone: String,
+    pub paper_to: String,
+    pub invoice_to: String,
+}
+
+/// An order on consignment: a box office sells its tickets without a network.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Lease {
+    /// The box office sells nothing after this.
+    pub until_ms: u64,
+    pub stage: LeaseStage,
+    /// The places that were reported as sold, sorted.
+    pub sold: Vec<u16>,
+    /// The places that were reported as sold after they had been taken back. Their buyers have dead codes.
+    pub lost: Vec<u16>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum LeaseStage {
+    Open,
+    Reported,
+    /// An operator ended it without the last report.
+    Forced,
+}
+
+/// The other half of a payment that is not a plain purchase. It is carried out in the command that brings the money.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Deal {
+    /// Tickets of another order are given for the hold. No places: all.
+    Exchange {
+        old: OrderId,
+        places: Vec<u16>,
+    },
+    Voucher {
+        key: u128,
+    },
+    /// As `Exchange`, for as many named places at their list prices. There is no hold.
+    Move {
+        old: OrderId,
+        places: Vec<u16>,
+        seats: Vec<crate::outcome::SeatRun>,
+    },
+    /// A ticket on offer is bought, at the price that the buyer saw. There is no hold.
+    Resale {
+        ticket: crate::TicketNumber,
+        price: i64,
+    },
+}
+
+impl Deal {
+    /// The time in which a deal without a hold has to be paid.
+    pub const PAYING_MS: u64 = 10 * 60 * 1_000;
+
+    pub fn has_hold(&self) -> bool {
+        matches!(self, Deal::Exchange { .. } | Deal::Voucher { .. })
+    }
+}
+
+impl Contact {
+    pub(crate) fn texts(&self) -> [&String; 6] {
+        let Contact {
+            name,
+            language,
+            mail,
+            phone,
+            paper_to,
+            invoice_to,
+        } = self;
+        [name, language, mail, phone, paper_to, invoice_to]
+    }
+}
+
+stored!(Case: gone funds heirs returned profit at_partner referral contact receipts lease);
+stored!(Fund: source amount);
+stored!(Source: 1 Partner, 2 Payment { order }, 3 Voucher { key });
+stored!(Contact: name language mail phone paper_to invoice_to);
+stored!(Lease: until_ms stage sold lost);
+stored!(LeaseStage: 1 Open, 2 Reported, 3 Forced);
+stored!(Deal: 1 Exchange { old places }, 2 Voucher { key }, 3 Resale { ticket price }, 4 Move { old places seats });

@@ -1,0 +1,130 @@
+//! The office as plain values, as an image, and restored.
+
+use std::sync::Arc;
+
+use super::stubs::Stubs;
+use super::{Case, Contact, Desk, News, Office, Stub, Unusual};
+use crate::books::{Books, Posting};
+use crate::id_table::{IdTable, Slab};
+use crate::ids::PartnerId;
+use crate::pieces::Pieces;
+use crate::price::Word;
+use crate::till::Forfeit;
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct OfficeState {
+    pub desk: Desk,
+    pub providers: Vec<Word>,
+    pub postings: Vec<Posting>,
+    pub cases: Vec<(u128, Case)>,
+    pub stubs: Vec<(u128, Stub)>,
+    pub vouchers: Vec<(u128, i64)>,
+    pub transfers: Vec<(u128, u128)>,
+    pub reminders: Vec<(u128, (PartnerId, Contact))>,
+    pub watched: Vec<(u128, u32)>,
+    pub unusual: Vec<Unusual>,
+    pub news: Vec<News>,
+    /// The till counts these; they are stored here because only returns make them.
+    pub forfeits: Vec<Forfeit>,
+}
+
+stored!(OfficeState: desk providers postings cases stubs vouchers transfers reminders watched unusual news forfeits);
+
+#[derive(Clone, Debug)]
+pub(crate) struct OfficeImage {
+    desk: Desk,
+    books: Books,
+    cases: Slab<Case>,
+    stubs: Slab<Stub>,
+    vouchers: Slab<i64>,
+    transfers: Slab<u128>,
+    reminders: Slab<(PartnerId, Contact)>,
+    watched: Slab<u32>,
+    unusual: Pieces<Unusual>,
+    news: Pieces<News>,
+    forfeits: Vec<Forfeit>,
+}
+
+impl Office {
+    pub(crate) fn image(&self, forfeits: Vec<Forfeit>) -> OfficeImage {
+        OfficeImage {
+            desk: self.desk.clone(),
+            books: self.books.clone(),
+            cases: self.cases.slab(),
+            stubs: self.stubs.known.slab(),
+            vouchers: self.vouchers.slab(),
+            transfers: self.transfers.slab(),
+            reminders: self.reminders.slab(),
+            watched: self.watched.slab(),
+            unusual: self.unusual.clone(),
+            news: self.news.clone(),
+            forfeits,
+        }
+    }
+
+    pub(crate) fn new(seed: u64, state: OfficeState) -> Office {
+        Office {
+            desk: state.desk,
+            books: Books::new(state.providers, state.postings),
+            cases: table(seed, state.cases),
+            stubs: Stubs::new(table(seed, state.stubs)),
+            vouchers: table(seed, state.vouchers),
+            transfers: table(seed, state.transfers),
+            reminders: table(seed, state.reminders),
+            watched: table(seed, state.watched),
+            unusual: state.unusual.into_iter().collect(),
+            news: state.news.into_iter().collect(),
+            plain: Arc::default(),
+        }
+    }
+}
+
+impl OfficeImage {
+    pub(crate) fn state(&self) -> OfficeState {
+        OfficeState {
+            desk: self.desk.clone(),
+            providers: self.books.providers().to_vec(),
+            postings: self.books.postings().cloned().collect(),
+            cases: rows(&self.cases),
+            stubs: rows(&self.stubs),
+            vouchers: rows(&self.vouchers),
+            transfers: rows(&self.transfers),
+            reminders: rows(&self.reminders),
+            watched: rows(&self.watched),
+            unusual: self.unusual.iter().copied().collect(),
+            news: self.news.iter().copied().collect(),
+            forfeits: self.forfeits.clone(),
+        }
+    }
+}
+
+impl OfficeState {
+    /// Checks that no key is there twice, and that lists which are searched are sorted.
+    pub(crate) fn is_sound(&self) -> bool {
+        fn are_distinct<V>(rows: &[(u128, V)]) -> bool {
+            let mut keys: Vec<u128> = rows.iter().map(|(key, _)| *key).collect();
+            keys.sort_unstable();
+            keys.is_sorted_by(|a, b| a < b)
+        }
+        are_distinct(&self.cases)
+            && are_distinct(&self.stubs)
+            && are_distinct(&self.vouchers)
+            && are_distinct(&self.transfers)
+            && are_distinct(&self.reminders)
+            && are_distinct(&self.watched)
+            && (self.desk.policies.iter()).all(|(_, policy)| policy.is_sound())
+            && (self.cases.iter()).all(|(_, case)| case.gone.is_sorted_by(|a, b| a < b))
+    }
+}
+
+fn rows<V: Clone>(slab: &Slab<V>) -> Vec<(u128, V)> {
+    slab.iter().flatten().cloned().collect()
+}
+
+fn table<V: Clone>(seed: u64, rows: Vec<(u128, V)>) -> IdTable<V> {
+    let mut table = IdTable::new(seed);
+    for (key, value) in rows {
+        table.insert(key, value);
+    }
+    table
+}

@@ -1,0 +1,165 @@
+//! The organiser's rules for everything that follows a purchase: entry, returns, handing on, commission and post.
+//!
+//! An order keeps the rules about money and handing on that held when it was placed. Entry, post and the event's start are
+//! always those of the newest policy.
+
+use crate::entry::Entry;
+use crate::ids::PartnerId;
+use crate::price::{AMOUNT_MAX, WHOLE_PPM};
+
+/// The most ways in, rungs, suppliers and destinations of one policy.
+pub const ROWS_MAX: usize = 64;
+/// The most sellers and referral codes of one policy.
+pub const PARTNERS_MAX: usize = 1_000;
+
+/// The default is the behaviour of an event without a policy.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Policy {
+    /// The file that it was read from.
+    pub source: String,
+    /// The event's start, Unix milliseconds.
+    pub starts_at_ms: u64,
+    pub entry: Entry,
+    /// `None`: tickets come back and are exchanged at any time, for all that they cost.
+    pub returns: Option<Returns>,
+    pub handover: Handover,
+    pub sellers: Vec<Seller>,
+    pub referrals: Vec<Referral>,
+    pub suppliers: Vec<Supplier>,
+    /// Ids of price rules whose discount the platform bears; the organiser gets the full price.
+    pub platform_pays: Vec<String>,
+    /// Names of the nodes' destinations that get this event's post.
+    pub destinations: Vec<String>,
+    /// The time at which reminders go out; 0: the event takes none.
+    pub remind_at_ms: u64,
+    /// The opening that reminders announce.
+    pub opens_at_ms: u64,
+    pub watch: Watch,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Returns {
+    /// The earliest first. After the last one nothing comes back.
+    pub ladder: Vec<Rung>,
+    /// Booking fees go back with their tickets.
+    pub with_fees: bool,
+    /// Ticket types that are neither returned nor exchanged.
+    pub never: Vec<String>,
+    /// `None`: no exchanges.
+    pub exchange: Option<Rung>,
+}
+
+/// The terms that hold until some time before the event.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Rung {
+    pub before_ms: u64,
+    /// The share of the price that goes back, in millionths.
+    pub share_ppm: u32,
+    /// The amount kept for each ticket.
+    pub fee: i64,
+}
+
+/// The ways in which a ticket may change hands. Each includes those before it.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Handover {
+    None,
+    #[default]
+    Gift,
+    /// Resale for at most what the ticket cost.
+    FaceValue,
+    /// Resale at any price.
+    Free,
+}
+
+/// A partner's kind and commission.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Seller {
+    pub partner: PartnerId,
+    pub kind: SellerKind,
+    /// The share of the tickets' price without tax.
+    pub share_ppm: u32,
+    pub per_ticket: i64,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum SellerKind {
+    Site,
+    Reseller,
+    /// The only kind that may lease seats.
+    PointOfSale,
+}
+
+/// A code that earns a partner commission on orders that anybody sold.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Referral {
+    pub code: String,
+    pub partner: PartnerId,
+    pub share_ppm: u32,
+}
+
+/// Another seller whose allotment is sold here, and who gets a share of what it brings in.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Supplier {
+    pub partner: PartnerId,
+    pub sections: Vec<u16>,
+    pub share_ppm: u32,
+}
+
+/// The limits beyond which an order is listed as unusual; 0 switches one off.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Watch {
+    pub paying_max_ms: u64,
+    /// Payments that one buyer may begin without finishing one.
+    pub tries_max: u32,
+    /// Orders that may go to one postal or mail address.
+    pub per_address_max: u32,
+}
+
+stored!(Policy: source starts_at_ms entry returns handover sellers referrals suppliers platform_pays destinations
+    remind_at_ms opens_at_ms watch);
+stored!(Returns: ladder with_fees never exchange);
+stored!(Rung: before_ms share_ppm fee);
+stored!(Handover: 1 None, 2 Gift, 3 FaceValue, 4 Free);
+stored!(Seller: partner kind share_ppm per_ticket);
+stored!(SellerKind: 1 Site, 2 Reseller, 3 PointOfSale);
+stored!(Referral: code partner share_ppm);
+stored!(Supplier: partner sections share_ppm);
+stored!(Watch: paying_max_ms tries_max per_address_max);
+
+impl Policy {
+    /// Checks the bounds that keep the work of a command small.
+    pub fn is_sound(&self) -> bool {
+        let returns = self.returns.as_ref();
+        let ladder = returns.map_or(&[][..], |returns| &returns.ladder);
+        let exchange = returns.and_then(|returns| returns.exchange.as_ref());
+        let rungs = ladder.iter().chain(exchange);
+        let mut terms = (rungs.map(|rung| (rung.share_ppm, rung.fee)))
+            .chain(
+                self.sellers
+                    .iter()
+                    .map(|one| (one.share_ppm, one.per_ticket)),
+            )
+            .chain(self.referrals.iter().map(|one| (one.share_ppm, 0)))
+            .chain(self.suppliers.iter().map(|one| (one.share_ppm, 0)));
+        let rows = [
+            ladder.len(),
+            self.entry.ways.len(),
+            self.suppliers.len(),
+            self.platform_pays.len(),
+            self.destinations.len(),
+        ];
+        terms.all(|(share, amount)| share <= WHOLE_PPM && (0..=AMOUNT_MAX).contains(&amount))
+            && ladder.is_sorted_by(|a, b| a.before_ms > b.before_ms)
+            && rows.iter().all(|rows| *rows <= ROWS_MAX)
+            && self.sellers.len().max(self.referrals.len()) <= PARTNERS_MAX
+            && self.entry.offsets.is_sorted()
+    }
+
+    pub fn seller(&self, partner: PartnerId) -> Option<&Seller> {
+        self.sellers.iter().find(|seller| seller.partner == partner)
+    }
+
+    pub fn referral(&self, code: &str) -> Option<&Referral> {
+        (self.referrals.iter()).find(|referral| referral.code.eq_ignore_ascii_case(code))
+    }
+}

@@ -1,0 +1,91 @@
+//! Prices that no rule has a say in: of leased tickets, resold ones, and those that stay beside them.
+
+use super::{List, Off, Paid, Price};
+use crate::books::sum;
+use crate::ids::ChannelId;
+
+/// Returns `amount * part / whole`, rounded half up; 0 of a whole that is nothing.
+pub(crate) fn part_of(amount: i64, part: i64, whole: i64) -> i64 {
+    let exact = i128::from(amount).saturating_mul(part.into());
+    let twice = exact.saturating_mul(2).saturating_add(whole.into());
+    twice
+        .checked_div_euclid(i128::from(whole.max(0)).saturating_mul(2))
+        .unwrap_or(0) as i64
+}
+
+impl List {
+    /// Returns the price of each ticket with its rate of tax.
+    pub(crate) fn taxed(&self, price: &Price) -> Vec<(i64, u32)> {
+        let rate = |paid: &Paid| {
+            self.types
+                .get(usize::from(paid.kind))
+                .map_or(0, |kind| kind.tax_ppm)
+        };
+        price
+            .tickets
+            .iter()
+            .map(|paid| (paid.price, rate(paid)))
+            .collect()
+    }
+
+    /// Returns the sum of amounts with their tax.
+    pub(crate) fn gross(&self, taxed: &[(i64, u32)]) -> i64 {
+        let added = if self.taxes.included {
+            0
+        } else {
+            self.taxes.of(taxed)
+        };
+        sum(taxed.iter().map(|(amount, _)| *amount)).wrapping_add(added)
+    }
+
+    /// Returns whether a price was made without the fees that its channel takes.
+    pub fn waives_fees(&self, price: &Price, channel: ChannelId) -> bool {
+        self.fees_in(channel).any(|fee| fee.amount > 0)
+            && price.total == self.gross(&self.taxed(price))
+    }
+
+    /// Adds up tickets at the given prices, without fees.
+    pub(crate) fn price_plainly(&self, version: u32, at_ms: u64, tickets: Vec<Paid>) -> Price {
+        let mut price = Price {
+            version,
+            at_ms,
+            tickets,
+            ..Price::default()
+        };
+        let taxed = self.taxed(&price);
+        (price.tax, price.total) = (self.taxes.of(&taxed), self.gross(&taxed));
+        price
+    }
+
+    /// As `price_rest`, but each ticket that stays keeps its price, and an order without fees gets none.
+    pub(crate) fn price_kept(
+        &self,
+        price: &Price,
+        stays: &[Option<u16>],
+        channel: ChannelId,
+    ) -> Price {
+        let all = price.tickets.iter().zip(price.off_by_ticket()).zip(stays);
+        let (mut tickets, mut off) = (Vec::new(), Vec::new());
+        for (ticket, ((paid, had), _)) in
+            (0..=u16::MAX).zip(all.filter(|(_, stays)| stays.is_some()))
+        {
+            tickets.push(*paid);
+            off.extend(had.into_iter().map(|off| Off { ticket, ..off }));
+        }
+        off.sort_by_key(|off| (off.rule, off.ticket));
+        let mut rest = Price {
+            open: price.open,
+            off,
+            ..self.price_plainly(price.version, price.at_ms, tickets)
+        };
+        if !self.waives_fees(price, channel) {
+            self.add_up(&mut rest, channel);
+        }
+        rest
+    }
+
+    /// Rounds down to an amount that can be charged.
+    pub(crate) fn chargeable(&self, amount: i64) -> i64 {
+        amount.saturating_sub(amount.checked_rem(self.terms.step).unwrap_or(0))
+    }
+}

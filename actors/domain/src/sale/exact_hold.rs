@@ -1,0 +1,171 @@
+//! Holds of places that are known already and are sold in the same command: for late money, a deal, or a lease.
+
+use crate::change::{Change, Fact, SeatState};
+use crate::command::{HoldLine, PlaceHold};
+use crate::floor::{Closed, Earmark};
+use crate::hold::Hold;
+use crate::ids::{BuyerId, ChannelId, HoldId, PartnerId, SeatRef};
+use crate::outcome::{SeatRun, SeatRuns};
+use crate::price::{Paid, Price, TICKETS_MAX};
+use crate::rejection::Rejection;
+use crate::sale::Sale;
+
+/// Places as the lines of a hold that asks for exactly these.
+pub(crate) struct Exactly {
+    lines: Vec<HoldLine>,
+    seats: Vec<SeatRef>,
+}
+
+impl Exactly {
+    pub(crate) fn ask(&self, hold: &Hold) -> PlaceHold<'_> {
+        PlaceHold {
+            hold: hold.id,
+            buyer: hold.buyer,
+            ttl_ms: 0,
+            lines: &self.lines,
+            seats: &self.seats,
+            sections: &[],
+            token: None,
+            wishes: None,
+        }
+    }
+}
+
+impl Sale {
+    /// Returns a hold without seats that ends as soon as time moves.
+    pub(crate) fn passing_hold(
+        &self,
+        id: HoldId,
+        buyer: BuyerId,
+        partner: PartnerId,
+        channel: ChannelId,
+    ) -> Hold {
+        Hold {
+            id,
+            buyer,
+            partner,
+            channel,
+            placed_at_ms: self.now_ms,
+            deadline_ms: self.now_ms.saturating_add(1),
+            seats: SeatRuns::default(),
+        }
+    }
+
+    pub(crate) fn exactly(&self, places: &SeatRuns) -> Exactly {
+        let lines = places.as_slice().iter().map(|run| {
+            if self.floor.is_seated(run.section) {
+                HoldLine::Seats { count: run.count }
+            } else {
+                HoldLine::General {
+                    section: run.section,
+                    quantity: run.count,
+                }
+            }
+        });
+        let seats = self
+            .places_of(places)
+            .filter(|place| self.floor.is_seated(place.section));
+        Exactly {
+            lines: lines.collect(),
+            seats: seats.collect(),
+        }
+    }
+
+    /// Sorts places that a caller has named, and checks that they exist.
+    pub(crate) fn check_exactly(
+        &mut self,
+        hold: &Hold,
+        seats: &[SeatRun],
+    ) -> Result<SeatRuns, Rejection> {
+        let asked = seats
+            .iter()
+            .fold(0_u32, |sum, run| sum.saturating_add(run.count.into()));
+        if asked as usize > TICKETS_MAX {
+            return Err(Rejection::TooManySeats {
+                asked,
+                max: TICKETS_MAX as u32,
+            });
+        }
+        let places = self.floor.each_once(seats)?;
+        let exactly = self.exactly(&places);
+        self.floor.check_places(&exactly.ask(hold))?;
+        Ok(places)
+    }
+
+    /// Prices places without any rule, with the fees of a channel or with none. An empty type is the list's first.
+    pub(crate) fn list_price<'a>(
+        &self,
+        places: &SeatRuns,
+        kinds: impl Iterator<Item = &'a str>,
+        fees_of: Option<ChannelId>,
+    ) -> Result<Option<Price>, Rejection> {
+        let Some((version, known)) = self.price_list() else {
+            return Ok(None);
+        };
+        let tickets = self.places_of(places).zip(kinds).map(|(place, name)| {
+            let kind = known
+                .list
+                .types
+                .iter()
+                .position(|kind| name.is_empty() || kind.id.eq_ignore_ascii_case(name));
+            let (kind, category) = (
+                kind.ok_or(Rejection::UnknownTicketType { at: 0 })? as u16,
+                self.category(place),
+            );
+            let unsold = Rejection::TicketTypeNotSoldHere {
+                ticket_type: kind,
+                category,
+            };
+            Ok(Paid {
+                kind,
+                price: known.list.listed(category, kind).ok_or(unsold)?,
+            })
+        });
+        let tickets = tickets.collect::<Result<_, Rejection>>()?;
+        let mut price = known.list.price_plainly(version, self.now_ms, tickets);
+        if let Some(channel) = fees_of {
+            known.list.add_up(&mut price, channel);
+        }
+        Ok(Some(price))
+    }
+
+    /// Holds the places if they are free, or changes nothing. Limits are the caller's to check.
+    pub(crate) fn hold_exactly(
+        &mut self,
+        hold: Hold,
+        places: &SeatRuns,
+        price: Option<Price>,
+        changes: &mut Vec<Change>,
+    ) -> Result<Earmark, Rejection> {
+        let exactly = self.exactly(places);
+        let picked = self.floor.pick(&exactly.ask(&hold), &Closed::default())?;
+
+        self.changing = true;
+        let Hold {
+            id,
+            buyer,
+            partner,
+            channel,
+            deadline_ms,
+            ..
+        } = hold;
+        let runs = self.floor.place(picked, hold);
+        self.floor.forget_ending(id);
+        if let Some((prices, price)) = self.till.prices_mut().zip(price) {
+            prices.keep_plain(price, id, self.floor.buyer(partner, buyer));
+        }
+        self.tell_seats(runs.as_slice(), SeatState::Free, SeatState::Held, changes);
+        self.emit(
+            changes,
+            Fact::HoldPlaced {
+                hold: id,
+                buyer,
+                partner,
+                channel,
+                seats: runs.seats(),
+                deadline_ms,
+            },
+        );
+        self.floor.check_hold(id, partner)
+    }
+}

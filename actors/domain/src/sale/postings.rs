@@ -1,0 +1,196 @@
+//! The money side of commands: where an order's money came from, how it goes back, and what is posted for that.
+
+use crate::books::{Account, Cause, Currency, Parties, Shares};
+use crate::ids::{OrderId, PartnerId};
+use crate::office::{Case, Fund, Source, What};
+use crate::order::OrderState;
+use crate::price::Price;
+use crate::sale::Sale;
+use crate::till::{Money, Till};
+
+impl Sale {
+    pub(crate) fn currency(&self) -> Currency {
+        let prices = self.till.prices();
+        let known = prices.and_then(|prices| prices.list(prices.version()));
+        known.map_or([0; 3], |known| Money::new(&known.list.currency, 0).currency)
+    }
+
+    /// Returns the money that pays for the tickets that an order has now.
+    pub fn funds(&self, order: OrderId) -> Vec<Fund> {
+        if let Some(case) = self.case(order) {
+            return case.funds.clone();
+        }
+        let price = self.till.prices().and_then(|prices| prices.of_order(order));
+        let source = self
+            .payment(order)
+            .map_or(Source::Partner, |_| Source::Payment { order });
+        let price = price.filter(|price| price.total > 0 && self.is_paid(order));
+        price
+            .map(|price| Fund {
+                source,
+                amount: price.total,
+            })
+            .into_iter()
+            .collect()
+    }
+
+    /// Returns the money that an order's partner has collected (plus) and has to pay back (minus), with its times.
+    pub fn at_partner(&self, order: OrderId) -> Vec<(u64, i64)> {
+        if let Some(case) = self.case(order) {
+            return case.at_partner.clone();
+        }
+        let at_ms = self.till.bill(order).map_or(0, |bill| bill.placed_at_ms);
+        let collected = self
+            .funds(order)
+            .into_iter()
+            .filter(|fund| fund.source == Source::Partner);
+        collected.map(|fund| (at_ms, fund.amount)).collect()
+    }
+
+    pub(crate) fn is_paid(&self, order: OrderId) -> bool {
+        self.till
+            .bill(order)
+            .is_some_and(|bill| bill.state == OrderState::Paid)
+    }
+
+    /// Changes an order's case, which it gets if it has none.
+    pub(crate) fn change_case(&mut self, order: OrderId, change: impl FnOnce(&mut Case)) {
+        if self.case(order).is_none() {
+            let (funds, at_partner) = (self.funds(order), self.at_partner(order));
+            self.office.cases.insert(
+                order.0,
+                Case {
+                    funds,
+                    at_partner,
+                    ..Case::default()
+                },
+            );
+        }
+        self.office.cases.change(order.0, change);
+    }
+
+    /// Splits a price among the parties to an order.
+    pub(crate) fn shares(&self, order: OrderId, price: &Price, sections: &[u16]) -> Option<Shares> {
+        let bill = self.till.bill(order)?;
+        let parties = Parties {
+            policy: self.office.policy_at(bill.sold.count()),
+            partner: bill.partner,
+            channel: self.floor.sold(bill.sold)?.channel,
+            referral: self.case(order).map_or("", |case| &case.referral),
+        };
+        let known = self.till.prices()?.list(price.version)?;
+        Some(Shares::of(price, &known.list, sections, parties))
+    }
+
+    /// Splits the price of the tickets that an order has now.
+    pub(crate) fn shares_of(&self, order: OrderId) -> Shares {
+        let shares = || {
+            let price = self.till.prices()?.of_order(order)?;
+            let sold = self.floor.sold(self.till.bill(order)?.sold)?;
+            let sections: Vec<u16> = self
+                .places_of(&sold.seats)
+                .map(|place| place.section)
+                .collect();
+            self.shares(order, price, &sections)
+        };
+        shares().unwrap_or_default()
+    }
+
+    /// Drafts everybody's share of a new order, and returns its total.
+    pub(crate) fn draft_earnings(&mut self, order: OrderId) -> i64 {
+        let (shares, currency) = (self.shares_of(order), self.currency());
+        shares.credit(&mut self.office.books, currency);
+        self.tell(order, What::Placed);
+        shares.tickets.whole.wrapping_add(shares.fees.whole)
+    }
+
+    /// Posts a plain purchase. The money of a provider is in the draft already.
+    #[cold]
+    pub(crate) fn post_sale(&mut self, order: OrderId, partner: PartnerId) {
+        let total = self.draft_earnings(order);
+        if self.payment(order).is_none() {
+            self.draft(Account::Partner { partner }, total);
+        }
+        self.post(Cause::Sale, order);
+    }
+
+    pub(crate) fn draft(&mut self, account: Account, amount: i64) {
+        let currency = self.currency();
+        self.office.books.draft(account, currency, amount);
+    }
+
+    /// Changes an order's payment, and drafts the difference that this makes.
+    pub(crate) fn with_cash<T>(
+        &mut self,
+        order: OrderId,
+        change: impl FnOnce(&mut Till) -> T,
+    ) -> T {
+        self.draft_cash(order, -1);
+        let changed = change(&mut self.till);
+        self.draft_cash(order, 1);
+        changed
+    }
+
+    pub(crate) fn draft_cash(&mut self, order: OrderId, sign: i64) {
+        if let Some(payment) = self.till.payments().and_then(|known| known.get(order)) {
+            self.office.books.draft_cash(payment, sign);
+        }
+    }
+
+    /// Sends money back to where it came from.
+    pub(crate) fn repay(&mut self, partner: PartnerId, Fund { source, amount }: Fund) {
+        match source {
+            Source::Partner => self.draft(Account::Partner { partner }, amount.wrapping_neg()),
+            Source::Voucher { key } => self.load_voucher(key, amount),
+            Source::Payment { order } => {
+                let is_over = !self.is_paid(order);
+                self.with_cash(order, |till| {
+                    if let Ok(payments) = till.payments_mut() {
+                        payments.owe(order, amount, is_over);
+                    }
+                });
+            }
+        }
+    }
+
+    pub(crate) fn load_voucher(&mut self, key: u128, amount: i64) {
+        self.office
+            .vouchers
+            .change(key, |left| *left = left.wrapping_add(amount));
+        self.draft(Account::Vouchers, amount.wrapping_neg());
+    }
+
+    pub(crate) fn post(&mut self, cause: Cause, order: OrderId) {
+        if let Some(number) = self.office.books.post(self.now_ms, cause, order) {
+            self.office.tell(self.now_ms, number, What::Posting);
+        }
+    }
+
+    /// Adds news about an order.
+    pub(crate) fn tell(&mut self, order: OrderId, what: What) {
+        if let Some(bill) = self.till.bill(order) {
+            self.office.tell(self.now_ms, bill.sold.count(), what);
+        }
+    }
+}
+
+/// Takes up to `amount` out of funds, the last first.
+pub(crate) fn draw(funds: &mut Vec<Fund>, mut amount: i64) -> Vec<Fund> {
+    let mut drawn = Vec::new();
+    for fund in funds.iter_mut().rev() {
+        let part = fund.amount.min(amount);
+        if part > 0 {
+            drawn.insert(
+                0,
+                Fund {
+                    amount: part,
+                    ..*fund
+                },
+            );
+            fund.amount = fund.amount.saturating_sub(part);
+            amount = amount.saturating_sub(part);
+        }
+    }
+    funds.retain(|fund| fund.amount > 0);
+    drawn
+}

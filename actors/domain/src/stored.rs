@@ -1,0 +1,181 @@
+//! The one byte form of everything that follows a purchase: logs, snapshots and the full hash all use it.
+//!
+//! Numbers are little-endian, lists and texts follow a 32-bit count, variants follow their number. Each value has exactly
+//! one encoding. `stored!` names every field, so a new one does not compile until it has its place; golden bytes in the
+//! tests keep the places that exist.
+
+use std::sync::Arc;
+
+use crate::command::PaymentReference;
+use crate::gate::TicketNumber;
+use crate::ids::{BuyerId, ChannelId, HoldId, OrderId, PartnerId};
+use crate::outcome::SeatRun;
+use crate::price::Word;
+use crate::till::ChargeName;
+
+pub trait Stored: Sized {
+    fn put(&self, out: &mut Vec<u8>);
+
+    /// Reads a value off the front of `bytes`.
+    fn take(bytes: &mut &[u8]) -> Option<Self>;
+
+    fn to_bytes(&self) -> Vec<u8> {
+        let mut out = Vec::new();
+        self.put(&mut out);
+        out
+    }
+
+    /// Reads a value that fills `bytes`.
+    fn from_bytes(mut bytes: &[u8]) -> Option<Self> {
+        Self::take(&mut bytes).filter(|_| bytes.is_empty())
+    }
+}
+
+macro_rules! stored {
+    ($type:ident: $( $field:ident )+) => {
+        impl $crate::stored::Stored for $type {
+            fn put(&self, out: &mut Vec<u8>) {
+                let $type { $( $field ),+ } = self;
+                $( $crate::stored::Stored::put($field, out); )+
+            }
+
+            fn take(bytes: &mut &[u8]) -> Option<Self> {
+                Some($type { $( $field: $crate::stored::Stored::take(bytes)? ),+ })
+            }
+        }
+    };
+    ($type:ident: $( $number:literal $variant:ident $({ $( $field:ident )+ })? ),+ $(,)?) => {
+        impl $crate::stored::Stored for $type {
+            fn put(&self, out: &mut Vec<u8>) {
+                match self {
+                    $( $type::$variant $({ $( $field ),+ })? => {
+                        out.push($number);
+                        $($( $crate::stored::Stored::put($field, out); )+)?
+                    } )+
+                }
+            }
+
+            fn take(bytes: &mut &[u8]) -> Option<Self> {
+                Some(match <u8 as $crate::stored::Stored>::take(bytes)? {
+                    $( $number => $type::$variant $({ $( $field: $crate::stored::Stored::take(bytes)? ),+ })?, )+
+                    _ => return None,
+                })
+            }
+        }
+    };
+}
+
+/// Stores a type as another that it converts to and from.
+macro_rules! stored_as {
+    ($( $type:ty: |$value:ident| $to:expr, $from:expr; )+) => {$(
+        impl Stored for $type {
+            fn put(&self, out: &mut Vec<u8>) {
+                let $value = self;
+                $to.put(out);
+            }
+
+            fn take(bytes: &mut &[u8]) -> Option<Self> {
+                Stored::take(bytes).and_then(|$value| $from)
+            }
+        }
+    )+};
+}
+
+stored_as! {
+    u8: |n| n.to_le_bytes(), Some(u8::from_le_bytes(n));
+    u16: |n| n.to_le_bytes(), Some(u16::from_le_bytes(n));
+    u32: |n| n.to_le_bytes(), Some(u32::from_le_bytes(n));
+    u64: |n| n.to_le_bytes(), Some(u64::from_le_bytes(n));
+    i64: |n| n.to_le_bytes(), Some(i64::from_le_bytes(n));
+    u128: |n| n.to_le_bytes(), Some(u128::from_le_bytes(n));
+    bool: |n| u8::from(*n), flag(n);
+    OrderId: |id| id.0, Some(OrderId(id));
+    HoldId: |id| id.0, Some(HoldId(id));
+    BuyerId: |id| id.0, Some(BuyerId(id));
+    PartnerId: |id| id.0, Some(PartnerId(id));
+    ChannelId: |id| id.0, Some(ChannelId(id));
+    String: |text| text.as_bytes().to_vec(), String::from_utf8(text).ok();
+    Word: |text| text.as_str().to_owned(), word(text);
+    PaymentReference: |text| text.as_bytes().to_vec(), reference(text);
+}
+
+stored!(TicketNumber: order place);
+stored!(SeatRun: section count first);
+stored!(ChargeName: provider reference);
+
+fn flag(byte: u8) -> Option<bool> {
+    (byte < 2).then_some(byte == 1)
+}
+
+fn word(text: String) -> Option<Word> {
+    Word::new(&text).filter(|word| word.as_str() == text)
+}
+
+fn reference(bytes: Vec<u8>) -> Option<PaymentReference> {
+    PaymentReference::new(&bytes)
+}
+
+impl<const N: usize> Stored for [u8; N] {
+    fn put(&self, out: &mut Vec<u8>) {
+        out.extend_from_slice(self);
+    }
+
+    fn take(bytes: &mut &[u8]) -> Option<Self> {
+        let (front, rest) = bytes.split_first_chunk()?;
+        *bytes = rest;
+        Some(*front)
+    }
+}
+
+impl<T: Stored> Stored for Vec<T> {
+    fn put(&self, out: &mut Vec<u8>) {
+        (self.len() as u32).put(out);
+        self.iter().for_each(|item| item.put(out));
+    }
+
+    fn take(bytes: &mut &[u8]) -> Option<Self> {
+        // The list grows by what is really there, whatever the count claims.
+        let mut items = Vec::new();
+        for _ in 0..u32::take(bytes)? {
+            items.push(T::take(bytes)?);
+        }
+        items.shrink_to_fit();
+        Some(items)
+    }
+}
+
+impl<T: Stored> Stored for Option<T> {
+    fn put(&self, out: &mut Vec<u8>) {
+        self.is_some().put(out);
+        self.iter().for_each(|item| item.put(out));
+    }
+
+    fn take(bytes: &mut &[u8]) -> Option<Self> {
+        if bool::take(bytes)? {
+            T::take(bytes).map(Some)
+        } else {
+            Some(None)
+        }
+    }
+}
+
+impl<A: Stored, B: Stored> Stored for (A, B) {
+    fn put(&self, out: &mut Vec<u8>) {
+        self.0.put(out);
+        self.1.put(out);
+    }
+
+    fn take(bytes: &mut &[u8]) -> Option<Self> {
+        Some((A::take(bytes)?, B::take(bytes)?))
+    }
+}
+
+impl<T: Stored> Stored for Arc<T> {
+    fn put(&self, out: &mut Vec<u8>) {
+        T::put(self, out);
+    }
+
+    fn take(bytes: &mut &[u8]) -> Option<Self> {
+        T::take(bytes).map(Arc::new)
+    }
+}

@@ -1,0 +1,236 @@
+//! The later life of a charge: refunds, whole or in parts, and a dispute.
+
+use super::{Charge, ChargeName, Lot, Payment, Payments, Stage};
+use crate::books::sum;
+use crate::bugs::{Bug, planted};
+use crate::command::PaymentReference;
+use crate::ids::OrderId;
+use crate::rejection::Rejection;
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Later {
+    pub parts: Vec<Refund>,
+    pub dispute: Option<Dispute>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Refund {
+    /// The provider knows it by this number. After a failure it gets the charge's next one.
+    pub number: u16,
+    pub amount: i64,
+    pub is_done: bool,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Dispute {
+    pub stage: DisputeStage,
+    pub amount: i64,
+    /// The provider's fee for it, which stays paid however it ends.
+    pub fee: i64,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum DisputeStage {
+    Open,
+    Won,
+    Lost,
+}
+
+stored!(Later: parts dispute);
+stored!(Refund: number amount is_done);
+stored!(Dispute: stage amount fee);
+stored!(DisputeStage: 1 Open, 2 Won, 3 Lost);
+
+impl Charge {
+    pub fn parts(&self) -> &[Refund] {
+        self.later.as_ref().map_or(&[], |later| &later.parts)
+    }
+
+    /// Returns the refunds that are done or owed. A lost dispute has given the buyer the money, so none is owed after it.
+    pub fn refunds(&self) -> impl Iterator<Item = Refund> {
+        let whole = matches!(self.lot, Lot::Owed | Lot::Refunded).then_some(Refund {
+            number: self.failed,
+            amount: self.money.amount,
+            is_done: self.lot == Lot::Refunded,
+        });
+        let all = self.parts().iter().copied().chain(whole);
+        all.filter(|refund| refund.is_done || !self.is_lost())
+    }
+
+    pub fn refunded(&self) -> i64 {
+        sum(self
+            .refunds()
+            .filter(|refund| refund.is_done)
+            .map(|refund| refund.amount))
+    }
+
+    pub fn owed(&self) -> i64 {
+        sum(self
+            .refunds()
+            .filter(|refund| !refund.is_done)
+            .map(|refund| refund.amount))
+    }
+
+    /// Returns the refunds to make now. They wait for the end of a dispute, or the buyer could get the money twice.
+    pub(crate) fn due(&self) -> impl Iterator<Item = Refund> {
+        self.refunds()
+            .filter(|refund| !refund.is_done && !self.is_disputed())
+    }
+
+    pub fn dispute(&self) -> Option<Dispute> {
+        self.later.as_ref()?.dispute
+    }
+
+    pub fn is_disputed(&self) -> bool {
+        self.dispute()
+            .is_some_and(|dispute| dispute.stage == DisputeStage::Open)
+    }
+
+    pub fn is_lost(&self) -> bool {
+        self.dispute()
+            .is_some_and(|dispute| dispute.stage == DisputeStage::Lost)
+    }
+
+    fn owe_part(&mut self, amount: i64) {
+        let later = self.later.get_or_insert_default();
+        if amount > 0 {
+            later.parts.push(Refund {
+                number: self.failed,
+                amount,
+                is_done: false,
+            });
+            self.failed = self.failed.saturating_add(1);
+        }
+    }
+}
+
+impl Payment {
+    /// Returns the charge that paid for the order.
+    pub fn paying(&self) -> Option<&Charge> {
+        self.charges.iter().find(|charge| charge.lot == Lot::Pays)
+    }
+
+    /// Returns the part of that charge that has not gone back and is not promised.
+    pub fn left(&self) -> i64 {
+        let paying = self.paying().filter(|charge| !charge.is_lost());
+        paying.map_or(0, |charge| {
+            charge
+                .money
+                .amount
+                .wrapping_sub(sum(charge.parts().iter().map(|part| part.amount)))
+        })
+    }
+}
+
+impl Payments {
+    /// Promises back so much of what paid for an order. `is_over`: the order has no tickets left.
+    pub(crate) fn owe(&mut self, order: OrderId, amount: i64, is_over: bool) {
+        self.change(order, |payment| {
+            let mut charges = payment.charges.iter_mut();
+            let Some(charge) = charges.find(|charge| charge.lot == Lot::Pays && !charge.is_lost())
+            else {
+                return;
+            };
+            if is_over && amount == charge.money.amount && charge.parts().is_empty() {
+                payment.stage = Stage::Over;
+                charge.lot = if planted(Bug::RefundForgotten) {
+                    Lot::Refunded
+                } else {
+                    Lot::Owed
+                };
+            } else {
+                charge.owe_part(amount);
+            }
+        });
+    }
+
+    /// Promises back all that is left of every payment.
+    pub(in crate::till) fn cancel_all(&mut self) {
+        let left = self.all().map(|payment| (payment.order, payment.left()));
+        let mut paid: Vec<(OrderId, i64)> = left.filter(|(_, left)| *left > 0).collect();
+        paid.sort_unstable();
+        for (order, left) in paid {
+            self.owe(order, left, true);
+        }
+    }
+
+    fn set_charge(&mut self, order: OrderId, place: usize, set: impl FnOnce(&mut Charge)) {
+        self.change(order, |payment| {
+            if let Some(charge) = payment.charges.get_mut(place) {
+                set(charge);
+            }
+        });
+    }
+
+    pub(crate) fn charge(
+        &self,
+        order: OrderId,
+        name: &ChargeName,
+    ) -> Result<(usize, &Charge), Rejection> {
+        let found = self
+            .get(order)
+            .and_then(|payment| payment.place(name).zip(payment.find(name)));
+        found.ok_or(Rejection::UnknownPayment)
+    }
+
+    /// Records how refund `number` of a charge went, and returns whether that is news. A refund may fail long after it was
+    /// confirmed; then it is owed again.
+    pub(crate) fn record_refund(
+        &mut self,
+        order: OrderId,
+        name: &ChargeName,
+        number: u16,
+        is_done: bool,
+    ) -> Result<bool, Rejection> {
+        let (place, charge) = self.charge(order, name)?;
+        let part = charge.parts().iter().find(|part| part.number == number);
+        let was_done = match (charge.lot, part) {
+            (_, Some(part)) => part.is_done,
+            (Lot::Owed | Lot::Refunded, None) if charge.failed == number => {
+                charge.lot == Lot::Refunded
+            }
+            _ => return Ok(false),
+        };
+        if was_done && (is_done || planted(Bug::RefundFailureIgnored)) {
+            return Ok(false);
+        }
+        self.set_charge(order, place, |charge| {
+            let mut parts = charge.later.iter_mut().flat_map(|later| &mut later.parts);
+            match parts.find(|part| part.number == number) {
+                Some(part) if is_done => part.is_done = true,
+                Some(part) => (part.is_done, part.number) = (false, charge.failed),
+                None => charge.lot = if is_done { Lot::Refunded } else { Lot::Owed },
+            }
+            charge.failed = charge.failed.saturating_add((!is_done).into());
+        });
+        Ok(true)
+    }
+
+    pub(crate) fn record_dispute(&mut self, order: OrderId, place: usize, dispute: Dispute) {
+        self.set_charge(order, place, |charge| {
+            charge.later.get_or_insert_default().dispute = Some(dispute);
+        });
+    }
+
+    /// Sends money back that was unmatched. Of charges with one name, that which has waited longest.
+    pub(crate) fn refund(
+        &mut self,
+        order: OrderId,
+        reference: &PaymentReference,
+    ) -> Result<(), Rejection> {
+        let payment = self.get(order).ok_or(Rejection::UnknownPayment)?;
+        let named = |charge: &Charge| charge.reference == *reference;
+        let is_meant = |charge: &Charge| named(charge) && charge.lot == Lot::Unmatched;
+        match payment.charges.iter().position(is_meant) {
+            Some(place) => {
+                self.set_charge(order, place, |charge| charge.lot = Lot::Owed);
+                Ok(())
+            }
+            None => match payment.charges.iter().find(|charge| named(charge)) {
+                Some(known) if known.lot == Lot::Pays => Err(Rejection::PaysForAnOrder),
+                Some(_) => Ok(()),
+                None => Err(Rejection::UnknownPayment),
+            },
+        }
+    }
+}
