@@ -5,6 +5,7 @@ use std::path::PathBuf;
 fn main() -> Result<(), Box<dyn std::error::Error>> {
     let files = [
         "onsale/channel/v1/admission.proto",
+        "onsale/channel/v1/after_sale.proto",
         "onsale/channel/v1/catalogue.proto",
         "onsale/channel/v1/payments.proto",
         "onsale/channel/v1/prices.proto",

@@ -225,7 +225,7 @@ async fn settle(sale: SaleHandle, providers: Known, due: Vec<Due>) -> bool {
 }
 
 /// Returns whether the sale has decided it. What is not recorded is asked for again.
-async fn record(sale: &SaleHandle, command: Command<'static>) -> bool {
+pub(crate) async fn record(sale: &SaleHandle, command: Command<'static>) -> bool {
     let request = Request {
         partner: PartnerId(0),
         channel: ChannelId(0),

@@ -1,4 +1,4 @@
-//! The duties of a sale's leader beside deciding. Each is an actor of its own: it begins when this replica leads and the
+//! The duties of a sale's leader beside deciding. Each runs on its own: it begins when this replica leads and the
 //! sale calls for it, and stops by itself when either ends.
 
 use std::sync::Arc;
@@ -8,7 +8,7 @@ use domain::Sale;
 use ractor::{ActorCell, SpawnErr};
 
 use crate::sale::{SaleHandle, Surroundings};
-use crate::{admission, cashier};
+use crate::{admission, cashier, clerk};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(u32)]
@@ -17,15 +17,18 @@ pub(crate) enum Duty {
     Admission = 1,
     /// Does what is due at payment providers.
     Payments = 2,
+    /// Sweeps orders and delivers post.
+    Errands = 4,
 }
 
 impl Duty {
-    const ALL: [Duty; 2] = [Duty::Admission, Duty::Payments];
+    const ALL: [Duty; 3] = [Duty::Admission, Duty::Payments, Duty::Errands];
 
     fn is_called_for(self, sale: &Sale) -> bool {
         match self {
             Duty::Admission => sale.room().is_some(),
             Duty::Payments => sale.has_payments_due(),
+            Duty::Errands => sale.has_errands(),
         }
     }
 
@@ -38,6 +41,10 @@ impl Duty {
         let (clock, metrics) = (Arc::clone(&around.clock), Arc::clone(&around.metrics));
         match self {
             Duty::Admission => admission::spawn(sale, clock, metrics, supervisor).await,
+            Duty::Errands => {
+                tokio::spawn(clerk::run(sale, Arc::clone(&around.post)));
+                Ok(())
+            }
             Duty::Payments => cashier::spawn(sale, Arc::clone(&around.providers), supervisor).await,
         }
     }

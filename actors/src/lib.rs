@@ -8,6 +8,7 @@
 //!   node ──► Sales ──► SaleHandle ──submit, read, watch──► mailbox ──► sale::owner ──► domain
 //!                          ▲
 //!   duty ── admission ─────┤ look, release: on the leader, while the sale calls for it
+//!       ├── clerk ─────────┤ sweeps, and post for the destinations that the node knows
 //!       └── cashier ───────┘ what is due at payment providers, which the node knows
 //!                                                                         │
 //!   cluster ◄──(Group: propose, read barrier)─────────────────────────────┘
@@ -22,6 +23,7 @@ pub mod bugs;
 mod bugs;
 pub mod calls;
 pub mod cashier;
+pub mod clerk;
 pub mod clock;
 pub mod codec;
 pub mod config;

@@ -90,6 +90,7 @@ impl Sales {
             feed: feed.clone(),
             faults,
             providers: Default::default(),
+            post: Default::default(),
             proposer,
         };
         let sales = Arc::new(Sales {
@@ -122,6 +123,11 @@ impl Sales {
     /// Says once which payment providers there are; those that are told later are not taken.
     pub fn pay_through(&self, providers: Arc<dyn Providers>) {
         let _known = self.around.providers.set(providers);
+    }
+
+    /// Says once which destinations there are for post.
+    pub fn post_through(&self, post: Arc<dyn crate::clerk::Post>) {
+        let _known = self.around.post.set(post);
     }
 
     /// The changes of all sales, for one reader; `None` when there is one already.

@@ -8,12 +8,15 @@ pub(super) use payments::{flag, money, put_money, put_reference, reference};
 
 use std::sync::Arc;
 
-use domain::command::{Command, CommandKind, HoldLine, PaymentReference, PlaceHold, SetRoom};
+use domain::command::{
+    Command, CommandKind, HoldLine, PaymentReference, PlaceHold, Service, SetRoom,
+};
 use domain::ids::{HoldId, OrderId, PartnerId, SeatRef, VisitorId};
 use domain::outcome::{SeatRun, SeatRuns};
 use domain::price::Wishes;
 use domain::room::Token;
 use domain::room::pace::Ceilings;
+use domain::stored::Stored as _;
 use prost::Message as _;
 
 use super::{Fields, prices, room, rules};
@@ -104,6 +107,7 @@ pub fn encode_body(command: &Command<'_>, out: &mut Vec<u8>) -> Result<(), Malfo
         | Command::RecordRefund { .. }
         | Command::ClosePayment { .. }
         | Command::RefundCharge { .. } => payments::encode(command, out),
+        Command::Service(service) => service.put(out),
         Command::OpenRoom(plan) => {
             room::plan_to_proto(plan)
                 .encode(out)
@@ -235,7 +239,8 @@ pub fn may_be_packed(kind: CommandKind, body: &[u8]) -> bool {
         CommandKind::PlaceHoldWithToken
         | CommandKind::ReleaseSeats
         | CommandKind::ReissueTicket
-        | CommandKind::StartPayment => false,
+        | CommandKind::StartPayment
+        | domain::service_kinds!() => false,
         // Not a partner's.
         CommandKind::OpenSale
         | CommandKind::PauseSale
@@ -378,6 +383,9 @@ fn decode_fields<'a>(
         | CommandKind::RecordRefund
         | CommandKind::ClosePayment
         | CommandKind::RefundCharge => payments::decode(kind, fields)?,
+        domain::service_kinds!() => {
+            Command::from(Service::take(&mut fields.0).filter(|service| service.kind() == kind)?)
+        }
         CommandKind::OpenRoom => {
             let message = proto::log::v1::RoomPlan::decode(std::mem::take(&mut fields.0)).ok()?;
             Command::OpenRoom(Box::new(room::plan_from_proto(&message)?))

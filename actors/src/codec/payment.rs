@@ -6,7 +6,7 @@ use domain::ids::{OrderId, PartnerId};
 use domain::order::{Order, OrderState};
 use domain::rejection::Rejection;
 use domain::sale::Priced;
-use domain::{Lot, Sale, Stage};
+use domain::{Charge, Lot, Sale, Stage};
 use proto::channel::v1::{Payment, PaymentState};
 
 /// A page closes so long before its hold ends, or a quarter of the hold's life if that is less: who pays in the last
@@ -24,10 +24,17 @@ pub fn told(sale: &Sale, id: OrderId, partner: PartnerId) -> Result<Payment, Rej
     if payment.partner != partner {
         return Err(Rejection::UnknownPayment);
     }
-    let sum = |lot: Lot| {
-        let charges = payment.charges.iter().filter(|charge| charge.lot == lot);
-        charges.fold(0_i64, |sum, charge| sum.saturating_add(charge.money.amount))
+    let sum = |part: fn(&Charge) -> i64| {
+        payment
+            .charges
+            .iter()
+            .map(part)
+            .fold(0, i64::saturating_add)
     };
+    let deal_ends_ms = payment
+        .deal_ends_ms()
+        .filter(|_| payment.stage == Stage::Awaiting);
+    let is_cancelled = || sale.case(id).is_some() && sale.tickets(id).is_err();
     let hold = sale
         .hold(payment.hold)
         .filter(|_| payment.stage == Stage::Awaiting);
@@ -36,6 +43,7 @@ pub fn told(sale: &Sale, id: OrderId, partner: PartnerId) -> Result<Payment, Rej
         hold_id: bytes(payment.hold.0),
         state: match payment.stage {
             Stage::Awaiting => PaymentState::Awaiting,
+            Stage::Paid if is_cancelled() => PaymentState::Over,
             Stage::Paid => PaymentState::Paid,
             Stage::Over if payment.is_open => PaymentState::Closing,
             Stage::Over | Stage::Unknown => PaymentState::Over,
@@ -45,10 +53,11 @@ pub fn told(sale: &Sale, id: OrderId, partner: PartnerId) -> Result<Payment, Rej
         currency: payment.money.currency().to_owned(),
         amount: payment.money.amount,
         url: String::new(),
-        pay_until_ms: hold.map_or(0, pay_until_ms),
-        refund_due: sum(Lot::Owed),
-        refunded: sum(Lot::Refunded),
-        unmatched: sum(Lot::Unmatched),
+        pay_until_ms: deal_ends_ms
+            .map_or_else(|| hold.map_or(0, pay_until_ms), |end_ms| end_ms - MARGIN_MS),
+        refund_due: sum(Charge::owed),
+        refunded: sum(Charge::refunded),
+        unmatched: sum(|charge| charge.money.amount * i64::from(charge.lot == Lot::Unmatched)),
     })
 }
 

@@ -94,6 +94,7 @@ pub fn to_proto(state: &SaleState) -> log::SaleContents {
         gate: _,
         payments: _,
         feed: _,
+        office: _,
     } = state;
     log::SaleContents {
         venue: Some(venue::to_proto(venue)),
@@ -171,6 +172,7 @@ pub fn restore(contents: &log::SaleContents) -> Result<Sale, Unreadable> {
         gate: Gate::default(),
         payments: Vec::new(),
         feed: FeedState::default(),
+        office: None,
         note: String::new(),
     };
     let sale = Sale::restore(state).map_err(inconsistent)?;

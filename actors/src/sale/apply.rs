@@ -10,7 +10,7 @@ use std::sync::atomic::Ordering;
 use bytes::Bytes;
 use cluster::level::Level;
 use domain::change::Change;
-use domain::command::{Command, Request};
+use domain::command::{Command, Request, Service};
 use domain::ids::{HoldId, OrderId, PartnerId};
 use domain::outcome::{Done, Outcome};
 use domain::rejection::Rejection;
@@ -324,6 +324,10 @@ impl Asks {
         match &request.command {
             Command::PlaceHold(ask) if ask.wishes.is_some() => Some(Asks::Price(ask.hold, partner)),
             Command::StartPayment { order, .. } => Some(Asks::Payment(*order, partner)),
+            Command::Service(service) => match &**service {
+                Service::MakeDeal { ask } => Some(Asks::Payment(ask.order, partner)),
+                _ => None,
+            },
             _ => None,
         }
     }

@@ -47,6 +47,7 @@ pub(crate) struct Surroundings {
     pub feed: FeedSender,
     pub faults: Faults,
     pub providers: cashier::Known,
+    pub post: crate::clerk::Known,
     /// This node and incarnation, in parts it proposes.
     pub proposer: u64,
 }

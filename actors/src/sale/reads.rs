@@ -221,6 +221,7 @@ impl Owner {
             orphan_seats: sale.orphan_seats(),
             channel_seats: sale.channel_seats().to_vec(),
             payments: sale.payment_counts(),
+            office: sale.office_counts(self.now_ms()),
             room: self.room_view(),
         })
     }

@@ -65,6 +65,7 @@ pub struct Figures {
     pub orphan_seats: u32,
     /// Seats held and sold by channel, sorted.
     pub channel_seats: Vec<(ChannelId, u32)>,
+    pub office: domain::sale::OfficeCounts,
     pub payments: PaymentCounts,
     /// `None`: the sale has no waiting room.
     pub room: Option<RoomView>,

@@ -70,7 +70,7 @@ struct Found<'a> {
 impl Found<'_> {
     fn consider(&mut self, mut row: Row, lives: bool) -> Result<(), StoreFault> {
         if lives && row.place() >= self.from && self.query.matches_but_state(&row) {
-            row.state = self.index.state(&row)?;
+            self.index.amend(&mut row)?;
             if self.query.matches_state(&row) {
                 self.rows.push(row);
             }

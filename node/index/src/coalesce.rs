@@ -57,7 +57,7 @@ pub(super) struct Drain<'l> {
     touched: HashMap<(u64, Of), Pending, RandomState>,
     /// Ended holds whose id was used again in the same drain.
     replaced: Vec<Pending>,
-    cancelled: BTreeSet<(u64, OrderId)>,
+    amended: Vec<(u64, OrderId, Option<u32>)>,
     reopened: BTreeSet<u64>,
     /// Nothing of these sales is written but that they are not covered.
     doubted: BTreeSet<u64>,
@@ -70,7 +70,7 @@ impl<'l> Drain<'l> {
             index,
             touched: HashMap::default(),
             replaced: Vec::new(),
-            cancelled: BTreeSet::new(),
+            amended: Vec::new(),
             reopened: BTreeSet::new(),
             doubted: BTreeSet::new(),
             covers: BTreeMap::new(),
@@ -158,7 +158,11 @@ impl<'l> Drain<'l> {
                 ..held
             }),
             Fact::OrderCancelled { order } => {
-                self.cancel(sale, cover, order);
+                self.amend(sale, cover, order, None);
+                Step::Folded
+            }
+            Fact::OrderShrunk { order, seats } => {
+                self.amend(sale, cover, order, Some(seats));
                 Step::Folded
             }
             Fact::SaleReopened { .. } => {
@@ -203,13 +207,17 @@ impl<'l> Drain<'l> {
         Step::Folded
     }
 
-    fn cancel(&mut self, sale: SaleId, cover: &mut Cover, order: OrderId) {
+    /// Notes that an order has so many seats left, or is cancelled.
+    fn amend(&mut self, sale: SaleId, cover: &mut Cover, order: OrderId, left: Option<u32>) {
         let pending = self.touched.get_mut(&(sale.0, Of::Order(order)));
         match pending.and_then(|pending| pending.now.as_mut()) {
-            Some(row) => row.state = RowState::Cancelled,
+            Some(row) => match left {
+                Some(seats) => row.seats = seats,
+                None => row.state = RowState::Cancelled,
+            },
             None => {
                 cover.cancellations += 1;
-                self.cancelled.insert((sale.0, order));
+                self.amended.push((sale.0, order, left));
             }
         }
     }
@@ -219,7 +227,7 @@ impl<'l> Drain<'l> {
         cover.reopened = cover.reopened.wrapping_add(1);
         cover.cancellations = 0;
         self.reopened.insert(sale.0);
-        self.cancelled.retain(|(of, _)| *of != sale.0);
+        self.amended.retain(|(of, ..)| *of != sale.0);
         for ((of, id), pending) in &mut self.touched {
             if *of == sale.0 && matches!(id, Of::Order(_)) {
                 pending.now = None;
@@ -267,12 +275,18 @@ impl<'l> Drain<'l> {
                     true
                 })?;
         }
-        for (sale, order) in &self.cancelled {
+        for (sale, order, left) in &self.amended {
             if !self.doubted.contains(sale) {
-                batch.put(keys::cancellation(*sale, order.0), Vec::new());
+                match left {
+                    Some(seats) => batch.put(
+                        keys::seats_left(*sale, order.0),
+                        seats.to_le_bytes().to_vec(),
+                    ),
+                    None => batch.put(keys::cancellation(*sale, order.0), Vec::new()),
+                }
             }
         }
-        let mut rows = self.cancelled.len();
+        let mut rows = self.amended.len();
         let mut filed = Vec::new();
         let (mut ended, mut live) = (Vec::new(), Vec::new());
         let touched = self

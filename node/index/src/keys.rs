@@ -6,6 +6,7 @@
 //! w sale         how far the sale is covered (`Cover`)
 //! l number       live holds that came and went (`Live`)
 //! s sale order   the order was cancelled after it was filed
+//! s sale order n the seats that it has left after a partial return
 //! c number       a full chunk of orders or ended holds   } rows are filed in chunks, because a key
 //! d number       what is in it (`Meta`)                  } for each row and each way to find it
 //! m number       a short chunk, until there is a full one  costs sled 100 µs an order, measured
@@ -31,6 +32,11 @@ pub(super) fn live(number: u64) -> Vec<u8> {
 /// All cancellations of a sale.
 pub(super) fn cancellations(sale: u64) -> Vec<u8> {
     with(b's', &sale.to_be_bytes())
+}
+
+/// Stands among the cancellations, and is removed with them.
+pub(super) fn seats_left(sale: u64, order: u128) -> Vec<u8> {
+    [cancellation(sale, order), vec![b'n']].concat()
 }
 
 pub(super) fn cancellation(sale: u64, order: u128) -> Vec<u8> {

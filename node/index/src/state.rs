@@ -22,7 +22,7 @@ pub(super) struct Cover {
     pub epoch: u32,
     /// Orders filed before the sale was last reopened are dead.
     pub reopened: u32,
-    /// Orders cancelled after they were filed.
+    /// Orders cancelled or partly returned after they were filed.
     pub cancellations: u64,
 }
 
@@ -124,17 +124,20 @@ impl IndexState {
         lives(&self.covers, filed)
     }
 
-    /// Of a row that was filed: the state it has by now.
-    pub fn state(&self, row: &Row) -> Result<RowState, StoreFault> {
+    /// Gives a row that was filed the state and the seats that it has by now.
+    pub fn amend(&self, row: &mut Row) -> Result<(), StoreFault> {
         let cancellations = self.cover(row.sale).map_or(0, |cover| cover.cancellations);
         let Some(order) = row.order.filter(|_| cancellations > 0) else {
-            return Ok(row.state);
+            return Ok(());
         };
         let key = keys::cancellation(row.sale.0, order.0);
-        Ok(match self.store.get(&key)? {
-            Some(_) => RowState::Cancelled,
-            None => row.state,
-        })
+        if self.store.get(&key)?.is_some() {
+            row.state = RowState::Cancelled;
+        }
+        let left = self.store.get(&keys::seats_left(row.sale.0, order.0))?;
+        let left = left.and_then(|left| left.first_chunk().copied());
+        row.seats = left.map_or(row.seats, u32::from_le_bytes);
+        Ok(())
     }
 
     /// Writes a drain.

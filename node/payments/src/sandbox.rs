@@ -76,6 +76,40 @@ pub struct Charge {
     pub amount: i64,
     pub currency: String,
     pub refunds: Vec<Refund>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub dispute: Option<Dispute>,
+}
+
+/// The buyer's bank has taken money back.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Dispute {
+    pub state: DisputeState,
+    pub amount: i64,
+    pub fee: i64,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum DisputeState {
+    Open,
+    Won,
+    Lost,
+}
+
+impl Charge {
+    /// Returns the part that has not gone back and is not on its way.
+    pub fn left(&self) -> i64 {
+        let refunds = self
+            .refunds
+            .iter()
+            .filter(|refund| refund.state != RefundState::Failed);
+        let disputed = self
+            .dispute
+            .filter(|dispute| dispute.state != DisputeState::Won);
+        self.amount
+            - refunds.map(|refund| refund.amount).sum::<i64>()
+            - disputed.map_or(0, |dispute| dispute.amount)
+    }
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -83,6 +117,8 @@ pub struct Refund {
     /// Counted by who asked for it: the same number is the same refund.
     pub number: u16,
     pub state: RefundState,
+    #[serde(default)]
+    pub amount: i64,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -94,12 +130,15 @@ pub enum RefundState {
     Failed,
 }
 
-/// Asks for a charge to be sent back whole.
+/// Asks for a charge to be sent back.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AskRefund {
     pub payment: String,
     pub charge: String,
     pub number: u16,
+    /// `None`: the whole charge.
+    #[serde(default)]
+    pub amount: Option<i64>,
 }
 
 #[cfg(test)]

@@ -9,12 +9,14 @@ mod change;
 mod currency;
 mod fields;
 mod list;
+pub mod policy;
 mod quote;
 mod read;
 mod rule;
 mod section;
 mod slot;
 
+pub use amount::{amount, percent};
 pub use change::{Change, Unchanged};
 pub use currency::Currency;
 pub use fields::lower;

@@ -28,6 +28,23 @@ impl From<&Ticket> for TicketId {
 }
 
 impl TicketId {
+    pub fn is_of(&self, order: domain::ids::OrderId) -> bool {
+        u128::from(self.print) == order.0 & PRINT
+    }
+
+    /// Reads a number as people type it: `1042-3`, `1042/3`, `1042 3`.
+    pub fn read_short(text: &str) -> Option<TicketNumber> {
+        let mut parts = text
+            .split([' ', '-', '–', '/', '.'])
+            .filter(|part| !part.is_empty());
+        let order = parts.next()?.parse::<u32>().ok()?.checked_sub(1)?;
+        let place = parts.next()?.parse::<u16>().ok()?.checked_sub(1)?;
+        parts
+            .next()
+            .is_none()
+            .then_some(TicketNumber { order, place })
+    }
+
     /// Returns the number as people read it, counted from 1.
     pub fn short(number: TicketNumber) -> String {
         let TicketNumber { order, place } = number;

@@ -1,13 +1,21 @@
 //! Codes of tickets: static ones, which scanners of today read, and rotating ones for phones. Both are computed from an
-//! event's secret when somebody asks, and stored nowhere. Whether a ticket is good the event's sale knows.
+//! event's secret when somebody asks, and stored nowhere. The event's sale knows whether a ticket is good; without a
+//! network a `Scanner` decides by a kit.
 
+mod code_keys;
 mod draw;
 mod id;
+pub mod kit;
 pub mod rotating;
+mod scanner;
 pub mod signed;
+mod verdict;
 
+pub use code_keys::CodeKeys;
 pub use draw::svg;
 pub use id::TicketId;
+pub use scanner::Scanner;
+pub use verdict::{Claim, NAMESAKES_MAX, Verdict};
 
 use ed25519_dalek::SigningKey;
 use hmac::{Hmac, KeyInit as _, Mac as _};
@@ -26,6 +34,8 @@ pub struct EventKey {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Said {
     pub ticket: TicketId,
+    /// Its type, counted from 0. A rotating code names none, and has 0.
+    pub kind: u16,
     /// Changes by the quarter of a minute, so that a picture of it is soon of no use.
     pub is_rotating: bool,
 }
@@ -41,6 +51,8 @@ pub enum Fault {
     AnotherEvent,
     #[error("the code was shown too long ago, or the phone's clock is wrong")]
     Stale,
+    #[error("that is no ticket number like 1042-3")]
+    NoNumber,
 }
 
 impl EventKey {
@@ -48,18 +60,8 @@ impl EventKey {
         EventKey { event_id, secret }
     }
 
-    /// A secret for one purpose, which tells nothing of the others.
-    fn secret_for(&self, purpose: &str) -> [u8; 32] {
-        // A key that fills the block is the same key.
-        let mut block = [0; 64];
-        block[..32].copy_from_slice(&self.secret);
-        let mut mac = Hmac::<Sha256>::new(&block.into());
-        mac.update(purpose.as_bytes());
-        mac.finalize().into_bytes().into()
-    }
-
     fn signing_key(&self) -> SigningKey {
-        SigningKey::from_bytes(&self.secret_for("signed codes"))
+        SigningKey::from_bytes(&derive(self.secret, "signed codes"))
     }
 
     /// Returns the public key as scanners take it: base64 of its PEM text.
@@ -80,30 +82,29 @@ impl EventKey {
 
     /// Returns what a phone needs to show the ticket's rotating code.
     pub fn rotating(&self, ticket: TicketId) -> Rotating {
-        Rotating::new(ticket, self.secret_for(&format!("rotating {ticket}")))
+        Rotating::new(ticket, derive(self.secret, "rotating"))
     }
 
     /// Reads either code, as it was shown at this time.
     pub fn read(&self, code: &str, now_ms: u64) -> Result<Said, Fault> {
-        let code = code.trim();
-        if let Some((ticket, shown)) = rotating::parts(code) {
-            let is_rotating = true;
-            return match self.rotating(ticket).is_shown(shown, now_ms) {
-                Ok(()) => Ok(Said {
-                    ticket,
-                    is_rotating,
-                }),
-                Err(fault) => Err(fault),
-            };
-        }
-        let keys = [self.signing_key().verifying_key().to_bytes()];
-        let payload = signed::read(code, &keys)?;
-        if payload.subevent != self.event_id as i64 {
-            return Err(Fault::AnotherEvent);
-        }
-        Ok(Said {
-            ticket: payload.seed.parse().map_err(|()| Fault::Unreadable)?,
-            is_rotating: false,
-        })
+        self.code_keys().read(code, now_ms, 0)
     }
+
+    pub fn code_keys(&self) -> CodeKeys {
+        CodeKeys {
+            event_id: self.event_id,
+            public: self.signing_key().verifying_key(),
+            rotating: derive(self.secret, "rotating"),
+        }
+    }
+}
+
+/// Returns a secret for one purpose, which tells nothing of the others.
+fn derive(secret: [u8; 32], purpose: &str) -> [u8; 32] {
+    // A key that fills the block is the same key.
+    let mut block = [0; 64];
+    block[..32].copy_from_slice(&secret);
+    let mut mac = Hmac::<Sha256>::new(&block.into());
+    mac.update(purpose.as_bytes());
+    mac.finalize().into_bytes().into()
 }

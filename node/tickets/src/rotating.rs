@@ -21,9 +21,9 @@ pub struct Rotating {
 }
 
 impl Rotating {
-    pub(super) fn new(ticket: TicketId, secret: [u8; 32]) -> Rotating {
+    pub(super) fn new(ticket: TicketId, of_event: [u8; 32]) -> Rotating {
         let mut key = [0; 20];
-        key.copy_from_slice(&secret[..20]);
+        key.copy_from_slice(&crate::derive(of_event, &ticket.to_string())[..20]);
         Rotating {
             pattern: format!("{ticket}.{{totp_value_0}}.{{totp_timestamp_seconds}}"),
             key,
@@ -36,11 +36,16 @@ impl Rotating {
         fill(&self.pattern, &value, unix_s)
     }
 
-    pub(super) fn is_shown(&self, (value, unix_s): (&str, u64), now_ms: u64) -> Result<(), Fault> {
+    pub(super) fn is_shown(
+        &self,
+        (value, unix_s): (&str, u64),
+        now_ms: u64,
+        slack_s: u64,
+    ) -> Result<(), Fault> {
         if password(&self.key, unix_s / PERIOD_S, DIGITS) != value {
             return Err(Fault::Forged);
         }
-        match unix_s.abs_diff(now_ms / 1_000) <= AGE_MAX_S {
+        match unix_s.abs_diff(now_ms / 1_000) <= AGE_MAX_S + slack_s {
             true => Ok(()),
             false => Err(Fault::Stale),
         }

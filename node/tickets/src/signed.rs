@@ -46,6 +46,13 @@ pub fn write(payload: &Payload, key: &SigningKey) -> String {
 
 /// Reads a code that one of these keys has signed.
 pub fn read(code: &str, keys: &[[u8; 32]]) -> Result<Payload, Fault> {
+    let keys = keys
+        .iter()
+        .filter_map(|key| VerifyingKey::from_bytes(key).ok());
+    read_by(code, &keys.collect::<Vec<_>>())
+}
+
+pub(super) fn read_by(code: &str, keys: &[VerifyingKey]) -> Result<Payload, Fault> {
     if code.len() > CODE_MAX {
         return Err(Fault::Unreadable);
     }
@@ -53,10 +60,7 @@ pub fn read(code: &str, keys: &[[u8; 32]]) -> Result<Payload, Fault> {
     let bytes = STANDARD.decode(turned).map_err(|_| Fault::Unreadable)?;
     let (payload, signature) = parts(&bytes).ok_or(Fault::Unreadable)?;
     let signature = Signature::from_slice(signature).map_err(|_| Fault::Unreadable)?;
-    let has_signed = |key: &[u8; 32]| {
-        let key = VerifyingKey::from_bytes(key);
-        key.is_ok_and(|key| key.verify_strict(payload, &signature).is_ok())
-    };
+    let has_signed = |key: &VerifyingKey| key.verify_strict(payload, &signature).is_ok();
     match keys.iter().any(has_signed) {
         true => Payload::decode(payload).map_err(|_| Fault::Unreadable),
         false => Err(Fault::Forged),

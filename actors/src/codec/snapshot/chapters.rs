@@ -9,6 +9,7 @@ use std::sync::Arc;
 use domain::ids::{HoldId, OrderId, Revision};
 use domain::rejection::Phase;
 use domain::state::SaleState;
+use domain::stored::Stored;
 use domain::{FeedState, Gate, PricesState, Purpose, Reissued, TicketNumber};
 use prost::Message;
 use proto::log::v1 as log;
@@ -33,6 +34,7 @@ const PRICES: u32 = 6;
 const GATE: u32 = 7;
 const PAYMENTS: u32 = 8;
 const FEED: u32 = 9;
+const OFFICE: u32 = 10;
 
 /// All are in their first version.
 const VERSION: u32 = 1;
@@ -61,6 +63,7 @@ pub fn write(state: &SaleState) -> Vec<log::Chapter> {
         gate,
         payments,
         feed,
+        office,
     } = state;
     let sale = log::SaleChapter {
         venue: Some(venue::to_proto(venue)),
@@ -119,6 +122,10 @@ pub fn write(state: &SaleState) -> Vec<log::Chapter> {
         };
         chapters.push(chapter(FEED, &feed));
     }
+    if let Some(office) = office {
+        let office = office.to_bytes().into();
+        chapters.push(chapter(OFFICE, &log::OfficeChapter { office }));
+    }
     chapters
 }
 
@@ -132,6 +139,7 @@ pub fn read(chapters: &[log::Chapter]) -> Result<SaleState, Unreadable> {
     let mut stored_gate = None;
     let mut stored_payments = None;
     let mut stored_feed = None;
+    let mut office = None;
     for chapter in chapters {
         let is_first = match (chapter.kind, chapter.version) {
             (SALE, VERSION) => sale.replace(open::<log::SaleChapter>(chapter)?).is_none(),
@@ -154,6 +162,9 @@ pub fn read(chapters: &[log::Chapter]) -> Result<SaleState, Unreadable> {
                 .is_none(),
             (FEED, VERSION) => stored_feed
                 .replace(open::<log::FeedChapter>(chapter)?)
+                .is_none(),
+            (OFFICE, VERSION) => office
+                .replace(open::<log::OfficeChapter>(chapter)?)
                 .is_none(),
             (kind, version) => return Err(Unreadable::Later { kind, version }),
         };
@@ -219,6 +230,9 @@ pub fn read(chapters: &[log::Chapter]) -> Result<SaleState, Unreadable> {
         gate: gate_from_proto(&stored_gate.unwrap_or_default()).ok_or(field("gate"))?,
         payments: unpack(&payments, payment).ok_or(field("payments"))?,
         feed: FeedState { trials, later },
+        office: office
+            .map(|stored| Stored::from_bytes(&stored.office).ok_or(field("office")))
+            .transpose()?,
     })
 }
 

@@ -2,6 +2,7 @@
 
 use domain::ids::{BuyerId, ChannelId, HoldId, OrderId, PartnerId};
 use domain::price::Word;
+use domain::stored::Stored;
 use domain::{Charge, Lapsed, Lot, Payment, Stage};
 
 use super::{put_runs, runs};
@@ -24,6 +25,7 @@ pub(super) fn put_payment(payment: &Payment, out: &mut Vec<u8>) {
         is_open,
         lapsed,
         charges,
+        deal,
     } = payment;
     for id in [order.0, hold.0, buyer.0] {
         out.extend_from_slice(&id.to_be_bytes());
@@ -33,7 +35,7 @@ pub(super) fn put_payment(payment: &Payment, out: &mut Vec<u8>) {
     put_word(provider, out);
     put_money(money, out);
     out.extend_from_slice(&asked_at_ms.to_le_bytes());
-    out.push(*stage as u8);
+    put_marked(*stage as u8, deal.as_deref(), out);
     out.push(u8::from(*is_open));
     out.push(u8::from(lapsed.is_some()));
     if let Some(lapsed) = lapsed {
@@ -49,17 +51,19 @@ pub(super) fn put_payment(payment: &Payment, out: &mut Vec<u8>) {
             money,
             lot,
             failed,
+            later,
         } = charge;
         put_word(elsewhere.as_deref().unwrap_or(&Word::default()), out);
         put_reference(reference, out);
         put_money(money, out);
-        out.push(*lot as u8);
+        put_marked(*lot as u8, later.as_deref(), out);
         out.extend_from_slice(&failed.to_le_bytes());
     }
 }
 
 pub(super) fn payment(fields: &mut Fields<'_>) -> Option<Payment> {
     let order = OrderId(fields.id()?);
+    let mut deal = None;
     Some(Payment {
         order,
         hold: HoldId(fields.id()?),
@@ -69,13 +73,14 @@ pub(super) fn payment(fields: &mut Fields<'_>) -> Option<Payment> {
         provider: word(fields)?,
         money: money(fields)?,
         asked_at_ms: fields.u64()?,
-        stage: match fields.u8()? {
+        stage: match marked(fields, &mut deal)? {
             1 => Stage::Awaiting,
             2 => Stage::Paid,
             3 => Stage::Over,
             4 => Stage::Unknown,
             _ => return None,
         },
+        deal,
         is_open: flag(fields)?,
         lapsed: match flag(fields)? {
             false => None,
@@ -94,19 +99,37 @@ pub(super) fn payment(fields: &mut Fields<'_>) -> Option<Payment> {
 }
 
 fn charge(fields: &mut Fields<'_>) -> Option<Charge> {
+    let mut later = None;
     Some(Charge {
         elsewhere: Some(word(fields)?)
             .filter(|provider| !provider.is_empty())
             .map(Box::new),
         reference: reference(fields)?,
         money: money(fields)?,
-        lot: match fields.u8()? {
+        lot: match marked(fields, &mut later)? {
             1 => Lot::Pays,
             2 => Lot::Owed,
             3 => Lot::Refunded,
             4 => Lot::Unmatched,
             _ => return None,
         },
+        later,
         failed: fields.u16()?,
     })
+}
+
+/// Set in a byte if a rare value follows it.
+const MORE: u8 = 0x80;
+
+fn put_marked(byte: u8, more: Option<&impl Stored>, out: &mut Vec<u8>) {
+    out.push(more.map_or(byte, |_| byte | MORE));
+    more.inspect(|more| more.put(out));
+}
+
+fn marked<T: Stored>(fields: &mut Fields<'_>, more: &mut Option<Box<T>>) -> Option<u8> {
+    let byte = fields.u8()?;
+    if byte & MORE != 0 {
+        *more = Some(Box::new(T::take(&mut fields.0)?));
+    }
+    Some(byte & !MORE)
 }

@@ -22,6 +22,7 @@ fn act() -> impl Strategy<Value = Act> {
         2 => any::<usize>().prop_map(Act::Release),
         2 => any::<usize>().prop_map(Act::Extend),
         2 => any::<usize>().prop_map(Act::Cancel),
+        2 => any::<usize>().prop_map(Act::Return),
         1 => (1..40_u8).prop_map(Act::Wait),
         1 => Just(Act::Reopen),
     ]

@@ -43,6 +43,8 @@ pub enum Act {
     Release(usize),
     Extend(usize),
     Cancel(usize),
+    /// The first ticket of an order goes back.
+    Return(usize),
     /// So many minutes pass.
     Wait(u8),
     Reopen,
@@ -144,6 +146,14 @@ impl Venture {
                 let (_, order, partner) = nth(&self.rows, n);
                 self.command(id, partner, now, Command::CancelOrder { order })
             }
+            Act::Return(n) => {
+                let (_, order, partner) = nth(&self.rows, n);
+                let back = domain::command::Service::TakeBack {
+                    order,
+                    places: vec![0],
+                };
+                self.command(id, partner, now, back.into())
+            }
             Act::Wait(minutes) => {
                 let later = now + u64::from(minutes) * 60_000;
                 self.command(id, 0, later, Command::ExpireHolds)
@@ -204,6 +214,10 @@ impl Venture {
             Fact::OrderCancelled { order } => {
                 let row = rows.iter_mut().find(|row| row.order == Some(order));
                 row.expect("an order").state = RowState::Cancelled;
+            }
+            Fact::OrderShrunk { order, seats } => {
+                let row = rows.iter_mut().find(|row| row.order == Some(order));
+                row.expect("an order").seats = seats;
             }
             Fact::SaleReopened { .. } => rows.retain(|row| row.order.is_none()),
             Fact::SeatsChanged { .. } | Fact::PhaseChanged { .. } | Fact::RulesSet => {}

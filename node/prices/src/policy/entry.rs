@@ -1,0 +1,131 @@
+//! Reads the ways in. The event's time zone becomes a table of offsets here, so no sale and no scanner looks one up.
+
+use domain::entry::{Entry, Way};
+use domain::policy::ROWS_MAX;
+use jiff::Timestamp;
+use jiff::tz::{Offset, TimeZoneDatabase};
+
+use super::Reading;
+use crate::fields::{Fields, Value};
+
+const WEEKDAYS: [&str; 7] = [
+    "monday",
+    "tuesday",
+    "wednesday",
+    "thursday",
+    "friday",
+    "saturday",
+    "sunday",
+];
+/// The table begins a year before the event, or in 2025 if it has no start, and has 30 years of summer time.
+const YEAR_MS: u64 = 366 * 86_400_000;
+const EARLIEST_MS: u64 = 1_735_689_600_000;
+const CHANGES_MAX: usize = 60;
+
+impl Reading<'_> {
+    pub(super) fn entry(&mut self, fields: &mut Fields<'_, '_>) -> Entry {
+        let (listed, zone) = (fields.get("entry"), fields.get("time_zone"));
+        let ways = self.rows(listed, ROWS_MAX, Self::way);
+        let hour = fields
+            .get("day_begins_at_hour")
+            .and_then(|value| self.reader.count(value, 0..24));
+        let counts_days = ways
+            .iter()
+            .any(|way| way.weekdays != 0 || way.per_day_max > 0);
+        if let Some(listed) = listed.filter(|_| counts_days && zone.is_none()) {
+            self.reader.fault(
+                listed.span(),
+                "rules about days need a time_zone, like \"Europe/Berlin\"",
+            );
+        }
+        let offsets = zone.and_then(|zone| self.offsets(zone, hour.unwrap_or(0)));
+        Entry {
+            ways,
+            offsets: offsets.unwrap_or_default(),
+        }
+    }
+
+    fn offsets(&mut self, value: &Value<'_>, hour: u32) -> Option<Vec<(u64, i64)>> {
+        let name = self.reader.text(value)?;
+        let Ok(zone) = TimeZoneDatabase::bundled().get(&name) else {
+            self.reader.fault(
+                value.span(),
+                format!("{name:?} is no time zone like Europe/Berlin"),
+            );
+            return None;
+        };
+        let first_ms = self
+            .known
+            .starts_at_ms
+            .saturating_sub(YEAR_MS)
+            .max(EARLIEST_MS);
+        let first = Timestamp::from_millisecond(first_ms as i64).ok()?;
+        let shift_ms =
+            |offset: Offset| (i64::from(offset.seconds()) - 3_600 * i64::from(hour)) * 1_000;
+        let changes = zone.following(first).take(CHANGES_MAX);
+        let changes = changes.map(|change| {
+            (
+                change.timestamp().as_millisecond() as u64,
+                shift_ms(change.offset()),
+            )
+        });
+        Some(
+            [(0, shift_ms(zone.to_offset(first)))]
+                .into_iter()
+                .chain(changes)
+                .collect(),
+        )
+    }
+
+    fn way(&mut self, fields: &mut Fields<'_, '_>) -> Option<Way> {
+        let days = WEEKDAYS.into_iter().zip(0_u8..);
+        let days: Vec<(&str, u8)> = days
+            .flat_map(|(day, bit)| [(day, bit), (&day[..3], bit)])
+            .collect();
+        let named = self.list(fields.get("weekdays")).into_iter();
+        let weekdays = named
+            .filter_map(|day| self.choice(Some(day), &days))
+            .fold(0, |all, bit| all | 1 << bit);
+        let mut moment = |name| {
+            fields
+                .get(name)
+                .and_then(|value| self.reader.moment(value))
+                .unwrap_or(0)
+        };
+        let (from_ms, until_ms) = (moment("from"), moment("until"));
+        if until_ms > 0 && until_ms <= from_ms {
+            self.reader.fault(fields.at(), "until must be after from");
+        }
+        let (per_day_max, needs_exit) = (
+            self.count(fields.get("times_a_day")),
+            self.flag(fields.get("in_and_out")),
+        );
+        let pause_ms = self.span(fields.get("pause"));
+        let is_any = |value: &Value<'_>| {
+            value
+                .get_ref()
+                .as_str()
+                .is_some_and(|text| text.eq_ignore_ascii_case("any"))
+        };
+        Some(Way {
+            types: self.names(fields.get("types"), &self.known.types),
+            sections: self.places(fields.get("sections"), &self.known.sections),
+            doors: fields
+                .get("doors")
+                .map(|doors| self.reader.ids(doors))
+                .unwrap_or_default(),
+            from_ms,
+            until_ms,
+            weekdays,
+            entries_max: match fields.get("times") {
+                // A way that only names a door or an hour must not let a ticket in for ever.
+                None => (per_day_max == 0 && !needs_exit && pause_ms == 0).into(),
+                Some(times) if is_any(times) => 0,
+                times => self.count(times),
+            },
+            per_day_max,
+            pause_ms,
+            needs_exit,
+        })
+    }
+}

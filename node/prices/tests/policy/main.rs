@@ -1,0 +1,7 @@
+//! Policies as organisers write them, and what a sale does by them.
+
+mod entry;
+mod files;
+mod postings;
+mod returns;
+mod shop;

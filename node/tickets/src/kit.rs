@@ -1,0 +1,119 @@
+//! A scanner's kit: all that a gate needs without a network. `README.md` in this folder defines its JSON.
+
+use domain::entry;
+use serde::{Deserialize, Serialize};
+
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub struct Kit {
+    pub event_id: u64,
+    /// The cluster's time when the kit was finished.
+    pub made_at_ms: u64,
+    /// Base64 of 32 bytes each.
+    pub public_key: String,
+    pub rotating_key: String,
+    pub is_cancelled: bool,
+    /// The ticket types of the present price list.
+    pub types: Vec<String>,
+    pub ways: Vec<Way>,
+    pub offsets: Vec<(u64, i64)>,
+    /// The number of orders that the kit covers. Their tickets are listed, or have gone back.
+    pub orders: u32,
+    pub tickets: Vec<Listed>,
+}
+
+/// A ticket of a paid order.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Listed {
+    /// As `TicketId` writes it.
+    pub id: String,
+    #[serde(rename = "type")]
+    pub kind: String,
+    pub section: Option<u16>,
+    pub place: String,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub is_blocked: bool,
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub holder: String,
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub medium: String,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub scans: Vec<Passage>,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Passage {
+    pub scan_id: u64,
+    pub at_ms: u64,
+    pub gate: String,
+    #[serde(default)]
+    pub exit: bool,
+}
+
+/// A passage as a scanner keeps and uploads it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Passed {
+    pub ticket: String,
+    #[serde(flatten)]
+    pub passage: Passage,
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct Way(#[serde(with = "WayFields")] pub entry::Way);
+
+/// A scanner that passed over a condition it does not know would let too many in.
+#[derive(Serialize, Deserialize)]
+#[serde(remote = "entry::Way", deny_unknown_fields)]
+struct WayFields {
+    types: Vec<String>,
+    sections: Vec<u16>,
+    doors: Vec<String>,
+    from_ms: u64,
+    until_ms: u64,
+    weekdays: u8,
+    entries_max: u32,
+    per_day_max: u32,
+    pause_ms: u64,
+    needs_exit: bool,
+}
+
+impl Listed {
+    /// Lists a ticket as its sale knows it. The name of its place is the caller's to add.
+    pub fn of(sale: &domain::Sale, ticket: &domain::Ticket) -> Listed {
+        let stub = sale.stub(ticket.number).cloned().unwrap_or_default();
+        let counted = stub.scans.iter().filter(|scan| scan.fault.is_none());
+        Listed {
+            id: crate::TicketId::from(ticket).to_string(),
+            kind: sale.bearer(ticket).kind.to_owned(),
+            section: Some(ticket.place.section),
+            place: String::new(),
+            is_blocked: sale.barred(ticket).is_some(),
+            scans: counted.map(Passage::from).collect(),
+            holder: stub.holder,
+            medium: stub.medium,
+        }
+    }
+}
+
+impl From<&entry::Scan> for Passage {
+    fn from(scan: &entry::Scan) -> Passage {
+        Passage {
+            scan_id: scan.id,
+            at_ms: scan.at_ms,
+            gate: scan.gate.clone(),
+            exit: scan.is_exit,
+        }
+    }
+}
+
+impl From<&Passage> for entry::Scan {
+    fn from(passage: &Passage) -> entry::Scan {
+        entry::Scan {
+            id: passage.scan_id,
+            at_ms: passage.at_ms,
+            gate: passage.gate.clone(),
+            is_exit: passage.exit,
+            ..entry::Scan::default()
+        }
+    }
+}

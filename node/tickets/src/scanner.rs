@@ -1,0 +1,128 @@
+//! A scanner without a network: it decides by a kit and by what it has seen itself. It reads no clock and no file.
+
+use std::collections::{BTreeMap, HashMap};
+
+use domain::TicketNumber;
+use domain::entry::Entry;
+use domain::office::Mark;
+
+use crate::kit::{Kit, Listed, Passage, Passed};
+use crate::verdict::NAMESAKES_MAX;
+use crate::{Claim, CodeKeys, Fault, TicketId, Verdict};
+
+/// Without a network, a scanner's clock may be this far off before it takes rotating codes for old.
+const CLOCK_SLACK_S: u64 = 120;
+
+pub struct Scanner {
+    keys: CodeKeys,
+    entry: Entry,
+    is_cancelled: bool,
+    types: Vec<String>,
+    orders: u32,
+    tickets: HashMap<TicketNumber, Listed>,
+    marked: BTreeMap<Mark, Vec<TicketNumber>>,
+}
+
+impl Scanner {
+    /// Returns `None` if a key or a ticket's id is unreadable.
+    pub fn new(kit: Kit) -> Option<Scanner> {
+        let mut scanner = Scanner {
+            keys: CodeKeys::of_kit(&kit)?,
+            entry: Entry {
+                ways: kit.ways.into_iter().map(|way| way.0).collect(),
+                offsets: kit.offsets,
+            },
+            is_cancelled: kit.is_cancelled,
+            types: kit.types,
+            orders: kit.orders,
+            tickets: HashMap::with_capacity(kit.tickets.len()),
+            marked: BTreeMap::new(),
+        };
+        for listed in kit.tickets {
+            let number = listed.id.parse::<TicketId>().ok()?.number;
+            let holder = (!listed.holder.is_empty()).then(|| Mark::holder(&listed.holder));
+            let medium = (!listed.medium.is_empty()).then(|| Mark::medium(&listed.medium));
+            for mark in holder.into_iter().chain(medium) {
+                scanner.marked.entry(mark).or_default().push(number);
+            }
+            scanner.tickets.insert(number, listed);
+        }
+        Some(scanner)
+    }
+
+    pub fn read(&self, code: &str, now_ms: u64) -> Result<Claim, Fault> {
+        self.keys.read(code, now_ms, CLOCK_SLACK_S).map(Claim::Code)
+    }
+
+    /// Judges a passage. The caller stores one that passes, and then calls `note`.
+    pub fn judge(&self, claim: &Claim, passage: &Passage) -> Verdict {
+        if self.is_cancelled {
+            return Verdict::event_cancelled();
+        }
+        let marked = |mark| {
+            let numbers = self
+                .marked
+                .get(&mark)
+                .into_iter()
+                .flatten()
+                .take(NAMESAKES_MAX);
+            numbers
+                .filter_map(|number| self.tickets.get(number).cloned())
+                .collect()
+        };
+        let (found, was_issued): (Vec<Listed>, bool) = match claim {
+            Claim::Code(said) => {
+                let mut listed = self.proven(said.ticket);
+                if let Some(listed) = listed.as_mut().filter(|listed| listed.section.is_none()) {
+                    listed.kind = self
+                        .types
+                        .get(usize::from(said.kind))
+                        .cloned()
+                        .unwrap_or_default();
+                }
+                (listed.into_iter().collect(), true)
+            }
+            Claim::Number(number) => (
+                self.tickets.get(number).cloned().into_iter().collect(),
+                number.order < self.orders,
+            ),
+            Claim::Medium(id) => (marked(Mark::medium(id)), false),
+            Claim::Name(name) => (marked(Mark::holder(name)), false),
+        };
+        Verdict::of(claim, &found, was_issued, &self.entry, passage)
+    }
+
+    /// Returns the ticket as a genuine code proves it to be: it may have been sold or reissued since the kit was made.
+    fn proven(&self, id: TicketId) -> Option<Listed> {
+        let Some(listed) = self.tickets.get(&id.number) else {
+            return (id.number.order >= self.orders).then(|| Listed {
+                id: id.to_string(),
+                ..Listed::default()
+            });
+        };
+        let known: TicketId = listed.id.parse().ok()?;
+        let newest = TicketId {
+            generation: known.generation.max(id.generation),
+            ..known
+        };
+        Some(Listed {
+            id: newest.to_string(),
+            ..listed.clone()
+        })
+    }
+
+    /// Remembers a passage. One that the kit has already counts once.
+    pub fn note(&mut self, Passed { ticket, passage }: &Passed) {
+        let Ok(id) = ticket.parse::<TicketId>() else {
+            return;
+        };
+        if let Some(mut listed) = self.proven(id).filter(|listed| listed.id == *ticket) {
+            listed
+                .scans
+                .retain(|known| (known.scan_id, &known.gate) != (passage.scan_id, &passage.gate));
+            listed.scans.push(passage.clone());
+            listed.scans.sort_by_key(|known| known.at_ms);
+            self.tickets.insert(id.number, listed);
+        }
+    }
+}

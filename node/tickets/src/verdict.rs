@@ -1,0 +1,170 @@
+//! The decision at a gate, in words for the person who works there. Nodes and scanners without a network both make it here.
+
+use domain::entry::{Bearer, Entry, Obstacle, Reason, Scan};
+use serde::{Deserialize, Serialize};
+
+use crate::kit::{Listed, Passage};
+use crate::{Fault, TicketId};
+
+/// The tickets that an ambiguous name is answered with.
+pub const NAMESAKES_MAX: usize = 10;
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Verdict {
+    pub passes: bool,
+    /// The reason of a refusal, by pretix's name.
+    pub reason: String,
+    /// The cause of a refusal, or the nearest way in.
+    pub advice: String,
+    pub ticket: String,
+    pub ticket_type: String,
+    pub place: String,
+    pub holder: String,
+}
+
+/// The thing by which a visitor is known at a gate.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Claim {
+    /// A code whose signature was checked.
+    Code(crate::Said),
+    Number(domain::TicketNumber),
+    Medium(String),
+    Name(String),
+}
+
+impl Verdict {
+    pub fn refusal(reason: Reason, advice: impl Into<String>) -> Verdict {
+        Verdict {
+            reason: reason.name().into(),
+            advice: advice.into(),
+            ..Verdict::default()
+        }
+    }
+
+    pub fn event_cancelled() -> Verdict {
+        Verdict::refusal(Reason::Canceled, "the event is cancelled")
+    }
+
+    /// Judges a passage. `found` has the good tickets that the claim names; `was_issued` says whether a ticket with its number
+    /// may have gone back.
+    pub fn of(
+        claim: &Claim,
+        found: &[Listed],
+        was_issued: bool,
+        entry: &Entry,
+        passage: &Passage,
+    ) -> Verdict {
+        let listed = match (found, claim) {
+            ([listed], _) => listed,
+            ([], Claim::Medium(_)) => {
+                return Verdict::refusal(Reason::MediumInvalid, "no ticket has this medium");
+            }
+            ([], _) if was_issued => {
+                return Verdict::refusal(
+                    Reason::Canceled,
+                    "the ticket was returned, exchanged or resold",
+                );
+            }
+            ([], _) => return Verdict::refusal(Reason::Invalid, "there is no such ticket"),
+            (several, _) => {
+                let ids = several
+                    .iter()
+                    .filter_map(|listed| listed.id.parse::<TicketId>().ok());
+                let numbers: Vec<String> = ids.map(|id| TicketId::short(id.number)).collect();
+                return Verdict::refusal(
+                    Reason::Ambiguous,
+                    format!("choose by number: {}", numbers.join(", ")),
+                );
+            }
+        };
+        Verdict {
+            ticket: listed.id.clone(),
+            ticket_type: listed.kind.clone(),
+            place: listed.place.clone(),
+            holder: listed.holder.clone(),
+            ..judge(claim, listed, entry, passage)
+        }
+    }
+}
+
+impl From<Fault> for Verdict {
+    fn from(fault: Fault) -> Verdict {
+        Verdict::refusal(Reason::Invalid, fault.to_string())
+    }
+}
+
+fn judge(claim: &Claim, listed: &Listed, entry: &Entry, passage: &Passage) -> Verdict {
+    if let (Claim::Code(said), Ok(known)) = (claim, listed.id.parse::<TicketId>()) {
+        if said.ticket.print != known.print {
+            return Verdict::refusal(Reason::Invalid, "the code is of an earlier trial");
+        }
+        if said.ticket.generation != known.generation {
+            return Verdict::refusal(Reason::Revoked, "the ticket has a newer code");
+        }
+    }
+    let scan = Scan::from(passage);
+    let before: Vec<Scan> = listed.scans.iter().map(Scan::from).collect();
+    let passes = Verdict {
+        passes: true,
+        ..Verdict::default()
+    };
+    if before.iter().any(|known| known.is_same(&scan)) {
+        return passes;
+    }
+    if listed.is_blocked {
+        return Verdict::refusal(
+            Reason::Blocked,
+            "the ticket is up for resale, or its payment is disputed",
+        );
+    }
+    let bearer = Bearer {
+        kind: &listed.kind,
+        section: listed.section,
+    };
+    match entry.judge(bearer, &before, &scan) {
+        Ok(()) => passes,
+        Err(obstacle) => Verdict::refusal(
+            obstacle.reason(),
+            advice(obstacle, entry, &before, scan.at_ms),
+        ),
+    }
+}
+
+fn advice(obstacle: Obstacle, entry: &Entry, before: &[Scan], now_ms: u64) -> String {
+    let span = |other_ms: u64| match other_ms.abs_diff(now_ms).div_ceil(1_000) {
+        seconds @ ..120 => format!("{seconds} s"),
+        seconds @ ..7_200 => format!("{} min", seconds / 60),
+        seconds @ ..172_800 => format!("{} h", seconds / 3_600),
+        seconds => format!("{} days", seconds / 86_400),
+    };
+    let last = before.iter().rfind(|scan| scan.is_entry());
+    let entered = last.map_or_else(String::new, |last| {
+        format!("entered at {} {} ago", last.gate, span(last.at_ms))
+    });
+    match obstacle {
+        Obstacle::Door { way } => format!("go to {}", entry.ways[way].doors.join(" or ")),
+        Obstacle::Pause { until_ms } => format!("{entered}; may enter again in {}", span(until_ms)),
+        Obstacle::Early { from_ms } => format!("entry begins in {}", span(from_ms)),
+        Obstacle::Inside => format!("{entered} and has not left"),
+        Obstacle::UsedToday => format!("{entered}; not again today"),
+        Obstacle::Weekday { weekdays } => {
+            let days = [
+                "Monday",
+                "Tuesday",
+                "Wednesday",
+                "Thursday",
+                "Friday",
+                "Saturday",
+                "Sunday",
+            ];
+            let days: Vec<&str> = (0..7)
+                .filter(|bit| weekdays >> bit & 1 == 1)
+                .map(|bit| days[bit])
+                .collect();
+            format!("only on {}", days.join(" or "))
+        }
+        Obstacle::Used => entered,
+        Obstacle::Late { until_ms } => format!("entry ended {} ago", span(until_ms)),
+        Obstacle::NoWay => "tickets of this type and section give no entry".into(),
+    }
+}

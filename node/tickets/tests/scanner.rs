@@ -1,0 +1,114 @@
+//! A gate without a network.
+
+use tickets::kit::{Kit, Listed, Passage, Passed};
+use tickets::{Claim, EventKey, Scanner, TicketId};
+
+const NOW_MS: u64 = 1_800_000_000_000;
+
+fn key() -> EventKey {
+    EventKey::new(7, [3; 32])
+}
+
+fn id(text: &str) -> TicketId {
+    format!("{text}-00abcd").parse().unwrap()
+}
+
+/// Its kit covers two orders. The second has gone back, and of the first the second ticket was reissued.
+fn scanner() -> Scanner {
+    let listed = |text, holder: &str, medium: &str| Listed {
+        id: id(text).to_string(),
+        section: Some(0),
+        holder: holder.into(),
+        medium: medium.into(),
+        ..Listed::default()
+    };
+    let blocked = Listed {
+        is_blocked: true,
+        ..listed("1-4-0", "Twin", "")
+    };
+    let tickets = vec![
+        listed("1-1-0", "Zoë Čech", ""),
+        listed("1-2-1", "", "04:A2:1F"),
+        listed("1-3-0", "Twin", ""),
+        blocked,
+    ];
+    let kit = serde_json::to_vec(&Kit {
+        orders: 2,
+        tickets,
+        ..key().code_keys().kit()
+    })
+    .unwrap();
+    Scanner::new(serde_json::from_slice(&kit).unwrap()).unwrap()
+}
+
+/// Returns the reason of a refusal, or nothing.
+fn pass(scanner: &mut Scanner, claim: &Claim, at_ms: u64) -> String {
+    let passage = Passage {
+        scan_id: at_ms,
+        at_ms,
+        gate: "north".into(),
+        exit: false,
+    };
+    let verdict = scanner.judge(claim, &passage);
+    if verdict.passes {
+        scanner.note(&Passed {
+            ticket: verdict.ticket,
+            passage,
+        });
+    }
+    verdict.reason
+}
+
+#[test]
+fn an_hour_after_its_kit_a_gate_serves_old_and_new_tickets() {
+    let mut scanner = scanner();
+    let shown = [
+        ("1-1-0", ""),
+        ("1-1-0", "already_redeemed"),
+        ("1-1-1", "already_redeemed"),
+        ("1-2-0", "revoked"),
+        ("1-2-2", ""),
+        ("1-2-1", "revoked"),
+        ("1-4-0", "blocked"),
+        ("2-1-0", "canceled"),
+        ("3-1-0", ""),
+        ("3-1-0", "already_redeemed"),
+    ];
+    for (at_ms, (ticket, reason)) in (NOW_MS + 3_600_000..).zip(shown) {
+        let claim = scanner.read(&key().code(id(ticket), 0), at_ms).unwrap();
+        assert_eq!(pass(&mut scanner, &claim, at_ms), reason, "{ticket}");
+    }
+    assert!(
+        scanner
+            .read(&EventKey::new(7, [4; 32]).code(id("3-2-0"), 0), NOW_MS)
+            .is_err()
+    );
+}
+
+#[test]
+fn a_clock_may_be_two_minutes_off_and_an_old_photograph_is_of_no_use() {
+    let code = key().rotating(id("1-1-0")).at(NOW_MS / 1_000);
+    let read = [-120_000, 134_000, 181_000].map(|off_ms| {
+        scanner()
+            .read(&code, NOW_MS.saturating_add_signed(off_ms))
+            .is_ok()
+    });
+    assert_eq!(read, [true, true, false]);
+}
+
+#[test]
+fn names_media_and_numbers_are_found_as_people_type_them() {
+    let mut scanner = scanner();
+    let number = |text| Claim::Number(TicketId::read_short(text).unwrap());
+    let claims = [
+        (Claim::Name(" ZOË  čech".into()), ""),
+        (number("1/1"), "already_redeemed"),
+        (Claim::Medium("04a21f".into()), ""),
+        (Claim::Medium(String::new()), "medium_invalid"),
+        (Claim::Name("twin".into()), "ambiguous"),
+        (number("3 - 1"), "invalid"),
+    ];
+    for (at_ms, (claim, reason)) in (NOW_MS..).zip(claims) {
+        assert_eq!(pass(&mut scanner, &claim, at_ms), reason, "{claim:?}");
+    }
+}
