@@ -3,6 +3,7 @@
 //! ```text
 //!   bin/domain   layer1   the pure domain by seed: replicas of one log beside a naive reference
 //!                money    payments by seed, beside a provider's own books
+//!                after_sale  gates, returns and books by seed
 //!   bin/sim      sim      the whole cluster in one thread by seed
 //!   bin/procs    procs    real nodes under real faults
 //!   bin/judge    history  what clients saw, checked: nothing sold twice, nothing acknowledged lost
@@ -17,6 +18,7 @@ compile_error!(
     "build with `--cfg tokio_unstable` (see .cargo/config.toml; RUSTFLAGS overrides it)"
 );
 
+pub mod after_sale;
 #[cfg(feature = "bugs")]
 pub mod bugs;
 pub mod fuzz;

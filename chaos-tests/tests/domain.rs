@@ -116,3 +116,18 @@ fn a_failure_shrinks_to_what_it_needs() {
     let (fewer, _) = shrink(&failure, Duration::from_secs(5));
     assert_eq!(describe(&fewer).len(), 1, "{fewer:?}");
 }
+
+#[test]
+fn gates_returns_and_books_agree_with_a_naive_list() {
+    let mut report = chaos_tests::after_sale::Report::new();
+    for seed in 0..400 {
+        let ran = chaos_tests::after_sale::run(seed, 300)
+            .unwrap_or_else(|wrong| panic!("seed {seed}: {wrong}"));
+        ran.into_iter()
+            .for_each(|(name, done)| *report.entry(name).or_default() += done);
+    }
+    assert!(
+        report.len() >= 20 && report.values().all(|done| *done >= 100),
+        "{report:?}"
+    );
+}

@@ -70,3 +70,43 @@ groups:
         annotations:
           summary: More than 5 of 100 calls are told that the node is busy
           runbook_url: "{{ $externalURL }}/user/calls-shed.md"
+      - alert: BooksUneven
+        expr: sum(onsale_office_ledger_imbalance) > 0
+        for: 1m
+        labels:
+          severity: ticket
+        annotations:
+          summary: "The books miss zero by {{ $value }} minor units"
+          runbook_url: "{{ $externalURL }}/user/books-uneven.md"
+      - alert: UnusualOrders
+        expr: sum(onsale_office_waiting{kind="unusual_order"}) > 0
+        for: 1m
+        labels:
+          severity: ticket
+        annotations:
+          summary: "{{ $value }} unusual orders wait for somebody to look at them"
+          runbook_url: "{{ $externalURL }}/user/office-waits.md"
+      - alert: LeaseOverdue
+        expr: sum(onsale_office_waiting{kind="overdue_lease"}) > 0
+        for: 10m
+        labels:
+          severity: ticket
+        annotations:
+          summary: "{{ $value }} box offices have not reported since their lease ended"
+          runbook_url: "{{ $externalURL }}/user/office-waits.md"
+      - alert: LettersRefused
+        expr: sum(onsale_office_waiting{kind="refused_letter"}) > 0
+        for: 1m
+        labels:
+          severity: ticket
+        annotations:
+          summary: "{{ $value }} webhooks or notices were refused by their receiver"
+          runbook_url: "{{ $externalURL }}/user/office-waits.md"
+      - alert: PostBehind
+        expr: max(onsale_office_post_behind_seconds) > 3600
+        for: 1m
+        labels:
+          severity: ticket
+        annotations:
+          summary: "A webhook or notice has waited for {{ $value }} seconds"
+          runbook_url: "{{ $externalURL }}/user/office-waits.md"

@@ -21,6 +21,8 @@ pub enum Command {
     Serve(onsale::serve::Args),
     /// Manage a cluster from a shell.
     Ctl(Box<onsale::ctl::Args>),
+    /// Scan tickets at a door, with or without a network: one code a line.
+    Gate(onsale::ctl::gate::Args),
     /// Watch three real nodes sell out a venue while their leader is killed.
     Demo(tools::demo::Args),
     /// Make and look at the certificates of a cluster's nodes and callers.
@@ -103,6 +105,7 @@ impl Command {
         match self {
             Command::Serve(args) => onsale::serve::run(args),
             Command::Ctl(args) => onsale::ctl::run(*args),
+            Command::Gate(args) => onsale::ctl::gate::run(args),
             Command::Demo(args) => tools::demo::run(args),
             Command::Certs(args) => onsale::certs::run(args),
             Command::VerifyQueue(args) => onsale::verify_queue::run(args),

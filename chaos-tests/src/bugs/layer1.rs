@@ -5,7 +5,7 @@ use domain::bugs::{Bug, plant};
 
 use crate::bugs::{Case, Planted};
 use crate::layer1::run::run;
-use crate::money;
+use crate::{after_sale, money};
 
 /// Commands a seed: short runs find a bug in more seeds and in less time.
 const COMMANDS: usize = 1_000;
@@ -18,7 +18,10 @@ pub fn cases() -> Vec<Case> {
     let of_money = |seed| money::run(seed, STEPS).err();
     let sales = (Bug::OF_SALES.iter()).map(|bug| case(*bug, "domain by seed", of_sale));
     let payments = (Bug::OF_MONEY.iter()).map(|bug| case(*bug, "payments by seed", of_money));
-    sales.chain(payments).collect()
+    let of_service = |seed| after_sale::run(seed, STEPS).err();
+    let services =
+        (Bug::OF_SERVICE.iter()).map(|bug| case(*bug, "after the sale by seed", of_service));
+    sales.chain(payments).chain(services).collect()
 }
 
 fn case(bug: Bug, layer: &str, find: fn(u64) -> Option<String>) -> Case {

@@ -38,6 +38,19 @@ pub const BODIES: &[&str] = &[
     "TicketCode",
     "RefundCharge",
     "Invite",
+    "Redeem",
+    "Upload",
+    "TakeBack",
+    "ReportLease",
+    "TakeLease",
+    "Period",
+    "BookTransfer",
+    "Postpone",
+    "CancelEvent",
+    "EndLease",
+    "Through",
+    "Receipt",
+    "Collected",
 ];
 
 /// The first byte says which body the rest is; one stands for texts that are no bodies.
@@ -136,6 +149,30 @@ pub fn run(data: &[u8]) {
             assert_eq!(id.len(), 32);
             Ok(())
         }),
+        24 => told(read::<bodies::Redeem>(&body), |ask| ask.checked().map(drop)),
+        25 => told(read::<bodies::Upload>(&body), |ask| ask.checked().map(drop)),
+        26 => told(read::<bodies::TakeBack>(&body), |ask| {
+            bodies::places("places", &ask.places).map(drop)
+        }),
+        27 => told(read::<bodies::ReportLease>(&body), |ask| {
+            bodies::places("sold", &ask.sold).map(drop)
+        }),
+        28 => told(read::<bodies::TakeLease>(&body), |ask| {
+            ask.until_ms(1).and(ask.runs(&SeatMap::default())).map(drop)
+        }),
+        29 => told(read::<bodies::Period>(&body), |ask| ask.bounds().map(drop)),
+        30 => told(read::<bodies::BookTransfer>(&body), |ask| {
+            ask.into_service(&prices::Currency::of("EUR").expect("is one"), None, None)
+                .map(drop)
+        }),
+        31 => told(read::<bodies::Postpone>(&body), |ask| {
+            bodies::instant("starts_at", &ask.starts_at).map(drop)
+        }),
+        32 => told(read::<bodies::CancelEvent>(&body), |_| Ok(())),
+        33 => told(read::<bodies::EndLease>(&body), |_| Ok(())),
+        34 => told(read::<bodies::Through>(&body), |_| Ok(())),
+        35 => told(read::<bodies::Receipt>(&body), |_| Ok(())),
+        36 => told(read::<bodies::Collected>(&body), |_| Ok(())),
         _ => text(&body),
     }
 }
@@ -197,7 +234,7 @@ pub const WORDS: &[&str] = &[
 ];
 
 pub fn corpus() -> Vec<Vec<u8>> {
-    let inputs: [(u8, &str); 24] = [
+    let inputs: [(u8, &str); 30] = [
         (
             23,
             r#"{"id":"00112233445566778899aabbccddeeff","sealed":"AAAA"}"#,
@@ -266,6 +303,24 @@ pub fn corpus() -> Vec<Vec<u8>> {
         (
             17,
             r#"{"proposal_id":"0192f000-0000-7000-8000-000000000001","approve":true}"#,
+        ),
+        (
+            24,
+            r#"{"gate":"north","number":"7-1","exit":true,"scan_id":9}"#,
+        ),
+        (
+            25,
+            r#"{"clock_ms":5,"scans":[{"ticket":"7-1-0-00000a","scan_id":1,"at_ms":4,"gate":"n"}]}"#,
+        ),
+        (26, r#"{"places":[1],"reason":"ill"}"#),
+        (
+            28,
+            r#"{"partner_id":1,"until":"2026-09-01","seats":["A/1-4"],"standing":{"Floor":2}}"#,
+        ),
+        (29, r#"{"from":"2026-09-01","until":"2026-10-01"}"#),
+        (
+            30,
+            r#"{"kind":"tax_paid","amount":"-1.234,50 €","reference":"r","rate":"7"}"#,
         ),
         (18, r#"{"note":"Doors at seven\nNo lift"}"#),
         (19, r#"{"peer_address":"node-3:7300"}"#),

@@ -72,6 +72,16 @@ messages! {
     28 StartPaymentRequest => command::<pb::StartPaymentRequest>;
     29 GetPaymentRequest => query::<pb::GetPaymentRequest>;
     30 WatchOrdersRequest => query::<pb::WatchOrdersRequest>;
+    31 QuoteReturnRequest => query::<pb::QuoteReturnRequest>;
+    32 ReturnTicketsRequest => command::<pb::ReturnTicketsRequest>;
+    33 MakeDealRequest => command::<pb::MakeDealRequest>;
+    34 GiveTicketRequest => command::<pb::GiveTicketRequest>;
+    35 OfferTicketRequest => command::<pb::OfferTicketRequest>;
+    36 ListOffersRequest => query::<pb::ListOffersRequest>;
+    37 DescribeTicketRequest => command::<pb::DescribeTicketRequest>;
+    38 DescribeOrderRequest => command::<pb::DescribeOrderRequest>;
+    39 GetCaseRequest => query::<pb::GetCaseRequest>;
+    40 AskReminderRequest => command::<pb::AskReminderRequest>;
 }
 
 /// What is decoded is written so that it decodes to the same.
@@ -284,7 +294,21 @@ pub fn corpus() -> Vec<Vec<u8>> {
         page_bytes: 1 << 20,
         page_token: "etag.1.2".to_owned(),
     };
+    let old = pb::Exchange {
+        order_id: id(3),
+        places: vec![1, 2],
+        seats: release_seats.seats.clone(),
+    };
+    let deal = pb::MakeDealRequest {
+        order: Some(pb::StartPaymentRequest {
+            idempotency_key: id(1),
+            ..Default::default()
+        }),
+        deal: Some(pb::make_deal_request::Deal::Exchange(old)),
+        ..Default::default()
+    };
     vec![
+        tagged(33, &deal),
         tagged(0, &place),
         tagged(1, &extend),
         tagged(2, &release),

@@ -12,6 +12,10 @@ pub fn run(data: &[u8]) {
     let Ok(text) = std::str::from_utf8(data) else {
         return;
     };
+    // A policy is read by the same parts.
+    if let Ok(policy) = super::samples::services::policy(text) {
+        assert!(policy.is_sound(), "what was read can be put");
+    }
     match PriceList::read(text, moment) {
         Ok(list) => sells(&list),
         Err(faults) => {
@@ -113,5 +117,6 @@ pub fn corpus() -> Vec<Vec<u8>> {
         theatre.into(),
         "currency = \"JPY\"\ntype = { id = \"x\" }\nprices = { A = 1000 }\n".into(),
         deep.into(),
+        super::samples::services::POLICY.into(),
     ]
 }

@@ -20,6 +20,8 @@ use domain::{ChargeName, Money, Sale};
 
 use crate::layer1::prices;
 
+pub mod services;
+
 /// Log time of the first command, Unix milliseconds.
 pub const START_MS: u64 = 1_795_000_000_000;
 
@@ -334,6 +336,12 @@ fn of_kind(kind: CommandKind) -> Vec<(u8, Command<'static>)> {
                 reason,
             };
             vec![(28, removal)]
+        }
+        domain::service_kinds!() => {
+            let all = (31..).zip(services::all());
+            all.filter(|(_, service)| service.kind() == kind)
+                .map(|(turn, service)| (turn, service.into()))
+                .collect()
         }
         CommandKind::LeaveRoom => vec![(29, Command::LeaveRoom { visitor })],
         CommandKind::ReleaseVisitors => vec![(30, Command::ReleaseVisitors { up_to: 9 })],

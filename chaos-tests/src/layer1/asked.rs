@@ -128,6 +128,8 @@ impl Action {
             | CommandKind::RecordRefund
             | CommandKind::ClosePayment
             | CommandKind::RefundCharge => false,
+            // See `after_sale`.
+            domain::service_kinds!() => false,
             CommandKind::PlaceHoldWithPass
             | CommandKind::PlaceHoldWithToken
             | CommandKind::OpenRoom

@@ -320,6 +320,7 @@ impl Desk {
             amount,
             currency,
             refunds: Vec::new(),
+            dispute: None,
         };
         self.books.take(id, charge);
     }
@@ -345,6 +346,7 @@ mod tests {
         books.await_money(id, 2, false);
         for number in 1..=2 {
             let charge = Charge {
+                dispute: None,
                 id: format!("ch_{number}"),
                 amount: 500,
                 currency: "EUR".into(),

@@ -253,3 +253,88 @@ tests:
       - eval_time: 3m
         alertname: MoneyUnmatched
         exp_alerts: []
+  - name: "BooksUneven: fires while it lasts"
+    interval: 15s
+    input_series:
+      - series: 'onsale_office_ledger_imbalance{instance="n1",job="onsale"}'
+        values: '0 3x50 0x20'
+    alert_rule_test:
+      - eval_time: 12m
+        alertname: BooksUneven
+        exp_alerts:
+          - exp_labels:
+              severity: ticket
+            exp_annotations:
+              summary: "The books miss zero by 3 minor units"
+              runbook_url: /user/books-uneven.md
+      - eval_time: 15m
+        alertname: BooksUneven
+        exp_alerts: []
+  - name: "UnusualOrders: fires while it lasts"
+    interval: 15s
+    input_series:
+      - series: 'onsale_office_waiting{instance="n1",job="onsale",kind="unusual_order"}'
+        values: '0 3x50 0x20'
+    alert_rule_test:
+      - eval_time: 12m
+        alertname: UnusualOrders
+        exp_alerts:
+          - exp_labels:
+              severity: ticket
+            exp_annotations:
+              summary: "3 unusual orders wait for somebody to look at them"
+              runbook_url: /user/office-waits.md
+      - eval_time: 15m
+        alertname: UnusualOrders
+        exp_alerts: []
+  - name: "LeaseOverdue: fires while it lasts"
+    interval: 15s
+    input_series:
+      - series: 'onsale_office_waiting{instance="n1",job="onsale",kind="overdue_lease"}'
+        values: '0 3x50 0x20'
+    alert_rule_test:
+      - eval_time: 12m
+        alertname: LeaseOverdue
+        exp_alerts:
+          - exp_labels:
+              severity: ticket
+            exp_annotations:
+              summary: "3 box offices have not reported since their lease ended"
+              runbook_url: /user/office-waits.md
+      - eval_time: 15m
+        alertname: LeaseOverdue
+        exp_alerts: []
+  - name: "LettersRefused: fires while it lasts"
+    interval: 15s
+    input_series:
+      - series: 'onsale_office_waiting{instance="n1",job="onsale",kind="refused_letter"}'
+        values: '0 3x50 0x20'
+    alert_rule_test:
+      - eval_time: 12m
+        alertname: LettersRefused
+        exp_alerts:
+          - exp_labels:
+              severity: ticket
+            exp_annotations:
+              summary: "3 webhooks or notices were refused by their receiver"
+              runbook_url: /user/office-waits.md
+      - eval_time: 15m
+        alertname: LettersRefused
+        exp_alerts: []
+  - name: "PostBehind: fires while it lasts"
+    interval: 15s
+    input_series:
+      - series: 'onsale_office_post_behind_seconds{instance="n1",job="onsale"}'
+        values: '0 4000x50 0x20'
+    alert_rule_test:
+      - eval_time: 12m
+        alertname: PostBehind
+        exp_alerts:
+          - exp_labels:
+              severity: ticket
+            exp_annotations:
+              summary: "A webhook or notice has waited for 4000 seconds"
+              runbook_url: /user/office-waits.md
+      - eval_time: 15m
+        alertname: PostBehind
+        exp_alerts: []

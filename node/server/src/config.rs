@@ -25,6 +25,7 @@ pub struct Config {
     pub index: IndexConfig,
     pub trace: TraceConfig,
     pub payment: PaymentConfig,
+    pub post: post::Config,
     pub tls: TlsConfig,
     pub access: AccessConfig,
 }

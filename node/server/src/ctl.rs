@@ -1,17 +1,23 @@
 //! `onsale ctl`: the cluster API from a shell, as tables or as JSON. Knows only the HTTP API; the
-//! things it does without a node are to check seating plans and price lists.
+//! things it does without a node are to check seating plans and price lists, and to sell from a lease.
 
 mod apply;
 mod args;
 mod client;
 mod events;
+mod files;
+pub mod gate;
+mod leases;
 mod moment;
+mod money;
+mod office;
 mod operations;
 mod payments;
 mod plans;
 mod prices;
 mod queue;
 mod replacement;
+mod report;
 mod tables;
 mod tickets;
 mod trouble;
@@ -72,6 +78,9 @@ pub fn run(args: Args) -> anyhow::Result<()> {
         args::Noun::Prices { verb } => prices::run(&client, verb)?,
         args::Noun::Tickets { verb } => tickets::run(&client, verb)?,
         args::Noun::Payments { verb } => payments::run(&client, verb)?,
+        args::Noun::Office(noun) => office::run(&client, noun)?,
+        args::Noun::Money(verb) => money::run(&client, verb, json)?,
+        args::Noun::Leases(verb) => leases::run(&client, verb)?,
         args::Noun::Orders { verb } => operations::orders(&client, verb)?,
         args::Noun::Holds { verb } => operations::holds(&client, verb)?,
         args::Noun::Queue { verb } => queue::run(&client, verb)?,

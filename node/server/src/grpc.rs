@@ -4,6 +4,7 @@
 //! reads among them to the peer listener, where other nodes ask for what they hold no replica of.
 
 mod admission;
+mod after_sale;
 mod buying;
 mod catalogue;
 mod deadline;
@@ -56,9 +57,11 @@ pub mod records {
     pub use crate::access::pass::NoPassKeys;
 }
 
+pub(crate) use self::prices::price_message;
 pub use admission::{Waits, follow as follow_waits};
 pub use metrics::RpcMetrics;
 pub use place::{EventEntry, Keeper, Whereabouts};
+pub(crate) use seat_names::SeatNames;
 pub use server::{ServeFailure, for_peers, serve};
 
 /// Bounds of the partners' services.

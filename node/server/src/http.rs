@@ -5,17 +5,20 @@
 
 pub mod api;
 pub mod bodies;
+mod books;
 mod changes;
 mod door;
 mod events;
 mod forecast;
 pub mod forward;
+mod gate;
 mod health;
 mod layout;
 mod listener;
 mod log_in;
 mod metrics;
 mod nodes;
+mod office;
 mod partners;
 mod payments;
 pub mod price_list;

@@ -8,6 +8,7 @@
 //!      │        ├─ forecast         │   operators, Prometheus
 //!      │        ├─ observe          │   Prometheus
 //!      │        ├─ providers        │   payment providers
+//!      │        ├─ office           │   webhooks, notices, reports
 //!      │        └─ trace            │   spans of single calls
 //!      ├─ ctl ───── http            ┘   operators
 //!      ├─ certs ─── tls                 whoever sets a cluster up
@@ -29,6 +30,7 @@ pub mod gateway;
 pub mod grpc;
 pub mod http;
 pub mod observe;
+pub mod office;
 pub mod outside;
 mod price_trial;
 pub mod providers;

@@ -8,12 +8,14 @@ use std::time::Duration;
 use actors::cashier;
 use async_trait::async_trait;
 use bytes::Bytes;
-use domain::command::{Command, PaymentReference};
+use domain::command::{Command, PaymentReference, Service};
 use domain::ids::{OrderId, SaleId};
 use domain::price::Word;
 use domain::sale::Due;
-use domain::{ChargeName, Money};
-use payments::sandbox::{Ask, AskRefund, PAGE, PAYMENTS, REFUNDS, Refund, RefundState, Standing};
+use domain::{ChargeName, Dispute, DisputeStage, Money};
+use payments::sandbox::{
+    Ask, AskRefund, DisputeState, PAGE, PAYMENTS, REFUNDS, Refund, RefundState, Standing,
+};
 use payments::signature::Fault;
 use payments::signature::standard::{self, Headers, Key};
 use payments::units::Units;
@@ -161,20 +163,46 @@ impl Provider {
                 // recording breaks off.
                 is_open: standing.is_open || left > 0,
             });
-            let ended = charge
-                .refunds
-                .iter()
-                .filter_map(|Refund { number, state }| match state {
-                    RefundState::Pending => None,
-                    RefundState::Done => Some((*number, true)),
-                    RefundState::Failed => Some((*number, false)),
-                });
+            let ended =
+                charge
+                    .refunds
+                    .iter()
+                    .filter_map(|Refund { number, state, .. }| match state {
+                        RefundState::Pending => None,
+                        RefundState::Done => Some((*number, true)),
+                        RefundState::Failed => Some((*number, false)),
+                    });
             commands.extend(ended.map(|(number, is_done)| Command::RecordRefund {
                 order,
                 charge: name.clone(),
                 number,
                 is_done,
             }));
+            if let Some(told) = charge.dispute {
+                let ours = |amount| {
+                    self.units
+                        .from_provider(&charge.currency, amount)
+                        .ok_or(NotTaken::Unreadable)
+                };
+                let stage = match told.state {
+                    DisputeState::Open => DisputeStage::Open,
+                    DisputeState::Won => DisputeStage::Won,
+                    DisputeState::Lost => DisputeStage::Lost,
+                };
+                let dispute = Dispute {
+                    stage,
+                    amount: ours(told.amount)?,
+                    fee: ours(told.fee)?,
+                };
+                commands.push(
+                    Service::RecordDispute {
+                        order,
+                        charge: *name,
+                        dispute,
+                    }
+                    .into(),
+                );
+            }
         }
         if !standing.is_open && standing.charges.is_empty() {
             let provider = self.name;
@@ -252,12 +280,21 @@ impl cashier::Providers for Outside {
                 }
             }
             Due::Refund {
-                reference, number, ..
+                reference,
+                number,
+                money,
+                is_part,
+                ..
             } => {
                 let ask = AskRefund {
                     payment: payment.to_string(),
                     charge: String::from_utf8_lossy(reference.as_bytes()).into_owned(),
                     number: *number,
+                    amount: if *is_part {
+                        Some(provider.units.to_provider(money.currency(), money.amount)?)
+                    } else {
+                        None
+                    },
                 };
                 let body = serde_json::to_vec(&ask).ok()?;
                 self.ask(provider, "POST", REFUNDS.to_owned(), body.into())

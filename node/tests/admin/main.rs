@@ -1,5 +1,6 @@
 //! The operators' API as somebody else's program meets it: a real cluster, asked at any of its nodes.
 
+mod after_sale;
 mod ask;
 mod calls;
 mod certificates;

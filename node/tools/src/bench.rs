@@ -13,6 +13,7 @@ use onsale::config::TlsConfig;
 
 use crate::local::{Local, Profile, Settings};
 
+mod gate;
 mod loadgen;
 mod measure;
 mod page;
@@ -96,6 +97,12 @@ pub struct Args {
     /// How many places the workload queue watches.
     #[arg(long, default_value_t = 50_000, value_parser = clap::value_parser!(u32).range(1..=100_000))]
     watchers: u32,
+    /// How many tickets the workload gate has.
+    #[arg(long, default_value_t = 40_000, value_parser = clap::value_parser!(u32).range(100..=200_000))]
+    tickets: u32,
+    /// In the workload page, sell on to this many orders, cancel the event, and time the refunds.
+    #[arg(long, value_name = "ORDERS", value_parser = clap::value_parser!(u64).range(1..=150_000))]
+    cancel_at: Option<u64>,
     /// Have nodes and load speak TLS.
     #[arg(long)]
     tls: bool,
@@ -164,8 +171,16 @@ impl Args {
 
     /// What cannot be measured is said before anything is started.
     fn check(&self) -> anyhow::Result<()> {
-        if self.tls && matches!(self.workload, Workload::Queue | Workload::Page) {
+        if self.tls
+            && matches!(
+                self.workload,
+                Workload::Queue | Workload::Page | Workload::Gate
+            )
+        {
             bail!("--tls: the workload {} has none", self.workload.name());
+        }
+        if self.cancel_at.is_some() && self.workload != Workload::Page {
+            bail!("--cancel-at is for the workload page");
         }
         let most = self.workload.concurrency_max();
         if self.concurrency() > most {
@@ -229,6 +244,10 @@ async fn told(args: &Args) -> anyhow::Result<(String, String)> {
     }
     if args.workload == Workload::Page {
         let report = page::measured(args).await?;
+        return Ok((report.text(), report.json()));
+    }
+    if args.workload == Workload::Gate {
+        let report = gate::measured(args).await?;
         return Ok((report.text(), report.json()));
     }
     let report = measured(args).await?;

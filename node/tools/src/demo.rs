@@ -12,6 +12,7 @@ use plan;
 /// Also read by the tests with real faults.
 pub mod audit;
 mod buyers;
+mod doors;
 mod evening;
 mod house;
 mod kills;
@@ -19,6 +20,7 @@ pub mod ledger;
 mod money;
 mod observe;
 mod party;
+mod planted;
 mod queue;
 mod report;
 mod screen;

@@ -16,6 +16,7 @@
 pub mod call;
 pub mod client;
 pub mod connect;
+pub mod counter;
 pub mod keys;
 pub mod nodes;
 pub mod packed;
@@ -29,6 +30,7 @@ pub mod visitors;
 
 pub use call::{Answer, Call, Line, Rejected, Run};
 pub use client::{Client, GaveUp, Seller};
+pub use counter::Counter;
 pub use payment_stream::PaymentStream;
 pub use payments::Payments;
 pub use visitors::{Pass, Visitors};

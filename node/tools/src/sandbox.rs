@@ -114,6 +114,10 @@ pub fn run(args: Args) -> anyhow::Result<()> {
                     &format!("{PAYMENTS}/{{payment}}/close"),
                     post().to(api::close),
                 )
+                .route(
+                    &format!("{PAYMENTS}/{{payment}}/dispute"),
+                    post().to(api::dispute),
+                )
                 .route(REFUNDS, post().to(api::refund))
                 .route("/v1/switches", get().to(api::switches))
                 .route("/v1/switches", put().to(api::switch))

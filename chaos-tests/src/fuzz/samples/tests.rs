@@ -1,10 +1,16 @@
 //! Records stand in logs for ever: each kind of command is written as it always was.
 
 use std::fmt::Write as _;
+use std::sync::Arc;
 
 use actors::codec::command::encode_body;
 
-use super::commands;
+use domain::PriceList;
+use domain::outcome::Outcome;
+use domain::price::List;
+
+use super::services::{all, charge};
+use super::*;
 
 /// A new command adds its lines; those that are there never change.
 const WRITTEN: &str = include_str!("records.txt");
@@ -26,4 +32,53 @@ fn every_kind_of_command_is_written_as_ever() {
     written.sort_unstable();
     let known: Vec<&str> = WRITTEN.lines().collect();
     assert_eq!(written, known, "{}", written.join("\n"));
+}
+
+/// Returns a sale that has carried out each service.
+fn served() -> Sale {
+    let (hold, order, list) = (HoldId(2), OrderId(31), List::plain(&[1_000, 500]));
+    let purchase = [
+        Command::SetPrices(Arc::new(PriceList {
+            list,
+            source: String::new(),
+        })),
+        Command::OpenSale,
+        place(hold.0, None),
+        Command::StartPayment {
+            hold,
+            order,
+            provider: charge().provider,
+        },
+        Command::RecordCharge {
+            order,
+            charge: Box::new(charge()),
+            money: Money::new("EUR", 3_000),
+            is_open: false,
+        },
+    ];
+    let mut commands: Vec<Command<'_>> = all().into_iter().map(Command::from).collect();
+    commands.splice(1..1, purchase);
+    let mut sale = sale();
+    sale.raise_level(2);
+    for (hash, command) in (1..).zip(commands) {
+        let request = Request {
+            partner: PartnerId(1),
+            channel: ChannelId(1),
+            key: key(hash),
+            hash,
+            command,
+        };
+        let outcome = sale.apply(START_MS, &request, &mut Vec::new());
+        assert!(
+            matches!(outcome, Outcome::Done(_)),
+            "{request:?}: {outcome:?}"
+        );
+    }
+    sale
+}
+
+/// The hash covers the bytes of the office as snapshots hold them.
+#[test]
+fn the_office_is_stored_as_ever() {
+    assert_eq!(served().full_hash(), 1);
 }

@@ -77,13 +77,17 @@ impl Books {
         if known.any(|refund| refund.number == ask.number) {
             return Some(false);
         }
-        let sent = |refund: &Refund| refund.state != RefundState::Failed;
-        if charge.refunds.iter().any(sent) {
+        let amount = ask.amount.unwrap_or(charge.amount);
+        if amount > charge.left() {
             let found = format!("{} of payment {id} is sent back twice", ask.charge);
             self.wrong.push(found);
         }
         let number = ask.number;
-        charge.refunds.push(Refund { number, state });
+        charge.refunds.push(Refund {
+            number,
+            state,
+            amount,
+        });
         Some(true)
     }
 
@@ -113,6 +117,7 @@ mod tests {
             amount: 500,
             currency: "EUR".into(),
             refunds: Vec::new(),
+            dispute: None,
         };
         assert!(books.standing(ID).is_open, "its money is on the way");
         books.take(ID, charge);
@@ -124,6 +129,7 @@ mod tests {
             payment: ID.to_string(),
             charge: "ch_1".into(),
             number,
+            amount: None,
         }
     }
 

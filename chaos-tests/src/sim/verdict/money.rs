@@ -121,6 +121,7 @@ impl MoneySeen {
                 let order = self.order(OrderId(id.order));
                 if let Some(wrong) = wrong_charge(taken, charge, order) {
                     let Taken {
+                        dispute: _,
                         id: name,
                         amount,
                         currency,

@@ -22,6 +22,8 @@ pub enum Right {
     ReadMoney,
     /// Sending money back.
     Refund,
+    /// Recording payouts, fees and vouchers, and closing settlement periods.
+    KeepBooks,
     /// Telling whether a ticket is good, and the key by which scanners do so without a network.
     CheckTickets,
     ReadPartners,
@@ -36,7 +38,7 @@ pub enum Right {
 }
 
 impl Right {
-    pub const ALL: [Right; 16] = [
+    pub const ALL: [Right; 17] = [
         Right::ReadEvents,
         Right::ManageEvents,
         Right::PauseSales,
@@ -45,6 +47,7 @@ impl Right {
         Right::ManageOrders,
         Right::ReadMoney,
         Right::Refund,
+        Right::KeepBooks,
         Right::CheckTickets,
         Right::ReadPartners,
         Right::ManagePartners,
@@ -65,6 +68,7 @@ impl Right {
             Right::ManageOrders => "orders:manage",
             Right::ReadMoney => "money:read",
             Right::Refund => "money:refund",
+            Right::KeepBooks => "money:book",
             Right::CheckTickets => "tickets:check",
             Right::ReadPartners => "partners:read",
             Right::ManagePartners => "partners:manage",
@@ -156,6 +160,7 @@ impl Role {
                 ReadOrders,
                 ManageOrders,
                 ReadMoney,
+                KeepBooks,
                 Refund,
                 CheckTickets,
                 ReadPartners,

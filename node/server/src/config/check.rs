@@ -58,6 +58,7 @@ impl Config {
         self.check_raft()?;
         self.check_sale()?;
         self.check_payment()?;
+        self.post.check().map_err(|why| fault("post", why))?;
         self.check_tls()?;
         self.check_access()?;
         self.check_doors()

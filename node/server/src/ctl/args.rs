@@ -73,6 +73,14 @@ pub enum Noun {
         #[command(subcommand)]
         verb: Payments,
     },
+    #[command(flatten)]
+    Office(super::office::Office),
+    /// Books, settlement and reconciliation.
+    #[command(subcommand)]
+    Money(super::money::Money),
+    /// Seats that a box office sells without a network.
+    #[command(subcommand)]
+    Leases(super::leases::Leases),
     /// Orders, from the index of the node at --url.
     Orders {
         #[command(subcommand)]

@@ -17,7 +17,9 @@ const CALL_LIMIT: Duration = Duration::from_secs(40);
 const CONNECT_LIMIT: Duration = Duration::from_secs(3);
 const ANSWER_BYTES_MAX: u64 = 256 << 20;
 
+#[derive(Clone)]
 pub struct Client {
+    limit: Duration,
     agent: Agent,
     url: String,
     key: String,
@@ -42,7 +44,6 @@ impl Client {
             bail!("--key has characters that no key has");
         }
         let agent = Agent::config_builder()
-            .timeout_global(Some(CALL_LIMIT))
             .timeout_connect(Some(CONNECT_LIMIT))
             .http_status_as_error(false);
         let agent = match is_sealed {
@@ -51,12 +52,27 @@ impl Client {
         };
         let agent = agent.build().new_agent();
         Ok(Client {
+            limit: CALL_LIMIT,
             agent,
             url: url.to_owned(),
             key: key.to_owned(),
             shows_certificate: is_sealed && trust.shows.is_some(),
             idempotency_key: idempotency_key.map(str::to_owned),
         })
+    }
+
+    /// Returns a client on the same connections whose calls may take so long.
+    pub fn within(&self, limit: Duration) -> Client {
+        Client {
+            limit,
+            ..self.clone()
+        }
+    }
+
+    fn run(&self, request: Request<impl ureq::AsSendBody>) -> Result<Response<Body>, ureq::Error> {
+        let request = self.agent.configure_request(request);
+        self.agent
+            .run(request.timeout_global(Some(self.limit)).build())
     }
 
     pub fn url(&self) -> &str {
@@ -144,9 +160,9 @@ impl Client {
             request = request.header("idempotency-key", key);
         }
         let sent = if body.is_empty() || method == "GET" {
-            self.agent.run(request.body(())?)
+            self.run(request.body(())?)
         } else {
-            self.agent.run(request.body(body)?)
+            self.run(request.body(body)?)
         };
         sent.map_err(|error| {
             let hint = hint(&error.to_string());

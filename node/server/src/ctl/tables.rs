@@ -519,7 +519,7 @@ pub fn pass_keys(list: &PassKeyList) -> String {
     table.to_string()
 }
 
-fn with(header: &[&str]) -> Table {
+pub(super) fn with(header: &[&str]) -> Table {
     let mut table = Table::new();
     table
         .load_style(NOTHING)

@@ -4,6 +4,7 @@
 //! Checks what needs no knowledge of the sale: lengths, ranges, what must not be empty. Whether a
 //! seat exists, or is asked for twice, the sale decides.
 
+mod after_sale;
 mod lists;
 mod requests;
 

@@ -55,6 +55,16 @@ const fn row(method: usize) -> Policy {
         rpc::GET_TICKETS => (Right::Sell, Scope::Event),
         rpc::BUY_TICKETS => (Right::Sell, Scope::Event),
         rpc::REISSUE_TICKET => (Right::Sell, Scope::Event),
+        rpc::QUOTE_RETURN => (Right::Sell, Scope::Event),
+        rpc::RETURN_TICKETS => (Right::Sell, Scope::Event),
+        rpc::MAKE_DEAL => (Right::Sell, Scope::Event),
+        rpc::GIVE_TICKET => (Right::Sell, Scope::Event),
+        rpc::OFFER_TICKET => (Right::Sell, Scope::Event),
+        rpc::LIST_OFFERS => (Right::Sell, Scope::Event),
+        rpc::DESCRIBE_TICKET => (Right::Sell, Scope::Event),
+        rpc::DESCRIBE_ORDER => (Right::Sell, Scope::Event),
+        rpc::GET_CASE => (Right::Sell, Scope::Event),
+        rpc::ASK_REMINDER => (Right::Sell, Scope::Event),
         _ => panic!("an rpc has no row in grpc/policy.rs"),
     };
     Policy { right, scope }

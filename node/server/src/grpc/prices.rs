@@ -157,13 +157,17 @@ pub fn price_message(priced: &Priced, channel: ChannelId) -> Price {
             })
             .collect(),
     });
-    let fees = list.fees_in(channel).map(|fee| PricePart {
-        name: fee.name.clone(),
-        amount: match fee.per {
-            FeePer::Order => fee.amount,
-            FeePer::Ticket => fee.amount.saturating_mul(price.tickets.len() as i64),
-        },
-    });
+    let is_waived = list.waives_fees(price, channel);
+    let fees = list
+        .fees_in(channel)
+        .filter(|_| !is_waived)
+        .map(|fee| PricePart {
+            name: fee.name.clone(),
+            amount: match fee.per {
+                FeePer::Order => fee.amount,
+                FeePer::Ticket => fee.amount.saturating_mul(price.tickets.len() as i64),
+            },
+        });
     Price {
         currency: list.currency.clone(),
         decimals: list.decimals.into(),

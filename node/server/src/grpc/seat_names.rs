@@ -46,7 +46,7 @@ impl SeatNames {
         Ok(names.map(message).collect())
     }
 
-    fn map(&self, layout: &[u8]) -> Result<Arc<SeatMap>, LayoutFault> {
+    pub fn map(&self, layout: &[u8]) -> Result<Arc<SeatMap>, LayoutFault> {
         let print = xxh3_128(layout);
         let lock = || self.recent.lock().unwrap_or_else(PoisonError::into_inner);
         {

@@ -204,6 +204,7 @@ fn seats_change(change: &Change) -> Option<SeatsChange> {
         | Fact::HoldReleased { .. }
         | Fact::HoldExpired { .. }
         | Fact::OrderPlaced { .. }
+        | Fact::OrderShrunk { .. }
         | Fact::OrderCancelled { .. }
         | Fact::SaleReopened { .. } => None,
     }

@@ -10,6 +10,7 @@ use cluster::DateLayer;
 use cluster::components::{Accepted, Certified};
 use futures::{Stream, StreamExt as _};
 use proto::channel::v1::admission_service_server::AdmissionServiceServer;
+use proto::channel::v1::after_sale_service_server::AfterSaleServiceServer;
 use proto::channel::v1::catalogue_service_server::CatalogueServiceServer;
 use proto::channel::v1::payments_service_server::PaymentsServiceServer;
 use proto::channel::v1::prices_service_server::PricesServiceServer;
@@ -26,6 +27,7 @@ use tonic_health::ServingStatus;
 use tonic_health::server::HealthReporter;
 
 use super::admission::{Admission, Rooms, Waits};
+use super::after_sale::AfterSale;
 use super::catalogue::Catalogue;
 use super::guard::Guard;
 use super::meter::Meter;
@@ -103,6 +105,10 @@ pub async fn serve(
                 .max_decoding_message_size(bytes_max),
         )
         .add_service(
+            AfterSaleServiceServer::new(AfterSale::new(entrance.clone()))
+                .max_decoding_message_size(bytes_max),
+        )
+        .add_service(
             PaymentsServiceServer::new(Payments::new(entrance.clone()))
                 .max_decoding_message_size(bytes_max),
         )
@@ -155,8 +161,9 @@ pub async fn serve(
 }
 
 /// What reflection lists; messages of other packages may be looked up, their services not.
-const SERVICES: [&str; 11] = [
+const SERVICES: [&str; 12] = [
     "onsale.channel.v1.AdmissionService",
+    "onsale.channel.v1.AfterSaleService",
     "onsale.channel.v1.CatalogueService",
     "onsale.channel.v1.PaymentsService",
     "onsale.channel.v1.PricesService",
@@ -190,6 +197,9 @@ pub fn for_peers(whereabouts: Arc<dyn Whereabouts>, waits: Arc<Waits>) -> Routes
         .add_service(SeatsServiceServer::new(Seats(entrance.clone())))
         .add_service(PricesServiceServer::new(Prices(entrance.clone())))
         .add_service(TicketsServiceServer::new(Tickets::new(entrance.clone())))
+        .add_service(AfterSaleServiceServer::new(AfterSale::new(
+            entrance.clone(),
+        )))
         .add_service(PaymentsServiceServer::new(Payments::new(entrance.clone())))
         .add_service(SalesServiceServer::new(Sales::new(entrance.clone())))
         .add_service(AdmissionServiceServer::new(Admission::new(Rooms::new(

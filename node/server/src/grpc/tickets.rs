@@ -68,15 +68,27 @@ impl Tickets {
                 Some(partner) if partner != reader.partner => Err(Rejection::OrderOfAnotherPartner),
                 Some(_) => {
                     let secret = sale.ticket_secret().ok_or(Rejection::NoTicketSecret)?;
-                    Ok((sale.tickets(id)?, sale.price_of_order(id), secret))
+                    let kept = sale.tickets(id)?;
+                    let stubs = kept.iter().filter_map(|ticket| {
+                        Some((ticket.number, sale.stub(ticket.number)?.clone()))
+                    });
+                    let stubs: std::collections::BTreeMap<_, _> = stubs.collect();
+                    Ok((kept, stubs, sale.price_of_order(id), secret))
                 }
             }
         });
         let read = place::in_time(until, read).await?;
-        let (mut kept, priced, secret) = read.map_err(|why| status::rejected(why, 0))?;
+        let (mut kept, mut stubs, priced, secret) = read.map_err(|why| status::rejected(why, 0))?;
         if !message.places.is_empty() {
-            let places = 1..=kept.len() as u32;
-            if !message.places.iter().all(|place| places.contains(place)) {
+            let places: Vec<u32> = kept
+                .iter()
+                .map(|ticket| u32::from(ticket.number.place) + 1)
+                .collect();
+            if !message
+                .places
+                .iter()
+                .all(|place| places.binary_search(place).is_ok())
+            {
                 return Err(status::rejected(Rejection::UnknownTicket, 0));
             }
             kept.retain(|ticket| {
@@ -99,7 +111,13 @@ impl Tickets {
         let code = move || {
             let tickets = kept.iter().zip(seats).map(|(ticket, seat)| Ticket {
                 seat: Some(seat),
-                ..coded(ticket, priced.as_ref(), &key, draws)
+                ..coded(
+                    ticket,
+                    stubs.remove(&ticket.number).unwrap_or_default(),
+                    priced.as_ref(),
+                    &key,
+                    draws,
+                )
             });
             tickets.collect()
         };
@@ -162,18 +180,34 @@ impl Tickets {
     }
 }
 
-fn coded(ticket: &Kept, priced: Option<&Priced>, key: &EventKey, draws: bool) -> Ticket {
+fn coded(
+    ticket: &Kept,
+    stub: domain::office::Stub,
+    priced: Option<&Priced>,
+    key: &EventKey,
+    draws: bool,
+) -> Ticket {
     let id = TicketId::from(ticket);
     let kind = ticket.kind.unwrap_or(0);
     let types = priced.map(|priced| &priced.by.list.types);
     let code = key.code(id, kind);
     let rotating = key.rotating(id);
-    Ticket {
+    let bare = Ticket {
         number: TicketId::short(ticket.number),
         ticket_type: types
             .and_then(|types| types.get(usize::from(kind)))
             .map_or_else(String::new, |kind| kind.id.clone()),
-        seat: None,
+        has_entered: stub.has_entered(),
+        holder: stub.holder,
+        medium: stub.medium,
+        offered_at: stub.offer.map(|offer| offer.price),
+        ..Ticket::default()
+    };
+    // A gate without a network would take the code for one that is newer than its kit.
+    if bare.offered_at.is_some() {
+        return bare;
+    }
+    Ticket {
         drawn: match draws {
             true => svg(&code).unwrap_or_default(),
             false => String::new(),
@@ -188,6 +222,7 @@ fn coded(ticket: &Kept, priced: Option<&Priced>, key: &EventKey, draws: bool) ->
                 .collect(),
             period_ms: (PERIOD_S * 1_000) as u32,
         }),
+        ..bare
     }
 }
 

@@ -1,8 +1,11 @@
 //! What callers send: JSON bodies and query strings, checked and turned into the words of
 //! `api`. Unknown fields are refused, so that a misspelt limit is not silently no limit.
 
+mod books;
 mod event;
+mod gate;
 mod node;
+mod office;
 mod partner;
 mod payment;
 mod prices;
@@ -12,8 +15,13 @@ mod search;
 mod seats;
 mod ticket;
 
+pub use books::{BookTransfer, Collected, Period};
 pub use event::{ChangeEvent, CreateEvent, CreateEventQuery};
+pub use gate::{Redeem, UPLOAD_MAX, Upload};
 pub use node::{Invite, Join, Replace, Transfer};
+pub use office::{
+    CancelEvent, EndLease, Postpone, Receipt, ReportLease, TakeBack, TakeLease, Through, places,
+};
 pub use partner::{AddKey, AddPartner};
 pub use payment::RefundCharge;
 pub use prices::{DecidePrices, PricedCategory, ProposePrices};
@@ -55,7 +63,7 @@ pub fn chosen_key(field: &str, text: &str) -> Result<u128, Problem> {
     Ok(u128::from_be_bytes(bytes))
 }
 
-fn instant(field: &str, text: &str) -> Result<u64, Problem> {
+pub fn instant(field: &str, text: &str) -> Result<u64, Problem> {
     moment(field, text).map(|ms| u64::try_from(ms).unwrap_or(0))
 }
 

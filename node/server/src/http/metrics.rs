@@ -13,6 +13,8 @@ pub struct HttpMetrics {
     calls: IntCounterVec,
     seconds: HistogramVec,
     connections: IntGauge,
+    /// Refused, passed.
+    scans: [prometheus::IntCounter; 2],
 }
 
 /// A connection; counted until it is dropped.
@@ -45,11 +47,19 @@ impl HttpMetrics {
         registry.register(Box::new(calls.clone()))?;
         registry.register(Box::new(seconds.clone()))?;
         registry.register(Box::new(connections.clone()))?;
+        let help = "Scans that gates asked this node about, by outcome.";
+        let scans = IntCounterVec::new(Opts::new("onsale_gate_scans_total", help), &["outcome"])?;
+        registry.register(Box::new(scans.clone()))?;
         Ok(HttpMetrics {
+            scans: ["refused", "passed"].map(|outcome| scans.with_label_values(&[outcome])),
             calls,
             seconds,
             connections,
         })
+    }
+
+    pub fn observe_scan(&self, passes: bool) {
+        self.scans[usize::from(passes)].inc();
     }
 
     pub fn observe_connect(&self) -> Open {

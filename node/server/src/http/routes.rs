@@ -18,8 +18,8 @@ use super::door::Door;
 use super::problem::{Problem, Reason};
 use super::rows::{Policy, Rows, methods};
 use super::{
-    events, forecast, health, log_in, nodes, partners, payments, prices, queue, sales, tickets,
-    upgrade,
+    books, events, forecast, gate, health, log_in, nodes, office, partners, payments, prices,
+    queue, sales, tickets, upgrade,
 };
 use crate::trace::{CallSpan, STATE_HEADER, TRACE_HEADER, Value};
 
@@ -31,6 +31,9 @@ fn rows() -> Rows {
     sales::rows(&mut rows);
     prices::rows(&mut rows);
     tickets::rows(&mut rows);
+    gate::rows(&mut rows);
+    office::rows(&mut rows);
+    books::rows(&mut rows);
     payments::rows(&mut rows);
     partners::rows(&mut rows);
     nodes::rows(&mut rows);
@@ -44,8 +47,10 @@ pub fn policies() -> Vec<(String, &'static str, Policy)> {
 }
 
 /// What needs none: probes, the page, and what is let in by something else than a key.
-pub const OPEN: [(&str, &str); 8] = [
+pub const OPEN: [(&str, &str); 10] = [
     ("GET", "/"),
+    ("GET", "/gate"),
+    ("GET", "/gate.js"),
     ("GET", "/healthz"),
     ("GET", "/readyz"),
     ("GET", "/metrics"),
@@ -80,6 +85,8 @@ pub fn configure(config: &mut ServiceConfig) {
             get().to(health::metrics),
             head().to(health::metrics),
         ))
+        .service(at("/gate").route(get().to(gate::page)))
+        .service(at("/gate.js").route(get().to(gate::script)))
         // Signed instead.
         .service(at(payments::NEWS).route(post().to(payments::news)))
         // Whoever knows its name was invited.
@@ -150,6 +157,7 @@ async fn observe(
         );
     }
     if method != "GET"
+        && route != gate::REDEEM
         && let Some(operator) = request.extensions().get::<Operator>()
     {
         tracing::info!(

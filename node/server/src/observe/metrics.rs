@@ -1,6 +1,7 @@
 //! Gauges and counters over all sales a node leads. A sale has one leader, so the nodes of a cluster
 //! may be added up. What there is of each size of event: `sales`, `rooms`.
 
+mod office;
 mod rooms;
 mod sales;
 #[cfg(test)]
@@ -29,6 +30,7 @@ const PHASES: [&str; 3] = ["open", "paused", "closed"];
 
 /// Handles, made once from the node's registry.
 pub struct LedMetrics {
+    office: office::OfficeMetrics,
     silent: IntGauge,
     oversold: IntGauge,
     queued: IntGauge,
@@ -59,6 +61,7 @@ pub struct Totals {
     /// Led here, but gave no answer in time.
     pub silent: u64,
     pub oversold: u64,
+    pub office: office::OfficeTotals,
     pub queued: u64,
     pub queued_most: u64,
     /// By group, of the sale that has most of them.
@@ -103,6 +106,7 @@ impl Before {
 
 impl Totals {
     pub fn add(&mut self, figures: &Figures, before: Option<&Before>, pace: Pace) {
+        self.office.add(&figures.office);
         self.oversold += figures.oversold_seats;
         for (channel, seats) in &figures.channel_seats {
             *self.channel_seats.entry(*channel).or_default() += u64::from(*seats);
@@ -170,6 +174,7 @@ impl LedMetrics {
         )?;
         let (sales, rooms) = (SaleGauges::new(registry)?, RoomGauges::new(registry)?);
         Ok(LedMetrics {
+            office: office::OfficeMetrics::new(registry)?,
             silent: gauge(
                 "onsale_sale_silent",
                 "Sales this node leads that reported no figures: they are frozen, or slow to answer.",
@@ -229,6 +234,7 @@ impl LedMetrics {
             handles.rooms.tell(&totals.rooms);
         }
         self.channels.tell(&totals.channel_seats);
+        self.office.tell(&totals.office);
         self.rounds.inc();
     }
 

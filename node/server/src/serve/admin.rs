@@ -2,16 +2,21 @@
 //! changes of the cluster map, and commands that travel through the gateway like partners' own.
 //! Decides nothing; what only another node can do it names.
 
+mod books;
 mod commands;
 mod describe;
 mod documents;
 mod events;
 mod forecast;
+mod gate;
 mod invitations;
+mod leases;
 mod log_in;
 mod members;
+mod office;
 mod payments;
 mod people;
+mod policy;
 mod price_trials;
 mod prices;
 mod queue;
@@ -59,6 +64,7 @@ pub struct Parts {
     pub config: Config,
     /// True when the node is about to stop.
     pub leaving: watch::Receiver<bool>,
+    pub courier: Arc<crate::office::courier::Courier>,
     pub logs: Logs,
     pub tracer: Tracer,
 }
@@ -76,6 +82,8 @@ pub struct Admin {
     recommendations: Recommendations,
     outside: Outside,
     passwords: Passwords,
+    names: crate::grpc::SeatNames,
+    venues: gate::Venues,
 }
 
 fn known(identity: Identity) -> Operator {
@@ -108,6 +116,8 @@ impl Admin {
             desk: Desk::default(),
             recommendations: Recommendations::default(),
             passwords: Passwords::default(),
+            names: Default::default(),
+            venues: Default::default(),
         }
     }
 

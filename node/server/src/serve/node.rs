@@ -33,6 +33,7 @@ use crate::grpc;
 use crate::http::forward::Forward;
 use crate::http::{self, Http};
 use crate::observe;
+use crate::office::courier::Courier;
 use crate::outside::Trust;
 use crate::providers::Providers;
 use crate::trace::{self, Tracer};
@@ -158,6 +159,8 @@ impl Running {
         )
         .await?;
         export(&config, &tracer)?;
+        let courier = Arc::new(Courier::new(&config.post, &place)?);
+        sales.post_through(Arc::clone(&courier) as _);
         let (leaving, leaves) = watch::channel(false);
         let feed = feed(&config, &sales, risk)?;
         let index = start_index(&config, &components, &cluster, &sales, feed, &registry)?;
@@ -175,6 +178,7 @@ impl Running {
             &registry,
         )?;
         let admin = Admin::new(Parts {
+            courier,
             cluster: cluster.clone(),
             place,
             gateway,

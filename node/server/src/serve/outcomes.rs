@@ -29,6 +29,7 @@ fn learn(risk: &dyn RiskScorer, fed: &Fed) {
             Fact::OrderPlaced { buyer, partner, .. } => (partner, buyer, Fate::Kept),
             Fact::HoldPlaced { .. }
             | Fact::HoldChanged { .. }
+            | Fact::OrderShrunk { .. }
             | Fact::OrderCancelled { .. }
             | Fact::SaleReopened { .. }
             | Fact::SeatsChanged { .. }

@@ -64,7 +64,7 @@ impl Place {
         })
     }
 
-    fn map(&self) -> Option<Arc<Map>> {
+    pub fn map(&self) -> Option<Arc<Map>> {
         self.cluster.get().map(Cluster::map)
     }
 

@@ -27,6 +27,11 @@ pub const PRICES: &str = "currency = \"EUR\"\ntype = { id = \"adult\" }\nprices 
 pub const ROOM: &str =
     r#"{"lobby_at": "2020-01-01T10:00:00Z", "opens_at": "2099-01-01T11:00:00Z"}"#;
 pub const VISITOR: Bytes = Bytes::from_static(b"1001");
+pub const POLICY: &str = r#"handover = "free"
+post = "mail"
+sellers = { partner = 1, kind = "point of sale" }
+reminder = { at = 2098-01-01T00:00:00Z, sale_opens = 2099-01-01T00:00:00Z }
+"#;
 const PROVIDER_SECRET: &str = "the provider's own secret";
 
 pub struct House {
@@ -86,7 +91,13 @@ pub fn best(event_id: u64, quantity: u32) -> pb::PlaceHoldRequest {
 impl House {
     pub fn start() -> House {
         let keys = issuer();
-        let mut base = Config::default();
+        // Nobody has an address, so nothing is written.
+        let post = concat!(
+            "post.destinations = [{ name = 'mail', carries = 'mail', to = 'file:",
+            env!("CARGO_TARGET_TMPDIR"),
+            "' }]"
+        );
+        let mut base: Config = toml::from_str(post).expect("is sound");
         // Nobody pays here: the issuer's listener will do for a provider that knows of no payment.
         base.payment.providers = vec![ProviderConfig {
             name: "sandbox".into(),
@@ -157,6 +168,10 @@ impl House {
     pub fn put_on_sale(&self, event: u64) {
         self.done("PUT", &format!("/v1/events/{event}/prices"), PRICES);
         self.done("POST", &format!("/v1/events/{event}/open"), "");
+    }
+
+    pub fn set_policy(&self, event: u64) {
+        self.done("PUT", &format!("/v1/events/{event}/policy"), POLICY);
     }
 
     /// Calls an rpc by its name in metrics. Of a stream only the beginning is awaited.

@@ -4,7 +4,7 @@ use onsale::http::Policy;
 use serde_json::{Value, json};
 
 use super::credentials::Credential;
-use super::house::{House, OTHERS, OURS, PRICES, ROOM, best, fresh, id, id_text};
+use super::house::{House, OTHERS, OURS, POLICY, PRICES, ROOM, best, fresh, id, id_text};
 use super::{DONE, Row, Sample};
 use crate::HALL;
 use crate::ask::Asked;
@@ -13,6 +13,7 @@ use crate::ask::Asked;
 pub const ENDS_TOKENS: &str = "POST /v1/pass-keys";
 
 const SEAT: &str = r#"{"seats": [{"section": 0, "seat": 3}]}"#;
+const LEASE: &str = r#"{"partner_id": 1, "until": "2099-01-01", "seats": ["Stalls/A"]}"#;
 const SCANNER: &str = r#"{"role": "scanner", "organiser": "Opera"}"#;
 
 struct Route {
@@ -114,6 +115,21 @@ impl Route {
         let event = std::cell::LazyCell::new(|| self.event(house));
         let parts = self.path.split('/').map(|part| match part {
             "{event_id}" => event.to_string(),
+            "{destination}" => "mail".into(),
+            "{order_id}" if self.path.contains("/leases/") => {
+                let leases = format!("/v1/events/{}/leases", *event);
+                let lease = house.done("POST", &leases, LEASE)["lease_id"]
+                    .as_str()
+                    .expect("is text")
+                    .to_owned();
+                // Then it can be ended without waiting for its time.
+                house.done(
+                    "POST",
+                    &format!("{leases}/{lease}/report"),
+                    r#"{"sold": [], "is_last": true}"#,
+                );
+                lease
+            }
             "{order_id}" => id_text(&house.order(best(*event, 1))),
             "{hold_id}" => id_text(&house.hold(best(*event, 1)).hold_id),
             "{key_id}" => house.done("POST", "/v1/keys", SCANNER)["key_id"]
@@ -155,6 +171,12 @@ impl Route {
             _ => house.put_on_sale(event),
         }
         match self.tail() {
+            tail if ["/leases", "/rewind", "/receipts"]
+                .iter()
+                .any(|word| tail.contains(word)) =>
+            {
+                house.set_policy(event)
+            }
             "/resume" => post("pause", ""),
             "/reopen" => post("close", ""),
             "/unblock" => post("block", SEAT),
@@ -175,6 +197,21 @@ impl Route {
             }
             (_, "/v1/keys") => return SCANNER.into(),
             (_, "") => json!({ "venue": "Arena" }),
+            (_, "/policy") => return POLICY.into(),
+            (_, "/leases") => return LEASE.into(),
+            (_, "/leases/{order_id}/report") => json!({ "sold": [1] }),
+            (_, "/leases/{order_id}/end") => json!({ "accept_unreported": 0 }),
+            (_, "/cancel") => json!({ "name": "Aida" }),
+            (_, "/postpone") => json!({ "starts_at": "2099-06-01", "answer_until": "2099-01-01" }),
+            (_, "/orders/{order_id}/take-back") => json!({ "reason": "ill" }),
+            (_, "/orders/{order_id}/receipts") => json!({ "destination": "mail", "text": "sent" }),
+            (_, "/post/{destination}/rewind" | "/unusual/review") => json!({ "through": 0 }),
+            (_, "/gate/redeem") => json!({ "gate": "north", "code": "x" }),
+            (_, "/gate/scans") => json!({ "scans": [] }),
+            (_, "/books/close") => json!({}),
+            (_, "/books/transfers") => {
+                json!({ "kind": "organiser_paid", "amount": "1", "reference": "r" })
+            }
             (_, "/note") => json!({ "note": "Doors at seven" }),
             (_, "/rules") => json!({ "buyer_limit": 6 }),
             (_, "/queue") => json!({ "paused": true, "closed": false, "hold_ms": 0 }),

@@ -70,6 +70,9 @@ impl Row for Rpc {
         if matches!(label, "claim" | "proof") {
             house.close_lobby(event_id);
         }
+        if self.method.path.contains("AfterSaleService") {
+            house.set_policy(event_id);
+        }
         let hold = || house.hold(best(event_id, 1)).hold_id;
         let order = || house.order(best(event_id, 1));
         let payment = || pb::StartPaymentRequest {
@@ -147,6 +150,47 @@ impl Row for Rpc {
                     .as_shop("start_payment", payment.clone())
                     .expect("begins");
                 of_event!(GetPaymentRequest, order_id: payment.order_id)
+            }
+            "quote_return" => of_event!(QuoteReturnRequest, order_id: order()),
+            "get_case" => of_event!(GetCaseRequest, order_id: order()),
+            "list_offers" => of_event!(ListOffersRequest),
+            "return_tickets" => {
+                of_event!(ReturnTicketsRequest, idempotency_key: id(), order_id: order())
+            }
+            "describe_order" => {
+                of_event!(DescribeOrderRequest, idempotency_key: id(), order_id: order())
+            }
+            "give_ticket" => {
+                of_event!(GiveTicketRequest, idempotency_key: id(), order_id: order(), place: 1)
+            }
+            "describe_ticket" => {
+                of_event!(DescribeTicketRequest, idempotency_key: id(), order_id: order(), place: 1)
+            }
+            "offer_ticket" => {
+                of_event!(OfferTicketRequest, idempotency_key: id(), order_id: order(), place: 1, price: Some(1))
+            }
+            "ask_reminder" => {
+                let contact = pb::Contact {
+                    phone: "1".into(),
+                    ..Default::default()
+                };
+                of_event!(AskReminderRequest, contact: Some(contact))
+            }
+            "make_deal" => {
+                let old = pb::Exchange {
+                    order_id: order(),
+                    ..Default::default()
+                };
+                let deal = Some(pb::make_deal_request::Deal::Exchange(old));
+                sending(
+                    house,
+                    label,
+                    pb::MakeDealRequest {
+                        order: Some(payment()),
+                        deal,
+                        ..Default::default()
+                    },
+                )
             }
             other => panic!("{other} needs a sample"),
         }

@@ -138,6 +138,7 @@ async fn measurement(local: &Local, args: &Args, scene: &Scene) -> anyhow::Resul
             | Workload::Hot
             | Workload::Checkout
             | Workload::Page
+            | Workload::Gate
             | Workload::Group4
             | Workload::Queue => {
                 let reopening = reopen_when_low(scene, &shared, &stocks);
@@ -224,6 +225,7 @@ fn stock_of(workload: Workload, connection: &Connection) -> Stock {
         | Workload::Hot
         | Workload::Checkout
         | Workload::Page
+        | Workload::Gate
         | Workload::Group4
         | Workload::Queue => Stock::new(per_event),
     }

@@ -33,7 +33,7 @@ use crate::local::provider::{Provider, Running};
 use crate::local::{self, Local, Settings};
 
 /// Seats enough for the longest measurement that makes sense.
-const SECTIONS: u32 = 5;
+const SECTIONS: u32 = 8;
 const SEATS: u32 = 20_000;
 /// A purchase that takes longer has failed.
 const LIMIT: Duration = Duration::from_secs(30);
@@ -127,7 +127,15 @@ pub async fn measured(args: &Args) -> anyhow::Result<PageReport> {
     }
     let orders = shop.paid.load(Ordering::Relaxed) - paid;
     let (after, seconds) = (used()?, began.elapsed().as_secs_f64());
+    while shop.paid.load(Ordering::Relaxed) < args.cancel_at.unwrap_or(0) {
+        buyers.try_join_next().transpose()?.transpose()?;
+        sleep(Duration::from_millis(20)).await;
+    }
     shop.is_over.store(true, Ordering::Relaxed);
+    if args.cancel_at.is_some() {
+        buyers.join_all().await;
+        cancel(&local, &provider, shop.event).await?;
+    }
     let per_order = |at: usize| {
         let cpu = after[at].saturating_sub(before[at]);
         cpu.as_secs_f64() * 1e6 / orders.max(1) as f64
@@ -150,6 +158,28 @@ pub async fn measured(args: &Args) -> anyhow::Result<PageReport> {
         client_cpu_us_per_order: per_order(2),
         cores: std::thread::available_parallelism().map_or(0, usize::from),
     })
+}
+
+/// Cancels the event, and waits until the provider has sent all money back.
+async fn cancel(local: &Local, provider: &Running, event: u64) -> anyhow::Result<()> {
+    let (api, began) = (local.api(), Instant::now());
+    let orders = api::off(move || {
+        let mut told: serde_json::Value =
+            api.post(event, "cancel", &serde_json::json!({ "name": "Page" }))?;
+        while told["orders_to_go"] != 0 || told["refunds_under_way"] != 0 {
+            std::thread::sleep(Duration::from_millis(200));
+            told = serde_json::from_slice(&api.read(event, "returns")?)?;
+        }
+        Ok(told["orders"].take())
+    });
+    let (orders, seconds) = (orders.await?, began.elapsed().as_secs_f64());
+    let kept: i64 = provider.statement()?.iter().map(|row| row.amount).sum();
+    anyhow::ensure!(
+        kept == 0,
+        "the provider still has {kept} after the cancellation"
+    );
+    eprintln!("cancelled: {orders} orders were refunded in {seconds:.1} s");
+    Ok(())
 }
 
 fn cpu(local: &Local) -> Duration {

@@ -11,6 +11,8 @@ pub enum Workload {
     /// As checkout, but each buyer pays on the page of a provider, which tells the nodes. Measured in `page`; what is said here
     /// of holds is never asked of it.
     Page,
+    /// Tickets are scanned at gates, with and without a network.
+    Gate,
     /// Five sections of 20,000, asked in turn for the best 4 adjacent seats.
     Group4,
     /// One section of 20,000 that is sold out: holds are refused.
@@ -72,6 +74,7 @@ impl Workload {
             Workload::Hot => "hot",
             Workload::Checkout => "checkout",
             Workload::Page => "page",
+            Workload::Gate => "gate",
             Workload::Group4 => "group4",
             Workload::Soldout => "soldout",
             Workload::Many => "many",
@@ -92,6 +95,7 @@ impl Workload {
             Workload::Hot
             | Workload::Checkout
             | Workload::Page
+            | Workload::Gate
             | Workload::Soldout
             | Workload::Queue => (1, 20_000),
             Workload::Group4 => (5, 20_000),
@@ -123,6 +127,7 @@ impl Workload {
             Workload::Hot
             | Workload::Checkout
             | Workload::Page
+            | Workload::Gate
             | Workload::Soldout
             | Workload::Many
             | Workload::Queue => Ask::Best,

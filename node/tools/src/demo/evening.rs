@@ -16,6 +16,7 @@ use tokio::time::Instant;
 
 use super::audit::{self, Findings, Replica};
 use super::buyers::{Desk, Sale};
+use super::doors;
 use super::house::{House, View};
 use super::kills::Kills;
 use super::ledger::Ledger;
@@ -117,6 +118,7 @@ impl Evening {
                     dedupe,
                 })?;
                 api.set_prices(event.event_id, &prices)?;
+                api.set_policy(event.event_id, money::POLICY)?;
                 api.arm_queue(event.event_id, &queue::room(visitors, per_s))?;
                 Ok((partners, event.event_id))
             })
@@ -257,7 +259,7 @@ impl Evening {
         }
         let duration = ended.unwrap_or_default();
         eprintln!("  Waiting for the last payments ...");
-        self.settle().await?;
+        settle(&self.api, self.sale.event).await?;
         eprintln!("  Checking the books of three replicas and of the payment provider ...");
         let (findings, passes_spent_twice, till) = self.audit().await?;
         let admissions = Admissions {
@@ -296,26 +298,6 @@ impl Evening {
             Ok::<_, anyhow::Error>(Arc::new(Payments::new(&self.net, &nodes, &key)?))
         };
         Ok([of(0)?, of(1)?])
-    }
-
-    /// Waits until nothing is open at the provider and nothing is owed.
-    async fn settle(&self) -> anyhow::Result<()> {
-        let until = Instant::now() + STANDSTILL;
-        loop {
-            let (api, event) = (self.api.clone(), self.sale.event);
-            let payments = api::off(move || api.payments(event)).await?;
-            if payments.open + payments.owing == 0 {
-                return Ok(());
-            }
-            if Instant::now() > until {
-                bail!(
-                    "{} payments are still open, {} refunds due",
-                    payments.open,
-                    payments.owing
-                );
-            }
-            tokio::time::sleep(5 * STEP).await;
-        }
     }
 
     /// Who comes, through whom.
@@ -405,7 +387,7 @@ impl Evening {
     }
 
     /// Reads every replica when all stand at the same index.
-    async fn audit(&self) -> anyhow::Result<(Findings, u64, Till)> {
+    async fn replicas(&self) -> anyhow::Result<Vec<Replica>> {
         let nodes: Vec<(String, u64)> = self
             .kept
             .local
@@ -427,9 +409,15 @@ impl Evening {
             }
             tokio::time::sleep(Duration::from_millis(250)).await;
         }
+        Ok(replicas)
+    }
+
+    /// Audits the sale, opens the doors, and audits the money again.
+    async fn audit(&self) -> anyhow::Result<(Findings, u64, Till)> {
+        let replicas = self.replicas().await?;
         let standing: BTreeMap<u16, u32> = self.sale.offer.standing.iter().copied().collect();
         let told = std::mem::take(&mut self.sale.ledger.book().orders);
-        let findings = audit::audit(&told, &replicas, &standing);
+        let mut findings = audit::audit(&told, &replicas, &standing);
         self.sale.ledger.book().orders = told;
         let spent_twice = audit::passes_spent_twice(&replicas, queue::PASS_TICKETS);
         let checked = replicas.iter().map(|replica| self.prices.check(replica));
@@ -442,7 +430,18 @@ impl Evening {
             (replicas.iter()).map(|replica| takings::compare(replica, &statement, hold_ttl_ms));
         let wrong =
             |takings: &Takings| takings.paid_without_ticket + takings.ticket_without_payment;
+        eprintln!("  Some tickets come back, and two gates open ...");
+        let mut doors = doors::open(&self.kept, &replicas[0].orders).await?;
+        let later = self.replicas().await?;
+        findings.replicas_agree &= later
+            .iter()
+            .all(|replica| replica.digest == later[0].digest);
+        let (left, off_later) = self.prices.check(&later[0]);
+        let off = off
+            + off_later
+            + doors::audit(&self.kept, &mut doors, (&replicas[0], &later[0]), left)?;
         let till = Till {
+            doors,
             takings: compared.max_by_key(wrong).unwrap_or_default(),
             revenue,
             imbalance: off + (revenue - earnings.total).abs(),
@@ -520,6 +519,26 @@ impl Evening {
             admissions,
             ..Report::default()
         }
+    }
+}
+
+/// Waits until nothing is open at the provider and nothing is owed.
+pub async fn settle(api: &Api, event: u64) -> anyhow::Result<()> {
+    let until = Instant::now() + STANDSTILL;
+    loop {
+        let api = api.clone();
+        let payments = api::off(move || api.payments(event)).await?;
+        if payments.open + payments.owing == 0 {
+            return Ok(());
+        }
+        if Instant::now() > until {
+            bail!(
+                "{} payments are still open, {} refunds due",
+                payments.open,
+                payments.owing
+            );
+        }
+        tokio::time::sleep(5 * STEP).await;
     }
 }
 

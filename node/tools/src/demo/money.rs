@@ -11,6 +11,8 @@ use super::audit::Replica;
 const FEE: i64 = 250;
 /// The dearest category; each one behind costs a fifth less.
 const DEAREST: i64 = 9_500;
+pub const POLICY: &str =
+    "sellers = [{ partner = \"Corner shop\", kind = \"point of sale\", percent = 5 }]\n";
 pub const CURRENCY: &str = "EUR";
 
 /// Prices of all places.

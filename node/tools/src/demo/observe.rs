@@ -54,6 +54,8 @@ const PAGES: &[(&str, &str)] = pages![
     "index-lag.md",
     "leadership-restless.md",
     "money-unmatched.md",
+    "office-waits.md",
+    "books-uneven.md",
     "node-down.md",
     "node-not-ready.md",
     "nodes-unknown.md",

@@ -9,6 +9,7 @@ use serde::Serialize;
 use onsale::http::views::{Earned, Earnings};
 
 use super::audit::Findings;
+use super::doors::Doors;
 use super::money::euros;
 use super::takings::Takings;
 
@@ -44,6 +45,7 @@ pub struct Report {
 
 /// The evening's money: what the orders must have brought in, and what the event says.
 pub struct Till {
+    pub doors: Doors,
     pub takings: Takings,
     pub revenue: i64,
     /// By how much any two differ.
@@ -106,6 +108,8 @@ pub struct Figures {
     pub ticket_without_payment: u64,
     /// Of the visitors that the room's ceiling allowed in the time of the sale, how many were let in.
     pub utilisation: f64,
+    #[serde(flatten)]
+    pub doors: Doors,
     pub seed: u64,
 }
 
@@ -117,7 +121,9 @@ impl Report {
             revenue,
             imbalance,
             earnings,
+            doors,
         } = till;
+        self.figures.doors = doors;
         self.figures.paid_orders = earnings.orders.into();
         self.figures.revenue_minor = revenue;
         self.figures.currency = earnings.currency;
@@ -195,6 +201,28 @@ impl Report {
             format!(
                 "{} repeated calls were answered otherwise",
                 self.told_differently
+            ),
+        );
+        let doors = &figures.doors;
+        claim(
+            doors.wrong_entries == 0,
+            format!(
+                "{} tickets entered wrongly or not at all",
+                doors.wrong_entries
+            ),
+        );
+        claim(
+            doors.recon_mismatches == 0,
+            format!(
+                "the provider's statement differs {} times",
+                doors.recon_mismatches
+            ),
+        );
+        claim(
+            doors.recon_overlooked == 0,
+            format!(
+                "{} planted differences were overlooked",
+                doors.recon_overlooked
             ),
         );
         broken
@@ -347,6 +375,21 @@ impl Report {
         for of_category in self.earned.chunk_by(|a, b| a.category == b.category) {
             line(&of_category[0].category, by_channel(of_category));
         }
+        let doors = &figures.doors;
+        line(
+            "afterwards",
+            format!(
+                "{} tickets were returned, {} exchanged",
+                doors.returned_tickets, doors.exchanged
+            ),
+        );
+        line(
+            "at two gates at once",
+            format!(
+                "{} entered; {} second showings and dead codes were refused",
+                doors.entered, doors.refused_entries
+            ),
+        );
         line("", String::new());
         line(
             "",
@@ -380,6 +423,14 @@ impl Report {
         line(
             "tickets without payment",
             grouped(figures.ticket_without_payment),
+        );
+        line("wrong entries", grouped(doors.wrong_entries));
+        line(
+            "statement differs",
+            format!(
+                "{} times; of {} faults planted in a copy, {} were overlooked",
+                doors.recon_mismatches, doors.recon_planted, doors.recon_overlooked
+            ),
         );
         line("joins lost", grouped(figures.join_lost));
         line("passes spent twice", grouped(figures.passes_spent_twice));
@@ -615,7 +666,8 @@ mod tests {
                     failover_gap_ms duration_s visitors admitted admitted_in_sequence \
                     passes_spent_twice join_lost utilisation paid_orders revenue_minor \
                     currency ledger_imbalance tickets_issued late_payments auto_refunds \
-                    paid_without_ticket ticket_without_payment"
+                    paid_without_ticket ticket_without_payment entered refused_entries \
+                    returned_tickets exchanged recon_mismatches"
             .split_whitespace()
         {
             assert!(!json[key].is_null(), "{key}");

@@ -21,7 +21,7 @@ pub struct Takings {
 /// Compares; `hold_ttl_ms` is how long seats were kept for who pays.
 pub fn compare(replica: &Replica, statement: &[Row], hold_ttl_ms: u64) -> Takings {
     let back: BTreeSet<&str> = (statement.iter())
-        .filter(|row| row.is_refund && row.is_done)
+        .filter(|row| row.is_refund)
         .filter_map(|row| row.reference.split_once('/'))
         .map(|(charge, _)| charge)
         .collect();
@@ -69,7 +69,6 @@ mod tests {
             is_refund: amount < 0,
             reference: reference.into(),
             amount,
-            is_done: true,
         }
     }
 

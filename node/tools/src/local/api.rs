@@ -196,6 +196,31 @@ impl Api {
         Ok(())
     }
 
+    pub fn set_policy(&self, event: u64, policy: &str) -> anyhow::Result<()> {
+        let path = format!("/v1/events/{event}/policy");
+        self.persist_raw(Method::Put, &path, policy.as_bytes())
+            .map(drop)
+    }
+
+    /// Reads a route below an event.
+    pub fn read(&self, event: u64, route: &str) -> anyhow::Result<Vec<u8>> {
+        self.persist_raw(Method::Get, &format!("/v1/events/{event}/{route}"), b"")
+    }
+
+    /// Posts to a route below an event.
+    pub fn post<T: DeserializeOwned>(
+        &self,
+        event: u64,
+        route: &str,
+        body: &serde_json::Value,
+    ) -> anyhow::Result<T> {
+        self.persist(
+            Method::Post,
+            &format!("/v1/events/{event}/{route}"),
+            body.to_string().as_bytes(),
+        )
+    }
+
     /// What an event's paid orders have brought in.
     pub fn earnings(&self, event: u64) -> anyhow::Result<Earnings> {
         self.persist(Method::Get, &format!("/v1/events/{event}/earnings"), b"")

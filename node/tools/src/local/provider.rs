@@ -35,7 +35,6 @@ pub struct Row {
     pub reference: String,
     /// Refunds are negative.
     pub amount: i64,
-    pub is_done: bool,
 }
 
 impl Provider {
@@ -104,6 +103,19 @@ impl Running {
 
     /// All money that it took and sent back.
     pub fn statement(&self) -> anyhow::Result<Vec<Row>> {
+        self.statement_file()?.lines().skip(1).map(row).collect()
+    }
+
+    /// Has a payment's dispute be `open`, `won` or `lost`.
+    pub fn dispute(&self, payment: &str, state: &str) -> anyhow::Result<()> {
+        let Provider { address, secret } = &self.provider;
+        ureq::post(format!("http://{address}/v1/payments/{payment}/dispute"))
+            .header("authorization", format!("Bearer {secret}"))
+            .send_json(state)?;
+        Ok(())
+    }
+
+    pub fn statement_file(&self) -> anyhow::Result<String> {
         let Provider { address, secret } = &self.provider;
         let asked = ureq::get(format!("http://{address}/v1/statement"))
             .header("authorization", format!("Bearer {secret}"))
@@ -113,13 +125,13 @@ impl Running {
             .with_config()
             .limit(1 << 30)
             .read_to_string()?;
-        text.lines().skip(1).map(row).collect()
+        Ok(text)
     }
 }
 
 fn row(line: &str) -> anyhow::Result<Row> {
     let cells: Vec<&str> = line.split(',').collect();
-    let [payment, kind, reference, amount, _, state] = cells[..] else {
+    let [_, kind, payment, reference, amount, _, _] = cells[..] else {
         bail!("a row of the statement has other cells: {line}");
     };
     Ok(Row {
@@ -127,7 +139,6 @@ fn row(line: &str) -> anyhow::Result<Row> {
         is_refund: kind == "refund",
         reference: reference.to_owned(),
         amount: amount.parse().context("an amount that is none")?,
-        is_done: state == "done",
     })
 }
 

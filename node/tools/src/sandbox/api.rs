@@ -5,7 +5,7 @@ use std::time::Duration;
 use actix_web::http::header::AUTHORIZATION;
 use actix_web::web::{Data, Json, Path};
 use actix_web::{HttpRequest, HttpResponse};
-use payments::sandbox::{AskRefund, RefundState, Standing};
+use payments::sandbox::{AskRefund, DisputeState, RefundState, Standing};
 use serde_json::json;
 
 use super::{Desk, Switches};
@@ -63,6 +63,25 @@ pub async fn refund(request: HttpRequest, desk: Data<Desk>, ask: Json<AskRefund>
             desk.news.tell(&standing, way);
         });
     }
+    HttpResponse::Ok().json(standing)
+}
+
+/// Plays the buyer's bank. The body is `"open"`, `"won"` or `"lost"`.
+pub async fn dispute(
+    request: HttpRequest,
+    desk: Data<Desk>,
+    payment: Path<String>,
+    state: Json<DisputeState>,
+) -> HttpResponse {
+    if let Err(refused) = check(&request, &desk) {
+        return refused;
+    }
+    let Some(standing) = desk.books().dispute(&payment, *state) else {
+        return HttpResponse::NotFound()
+            .json(json!({ "detail": format!("{payment} has no charge") }));
+    };
+    // Nobody asks about a payment that is at rest, so this news must arrive.
+    desk.news.tell(&standing, super::books::Way::Straight);
     HttpResponse::Ok().json(standing)
 }
 

@@ -3,7 +3,9 @@
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
-use payments::sandbox::{Ask, AskRefund, Charge, Refund, RefundState, Standing};
+use payments::sandbox::{
+    Ask, AskRefund, Charge, Dispute, DisputeState, Refund, RefundState, Standing,
+};
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
 
@@ -15,6 +17,8 @@ pub struct Books {
     /// Charges so far.
     number: u64,
     draw: StdRng,
+    /// The rows of the statement.
+    rows: String,
 }
 
 /// Why a page takes no money.
@@ -46,6 +50,7 @@ impl Books {
             switches,
             payments: BTreeMap::new(),
             number,
+            rows: String::new(),
             draw: StdRng::seed_from_u64(seed),
         }
     }
@@ -82,12 +87,21 @@ impl Books {
         let mut standing = self.standing(&ask.payment);
         for _ in 0..times {
             self.number += 1;
-            standing.charges.push(Charge {
+            let charge = Charge {
                 id: format!("ch_{:08}", self.number),
                 amount: ask.amount - missing,
                 currency: ask.currency.clone(),
                 refunds: Vec::new(),
-            });
+                dispute: None,
+            };
+            note(
+                &mut self.rows,
+                "charge",
+                &ask.payment,
+                (&charge, None),
+                (charge.amount, 0),
+            );
+            standing.charges.push(charge);
         }
         standing.is_open = false;
         self.payments.insert(ask.payment.clone(), standing.clone());
@@ -104,7 +118,7 @@ impl Books {
         standing
     }
 
-    /// Sends a charge back. The same number is the same refund; money that is back goes back once. `None`: there is no such
+    /// Sends a charge back, or a part. The same number is the same refund; money that is back goes back once. `None`: there is no such
     /// charge.
     pub fn refund(&mut self, ask: &AskRefund) -> Option<Standing> {
         let Switches {
@@ -116,10 +130,23 @@ impl Books {
         let standing = self.payments.get_mut(&ask.payment)?;
         let mut charges = standing.charges.iter_mut();
         let charge = charges.find(|charge| charge.id == ask.charge)?;
-        let is_known =
-            |refund: &Refund| refund.number == ask.number || refund.state == RefundState::Done;
-        if !charge.refunds.iter().any(is_known) {
+        let amount = ask.amount.unwrap_or(charge.amount);
+        let is_known = charge
+            .refunds
+            .iter()
+            .any(|refund| refund.number == ask.number);
+        if !is_known && (0..=charge.left()).contains(&amount) {
+            if !fails && !returns {
+                note(
+                    &mut self.rows,
+                    "refund",
+                    &ask.payment,
+                    (charge, Some(ask.number)),
+                    (-amount, 0),
+                );
+            }
             charge.refunds.push(Refund {
+                amount,
                 number: ask.number,
                 state: match (fails, returns) {
                     (true, _) => RefundState::Failed,
@@ -161,32 +188,61 @@ impl Books {
 
     /// All money that came and went, as CSV.
     pub fn statement(&self) -> String {
-        let mut rows = "payment,kind,reference,amount,currency,state\n".to_owned();
-        for (payment, standing) in &self.payments {
-            for Charge {
-                id,
-                amount,
-                currency,
-                refunds,
-            } in &standing.charges
-            {
-                // Writing to a string does not fail.
-                let _ = writeln!(rows, "{payment},charge,{id},{amount},{currency},done");
-                for Refund { number, state } in refunds {
-                    let state = match state {
-                        RefundState::Pending => "pending",
-                        RefundState::Done => "done",
-                        RefundState::Failed => "failed",
-                    };
-                    let _ = writeln!(
-                        rows,
-                        "{payment},refund,{id}/{number},-{amount},{currency},{state}"
-                    );
-                }
+        format!("time,kind,payment,id,amount,currency,fee\n{}", self.rows)
+    }
+
+    /// Opens a dispute about what is left of a payment's first charge, or decides it.
+    pub fn dispute(&mut self, payment: &str, state: DisputeState) -> Option<Standing> {
+        let standing = self.payments.get_mut(payment)?;
+        let charge = standing.charges.first_mut()?;
+        let opened = Dispute {
+            state: DisputeState::Open,
+            amount: charge.left(),
+            fee: DISPUTE_FEE,
+        };
+        if charge.dispute.is_none() {
+            note(
+                &mut self.rows,
+                "dispute",
+                payment,
+                (charge, None),
+                (-opened.amount, opened.fee),
+            );
+        }
+        let known = charge.dispute.unwrap_or(opened);
+        if known.state == DisputeState::Open {
+            charge.dispute = Some(Dispute { state, ..known });
+            if state == DisputeState::Won {
+                note(
+                    &mut self.rows,
+                    "dispute_won",
+                    payment,
+                    (charge, None),
+                    (known.amount, 0),
+                );
             }
         }
-        rows
+        Some(standing.clone())
     }
+}
+
+const DISPUTE_FEE: i64 = 2_000;
+
+/// Adds a row about a charge, or about one of its refunds.
+fn note(
+    rows: &mut String,
+    kind: &str,
+    payment: &str,
+    (charge, refund): (&Charge, Option<u16>),
+    (amount, fee): (i64, i64),
+) {
+    let (Charge { id, currency, .. }, at_ms) = (charge, super::now_s() * 1_000);
+    let number = refund.map_or_else(String::new, |number| format!("/{number}"));
+    // Writing to a string does not fail.
+    let _ = writeln!(
+        rows,
+        "{at_ms},{kind},{payment},{id}{number},{amount},{currency},{fee}"
+    );
 }
 
 #[cfg(test)]
@@ -215,6 +271,7 @@ mod tests {
             payment: "7-01".into(),
             charge: paid.charges[0].id.clone(),
             number,
+            amount: None,
         };
         for number in [0, 0, 1] {
             let standing = books.refund(&refund(number)).expect("a charge");
@@ -223,7 +280,7 @@ mod tests {
         assert!(
             books
                 .statement()
-                .contains("refund,ch_00000001/0,-500,EUR,done")
+                .contains("refund,7-01,ch_00000001/0,-500,EUR,0")
         );
     }
 

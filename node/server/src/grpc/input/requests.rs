@@ -189,18 +189,8 @@ impl ToRecord for ReissueTicketRequest {
 
     fn command<'a>(&'a self, _: u128, check: &mut Violations, _: &'a mut Lists) -> Command<'a> {
         let order = OrderId(check.uuid("order_id", &self.order_id));
-        let place = u16::try_from(self.place).ok();
-        let place = place.and_then(|place| place.checked_sub(1));
-        if place.is_none() {
-            check.add(
-                "place",
-                "must be the ticket's place in its order, counted from 1",
-            );
-        }
-        Command::ReissueTicket {
-            order,
-            place: place.unwrap_or(0),
-        }
+        let place = check.place("place", self.place);
+        Command::ReissueTicket { order, place }
     }
 }
 

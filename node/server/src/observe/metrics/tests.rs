@@ -28,6 +28,7 @@ fn room(waiting: u64, released: u64, at_the_desk: u64, free: u32) -> Figures {
         oversold_seats: 0,
         orphan_seats: 1,
         channel_seats: vec![(ChannelId(1), 3), (ChannelId(2), 2)],
+        office: Default::default(),
         payments: Default::default(),
         room: Some(RoomView {
             census,

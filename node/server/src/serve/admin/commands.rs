@@ -96,7 +96,7 @@ impl Admin {
         Ok(self.with_places(released).await)
     }
 
-    async fn command_as(
+    pub(super) async fn command_as(
         &self,
         (partner, channel): (PartnerId, ChannelId),
         event_id: u64,

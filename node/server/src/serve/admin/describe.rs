@@ -27,13 +27,14 @@ impl Admin {
         self.must_have_reached(LEVEL)?;
         // Its creation is finished by repeating it as it was.
         self.must_be_finished(event_id).await?;
-        if change.starts_at_ms.is_none() {
+        let Some(starts_at_ms) = change.starts_at_ms else {
             return self.describe(event_id, change).await;
-        }
+        };
         self.leading_replica(event_id)?;
         let _turn = self.pricing.lock().await;
         let described = self.describe(event_id, change).await?;
         self.follow_start(event_id, key).await?;
+        self.move_policy(event_id, key, starts_at_ms).await?;
         Ok(described)
     }
 

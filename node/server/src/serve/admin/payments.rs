@@ -139,13 +139,14 @@ fn row(payment: &Payment) -> views::Payment {
         amount: charge.money.amount,
         currency: charge.money.currency().to_owned(),
         state: match charge.lot {
+            Lot::Pays if charge.owed() > 0 => "part due back",
             Lot::Pays => "pays",
             Lot::Owed => "refund due",
             Lot::Refunded => "refunded",
             Lot::Unmatched => "unmatched",
         }
         .to_owned(),
-        failed_refunds: charge.failed,
+        failed_refunds: charge.failed.saturating_sub(charge.parts().len() as u16),
     });
     views::Payment {
         event_id: None,

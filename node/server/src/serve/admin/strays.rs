@@ -93,6 +93,7 @@ impl Admin {
             reference,
             number: u16::try_from(stray.failed_refunds).unwrap_or(u16::MAX),
             money: Money::new(&stray.currency, stray.amount),
+            is_part: false,
         };
         let Some(told) = self.outside.settle(SaleId(event_id), &refund).await else {
             let why = format!("the payment provider {:?} does not answer", id.provider);

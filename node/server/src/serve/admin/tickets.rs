@@ -22,7 +22,7 @@ struct Found {
 }
 
 impl Admin {
-    /// Says whether a code opens the gate at this moment. It may be shown again: nothing is noted.
+    /// Says whether a code is that of a good ticket. Entry rules are not asked, and nothing is noted.
     pub async fn check_ticket(&self, event_id: u64, code: String) -> Answer<views::TicketCheck> {
         let handle = self.leading_replica(event_id)?;
         let found = handle.read_now(move |sale, now_ms| find(sale, event_id, &code, now_ms));
@@ -69,23 +69,25 @@ impl Admin {
     ) -> Answer<views::ScannerKey> {
         let secret = match self.ticket_secret(event_id).await? {
             Some(secret) => secret,
-            None => {
-                let secret =
-                    random().map_err(|fault| Problem::new(Reason::Internal, fault.to_string()))?;
-                let set = Command::SetTicketSecret { secret };
-                self.command(event_id, key, set).await?;
-                let known = self.ticket_secret(event_id).await?;
-                known.ok_or_else(|| Problem::rejected(Rejection::NoTicketSecret))?
-            }
+            None => self.make_secret(event_id, key).await?,
         };
         Ok(views::ScannerKey {
             event_id,
             public_key: EventKey::new(event_id, secret).scanner_key(),
         })
     }
-}
 
-impl Admin {
+    /// Gives the event its secret, unless it has one, and returns that.
+    pub(super) async fn make_secret(&self, event_id: u64, key: IdempotencyKey) -> Answer<[u8; 32]> {
+        self.leading_replica(event_id)?;
+        let secret = random().map_err(|fault| Problem::new(Reason::Internal, fault.to_string()))?;
+        let set = Command::SetTicketSecret { secret };
+        self.command(event_id, super::office::step(key, 1), set)
+            .await?;
+        let known = self.ticket_secret(event_id).await?;
+        Ok(known.ok_or_else(|| Problem::rejected(Rejection::NoTicketSecret))?)
+    }
+
     async fn ticket_secret(&self, event_id: u64) -> Answer<Option<[u8; 32]>> {
         let handle = self.leading_replica(event_id)?;
         let secret = handle.read(|sale| sale.ticket_secret()).await;
@@ -107,6 +109,9 @@ fn find(sale: &Sale, event_id: u64, code: &str, now_ms: u64) -> Result<Found, St
             false => "the ticket is of a trial that was begun anew",
         }
         .to_owned());
+    }
+    if let Some(reason) = sale.barred(&ticket) {
+        return Err(format!("the ticket is {}", reason.name()));
     }
     Ok(Found {
         said,

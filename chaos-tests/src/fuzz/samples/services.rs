@@ -1,0 +1,86 @@
+//! A sample of each command that follows a purchase, in a sequence in which a sale carries them out.
+
+use std::sync::Arc;
+
+use domain::command::{Delivery, Payer, PaymentReference, Service, Transfer};
+use domain::entry::Scan;
+use domain::ids::{BuyerId, HoldId, OrderId, PartnerId};
+use domain::office::{Contact, Deal};
+use domain::outcome::SeatRun;
+use domain::policy::Policy;
+use domain::price::Word;
+use domain::{ChargeName, Dispute, DisputeStage, TicketNumber};
+use prices::policy::Known;
+
+use super::START_MS;
+
+pub const POLICY: &str = r#"handover = "free"
+post = "shop"
+time_zone = "UTC"
+entry = { types = "adult", sections = "Stalls", doors = "north", times = 2, times_a_day = 3, pause = "4 min" }
+returns = { ladder = { before = "1 h", percent = 80, fee = 1 }, exchange = { before = 0 } }
+sellers = { partner = 1, kind = "point of sale", percent = 5, per_ticket = 2 }
+referrals = { code = "radio", partner = 1, percent = 2 }
+suppliers = { partner = 1, sections = "Floor", percent = 50 }
+reminder = { at = "2026-01-01T00:00Z", sale_opens = "2036-01-01T00:00Z" }
+unusual = { paying_longer_than = "1 h", unfinished_payments = 3, orders_per_address = 1 }
+"#;
+
+/// Reads a policy for the sample sale, which starts a day after its first command.
+pub fn policy(text: &str) -> Result<Policy, prices::Faults> {
+    let known = Known {
+        currency: prices::Currency::of("EUR"),
+        types: vec!["adult".into()],
+        rules: Vec::new(),
+        sections: vec!["Stalls".into(), "Floor".into()],
+        partners: vec![(PartnerId(1), "Shop".into())],
+        destinations: vec!["shop".into()],
+        starts_at_ms: START_MS + 86_400_000,
+    };
+    prices::policy::read(text, &known, onsale::http::timestamp::read)
+}
+
+pub(super) fn charge() -> ChargeName {
+    ChargeName {
+        provider: Word::new("sandbox").unwrap_or_default(),
+        reference: PaymentReference::new(b"ch_1").unwrap_or_default(),
+    }
+}
+
+#[rustfmt::skip] // A table.
+pub(super) fn all() -> Vec<Service> {
+    use Service::*;
+    let (order, lease, text) = (OrderId(31), OrderId(32), String::from);
+    let policy = Policy { source: text("#"), ..policy(POLICY).expect("is sound") };
+    let contact = Contact { name: text("N"), mail: text("n@shop.example"), paper_to: text("P"), ..Contact::default() };
+    let ticket = |place| TicketNumber { order: 0, place };
+    let (deal, provider) = (Deal::Resale { ticket: ticket(1), price: 900 }, charge().provider);
+    let ask = domain::command::MakeDeal { order: OrderId(33), hold: HoldId(34), buyer: BuyerId(35), deal, payer: Payer::Provider { provider } };
+    let scan = Scan { id: 7, at_ms: 8, gate: text("north"), is_offline: true, ..Scan::default() };
+    let delivery = Delivery { destination: text("shop"), trials: 0, from: 0, next: 3, previous: 2, set_aside: vec![1] };
+    vec![
+        SetPolicy { policy: Arc::new(policy) },
+        AskReminder { contact: contact.clone() },
+        DescribeOrder { order, contact: Some(contact), referral: text("radio") },
+        GiveTicket { order, place: 0, holder: text("H") },
+        DescribeTicket { order, place: 0, holder: None, medium: Some(text("04A2")) },
+        RecordScan { ticket: ticket(0), generation: 1, scan },
+        OfferTicket { order, place: 1, price: Some(900) },
+        MakeDeal { ask },
+        ReturnTickets { order, places: vec![2], refund_least: 1 },
+        LeaseSeats { order: lease, seats: vec![SeatRun { section: 1, count: 4, first: 0 }], until_ms: 9 },
+        ReportLease { order: lease, sold: vec![1, 2], is_last: false },
+        EndLease { order: lease, unreported: 2 },
+        TakeBack { order: lease, places: vec![1] },
+        RecordTransfer { reference: text("r"), transfer: Transfer::VoucherSold { key: 5, provider: None }, amount: 6 },
+        ClosePeriod { until_ms: 10 },
+        ReviewUnusual { up_to: 1 },
+        RecordDelivery { delivery },
+        RewindPost { destination: text("shop"), next: 2 },
+        RecordReceipt { order, destination: text("shop"), text: text("T") },
+        RecordDispute { order, charge: charge(), dispute: Dispute { stage: DisputeStage::Open, amount: 11, fee: 12 } },
+        PostponeEvent { starts_at_ms: 14, answer_until_ms: 13 },
+        SweepOrders,
+        CancelEvent,
+    ]
+}

@@ -1,0 +1,257 @@
+//! `onsale ctl leases …`: a box office without a network. Its lease is one file, which every sale rewrites before it prints.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context as _, ensure};
+use clap::Subcommand;
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+
+use super::operations::escape;
+use super::report::report;
+use super::{Client, Shown, files};
+
+#[derive(Subcommand, Debug)]
+pub enum Leases {
+    /// Lease seats to a point of sale and write their tickets to a file. Sell from one copy of it only.
+    Take {
+        event: u64,
+        file: PathBuf,
+        /// The partner's number. The event's policy names it as a point of sale.
+        #[arg(long)]
+        partner: u32,
+        /// The end of selling, like 2026-09-01T19:00+02:00.
+        #[arg(long)]
+        until: String,
+        /// Seats like Stalls/A/5-8, or standing places like Floor=50.
+        #[arg(long, required = true, num_args = 1..)]
+        seats: Vec<String>,
+    },
+    /// Show the tickets that are left in a lease. Needs no node.
+    Left { file: PathBuf },
+    /// Sell tickets of a lease and print their codes. Needs no node.
+    Sell {
+        file: PathBuf,
+        /// The tickets' numbers, as `left` shows them. The default is the next one.
+        tickets: Vec<String>,
+        /// Also write each code as NUMBER.svg into this folder.
+        #[arg(long, value_name = "DIR")]
+        draw: Option<PathBuf>,
+    },
+    /// Report what was sold.
+    Report {
+        file: PathBuf,
+        /// Stop selling and put the other seats back on sale.
+        #[arg(long)]
+        last: bool,
+    },
+    /// List the leases of an event.
+    List { event: u64 },
+    /// End an overdue lease without its report. Tickets that it sold and did not report stop working.
+    End {
+        event: u64,
+        lease: String,
+        /// The number of unreported tickets, as `list` shows it.
+        #[arg(long, default_value_t = 0)]
+        accept_unreported: u32,
+    },
+}
+
+#[derive(Serialize, Deserialize)]
+struct Lease {
+    event_id: u64,
+    lease_id: String,
+    /// The latest time that the box office has seen, so that setting its clock back does not prolong the lease.
+    #[serde(rename = "made_at_ms")]
+    seen_ms: u64,
+    until_ms: u64,
+    currency: String,
+    tax_is_added: bool,
+    tickets: Vec<Value>,
+    #[serde(default)]
+    sold: BTreeSet<usize>,
+    #[serde(default)]
+    is_closed: bool,
+}
+
+/// A clock that is further behind what the box office has seen is not trusted.
+const CLOCK_SLACK_MS: u64 = 180_000;
+
+pub fn run(client: &Client, verb: Leases) -> anyhow::Result<Shown> {
+    let told = match verb {
+        Leases::Take {
+            event,
+            file,
+            partner,
+            until,
+            seats,
+        } => {
+            let _lock = files::lock(&file)?;
+            ensure!(
+                !file.exists(),
+                "{} exists, and may hold sales: name another file",
+                file.display()
+            );
+            let (mut named, mut standing) = (Vec::new(), BTreeMap::<_, u32>::new());
+            for name in &seats {
+                match name
+                    .rsplit_once('=')
+                    .and_then(|(section, count)| Some((section, count.trim().parse::<u16>().ok()?)))
+                {
+                    Some((section, count)) => {
+                        *standing.entry(section).or_default() += u32::from(count)
+                    }
+                    None => named.push(name),
+                }
+            }
+            let body = json!({ "partner_id": partner, "until": until, "seats": named, "standing": standing });
+            let lease: Lease = client.post(&format!("/v1/events/{event}/leases"), &body)?;
+            files::write(&file, &lease)?;
+            return Ok(lease.show(lease.left(), "number place price"));
+        }
+        Leases::Left { file } => {
+            let lease: Lease = files::read(&file)?;
+            return Ok(lease.show(lease.left(), "number place price"));
+        }
+        Leases::Sell {
+            file,
+            tickets,
+            draw,
+        } => return sell(&file, &tickets, draw.as_deref()),
+        Leases::Report { file, last } => {
+            let _lock = files::lock(&file)?;
+            let mut lease: Lease = files::read(&file)?;
+            // Closed first: the report may arrive although its answer does not.
+            lease.is_closed |= last || files::now_ms() >= lease.until_ms;
+            files::write(&file, &lease)?;
+            let path = format!(
+                "/v1/events/{}/leases/{}/report",
+                lease.event_id,
+                escape(&lease.lease_id)
+            );
+            client.post(
+                &path,
+                &json!({ "sold": lease.sold, "is_last": lease.is_closed }),
+            )?
+        }
+        Leases::List { event } => client.get(&format!("/v1/events/{event}/leases"))?,
+        Leases::End {
+            event,
+            lease,
+            accept_unreported,
+        } => {
+            let path = format!("/v1/events/{event}/leases/{}/end", escape(&lease));
+            client.post(&path, &json!({ "accept_unreported": accept_unreported }))?
+        }
+    };
+    Ok(report(
+        told,
+        "",
+        &[(
+            "leases",
+            "lease_id partner_id state until leased reported_sold unreported lost",
+        )],
+    ))
+}
+
+fn sell(file: &Path, numbers: &[String], draw: Option<&Path>) -> anyhow::Result<Shown> {
+    let _lock = files::lock(file)?;
+    let mut lease: Lease = files::read(file)?;
+    draw.map(std::fs::create_dir_all)
+        .transpose()
+        .context("--draw")?;
+    let sold = lease.sell(numbers, files::now_ms());
+    files::write(file, &lease)?;
+    let sold = sold?;
+    for (folder, place) in sold.iter().filter_map(|place| draw.zip(Some(place))) {
+        let text = |field| lease.tickets[place - 1][field].as_str().unwrap_or_default();
+        let picture = tickets::svg(text("code")).unwrap_or_default();
+        if let Err(why) = std::fs::write(
+            folder.join(format!("{}.svg", escape(text("number")))),
+            picture,
+        ) {
+            eprintln!("{} is sold, but not drawn: {why}", text("number"));
+        }
+    }
+    Ok(lease.show(sold.into_iter(), "number place price code"))
+}
+
+impl Lease {
+    fn left(&self) -> impl Iterator<Item = usize> {
+        (1..=self.tickets.len()).filter(|place| !self.sold.contains(place))
+    }
+
+    fn sell(&mut self, numbers: &[String], now_ms: u64) -> anyhow::Result<BTreeSet<usize>> {
+        self.seen_ms = self.seen_ms.max(now_ms);
+        ensure!(
+            !self.is_closed && self.seen_ms < self.until_ms,
+            "the lease has ended: `onsale ctl leases report` sends its last report"
+        );
+        ensure!(
+            self.seen_ms - now_ms <= CLOCK_SLACK_MS,
+            "this computer's clock is behind: set it right"
+        );
+        let named = numbers.iter().map(|number| {
+            let found = self
+                .left()
+                .find(|place| self.tickets[place - 1]["number"] == number.trim());
+            found.with_context(|| format!("ticket {number} is sold, or not in this lease"))
+        });
+        let mut places: BTreeSet<usize> = named.collect::<Result<_, _>>()?;
+        if places.is_empty() {
+            places.insert(
+                self.left()
+                    .next()
+                    .context("all tickets of the lease are sold")?,
+            );
+        }
+        self.sold.extend(&places);
+        Ok(places)
+    }
+
+    fn show(&self, places: impl Iterator<Item = usize>, columns: &str) -> Shown {
+        let shown = |place: usize| {
+            columns
+                .split(' ')
+                .map(|field| (field, self.tickets[place - 1][field].clone()))
+                .collect::<Value>()
+        };
+        let json = json!({
+            "lease_id": self.lease_id,
+            "currency": self.currency,
+            "tax_is_added": self.tax_is_added.then_some(true),
+            "left": self.left().count(),
+            "tickets": places.map(shown).collect::<Value>(),
+        });
+        report(json, "left tax_is_added", &[("tickets", columns)])
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_box_office_sells_each_ticket_once_and_none_after_the_end_whatever_its_clock_is_set_to() {
+        let file = json!({
+            "event_id": 1, "lease_id": "", "made_at_ms": 1_000_000, "until_ms": 2_000_000, "currency": "EUR",
+            "tax_is_added": false, "tickets": [{ "number": "7-1" }, { "number": "7-2" }, { "number": "7-3" }],
+        });
+        let mut lease: Lease = serde_json::from_value(file).expect("a lease");
+        assert!(lease.sell(&[], 500_000).is_err(), "the clock is behind");
+        assert_eq!(
+            lease.sell(&["7-1".into()], 1_500_000).ok(),
+            Some([1].into())
+        );
+        assert!(
+            lease
+                .sell(&["7-2".into(), "7-1".into()], 1_500_000)
+                .is_err()
+        );
+        assert_eq!(lease.sell(&[], 1_999_999).ok(), Some([2].into()));
+        for now_ms in [2_000_000, 1_999_000] {
+            assert!(lease.sell(&[], now_ms).is_err());
+        }
+    }
+}

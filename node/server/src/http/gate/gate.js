@@ -1,0 +1,109 @@
+// The scanner page. The camera is used where the browser has a BarcodeDetector; a reader that types works everywhere.
+
+/** A code that stays in the camera's view counts once until it has been gone for this long. */
+const SAME_CODE_MS = 3000;
+
+const element = (/** @type {string} */ id) => /** @type {HTMLInputElement} */ (document.getElementById(id));
+const setting = (/** @type {string} */ id) => element(id).value.trim();
+const SETTINGS = ["key", "event", "gate"];
+
+const counts = { passed: 0, refused: 0 };
+/** The ids of scans without an answer. The same ticket is asked again under its id, so it is not "already redeemed". */
+const unanswered = new Map();
+let turn = Promise.resolve();
+
+/** @param {string} path @param {object} [body] */
+async function call(path, body) {
+  const response = await fetch(`/v1/events/${setting("event")}${path}`, {
+    method: body ? "POST" : "GET",
+    headers: { authorization: `Bearer ${setting("key")}` },
+    body: body && JSON.stringify(body),
+    signal: AbortSignal.timeout(5000),
+  });
+  const answer = await response.json();
+  if (!response.ok) throw new Error(answer.detail);
+  return answer;
+}
+
+/** @param {string} colour @param {string} word */
+function show(colour, word, advice = "", ticket = "") {
+  element("verdict").className = colour;
+  element("word").textContent = word;
+  element("advice").textContent = advice;
+  element("ticket").textContent = ticket;
+  element("count").textContent = `${counts.passed} passed, ${counts.refused} refused`;
+}
+
+/** @param {string} by @param {string} text */
+async function redeem(by, text) {
+  const exit = setting("way") === "out";
+  // A rotating code begins with its ticket.
+  const subject = `${exit} ${by} ${by === "code" ? text.split(".")[0] : text}`;
+  const id = unanswered.get(subject) ?? Math.floor(Math.random() * Number.MAX_SAFE_INTEGER);
+  unanswered.set(subject, id);
+  show("", "Checking…");
+  try {
+    const verdict = await call("/gate/redeem", { gate: setting("gate"), [by]: text, exit, scan_id: id });
+    unanswered.delete(subject);
+    const ticket = [verdict.holder, verdict.ticket_type, verdict.place].filter(Boolean).join(" · ");
+    counts[verdict.passes ? "passed" : "refused"] += 1;
+    if (verdict.passes) show("yes", exit ? "✓ Goodbye" : "✓ Enter", "", ticket);
+    else show("no", "✕ Stop", `${verdict.reason.replaceAll("_", " ")}: ${verdict.advice}`, ticket);
+    navigator.vibrate?.(verdict.passes ? 60 : [200, 100, 200]);
+  } catch (error) {
+    show("unknown", "No decision", `Scan again. ${/** @type {Error} */ (error).message}`);
+  }
+}
+
+async function watchCamera() {
+  const Detector = Reflect.get(window, "BarcodeDetector");
+  if (!isSecureContext) throw new Error("the page needs HTTPS for it");
+  if (!Detector) throw new Error("this browser cannot read codes");
+  const detector = new Detector({ formats: ["qr_code"] });
+  const video = /** @type {HTMLVideoElement} */ (document.getElementById("camera"));
+  video.srcObject = await navigator.mediaDevices.getUserMedia({ video: { facingMode: "environment" } });
+  video.hidden = false;
+  await video.play();
+  let last = { ticket: "", at: 0 };
+  for (;;) {
+    const [found] = await detector.detect(video).catch(() => []);
+    if (found) {
+      const ticket = found.rawValue.split(".")[0];
+      if (ticket !== last.ticket || Date.now() - last.at > SAME_CODE_MS) {
+        await (turn = turn.then(() => redeem("code", found.rawValue)));
+      }
+      last = { ticket, at: Date.now() };
+    }
+    await new Promise((resolve) => setTimeout(resolve, 120));
+  }
+}
+
+for (const id of SETTINGS) element(id).value = sessionStorage.getItem(`gate-${id}`) ?? "";
+
+element("setup").addEventListener("submit", async (submitted) => {
+  submitted.preventDefault();
+  try {
+    element("title").textContent = `${(await call("")).name} · ${setting("gate")}`;
+  } catch (error) {
+    element("problem").textContent = /** @type {Error} */ (error).message;
+    return;
+  }
+  for (const id of SETTINGS) sessionStorage.setItem(`gate-${id}`, setting(id));
+  element("setup").hidden = true;
+  element("work").hidden = false;
+  watchCamera().catch((error) => {
+    element("note").textContent = `No camera: ${error.message}. Use a reader, or type the ticket's number.`;
+    element("text").focus();
+  });
+});
+
+element("typed").addEventListener("submit", (submitted) => {
+  submitted.preventDefault();
+  const [by, text] = [setting("by"), setting("text")];
+  element("text").value = "";
+  // A printed code may hold any text, so it must never be taken for a number or a name.
+  if (by !== "medium") element("by").value = "code";
+  turn = turn.then(() => redeem(by, text));
+});
+
+element("leave").addEventListener("click", () => location.reload());

@@ -1,0 +1,197 @@
+//! Our side of a reconciliation: for each order, the money that should stand in a statement and the tickets that it pays for.
+
+use std::collections::HashMap;
+
+use domain::books::{Account, Books};
+use domain::ids::{OrderId, PartnerId};
+use domain::office::Source;
+use domain::{DisputeStage, Payment, Sale};
+use payments::PaymentId;
+use statements::{Kind, Movement, Order};
+
+/// The party whose statement is compared.
+#[derive(Clone, Debug)]
+pub enum Collector {
+    Provider(String),
+    Partner(PartnerId),
+}
+
+/// The amounts that moved at providers for each order, with their times.
+pub type Times = HashMap<OrderId, Vec<(i64, u64)>>;
+
+pub fn times(books: &Books) -> Times {
+    let mut times = Times::new();
+    for posting in books.postings() {
+        let at_provider = posting
+            .legs
+            .iter()
+            .filter(|leg| matches!(leg.account, Account::Provider { .. }));
+        for leg in at_provider {
+            times
+                .entry(posting.order)
+                .or_default()
+                .push((leg.amount, posting.at_ms));
+        }
+    }
+    times
+}
+
+impl Collector {
+    /// Returns the number of places to go through.
+    pub fn places(&self, sale: &Sale) -> u32 {
+        match self {
+            Collector::Provider(_) => sale.payment_places(),
+            Collector::Partner(_) => sale.orders_placed(),
+        }
+    }
+
+    pub fn order_at(
+        &self,
+        (event, sale): (u64, &Sale),
+        place: u32,
+        times: &Times,
+    ) -> Option<Order> {
+        let (id, source, reference, movements) = match self {
+            Collector::Provider(name) => {
+                let payment = sale.payment_at(place)?;
+                let order = payment.order;
+                let times = times.get(&order).cloned().unwrap_or_default();
+                let reference = PaymentId {
+                    event,
+                    order: order.0,
+                }
+                .to_string();
+                (
+                    order,
+                    Source::Payment { order },
+                    reference,
+                    at_provider(payment, name, times, sale.now_ms()),
+                )
+            }
+            Collector::Partner(partner) => {
+                let order = sale.order(sale.nth_order(place)?)?;
+                if order.partner != *partner || sale.lease(order.id).is_ok() {
+                    return None;
+                }
+                let reference = String::from_utf8_lossy(order.payment.as_bytes()).into_owned();
+                (
+                    order.id,
+                    Source::Partner,
+                    reference,
+                    at_partner(sale, order.id)?,
+                )
+            }
+        };
+        let heirs = sale
+            .case(id)
+            .into_iter()
+            .flat_map(|case| &case.heirs)
+            .copied();
+        let is_funded =
+            |order: &OrderId| sale.funds(*order).iter().any(|fund| fund.source == source);
+        let funded: Vec<OrderId> = heirs.chain([id]).filter(is_funded).collect();
+        let tickets = funded.iter().filter_map(|order| sale.tickets(*order).ok());
+        let has_charge = movements
+            .iter()
+            .any(|movement| movement.kind == Kind::Charge);
+        (!movements.is_empty()).then(|| Order {
+            reference,
+            tickets: if has_charge {
+                tickets.flatten().count() as u32
+            } else {
+                0
+            },
+            is_paid: has_charge && !funded.is_empty(),
+            movements,
+        })
+    }
+}
+
+fn at_provider(
+    payment: &Payment,
+    provider: &str,
+    mut times: Vec<(i64, u64)>,
+    now_ms: u64,
+) -> Vec<Movement> {
+    let mut movements = Vec::new();
+    for charge in payment
+        .charges
+        .iter()
+        .filter(|charge| payment.taker(charge).is(provider))
+    {
+        let id = String::from_utf8_lossy(charge.reference.as_bytes());
+        let mut add = |kind, theirs: String, amount: i64, fee: Option<i64>, is_done: bool| {
+            let moved = amount.wrapping_sub(fee.unwrap_or(0));
+            let posted = times
+                .iter()
+                .rposition(|(known, _)| *known == moved && is_done);
+            let at_ms = posted.map_or(now_ms, |at| times.remove(at).1);
+            let currency = charge.money.currency().to_owned();
+            movements.push(Movement {
+                kind,
+                theirs,
+                amount,
+                currency,
+                at_ms,
+                is_done,
+                fee,
+            });
+        };
+        if let Some(dispute) = charge.dispute() {
+            if dispute.stage == DisputeStage::Won {
+                add(Kind::DisputeWon, id.to_string(), dispute.amount, None, true);
+            }
+            add(
+                Kind::Dispute,
+                id.to_string(),
+                dispute.amount.wrapping_neg(),
+                Some(dispute.fee),
+                true,
+            );
+        }
+        for refund in charge.refunds() {
+            add(
+                Kind::Refund,
+                format!("{id}/{}", refund.number),
+                refund.amount.wrapping_neg(),
+                None,
+                refund.is_done,
+            );
+        }
+        // A failed refund comes back with the charge's amount, and is later.
+        let first = times
+            .iter()
+            .position(|(known, _)| *known == charge.money.amount);
+        movements.push(Movement {
+            kind: Kind::Charge,
+            theirs: id.into_owned(),
+            amount: charge.money.amount,
+            currency: charge.money.currency().to_owned(),
+            at_ms: first.map_or(payment.asked_at_ms, |at| times.remove(at).1),
+            is_done: true,
+            fee: None,
+        });
+    }
+    movements
+}
+
+fn at_partner(sale: &Sale, order: OrderId) -> Option<Vec<Movement>> {
+    let currency = &sale.price_of_order(order)?.by.list.currency;
+    let movements = sale
+        .at_partner(order)
+        .into_iter()
+        .map(|(at_ms, amount)| Movement {
+            kind: if amount < 0 {
+                Kind::Refund
+            } else {
+                Kind::Charge
+            },
+            theirs: String::new(),
+            amount,
+            currency: currency.clone(),
+            at_ms,
+            is_done: true,
+            fee: None,
+        });
+    Some(movements.collect())
+}

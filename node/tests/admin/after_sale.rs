@@ -1,0 +1,214 @@
+//! Gates, returns, money and post on three real nodes beside the sandbox's provider, through the commands that people use.
+
+mod gates;
+mod letters;
+mod money;
+
+use std::io::Write as _;
+use std::path::Path;
+use std::process::{Command, Output, Stdio};
+
+use onsale::config::Config;
+use proto::channel::v1 as pb;
+use serde_json::Value;
+use tokio::runtime::Runtime;
+use tools::load::{Counter, venue};
+use tools::local::Local;
+use tools::local::api::NewEvent;
+use tools::local::provider::{Provider, Running, press};
+
+use crate::ask::until;
+
+const PROGRAM: &str = env!("CARGO_BIN_EXE_onsale");
+const PRICES: &str = "currency = \"EUR\"\ntype = { id = \"adult\" }\nprices = { Any = 50 }\n";
+
+/// Calls an rpc of a service as the shop, and expects success.
+macro_rules! rpc {
+    ($night:expr, $module:ident::$client:ident.$method:ident, $message:expr) => {
+        $night.wait($night.shop.call($message, |node, ask| async {
+            pb::$module::$client::new(node).$method(ask).await
+        }))
+    };
+}
+use rpc;
+
+/// Event 1 is on sale at partner 1.
+struct Night {
+    local: Local,
+    provider: Running,
+    shop: Counter,
+    runtime: Runtime,
+}
+
+impl Night {
+    fn open(mut base: Config, policy: &str) -> Night {
+        let provider = Provider::new().unwrap();
+        provider.configure(&mut base);
+        let local = crate::start(3, base);
+        let provider = provider.start(Path::new(PROGRAM), &local, 0.0).unwrap();
+        let (api, runtime, plan) = (
+            local.api(),
+            Runtime::new().unwrap(),
+            venue::plan("Hall", 1, 500),
+        );
+        let event = NewEvent {
+            name: "Aida",
+            venue: "Hall",
+            test_mode: false,
+            hold_ttl_s: 600,
+            plan: &plan,
+            dedupe: false,
+        };
+        assert_eq!(api.open_event(&event).unwrap().event_id, 1);
+        let key = api.partner("Shop").unwrap().key;
+        api.set_prices(1, PRICES).unwrap();
+        until("the leader knows the partner", || {
+            api.set_policy(1, policy).ok()
+        });
+        let shop = runtime
+            .block_on(async { Counter::new(&local.partner_addresses(), &key, 1, 1) })
+            .unwrap();
+        Night {
+            local,
+            provider,
+            shop,
+            runtime,
+        }
+    }
+
+    #[track_caller]
+    fn wait<T>(&self, call: impl Future<Output = anyhow::Result<T>>) -> T {
+        self.runtime.block_on(call).unwrap()
+    }
+
+    /// Runs the program at a node.
+    fn run(&self, node: usize, words: &str, input: &str) -> Output {
+        let mut program = Command::new(PROGRAM);
+        program
+            .args(words.split(' '))
+            .current_dir(self.local.folder());
+        program
+            .env(
+                "ONSALE_URL",
+                format!("http://{}", self.local.nodes()[node].http_address),
+            )
+            .env("ONSALE_KEY", self.local.operator_key());
+        let mut child = program
+            .stdin(Stdio::piped())
+            .stdout(Stdio::piped())
+            .stderr(Stdio::piped())
+            .spawn()
+            .unwrap();
+        child
+            .stdin
+            .take()
+            .unwrap()
+            .write_all(input.as_bytes())
+            .unwrap();
+        child.wait_with_output().unwrap()
+    }
+
+    /// Repeats a command under one key while leadership moves, as its user would.
+    #[track_caller]
+    fn ctl(&self, words: &str) -> Value {
+        let key = uuid::Uuid::from_slice(&self.shop.key()).unwrap();
+        until(words, || {
+            let output = self.run(
+                0,
+                &format!("ctl --json --idempotency-key {key} {words}"),
+                "",
+            );
+            let said = String::from_utf8_lossy(&output.stderr);
+            let passes = [
+                "NO_LEADER",
+                "NODE_UNREACHABLE",
+                "NOT_READY",
+                "idempotency_key",
+            ]
+            .iter()
+            .any(|word| said.contains(word));
+            assert!(
+                output.status.success() || passes,
+                "{words}: {said}{}",
+                String::from_utf8_lossy(&output.stdout)
+            );
+            serde_json::from_slice(&output.stdout).ok()
+        })
+    }
+
+    /// Buys seats from `first` on through the provider, and returns the order's id.
+    fn buy_by_card(&self, first: u32, count: u32) -> bytes::Bytes {
+        let hold_id = self.shop.key();
+        let seats = (first..first + count)
+            .map(|seat| pb::SeatRef { section: 0, seat })
+            .collect();
+        let line = pb::HoldLine {
+            line: Some(pb::hold_line::Line::Seats(pb::ChosenSeats { seats })),
+            tickets: Vec::new(),
+        };
+        let hold = pb::PlaceHoldRequest {
+            event_id: 1,
+            idempotency_key: hold_id.clone(),
+            lines: vec![line],
+            ..Default::default()
+        };
+        rpc!(
+            self,
+            sales_service_client::SalesServiceClient.place_hold,
+            hold
+        );
+        let start = pb::StartPaymentRequest {
+            event_id: 1,
+            idempotency_key: self.shop.key(),
+            hold_id,
+            ..Default::default()
+        };
+        self.pay(
+            rpc!(
+                self,
+                payments_service_client::PaymentsServiceClient.start_payment,
+                start
+            )
+            .payment,
+        )
+    }
+
+    fn pay(&self, payment: Option<pb::Payment>) -> bytes::Bytes {
+        let payment = payment.unwrap();
+        press(&payment.url).unwrap();
+        until("the order is paid", || {
+            self.runtime
+                .block_on(self.shop.tickets(&payment.order_id))
+                .ok()
+        });
+        payment.order_id
+    }
+
+    fn kill_leader(&mut self) {
+        let leader = until("somebody leads", || self.local.api().event(1).ok()?.leader);
+        let at = self.local.index_of(leader).unwrap();
+        self.local.kill(at);
+        self.revive(at);
+    }
+
+    fn revive(&mut self, at: usize) {
+        self.local.restart(at).unwrap();
+        self.local
+            .wait_ready(at, std::time::Duration::from_secs(60))
+            .unwrap();
+    }
+
+    /// Returns the reason of a refusal, or nothing.
+    fn redeem(&self, by: &str, text: &str) -> String {
+        let told: Value = self
+            .local
+            .api()
+            .post(
+                1,
+                "gate/redeem",
+                &serde_json::json!({ "gate": "north", by: text }),
+            )
+            .unwrap();
+        told["reason"].as_str().unwrap().to_owned()
+    }
+}

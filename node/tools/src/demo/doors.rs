@@ -1,0 +1,151 @@
+//! The evening after the sell-out: some tickets come back or are exchanged, and a sample is shown at two gates at once.
+
+use std::collections::BTreeMap;
+
+use anyhow::{Context as _, ensure};
+use serde::Serialize;
+use serde_json::{Value, json};
+use tickets::Verdict;
+
+use super::audit::{Held, Replica};
+use super::evening::Kept;
+use super::planted;
+use crate::load::Counter;
+use crate::local::api::{self, Api};
+use crate::local::provider;
+
+/// The orders that are looked at. Of every ten, one returns a ticket and the next moves to that seat.
+const SAMPLE: usize = 100;
+
+#[derive(Clone, Debug, Default, PartialEq, Serialize)]
+pub struct Doors {
+    pub entered: u64,
+    /// Second showings, and the codes of tickets that had gone back.
+    pub refused_entries: u64,
+    /// Good tickets that did not enter exactly once, and dead ones that entered.
+    pub wrong_entries: u64,
+    pub returned_tickets: u64,
+    pub exchanged: u64,
+    pub recon_mismatches: u64,
+    /// Of the faults that were planted in a copy of the statement, those that were not found under their name.
+    pub recon_planted: u64,
+    pub recon_overlooked: u64,
+}
+
+pub async fn open(kept: &Kept, orders: &[Held]) -> anyhow::Result<Doors> {
+    let nodes = kept.local.partner_addresses();
+    let counters = kept
+        .partners
+        .iter()
+        .map(|partner| Counter::new(&nodes, &partner.key, kept.event, partner.partner_id.into()));
+    let counters: Vec<Counter> = counters.collect::<Result<_, _>>()?;
+    let (mut doors, mut free, mut codes) = (Doors::default(), Vec::new(), Vec::new());
+    for (turn, held) in orders.iter().step_by(orders.len() / SAMPLE + 1).enumerate() {
+        let (counter, tickets) = match counters[0].tickets(&held.order).await {
+            Ok(tickets) => (&counters[0], tickets),
+            Err(_of_the_other) => (&counters[1], counters[1].tickets(&held.order).await?),
+        };
+        if turn % 10 == 0 {
+            free = counter
+                .give_back(&held.order, &[1])
+                .await
+                .context("a return is refused")?;
+            doors.returned_tickets += 1;
+        } else if turn % 10 == 1 {
+            let deal = counter
+                .exchange(&held.order, &[1], std::mem::take(&mut free))
+                .await;
+            if let Some(payment) = deal.context("an exchange is refused")?.payment {
+                api::off(move || provider::press(&payment.url)).await?;
+            }
+            doors.exchanged += 1;
+        }
+        let is_good = |place: usize| place > 0 || turn % 10 > 1;
+        codes.extend(
+            tickets
+                .into_iter()
+                .enumerate()
+                .map(|(place, ticket)| (ticket.code, is_good(place))),
+        );
+    }
+    super::evening::settle(&kept.local.api(), kept.event).await?;
+    let at_node = |node: &crate::local::Node| {
+        Api::new(vec![node.http_address.clone()], kept.local.operator_key())
+    };
+    let gates: Vec<(&str, Api)> = ["north", "south"]
+        .into_iter()
+        .zip(kept.local.nodes().iter().map(at_node))
+        .collect();
+    for (code, is_good) in codes {
+        let scans = gates.iter().map(|(gate, node)| {
+            let (node, event, body) = (
+                node.clone(),
+                kept.event,
+                json!({ "gate": gate, "code": code }),
+            );
+            api::off(move || node.post::<Verdict>(event, "gate/redeem", &body))
+        });
+        let verdicts = futures::future::try_join_all(scans).await?;
+        let entered = verdicts.iter().filter(|verdict| verdict.passes).count() as u64;
+        doors.entered += entered;
+        doors.refused_entries += verdicts.len() as u64 - entered;
+        doors.wrong_entries += u64::from(entered != u64::from(is_good));
+    }
+    Ok(doors)
+}
+
+/// Reconciles the night, and returns by how much the provider's statement and the books differ from `revenue`, which the
+/// demo has worked out for the seats that the replica holds as sold.
+pub fn audit(
+    kept: &Kept,
+    doors: &mut Doors,
+    (before, now): (&Replica, &Replica),
+    revenue: i64,
+) -> anyhow::Result<i64> {
+    let gone = before.sold_in_planes.abs_diff(now.sold_in_planes);
+    ensure!(
+        gone == doors.returned_tickets,
+        "{gone} seats came free for {} returned tickets",
+        doors.returned_tickets
+    );
+    let (api, statement) = (kept.local.api(), kept.provider.statement_file()?);
+    let ours = api.read(kept.event, "books/movements")?;
+    let reconcile = |name: &str, statement: &str| {
+        let file = kept.local.folder().join(name);
+        std::fs::write(&file, statement)?;
+        let orders = serde_json::Deserializer::from_slice(&ours)
+            .into_iter()
+            .map(|order| Ok(order?));
+        let options = statements::Options {
+            grace_ms: 0,
+            ..Default::default()
+        };
+        let mut found = Vec::new();
+        statements::reconcile(&[file], orders, &options, |one| {
+            found.push((one.kind, one.reference))
+        })?;
+        anyhow::Ok(found)
+    };
+    doors.recon_mismatches = reconcile("statement.csv", &statement)?.len() as u64;
+    let (spoiled, faults) = planted::plant(&statement);
+    let found = reconcile("statement-with-faults.csv", &spoiled)?;
+    let named = faults.iter().filter(|fault| found.contains(fault)).count();
+    doors.recon_planted = faults.len() as u64;
+    doors.recon_overlooked = (faults.len().max(found.len()) - named) as u64;
+
+    let books: Value = serde_json::from_slice(&api.read(kept.event, "books")?)?;
+    let rows = books["balances"].as_array().into_iter().flatten();
+    let balances: BTreeMap<_, _> = rows
+        .filter_map(|row| row["account"].as_str().zip(row["amount"].as_i64()))
+        .collect();
+    let at_provider: i64 = kept
+        .provider
+        .statement()?
+        .iter()
+        .map(|row| row.amount)
+        .sum();
+    let booked = balances.get("provider:sandbox").copied().unwrap_or(0);
+    Ok(balances.values().sum::<i64>().abs()
+        + (at_provider - revenue).abs()
+        + (booked - revenue).abs())
+}
