@@ -3,7 +3,7 @@
 //! ```text
 //!   bin/procs ─ scenario ─┬─ stage ─┬─ cluster ─ process, disk, network, limits   the nodes' ground
 //!               mix       │         ├─ shop ──── wires, buyer, chronicle          who buys, and what is written
-//!               patching  │         │
+//!               patching  │         ├─ theatre                                    gates and returns
 //!               failover ─┘         └─ nemesis ─ kill, pause, partition, …        one fault each
 //!                                   verdict ─── history, tools::demo::audit      what must be true
 //!   leftovers: what was made of the machine, on disk, so that another process can take it back
@@ -33,6 +33,7 @@ pub mod shell;
 pub mod shop;
 pub mod stage;
 pub mod sum;
+pub mod theatre;
 pub mod verdict;
 
 /// Whose the harness is: 0 is root.

@@ -55,7 +55,16 @@ fn play(name: &str) {
     // Past the test runner, which keeps what passing tests print.
     writeln!(std::io::stderr(), "{report}").expect("standard error");
     match &report.outcome {
-        Outcome::Passed => assert!(report.acknowledged > 0, "{report}"),
+        Outcome::Passed => {
+            assert!(report.acknowledged > 0, "{report}");
+            // The released version has neither gates nor returns.
+            let has_theatre = !["two_versions", "upgrade"].contains(&name);
+            assert_eq!(
+                report.entered > 0 && report.returned > 0,
+                has_theatre,
+                "{report}"
+            );
+        }
         Outcome::Skipped(_) => {}
         Outcome::Failed(why) => panic!("{why:#?}"),
     }

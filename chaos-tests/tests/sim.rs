@@ -3,6 +3,8 @@
 
 use std::process::{Command, Output};
 
+use chaos_tests::sim::deed::Deed;
+
 /// Always the same, so that a failure is of the change and not of the day.
 const SEEDS: &str = "0..10";
 
@@ -37,9 +39,17 @@ fn waiting_rooms_keep_their_word() {
 }
 
 /// Money that comes late, twice or for nothing, under faults, against the books of the provider that took it.
+/// Some of these seeds have the theatre, with its gates, returns and exchanges.
 #[test]
 fn all_money_buys_goes_back_or_is_listed() {
-    passes(&["--prices", "--seeds", "8..12"]);
+    let output = passes(&["--prices", "--seeds", "8..12"]);
+    for deed in Deed::OF_TICKETS.into_iter().chain([Deed::Sweep]) {
+        let never = format!("{} was enabled and NEVER HAPPENED", deed.name());
+        assert!(
+            output.contains(deed.name()) && !output.contains(&never),
+            "{deed:?}: {output}"
+        );
+    }
 }
 
 /// Many buyers at all of five nodes spend one budget at once: nothing beyond it, and all that divides evenly.
@@ -91,7 +101,7 @@ fn the_corpus_passes() {
 #[test]
 fn a_seed_in_two_processes_leaves_the_same_trace() {
     let folder = tempfile::tempdir().expect("a folder");
-    // Six and seven nodes, session streams, replaced computers, waiting rooms among them.
+    // Six and seven nodes, session streams, replaced computers, waiting rooms and the theatre among them.
     for (seed, more) in [
         ("3", None),
         ("5", None),

@@ -157,7 +157,7 @@ impl Bug {
 
 impl Ground {
     fn plan(&self, seed: u64) -> Plan {
-        match self {
+        let plan = match self {
             Ground::Drawn => Plan::draw(seed),
             Ground::PowerCuts => Plan::power_cuts(seed),
             Ground::Faults(faults) => Plan::focused(seed, faults),
@@ -166,6 +166,11 @@ impl Ground {
                 shape(&mut plan);
                 plan
             }
+        };
+        // None of these bugs needs the theatre.
+        Plan {
+            theatre: false,
+            ..plan
         }
     }
 

@@ -2,6 +2,7 @@
 //! come from `nemesis`; the stage counts them, heals them, and sees to it that nothing else went wrong.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use rand::rngs::StdRng;
@@ -15,6 +16,7 @@ use super::fault::Kind;
 use super::nemesis::Active;
 use super::shop::Shop;
 use super::sum::Replacement;
+use super::theatre::Theatre;
 use super::verdict::{self, Verdict};
 use super::{Trouble, trouble, words};
 use crate::history::record::{Call, Done, Id, Op, Outcome};
@@ -25,6 +27,7 @@ pub struct Stage {
     pub rng: StdRng,
     pub facilities: Facilities,
     pub events: Vec<u64>,
+    pub theatre: Option<Arc<Theatre>>,
     /// The group of the first event: its leader is "the leader".
     pub group: u32,
     pub counts: BTreeMap<Kind, u64>,
@@ -84,12 +87,13 @@ impl Stage {
         if buyers > 0 {
             shop.sells(LIVELY, LIVELY_WITHIN)?;
         }
-        Ok(Stage {
+        let mut stage = Stage {
             shop,
             cluster,
             rng: StdRng::seed_from_u64(seed),
             facilities: facilities.clone(),
             events,
+            theatre: None,
             group: groups[0],
             counts: BTreeMap::new(),
             afflicted: BTreeSet::new(),
@@ -99,7 +103,12 @@ impl Stage {
             replacements: Vec::new(),
             was_cut_short: false,
             deadline: Instant::now() + limit,
-        })
+        };
+        // A run without buyers measures silences, which more load would change.
+        if buyers > 0 {
+            stage.theatre = Theatre::open(&stage, &partner.key, seed)?;
+        }
+        Ok(stage)
     }
 
     pub fn happened(&mut self, kind: Kind, times: u64) {

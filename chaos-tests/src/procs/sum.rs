@@ -66,6 +66,9 @@ pub struct Report {
     /// The end was looked at: `lost` and `oversold` are known.
     pub is_audited: bool,
     pub acknowledged: u64,
+    /// The theatre's acknowledged entries and returns.
+    pub entered: u64,
+    pub returned: u64,
     pub lost: u64,
     pub oversold: u64,
     pub operations: usize,
@@ -86,6 +89,8 @@ impl Report {
             faults: BTreeMap::new(),
             is_audited: false,
             acknowledged: 0,
+            entered: 0,
+            returned: 0,
             lost: 0,
             oversold: 0,
             operations: 0,
@@ -119,6 +124,7 @@ impl Report {
         self.is_audited = verdict.is_audited;
         (self.acknowledged, self.lost) = (verdict.acknowledged, verdict.lost);
         (self.oversold, self.operations) = (verdict.oversold, verdict.operations);
+        (self.entered, self.returned) = (verdict.entered, verdict.returned);
         self.unanswered = verdict.unanswered;
         if let Some(why) = &verdict.undecided {
             self.fail(format!("the judge is undecided: {why}"));
@@ -165,6 +171,8 @@ impl Report {
             "undecided": self.undecided,
             "audited": self.is_audited,
             "acknowledged": self.acknowledged,
+            "entered": self.entered,
+            "returned": self.returned,
             "silences": quantiles(&self.silences_ms),
             "replacements": self.replacements.iter().map(Replacement::json).collect::<Vec<_>>(),
         })
@@ -191,6 +199,9 @@ impl fmt::Display for Report {
             self.acknowledged,
             faults.join(", ")
         )?;
+        if self.entered > 0 {
+            write!(f, "; {} entries, {} returns", self.entered, self.returned)?;
+        }
         if !self.silences_ms.is_empty() {
             write!(f, "; silence {}", quantiles(&self.silences_ms))?;
         }

@@ -18,11 +18,13 @@ use tools::load;
 use super::shop::call::runs_of_plane;
 use super::shop::chronicle::Bought;
 use super::stage::Stage;
+use super::theatre::Theatre;
 use super::{Trouble, trouble};
 use crate::history::check::{self, Tally};
 use crate::history::record::{
     Final, FinalHold, FinalOrder, House, Id, Record, Run, SectionSize, Seen,
 };
+use crate::sim::deed::Deed;
 
 /// What a run came to.
 #[derive(Debug, Default)]
@@ -30,6 +32,9 @@ pub struct Verdict {
     /// The replicas and the orders were looked at; of a run that was given up they may not have been.
     pub is_audited: bool,
     pub acknowledged: u64,
+    /// The theatre's acknowledged entries and returns.
+    pub entered: u64,
+    pub returned: u64,
     /// Acknowledged orders that are not where they must be.
     pub lost: u64,
     /// Places sold more often than there are.
@@ -47,6 +52,7 @@ pub struct Verdict {
 const REST_WITHIN: Duration = Duration::from_secs(20);
 const LOOK_AGAIN: Duration = Duration::from_millis(100);
 const READ_LIMIT: Duration = Duration::from_secs(2);
+const VISIT_LIMIT: Duration = Duration::from_secs(90);
 const READS: usize = 10;
 /// Orders read at once.
 const READERS: usize = 16;
@@ -78,11 +84,45 @@ pub fn pass(stage: &Stage) -> Result<Verdict, Trouble> {
         }
         audit_replicas(*event, &ends, &orders, &mut verdict);
     }
+    if let Some(theatre) = &stage.theatre {
+        audit_theatre(stage, theatre, &mut verdict)?;
+    }
     read_orders(stage, &orders, &mut verdict)?;
     judge(&records, &mut verdict);
     verdict.is_audited = true;
     verdict.records = records;
     Ok(verdict)
+}
+
+/// Visits the theatre once more, and compares all that its patron was told with what the leader has.
+/// The other replicas must have the leader's seats, orders and digest.
+fn audit_theatre(stage: &Stage, theatre: &Theatre, verdict: &mut Verdict) -> Result<(), Trouble> {
+    let mut wrong = Vec::new();
+    let visit = async { tokio::time::timeout(VISIT_LIMIT, theatre.visit()).await? };
+    if let Err(why) = stage.shop.wait_for(visit)? {
+        wrong.push(format!("a visit fails after the faults: {why:#}"));
+    }
+    let ends = at_rest(stage, theatre.event)?;
+    let first = ends.first().ok_or_else(|| trouble("there is no replica"))?;
+    let seen = theatre.read(&stage.cluster.api())?;
+    let book = theatre.book();
+    wrong.extend(book.judge(&seen));
+    for end in &ends {
+        let node = end.replica.node;
+        let found = end.broken.iter();
+        wrong.extend(found.map(|found| format!("on node {node}: {found}")));
+        if (end.state.digest, end.state.hash()) != (first.state.digest, first.state.hash()) {
+            wrong.push(format!("the replica on node {node} differs"));
+        }
+    }
+    let deeds = book.deeds();
+    (verdict.entered, verdict.returned) = (deeds.of(Deed::Enter), deeds.of(Deed::Return));
+    if verdict.entered == 0 || verdict.returned == 0 {
+        wrong.push("no ticket has entered, or none was returned".into());
+    }
+    let wrong = wrong.iter().map(|wrong| format!("the theatre: {wrong}"));
+    verdict.wrong.extend(wrong);
+    Ok(())
 }
 
 /// All replicas of a sale, once they are at rest and alike; as they are, if they never are.

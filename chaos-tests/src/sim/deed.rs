@@ -47,9 +47,29 @@ kinds! {
     NewsLate = "news_late",
     // A node asks, and nobody answers.
     ProviderDown = "provider_down",
+    // A ticket of the theatre passed a gate, and was refused at another at the same time.
+    Enter = "ticket_entered",
+    TurnAway = "second_gate_refused",
+    Upload = "offline_scan_uploaded",
+    Return = "ticket_returned",
+    // The provider sent a part of a charge back.
+    RefundPart = "part_refunded",
+    Exchange = "ticket_exchanged",
+    // A ticket was refunded because its event was cancelled.
+    Sweep = "ticket_swept",
 }
 
 impl Deed {
+    /// The deeds of every theatre, cancelled or not.
+    pub const OF_TICKETS: [Deed; 6] = [
+        Deed::Enter,
+        Deed::TurnAway,
+        Deed::Upload,
+        Deed::Return,
+        Deed::RefundPart,
+        Deed::Exchange,
+    ];
+
     /// All that may happen where tickets have prices.
     pub const OF_MONEY: [Deed; 13] = [
         Deed::TakeOff,

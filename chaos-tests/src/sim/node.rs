@@ -1,6 +1,7 @@
 //! The software of a host: the product's engine on simulated components. It never returns, because
 //! a host whose software returned is not ticked any more.
 
+pub mod gate;
 pub mod news;
 
 use std::sync::Arc;
@@ -26,6 +27,7 @@ pub struct Software {
     pub settings: Settings,
     /// Minds what becomes of holds.
     pub is_wary: bool,
+    pub has_gates: bool,
     pub seed: u64,
     pub trace: Trace,
     pub witness: Witness,
@@ -37,6 +39,7 @@ impl Software {
             computer,
             mut settings,
             is_wary,
+            has_gates,
             seed,
             trace,
             witness,
@@ -52,14 +55,15 @@ impl Software {
         trace.event(&host, "start", format_args!("incarnation {incarnation}"));
         let name = [computer.id.to_le_bytes(), incarnation.to_le_bytes()].concat();
         let seed = xxh3_64_with_seed(&name, seed);
+        let links = || Links {
+            trace: trace.clone(),
+            host: host.clone(),
+            computer: Some(computer.clone()),
+        };
         let components = Components {
             log_disk: computer.log_disk.attach(),
             snapshot_disk: computer.snapshot_disk.attach(),
-            net: Arc::new(Links {
-                trace: trace.clone(),
-                host: host.clone(),
-                computer: Some(computer.clone()),
-            }),
+            net: Arc::new(links()),
             wall: Arc::new(Wall(computer.clone())),
             halt: Arc::new(End {
                 computer: computer.clone(),
@@ -85,13 +89,12 @@ impl Software {
                     sales: Arc::clone(&engine.sales),
                     gateway: engine.gateway.clone(),
                 };
+                if has_gates {
+                    tokio::spawn(gate::listen(links(), hands.clone()));
+                }
                 if let Some(provider) = provider {
-                    let links = Links {
-                        trace: trace.clone(),
-                        host: host.clone(),
-                        computer: Some(computer.clone()),
-                    };
-                    let listening = news::listen(links, computer.clone(), hands.clone(), provider);
+                    let listening =
+                        news::listen(links(), computer.clone(), hands.clone(), provider);
                     tokio::spawn(listening);
                 }
                 serve(&computer, hands).await;

@@ -91,7 +91,14 @@ pub struct Plan {
     pub payers: usize,
     /// Nobody does anything but spend one coupon, through all nodes at once.
     pub is_rush: bool,
+    /// With payments: there is one more sale, whose tickets are scanned, returned and exchanged.
+    pub theatre: bool,
+    /// With the theatre: its event is cancelled while faults strike.
+    pub cancels_theatre: bool,
 }
+
+/// The theatre's event id. It is not among `sale_ids`: only its patrons go there.
+pub const THEATRE: u64 = 4_800;
 
 /// Set for all nodes of all runs.
 const SECRET: &str = "between simulated peers";
@@ -114,6 +121,8 @@ const GROWTH_SEED: u64 = 0x6772_6f77_7468_0000;
 const PRICES_SEED: u64 = 0x7072_6963_6564_0000;
 /// And what is asked of those who come.
 const WARY_SEED: u64 = 0x7761_7279_0000_0000;
+/// The theatre is drawn apart too. This value leaves the runs of `corpus/` without one.
+const THEATRE_SEED: u64 = 0x706c_6179_000e_4000;
 
 /// When a wary node asks for more: soon, because a run is short.
 pub const WARY: RiskLimits = RiskLimits {
@@ -152,6 +161,7 @@ impl Plan {
         let visitors = rooms_rng.random_range(3..=10);
         let mut wary_rng = StdRng::seed_from_u64(seed ^ WARY_SEED);
         let mut prices_rng = StdRng::seed_from_u64(seed ^ PRICES_SEED);
+        let mut theatre_rng = StdRng::seed_from_u64(seed ^ THEATRE_SEED);
         let drawn = Plan {
             seed,
             nodes,
@@ -204,6 +214,8 @@ impl Plan {
             has_prices: prices_rng.random_range(0..3) == 0,
             payers: prices_rng.random_range(3..=10),
             is_rush: false,
+            theatre: theatre_rng.random_bool(0.5),
+            cancels_theatre: theatre_rng.random_bool(0.5),
         };
         let rooms = match has_rooms {
             true => rooms_rng.random_range(1..=drawn.sales),
@@ -289,6 +301,7 @@ impl Plan {
             safety: Duration::from_secs(15),
             payers: 40,
             is_rush: true,
+            theatre: false,
             ..Plan::draw(seed)
         }
         .with_prices()
@@ -393,6 +406,10 @@ impl Plan {
         } else if self.has_payments() {
             deeds.extend(Deed::OF_MONEY);
         }
+        if self.has_theatre() {
+            deeds.extend(Deed::OF_TICKETS);
+            deeds.extend(self.cancels_theatre.then_some(Sweep));
+        }
         deeds
     }
 
@@ -447,6 +464,15 @@ impl Plan {
     /// Whether there is a payment provider.
     pub fn has_payments(&self) -> bool {
         self.priced_ids().next().is_some()
+    }
+
+    pub fn has_theatre(&self) -> bool {
+        self.theatre && self.has_payments()
+    }
+
+    /// Returns the ids of all events, the theatre's too.
+    pub fn all_ids(&self) -> impl Iterator<Item = u64> {
+        self.sale_ids().chain(self.has_theatre().then_some(THEATRE))
     }
 
     /// Nodes that the cluster begins with: 1 to this.
@@ -576,7 +602,7 @@ impl fmt::Display for Plan {
         write!(
             f,
             "seed {}: {} nodes{}, {} replicas, {} sale groups, {} sales of {} seats, {} buyers, {} % of calls in sessions, \
-             {}{}election {}-{} ms, latency {}-{} ms, sync {:?} ms, snapshot after {} KiB, \
+             {}{}{}election {}-{} ms, latency {}-{} ms, sync {:?} ms, snapshot after {} KiB, \
              {} s of faults: {}",
             self.seed,
             self.nodes,
@@ -607,6 +633,11 @@ impl fmt::Display for Plan {
             match self.has_payments() {
                 true => format!("prices and {} who pay at a provider, ", self.payers),
                 false => String::new(),
+            },
+            match (self.has_theatre(), self.cancels_theatre) {
+                (true, true) => "a theatre that cancels, ",
+                (true, false) => "a theatre, ",
+                (false, _) => "",
             },
             self.times.election_min,
             self.times.election_max,

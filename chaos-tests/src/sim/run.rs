@@ -146,6 +146,7 @@ impl Course {
         self.done = ledger.done_since(0);
         self.faults.add(Kind::DuplicateCall, ledger.duplicates);
         self.deeds.merge(&ledger.deeds);
+        self.deeds.merge(&ledger.tickets.deeds());
         self.violations.extend(ledger.violations.iter().cloned());
         lived
     }
@@ -182,6 +183,8 @@ impl Course {
             let found = verdict::money::judge(plan, &replicas, &provider.books(), &shop.ledger());
             self.violations.extend(found);
             self.deeds.merge(&provider.deeds());
+            self.deeds
+                .add(deed::Deed::RefundPart, provider.books().parts_refunded());
         }
         let retold = retelling::retell(&world.witness.entries(), &replicas);
         self.deeds.merge(&retold.deeds);

@@ -25,7 +25,7 @@ use proto::log::v1::map_change::Change;
 use tokio::sync::mpsc;
 
 use super::computer::Hands;
-use super::plan::Plan;
+use super::plan::{Plan, THEATRE};
 use super::shop;
 use super::shop::wires::Bearers;
 use super::world::World;
@@ -40,6 +40,7 @@ const KEYS: u64 = 1 << 40;
 const PRICES_KEYS: u64 = 3 << 39;
 /// The log level from which on a sale can have prices.
 const PRICES_LEVEL: u32 = 2;
+const THEATRE_ROWS: usize = 30;
 
 /// Returns the partners' keys.
 pub fn set_up(world: &mut World, plan: &Arc<Plan>) -> Result<Bearers, String> {
@@ -75,7 +76,7 @@ pub fn set_up(world: &mut World, plan: &Arc<Plan>) -> Result<Bearers, String> {
         }
         change_map(world, room::pass_key(plan.seed, world.now.ms()))?;
     }
-    for sale in plan.sale_ids() {
+    for sale in plan.all_ids() {
         create(world, plan, sale, plan.group_of(sale))?;
     }
     Ok(bearers)
@@ -140,7 +141,7 @@ fn create(world: &mut World, plan: &Arc<Plan>, sale: u64, group: GroupId) -> Res
             state: log::SaleState::Opened.into(),
         }),
     )?;
-    if plan.priced_ids().any(|id| id == sale) {
+    if sale == THEATRE || plan.priced_ids().any(|id| id == sale) {
         put_prices(world, plan, sale)?;
     }
     if plan.room_ids().any(|id| id == sale) {
@@ -180,7 +181,12 @@ async fn create_here(hands: &Hands, plan: &Plan, sale: u64, group: GroupId) -> b
     let Some(group) = hands.cluster.group(group) else {
         return false;
     };
-    let venue = venue(plan.rows, plan.standing());
+    let rows = if sale == THEATRE {
+        THEATRE_ROWS
+    } else {
+        plan.rows
+    };
+    let venue = venue(rows, plan.standing());
     let rules = SaleRules {
         shared_buyers: shares_keys(sale),
         ..SaleRules::default()

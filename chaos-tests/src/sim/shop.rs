@@ -9,6 +9,7 @@ pub mod call;
 pub mod guests;
 pub mod ledger;
 mod outside;
+mod patron;
 mod payer;
 mod places;
 mod request;
@@ -146,6 +147,14 @@ impl Shop {
                     true => rush::spend(&shop, number as u64).await,
                     false => payer::pay(&shop, number as u64).await,
                 }
+                shop.inner.working.fetch_sub(1, Ordering::Relaxed);
+            });
+        }
+        if self.inner.plan.has_theatre() {
+            self.inner.working.fetch_add(1, Ordering::Relaxed);
+            let shop = self.clone();
+            tokio::spawn(async move {
+                patron::attend(&shop).await;
                 shop.inner.working.fetch_sub(1, Ordering::Relaxed);
             });
         }

@@ -4,6 +4,7 @@
 pub mod money;
 mod passes;
 pub mod rooms;
+pub mod tickets;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -14,10 +15,11 @@ use domain::ids::SaleId;
 
 use super::computer::{BEGIN_MS, Hands};
 use super::fault::Kind;
-use super::plan::Plan;
+use super::plan::{Plan, THEATRE};
 use super::shop::ledger::{Act, Granted, Ledger, OrderSeen, Run, SEATED, Told, Wish};
 use money::MoneySeen;
 use rooms::RoomSeen;
+use tickets::TicketsSeen;
 
 /// How far the sales' time may be from the true one: what a node's clock is slewed by in a run.
 const CLOCKS_DIFFER_MS: u64 = 1_000;
@@ -35,6 +37,8 @@ pub struct Replica {
     pub room: Option<RoomSeen>,
     /// Of a sale with prices.
     pub money: Option<MoneySeen>,
+    /// Set for the theatre.
+    pub tickets: Option<TicketsSeen>,
 }
 
 /// Asks all sales of a node.
@@ -46,7 +50,8 @@ pub async fn inspect(hands: Hands) -> Vec<Replica> {
             continue;
         };
         let (mut full_hash, mut broken) = (None, Vec::new());
-        let (mut room, mut money) = (None, None);
+        let (mut room, mut money, mut tickets) = (None, None, None);
+        let is_theatre = sale == THEATRE;
         if let Ok(exported) = handle.export().await {
             full_hash = Some(exported.state.hash());
             let orders = exported.state.orders.clone();
@@ -57,6 +62,7 @@ pub async fn inspect(hands: Hands) -> Vec<Replica> {
                     broken.extend(violations.iter().map(|found| format!("{found:?}")));
                     room = RoomSeen::of(&sale, &orders);
                     money = MoneySeen::of(&sale, payments);
+                    tickets = is_theatre.then(|| TicketsSeen::of(&sale));
                 }
                 Err(fault) => broken.push(format!("its state cannot be restored: {fault:?}")),
             }
@@ -69,6 +75,7 @@ pub async fn inspect(hands: Hands) -> Vec<Replica> {
             broken,
             room,
             money,
+            tickets,
         });
     }
     replicas
@@ -76,7 +83,7 @@ pub async fn inspect(hands: Hands) -> Vec<Replica> {
 
 /// Why the replicas are not yet as many as there must be, alike and at rest, if they are not.
 pub fn unsettled(plan: &Plan, replicas: &[Replica]) -> Option<String> {
-    for sale in plan.sale_ids() {
+    for sale in plan.all_ids() {
         let told = replicas.iter().filter(|replica| replica.sale == sale);
         let (told, must) = (told.count(), plan.replicas);
         if told < must {
@@ -127,6 +134,10 @@ pub fn judge(plan: &Plan, replicas: &[Replica], ledger: &Ledger) -> Vec<String> 
         let Replica { node, sale, .. } = replica;
         let broken = replica.broken.iter();
         found.extend(broken.map(|broken| format!("sale {sale} on n{node}: {broken}")));
+        if let Some(seen) = &replica.tickets {
+            let wrong = ledger.tickets.judge(seen).into_iter();
+            found.extend(wrong.map(|wrong| format!("sale {sale} on n{node}: {wrong}")));
+        }
         if let Some(frost) = &replica.summary.frozen {
             found.push(format!("sale {sale} on n{node} is frozen: {frost:?}"));
         }

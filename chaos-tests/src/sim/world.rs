@@ -87,6 +87,7 @@ impl World {
             computer,
             settings: self.plan.settings(id),
             is_wary: self.plan.is_wary(),
+            has_gates: self.plan.has_theatre(),
             seed: self.plan.seed,
             trace: self.trace.clone(),
             witness: self.witness.clone(),

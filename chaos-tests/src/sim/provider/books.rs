@@ -34,6 +34,17 @@ impl Books {
         self.accounts.iter().map(|(id, account)| (*id, account))
     }
 
+    /// Counts the refunds that are done and were for less than their charge.
+    pub fn parts_refunded(&self) -> u64 {
+        let charges = self.accounts.values().flat_map(|account| &account.charges);
+        let parts = charges.flat_map(|charge| {
+            let refunds = charge.refunds.iter();
+            refunds
+                .filter(|refund| refund.state == RefundState::Done && refund.amount < charge.amount)
+        });
+        parts.count() as u64
+    }
+
     /// Returns whether a buyer may still pay. A payment that nobody has heard of is open: its page is a link.
     pub fn takes(&self, id: PaymentId) -> bool {
         self.accounts.get(&id).is_none_or(|known| !known.is_closed)

@@ -7,7 +7,8 @@ use domain::PriceList;
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
 
-use crate::sim::plan::Plan;
+use crate::sim::plan::{Plan, THEATRE};
+use crate::sim::verdict::tickets;
 
 pub const ADULT: &str = "adult";
 pub const CHILD: &str = "child";
@@ -21,6 +22,9 @@ pub const COUPON_OFF: i64 = 1_000;
 const SEED: u64 = 0x7072_6963_6573_0000;
 
 pub fn list(plan: &Plan, sale: u64) -> Result<Arc<PriceList>, String> {
+    if sale == THEATRE {
+        return read(tickets::PRICES.to_owned());
+    }
     let mut rng = StdRng::seed_from_u64(plan.seed ^ SEED ^ sale);
     // What is left over is too little for anybody.
     let budget = match plan.is_rush {
@@ -55,6 +59,10 @@ codes = ["{LUCKY}"]
 uses = {uses}
 "#
     );
+    read(source)
+}
+
+fn read(source: String) -> Result<Arc<PriceList>, String> {
     let written = prices::PriceList::read(&source, |_| None);
     let list = written.map_err(|faults| faults.to_string())?.list;
     Ok(Arc::new(PriceList { list, source }))

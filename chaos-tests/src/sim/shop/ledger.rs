@@ -6,6 +6,7 @@ use cluster::types::NodeId;
 
 use super::guests::GuestBook;
 use crate::sim::deed;
+use crate::sim::verdict::tickets::TicketBook;
 
 /// What a buyer asks of a sale.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -165,6 +166,7 @@ pub struct Ledger {
     pub orders: BTreeMap<(u64, u128), Option<OrderSeen>>,
     pub seats: BTreeMap<u64, SeatsSeen>,
     pub guests: GuestBook,
+    pub tickets: TicketBook,
     pub payments: BTreeMap<(u64, u128), Begun>,
     /// Orders that had the coupon, by the node that sold them, in a rush for it.
     pub coupons: BTreeMap<NodeId, u32>,

@@ -109,7 +109,7 @@ async fn purchase(shop: &Shop, provider: &Provider, rng: &mut StdRng, sale: u64)
     Some(order)
 }
 
-async fn bring_money(provider: &Provider, rng: &mut StdRng, url: &str) {
+pub(super) async fn bring_money(provider: &Provider, rng: &mut StdRng, url: &str) {
     for _ in 0..TRIES {
         if provider.pay(url) != Page::Down {
             return;

@@ -78,7 +78,7 @@ pub(super) fn id(id: u128) -> Bytes {
     Bytes::copy_from_slice(&id.to_be_bytes())
 }
 
-fn line(line: &Line, basket: Option<&Basket>) -> pb::HoldLine {
+pub(super) fn line(line: &Line, basket: Option<&Basket>) -> pb::HoldLine {
     use pb::hold_line::Line as To;
     let to = match line {
         Line::Best(quantity) => To::BestAvailable(pb::BestAvailable {

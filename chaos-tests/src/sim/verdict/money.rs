@@ -3,14 +3,15 @@
 
 use std::collections::BTreeMap;
 
+use domain::books::{Account, Leg};
 use domain::ids::OrderId;
 use domain::order::{Order, OrderState};
 use domain::price::Limits;
-use domain::{Charge, Lot, Payment, Sale};
+use domain::{Charge, Lot, Money, Payment, Sale};
 use payments::sandbox::{Charge as Taken, Refund, RefundState};
 
 use super::Replica;
-use crate::sim::plan::Plan;
+use crate::sim::plan::{Plan, THEATRE};
 use crate::sim::provider::books::Books;
 use crate::sim::setup::prices::COUPON_OFF;
 use crate::sim::shop::ledger::Ledger;
@@ -26,7 +27,8 @@ pub struct MoneySeen {
     orders: Vec<OrderSeen>,
     /// By rule.
     given: BTreeMap<String, Given>,
-    /// Something is open at the provider, or owed back.
+    balances: Vec<Leg>,
+    /// Something is open at the provider, owed back, or not swept yet.
     pub is_due: bool,
 }
 
@@ -96,7 +98,8 @@ impl MoneySeen {
         Some(MoneySeen {
             orders: orders.collect(),
             given: given(sale),
-            is_due: sale.has_payments_due(),
+            balances: sale.books().balances().collect(),
+            is_due: sale.has_payments_due() || sale.unswept() > 0,
             payments,
         })
     }
@@ -105,9 +108,38 @@ impl MoneySeen {
         self.orders.iter().find(|order| order.id == id)
     }
 
+    /// Compares the provider's account in the sale's books with the provider's own, in each currency.
+    fn reconcile(&self, sale: u64, books: &Books) -> Vec<String> {
+        let mut found = Vec::new();
+        let mut excess: BTreeMap<String, i64> = BTreeMap::new();
+        let accounts = books.accounts().filter(|(id, _)| id.event == sale);
+        for taken in accounts.flat_map(|(_, account)| &account.charges) {
+            *excess.entry(taken.currency.clone()).or_default() += taken.left();
+        }
+        for leg in &self.balances {
+            let (currency, amount) = (leg.currency, leg.amount);
+            let currency = Money { currency, amount }.currency().to_owned();
+            match leg.account {
+                Account::Provider { .. } => *excess.entry(currency).or_default() -= amount,
+                Account::RefundsDue { .. } => found.push(format!("refunds are still due: {leg:?}")),
+                _ => {}
+            }
+        }
+        if excess.values().any(|amount| *amount != 0) {
+            found.push(format!(
+                "the provider has {excess:?} more than the books say"
+            ));
+        }
+        found
+    }
+
     /// Says what is wrong of a sale's money.
     fn compare(&self, sale: u64, books: &Books) -> Vec<String> {
-        let mut found = Vec::new();
+        let mut found = self.reconcile(sale, books);
+        if sale == THEATRE {
+            // Its charges go back in parts and pay for several orders: `tickets` checks what is kept of them.
+            return found;
+        }
         let mut known: BTreeMap<(u128, String), &Charge> = BTreeMap::new();
         for payment in &self.payments {
             let charges = payment.charges.iter();
