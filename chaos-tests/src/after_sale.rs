@@ -37,6 +37,7 @@ struct Known {
     percent: i64,
     is_good: bool,
     has_entered: bool,
+    reissued_ms: u64,
     offer: Option<i64>,
 }
 
@@ -168,6 +169,7 @@ impl House {
                         percent: self.percent,
                         is_good: true,
                         has_entered: false,
+                        reissued_ms: 0,
                         offer: None,
                     }),
             );

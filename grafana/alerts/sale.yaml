@@ -79,7 +79,7 @@ groups:
           summary: "The books miss zero by {{ $value }} minor units"
           runbook_url: "{{ $externalURL }}/user/books-uneven.md"
       - alert: UnusualOrders
-        expr: sum(onsale_office_waiting{kind="unusual_order"}) > 0
+        expr: sum(onsale_office_waiting{reason="unusual_order"}) > 0
         for: 1m
         labels:
           severity: ticket
@@ -87,7 +87,7 @@ groups:
           summary: "{{ $value }} unusual orders wait for somebody to look at them"
           runbook_url: "{{ $externalURL }}/user/office-waits.md"
       - alert: LeaseOverdue
-        expr: sum(onsale_office_waiting{kind="overdue_lease"}) > 0
+        expr: sum(onsale_office_waiting{reason="overdue_lease"}) > 0
         for: 10m
         labels:
           severity: ticket
@@ -95,7 +95,7 @@ groups:
           summary: "{{ $value }} box offices have not reported since their lease ended"
           runbook_url: "{{ $externalURL }}/user/office-waits.md"
       - alert: LettersRefused
-        expr: sum(onsale_office_waiting{kind="refused_letter"}) > 0
+        expr: sum(onsale_office_waiting{reason="refused_letter"}) > 0
         for: 1m
         labels:
           severity: ticket

@@ -43,7 +43,7 @@ pub struct Scan {
     pub is_exit: bool,
     /// The scanner decided alone, and the person has passed.
     pub is_offline: bool,
-    /// Set if the code of an offline scan was no longer good. Such a scan uses up nothing of the ticket.
+    /// Set if the code of an offline scan was dead, or its ticket blocked.
     pub fault: Option<Reason>,
 }
 
@@ -142,8 +142,13 @@ impl Obstacle {
 }
 
 impl Scan {
+    /// Returns whether it was the ticket's holder who passed.
+    pub fn counts(&self) -> bool {
+        matches!(self.fault, None | Some(Reason::Blocked))
+    }
+
     pub fn is_entry(&self) -> bool {
-        !self.is_exit && self.fault.is_none()
+        !self.is_exit && self.counts()
     }
 
     pub fn is_same(&self, other: &Scan) -> bool {
@@ -201,7 +206,7 @@ impl Entry {
                 .rev()
                 .take_while(|entry| self.day(entry.at_ms) >= day)
         };
-        let last = before.iter().rfind(|scan| scan.fault.is_none());
+        let last = before.iter().rfind(|scan| scan.counts());
         let again_ms = entries()
             .next_back()
             .map_or(0, |entry| entry.at_ms.saturating_add(way.pause_ms));

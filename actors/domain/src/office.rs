@@ -70,11 +70,12 @@ pub struct Desk {
 pub enum Fate {
     #[default]
     AsPlanned,
-    /// The first `orders` may come back for all that they cost until `answer_until_ms`.
+    /// The first `orders`, and those chosen before `at_ms`, may come back in full until `answer_until_ms`.
     Postponed {
         starts_at_ms: u64,
         answer_until_ms: u64,
         orders: u32,
+        at_ms: u64,
     },
     Cancelled,
 }
@@ -89,7 +90,7 @@ pub struct Tally {
 }
 
 stored!(Desk: policies fate swept reminded reviewed positions leases closed_ms tally);
-stored!(Fate: 1 AsPlanned, 2 Postponed { starts_at_ms answer_until_ms orders }, 3 Cancelled);
+stored!(Fate: 1 AsPlanned, 2 Postponed { starts_at_ms answer_until_ms orders at_ms }, 3 Cancelled);
 stored!(Tally: entered returned exchanged resold);
 
 /// Returns the key under which a table keeps a text.
@@ -137,7 +138,11 @@ impl Office {
     }
 
     pub(crate) fn flag(&mut self, order: OrderId, at_ms: u64, why: Oddity) {
-        if self.unusual.len() < ROWS_MAX {
+        let is_listed = self
+            .unusual
+            .last()
+            .is_some_and(|last| (last.order, last.why) == (order, why));
+        if self.unusual.len() < ROWS_MAX && !is_listed {
             self.unusual.push(Unusual { order, at_ms, why });
         }
     }

@@ -221,7 +221,7 @@ rejections! {
     77 HandoverForbidden
         Conflict Never "the event's policy does not let the ticket change hands in this way";
     78 AmountNotAllowed { most: u64 => a }
-        Unusable Never "the amount is beyond what is allowed";
+        Unusable Never "the amount is beyond what is allowed, or finer than the price list's step";
     79 NotOnOffer
         Conflict Never "the ticket is not on offer, or not at this price";
     80 OfferTaken

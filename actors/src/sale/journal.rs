@@ -31,7 +31,8 @@ impl Body {
         let state = image.state();
         let is_on_sale = matches!(state.phase, Phase::Open | Phase::Paused);
         let mut payments = state.payments.iter();
-        let is_settled = payments.all(Payment::is_at_rest);
+        let mut vouchers = state.office.iter().flat_map(|office| &office.vouchers);
+        let is_settled = payments.all(Payment::is_at_rest) && vouchers.all(|(_, left)| *left == 0);
         state.holds.is_empty() && state.orders.is_empty() && is_settled && !is_on_sale
     }
 }

@@ -36,7 +36,7 @@ fn has_raised(solo: &Solo) -> bool {
 }
 
 /// The cluster has come to level 2, and the group follows in its log.
-async fn raise(solo: &Solo) {
+pub async fn raise(solo: &Solo) {
     solo.sales.follow_level(2);
     while !has_raised(solo) {
         tokio::time::sleep(Duration::from_millis(5)).await;
@@ -298,4 +298,35 @@ async fn a_stadium_is_blocked_in_one_call_and_a_retry_gets_the_same_answer() {
         digests.push(digest.await.expect("answers"));
     }
     assert_eq!(digests[0], digests[1]);
+}
+
+#[tokio::test]
+async fn a_sale_stays_while_a_voucher_for_it_is_worth_something() {
+    use domain::command::{Service, Transfer};
+    let solo = Solo::start(Config::default(), Faults::default()).await;
+    let sale = solo.announce_sale(1, 1, &SaleRules::default()).await;
+    raise(&solo).await;
+    let prices = PriceList {
+        list: List::plain(&[1_000; 4]),
+        source: String::new(),
+    };
+    solo.ask(&sale, Command::SetPrices(prices.into())).await;
+    for amount in [500_i64, -500] {
+        let transfer = Transfer::VoucherSold {
+            key: 1,
+            provider: None,
+        };
+        solo.ask(
+            &sale,
+            Service::RecordTransfer {
+                reference: amount.to_string(),
+                transfer,
+                amount,
+            }
+            .into(),
+        )
+        .await;
+        solo.sales.delete(&sale).await;
+        assert_eq!(solo.sales.get(SaleId(1)).is_some(), amount > 0);
+    }
 }

@@ -9,6 +9,7 @@ mod keys;
 mod later;
 mod leadership;
 mod levels;
+mod post;
 mod selling;
 mod solo;
 mod traced;

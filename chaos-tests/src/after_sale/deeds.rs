@@ -218,7 +218,7 @@ impl House {
             && offer.is_none()
             && !self.is_disputed(ticket.order);
         let (is_offline, id) = (self.draw.random_bool(0.3), self.fresh() as u64);
-        let at_ms = self.now_ms - self.draw.random_range(0..3_600_000);
+        let at_ms = self.now_ms - self.draw.random_range(0..200_000);
         let scan = Scan {
             id,
             at_ms,
@@ -226,8 +226,14 @@ impl House {
             is_offline,
             ..Scan::default()
         };
+        let was_valid = is_good
+            && is_offline
+            && generation < ticket.generation
+            && at_ms < self.tickets[at].reissued_ms;
+        let counts =
+            is_valid || was_valid || is_good && is_offline && generation == ticket.generation;
         let (enters, before) = (
-            is_valid && !has_entered,
+            (is_valid || was_valid) && !has_entered,
             self.sale.conflicts(ticket.number).len(),
         );
         for _ in 0..self.draw.random_range(1..=2) {
@@ -238,12 +244,19 @@ impl House {
             });
             self.expect("whether a scan is kept", is_kept, enters || is_offline);
         }
-        self.expect(
-            "the number of conflicts",
-            self.sale.conflicts(ticket.number).len(),
-            before + usize::from(is_offline && !enters),
-        );
-        self.tickets[at].has_entered |= is_valid;
+        // A blocked ticket's scan is a conflict itself, and may make one of a later entry; an earlier entry may do neither.
+        let conflicts = self.sale.conflicts(ticket.number).len();
+        if is_offline && !enters {
+            self.expect(
+                "whether there is a conflict",
+                conflicts >= before.max(1),
+                true,
+            );
+        } else {
+            self.expect("the number of conflicts", conflicts, before);
+        }
+        self.tickets[at].has_entered |= counts;
+        self.tickets[at].offer.take_if(|_| counts);
     }
 
     fn give_back(&mut self, at: usize) {
@@ -334,6 +347,7 @@ impl House {
         if is_done {
             self.tickets[at].offer = price;
             self.tickets[at].ticket.generation += 1;
+            self.tickets[at].reissued_ms = self.now_ms;
         }
     }
 

@@ -142,7 +142,7 @@ impl House {
         };
         let opened = Dispute {
             stage: DisputeStage::Open,
-            amount: taken.left(),
+            amount: taken.left() / self.draw.random_range(1..=2),
             fee: 2_000,
         };
         let stage = if self.draw.random() {

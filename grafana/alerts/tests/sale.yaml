@@ -273,7 +273,7 @@ tests:
   - name: "UnusualOrders: fires while it lasts"
     interval: 15s
     input_series:
-      - series: 'onsale_office_waiting{instance="n1",job="onsale",kind="unusual_order"}'
+      - series: 'onsale_office_waiting{instance="n1",job="onsale",reason="unusual_order"}'
         values: '0 3x50 0x20'
     alert_rule_test:
       - eval_time: 12m
@@ -290,7 +290,7 @@ tests:
   - name: "LeaseOverdue: fires while it lasts"
     interval: 15s
     input_series:
-      - series: 'onsale_office_waiting{instance="n1",job="onsale",kind="overdue_lease"}'
+      - series: 'onsale_office_waiting{instance="n1",job="onsale",reason="overdue_lease"}'
         values: '0 3x50 0x20'
     alert_rule_test:
       - eval_time: 12m
@@ -307,7 +307,7 @@ tests:
   - name: "LettersRefused: fires while it lasts"
     interval: 15s
     input_series:
-      - series: 'onsale_office_waiting{instance="n1",job="onsale",kind="refused_letter"}'
+      - series: 'onsale_office_waiting{instance="n1",job="onsale",reason="refused_letter"}'
         values: '0 3x50 0x20'
     alert_rule_test:
       - eval_time: 12m

@@ -70,7 +70,7 @@ BOARD = board("onsale-orders", "Orders and money", "Orders: what was paid for, w
           [("sum by (state) (onsale_office_tickets{%s})" % HERE, "{{state}}")],
           steps=Why("each house has its size"), runbook=NO_ALARM),
     panel("Does anything wait for a person?", "0 of each.",
-          [("sum by (kind) (onsale_office_waiting{%s})" % HERE, "{{kind}}")], steps=above(red=1), runbook="office-waits"),
+          [("sum by (reason) (onsale_office_waiting{%s})" % HERE, "{{reason}}")], steps=above(red=1), runbook="office-waits"),
     panel("Do webhooks and notices go out?", "Within seconds; after a rush, within the hour.",
           [("max(onsale_office_post_behind_seconds{%s})" % HERE, "oldest")],
           unit="s", steps=above(red=3600), runbook="office-waits", width=12),

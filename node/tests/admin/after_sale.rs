@@ -32,8 +32,9 @@ macro_rules! rpc {
 }
 use rpc;
 
-/// Event 1 is on sale at partner 1.
+/// An event that is on sale at partner 1.
 struct Night {
+    event: u64,
     local: Local,
     provider: Running,
     shop: Counter,
@@ -59,16 +60,17 @@ impl Night {
             plan: &plan,
             dedupe: false,
         };
-        assert_eq!(api.open_event(&event).unwrap().event_id, 1);
+        let event = api.open_event(&event).unwrap().event_id;
         let key = api.partner("Shop").unwrap().key;
-        api.set_prices(1, PRICES).unwrap();
+        api.set_prices(event, PRICES).unwrap();
         until("the leader knows the partner", || {
-            api.set_policy(1, policy).ok()
+            api.set_policy(event, policy).ok()
         });
         let shop = runtime
-            .block_on(async { Counter::new(&local.partner_addresses(), &key, 1, 1) })
+            .block_on(async { Counter::new(&local.partner_addresses(), &key, event, 1) })
             .unwrap();
         Night {
+            event,
             local,
             provider,
             shop,
@@ -85,7 +87,7 @@ impl Night {
     fn run(&self, node: usize, words: &str, input: &str) -> Output {
         let mut program = Command::new(PROGRAM);
         program
-            .args(words.split(' '))
+            .args(words.replace("EVENT", &self.event.to_string()).split(' '))
             .current_dir(self.local.folder());
         program
             .env(
@@ -147,7 +149,7 @@ impl Night {
             tickets: Vec::new(),
         };
         let hold = pb::PlaceHoldRequest {
-            event_id: 1,
+            event_id: self.event,
             idempotency_key: hold_id.clone(),
             lines: vec![line],
             ..Default::default()
@@ -158,7 +160,7 @@ impl Night {
             hold
         );
         let start = pb::StartPaymentRequest {
-            event_id: 1,
+            event_id: self.event,
             idempotency_key: self.shop.key(),
             hold_id,
             ..Default::default()
@@ -185,7 +187,9 @@ impl Night {
     }
 
     fn kill_leader(&mut self) {
-        let leader = until("somebody leads", || self.local.api().event(1).ok()?.leader);
+        let leader = until("somebody leads", || {
+            self.local.api().event(self.event).ok()?.leader
+        });
         let at = self.local.index_of(leader).unwrap();
         self.local.kill(at);
         self.revive(at);
@@ -204,7 +208,7 @@ impl Night {
             .local
             .api()
             .post(
-                1,
+                self.event,
                 "gate/redeem",
                 &serde_json::json!({ "gate": "north", by: text }),
             )

@@ -59,6 +59,19 @@ fn one_file_makes_an_event_and_changes_it() {
     let again = node.ctl(&apply).expect("is the same");
     assert_eq!(again["changes"], serde_json::json!([]), "{again}");
 
+    let policy = concat!(
+        "policy = '",
+        env!("CARGO_MANIFEST_DIR"),
+        "/../config/policies/theatre.toml'"
+    );
+    change(&file, "# policy = \"../policies/theatre.toml\"", policy);
+    assert_eq!(
+        node.ctl(&apply).expect("is set")["changes"]
+            .as_array()
+            .map(Vec::len),
+        Some(1)
+    );
+
     change(&file, "The playhouse", "The new playhouse");
     change(&file, "T10:00", "T11:00");
     let prices = folder.path().join("prices/theatre.toml");

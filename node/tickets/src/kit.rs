@@ -81,7 +81,7 @@ impl Listed {
     /// Lists a ticket as its sale knows it. The name of its place is the caller's to add.
     pub fn of(sale: &domain::Sale, ticket: &domain::Ticket) -> Listed {
         let stub = sale.stub(ticket.number).cloned().unwrap_or_default();
-        let counted = stub.scans.iter().filter(|scan| scan.fault.is_none());
+        let counted = stub.scans.iter().filter(|scan| scan.counts());
         Listed {
             id: crate::TicketId::from(ticket).to_string(),
             kind: sale.bearer(ticket).kind.to_owned(),

@@ -16,7 +16,8 @@ impl Sale {
         at_most(self.office.reminders.len(), ROWS_MAX)?;
 
         self.changing = true;
-        let key = key_of((contact.mail.to_ascii_lowercase(), contact.phone.clone()).to_bytes());
+        let addresses = (contact.mail.to_ascii_lowercase(), contact.phone.clone());
+        let key = key_of((partner, addresses).to_bytes());
         self.office
             .reminders
             .change(key, |known| *known = (partner, contact.clone()));

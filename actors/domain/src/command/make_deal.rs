@@ -128,6 +128,7 @@ impl Sale {
         } = agreed;
         let partner = owner.partner;
         let (mut amount, mut heritage, mut holders) = (due, None, Vec::new());
+        let mut chosen_at_ms = None;
         let (cause, mut funds) = match given {
             Given::Voucher { key, credit } => {
                 self.load_voucher(key, credit.saturating_neg());
@@ -144,11 +145,13 @@ impl Sale {
                 heritage = self
                     .case(old.order.id)
                     .map(|case| (case.contact.clone(), case.referral.clone()));
-                holders.extend(
-                    old.tickets
-                        .iter()
-                        .map(|ticket| self.stub(ticket.number).cloned()),
-                );
+                chosen_at_ms = Some(self.chosen_at_ms(old.order.id));
+                holders.extend(old.tickets.iter().map(|ticket| {
+                    (
+                        self.bearer(ticket).kind.to_owned(),
+                        self.stub(ticket.number).cloned(),
+                    )
+                }));
                 let (seats, funds) = self.take_back(old, credit, changes);
                 let tally = &mut self.office.desk.tally;
                 tally.exchanged = tally.exchanged.saturating_add(seats.seats());
@@ -187,6 +190,7 @@ impl Sale {
         funds.retain(|fund| fund.amount > 0);
         let (contact, referral) = heritage.unwrap_or_default();
         self.change_case(order, |case| {
+            case.chosen_at_ms = chosen_at_ms;
             (case.funds, case.at_partner, case.referral) = (funds, at_partner, referral)
         });
         self.draft_earnings(order);
@@ -195,9 +199,23 @@ impl Sale {
         seats.unwrap_or_default()
     }
 
-    /// Gives new tickets the holders and media of the old ones, or an exchange would be a way to hand a ticket on.
-    fn hand_down(&mut self, order: OrderId, old: Vec<Option<Stub>>) {
-        for (ticket, old) in self.tickets(order).into_iter().flatten().zip(old) {
+    /// Gives new tickets the holders and media of the old ones, type by type, or an exchange would be a way to hand a ticket on.
+    fn hand_down(&mut self, order: OrderId, old: Vec<(String, Option<Stub>)>) {
+        let (mut new, mut pairs, mut others) = (
+            self.tickets(order).unwrap_or_default(),
+            Vec::new(),
+            Vec::new(),
+        );
+        for (kind, stub) in old {
+            match new
+                .iter()
+                .position(|ticket| self.bearer(ticket).kind == kind)
+            {
+                Some(at) => pairs.push((new.remove(at), stub)),
+                None => others.push(stub),
+            }
+        }
+        for (ticket, old) in pairs.into_iter().chain(new.into_iter().zip(others)) {
             if let Some(old) = old {
                 self.office.stubs.change(ticket.number, |stub| {
                     *stub = Stub {

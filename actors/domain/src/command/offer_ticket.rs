@@ -2,11 +2,12 @@
 //! it is on offer no code opens a gate. `MakeDeal` buys it.
 
 use super::service::{Served, served};
+use crate::books::sum;
 use crate::gate::{Ticket, TicketNumber};
 use crate::ids::{OrderId, PartnerId};
 use crate::office::Offer;
 use crate::policy::Handover;
-use crate::price::{AMOUNT_MAX, Paid};
+use crate::price::{AMOUNT_MAX, Paid, part_of};
 use crate::rejection::Rejection;
 use crate::sale::{Priced, Sale};
 
@@ -18,14 +19,17 @@ impl Sale {
         price: Option<i64>,
     ) -> Served {
         let (ticket, allowed) = self.check_handover(partner, ticket, Handover::FaceValue)?;
-        let (_, face) = self.face_value(&ticket)?;
+        let (priced, face) = self.face_value(&ticket)?;
         let most = if allowed == Handover::Free {
             AMOUNT_MAX
         } else {
             face.price
         };
         match price {
-            Some(price) if !(0..=most).contains(&price) => {
+            Some(price)
+                if !(0..=most).contains(&price)
+                    || price != face.price && priced.by.list.chargeable(price) != price =>
+            {
                 return Err(Rejection::AmountNotAllowed {
                     most: most.unsigned_abs(),
                 });
@@ -58,7 +62,10 @@ impl Sale {
             .iter()
             .position(|other| other == ticket);
         let paid = at.and_then(|at| priced.price.tickets.get(at)).copied();
-        Ok((priced, paid.ok_or(Rejection::UnknownTicket)?))
+        let mut paid = paid.ok_or(Rejection::UnknownTicket)?;
+        let funds = sum(self.funds(ticket.order).iter().map(|fund| fund.amount));
+        paid.price = part_of(paid.price, funds, priced.price.total);
+        Ok((priced, paid))
     }
 
     /// Returns whether a buyer is paying for a ticket on offer.

@@ -24,6 +24,7 @@ impl Sale {
             starts_at_ms,
             answer_until_ms,
             orders,
+            at_ms: self.now_ms,
         };
         self.office.desk.swept = 0;
         served()

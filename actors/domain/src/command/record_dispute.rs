@@ -1,10 +1,11 @@
 //! `RecordDispute`: a buyer's bank has taken a charge back, or the dispute about it is decided. While it is open its tickets
-//! are blocked and its refunds wait. If it is lost, every order that the charge pays for is cancelled.
+//! are blocked and its refunds wait. If it is lost, every order that the charge pays for is cancelled, and the
+//! buyer gets what they cost beyond the disputed amount.
 //!
 //! A dispute only moves forward, so news may come twice and in any sequence.
 
 use super::service::{Served, served};
-use crate::books::Cause;
+use crate::books::{Cause, sum};
 use crate::change::Change;
 use crate::ids::OrderId;
 use crate::office::{Source, What};
@@ -25,23 +26,28 @@ impl Sale {
             return served();
         }
         let pays = charge.lot == Lot::Pays;
+        let heirs = self.case(order).into_iter().flat_map(|case| &case.heirs);
+        let funded = [&order].into_iter().chain(heirs).filter_map(|paid| {
+            let fund = self
+                .funds(*paid)
+                .into_iter()
+                .find(|fund| pays && fund.source == Source::Payment { order })?;
+            Some((*paid, fund.amount))
+        });
+        let funded: Vec<(OrderId, i64)> = funded.collect();
 
         self.changing = true;
         self.with_cash(order, |till| {
             if let Ok(payments) = till.payments_mut() {
-                payments.record_dispute(order, place, dispute);
+                payments.record_dispute(
+                    order,
+                    place,
+                    dispute,
+                    sum(funded.iter().map(|(_, amount)| *amount)),
+                );
             }
         });
-        let heirs = self.case(order).map(|case| case.heirs.clone());
-        for paid in [order].into_iter().chain(heirs.unwrap_or_default()) {
-            let funds = self.funds(paid);
-            if !pays
-                || funds
-                    .iter()
-                    .all(|fund| fund.source != Source::Payment { order })
-            {
-                continue;
-            }
+        for (paid, _) in funded {
             self.note_change(paid);
             self.tell(paid, What::PaymentChanged);
             if dispute.stage == DisputeStage::Lost

@@ -5,7 +5,7 @@
 
 use super::service::{Served, at_most, served, short};
 use crate::bugs::{Bug, planted};
-use crate::entry::Scan;
+use crate::entry::{Reason, Scan};
 use crate::gate::TicketNumber;
 use crate::rejection::Rejection;
 use crate::sale::Sale;
@@ -38,9 +38,14 @@ impl Sale {
         } else {
             self.now_ms
         };
+        // The code was good when it was shown: a new one must not make the ticket unused.
+        let was_good = ticket == Err(Reason::Revoked)
+            && self
+                .stub(number)
+                .is_some_and(|stub| at_ms < stub.reissued_ms);
         let scan = Scan {
             at_ms,
-            fault: ticket.err(),
+            fault: ticket.err().filter(|_| !was_good),
             ..scan.clone()
         };
         let entry = &self.policy().entry;
@@ -55,6 +60,7 @@ impl Sale {
         let tally = &mut self.office.desk.tally;
         tally.entered = tally.entered.saturating_add(is_first.into());
         self.office.stubs.change(number, |stub| {
+            stub.offer.take_if(|_| is_first);
             stub.scans.reserve_exact(1);
             stub.scans.push(scan);
             // Within a millisecond, uploads stand by their ids and the others by the log.

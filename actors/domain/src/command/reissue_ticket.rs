@@ -37,6 +37,10 @@ impl Sale {
 
     pub(super) fn reissue(&mut self, ticket: &Ticket) {
         self.gate.reissue(ticket.number);
+        self.is_served = true;
+        self.office
+            .stubs
+            .change(ticket.number, |stub| stub.reissued_ms = self.now_ms);
         self.note_change(ticket.order);
         self.tell(ticket.order, What::Reissued);
     }

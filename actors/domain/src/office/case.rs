@@ -16,6 +16,8 @@ pub struct Case {
     pub profit: i64,
     /// The money that the partner has collected and has to pay back, with its times.
     pub at_partner: Vec<(u64, i64)>,
+    /// Inherited in an exchange: see `Sale::chosen_at_ms`.
+    pub chosen_at_ms: Option<u64>,
     pub referral: String,
     pub contact: Contact,
     /// The newest word of each destination about this order, such as a tracking or an invoice number.
@@ -120,7 +122,7 @@ impl Contact {
     }
 }
 
-stored!(Case: gone funds heirs returned profit at_partner referral contact receipts lease);
+stored!(Case: gone funds heirs returned profit at_partner chosen_at_ms referral contact receipts lease);
 stored!(Fund: source amount);
 stored!(Source: 1 Partner, 2 Payment { order }, 3 Voucher { key });
 stored!(Contact: name language mail phone paper_to invoice_to);

@@ -21,9 +21,10 @@ pub enum What {
     },
     /// A ticket has another code.
     Reissued,
-    /// Tickets went back for this amount.
+    /// Tickets went back for this amount, and for a credit towards others.
     Returned {
         amount: i64,
+        credit: i64,
     },
     /// A refund or a dispute has moved on at the provider.
     PaymentChanged,
@@ -60,7 +61,7 @@ pub enum Oddity {
 }
 
 stored!(News: at_ms subject what);
-stored!(What: 1 Placed, 2 Addressed { paper invoice }, 3 Reissued, 4 Returned { amount }, 5 PaymentChanged, 6 EventMoved,
+stored!(What: 1 Placed, 2 Addressed { paper invoice }, 3 Reissued, 4 Returned { amount credit }, 5 PaymentChanged, 6 EventMoved,
     7 EventCancelled, 8 Reminder, 9 Posting);
 stored!(Position: destination next previous set_aside);
 stored!(Unusual: order at_ms why);

@@ -14,6 +14,8 @@ pub struct Stub {
     pub medium: String,
     /// The buyer has given the ticket away, so notices to the buyer leave out its code.
     pub is_given: bool,
+    /// The time at which it last got another code.
+    pub reissued_ms: u64,
     pub offer: Option<Offer>,
     /// Oldest first.
     pub scans: Vec<Scan>,
@@ -28,7 +30,7 @@ pub struct Offer {
     pub taker: Option<OrderId>,
 }
 
-stored!(Stub: holder medium is_given offer scans);
+stored!(Stub: holder medium is_given reissued_ms offer scans);
 stored!(Offer: price taker);
 
 /// The ways to look for tickets beside their numbers.

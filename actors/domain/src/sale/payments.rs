@@ -4,7 +4,7 @@ use crate::command::PaymentReference;
 use crate::ids::OrderId;
 use crate::price::Word;
 use crate::sale::Sale;
-use crate::till::{Lot, Money, OrderMark, OrderNews, Payment, Payments, Stage};
+use crate::till::{Money, OrderMark, OrderNews, Payment, Payments, Stage};
 
 /// Names a step to take at a provider. Each may be done twice: its ids are those that a provider knows it by.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -25,6 +25,8 @@ pub enum Due {
         money: Money,
         /// Otherwise the whole charge goes back, whatever the provider calls its amount.
         is_part: bool,
+        /// The partial refunds that the payment has had.
+        parts: usize,
     },
 }
 
@@ -34,7 +36,10 @@ pub enum Step {
     Ask,
     /// To ask about a payment that nobody waits for is to close it.
     Close,
-    Refund,
+    /// A further partial refund is a new step, and need not wait for the last to be forgotten.
+    Refund {
+        parts: usize,
+    },
 }
 
 /// How many payments stand how.
@@ -58,7 +63,7 @@ impl Due {
         match self {
             Due::Ask { is_over: false, .. } => Step::Ask,
             Due::Ask { is_over: true, .. } => Step::Close,
-            Due::Refund { .. } => Step::Refund,
+            Due::Refund { parts, .. } => Step::Refund { parts: *parts },
         }
     }
 
@@ -126,9 +131,14 @@ impl Sale {
                 is_over: !payment.is_awaited_at(before_ms),
             })
             .filter(|due| is_free(due.order(), due.step()));
-        let owing = payments
-            .owing()
-            .filter(|payment| is_free(payment.order, Step::Refund));
+        let owing = payments.owing().filter(|payment| {
+            is_free(
+                payment.order,
+                Step::Refund {
+                    parts: parts(payment),
+                },
+            )
+        });
         let refunds = owing.flat_map(|payment| {
             let owed = (payment.charges.iter())
                 .flat_map(|charge| charge.due().map(move |refund| (charge, refund)));
@@ -141,7 +151,8 @@ impl Sale {
                     amount: refund.amount,
                     ..charge.money
                 },
-                is_part: charge.lot == Lot::Pays,
+                parts: parts(payment),
+                is_part: !charge.parts().is_empty(),
             })
         });
         refunds.take(most).chain(asks.take(most)).collect()
@@ -179,4 +190,12 @@ impl Sale {
             unmatched,
         }
     }
+}
+
+fn parts(payment: &Payment) -> usize {
+    payment
+        .charges
+        .iter()
+        .flat_map(|charge| charge.parts())
+        .count()
 }

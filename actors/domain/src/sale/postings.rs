@@ -6,7 +6,7 @@ use crate::office::{Case, Fund, Source, What};
 use crate::order::OrderState;
 use crate::price::Price;
 use crate::sale::Sale;
-use crate::till::{Money, Till};
+use crate::till::{Money, Payment, Till};
 
 impl Sale {
     pub(crate) fn currency(&self) -> Currency {
@@ -23,6 +23,7 @@ impl Sale {
         let price = self.till.prices().and_then(|prices| prices.of_order(order));
         let source = self
             .payment(order)
+            .and_then(Payment::paying)
             .map_or(Source::Partner, |_| Source::Payment { order });
         let price = price.filter(|price| price.total > 0 && self.is_paid(order));
         price

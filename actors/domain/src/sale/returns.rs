@@ -81,6 +81,12 @@ impl Sale {
     ) -> Result<Leaving, Rejection> {
         let all = self.tickets(id)?;
         let order = self.order(id).ok_or(Rejection::UnknownOrder)?;
+        // Places count in 16 bits.
+        if !places.is_empty() && all.len() != order.seats.seats() as usize {
+            return Err(Rejection::TooMuchToKeep {
+                max: u16::MAX.into(),
+            });
+        }
         let mut places = places.to_vec();
         places.sort_unstable();
         let is_missing = |place: &&u16| {
@@ -99,6 +105,11 @@ impl Sale {
             .collect();
         let (tickets, staying): (Vec<Ticket>, Vec<Ticket>) = all.into_iter().partition(leaves);
         let priced = self.price_of_order(id).filter(|_| !staying.is_empty());
+        // After a lost discount the tickets cost more than was paid: each then has its share of that.
+        let shared = priced
+            .as_ref()
+            .filter(|_| rest == Rest::AsItIs)
+            .map(|priced| priced.price.total);
         let rest = priced.and_then(|priced| {
             if rest == Rest::AsItIs || priced.price.off.is_empty() {
                 return Some(
@@ -119,8 +130,9 @@ impl Sale {
             .and_then(|rest| self.shares(id, rest, &sections));
         let shares = self.shares_of(id).less(&of_rest.unwrap_or_default());
         let funds = sum(self.funds(id).iter().map(|fund| fund.amount));
+        let stays = rest.as_ref().map_or(0, |rest| rest.total);
         let worth = funds
-            .saturating_sub(rest.as_ref().map_or(0, |rest| rest.total))
+            .saturating_sub(shared.map_or(stays, |total| part_of(stays, funds, total)))
             .max(0);
         let for_fees = shares.fees.whole.clamp(0, worth);
         let for_tickets = worth.saturating_sub(for_fees);
@@ -184,6 +196,14 @@ impl Sale {
         })
     }
 
+    /// Returns when the buyer chose the event: the time of the hold, or that of the order that was exchanged for this one.
+    pub(crate) fn chosen_at_ms(&self, order: OrderId) -> u64 {
+        let inherited = self.case(order).and_then(|case| case.chosen_at_ms);
+        let held = || Some(self.price_of_order(order)?.price.at_ms);
+        let placed = self.till.bill(order).map_or(0, |bill| bill.placed_at_ms);
+        inherited.or_else(held).unwrap_or(placed)
+    }
+
     fn check_by(
         &self,
         (order, places): (OrderId, &[u16]),
@@ -203,8 +223,9 @@ impl Sale {
             Fate::Postponed {
                 answer_until_ms,
                 orders,
+                at_ms,
                 ..
-            } => number < orders && now_ms < answer_until_ms,
+            } => (number < orders || self.chosen_at_ms(order) < at_ms) && now_ms < answer_until_ms,
             Fate::Cancelled => true,
         };
         let policy = self.office.policy_at(if planted(Bug::PolicyNotLocked) {
@@ -231,14 +252,15 @@ impl Sale {
         let rung = rung.ok_or(Rejection::NotReturnable {
             until_ms: ladder.last().map_or(0, end_ms),
         })?;
-        if rung.share_ppm < WHOLE_PPM
+        let share = part_of(leaving.for_tickets, rung.share_ppm.into(), WHOLE_PPM.into());
+        let left = share
+            .saturating_sub(rung.fee.saturating_mul(leaving.tickets.len() as i64))
+            .max(0);
+        if left < leaving.for_tickets
             && let Some(priced) = self.price_of_order(order)
         {
-            let share = part_of(leaving.for_tickets, rung.share_ppm.into(), WHOLE_PPM.into());
-            leaving.for_tickets = priced.by.list.chargeable(share);
+            leaving.for_tickets = priced.by.list.chargeable(left);
         }
-        let fee = rung.fee.saturating_mul(leaving.tickets.len() as i64);
-        leaving.for_tickets = leaving.for_tickets.saturating_sub(fee).max(0);
         if !with_fees {
             leaving.for_fees = 0;
         }
@@ -306,7 +328,7 @@ impl Sale {
                 },
             );
         }
-        self.tell(id, What::Returned { amount });
+        self.tell(id, What::Returned { amount, credit });
         (seats, credited)
     }
 

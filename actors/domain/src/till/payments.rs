@@ -139,8 +139,7 @@ impl Payment {
     /// Returns whether no provider may take money for it, and all that came has gone back.
     pub fn is_at_rest(&self) -> bool {
         let is_back = |charge: &Charge| {
-            charge.lot == Lot::Refunded
-                || charge.is_lost()
+            (charge.lot == Lot::Refunded || charge.is_lost()) && charge.owed() == 0
                 || charge.lot == Lot::Pays && charge.refunded() == charge.money.amount
         };
         !self.is_open && self.charges.iter().all(is_back)

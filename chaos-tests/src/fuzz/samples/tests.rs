@@ -80,5 +80,5 @@ fn served() -> Sale {
 /// The hash covers the bytes of the office as snapshots hold them.
 #[test]
 fn the_office_is_stored_as_ever() {
-    assert_eq!(served().full_hash(), 1);
+    assert_eq!(served().full_hash(), 12_940_751_164_726_474_318);
 }

@@ -38,7 +38,7 @@ fn english(notice: &Notice) -> Phrases {
         ),
         About::Refund { amount } => (
             "Your refund",
-            format!("We have refunded {amount} for {event}."),
+            format!("Your refund of {amount} for {event} is on its way."),
         ),
         About::Moved { to, answer_until } => {
             let mut news = format!("{event} has moved to {to}. Your tickets remain valid.");
@@ -72,7 +72,10 @@ fn chinese(notice: &Notice) -> Phrases {
         ),
         About::Tickets { .. } => ("出票通知", format!("您的“{event}”门票已出票。")),
         About::OpeningSoon { at } => ("即将开售", format!("“{event}”将于 {at} 开售。")),
-        About::Refund { amount } => ("退款通知", format!("您的“{event}”订单已退款 {amount}。")),
+        About::Refund { amount } => (
+            "退款通知",
+            format!("您的“{event}”订单正在退款，金额 {amount}。"),
+        ),
         About::Moved { to, answer_until } => {
             let mut news = format!("“{event}”已改至 {to}，您的门票仍然有效。");
             if !answer_until.is_empty() {

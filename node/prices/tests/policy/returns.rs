@@ -7,7 +7,7 @@ use domain::office::{Contact, Deal, Oddity, What};
 use domain::outcome::SeatRun;
 use domain::rejection::Rejection::*;
 
-use crate::shop::{DAY_MS, START_MS, Shop};
+use crate::shop::{DAY_MS, START_MS, Shop, charge};
 
 const LADDER: &str = r#"returns.ladder = [{ before = "48h", percent = 50, fee = "1,50 €" }, { before = "30 Days" }]"#;
 const FIRST: TicketNumber = TicketNumber { order: 0, place: 0 };
@@ -289,4 +289,165 @@ fn unusual_orders_are_listed_with_their_reason() {
     );
     shop.serve(Service::ReviewUnusual { up_to: 2 }).unwrap();
     assert_eq!(shop.sale.office_counts(0).unusual, 1);
+}
+
+#[test]
+fn a_lost_dispute_over_a_part_leaves_the_rest_to_the_buyer() {
+    for is_returned_first in [false, true] {
+        let mut shop = Shop::new("");
+        let order = shop.buy(1, "");
+        if is_returned_first {
+            shop.give_back(order, &[]).unwrap();
+        }
+        let dispute = domain::Dispute {
+            stage: domain::DisputeStage::Lost,
+            amount: 3_000,
+            fee: 0,
+        };
+        shop.serve(Service::RecordDispute {
+            order,
+            charge: *charge(),
+            dispute,
+        })
+        .unwrap();
+        assert_eq!(shop.owed(order), 8_000);
+    }
+}
+
+#[test]
+fn a_new_code_does_not_make_a_ticket_unused() {
+    for (scanned_after_ms, is_used) in [(0, true), (2, false)] {
+        let mut shop = Shop::new("");
+        let (order, at_ms) = (shop.buy(1, ""), shop.now_ms + scanned_after_ms);
+        shop.now_ms += 1;
+        shop.ask(Command::ReissueTicket { order, place: 0 })
+            .unwrap();
+        shop.now_ms += DAY_MS;
+        let scan = domain::entry::Scan {
+            at_ms,
+            is_offline: true,
+            ..Default::default()
+        };
+        shop.serve(Service::RecordScan {
+            ticket: FIRST,
+            generation: 0,
+            scan,
+        })
+        .unwrap();
+        assert_eq!(shop.give_back(order, &[]) == Err(TicketUsed), is_used);
+    }
+}
+
+#[test]
+fn stray_money_does_not_stand_in_for_what_a_partner_collected() {
+    let (mut shop, order) = (Shop::new(""), OrderId(99));
+    let hold = shop.hold(0, 1, "");
+    shop.ask(Command::ConfirmHold {
+        hold,
+        order,
+        payment: charge().reference,
+    })
+    .unwrap();
+    shop.ask(Command::RecordCharge {
+        order,
+        charge: charge(),
+        money: domain::Money::new("EUR", 1),
+        is_open: false,
+    })
+    .unwrap();
+    shop.give_back(order, &[]).unwrap();
+    shop.has_posted("Partner -11000, Organiser 10000, Tax 748, FeeIncome 252");
+}
+
+#[test]
+fn after_a_lost_discount_a_ticket_is_worth_its_share_of_what_was_paid() {
+    let mut shop = Shop::new("handover = \"face value\"");
+    let order = shop.buy(3, "TRIO");
+    assert_eq!(
+        shop.give_back(order, &[2]),
+        Ok(0),
+        "two cost 220.00, and 110.00 was paid"
+    );
+    let offer = |price| Service::OfferTicket {
+        order,
+        place: 0,
+        price: Some(price),
+    };
+    assert_eq!(
+        shop.serve(offer(10_700)),
+        Err(AmountNotAllowed { most: 5_350 })
+    );
+    shop.serve(offer(5_350)).unwrap();
+    let bought = shop
+        .deal(
+            Deal::Resale {
+                ticket: FIRST,
+                price: 5_350,
+            },
+            0,
+        )
+        .unwrap();
+    shop.pay(bought);
+    assert_eq!(shop.owed(order), 5_350);
+}
+
+#[test]
+fn an_exchange_seats_each_holder_as_asked_and_keeps_the_right_of_a_postponement() {
+    let mut shop = Shop::new("returns.exchange.before = 0");
+    let old = shop.begin(2, "");
+    shop.now_ms += 1;
+    shop.serve(Service::PostponeEvent {
+        starts_at_ms: START_MS,
+        answer_until_ms: START_MS,
+    })
+    .unwrap();
+    shop.pay(old);
+    shop.serve(Service::DescribeTicket {
+        order: old,
+        place: 0,
+        holder: Some("First".into()),
+        medium: None,
+    })
+    .unwrap();
+    let seats = [2, 1]
+        .map(|section| SeatRun {
+            section,
+            count: 1,
+            first: 0,
+        })
+        .into();
+    let new = shop
+        .deal(
+            Deal::Move {
+                old,
+                places: vec![0, 1],
+                seats,
+            },
+            0,
+        )
+        .unwrap();
+    let named = shop
+        .sale
+        .tickets(new)
+        .unwrap()
+        .into_iter()
+        .find(|ticket| shop.sale.stub(ticket.number).is_some());
+    assert_eq!(named.unwrap().place.section, 2);
+    shop.give_back(new, &[]).unwrap();
+    assert_eq!(shop.owed(old), 22_000);
+}
+
+#[test]
+fn a_second_refund_does_not_wait_for_the_rest_after_the_first() {
+    let mut shop = Shop::new("");
+    let order = shop.buy(3, "");
+    shop.give_back(order, &[0]).unwrap();
+    let resting = shop.sale.payments_due(0, 9, |_, _| true)[0].step();
+    shop.give_back(order, &[1]).unwrap();
+    assert_eq!(
+        shop.sale
+            .payments_due(0, 9, |_, step| step != resting)
+            .len(),
+        2
+    );
 }

@@ -28,6 +28,7 @@ fee = { name = "Booking", amount = 3, tax = 19 }
 rule = [
   { id = "coupon", kind = "percent", off = 10, codes = ["TEN"] },
   { id = "four", kind = "bundle", of = { adult = 4 }, price = 400, uses = 1, reopens = false },
+  { id = "trio", kind = "bundle", of = { adult = 3 }, price = 101, codes = ["TRIO"] },
 ]
 "#;
 

@@ -172,6 +172,9 @@ fn carry_out(
         Step::Prices { text, .. } => {
             client.put_text::<Applied>(&format!("{path}/prices"), text.into_bytes())?;
         }
+        Step::Policy(text) => {
+            client.put_text::<Applied>(&format!("{path}/policy"), text.into_bytes())?;
+        }
         Step::Note(note) => {
             client.put::<Applied>(&format!("{path}/note"), &Note { note })?;
         }

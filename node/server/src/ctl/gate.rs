@@ -97,6 +97,14 @@ pub fn run(args: Args) -> anyhow::Result<()> {
     });
     match gate.contact() {
         Ok(()) => {}
+        // A gate whose key is refused would stay offline for ever.
+        Err(why)
+            if why
+                .downcast_ref::<crate::http::problem::Problem>()
+                .is_some_and(|problem| matches!(problem.status, 401 | 403)) =>
+        {
+            return Err(why);
+        }
         Err(why) if gate.booth().has_kit() => eprintln!("offline, deciding by the kit: {why:#}"),
         Err(why) => return Err(why).context("a gate needs the cluster once, for its kit"),
     }

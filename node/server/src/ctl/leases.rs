@@ -16,7 +16,9 @@ use super::{Client, Shown, files};
 pub enum Leases {
     /// Lease seats to a point of sale and write their tickets to a file. Sell from one copy of it only.
     Take {
+        /// The event's number.
         event: u64,
+        /// The lease's file.
         file: PathBuf,
         /// The partner's number. The event's policy names it as a point of sale.
         #[arg(long)]
@@ -29,9 +31,13 @@ pub enum Leases {
         seats: Vec<String>,
     },
     /// Show the tickets that are left in a lease. Needs no node.
-    Left { file: PathBuf },
+    Left {
+        /// The lease's file.
+        file: PathBuf,
+    },
     /// Sell tickets of a lease and print their codes. Needs no node.
     Sell {
+        /// The lease's file.
         file: PathBuf,
         /// The tickets' numbers, as `left` shows them. The default is the next one.
         tickets: Vec<String>,
@@ -41,19 +47,25 @@ pub enum Leases {
     },
     /// Report what was sold.
     Report {
+        /// The lease's file.
         file: PathBuf,
         /// Stop selling and put the other seats back on sale.
         #[arg(long)]
         last: bool,
     },
     /// List the leases of an event.
-    List { event: u64 },
+    List {
+        /// The event's number.
+        event: u64,
+    },
     /// End an overdue lease without its report. Tickets that it sold and did not report stop working.
     End {
+        /// The event's number.
         event: u64,
+        /// The lease's id, as `list` shows it.
         lease: String,
         /// The number of unreported tickets, as `list` shows it.
-        #[arg(long, default_value_t = 0)]
+        #[arg(long)]
         accept_unreported: u32,
     },
 }
@@ -220,7 +232,7 @@ impl Lease {
         let json = json!({
             "lease_id": self.lease_id,
             "currency": self.currency,
-            "tax_is_added": self.tax_is_added.then_some(true),
+            "tax_is_added": self.tax_is_added,
             "left": self.left().count(),
             "tickets": places.map(shown).collect::<Value>(),
         });

@@ -15,9 +15,13 @@ use crate::http::views::EventList;
 #[derive(Subcommand, Debug)]
 pub enum Money {
     /// Show the balance of each account. Plus is a debit, minus a credit.
-    Balances { event: u64 },
+    Balances {
+        /// The event's number.
+        event: u64,
+    },
     /// List 1,000 postings.
     Postings {
+        /// The event's number.
         event: u64,
         /// Begin after the posting with this number.
         #[arg(long, default_value_t = 0)]
@@ -40,6 +44,7 @@ pub enum Money {
     },
     /// Record money that moved outside any order: a payout, a fee, a voucher.
     Book {
+        /// The event's number.
         event: u64,
         #[command(flatten)]
         transfer: BookTransfer,

@@ -20,12 +20,16 @@ pub enum Office {
     #[command(subcommand)]
     Returns(Returns),
     /// Show how many tickets have entered, and the conflicts of gates without a network.
-    Entries { event: u64 },
+    Entries {
+        /// The event's number.
+        event: u64,
+    },
     /// Webhooks and notices.
     #[command(subcommand)]
     Post(Post),
     /// List the unusual orders that nobody has looked at.
     Unusual {
+        /// The event's number.
         event: u64,
         /// First mark all up to this number as looked at.
         #[arg(long, value_name = "NUMBER")]
@@ -36,18 +40,33 @@ pub enum Office {
 #[derive(Subcommand, Debug)]
 pub enum Policy {
     /// Set the policy from a file like config/policies/theatre.toml. Orders keep the terms they were bought under.
-    Set { event: u64, file: PathBuf },
+    Set {
+        /// The event's number.
+        event: u64,
+        /// The policy, in TOML.
+        file: PathBuf,
+    },
     /// Print the policy in force.
-    Show { event: u64 },
+    Show {
+        /// The event's number.
+        event: u64,
+    },
 }
 
 #[derive(Subcommand, Debug)]
 pub enum Returns {
     /// Show what has come back and how far a cancellation has got, or one order with its tickets.
-    Show { event: u64, order: Option<String> },
+    Show {
+        /// The event's number.
+        event: u64,
+        /// The order's id.
+        order: Option<String>,
+    },
     /// Refund tickets of an order in full, whatever the policy says.
     TakeBack {
+        /// The event's number.
         event: u64,
+        /// The order's id.
         order: String,
         /// The tickets' places in the order, like 1,3. The default is all.
         #[arg(long, value_delimiter = ',')]
@@ -58,6 +77,7 @@ pub enum Returns {
     },
     /// Move the event. Buyers are told and may return their tickets in full; nothing is refunded unasked.
     Postpone {
+        /// The event's number.
         event: u64,
         /// The new start, like 2027-06-01T19:30+02:00.
         #[arg(long)]
@@ -68,6 +88,7 @@ pub enum Returns {
     },
     /// Cancel the event and refund every order. Nothing undoes this.
     CancelEvent {
+        /// The event's number.
         event: u64,
         /// The event's name, as a guard against a wrong number.
         #[arg(long)]
@@ -78,10 +99,15 @@ pub enum Returns {
 #[derive(Subcommand, Debug)]
 pub enum Post {
     /// Show how far each destination has got.
-    Show { event: u64 },
+    Show {
+        /// The event's number.
+        event: u64,
+    },
     /// Send letters again, under their old ids.
     Rewind {
+        /// The event's number.
         event: u64,
+        /// The destination's name.
         destination: String,
         /// The sequence number of the last letter that need not be sent again; 0 sends all.
         #[arg(long)]

@@ -58,7 +58,8 @@ fn is_for(carries: Carries, what: What) -> bool {
         (_, What::Posting) => false,
         (Carries::Orders, what) => !matches!(what, What::Addressed { .. } | What::Reminder),
         (Carries::Paper, what) => matches!(what, What::Addressed { paper: true, .. }),
-        (_, What::Returned { amount }) => amount > 0,
+        (Carries::Invoices, What::Returned { amount, credit }) => amount + credit > 0,
+        (_, What::Returned { amount, .. }) => amount > 0,
         (Carries::Invoices, what) => matches!(what, What::Addressed { invoice: true, .. }),
         (Carries::Mail | Carries::Sms, what) => {
             !matches!(what, What::Placed | What::PaymentChanged)
@@ -77,27 +78,30 @@ impl Draft {
         let news = sale
             .news(number)
             .filter(|news| is_for(carries, news.what))?;
-        let is_meant = |partner: Option<PartnerId>, contact: &Contact| {
-            (only.is_none() || only == partner)
+        let is_meant = |partner: PartnerId, contact: &Contact| {
+            only.is_none_or(|only| only == partner)
                 && address(carries, contact).is_none_or(|to| !to.is_empty())
         };
         let subject = match news.what {
             What::Posting => {
-                let order = sale.order(sale.books().posting(news.subject)?.order);
-                let posting = money::posting(sale.books(), news.subject)?;
-                is_meant(order.map(|order| order.partner), &Contact::default())
-                    .then_some(Subject::Posting(posting))?
+                let mut posting = money::posting(sale.books(), news.subject)?;
+                // A partner learns only of its own account.
+                let legs = posting["legs"].as_array_mut()?;
+                legs.retain(|leg| {
+                    only.is_none_or(|partner| leg["account"] == format!("partner:{}", partner.0))
+                });
+                (!legs.is_empty()).then_some(Subject::Posting(posting))?
             }
             What::Reminder => {
                 let (partner, contact) = sale.reminder(news.subject)?;
-                is_meant(Some(*partner), contact).then(|| Subject::Reminder(contact.clone()))?
+                is_meant(*partner, contact).then(|| Subject::Reminder(contact.clone()))?
             }
             what => {
                 let whole = WholeOrder::of(sale, sale.nth_order(news.subject)?)?;
                 let is_empty = matches!(what, What::Addressed { .. } | What::Reissued)
                     && matches!(carries, Carries::Mail | Carries::Sms | Carries::Paper)
                     && !whole.tickets.iter().any(|ticket| ticket.is_buyers);
-                (is_meant(Some(whole.order.partner), &whole.case.contact) && !is_empty)
+                (is_meant(whole.order.partner, &whole.case.contact) && !is_empty)
                     .then(|| Subject::Order(Box::new(whole)))?
             }
         };
@@ -136,8 +140,8 @@ impl Draft {
             ),
         };
         data["event_id"] = head.event_id.into();
-        if let What::Returned { amount } = self.news.what {
-            data["amount"] = amount.into();
+        if let What::Returned { amount, credit } = self.news.what {
+            (data["amount"], data["credit"]) = (amount.into(), credit.into());
         }
         let address = address(carries, contact).cloned().unwrap_or_default();
         if !address.is_empty() {
@@ -224,7 +228,7 @@ impl Draft {
                 }
             });
         match (self.news.what, head.fate) {
-            (What::Returned { amount }, _) => About::Refund {
+            (What::Returned { amount, .. }, _) => About::Refund {
                 amount: money::shown(amount, currency),
             },
             (

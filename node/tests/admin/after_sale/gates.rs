@@ -14,7 +14,7 @@ fn of_gates_at_all_nodes_one_opens_and_every_way_to_name_a_ticket_works() {
             let api = Api::new(vec![node.http_address.clone()], night.local.operator_key());
             at_once.wait();
             api.post::<Value>(
-                1,
+                night.event,
                 "gate/redeem",
                 &json!({ "gate": format!("g{}", node.id), "code": ticket.code }),
             )
@@ -48,7 +48,7 @@ fn of_gates_at_all_nodes_one_opens_and_every_way_to_name_a_ticket_works() {
     let bought = night.wait(night.shop.buy(4));
     let (order_id, key) = (bought.order_id, || night.shop.key());
     let band = pb::DescribeTicketRequest {
-        event_id: 1,
+        event_id: night.event,
         idempotency_key: key(),
         order_id: order_id.clone(),
         place: 2,
@@ -61,7 +61,7 @@ fn of_gates_at_all_nodes_one_opens_and_every_way_to_name_a_ticket_works() {
         band
     );
     let gift = pb::GiveTicketRequest {
-        event_id: 1,
+        event_id: night.event,
         idempotency_key: key(),
         order_id: order_id.clone(),
         place: 3,
@@ -94,10 +94,10 @@ fn a_gate_and_a_box_office_work_while_they_are_cut_off() {
         "sellers = { partner = 1, kind = \"point of sale\" }",
     );
     let early = night.wait(night.shop.buy(2)).tickets;
-    night.ctl("leases take 1 till.json --partner 1 --until 2099-01-01 --seats 9/1-5");
+    night.ctl("leases take EVENT till.json --partner 1 --until 2099-01-01 --seats 9/1-5");
     night.kill_leader();
     let gate = |night: &Night, codes: &[&str]| {
-        let output = night.run(2, "gate 1 --name south", &codes.join("\r\n\r\n"));
+        let output = night.run(2, "gate EVENT --name south", &codes.join("\r\n\r\n"));
         let lines = String::from_utf8(output.stdout).unwrap();
         output.status.success().then(|| {
             lines
@@ -107,6 +107,12 @@ fn a_gate_and_a_box_office_work_while_they_are_cut_off() {
         })
     };
     until("the gate has its kit", || gate(&night, &[]));
+    assert!(
+        !night
+            .run(2, "gate EVENT --name south --key wrong", "")
+            .status
+            .success()
+    );
     night.local.kill(2);
     let sold: Value =
         serde_json::from_slice(&night.run(2, "ctl --json leases sell till.json", "").stdout)
@@ -129,7 +135,7 @@ fn a_gate_and_a_box_office_work_while_they_are_cut_off() {
     until("the scans are uploaded", || {
         gate(&night, &codes[1..]).filter(|lines| *lines == [(false, false); 2])
     });
-    let report = night.ctl("entries 1");
+    let report = night.ctl("entries EVENT");
     let mut gates =
         ["earlier_gate", "gate"].map(|field| report["conflicts"][0][field].as_str().unwrap());
     gates.sort_unstable();
@@ -143,7 +149,7 @@ fn a_gate_and_a_box_office_work_while_they_are_cut_off() {
         .local
         .api()
         .post(
-            1,
+            night.event,
             "gate/redeem",
             &json!({ "gate": "north", "code": early[1].code }),
         )
@@ -155,7 +161,7 @@ fn a_gate_and_a_box_office_work_while_they_are_cut_off() {
         .local
         .api()
         .post(
-            1,
+            night.event,
             "gate/scans",
             &json!({ "clock_ms": clock_ms, "scans": scans }),
         )
@@ -172,7 +178,7 @@ fn a_gate_and_a_box_office_work_while_they_are_cut_off() {
         night.ctl("leases report till.json")["leases"][0]["reported_sold"],
         2
     );
-    assert_eq!(night.ctl("entries 1")["tickets"], 2 + 2 + 1);
+    assert_eq!(night.ctl("entries EVENT")["tickets"], 2 + 2 + 1);
     assert!(
         !night
             .run(0, "ctl leases sell till.json", "")

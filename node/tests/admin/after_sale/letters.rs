@@ -85,13 +85,13 @@ fn every_letter_arrives_whatever_its_receiver_does() {
         night,
         after_sale_service_client::AfterSaleServiceClient.ask_reminder,
         pb::AskReminderRequest {
-            event_id: 1,
+            event_id: night.event,
             contact: contact.clone()
         }
     );
     let bought = night.wait(night.shop.buy(2));
     let describe = pb::DescribeOrderRequest {
-        event_id: 1,
+        event_id: night.event,
         idempotency_key: night.shop.key(),
         order_id: bought.order_id.clone(),
         contact,
@@ -103,7 +103,7 @@ fn every_letter_arrives_whatever_its_receiver_does() {
         describe
     );
     night.wait(night.shop.give_back(&bought.order_id, &[1]));
-    night.ctl("returns postpone 1 --to 2099-06-01T19:30Z --answer-until 2099-02-01");
+    night.ctl("returns postpone EVENT --to 2099-06-01T19:30Z --answer-until 2099-02-01");
     for (name, words) in [
         (
             "mail",
@@ -126,7 +126,7 @@ fn every_letter_arrives_whatever_its_receiver_does() {
                 .then_some(())
         });
     }
-    let orders = |night: &Night| night.ctl("post show 1")["destinations"][0].take();
+    let orders = |night: &Night| night.ctl("post show EVENT")["destinations"][0].take();
     until("the slow receiver is listed", || {
         orders(&night)["last_trouble"]
             .as_str()
@@ -173,7 +173,7 @@ fn every_letter_arrives_whatever_its_receiver_does() {
         "a loss shows as a broken chain"
     );
     let case = pb::GetCaseRequest {
-        event_id: 1,
+        event_id: night.event,
         order_id: bought.order_id,
     };
     let tracked = until("the parcel is tracked", || {
@@ -194,7 +194,7 @@ fn every_letter_arrives_whatever_its_receiver_does() {
         1
     );
     through(&night, 200);
-    night.ctl("post rewind 1 orders --through 0");
+    night.ctl("post rewind EVENT orders --through 0");
     assert_eq!(through(&night, 200)["set_aside"], serde_json::json!([]));
     let again = received();
     assert_eq!((&again[..3], again.len()), (&first[..], 4));

@@ -14,21 +14,27 @@ fn every_cent_ends_where_it_belongs() {
         .as_str()
         .unwrap()
         .to_owned();
-    let closed = night.ctl(&format!("money settle 1 --until {until_closed}"));
+    let closed = night.ctl(&format!("money settle EVENT --until {until_closed}"));
     assert_eq!(
         (&closed["parties"][0]["owed"], &closed["parties"][1]["owed"]),
         (&45_000.into(), &5_000.into()),
         "{closed}"
     );
 
-    let payment = |order: &[u8]| format!("1-{}", uuid::Uuid::from_slice(order).unwrap().simple());
+    let payment = |order: &[u8]| {
+        format!(
+            "{}-{}",
+            night.event,
+            uuid::Uuid::from_slice(order).unwrap().simple()
+        )
+    };
     let is_at = |night: &Night, number, reason| {
         until(reason, || {
             let exit = serde_json::json!({ "gate": "north", "number": number, "exit": true });
             (night
                 .local
                 .api()
-                .post::<Value>(1, "gate/redeem", &exit)
+                .post::<Value>(night.event, "gate/redeem", &exit)
                 .unwrap()["reason"]
                 == reason)
                 .then_some(())
@@ -44,7 +50,7 @@ fn every_cent_ends_where_it_belongs() {
     }
 
     let offer = pb::OfferTicketRequest {
-        event_id: 1,
+        event_id: night.event,
         idempotency_key: night.shop.key(),
         order_id: resold.clone(),
         place: 2,
@@ -57,7 +63,7 @@ fn every_cent_ends_where_it_belongs() {
     );
     assert_eq!(night.wait(night.shop.tickets(&resold))[1].code, "");
     let all = pb::ListOffersRequest {
-        event_id: 1,
+        event_id: night.event,
         from: String::new(),
     };
     let pb::Offer { ticket, price, .. } = rpc!(
@@ -86,7 +92,7 @@ fn every_cent_ends_where_it_belongs() {
     night
         .local
         .api()
-        .set_prices(1, &PRICES.replace("50", "70"))
+        .set_prices(night.event, &PRICES.replace("50", "70"))
         .unwrap();
     let deal = night.wait(night.shop.exchange(&moved, &[2], free));
     night.kill_leader();
@@ -95,7 +101,7 @@ fn every_cent_ends_where_it_belongs() {
     assert_eq!(night.wait(night.shop.tickets(&moved)).len(), 1);
     let at_rest = |night: &Night| {
         until("all is refunded", || {
-            Some(night.ctl("returns show 1"))
+            Some(night.ctl("returns show EVENT"))
                 .filter(|told| told["orders_to_go"] == 0 && told["refunds_under_way"] == 0)
         });
         std::fs::write(
@@ -103,7 +109,7 @@ fn every_cent_ends_where_it_belongs() {
             night.provider.statement_file().unwrap(),
         )
         .unwrap();
-        let summary = night.ctl("money reconcile 1 statement.csv");
+        let summary = night.ctl("money reconcile EVENT statement.csv");
         assert_eq!(summary["matched"], summary["rows"], "{summary}");
         night
             .provider
@@ -117,20 +123,20 @@ fn every_cent_ends_where_it_belongs() {
 
     assert!(
         !night
-            .run(0, "ctl returns cancel-event 1 --name Tosca", "")
+            .run(0, "ctl returns cancel-event EVENT --name Tosca", "")
             .status
             .success()
     );
-    night.ctl("returns cancel-event 1 --name aida");
+    night.ctl("returns cancel-event EVENT --name aida");
     night.kill_leader();
     assert_eq!(at_rest(&night), 0);
     let fees = serde_json::json!([
         { "account": "provider:sandbox", "currency": "EUR", "amount": -4_000 },
         { "account": "provider_cost", "currency": "EUR", "amount": 4_000 },
     ]);
-    assert_eq!(night.ctl("money balances 1")["balances"], fees);
+    assert_eq!(night.ctl("money balances EVENT")["balances"], fees);
     assert_eq!(
-        night.ctl(&format!("money settle 1 --until {until_closed}")),
+        night.ctl(&format!("money settle EVENT --until {until_closed}")),
         closed
     );
 }

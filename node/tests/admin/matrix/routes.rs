@@ -13,7 +13,7 @@ use crate::ask::Asked;
 pub const ENDS_TOKENS: &str = "POST /v1/pass-keys";
 
 const SEAT: &str = r#"{"seats": [{"section": 0, "seat": 3}]}"#;
-const LEASE: &str = r#"{"partner_id": 1, "until": "2099-01-01", "seats": ["Stalls/A"]}"#;
+const LEASE: &str = r#"{"partner_id": 1, "until": "2099-01-01", "seats": ["0:1-2"]}"#;
 const SCANNER: &str = r#"{"role": "scanner", "organiser": "Opera"}"#;
 
 struct Route {

@@ -70,11 +70,20 @@ impl Sale {
                 return self.check_resale(*ticket, *price, order, owner);
             }
             Deal::Move { old, places, seats } => {
-                let old = self.check_given(*old, places, owner.partner, at_ms)?;
+                let mut old = self.check_given(*old, places, owner.partner, at_ms)?;
+                old.tickets.sort_by_cached_key(|ticket| {
+                    places
+                        .iter()
+                        .position(|place| *place == ticket.number.place)
+                });
                 return self.check_move(old, seats, owner);
             }
             Deal::Voucher { key } => {
-                let left = self.voucher(*key).filter(|left| *left > 0);
+                let left = self
+                    .voucher(*key)
+                    .zip(self.price_list())
+                    .map(|(left, (_, known))| known.list.chargeable(left));
+                let left = left.filter(|left| *left > 0);
                 let credit = left.ok_or(Rejection::UnknownVoucher)?.min(total);
                 (credit, Given::Voucher { key: *key, credit })
             }
@@ -118,7 +127,7 @@ impl Sale {
     /// Buyer and channel end with as many places as before, so no pass, limit or quota is asked.
     fn check_move(
         &mut self,
-        old: Leaving,
+        mut old: Leaving,
         seats: &[SeatRun],
         owner: Hold,
     ) -> Result<Agreed, Rejection> {
@@ -138,6 +147,11 @@ impl Sale {
         let exactly = self.exactly(&places);
         let picked = self.floor.pick(&exactly.ask(&owner), &Closed::default())?;
         self.floor.give_up(picked);
+        // The first ticket that was named gets the first place that was named.
+        let asked = SeatRuns::from_slice(seats);
+        let mut pairs: Vec<_> = self.places_of(&asked).zip(old.tickets).collect();
+        pairs.sort_by_key(|(place, _)| *place);
+        old.tickets = pairs.into_iter().map(|(_, ticket)| ticket).collect();
         let kinds = old.tickets.iter().map(|ticket| self.bearer(ticket).kind);
         let price = self.list_price(&places, kinds, Some(owner.channel))?;
         let total = price.as_ref().map_or(0, |price| price.total);

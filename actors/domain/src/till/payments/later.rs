@@ -11,6 +11,8 @@ use crate::rejection::Rejection;
 pub struct Later {
     pub parts: Vec<Refund>,
     pub dispute: Option<Dispute>,
+    /// A lost dispute has replaced the refunds below this number that were not done. News that one went through still counts.
+    pub replaced: u16,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -36,7 +38,7 @@ pub enum DisputeStage {
     Lost,
 }
 
-stored!(Later: parts dispute);
+stored!(Later: parts dispute replaced);
 stored!(Refund: number amount is_done);
 stored!(Dispute: stage amount fee);
 stored!(DisputeStage: 1 Open, 2 Won, 3 Lost);
@@ -46,15 +48,39 @@ impl Charge {
         self.later.as_ref().map_or(&[], |later| &later.parts)
     }
 
-    /// Returns the refunds that are done or owed. A lost dispute has given the buyer the money, so none is owed after it.
+    /// Returns the refunds that are done or owed.
     pub fn refunds(&self) -> impl Iterator<Item = Refund> {
         let whole = matches!(self.lot, Lot::Owed | Lot::Refunded).then_some(Refund {
             number: self.failed,
             amount: self.money.amount,
             is_done: self.lot == Lot::Refunded,
         });
-        let all = self.parts().iter().copied().chain(whole);
-        all.filter(|refund| refund.is_done || !self.is_lost())
+        let all = self
+            .parts()
+            .iter()
+            .copied()
+            .chain(whole.filter(|_| !self.is_lost()));
+        all.filter(|refund| !self.is_replaced(refund))
+    }
+
+    fn is_replaced(&self, refund: &Refund) -> bool {
+        !refund.is_done
+            && self
+                .later
+                .as_ref()
+                .is_some_and(|later| refund.number < later.replaced)
+    }
+
+    /// Replaces all that is owed by one refund of so much, or of what a lost dispute has left if that is less.
+    fn owe_instead(&mut self, amount: i64) {
+        let taken = self.dispute().map_or(0, |dispute| dispute.amount);
+        let left = self
+            .money
+            .amount
+            .saturating_sub(taken)
+            .saturating_sub(self.refunded());
+        self.later.get_or_insert_default().replaced = self.failed;
+        self.owe_part(amount.min(left));
     }
 
     pub fn refunded(&self) -> i64 {
@@ -185,8 +211,9 @@ impl Payments {
         let (place, charge) = self.charge(order, name)?;
         let part = charge.parts().iter().find(|part| part.number == number);
         let was_done = match (charge.lot, part) {
+            (_, Some(part)) if charge.is_replaced(part) && !is_done => return Ok(false),
             (_, Some(part)) => part.is_done,
-            (Lot::Owed | Lot::Refunded, None) if charge.failed == number => {
+            (Lot::Owed | Lot::Refunded, None) if charge.failed == number && !charge.is_lost() => {
                 charge.lot == Lot::Refunded
             }
             _ => return Ok(false),
@@ -202,13 +229,39 @@ impl Payments {
                 None => charge.lot = if is_done { Lot::Refunded } else { Lot::Owed },
             }
             charge.failed = charge.failed.saturating_add((!is_done).into());
+            let lost = charge.dispute().filter(|_| charge.is_lost());
+            if lost.is_some_and(|lost| {
+                sum([lost.amount, charge.refunded(), charge.owed()]) > charge.money.amount
+            }) && charge.owed() > 0
+            {
+                charge.owe_instead(charge.owed());
+            }
         });
         Ok(true)
     }
 
-    pub(crate) fn record_dispute(&mut self, order: OrderId, place: usize, dispute: Dispute) {
+    /// Keeps how a dispute stands. `funded` is the part of the charge that pays for tickets, which a loss ends.
+    pub(crate) fn record_dispute(
+        &mut self,
+        order: OrderId,
+        place: usize,
+        dispute: Dispute,
+        funded: i64,
+    ) {
         self.set_charge(order, place, |charge| {
-            charge.later.get_or_insert_default().dispute = Some(dispute);
+            let (parts, owed) = (charge.refunds().collect(), charge.owed());
+            let later = charge.later.get_or_insert_default();
+            later.dispute = Some(dispute);
+            if dispute.stage == DisputeStage::Lost {
+                later.parts = parts;
+                charge.failed = charge.failed.saturating_add(1);
+                let claim = if charge.lot == Lot::Unmatched {
+                    charge.money.amount
+                } else {
+                    owed.saturating_add(funded)
+                };
+                charge.owe_instead(claim.saturating_sub(dispute.amount));
+            }
         });
     }
 

@@ -36,6 +36,7 @@ pub struct EventFile {
     /// What best seats are close to, if it is not the plan's stage.
     pub stage: Option<String>,
     pub prices: Option<PathBuf>,
+    pub policy: Option<PathBuf>,
     pub note: Option<String>,
     #[serde(default)]
     pub rules: SomeRules,
@@ -87,6 +88,8 @@ pub struct Wanted {
     pub places: u32,
     pub map: SeatMap,
     pub prices: Option<Prices>,
+    /// Its text. Only the cluster can check it, because it names partners and destinations.
+    pub policy: Option<String>,
 }
 
 pub struct Prices {
@@ -108,6 +111,10 @@ pub fn read(file: &Path) -> anyhow::Result<Wanted> {
     };
     let read = plan::read(&plans::read(&plan)?, &options);
     let read = read.map_err(|fault| anyhow!("{}: {fault}", plan.display()))?;
+    let policy = said
+        .policy
+        .as_ref()
+        .map(|file| read_policy(&folder.join(file)));
     let prices = said.prices.as_ref();
     let prices = prices.map(|prices| read_prices(&folder.join(prices), &read.seat_map));
     let places = read.report.seats + read.report.standing;
@@ -127,6 +134,7 @@ pub fn read(file: &Path) -> anyhow::Result<Wanted> {
         places,
         map: read.seat_map,
         prices: prices.transpose()?,
+        policy: policy.transpose()?,
         plan,
         said,
     })
@@ -179,6 +187,15 @@ fn read_prices(file: &Path, map: &SeatMap) -> anyhow::Result<Prices> {
     });
     let list = list.map_err(|problem| anyhow!("{}: {}", file.display(), problem.detail))?;
     Ok(Prices { text, list })
+}
+
+fn read_policy(file: &Path) -> anyhow::Result<String> {
+    let read = || {
+        anyhow::Ok(String::from_utf8(
+            plan::encoding::utf8(&std::fs::read(file)?).into_owned(),
+        )?)
+    };
+    read().with_context(|| file.display().to_string())
 }
 
 fn text(file: &Path) -> anyhow::Result<String> {

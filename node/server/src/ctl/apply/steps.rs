@@ -32,6 +32,7 @@ pub enum Step {
         /// Amounts that change, in words.
         changes: Vec<String>,
     },
+    Policy(String),
     Note(String),
     Arm(ArmQueue),
     Move(MoveQueue),
@@ -85,6 +86,7 @@ impl fmt::Display for Step {
                     more => write!(f, " and {more} more"),
                 }
             }
+            Step::Policy(_) => write!(f, "set the policy for orders from now on"),
             Step::Note(note) if note.is_empty() => write!(f, "take the box office's note away"),
             Step::Note(_) => write!(f, "leave the note for the box office"),
             Step::Arm(queue) => {
@@ -140,6 +142,7 @@ pub fn all(wanted: &Wanted) -> anyhow::Result<Plan> {
         text: prices.text.clone(),
         changes: Vec::new(),
     }));
+    steps.extend(wanted.policy.clone().map(Step::Policy));
     steps.extend(said.note.clone().map(Step::Note));
     steps.extend(said.queue.as_ref().map(armed).transpose()?);
     steps.extend(said.open.then_some(Step::Open));
@@ -199,6 +202,10 @@ pub fn differences(client: &Client, wanted: &Wanted, event: &EventSummary) -> an
         let path = format!("/v1/events/{id}/prices");
         let known: Option<views::Prices> = client.get_unless("NO_PRICES", &path)?;
         steps.extend(other_prices(prices, known.as_ref()));
+    }
+    if let Some(text) = &wanted.policy {
+        let known: serde_json::Value = client.get(&format!("/v1/events/{id}/policy"))?;
+        steps.extend((known["source"] != **text).then(|| Step::Policy(text.clone())));
     }
     let note = said.note.clone().filter(|note| *note != event.note);
     steps.extend(note.map(Step::Note));

@@ -243,7 +243,7 @@ pub enum Seats {
 
 /// `Stalls/A/5`, `2:15` or `2:15-29`.
 fn seats(text: &str) -> Result<Seats, String> {
-    match (span(text), text.contains('/')) {
+    match (Span::read(text), text.contains('/')) {
         (Ok(span), _) => Ok(Seats::Numbered(span)),
         (Err(_), true) => Ok(Seats::Named(text.into())),
         (Err(why), false) => Err(why),
@@ -258,22 +258,6 @@ fn limit(text: &str) -> Result<u32, String> {
             .parse()
             .map_err(|_| format!("{text:?} is neither a number nor none")),
     }
-}
-
-/// `2:15` or `2:15-29`.
-fn span(text: &str) -> Result<Span, String> {
-    let wrong = || format!("{text:?} is not SECTION/ROW/SEAT, SECTION:SEAT or SECTION:FIRST-LAST");
-    let (section, seats) = text.split_once(':').ok_or_else(wrong)?;
-    let (first, last) = seats.split_once('-').unwrap_or((seats, seats));
-    let section = section.parse().map_err(|_| wrong())?;
-    let first: u32 = first.parse().map_err(|_| wrong())?;
-    let last: u32 = last.parse().map_err(|_| wrong())?;
-    let count = last.checked_sub(first).ok_or_else(wrong)?;
-    Ok(Span {
-        section,
-        seat: first,
-        count: count.saturating_add(1),
-    })
 }
 
 /// `stalls:6500:4000:12000:500`.

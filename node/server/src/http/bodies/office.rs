@@ -103,7 +103,13 @@ impl TakeLease {
             ));
         }
         let seats = self.seats.iter().map(|name| {
-            let named = plan::names::numbered(map, name)
+            let by_number = super::Span::read(name).map(|span| plan::names::Numbered {
+                section: span.section,
+                first: span.seat,
+                count: span.count,
+            });
+            let named = by_number
+                .or_else(|_| plan::names::numbered(map, name))
                 .map_err(|fault| Problem::bad_request(format!("seats: {fault}")))?;
             let count = u16::try_from(named.count).unwrap_or(u16::MAX);
             Ok(SeatRun {

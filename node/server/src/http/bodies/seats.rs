@@ -113,6 +113,23 @@ impl SeatList {
 }
 
 impl Span {
+    /// Reads `2:15` or `2:15-18`.
+    pub fn read(text: &str) -> Result<Span, String> {
+        let wrong =
+            || format!("{text:?} is not SECTION/ROW/SEAT, SECTION:SEAT or SECTION:FIRST-LAST");
+        let (section, seats) = text.split_once(':').ok_or_else(wrong)?;
+        let (first, last) = seats.split_once('-').unwrap_or((seats, seats));
+        let section = section.parse().map_err(|_| wrong())?;
+        let first: u32 = first.parse().map_err(|_| wrong())?;
+        let last: u32 = last.parse().map_err(|_| wrong())?;
+        let count = last.checked_sub(first).ok_or_else(wrong)?;
+        Ok(Span {
+            section,
+            seat: first,
+            count: count.saturating_add(1),
+        })
+    }
+
     /// The number behind its last.
     fn end(&self) -> Option<u32> {
         self.seat.checked_add(self.count)

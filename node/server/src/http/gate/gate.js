@@ -14,7 +14,7 @@ let turn = Promise.resolve();
 
 /** @param {string} path @param {object} [body] */
 async function call(path, body) {
-  const response = await fetch(`/v1/events/${setting("event")}${path}`, {
+  const response = await fetch(`/v1/events${path}`, {
     method: body ? "POST" : "GET",
     headers: { authorization: `Bearer ${setting("key")}` },
     body: body && JSON.stringify(body),
@@ -43,7 +43,8 @@ async function redeem(by, text) {
   unanswered.set(subject, id);
   show("", "Checking…");
   try {
-    const verdict = await call("/gate/redeem", { gate: setting("gate"), [by]: text, exit, scan_id: id });
+    const scan = { gate: setting("gate"), [by]: text, exit, scan_id: id };
+    const verdict = await call(`/${setting("event")}/gate/redeem`, scan);
     unanswered.delete(subject);
     const ticket = [verdict.holder, verdict.ticket_type, verdict.place].filter(Boolean).join(" · ");
     counts[verdict.passes ? "passed" : "refused"] += 1;
@@ -78,12 +79,34 @@ async function watchCamera() {
   }
 }
 
+/** Offers the key's events, the one nearest in time first. */
+async function listEvents() {
+  try {
+    /** @type {{event_id: number, name: string, starts_at?: string}[]} */
+    const events = (await call("")).events;
+    const start = (/** @type {{starts_at?: string}} */ event) => new Date(event.starts_at ?? 0);
+    events.sort((a, b) => Math.abs(+start(a) - Date.now()) - Math.abs(+start(b) - Date.now()));
+    const options = events.map((event) => {
+      const when = start(event).toLocaleString([], { dateStyle: "medium", timeStyle: "short" });
+      const id = String(event.event_id);
+      const wasChosen = id === sessionStorage.getItem("gate-event");
+      return new Option(event.starts_at ? `${event.name}, ${when}` : event.name, id, false, wasChosen);
+    });
+    element("event").replaceChildren(...options);
+    element("problem").textContent = options.length ? "" : "This key has no events.";
+  } catch (error) {
+    element("problem").textContent = /** @type {Error} */ (error).message;
+  }
+}
+
 for (const id of SETTINGS) element(id).value = sessionStorage.getItem(`gate-${id}`) ?? "";
+element("key").addEventListener("change", listEvents);
+if (setting("key")) listEvents();
 
 element("setup").addEventListener("submit", async (submitted) => {
   submitted.preventDefault();
   try {
-    element("title").textContent = `${(await call("")).name} · ${setting("gate")}`;
+    element("title").textContent = `${(await call(`/${setting("event")}`)).name} · ${setting("gate")}`;
   } catch (error) {
     element("problem").textContent = /** @type {Error} */ (error).message;
     return;

@@ -55,7 +55,7 @@ impl OfficeMetrics {
         let help = "Tickets of the sales this node leads, by what became of them after their sale.";
         let tickets = gauges(registry, "onsale_office_tickets", help, &["state"])?;
         let help = "Matters that wait for a person, in the sales this node leads.";
-        let waiting = gauges(registry, "onsale_office_waiting", help, &["kind"])?;
+        let waiting = gauges(registry, "onsale_office_waiting", help, &["reason"])?;
         Ok(OfficeMetrics {
             tickets: ["entered", "returned", "exchanged", "resold"]
                 .map(|state| tickets.with_label_values(&[state])),

@@ -103,7 +103,7 @@ impl Admin {
         } else if phase == "open" || phase == "paused" {
             "it is on sale: end that first, with `onsale ctl events close`"
         } else if holds == 0 {
-            "money of buyers is at a payment provider: `onsale ctl payments list` shows it"
+            "money of buyers is at a payment provider: `onsale ctl payments list` shows it; or on vouchers: `onsale ctl money balances`"
         } else {
             "people hold seats: try again when they have paid or let go"
         };

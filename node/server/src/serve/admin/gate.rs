@@ -78,6 +78,10 @@ impl Admin {
                 Ok(claim) => claim,
                 Err(fault) => return Ok(fault.into()),
             };
+        // The log checks generations, but not to which ticket a medium or a name leads.
+        if matches!(claim, Claim::Medium(_) | Claim::Name(_)) {
+            replica = self.proved(event_id).await?;
+        }
         // JavaScript's numbers hold 53 bits.
         let scan_id = ask.scan_id.unwrap_or(key.0 as u64 & ((1 << 53) - 1));
         let passage = Passage {

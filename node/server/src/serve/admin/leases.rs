@@ -7,7 +7,7 @@ use domain::office::LeaseStage;
 use serde_json::{Value, json};
 
 use super::Admin;
-use crate::http::api::Answer;
+use crate::http::api::{Answer, Refusal};
 use crate::http::bodies::TakeLease;
 use crate::http::problem::Problem;
 use crate::http::{timestamp, views};
@@ -42,7 +42,11 @@ impl Admin {
             key,
             lease.into(),
         )
-        .await?;
+        .await
+        .map_err(|refusal| match refusal {
+            Refusal::Problem(problem) => super::seats::with_name(problem, &venue.map).into(),
+            elsewhere => elsewhere,
+        })?;
         // The seats are leased by now, so the caller has to come again under the same key.
         let unknown = |_| Problem::unknown_outcome().with("idempotency_key", views::id_text(key.0));
         let whole = self.whole_order(event_id, order).await.map_err(unknown)?;

@@ -151,7 +151,7 @@ pub(super) fn places(map: &SeatMap, runs: &[SeatRun]) -> Vec<views::Place> {
 }
 
 /// A refusal that counts a seat from 0 says what is printed on it, too.
-fn with_name(problem: Problem, map: &SeatMap) -> Problem {
+pub(super) fn with_name(problem: Problem, map: &SeatMap) -> Problem {
     let number = |name: &str| problem.in_the_way.get(name)?.parse::<u32>().ok();
     let (Some(section), Some(first)) = (number("section"), number("seat")) else {
         return problem;

@@ -94,6 +94,7 @@ impl Admin {
             number: u16::try_from(stray.failed_refunds).unwrap_or(u16::MAX),
             money: Money::new(&stray.currency, stray.amount),
             is_part: false,
+            parts: 0,
         };
         let Some(told) = self.outside.settle(SaleId(event_id), &refund).await else {
             let why = format!("the payment provider {:?} does not answer", id.provider);

@@ -1,0 +1,151 @@
+//! The report's text, its JSON and its claims.
+
+use super::*;
+
+fn earned(category: &str, channel: u16, price: i64) -> Earned {
+    Earned {
+        category: category.into(),
+        ticket_type: "adult".into(),
+        channel,
+        tickets: 1_200,
+        amount: 1_200 * price,
+    }
+}
+
+fn report() -> Report {
+    Report {
+        figures: Figures {
+            seats_total: 20_000,
+            seats_sold: 20_000,
+            replicas_agree: true,
+            holds_expired: 712,
+            split_groups: 9,
+            orphan_seats: 14,
+            hold_p50_ms: 2.34,
+            hold_p99_ms: 9.9,
+            sold_per_s: 760.2,
+            failover_gap_ms: 2140.4,
+            duration_s: 26.3,
+            visitors: 100_000,
+            admitted: 11_200,
+            utilisation: 0.8123,
+            paid_orders: 7_544,
+            revenue_minor: 123_456_750,
+            currency: "EUR".into(),
+            tickets_issued: 20_000,
+            late_payments: 41,
+            auto_refunds: 3,
+            seed: 7,
+            ..Figures::default()
+        },
+        venue: "The Bowl".to_owned(),
+        parties: 9100,
+        orders: 7544,
+        hold_max_ms: 2201.0,
+        holds: 8900,
+        released: 450,
+        went_home: 31,
+        latecomers: 144,
+        refusals: BTreeMap::from([(17, 100), (13, 1300), (18, 2)]),
+        pressed_twice: 301,
+        retries: 88,
+        unknown: 40,
+        kills: 1,
+        nodes: 3,
+        no_shows: 1_100,
+        earned: vec![earned("Stalls", 1, 9_500), earned("Stalls", 2, 4_750)],
+        admissions: Admissions {
+            visitors: 100_000,
+            listed: 100_000,
+            admitted: 11_200,
+            is_proved: true,
+            ..Admissions::default()
+        },
+        findings: Findings {
+            replicas: 3,
+            replicas_agree: true,
+            applied_index: 12_345,
+            digest: 0xabcdef,
+            ..Findings::default()
+        },
+        ..Report::default()
+    }
+}
+
+#[test]
+fn the_report_reads_like_a_box_office() {
+    let text = "
+  S O L D   O U T    The Bowl
+
+    seats                     20,000 of 20,000 sold in 26.3 s, 760 a second
+    waiting room              100,000 came, 11,200 were let in, 1,100 of them never used their pass
+    of the pace allowed       81 % was used
+    orders                    7,400 of parties, 144 of latecomers, who take the last single places
+    parties                   9,100 served; 450 let go of their seats, 712 never paid, 31 found nothing
+    holds                     8,900 placed
+    refusals                  1,402: 1,300 somebody was quicker, 100 too few side by side, 2 nothing of the kind left
+    groups seated apart       9, each had agreed to it
+    orphan seats              14 single seats were left between parties
+    a hold took               p50 2.3 ms, p99 9.9 ms, the longest 2,201 ms
+    nodes killed              1; the longest silence between two acknowledged writes was 2,140 ms
+    calls repeated            88 after trouble, 40 of unknown outcome
+    impatient buyers          301 pressed the button twice, and were told the same twice
+
+  The night earned 1,234,567.50 EUR with 7,544 orders, fees included
+
+    tickets issued            20,000; 41 payments came late, 3 of them were refunded
+    Stalls                    channel 1: 1,200 tickets, 114,000.00; channel 2: 1,200 tickets, 57,000.00
+    afterwards                0 tickets were returned, 0 exchanged
+    at two gates at once      0 entered; 0 second showings and dead codes were refused
+
+  Audit of 3 replicas against what buyers were told
+
+    oversold                  0
+    acknowledged orders lost  0
+    replicas                  agree at index 12,345, digest 0000000000abcdef
+    books out of balance by   0.00 EUR
+    paid without a ticket     0
+    tickets without payment   0
+    wrong entries             0
+    statement differs         0 times; of 0 faults planted in a copy, 0 were overlooked
+    joins lost                0
+    passes spent twice        0
+    let in out of sequence    0, by the published evidence, computed anew
+";
+    assert_eq!(report().text(), text);
+    assert_eq!(report().broken_claims(), Vec::<String>::new());
+}
+
+#[test]
+fn every_claim_can_break() {
+    let mut broken = report();
+    broken.figures.seats_sold -= 1;
+    broken.figures.oversold = 1;
+    broken.figures.lost_orders = 2;
+    broken.findings.replicas = 2;
+    broken.told_differently = 1;
+    broken.figures.ledger_imbalance = 1;
+    broken.figures.join_lost = 1;
+    broken.figures.passes_spent_twice = 1;
+    broken.admissions.is_proved = false;
+    broken.figures.paid_without_ticket = 1;
+    broken.figures.ticket_without_payment = 1;
+    assert_eq!(broken.broken_claims().len(), 11);
+    assert!(broken.text().contains("NOT SOLD OUT"));
+}
+
+#[test]
+fn the_json_has_the_keys_that_are_asked_for() {
+    let json: serde_json::Value = serde_json::from_str(&report().json()).unwrap();
+    for key in "seats_total seats_sold oversold lost_orders replicas_agree holds_expired \
+                    split_groups orphan_seats hold_p50_ms hold_p99_ms sold_per_s \
+                    failover_gap_ms duration_s visitors admitted admitted_in_sequence \
+                    passes_spent_twice join_lost utilisation paid_orders revenue_minor \
+                    currency ledger_imbalance tickets_issued late_payments auto_refunds \
+                    paid_without_ticket ticket_without_payment entered refused_entries \
+                    returned_tickets exchanged recon_mismatches"
+        .split_whitespace()
+    {
+        assert!(!json[key].is_null(), "{key}");
+    }
+}
