@@ -139,7 +139,7 @@ fn advice(obstacle: Obstacle, entry: &Entry, before: &[Scan], now_ms: u64) -> St
     };
     let last = before.iter().rfind(|scan| scan.is_entry());
     let entered = last.map_or_else(String::new, |last| {
-        format!("entered at {} {} ago", last.gate, span(last.at_ms))
+        format!("entered at {}, {} ago", last.gate, span(last.at_ms))
     });
     match obstacle {
         Obstacle::Door { way } => format!("go to {}", entry.ways[way].doors.join(" or ")),

@@ -2,6 +2,8 @@
 
 /** A code that stays in the camera's view counts once until it has been gone for this long. */
 const SAME_CODE_MS = 3000;
+/** Green ends after this, or it would greet the next visitor whose code was never read. */
+const GREEN_MS = 3000;
 
 const element = (/** @type {string} */ id) => /** @type {HTMLInputElement} */ (document.getElementById(id));
 const setting = (/** @type {string} */ id) => element(id).value.trim();
@@ -10,6 +12,7 @@ const SETTINGS = ["key", "event", "gate"];
 const counts = { passed: 0, refused: 0 };
 /** The ids of scans without an answer. The same ticket is asked again under its id, so it is not "already redeemed". */
 const unanswered = new Map();
+let fading = 0;
 let turn = Promise.resolve();
 
 /** @param {string} path @param {object} [body] */
@@ -27,6 +30,8 @@ async function call(path, body) {
 
 /** @param {string} colour @param {string} word */
 function show(colour, word, advice = "", ticket = "") {
+  clearTimeout(fading);
+  if (colour === "yes") fading = setTimeout(() => show("", "Ready", "Last passed:", ticket), GREEN_MS);
   element("verdict").className = colour;
   element("word").textContent = word;
   element("advice").textContent = advice;
