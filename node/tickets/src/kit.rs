@@ -25,7 +25,7 @@ pub struct Kit {
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Listed {
-    /// As `TicketId` writes it.
+    /// The id in the text form of `TicketId`.
     pub id: String,
     #[serde(rename = "type")]
     pub kind: String,

@@ -108,7 +108,7 @@ impl Sale {
         self.done(0, seats)
     }
 
-    /// As `sell`, but the caller posts its money.
+    /// Works like `sell`, but the caller posts its money.
     #[inline]
     pub(super) fn place_order(
         &mut self,

@@ -57,7 +57,7 @@ impl List {
         price
     }
 
-    /// As `price_rest`, but each ticket that stays keeps its price, and an order without fees gets none.
+    /// Works like `price_rest`, but each ticket that stays keeps its price, and an order without fees gets none.
     pub(crate) fn price_kept(
         &self,
         price: &Price,

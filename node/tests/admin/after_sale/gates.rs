@@ -144,7 +144,7 @@ fn a_gate_and_a_box_office_work_while_they_are_cut_off() {
         (&json!(3), ["north", "south"], &Value::Null)
     );
 
-    // By its own clock, which is two minutes behind, this scanner saw the ticket first.
+    // This scanner saw the ticket first by its own clock, which is two minutes behind.
     let first: Value = night
         .local
         .api()

@@ -27,7 +27,7 @@ pub struct Doors {
     pub returned_tickets: u64,
     pub exchanged: u64,
     pub recon_mismatches: u64,
-    /// Of the faults that were planted in a copy of the statement, those that were not found under their name.
+    /// The number of faults planted in a copy of the statement.
     pub recon_planted: u64,
     pub recon_overlooked: u64,
 }

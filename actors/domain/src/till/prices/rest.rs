@@ -89,7 +89,7 @@ impl Prices {
         self.forfeits.clone()
     }
 
-    /// As `keep`, for a price that has nothing of any rule and so needs no check.
+    /// Keeps a price that uses no rule and so needs no check.
     pub(crate) fn keep_plain(&mut self, price: Price, hold: HoldId, buyer: Buyer) {
         self.keep(NewPrice(price), hold, buyer);
     }
