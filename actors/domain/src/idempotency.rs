@@ -12,18 +12,18 @@
 //! Two queues of slots in insertion sequence and one index over both. The queues are state, the
 //! index is a cache. Called by `Sale::apply` before and after each command, and by `hopeless`.
 
+mod generations;
 mod slot;
 
 use core::hint::black_box;
 
 use crate::bugs::{Bug, planted};
-use crate::digest::{hash_id, mix};
 use crate::ids::{IdempotencyKey, PartnerId};
 use crate::outcome::Outcome;
 use crate::pieces::Pieces;
 use crate::rejection::Rejection;
 use crate::state::{RememberedRejection, RememberedSuccess, Watermark};
-use crate::tag_index::TagIndex;
+use generations::Generations;
 use slot::{Key, RejectionSlot, SuccessSlot};
 
 /// How long a success is remembered, log time.
@@ -35,8 +35,7 @@ pub const AHEAD_MAX_MS: u64 = 5 * 60 * 1000;
 /// Rejections remembered, and the least number of successes.
 pub const RING: usize = 65_536;
 
-/// Full queues are let grow by this many and lose as many at once: each eviction reads a far place of
-/// the index, and reads that need not wait for one another cost less.
+/// Full queues are let grow by this many and lose as many at once. Replicas must agree on it.
 pub const EVICTED_AT_ONCE: usize = 64;
 
 /// What the table knows of a key.
@@ -57,7 +56,7 @@ pub(crate) struct Idempotency {
     first_success: u32,
     rejections: Pieces<RejectionSlot>,
     first_rejection: u32,
-    index: TagIndex,
+    index: Generations,
     /// By partner: the latest time of a key that was evicted.
     watermarks: Vec<Watermark>,
     /// Before log level 2 forgotten rejections raise the watermark.
@@ -97,6 +96,11 @@ fn rejection_reference(number: u32) -> u32 {
     (number & NUMBER_MASK) << 1 | 1
 }
 
+/// Returns the place of a slot in the queue that begins with the number `first`.
+fn place(reference: u32, first: u32) -> usize {
+    ((reference >> 1).wrapping_sub(first) & NUMBER_MASK) as usize
+}
+
 impl Idempotency {
     pub(crate) fn new(seed: u64, seats: u32) -> Idempotency {
         Idempotency {
@@ -106,7 +110,7 @@ impl Idempotency {
             first_success: 0,
             rejections: Pieces::default(),
             first_rejection: 0,
-            index: TagIndex::default(),
+            index: Generations::default(),
             watermarks: Vec::new(),
             marks_rejections: true,
         }
@@ -127,31 +131,34 @@ impl Idempotency {
     /// As `warm`, for a key that is about to be recalled.
     #[inline]
     pub(crate) fn warm_key(&self, partner: PartnerId, key: IdempotencyKey) {
-        self.index.warm(self.hash(Key::new(partner, key)));
+        self.index
+            .of(key.made_at_ms())
+            .warm(self.hash(Key::new(partner, key)));
     }
 
     #[inline]
     fn hash(&self, key: Key) -> u64 {
-        hash_id(self.seed, key.id()) ^ mix(self.seed, u64::from(key.partner.0))
+        key.hash(self.seed)
     }
 
     fn success(&self, reference: u32) -> Option<&SuccessSlot> {
-        let at = (reference >> 1).wrapping_sub(self.first_success) & NUMBER_MASK;
-        self.successes.get(at as usize)
+        self.successes.get(place(reference, self.first_success))
     }
 
     fn rejection(&self, reference: u32) -> Option<&RejectionSlot> {
-        let at = (reference >> 1).wrapping_sub(self.first_rejection) & NUMBER_MASK;
-        self.rejections.get(at as usize)
+        self.rejections.get(place(reference, self.first_rejection))
     }
 
+    #[inline]
     fn find(&self, key: Key, hash: u64) -> Option<u32> {
-        self.index.find(hash, |reference| match reference & 1 {
-            0 => self.success(reference).is_some_and(|slot| slot.key == key),
-            _ => self
-                .rejection(reference)
-                .is_some_and(|slot| slot.key == key),
-        })
+        self.index
+            .of(key.made_at_ms())
+            .find(hash, |reference| match reference & 1 {
+                0 => self.success(reference).is_some_and(|slot| slot.key == key),
+                _ => self
+                    .rejection(reference)
+                    .is_some_and(|slot| slot.key == key),
+            })
     }
 
     /// What to make of a request with this key and hash at `now_ms`.
@@ -234,7 +241,7 @@ impl Idempotency {
                 rejection_reference(number)
             }
         };
-        self.index.insert(hash, reference);
+        self.index.insert(key.made_at_ms(), hash, reference);
     }
 
     /// Forgets the successes that are 24 h old.
@@ -252,19 +259,19 @@ impl Idempotency {
         oldest.is_some_and(|oldest| oldest.at_ms.saturating_add(REMEMBERED_MS) <= now_ms)
     }
 
+    #[inline(never)]
     fn evict_successes(&mut self) {
-        for slot in self.successes.iter().take(EVICTED_AT_ONCE) {
-            self.index.warm(self.hash(slot.key));
+        // The oldest slots have left the caches: reading them together lets the misses overlap.
+        for at in 0..EVICTED_AT_ONCE {
+            black_box(self.successes.get(at).map(|slot| slot.key.partner));
         }
         for _ in 0..EVICTED_AT_ONCE {
             self.evict_success();
         }
     }
 
+    #[inline(never)]
     fn evict_rejections(&mut self) {
-        for slot in self.rejections.iter().take(EVICTED_AT_ONCE) {
-            self.index.warm(self.hash(slot.key));
-        }
         for _ in 0..EVICTED_AT_ONCE {
             self.evict_rejection();
         }
@@ -273,9 +280,9 @@ impl Idempotency {
     fn evict_success(&mut self) {
         if let Some(key) = self.successes.first().map(|slot| slot.key) {
             self.successes.drop_first();
-            self.index
-                .remove(self.hash(key), success_reference(self.first_success));
+            let reference = success_reference(self.first_success);
             self.first_success = self.first_success.wrapping_add(1);
+            self.unlist(key, reference);
             self.raise_watermark(key);
         }
     }
@@ -283,13 +290,24 @@ impl Idempotency {
     fn evict_rejection(&mut self) {
         if let Some(key) = self.rejections.first().map(|slot| slot.key) {
             self.rejections.drop_first();
-            self.index
-                .remove(self.hash(key), rejection_reference(self.first_rejection));
+            let reference = rejection_reference(self.first_rejection);
             self.first_rejection = self.first_rejection.wrapping_add(1);
+            self.unlist(key, reference);
             if self.marks_rejections {
                 self.raise_watermark(key);
             }
         }
+    }
+
+    /// Takes a key whose slot is gone out of the index.
+    #[inline]
+    fn unlist(&mut self, key: Key, reference: u32) {
+        let is_there = |reference: u32| match reference & 1 {
+            0 => place(reference, self.first_success) < self.successes.len(),
+            _ => place(reference, self.first_rejection) < self.rejections.len(),
+        };
+        let entry = || (key.hash(self.seed), reference);
+        self.index.forget(key.made_at_ms(), entry, is_there);
     }
 
     #[inline]
@@ -305,7 +323,7 @@ impl Idempotency {
         if planted(Bug::WatermarkForgotten) {
             return;
         }
-        let made_at_ms = IdempotencyKey(key.id()).made_at_ms();
+        let made_at_ms = key.made_at_ms();
         match self
             .watermarks
             .binary_search_by_key(&key.partner, |mark| mark.partner)

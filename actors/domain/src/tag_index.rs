@@ -4,142 +4,190 @@
 //! says whether a reference is the one looked for. Its layout is a cache and no part of the state:
 //! nothing may depend on the sequence of its entries.
 
-/// References are at most this, because zero means an empty place.
-const REFERENCE_MAX: u32 = u32::MAX - 1;
+/// Entries of a bucket.
+const PLACES: usize = 7;
+/// Entries of the average bucket at which the index grows.
+const LOAD_MAX: usize = 5;
+/// The lowest and the highest bit of each place's mark.
+const LOW_BITS: u64 = 0x0001_0101_0101_0101;
+const HIGH_BITS: u64 = LOW_BITS << 7;
+/// One in the count that `Bucket::head` keeps above the marks.
+const PASSED_ONE: u64 = 1 << 56;
 
-const PLACES_MIN: usize = 16;
-
-/// Places behind the home place within which most searches end.
-const CHAIN_USUAL: usize = 4;
+/// One cache line, searched without a branch for each place.
+#[derive(Clone, Copy, Debug, Default)]
+#[repr(align(64))]
+struct Bucket {
+    /// A mark for each place, 0 if it is empty. The highest byte counts the entries that found the bucket full and went
+    /// on; at 255 it stays.
+    head: u64,
+    /// Tags and references.
+    entries: [(u32, u32); PLACES],
+}
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct TagIndex {
-    /// Tag in the high half, reference + 1 in the low half; 0 is empty. A power of two of them.
-    places: Vec<u64>,
+    /// A power of two of them, or none.
+    buckets: Vec<Bucket>,
     len: usize,
-    /// Shift that turns a tag into its home place.
-    shift: u32,
+}
+
+fn tag_of(hash: u64) -> u32 {
+    (hash >> 32) as u32
+}
+
+fn mark_of(tag: u32) -> u64 {
+    u64::from(tag >> 25 | 0x80)
+}
+
+/// Returns the places whose high bits are set.
+fn places(mut bits: u64) -> impl Iterator<Item = usize> {
+    core::iter::from_fn(move || {
+        let place = (bits != 0).then(|| (bits.trailing_zeros() >> 3) as usize);
+        bits &= bits.wrapping_sub(1);
+        place
+    })
+}
+
+impl Bucket {
+    /// Returns the taken places that have this tag's mark, and rarely another one.
+    #[inline]
+    fn candidates(&self, tag: u32) -> impl Iterator<Item = usize> + use<> {
+        let differs = self.head ^ mark_of(tag).wrapping_mul(LOW_BITS);
+        places(differs.wrapping_sub(LOW_BITS) & !differs & HIGH_BITS)
+    }
+
+    fn passed(&self) -> u8 {
+        (self.head >> 56) as u8
+    }
+
+    fn set_mark(&mut self, place: usize, mark: u64) {
+        let shift = (place << 3) as u32;
+        self.head = self.head & !0xff_u64.wrapping_shl(shift) | mark.wrapping_shl(shift);
+    }
 }
 
 impl TagIndex {
+    /// Returns an index that takes `len` references without growing.
+    pub(crate) fn with_room(len: usize) -> TagIndex {
+        TagIndex {
+            buckets: vec![Bucket::default(); len.div_ceil(LOAD_MAX).next_power_of_two()],
+            len: 0,
+        }
+    }
+
     pub(crate) fn len(&self) -> usize {
         self.len
     }
 
     pub(crate) fn clear(&mut self) {
-        self.places.fill(0);
+        self.buckets.fill(Bucket::default());
         self.len = 0;
     }
 
     /// The reference with this hash that `is_it` accepts.
     #[inline]
     pub(crate) fn find(&self, hash: u64, mut is_it: impl FnMut(u32) -> bool) -> Option<u32> {
-        let mask = self.mask();
-        let tag = hash >> 32;
-        let mut at = self.home(tag);
-        loop {
-            let entry = *self.places.get(at)?;
-            if entry == 0 {
-                return None;
+        let tag = tag_of(hash);
+        for at in self.path(tag) {
+            let bucket = self.buckets.get(at)?;
+            for place in bucket.candidates(tag) {
+                let (known, reference) = *bucket.entries.get(place)?;
+                if known == tag && is_it(reference) {
+                    return Some(reference);
+                }
             }
-            let reference = (entry as u32).wrapping_sub(1);
-            if entry >> 32 == tag && is_it(reference) {
-                return Some(reference);
+            if bucket.passed() == 0 {
+                break;
             }
-            at = at.wrapping_add(1) & mask;
         }
+        None
     }
 
-    /// Reads the home place of a hash and drops it, so that it is near when it is needed: many such
+    /// Reads the first bucket of a hash and drops it, so that it is near when it is needed: many such
     /// reads overlap, while searches wait for one another.
     #[inline]
     pub(crate) fn warm(&self, hash: u64) {
-        let home = self.home(hash >> 32);
-        core::hint::black_box(self.places.get(home).copied());
-        // A chain often runs on into the next cache line.
-        core::hint::black_box(self.places.get(home.wrapping_add(CHAIN_USUAL)).copied());
+        let home = tag_of(hash) as usize & self.buckets.len().wrapping_sub(1);
+        core::hint::black_box(self.buckets.get(home).map_or(0, |bucket| bucket.head));
     }
 
     /// Adds a reference that is not there yet.
     #[inline]
     pub(crate) fn insert(&mut self, hash: u64, reference: u32) {
-        // At most three quarters full, so that probing ends.
-        if self.len.wrapping_add(1).saturating_mul(4) > self.places.len().saturating_mul(3) {
-            self.grow();
+        if self.len >= self.buckets.len().saturating_mul(LOAD_MAX) {
+            self.rebuild(self.len.saturating_add(1), |_| true);
         }
-        self.put(((hash >> 32) << 32) | u64::from(reference.min(REFERENCE_MAX).wrapping_add(1)));
-        self.len = self.len.wrapping_add(1);
+        self.put(tag_of(hash), reference);
     }
 
-    /// Removes the reference; later entries of the chain move up, so that no tombstones remain.
+    /// Removes the reference and leaves no tombstone.
     #[inline]
     pub(crate) fn remove(&mut self, hash: u64, reference: u32) -> bool {
-        let mask = self.mask();
-        let wanted = ((hash >> 32) << 32) | u64::from(reference.wrapping_add(1));
-        let mut hole = self.home(hash >> 32);
-        loop {
-            match self.places.get(hole) {
-                None | Some(0) => return false,
-                Some(entry) if *entry == wanted => break,
-                Some(_) => hole = hole.wrapping_add(1) & mask,
+        let tag = tag_of(hash);
+        for (passed, at) in self.path(tag).enumerate() {
+            let Some(bucket) = self.buckets.get_mut(at) else {
+                break;
+            };
+            let is_it = |place: &usize| bucket.entries.get(*place) == Some(&(tag, reference));
+            if let Some(place) = bucket.candidates(tag).find(is_it) {
+                bucket.set_mark(place, 0);
+                self.len = self.len.saturating_sub(1);
+                for at in self.path(tag).take(passed) {
+                    if let Some(bucket) = self.buckets.get_mut(at)
+                        && bucket.passed() < u8::MAX
+                    {
+                        bucket.head = bucket.head.wrapping_sub(PASSED_ONE);
+                    }
+                }
+                return true;
             }
-        }
-        let mut at = hole;
-        loop {
-            at = at.wrapping_add(1) & mask;
-            let entry = self.places.get(at).copied().unwrap_or(0);
-            if entry == 0 {
+            if bucket.passed() == 0 {
                 break;
             }
-            let home = self.home(entry >> 32);
-            // An entry may move to the hole only if the hole is not before its home.
-            if at.wrapping_sub(home) & mask >= at.wrapping_sub(hole) & mask {
-                self.set(hole, entry);
-                hole = at;
+        }
+        false
+    }
+
+    /// Moves the references that `stays` accepts into an index with room for `len`.
+    #[cold]
+    pub(crate) fn rebuild(&mut self, len: usize, stays: impl Fn(u32) -> bool) {
+        let old = core::mem::replace(self, TagIndex::with_room(len));
+        for bucket in &old.buckets {
+            for place in places(bucket.head & HIGH_BITS) {
+                if let Some(&(tag, reference)) = bucket.entries.get(place)
+                    && stays(reference)
+                {
+                    self.insert(u64::from(tag) << 32, reference);
+                }
             }
         }
-        self.set(hole, 0);
-        self.len = self.len.saturating_sub(1);
-        true
     }
 
-    fn mask(&self) -> usize {
-        self.places.len().wrapping_sub(1)
+    /// Returns the buckets that a tag tries. The step is odd, so each comes once.
+    #[inline]
+    fn path(&self, tag: u32) -> impl Iterator<Item = usize> + use<> {
+        let mask = self.buckets.len().wrapping_sub(1);
+        let step = (tag >> 24 | 1) as usize;
+        (0..self.buckets.len())
+            .map(move |tried| tried.wrapping_mul(step).wrapping_add(tag as usize) & mask)
     }
 
-    fn home(&self, tag: u64) -> usize {
-        (tag as u32).checked_shr(self.shift).unwrap_or(0) as usize
-    }
-
-    fn set(&mut self, at: usize, entry: u64) {
-        if let Some(place) = self.places.get_mut(at) {
-            *place = entry;
-        }
-    }
-
-    fn put(&mut self, entry: u64) {
-        let mask = self.mask();
-        let mut at = self.home(entry >> 32);
-        // Bounded by the number of places: an empty one exists.
-        for _ in 0..self.places.len() {
-            if let Some(place) = self.places.get_mut(at)
-                && *place == 0
+    #[inline]
+    fn put(&mut self, tag: u32, reference: u32) {
+        for at in self.path(tag) {
+            let Some(bucket) = self.buckets.get_mut(at) else {
+                return;
+            };
+            if let Some(place) = places(!bucket.head & HIGH_BITS).next()
+                && let Some(entry) = bucket.entries.get_mut(place)
             {
-                *place = entry;
+                *entry = (tag, reference);
+                bucket.set_mark(place, mark_of(tag));
+                self.len = self.len.wrapping_add(1);
                 return;
             }
-            at = at.wrapping_add(1) & mask;
-        }
-    }
-
-    fn grow(&mut self) {
-        let places = self.places.len().saturating_mul(2).max(PLACES_MIN);
-        let old = core::mem::replace(&mut self.places, vec![0; places]);
-        self.shift = 32_u32.saturating_sub(places.trailing_zeros());
-        for entry in old {
-            if entry != 0 {
-                self.put(entry);
-            }
+            bucket.head = bucket.head.checked_add(PASSED_ONE).unwrap_or(bucket.head);
         }
     }
 }
@@ -168,13 +216,31 @@ mod tests {
     #[test]
     fn equal_hashes_are_told_apart() {
         let mut index = TagIndex::default();
-        for n in 0..100 {
+        for n in 0..600 {
             index.insert(u64::MAX, n);
         }
-        for n in 0..100 {
+        for n in 0..600 {
             assert_eq!(index.find(u64::MAX, |reference| reference == n), Some(n));
             assert!(index.remove(u64::MAX, n));
         }
         assert_eq!(index.len(), 0);
+    }
+
+    #[test]
+    fn coming_and_going_at_full_load_leaves_no_trace() {
+        let mut index = TagIndex::with_room(320);
+        let hash = |n: u32| crate::digest::hash_id(3, n.into());
+        for n in 0..20_320_u32 {
+            if let Some(old) = n.checked_sub(320) {
+                assert_eq!(index.find(hash(old), |known| known == old), Some(old));
+                assert!(index.remove(hash(old), old));
+                assert!(!index.remove(hash(old), old));
+            }
+            if n < 20_000 {
+                index.insert(hash(n), n);
+            }
+        }
+        assert_eq!(index.buckets.len(), 64);
+        assert!(index.buckets.iter().all(|bucket| bucket.head == 0));
     }
 }

@@ -1,5 +1,6 @@
 //! The slots of the table, packed: 64 bytes a success, 56 a rejection.
 
+use crate::digest::{hash_id, mix};
 use crate::ids::{IdempotencyKey, PartnerId, Revision};
 use crate::outcome::{Done, SeatRuns};
 use crate::rejection::Rejection;
@@ -19,6 +20,16 @@ impl Key {
             words: [a as u32, b as u32, c as u32, d as u32],
             partner,
         }
+    }
+
+    #[inline]
+    pub(super) fn hash(self, seed: u64) -> u64 {
+        hash_id(seed, self.id()) ^ mix(seed, u64::from(self.partner.0))
+    }
+
+    #[inline]
+    pub(super) fn made_at_ms(self) -> u64 {
+        IdempotencyKey(self.id()).made_at_ms()
     }
 
     pub(super) fn id(self) -> u128 {
