@@ -5,6 +5,7 @@
 
 mod layout;
 mod planes;
+mod stretch_map;
 
 pub(crate) use layout::{Group, Layout, Pool, Section, Stretch, distance};
 pub use planes::SectionPlanes;

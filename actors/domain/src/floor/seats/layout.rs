@@ -9,6 +9,7 @@
 use core::hint::black_box;
 use core::ops::Range;
 
+use super::stretch_map::StretchMap;
 use crate::ids::SeatRef;
 use crate::venue::{Attributes, RowPlan, SEATS_MAX, SeatPlan, SectionPlan, Venue, VenueFault};
 use crate::warm::warm_first;
@@ -71,8 +72,7 @@ pub(crate) struct Group {
 pub(crate) struct Layout {
     pub(crate) sections: Vec<Section>,
     pub(crate) general_capacities: Vec<u32>,
-    /// Of the seat, numbered over the whole venue.
-    seat_stretches: Vec<u32>,
+    seat_stretches: StretchMap,
     pub(crate) stretches: Vec<Stretch>,
     /// Where the first and the last seat of each stretch are: x, y, x, y.
     pub(crate) ends: Vec<[i32; 4]>,
@@ -102,7 +102,7 @@ impl Layout {
     #[inline]
     pub(crate) fn warm(&self) {
         warm_first(&self.sections);
-        warm_first(&self.seat_stretches);
+        self.seat_stretches.warm();
         warm_first(&self.stretches);
         black_box(self.pools.first().map(|pool| pool.category));
         black_box(self.groups.first().map(|group| group.category));
@@ -154,7 +154,7 @@ impl Layout {
         let mut layout = Layout {
             sections,
             general_capacities,
-            seat_stretches: vec![0; seated_total as usize],
+            seat_stretches: StretchMap::default(),
             stretches: Vec::with_capacity(drafts.len()),
             ends: Vec::with_capacity(drafts.len()),
             pools: Vec::new(),
@@ -168,6 +168,13 @@ impl Layout {
         for draft in &drafts {
             layout.number(draft);
         }
+        let firsts = (0..).zip(&layout.stretches).filter_map(|(id, stretch)| {
+            match layout.sections.get(usize::from(stretch.section))? {
+                Section::Seated { base, .. } => Some((base.saturating_add(stretch.first_seat), id)),
+                Section::General { .. } => None,
+            }
+        });
+        layout.seat_stretches = StretchMap::new(seated_total, firsts.collect());
         Ok(layout)
     }
 
@@ -197,17 +204,6 @@ impl Layout {
         }
         let (lightest, one_valley) = valley(&weights);
         let pool = self.pool_of(draft, id);
-        if let Some(Section::Seated { base, .. }) = self.sections.get(usize::from(draft.section)) {
-            let first = base.saturating_add(draft.first_seat) as usize;
-            for place in self
-                .seat_stretches
-                .iter_mut()
-                .skip(first)
-                .take(draft.seats.len())
-            {
-                *place = id;
-            }
-        }
         self.word_count = self
             .word_count
             .saturating_add(draft.seats.len().div_ceil(64));
@@ -266,10 +262,9 @@ impl Layout {
     #[inline]
     pub(crate) fn stretch_of(&self, seat: SeatRef) -> Option<u32> {
         match self.sections.get(usize::from(seat.section))? {
-            Section::Seated { base, seats } if seat.seat < *seats => self
-                .seat_stretches
-                .get(base.saturating_add(seat.seat) as usize)
-                .copied(),
+            Section::Seated { base, seats } if seat.seat < *seats => {
+                self.seat_stretches.get(base.saturating_add(seat.seat))
+            }
             Section::Seated { .. } | Section::General { .. } => None,
         }
     }
