@@ -272,6 +272,7 @@ pub fn may_be_packed(kind: CommandKind, body: &[u8]) -> bool {
 
 /// Reads a body, as far as a record of this level may say something: see `Header::level`. Anything left over is
 /// malformed too.
+#[inline(always)]
 pub fn decode_body<'a>(
     kind: CommandKind,
     level: u8,
@@ -279,7 +280,14 @@ pub fn decode_body<'a>(
     scratch: &'a mut Scratch,
 ) -> Result<Command<'a>, Malformed> {
     let mut fields = Fields(body);
-    let command = decode_fields(kind, level, &mut fields, scratch).ok_or(Malformed)?;
+    // The commands of a rush are built in their caller's frame, without being copied.
+    let command = match kind {
+        CommandKind::PlaceHold | CommandKind::PlaceHoldWithPass => {
+            Command::PlaceHold(place_hold::decode(level, &mut fields, scratch).ok_or(Malformed)?)
+        }
+        CommandKind::ConfirmHold => decode_confirmation(level, &mut fields).ok_or(Malformed)?,
+        _ => decode_fields(kind, level, &mut fields, scratch).ok_or(Malformed)?,
+    };
     if fields.is_empty() {
         Ok(command)
     } else {
@@ -287,6 +295,23 @@ pub fn decode_body<'a>(
     }
 }
 
+#[inline(always)]
+fn decode_confirmation<'a>(level: u8, fields: &mut Fields<'_>) -> Option<Command<'a>> {
+    let hold = HoldId(fields.id()?);
+    let order = OrderId(fields.id()?);
+    let len = usize::from(fields.u8()?);
+    let payment = PaymentReference::new(fields.take(len)?)?;
+    if level < SAYS_MORE && payment.is_long() {
+        return None;
+    }
+    Some(Command::ConfirmHold {
+        hold,
+        order,
+        payment,
+    })
+}
+
+#[inline(never)]
 fn decode_fields<'a>(
     kind: CommandKind,
     level: u8,
@@ -343,20 +368,7 @@ fn decode_fields<'a>(
             let seats = SeatRuns::from_slice(&runs);
             Command::ReleaseSeats { hold, seats }
         }
-        CommandKind::ConfirmHold => {
-            let hold = HoldId(fields.id()?);
-            let order = OrderId(fields.id()?);
-            let len = usize::from(fields.u8()?);
-            let payment = PaymentReference::new(fields.take(len)?)?;
-            if payment.is_long() && level < SAYS_MORE {
-                return None;
-            }
-            Command::ConfirmHold {
-                hold,
-                order,
-                payment,
-            }
-        }
+        CommandKind::ConfirmHold => decode_confirmation(level, fields)?,
         CommandKind::PlaceHoldWithToken => {
             let token = Token {
                 ends_ms: fields.u64()?,

@@ -99,7 +99,7 @@ pub fn encode(request: &Request<'_>, out: &mut Vec<u8>) -> Result<(), Malformed>
 
 /// Splits a record into header and body; `None`: it is cut off, or of a kind that this version does not know. The
 /// slice is one whole record, as `Records` gives it.
-#[inline]
+#[inline(always)]
 pub fn split(record: &[u8]) -> Option<(Header, &[u8])> {
     let mut fields = Fields(record);
     let _len = fields.u16()?;
@@ -180,14 +180,14 @@ pub fn upcoming(record: &[u8]) -> Option<Upcoming> {
 }
 
 /// Reads a record into a request; lists are put into `scratch`.
-#[inline]
+#[inline(always)]
 pub fn decode<'a>(record: &'a [u8], scratch: &'a mut Scratch) -> Result<Request<'a>, Malformed> {
     let (header, body) = split(record).ok_or(Malformed)?;
     read(header, body, scratch)
 }
 
 /// As `decode`, of a record that was split.
-#[inline]
+#[inline(always)]
 pub fn read<'a>(
     header: Header,
     body: &'a [u8],

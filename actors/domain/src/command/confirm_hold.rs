@@ -42,6 +42,7 @@ impl PaymentReference {
     const FIRST_MAX: usize = 40;
 
     /// `None` when longer than `LEN_MAX`.
+    #[inline]
     pub fn new(reference: &[u8]) -> Option<PaymentReference> {
         if reference.len() > Self::LEN_MAX {
             return None;

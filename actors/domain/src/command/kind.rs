@@ -79,7 +79,7 @@ macro_rules! commands {
             pub const ALL: &[CommandKind] = &[ $( CommandKind::$kind, )* ];
 
             /// Returns the kind with this number; `None`: this version does not know it.
-            #[inline]
+            #[inline(always)]
             pub const fn from_number(number: u8) -> Option<CommandKind> {
                 match number {
                     $( $number => Some(CommandKind::$kind), )*
@@ -88,7 +88,7 @@ macro_rules! commands {
             }
 
             /// Returns what the rest of the system has to know about commands of this kind.
-            #[inline]
+            #[inline(always)]
             pub const fn about(self) -> About {
                 match self {
                     $( CommandKind::$kind => About {

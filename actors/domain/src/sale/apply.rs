@@ -86,7 +86,17 @@ impl Sale {
             Recall::Refused(rejection) => return Outcome::Rejected(rejection),
             Recall::Fresh => {}
         }
-        let outcome = match self.decide(request, changes) {
+        // The commands of a rush go past `decide`, whose frame has room for all others.
+        let decided = match &request.command {
+            Command::PlaceHold(ask) => self.place_hold(request, ask, changes),
+            Command::ConfirmHold {
+                hold,
+                order,
+                payment,
+            } => self.confirm_hold(request, *hold, *order, payment, changes),
+            _ => self.decide(request, changes),
+        };
+        let outcome = match decided {
             Ok(done) => Outcome::Done(done),
             Err(rejection) => Outcome::Rejected(rejection),
         };

@@ -100,6 +100,7 @@ pub(super) fn encode(place_hold: &PlaceHold<'_>, out: &mut Vec<u8>) -> Result<()
 }
 
 /// Reads the body of a hold; what a token says stands before it.
+#[inline(always)]
 pub(super) fn decode<'a>(
     level: u8,
     fields: &mut Fields<'_>,
