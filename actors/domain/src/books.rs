@@ -5,7 +5,7 @@
 
 mod shares;
 
-pub(crate) use shares::{Parties, Shares};
+pub(crate) use shares::{KnownShares, Parties, Shares};
 
 use std::collections::BTreeMap;
 

@@ -57,6 +57,7 @@ pub mod outcome;
 mod pieces;
 pub mod policy;
 pub mod price;
+mod recent;
 pub mod rejection;
 pub mod room;
 pub mod rules;

@@ -18,11 +18,12 @@ use std::sync::Arc;
 
 use sha2::{Digest as _, Sha256};
 
-use crate::books::Books;
+use crate::books::{Books, KnownShares};
 use crate::id_table::IdTable;
 use crate::ids::{OrderId, PartnerId};
 use crate::pieces::Pieces;
 use crate::policy::Policy;
+use crate::recent::Recent;
 
 /// The most rows in a table that is not bounded by the event's orders.
 pub(crate) const ROWS_MAX: usize = 1 << 20;
@@ -33,6 +34,7 @@ pub const TEXT_MAX: usize = 400;
 pub(crate) struct Office {
     pub(crate) desk: Desk,
     pub(crate) books: Books,
+    pub(crate) known_shares: Recent<KnownShares>,
     pub(crate) cases: IdTable<Case>,
     pub(crate) stubs: stubs::Stubs,
     /// The amount left on each voucher.

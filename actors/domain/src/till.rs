@@ -96,6 +96,9 @@ impl Till {
     #[inline]
     pub(crate) fn warm_order(&self, order: OrderId) {
         self.bills.warm_id(order.0);
+        if let Some(prices) = &self.prices {
+            prices.warm_order(order);
+        }
     }
 
     /// How many orders there are, cancelled ones included.

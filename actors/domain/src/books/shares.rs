@@ -1,5 +1,7 @@
 //! The shares of a price: tax office, partners, platform, and the organiser, who takes the odd cent.
 
+use std::sync::Arc;
+
 use super::{Account, Books, Currency, sum};
 use crate::ids::{ChannelId, PartnerId};
 use crate::policy::Policy;
@@ -15,14 +17,14 @@ pub(crate) struct Parties<'a> {
 }
 
 /// An amount, and the accounts that get something of it beside the one that takes the rest.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct Split {
     pub(crate) whole: i64,
     parts: Vec<(Account, i64)>,
 }
 
 /// Tickets and fees are apart, because a return may give back one and keep the other.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct Shares {
     pub(crate) tickets: Split,
     pub(crate) fees: Split,
@@ -148,6 +150,10 @@ impl Shares {
         }
     }
 
+    pub(crate) fn total(&self) -> i64 {
+        self.tickets.whole.wrapping_add(self.fees.whole)
+    }
+
     pub(crate) fn less(mut self, other: &Shares) -> Shares {
         self.tickets.subtract(&other.tickets);
         self.fees.subtract(&other.fees);
@@ -172,5 +178,36 @@ impl Shares {
             .draft(books, (Account::Organiser, currency), tickets, 1);
         self.fees
             .draft(books, (Account::FeeIncome, currency), fees, 1);
+    }
+}
+
+/// The shares of an order without referral and suppliers, with everything that they depend on.
+#[derive(Clone, Debug)]
+pub(crate) struct KnownShares {
+    pub(crate) price: Arc<Price>,
+    pub(crate) policy: Arc<Policy>,
+    pub(crate) seller: (PartnerId, ChannelId),
+    pub(crate) shares: Shares,
+}
+
+impl KnownShares {
+    pub(crate) fn are_of(
+        &self,
+        price: &Price,
+        policy: &Arc<Policy>,
+        seller: (PartnerId, ChannelId),
+    ) -> bool {
+        let Price {
+            version,
+            at_ms: _,
+            open: _,
+            tickets,
+            off,
+            tax,
+            total,
+        } = &*self.price;
+        (*total, *tax, *version, self.seller) == (price.total, price.tax, price.version, seller)
+            && Arc::ptr_eq(&self.policy, policy)
+            && (tickets, off) == (&price.tickets, &price.off)
     }
 }

@@ -127,7 +127,7 @@ impl Sale {
     /// Returns where the tickets that are asked for are not sold.
     #[inline]
     pub(crate) fn closed(&self, ask: &PlaceHold<'_>) -> Closed {
-        let Some(prices) = self.till.prices() else {
+        let Some(prices) = self.till.prices().filter(|prices| !prices.sell_all()) else {
             return Closed::default();
         };
         let count = |line: &HoldLine| match line {
@@ -183,9 +183,11 @@ impl Sale {
             return Ok(None);
         };
         let mut price = prices.check(&wanted)?;
-        let mut sequence: Vec<u16> = (0_u16..).take(places.len()).collect();
-        sequence.sort_by_key(|at| places.get(usize::from(*at)));
-        price.arrange(&sequence);
+        if !places.is_sorted() {
+            let mut sequence: Vec<u16> = (0_u16..).take(places.len()).collect();
+            sequence.sort_by_key(|at| places.get(usize::from(*at)));
+            price.arrange(&sequence);
+        }
         Ok(Some(price))
     }
 

@@ -74,6 +74,7 @@ impl Office {
             watched: table(seed, state.watched),
             unusual: state.unusual.into_iter().collect(),
             news: state.news.into_iter().collect(),
+            known_shares: Default::default(),
             plain: Arc::default(),
         }
     }

@@ -1,5 +1,7 @@
 //! The tax in an order, or on top of it.
 
+use std::borrow::Cow;
+
 use super::WHOLE_PPM;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -34,8 +36,10 @@ impl Taxes {
                 .map(|(price, rate)| self.tax(*price, *rate))
                 .fold(0, add),
             Per::Rate => {
-                let mut sorted = prices.to_vec();
-                sorted.sort_by_key(|(_, rate)| *rate);
+                let mut sorted = Cow::from(prices);
+                if !prices.is_sorted_by_key(|(_, rate)| *rate) {
+                    sorted.to_mut().sort_by_key(|(_, rate)| *rate);
+                }
                 let rates = sorted.chunk_by(|a, b| a.1 == b.1);
                 let taxes = rates.map(|of_rate| {
                     let sum = of_rate.iter().map(|(price, _)| *price).fold(0, add);

@@ -198,18 +198,23 @@ impl List {
     fn reduce(
         &self,
         price: &mut Price,
-        tickets: Vec<Ticket>,
+        mut tickets: Vec<Ticket>,
         given: &Given<'_>,
         scratch: &mut Scratch,
         tell: &mut impl FnMut(Step),
     ) {
-        let mut sorted: Vec<(u16, Ticket)> = (0_u16..).zip(tickets).collect();
         // Of equal ones those first that had something of the first rules.
-        sorted.sort_by_key(|(_, ticket)| {
+        let rank = |ticket: &Ticket| {
             let had = Reverse(ticket.rules.reverse_bits());
             (Reverse(ticket.price), ticket.kind, ticket.section, had)
-        });
-        let (places, mut tickets): (Vec<u16>, Vec<Ticket>) = sorted.into_iter().unzip();
+        };
+        // Empty where every ticket stays at its place.
+        let mut places: Vec<u16> = Vec::new();
+        if !tickets.is_sorted_by_key(rank) {
+            let mut sorted: Vec<(u16, Ticket)> = (0_u16..).zip(tickets).collect();
+            sorted.sort_by_key(|(_, ticket)| rank(ticket));
+            (places, tickets) = sorted.into_iter().unzip();
+        }
         let place = |at: u16| places.get(usize::from(at)).copied().unwrap_or(at);
         let off = &mut price.off;
         self.terms.price(given, &mut tickets, scratch, |step| {
@@ -235,14 +240,11 @@ impl List {
             });
         });
         off.sort_by_key(|off| (off.rule, off.ticket));
-        let mut paid: Vec<(u16, Paid)> = (places.iter().copied())
-            .zip(&tickets)
-            .map(|(place, ticket)| {
-                let Ticket { kind, price, .. } = *ticket;
-                (place, Paid { kind, price })
-            })
-            .collect();
-        paid.sort_by_key(|(place, _)| *place);
-        price.tickets = paid.into_iter().map(|(_, paid)| paid).collect();
+        price.tickets = vec![Paid { kind: 0, price: 0 }; tickets.len()];
+        for (at, ticket) in (0_u16..).zip(&tickets) {
+            if let Some(paid) = price.tickets.get_mut(usize::from(place(at))) {
+                (paid.kind, paid.price) = (ticket.kind, ticket.price);
+            }
+        }
     }
 }

@@ -1,6 +1,8 @@
 //! The money side of commands: where an order's money came from, how it goes back, and what is posted for that.
 
-use crate::books::{Account, Cause, Currency, Parties, Shares};
+use std::sync::Arc;
+
+use crate::books::{Account, Cause, Currency, KnownShares, Parties, Shares};
 use crate::ids::{OrderId, PartnerId};
 use crate::office::{Case, Fund, Source, What};
 use crate::order::OrderState;
@@ -99,14 +101,49 @@ impl Sale {
 
     /// Drafts everybody's share of a new order, and returns its total.
     pub(crate) fn draft_earnings(&mut self, order: OrderId) -> i64 {
-        let (shares, currency) = (self.shares_of(order), self.currency());
-        shares.credit(&mut self.office.books, currency);
         self.tell(order, What::Placed);
-        shares.tickets.whole.wrapping_add(shares.fees.whole)
+        let currency = self.currency();
+        self.draft_usual_earnings(order, currency)
+            .unwrap_or_else(|| {
+                let shares = self.shares_of(order);
+                shares.credit(&mut self.office.books, currency);
+                shares.total()
+            })
+    }
+
+    /// Drafts the shares that an equal order had before; `None`: they depend on this order's seats or case.
+    fn draft_usual_earnings(&mut self, order: OrderId, currency: Currency) -> Option<i64> {
+        let bill = self.till.bill(order)?;
+        let policy = self.office.policy_at(bill.sold.count());
+        if !policy.suppliers.is_empty() || self.case(order).is_some() {
+            return None;
+        }
+        let price = self.till.prices()?.of_order(order)?;
+        let seller = (bill.partner, self.floor.sold(bill.sold)?.channel);
+        if let Some(known) = self
+            .office
+            .known_shares
+            .find(|known| known.are_of(price, policy, seller))
+        {
+            // Every test and simulation that sells twice checks the cache.
+            debug_assert_eq!(known.shares, self.shares_of(order));
+            known.shares.credit(&mut self.office.books, currency);
+            return Some(known.shares.total());
+        }
+        let known = KnownShares {
+            price: Arc::clone(price),
+            policy: Arc::clone(policy),
+            seller,
+            shares: self.shares_of(order),
+        };
+        known.shares.credit(&mut self.office.books, currency);
+        let total = known.shares.total();
+        self.office.known_shares.add(known);
+        Some(total)
     }
 
     /// Posts a plain purchase. The money of a provider is in the draft already.
-    #[cold]
+    #[inline(never)]
     pub(crate) fn post_sale(&mut self, order: OrderId, partner: PartnerId) {
         let total = self.draft_earnings(order);
         if self.payment(order).is_none() {

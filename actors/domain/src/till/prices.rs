@@ -18,6 +18,7 @@ use crate::floor::Buyer;
 use crate::id_table::{IdTable, Slab};
 use crate::ids::{ChannelId, HoldId, OrderId};
 use crate::price::{Basket, Price, Scratch, Spot, Step, Stock, Unpriced, Wishes};
+use crate::recent::Recent;
 use crate::rejection::Rejection;
 use crate::till::PriceList;
 
@@ -39,6 +40,8 @@ pub(crate) struct Prices {
     /// Those of cancelled orders stay.
     of_orders: IdTable<Arc<Price>>,
     forfeits: Vec<Forfeit>,
+    /// Holds of one batch with equal prices share them.
+    recent: Recent<Arc<Price>>,
     scratch: Scratch,
     stock: Vec<Stock>,
 }
@@ -95,6 +98,7 @@ impl Prices {
             of_holds: IdTable::new(hash_seed),
             of_orders: IdTable::new(hash_seed),
             forfeits: Vec::new(),
+            recent: Recent::default(),
             scratch: Scratch::default(),
             stock: Vec::new(),
         };
@@ -205,15 +209,23 @@ impl Prices {
         self.of_orders.get(id.0)
     }
 
-    /// Returns for each line of a hold the categories in which its tickets are not sold; nothing if all are sold
-    /// everywhere. `counts` says how many tickets the lines have.
+    /// Returns whether each type of ticket is sold in each category.
+    pub(crate) fn sell_all(&self) -> bool {
+        self.versions.last().is_none_or(|present| present.sells_all)
+    }
+
+    /// Touches the place that a new order will take; see `Sale::warm_for`.
+    #[inline]
+    pub(crate) fn warm_order(&self, order: OrderId) {
+        self.of_orders.warm_id(order.0);
+    }
+
+    /// Returns for each line of a hold the categories in which its tickets are not sold.
+    /// `counts` says how many tickets the lines have.
     pub(crate) fn closed(&self, wishes: &Wishes, counts: &[u16]) -> Vec<Vec<u16>> {
         let Some(present) = self.versions.last() else {
             return Vec::new();
         };
-        if present.sells_all {
-            return Vec::new();
-        }
         let list = &present.known.list;
         let tickets = counts.iter().map(|count| usize::from(*count));
         let Ok(kinds) = list.kinds(wishes, tickets.fold(0, usize::saturating_add)) else {
@@ -284,7 +296,13 @@ impl Prices {
     /// Keeps the price with its hold, and reserves what it has of the rules.
     pub(crate) fn keep(&mut self, NewPrice(price): NewPrice, hold: HoldId, buyer: Buyer) {
         self.count(&price, Some(buyer), true);
-        self.of_holds.insert(hold.0, Arc::new(price));
+        let shared = self.recent.find(|known| **known == price).cloned();
+        let price = shared.unwrap_or_else(|| {
+            let price = Arc::new(price);
+            self.recent.add(Arc::clone(&price));
+            price
+        });
+        self.of_holds.insert(hold.0, price);
     }
 
     /// The hold ended unpaid. Returns what it cost.

@@ -228,6 +228,7 @@ impl Prices {
             ..Given::new(given.rule.clone())
         });
         let mut anew = Prices {
+            recent: Default::default(),
             versions: self.versions.clone(),
             given: nothing.collect(),
             of_holds: IdTable::new(0),
