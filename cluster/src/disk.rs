@@ -32,6 +32,15 @@ pub trait File: Send + Sync {
 
     /// Cuts the file.
     async fn truncate(&self, len: u64) -> io::Result<()>;
+
+    /// Prepares reserved bytes that were never written for small writes: their syncs then need not change the file's
+    /// metadata. The bytes read as zeros before and after.
+    async fn pave(&self, _offset: u64, _len: usize) -> io::Result<()> {
+        Ok(())
+    }
+
+    /// Hints that the synced bytes before `end` will hardly be read, so their cache may be reused.
+    fn uncache(&self, _end: u64) {}
 }
 
 /// One folder (no sub-folders; names are plain).

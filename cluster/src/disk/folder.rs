@@ -3,12 +3,13 @@
 
 use std::fs;
 use std::io;
+use std::num::NonZeroU64;
 use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use async_trait::async_trait;
-use rustix::fs::{FallocateFlags, FlockOperation};
+use rustix::fs::{Advice, FallocateFlags, FlockOperation};
 
 use super::{Disk, File};
 
@@ -160,6 +161,20 @@ impl File for FolderFile {
 
     async fn len(&self) -> io::Result<u64> {
         Ok(self.0.metadata()?.len())
+    }
+
+    async fn pave(&self, offset: u64, len: usize) -> io::Result<()> {
+        // In small pieces, or the system caches them as one, and each later write pays for all of it.
+        let zeros = [0; 16 << 10];
+        (0..len).step_by(zeros.len()).try_for_each(|at| {
+            self.0
+                .write_all_at(&zeros[..zeros.len().min(len - at)], offset + at as u64)
+        })
+    }
+
+    fn uncache(&self, end: u64) {
+        // A refused hint costs only memory.
+        let _refused = rustix::fs::fadvise(&self.0, 0, NonZeroU64::new(end), Advice::DontNeed);
     }
 
     async fn truncate(&self, len: u64) -> io::Result<()> {

@@ -24,6 +24,11 @@ use crate::types::{GroupId, LogId, Vote};
 const TAKE: usize = 1024;
 /// Frames of one write, in bytes: a larger write would only delay the answers of its first part.
 const BATCH_BYTES_MAX: usize = 4 << 20;
+/// Written bytes leave the system's cache in steps of this size: the log has a cache of its own.
+const UNCACHED_BYTES: u64 = 2 << 20;
+/// A small write that enters a stretch of this size paves the rest of it. Larger ones would double the disk's work.
+const PAVED_BYTES: u64 = 256 << 10;
+const SMALL_BYTES: usize = 16 << 10;
 const VOTE_FRAME: usize = FRAME_HEADER + VOTE_LEN;
 
 pub struct Writer {
@@ -144,6 +149,9 @@ impl Writer {
         file.write_at(self.position.offset, bytes)
             .await
             .map_err(|e| ("writing", e))?;
+        if let Some((offset, len)) = to_pave(self.position.offset, len, self.position.segment.len) {
+            file.pave(offset, len).await.map_err(|e| ("writing", e))?;
+        }
         let sync_began = Instant::now();
         if planted(Bug::AckBeforeSync) {
             for done in write.done.drain(..) {
@@ -169,6 +177,13 @@ impl Writer {
         self.position.offset += len as u64;
         for done in write.done.drain(..) {
             done(Ok(()));
+        }
+        let beyond = self.position.offset % UNCACHED_BYTES;
+        if beyond < len as u64 {
+            self.position
+                .segment
+                .file
+                .uncache(self.position.offset - beyond);
         }
         Ok(closed)
     }
@@ -408,6 +423,17 @@ impl Writer {
     }
 }
 
+/// Returns the offset and the length of what is to be paved behind a write.
+fn to_pave(offset: u64, len: usize, segment_len: u64) -> Option<(u64, usize)> {
+    let end = offset + len as u64;
+    let stretch = end / PAVED_BYTES;
+    let rest = ((stretch + 1) * PAVED_BYTES)
+        .min(segment_len)
+        .saturating_sub(end);
+    (len <= SMALL_BYTES && stretch > offset / PAVED_BYTES && rest > 0)
+        .then_some((end, rest as usize))
+}
+
 /// Bytes of frames the first pending request needs at least.
 fn first_len(pending: &VecDeque<Request>) -> usize {
     pending.front().map_or(0, front_len)
@@ -421,5 +447,26 @@ fn front_len(request: &Request) -> usize {
         Request::Vote { .. } => VOTE_FRAME,
         Request::Forget { .. } => FRAME_HEADER + VOTE_FRAME,
         _ => FRAME_HEADER,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_what_follows_a_small_write_in_its_segment_is_paved() {
+        let (border, whole) = (PAVED_BYTES, PAVED_BYTES as usize);
+        assert_eq!(
+            to_pave(border - 512, 512, 4 * border),
+            Some((border, whole))
+        );
+        assert_eq!(
+            to_pave(border - 512, 1024, border + 2048),
+            Some((border + 512, 1536))
+        );
+        assert_eq!(to_pave(border - 512, 512, border), None);
+        assert_eq!(to_pave(border, 512, 4 * border), None);
+        assert_eq!(to_pave(border - 512, 2 * SMALL_BYTES, 4 * border), None);
     }
 }

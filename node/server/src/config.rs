@@ -164,7 +164,7 @@ impl Default for LogConfig {
     fn default() -> Self {
         LogConfig {
             segment_mib: 64,
-            cache_mib: 128,
+            cache_mib: 16,
             sync_max_ms: 2000,
         }
     }
