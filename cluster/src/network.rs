@@ -6,9 +6,11 @@ pub(crate) mod connection;
 pub(crate) mod date;
 pub(crate) mod dialer;
 pub(crate) mod door;
+pub(crate) mod echoes;
 pub(crate) mod incoming;
 pub(crate) mod introduction;
 pub(crate) mod lane;
+mod pace;
 pub(crate) mod peers;
 pub(crate) mod pipeline;
 pub(crate) mod secret;
@@ -33,10 +35,12 @@ use proto::cluster::v1 as pb;
 use crate::folder::Name;
 use crate::metrics::GroupMetrics;
 use crate::snapshot::SnapshotFile;
-use crate::types::{GroupId, LogId, NodeId, Peer, SnapshotMeta, Types, Vote};
+use crate::types::{GroupId, LogId, NodeId, Peer, ROOT_GROUP, SnapshotMeta, Types, Vote};
 use crate::wire::{self, Append, AppendRefused, Appended, Ballot};
 
 use connection::LaneFailure;
+use echoes::Echoes;
+use pace::{Acknowledged, Paced, Spare};
 use peers::{PeerLink, Peers};
 
 type SnapshotOf = openraft::Snapshot<crate::types::CommittedLeaderId, NodeId, Peer, SnapshotFile>;
@@ -44,15 +48,24 @@ type SnapshotOf = openraft::Snapshot<crate::types::CommittedLeaderId, NodeId, Pe
 /// Makes the clients of one group's replicas.
 pub(crate) struct Network<R> {
     group: GroupId,
+    spare: Spare,
+    echoes: Arc<Echoes>,
     peers: Arc<Peers>,
     metrics: GroupMetrics,
     runtime: PhantomData<fn() -> R>,
 }
 
 impl<R> Network<R> {
-    pub(crate) fn new(group: GroupId, peers: Arc<Peers>, metrics: GroupMetrics) -> Self {
+    pub(crate) fn new(
+        group: GroupId,
+        peers: Arc<Peers>,
+        metrics: GroupMetrics,
+        echoes: Arc<Echoes>,
+    ) -> Self {
         Network {
             group,
+            spare: Spare::default(),
+            echoes,
             peers,
             metrics,
             runtime: PhantomData,
@@ -68,6 +81,8 @@ impl<R> Network<R> {
             group: self.group,
             target,
             kind,
+            spare: self.spare.clone(),
+            echoes: self.echoes.clone(),
             link: self.peers.link(name, &peer.address),
             peers: self.peers.clone(),
             metrics: self.metrics.clone(),
@@ -100,6 +115,8 @@ pub(crate) struct Client<R> {
     group: GroupId,
     target: NodeId,
     kind: Kind,
+    spare: Spare,
+    echoes: Arc<Echoes>,
     link: Arc<PeerLink>,
     peers: Arc<Peers>,
     metrics: GroupMetrics,
@@ -126,6 +143,15 @@ impl<R: AsyncRuntime> Client<R> {
             }
             _ => Err(network_error(wire::Malformed("append answered otherwise"))),
         }
+    }
+
+    async fn heartbeat(&self, request: Append) -> Result<Appended, RPCError<Types<R>>> {
+        let (term, number) = (request.vote.leader_id.term, self.echoes.number());
+        let answer = self.append(request).await?;
+        if !matches!(answer, Err(AppendRefused::HigherVote(_))) {
+            self.echoes.hear(self.target, term, number);
+        }
+        Ok(answer)
     }
 
     async fn ballot(
@@ -186,7 +212,7 @@ impl<R: AsyncRuntime> RaftNetworkV2<Types<R>> for Client<R> {
             if self.kind == Kind::Heartbeat {
                 let client = &*self;
                 let answers = input.then(move |request| async move {
-                    client.append(untyped(request)).await.map(stream_result)
+                    client.heartbeat(untyped(request)).await.map(stream_result)
                 });
                 return Ok(answers.boxed());
             }
@@ -197,8 +223,19 @@ impl<R: AsyncRuntime> RaftNetworkV2<Types<R>> for Client<R> {
                 .await
                 .map_err(rpc_error)?;
             let input = input.map(untyped);
-            let answers = pipeline::run(connection, self.group, input)
-                .map(|answer| answer.map(stream_result).map_err(rpc_error));
+            let acknowledged = Acknowledged::default();
+            // Changes of the map are few, and callers expect them on every node at once.
+            let input = if self.group == ROOT_GROUP {
+                input.left_stream()
+            } else {
+                Paced::new(input, self.spare.clone(), acknowledged.clone()).right_stream()
+            };
+            let answers = pipeline::run(connection, self.group, input).map(move |answer| {
+                if let Ok(Ok(matching)) = answer {
+                    acknowledged.reach(matching);
+                }
+                answer.map(stream_result).map_err(rpc_error)
+            });
             Ok(answers.boxed())
         })
     }

@@ -29,6 +29,7 @@ impl<S> Layer<S> for DateLayer {
         Dated {
             inner,
             wall: self.wall.clone(),
+            last: None,
         }
     }
 }
@@ -37,6 +38,8 @@ impl<S> Layer<S> for DateLayer {
 pub struct Dated<S> {
     inner: S,
     wall: Arc<dyn WallClock>,
+    /// The Unix second of the last call, and its header.
+    last: Option<(u64, HeaderValue)>,
 }
 
 impl<S, Q, B> Service<Q> for Dated<S>
@@ -53,16 +56,23 @@ where
     }
 
     fn call(&mut self, request: Q) -> Self::Future {
+        let now_ms = self.wall.now_ms();
+        let second = now_ms / 1000;
+        if self.last.as_ref().is_none_or(|(last, _)| *last != second) {
+            self.last = HeaderValue::try_from(http_date(now_ms))
+                .ok()
+                .map(|date| (second, date));
+        }
         Dating {
             answering: self.inner.call(request),
-            wall: self.wall.clone(),
+            date: self.last.as_ref().map(|(_, date)| date.clone()),
         }
     }
 }
 
 pub struct Dating<F> {
     answering: F,
-    wall: Arc<dyn WallClock>,
+    date: Option<HeaderValue>,
 }
 
 impl<F, B, E> Future for Dating<F>
@@ -74,7 +84,7 @@ where
     fn poll(mut self: std::pin::Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<F::Output> {
         let mut answer = ready!(std::pin::Pin::new(&mut self.answering).poll(cx));
         if let Ok(answer) = &mut answer
-            && let Ok(date) = HeaderValue::from_str(&http_date(self.wall.now_ms()))
+            && let Some(date) = self.date.take()
         {
             answer.headers_mut().insert(DATE, date);
         }

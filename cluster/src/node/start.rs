@@ -252,6 +252,8 @@ impl Inner {
             .layer(DateLayer::new(self.components.wall.clone()))
             .http2_keepalive_interval(Some(limit))
             .http2_keepalive_timeout(Some(limit))
+            // Each frame is a system call of the leader, and an entry has many of the default 16 KiB.
+            .max_frame_size(256 << 10)
             .initial_stream_window_size(4 << 20)
             .initial_connection_window_size(16 << 20)
             .add_routes(services)

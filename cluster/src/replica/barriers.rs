@@ -1,6 +1,8 @@
 //! Read barriers share rounds to a quorum: who arrives while a round runs waits for the next one,
 //! because only a round begun after a read arrived proves anything to it.
 
+use std::sync::Arc;
+
 use openraft::async_runtime::WatchReceiver;
 use openraft::errors::{LinearizableReadError, RaftError};
 use openraft::{AsyncRuntime, LinearizerOption, ReadPolicy, ServerState};
@@ -11,6 +13,7 @@ use super::adapter::Adapter;
 use super::handle::Barrier;
 use crate::bugs::{Bug, planted};
 use crate::group::BarrierFailure;
+use crate::network::echoes::Echoes;
 use crate::types::Types;
 
 /// Readers of one round.
@@ -18,12 +21,13 @@ const READERS: usize = 4_096;
 
 pub(super) async fn run<R: AsyncRuntime>(
     raft: openraft::Raft<Types<R>, Adapter>,
+    echoes: Arc<Echoes>,
     limit: Duration,
     mut queue: mpsc::Receiver<Barrier>,
 ) {
     let mut readers = Vec::with_capacity(64);
     while queue.recv_many(&mut readers, READERS).await > 0 {
-        let outcome = match timeout(limit, round(&raft, limit)).await {
+        let outcome = match timeout(limit, round(&raft, &echoes, limit)).await {
             Ok(outcome) => outcome,
             Err(_) => Err(BarrierFailure::Unproved),
         };
@@ -36,11 +40,13 @@ pub(super) async fn run<R: AsyncRuntime>(
 
 async fn round<R: AsyncRuntime>(
     raft: &openraft::Raft<Types<R>, Adapter>,
+    echoes: &Echoes,
     limit: Duration,
 ) -> Result<u64, BarrierFailure> {
     if planted(Bug::ReadUnproved) {
         return unproved(raft);
     }
+    let read = echoes.number();
     let option = LinearizerOption::from(ReadPolicy::ReadIndex).with_wait_timeout(limit);
     let linearizer = match raft.get_read_linearizer(option).await {
         Ok(linearizer) => linearizer,
@@ -54,6 +60,18 @@ async fn round<R: AsyncRuntime>(
         }
         Err(RaftError::Fatal(_)) => return Err(BarrierFailure::NotLeader { leader: None }),
     };
+    let metrics = raft.metrics();
+    let leader = metrics.borrow_watched().id;
+    let voters = || {
+        metrics
+            .borrow_watched()
+            .membership_config
+            .membership()
+            .get_joint_config()
+            .clone()
+    };
+    let term = linearizer.read_log_id().committed_leader_id().term;
+    echoes.confirm(leader, term, read, voters).await;
     if planted(Bug::ReadOvertakes) {
         return unproved(raft);
     }

@@ -36,6 +36,7 @@ use crate::group::Group;
 use crate::log::Log;
 use crate::machine::Machine;
 use crate::metrics::ClusterMetrics;
+use crate::network::echoes::Echoes;
 use crate::network::peers::Peers;
 use crate::network::{Network, last_of};
 use crate::snapshot::{SnapshotFile, SnapshotStore};
@@ -110,10 +111,16 @@ pub(crate) async fn start<R: AsyncRuntime>(
     let digesting = starting
         .components
         .spawn(async move { while collecting.collect(&mut asked).await.is_some() {} });
+    let echoes = Arc::new(Echoes::default());
     let raft = Raft::<R>::new(
         node,
         Arc::new(profile),
-        Network::<R>::new(group, starting.peers.clone(), metrics.clone()),
+        Network::<R>::new(
+            group,
+            starting.peers.clone(),
+            metrics.clone(),
+            echoes.clone(),
+        ),
         starting.log.group::<R>(group),
         adapter,
     )
@@ -152,7 +159,7 @@ pub(crate) async fn start<R: AsyncRuntime>(
         metrics,
     };
     let told = starting.metrics.clone();
-    let barriers = barriers::run(raft.clone(), config.election_max(), queues.barriers);
+    let barriers = barriers::run(raft.clone(), echoes, config.election_max(), queues.barriers);
     let watching = components.spawn(watch.run());
     // Ends with the watch, and answers who still waits.
     components.spawn(batcher.run(queues.proposals));
@@ -293,8 +300,19 @@ impl<R: AsyncRuntime> Replica for Running<R> {
         if !self.candidacy.may_vote() {
             return Err(NO_VOTE.into());
         }
+        let theirs = ballot.last_log_id;
         let answer = self.raft.pre_vote(ballot_of::<R>(ballot)).await;
-        answer.map(answer_of).map_err(|error| error.to_string())
+        let answer = answer.map(answer_of).map_err(|error| error.to_string())?;
+        // A spare follower may miss the leader first and cannot win, so this replica stands without waiting for its own
+        // time-out. Openraft declines while it hears a leader. Among more voters several would stand and split the vote.
+        if theirs < answer.last_log_id
+            && answer.vote.committed
+            && self.candidacy.may_stand()
+            && self.status().voters.len() == 3
+        {
+            self.raft.trigger().elect(true).await.ok();
+        }
+        Ok(answer)
     }
 
     async fn accept_transfer(
