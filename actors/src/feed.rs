@@ -1,10 +1,10 @@
 //! Changes of all sales of a node, for its index. Never in the way of a sale: when the reader
 //! falls behind, the sale is marked as gapped and the reader takes its state anew.
 
-use std::collections::BTreeSet;
-use std::sync::{Arc, Mutex};
+use std::collections::{BTreeSet, VecDeque};
+use std::sync::{Arc, Mutex, PoisonError};
 
-use domain::change::Change;
+use domain::change::{Change, Fact};
 use domain::ids::SaleId;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 
@@ -32,6 +32,34 @@ const FEED_MAX: usize = 65_536;
 /// Changes that may wait: some 40 MB.
 const CHANGES_MAX: usize = 500_000;
 
+/// Ends of holds that are kept of the gaps: as many as a node knows buyers' habits of.
+const MISSED_MAX: usize = 1 << 16;
+
+/// The latest ends of holds that fell into gaps. Unlike orders, they cannot be taken from a sale's state later.
+#[derive(Clone, Default)]
+pub struct Missed(Arc<Mutex<VecDeque<Fact>>>);
+
+impl Missed {
+    pub fn keep(&self, changes: &[Change]) {
+        let mut kept = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        for Change { fact, .. } in changes {
+            if matches!(
+                fact,
+                Fact::HoldReleased { .. } | Fact::HoldExpired { .. } | Fact::OrderPlaced { .. }
+            ) {
+                if kept.len() == MISSED_MAX {
+                    kept.pop_front();
+                }
+                kept.push_back(*fact);
+            }
+        }
+    }
+
+    pub fn take(&self) -> VecDeque<Fact> {
+        std::mem::take(&mut self.0.lock().unwrap_or_else(PoisonError::into_inner))
+    }
+}
+
 /// Sales with a gap that could not yet be told; bounded by the sales of the node.
 type Gaps = Arc<Mutex<BTreeSet<SaleId>>>;
 
@@ -40,6 +68,7 @@ pub(crate) struct FeedSender {
     to: Arc<std::sync::OnceLock<mpsc::Sender<Fed>>>,
     room: Arc<Semaphore>,
     gaps: Gaps,
+    pub missed: Missed,
 }
 
 impl Default for FeedSender {
@@ -48,6 +77,7 @@ impl Default for FeedSender {
             to: Arc::default(),
             room: Arc::new(Semaphore::new(CHANGES_MAX)),
             gaps: Gaps::default(),
+            missed: Missed::default(),
         }
     }
 }
@@ -70,11 +100,9 @@ impl FeedSender {
         {
             gaps.pop_first();
         }
-        if gaps.contains(&sale) {
-            return;
-        }
-        if !self.send(to, sale, changes) {
+        if gaps.contains(&sale) || !self.send(to, sale, changes) {
             gaps.insert(sale);
+            self.missed.keep(changes);
         }
     }
 
@@ -100,8 +128,7 @@ impl FeedSender {
 
 #[cfg(test)]
 mod tests {
-    use domain::change::Fact;
-    use domain::ids::Revision;
+    use domain::ids::{BuyerId, HoldId, PartnerId, Revision};
 
     use super::*;
 
@@ -144,5 +171,28 @@ mod tests {
                 ..
             }
         ));
+    }
+
+    #[test]
+    fn the_latest_ends_of_holds_outlive_a_gap() {
+        let sender = FeedSender::default();
+        let _reader = sender.subscribe();
+        let expired = |hold: usize| Change {
+            revision: Revision(1),
+            at_ms: 1,
+            fact: Fact::HoldExpired {
+                hold: HoldId(hold as u128),
+                buyer: BuyerId(1),
+                partner: PartnerId(1),
+            },
+        };
+        let changes: Vec<Change> = (0..CHANGES_MAX).map(expired).collect();
+        sender.offer(SaleId(1), &changes);
+        assert!(sender.missed.take().is_empty(), "there was room");
+        sender.offer(SaleId(1), &changes);
+        let latest = changes[CHANGES_MAX - MISSED_MAX..]
+            .iter()
+            .map(|change| change.fact);
+        assert!(latest.eq(sender.missed.take()));
     }
 }

@@ -32,6 +32,7 @@ pub mod faults;
 pub mod feed;
 mod mailbox;
 pub mod metrics;
+pub mod rush;
 pub mod sale;
 pub mod sales;
 pub mod size;

@@ -32,6 +32,7 @@ pub struct SaleMetrics {
     round_seconds: Histogram,
     look_seconds: Histogram,
     frozen: IntGauge,
+    rush: IntGauge,
     actors_failed: IntCounter,
     /// In the sequence of `Size::ALL`.
     by_size: [OfSize; 3],
@@ -84,6 +85,11 @@ impl SaleMetrics {
             "Sales frozen on this node after a panic of their logic.",
         )?;
         registry.register(Box::new(frozen.clone()))?;
+        let rush = IntGauge::new(
+            "onsale_sale_rush",
+            "1 while this node only sells: its index and what it learns of buyers' habits are behind.",
+        )?;
+        registry.register(Box::new(rush.clone()))?;
         Ok(SaleMetrics {
             commands: counter(
                 "onsale_sale_commands_total",
@@ -109,6 +115,7 @@ impl SaleMetrics {
             round_seconds,
             look_seconds,
             frozen,
+            rush,
             actors_failed: counter(
                 "onsale_sale_actors_failed_total",
                 "Actors of sales and waiting rooms that ended by a fault of their own.",
@@ -181,6 +188,10 @@ impl SaleMetrics {
             Size::Middle => middle,
             Size::Large => large,
         }
+    }
+
+    pub(crate) fn observe_rush(&self, is_on: bool) {
+        self.rush.set(is_on.into());
     }
 
     pub(crate) fn observe_frozen(&self) {

@@ -21,6 +21,7 @@ use prost::Message as _;
 use proto::log::v1 as log;
 use ractor::{ActorCell, SpawnErr};
 use tokio::sync::{mpsc, oneshot};
+use tokio::time::Instant;
 
 use crate::cashier::Providers;
 use crate::clock::Clock;
@@ -28,8 +29,9 @@ use crate::codec::{rules, venue};
 use crate::config::Config;
 use crate::duty::Duties;
 use crate::faults::Faults;
-use crate::feed::{Fed, FeedSender};
+use crate::feed::{Fed, FeedSender, Missed};
 use crate::metrics::SaleMetrics;
+use crate::rush::{Lookout, Rush};
 use crate::sale::SaleHandle;
 pub use machine::GroupSales;
 pub use snapshot::encode_sale;
@@ -38,6 +40,8 @@ pub use snapshot::encode_sale;
 const TICK: std::time::Duration = std::time::Duration::from_millis(25);
 /// Ticks between two reminders of what was left to sales that follow.
 const REMIND_TICKS: u32 = 4;
+/// Ticks between two reminders in a rush: each wake of a sale begins with cold caches.
+const RUSHED_REMIND_TICKS: u32 = 20;
 
 /// The sales of a node.
 pub struct Sales {
@@ -88,6 +92,7 @@ impl Sales {
             clock: Arc::clone(&clock),
             metrics,
             feed: feed.clone(),
+            rush: Rush::default(),
             faults,
             providers: Default::default(),
             post: Default::default(),
@@ -103,7 +108,7 @@ impl Sales {
             reached: Default::default(),
             groups: Default::default(),
         });
-        tokio::spawn(tick(Arc::downgrade(&sales)));
+        tokio::spawn(tick(Arc::downgrade(&sales), sales.rush()));
         Ok(sales)
     }
 
@@ -133,6 +138,16 @@ impl Sales {
     /// The changes of all sales, for one reader; `None` when there is one already.
     pub fn feed(&self) -> Option<mpsc::Receiver<Fed>> {
         self.feed.subscribe()
+    }
+
+    /// Returns the place of the ends of holds for which the feed had no room.
+    pub fn missed(&self) -> Missed {
+        self.feed.missed.clone()
+    }
+
+    /// Returns the signal for work that waits while this node is in a rush.
+    pub fn rush(&self) -> Rush {
+        self.around.rush.clone()
     }
 
     /// Proposes a sale on its group's leader and waits until it is there. Creating a sale that is
@@ -308,21 +323,27 @@ async fn propose(group: &dyn Group, entry: Bytes) -> Proposed {
 }
 
 /// Looks at the alarms of all sales until the node ends.
-async fn tick(sales: std::sync::Weak<Sales>) {
+async fn tick(sales: std::sync::Weak<Sales>, rush: Rush) {
+    let mut lookout = Lookout::new(rush, Instant::now());
     let mut interval = tokio::time::interval(TICK);
     interval.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
-    for number in (0..REMIND_TICKS).cycle() {
+    for number in (0..RUSHED_REMIND_TICKS).cycle() {
+        let is_due = number % REMIND_TICKS == 0;
         interval.tick().await;
         let Some(sales) = sales.upgrade() else { return };
         let now_ms = sales.around.clock.now_ms();
         if let Ok(here) = sales.here.read() {
             here.values().for_each(|sale| sale.tick(now_ms));
-            if number == 0 {
+            if number == 0 || is_due && !sales.around.rush.is_on() {
                 here.values().for_each(SaleHandle::remind);
             }
         }
-        if number == 0 {
+        if is_due {
             sales.raise_groups();
+            sales
+                .around
+                .metrics
+                .observe_rush(lookout.look(Instant::now()));
         }
         sales.begin_duties().await;
     }

@@ -16,7 +16,7 @@ use super::change_log::ChangeLog;
 use super::handle::{SaleHandle, Shared};
 use super::in_flight::InFlights;
 use super::journal::Body;
-use super::message::{Creation, Message, Note};
+use super::message::{Creation, DeliveryBody, Message, Note};
 use super::owner::{Owner, State, Surroundings};
 use super::time::SaleTime;
 use crate::admission::Flow;
@@ -62,6 +62,9 @@ impl Drop for Answering {
 
 /// Messages handled before other actors get their turn.
 const MESSAGES_PER_ROUND: usize = 256;
+
+/// A delivery of so many commands ends its round, so that answers and acknowledgements leave before the next.
+const LONG_COMMANDS: u32 = 256;
 
 /// Of so many rounds one is timed: a sale that gets one command at a time has a round for each.
 const TIMED_EVERY: u32 = 8;
@@ -255,7 +258,11 @@ fn one_round(desk: &mut Desk) -> bool {
         let Some(message) = inbox.ring.pop_front() else {
             break;
         };
+        let is_long = is_long(&message);
         owner.on(message);
+        if is_long {
+            break;
+        }
     }
     // After the ring: what became of a proposal is told after its delivery.
     if inbox.ring.is_empty() {
@@ -272,4 +279,11 @@ fn one_round(desk: &mut Desk) -> bool {
         }
     }
     !inbox.ring.is_empty()
+}
+
+fn is_long(message: &Message) -> bool {
+    let Message::Deliver(delivery) = message else {
+        return false;
+    };
+    matches!(delivery.body, DeliveryBody::Commands { count, .. } if count >= LONG_COMMANDS)
 }

@@ -38,8 +38,8 @@ pub(super) enum Applied {
     Broken(String),
 }
 
-/// Changes of a round that are told at once.
-const CHANGES_MAX: usize = 4096;
+/// Changes after which a round reports them: a short list stays in the processor's cache.
+const CHANGES_MAX: usize = 48;
 /// Room for so many is kept.
 const CHANGES_KEPT: usize = 64;
 
@@ -118,6 +118,7 @@ impl Owner {
                 .observe_changes(self.size, &self.changes);
         }
         self.change_log.push(&self.changes);
+        self.around.rush.count(self.changes.len());
         self.around.feed.offer(self.id, &self.changes);
         // Gives back by and by what long rounds took: short ones come between them.
         let told = self.changes.len().max(CHANGES_KEPT);
@@ -156,7 +157,7 @@ impl Owner {
                 };
                 let asks = request.as_ref().ok().and_then(Asks::of);
                 let (changes, faults) = (&mut self.changes, &self.around.faults);
-                match apply_read(sale, at_ms, request, changes, faults) {
+                match apply_read(sale, at_ms, &request, changes, faults) {
                     Applied::Decided(outcome) => {
                         count.add(&outcome);
                         if tells && let Outcome::Rejected(rejection) = outcome {
@@ -366,19 +367,21 @@ fn warm_next(sale: &Sale, ahead: &mut Records<'_>) {
 
 /// Applies what a record says. It was checked where it was made; one that is no command all the same, as an older
 /// node may have let through, is rejected as `Bug` on every replica alike.
+#[inline(always)]
 fn apply_read(
     sale: &mut Sale,
     at_ms: u64,
-    request: Result<Request<'_>, Malformed>,
+    request: &Result<Request<'_>, Malformed>,
     changes: &mut Vec<Change>,
     faults: &Faults,
 ) -> Applied {
     match request {
-        Ok(request) => apply_request(sale, at_ms, &request, changes, faults),
+        Ok(request) => apply_request(sale, at_ms, request, changes, faults),
         Err(_) => Applied::Decided(Outcome::Rejected(Rejection::Bug)),
     }
 }
 
+#[inline(always)]
 fn apply_request(
     sale: &mut Sale,
     at_ms: u64,
@@ -431,7 +434,7 @@ fn replay(
             changes.clear();
             // Every one of these was applied before without a panic.
             let request = record::decode(bytes, &mut scratch);
-            match apply_read(&mut sale, *at_ms, request, &mut changes, faults) {
+            match apply_read(&mut sale, *at_ms, &request, &mut changes, faults) {
                 Applied::Decided(_) => {}
                 Applied::Broken(why) => return Err(why),
             }

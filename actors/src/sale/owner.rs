@@ -34,6 +34,7 @@ use crate::config::Config;
 use crate::faults::Faults;
 use crate::feed::FeedSender;
 use crate::metrics::SaleMetrics;
+use crate::rush::Rush;
 use crate::sales::level::GroupLevel;
 use crate::size::Size;
 use crate::trace::Stage;
@@ -45,6 +46,7 @@ pub(crate) struct Surroundings {
     pub clock: Arc<dyn Clock>,
     pub metrics: Arc<SaleMetrics>,
     pub feed: FeedSender,
+    pub rush: Rush,
     pub faults: Faults,
     pub providers: cashier::Known,
     pub post: crate::clerk::Known,

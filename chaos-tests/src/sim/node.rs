@@ -112,7 +112,14 @@ impl Software {
 /// Whoever judges those that join is told of holds, as in a whole node.
 fn learn(engine: &Engine) {
     if let Some(feed) = engine.sales.feed() {
-        tokio::spawn(follow(Arc::clone(&engine.risk), feed, None));
+        let (missed, rush) = (engine.sales.missed(), engine.sales.rush());
+        tokio::spawn(follow(
+            Arc::clone(&engine.risk),
+            feed,
+            None,
+            missed,
+            move || rush.is_on(),
+        ));
     }
 }
 

@@ -44,7 +44,7 @@ pub struct Page {
     /// There may be more behind it. A page may have few rows or none and still have one, when
     /// much had to be looked at.
     pub next_page_token: Option<String>,
-    /// Sales of this node that the index does not cover at the moment.
+    /// Sales of this node that the index does not cover at the moment; at least 1 while changes of a rush wait.
     pub sales_missing: usize,
 }
 

@@ -15,6 +15,11 @@ pub trait Source: Send + Sync + 'static {
     /// `None` when the sale is not here or frozen.
     async fn revision(&self, sale: SaleId) -> Option<Revision>;
     async fn bookings(&self, sale: SaleId) -> Option<Bookings>;
+
+    /// Returns whether the sales need the processors, so that nothing is to be written.
+    fn is_rushed(&self) -> bool {
+        false
+    }
 }
 
 /// The sale actors, and whether the node has caught up.
@@ -36,5 +41,9 @@ impl<F: Fn() -> bool + Send + Sync + 'static> Source for SaleActors<F> {
 
     async fn bookings(&self, sale: SaleId) -> Option<Bookings> {
         self.sales.get(sale)?.bookings().await.ok()
+    }
+
+    fn is_rushed(&self) -> bool {
+        self.sales.rush().is_on()
     }
 }

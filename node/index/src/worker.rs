@@ -26,6 +26,8 @@ const DRAIN_CHANGES: usize = 40_000;
 /// A drain writes a watermark for each sale it touched: after one of so many there is a tick's pause.
 const COVERS_PER_TICK: usize = 100;
 const PAUSE_TICKS_MAX: u64 = TICKS_PER_S / 2;
+/// Time for the changes of a rush to be passed on, before an empty feed means that none is left.
+const AFTER_RUSH_TICKS: u64 = 3;
 /// How often revisions are compared, and for how many sales at a time.
 const COMPARE_TICKS: u64 = 2 * TICKS_PER_S;
 const COMPARED_MAX: usize = 500;
@@ -67,6 +69,8 @@ pub struct Worker {
     drain_tick: u64,
     /// The feed was read to its end since revisions were last compared.
     emptied: bool,
+    /// Changes of a rush may still wait in the feed.
+    has_waited: bool,
 }
 
 /// A sale that was taken anew is left alone for a while.
@@ -130,6 +134,7 @@ impl Worker {
             compare_tick: 0,
             drain_tick: 0,
             emptied: false,
+            has_waited: false,
         }
     }
 
@@ -176,6 +181,22 @@ impl Worker {
     }
 
     async fn work(&mut self) -> Result<(), StoreFault> {
+        if self.source.is_rushed() {
+            // Changes that wait are not lost, so the comparison only measures the lag.
+            self.emptied = false;
+            self.has_waited = true;
+            self.drain_tick = self.tick + AFTER_RUSH_TICKS;
+        } else {
+            self.write().await?;
+        }
+        if self.tick >= self.compare_tick {
+            self.compare_tick = self.tick + COMPARE_TICKS;
+            self.compare().await;
+        }
+        Ok(())
+    }
+
+    async fn write(&mut self) -> Result<(), StoreFault> {
         if self.budget > 0 && self.tick >= self.drain_tick {
             self.drain()?;
         }
@@ -189,10 +210,6 @@ impl Worker {
                     break;
                 }
             }
-        }
-        if self.tick >= self.compare_tick {
-            self.compare_tick = self.tick + COMPARE_TICKS;
-            self.compare().await;
         }
         Ok(())
     }
@@ -217,6 +234,7 @@ impl Worker {
                 }
                 Err(_) => {
                     self.emptied = true;
+                    self.has_waited = false;
                     break;
                 }
             };
@@ -401,6 +419,9 @@ impl Worker {
             Ok(mut page) => {
                 let rebuilding = usize::from(self.rebuilding.is_some());
                 page.sales_missing = self.doubtful.len() + rebuilding;
+                if self.has_waited || self.source.is_rushed() {
+                    page.sales_missing = page.sales_missing.max(1);
+                }
                 Ok(page)
             }
             Err(AnswerFault::Query(fault)) => Err(fault),

@@ -116,6 +116,25 @@ async fn what_was_sold_before_the_index_started_is_found() {
 }
 
 #[tokio::test]
+async fn in_a_rush_the_index_says_that_it_is_behind_and_catches_up_afterwards() {
+    let town = Town::with(&[1]);
+    let driven = Driven::in_memory(&town);
+    driven.ticks(3).await;
+    town.1.store(true, Ordering::Relaxed);
+    driven.act(1, HOLD).await;
+    driven.act(1, Act::Release(0)).await;
+    driven.ticks(200).await;
+    let page = driven.holds().await;
+    assert_eq!((page.rows.len(), page.sales_missing), (0, 1));
+    town.1.store(false, Ordering::Relaxed);
+    assert_eq!(driven.holds().await.sales_missing, 1);
+    driven.ticks(5).await;
+    driven.agrees().await;
+    assert_eq!(driven.metrics.rebuilds(Cause::Behind), 0);
+    driven.stop().await;
+}
+
+#[tokio::test]
 async fn a_gap_is_closed_from_the_sale() {
     let town = Town::with(&[1]);
     let driven = Driven::in_memory(&town);

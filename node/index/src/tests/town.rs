@@ -2,6 +2,7 @@
 //! searched from the front.
 
 use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 
 use actors::sale::Bookings;
@@ -20,9 +21,9 @@ use super::super::{Kind, Query, Source};
 
 pub const START_MS: u64 = 1_700_000_000_000;
 
-/// The sales of a node.
+/// The sales of a node, and whether they are in a rush.
 #[derive(Clone, Default)]
-pub struct Town(pub Arc<Mutex<BTreeMap<u64, Venture>>>);
+pub struct Town(pub Arc<Mutex<BTreeMap<u64, Venture>>>, pub Arc<AtomicBool>);
 
 /// A sale and what a reader with all the time in the world knows of it.
 #[derive(Clone)]
@@ -242,7 +243,7 @@ fn live(rows: &mut [Row], hold: HoldId) -> &mut Row {
 impl Town {
     pub fn with(sales: &[u64]) -> Town {
         let ventures = sales.iter().map(|sale| (*sale, Venture::new()));
-        Town(Arc::new(Mutex::new(ventures.collect())))
+        Town(Arc::new(Mutex::new(ventures.collect())), Arc::default())
     }
 
     pub fn act(&self, sale: u64, act: Act) -> Arc<[Change]> {
@@ -304,6 +305,10 @@ fn fits(query: &Query, row: &Row) -> bool {
 
 #[async_trait]
 impl Source for Town {
+    fn is_rushed(&self) -> bool {
+        self.1.load(Ordering::Relaxed)
+    }
+
     fn sales(&self) -> Option<Vec<SaleId>> {
         let town = self.0.lock().expect("no test panics with it");
         Some(town.keys().map(|sale| SaleId(*sale)).collect())

@@ -551,7 +551,7 @@ fn paged(
     let mut text = table.to_string();
     if events_missing > 0 {
         text += &format!(
-            "\nnot complete: the index takes {events_missing} events anew, ask again later"
+            "\nnot complete: the index is behind in {events_missing} or more events, ask again later"
         );
     }
     if events_elsewhere > 0 {

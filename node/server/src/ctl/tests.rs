@@ -400,7 +400,7 @@ fn an_answer_with_gaps_says_so() {
     let text = tables::orders(&page);
     assert!(
         text.ends_with(
-            "not complete: the index takes 2 events anew, ask again later\nmore: --page abc"
+            "not complete: the index is behind in 2 or more events, ask again later\nmore: --page abc"
         ),
         "{text}"
     );

@@ -471,7 +471,7 @@ pub struct OrderPage {
     /// Give it back as `page` for more; absent on the last page.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub next_page: Option<String>,
-    /// Events whose orders may be missing, because the node's index takes them anew; absent when
+    /// Events whose orders may be missing, because the node's index is behind (in a rush: at least 1); absent when
     /// there are none.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub events_missing: usize,

@@ -348,7 +348,14 @@ fn feed(
     }
     let (to_index, for_index) = mpsc::channel(FEED_MAX);
     let to_index = config.index.enabled.then_some(to_index);
-    tokio::spawn(outcomes::follow(risk, feed, to_index));
+    let rush = sales.rush();
+    tokio::spawn(outcomes::follow(
+        risk,
+        feed,
+        to_index,
+        sales.missed(),
+        move || rush.is_on(),
+    ));
     Ok(config.index.enabled.then_some(for_index))
 }
 

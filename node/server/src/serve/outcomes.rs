@@ -5,7 +5,7 @@
 
 use std::sync::Arc;
 
-use actors::feed::Fed;
+use actors::feed::{Fed, Missed};
 use domain::change::Fact;
 use domain::ids::BuyerId;
 use tokio::sync::mpsc::{self, error::TryRecvError};
@@ -17,13 +17,16 @@ use index::TICK;
 /// Batches taken before others get their turn.
 const BATCHES_AT_ONCE: usize = 64;
 
-/// Tells what ended. What was left out of the feed is not learned.
+/// Tells what ended.
 fn learn(risk: &dyn RiskScorer, fed: &Fed) {
-    let Fed::Changes { changes, .. } = fed else {
-        return;
-    };
-    for change in changes.iter() {
-        let (partner, buyer, fate) = match change.fact {
+    if let Fed::Changes { changes, .. } = fed {
+        learn_facts(risk, changes.iter().map(|change| change.fact));
+    }
+}
+
+fn learn_facts(risk: &dyn RiskScorer, facts: impl IntoIterator<Item = Fact>) {
+    for fact in facts {
+        let (partner, buyer, fate) = match fact {
             Fact::HoldReleased { buyer, partner, .. }
             | Fact::HoldExpired { buyer, partner, .. } => (partner, buyer, Fate::Abandoned),
             Fact::OrderPlaced { buyer, partner, .. } => (partner, buyer, Fate::Kept),
@@ -47,11 +50,14 @@ fn learn(risk: &dyn RiskScorer, fed: &Fed) {
     }
 }
 
-/// Until the sales are gone. Looks as often as the index does, so that no change wakes anybody.
+/// Until the sales are gone. Looks as often as the index does, so that no change wakes anybody. Reads nothing while
+/// `is_rushed`.
 pub async fn follow(
     risk: Arc<dyn RiskScorer>,
     mut feed: mpsc::Receiver<Fed>,
     mut to_index: Option<mpsc::Sender<Fed>>,
+    missed: Missed,
+    is_rushed: impl Fn() -> bool,
 ) {
     let mut interval = tokio::time::interval(TICK);
     interval.set_missed_tick_behavior(MissedTickBehavior::Delay);
@@ -59,7 +65,7 @@ pub async fn follow(
         interval.tick().await;
         to_index = to_index.filter(|index| !index.is_closed());
         let mut taken = 0;
-        loop {
+        while !is_rushed() {
             let place = match to_index.as_ref().map(mpsc::Sender::try_reserve) {
                 None => None,
                 Some(Ok(place)) => Some(place),
@@ -78,6 +84,9 @@ pub async fn follow(
             if taken % BATCHES_AT_ONCE == 0 {
                 tokio::task::yield_now().await;
             }
+        }
+        if !is_rushed() {
+            learn_facts(&*risk, missed.take());
         }
     }
 }
@@ -138,7 +147,7 @@ mod tests {
         let (sender, feed) = mpsc::channel(16);
         let (to_index, mut index) = mpsc::channel(2);
         let learned = Arc::clone(&told);
-        let following = follow(learned, feed, Some(to_index));
+        let following = follow(learned, feed, Some(to_index), Missed::default(), || false);
         let following = tokio::spawn(following);
         let batches = [
             fed(&[Fact::RulesSet]),
@@ -183,6 +192,28 @@ mod tests {
         assert_eq!(told.0.lock().unwrap().len(), 4);
         drop(sender);
         following.await.expect("ends with the sales");
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn what_ended_in_a_rush_is_learned_afterwards() {
+        let told = Arc::new(Told::default());
+        let (sender, feed) = mpsc::channel(16);
+        let missed = Missed::default();
+        if let Fed::Changes { changes, .. } = fed(&[expired(12)]) {
+            missed.keep(&changes);
+        }
+        let calm = Instant::now() + 10 * TICK;
+        tokio::spawn(follow(told.clone(), feed, None, missed, move || {
+            Instant::now() < calm
+        }));
+        sender.send(fed(&[expired(11)])).await.expect("is read");
+        tokio::time::sleep(9 * TICK).await;
+        assert!(told.0.lock().unwrap().is_empty());
+        tokio::time::sleep(2 * TICK).await;
+        assert_eq!(
+            *told.0.lock().unwrap(),
+            [(11, Fate::Abandoned), (12, Fate::Abandoned)]
+        );
     }
 
     /// From the sale's changes to the verdict on the visitor who was the buyer.

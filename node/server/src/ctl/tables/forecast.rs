@@ -84,7 +84,7 @@ pub fn recommendations(list: &RecommendationList) -> String {
     let mut text = format!("{table}\nfrom {} orders, {} s ago", list.orders, list.age_s);
     if list.events_missing > 0 {
         text += &format!(
-            "\nnot complete: the index takes {} events anew, ask again later",
+            "\nnot complete: the index is behind in {} or more events, ask again later",
             list.events_missing
         );
     }

@@ -190,7 +190,7 @@ fn absent(unknown: Reason, page: &Page, elsewhere: &Elsewhere) -> Problem {
         return Problem::new(
             Reason::NotReady,
             format!(
-                "the index of this node does not have it, but takes {missing} events anew: ask again"
+                "the index of this node does not have it, but is behind in {missing} or more events: ask again"
             ),
         );
     }
