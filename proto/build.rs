@@ -29,6 +29,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     std::fs::write(out.join("methods.rs"), partner_methods(&descriptors))?;
     tonic_prost_build::configure()
         .bytes(".")
+        .codec_path("crate::codec::Codec")
         .extern_path(
             ".onsale.channel.v1.GetSeatMapResponse",
             "crate::seat_map::GetSeatMapResponse",

@@ -5,6 +5,7 @@
 //! One package per audience and promise: [`channel`] for partners (stable for years),
 //! [`cluster`] between nodes (one version apart), [`log`] for our own past (readable for ever).
 
+mod codec;
 pub mod seat_map;
 
 /// What channel partners call.

@@ -44,7 +44,13 @@ pub fn run(args: Args) -> anyhow::Result<()> {
     };
     let logs = Logs::start(&config.node)?;
     keep_memory_small();
-    let runtime = tokio::runtime::Builder::new_multi_thread()
+    // One thread has nobody to wake, and takes its tasks in turn: answers leave together.
+    let mut builder = if config.node.threads == 1 {
+        tokio::runtime::Builder::new_current_thread()
+    } else {
+        tokio::runtime::Builder::new_multi_thread()
+    };
+    let runtime = builder
         .worker_threads(config.node.threads)
         .enable_all()
         .build()

@@ -3,6 +3,7 @@
 
 use std::time::Duration;
 
+use hyper::header::HeaderName;
 use proto::channel::v1::FailureReason;
 use tokio::time::Instant;
 use tonic::Status;
@@ -28,6 +29,12 @@ pub fn timeout(metadata: &MetadataMap) -> Result<Option<Duration>, Status> {
             "must be 1 to 8 digits and a unit of H, M, S, m, u or n",
         )])),
     }
+}
+
+/// Returns the caller's own time before the message is read; a malformed one is refused later.
+pub fn of_headers(headers: &hyper::HeaderMap) -> Option<Duration> {
+    static TIMEOUT: HeaderName = HeaderName::from_static("grpc-timeout");
+    parse(headers.get(&TIMEOUT)?.to_str().ok()?)
 }
 
 /// Until when a unary call is worth trying; a deadline already past is answered so at once.

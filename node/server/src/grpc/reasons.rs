@@ -2,7 +2,7 @@
 //! too many, a method that nobody has. Every other status has one already and passes untouched, as do
 //! answers that went well.
 //!
-//! What tonic's own clock ends is not seen here: it stands outside all layers. Whoever set that time has
+//! What the listener's clock ends is not seen here: it stands outside all layers. Whoever set that time has
 //! gone by then, and a service that is asked answers before.
 
 use std::pin::Pin;

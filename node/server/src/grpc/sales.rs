@@ -181,8 +181,8 @@ impl SalesService for Sales {
         let price = match asks_for_price {
             true => {
                 let places = done.seats.clone();
-                self.price(reader, asked.event_id, &hold_id, places, until)
-                    .await
+                // Boxed, so that holds without a price do not carry its large future.
+                Box::pin(self.price(reader, asked.event_id, &hold_id, places, until)).await
             }
             false => None,
         };

@@ -1,14 +1,13 @@
 //! The listeners: which services stand where, and with which limits.
 
 use std::convert::Infallible;
-use std::pin::Pin;
 use std::sync::Arc;
-use std::task::{Context, Poll};
 use std::time::Duration;
 
 use cluster::DateLayer;
-use cluster::components::{Accepted, Certified};
-use futures::{Stream, StreamExt as _};
+use cluster::components::Accepted;
+use futures::Stream;
+use hyper::body::Incoming;
 use proto::channel::v1::admission_service_server::AdmissionServiceServer;
 use proto::channel::v1::after_sale_service_server::AfterSaleServiceServer;
 use proto::channel::v1::catalogue_service_server::CatalogueServiceServer;
@@ -18,20 +17,16 @@ use proto::channel::v1::sales_service_server::SalesServiceServer;
 use proto::channel::v1::seats_service_server::SeatsServiceServer;
 use proto::channel::v1::session_service_server::SessionServiceServer;
 use proto::channel::v1::tickets_service_server::TicketsServiceServer;
-use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
-use tokio::time::Sleep;
 use tonic::service::{Routes, RoutesBuilder};
-use tonic::transport::Server;
-use tonic::transport::server::Connected;
 use tonic_health::ServingStatus;
 use tonic_health::server::HealthReporter;
+use tower::{Service as _, ServiceBuilder};
 
 use super::admission::{Admission, Rooms, Waits};
 use super::after_sale::AfterSale;
 use super::catalogue::Catalogue;
 use super::guard::Guard;
 use super::meter::Meter;
-use super::metrics::RpcMetrics;
 use super::payments::Payments;
 use super::place::Whereabouts;
 use super::prices::Prices;
@@ -41,22 +36,14 @@ use super::seats::Seats;
 use super::session::Sessions;
 use super::slow_calls::SlowCalls;
 use super::tickets::Tickets;
-use super::{Entrance, Partners};
+use super::{Entrance, Partners, listener};
 
-/// Small frames that wait to be read cost their connection up to twenty times their bytes, and half its window ends
-/// it: ten sessions may wait at once.
-const STREAM_WINDOW: u32 = 256 << 10;
-const CONNECTION_WINDOW: u32 = 32 << 20;
 /// The largest message for health and reflection, which anybody may call.
 const KEYLESS_BYTES_MAX: usize = 4 << 10;
-const KEEPALIVE_EVERY: Duration = Duration::from_secs(20);
-const KEEPALIVE_TIMEOUT: Duration = Duration::from_secs(10);
 const READINESS_EVERY: Duration = Duration::from_millis(100);
 
 #[derive(Debug, thiserror::Error)]
 pub enum ServeFailure {
-    #[error("the partner listener failed: {0}")]
-    Transport(#[from] tonic::transport::Error),
     #[error("the reflection service cannot read the descriptors: {0}")]
     Reflection(#[from] tonic_reflection::server::Error),
 }
@@ -113,9 +100,6 @@ pub async fn serve(
                 .max_decoding_message_size(bytes_max),
         )
         .add_service(
-            SalesServiceServer::new(Sales::new(entrance)).max_decoding_message_size(bytes_max),
-        )
-        .add_service(
             AdmissionServiceServer::new(admission.clone()).max_decoding_message_size(bytes_max),
         )
         .add_service(
@@ -125,11 +109,22 @@ pub async fn serve(
             })
             .max_decoding_message_size(bytes_max),
         );
-    let down = |mut going_down: tokio::sync::watch::Receiver<bool>| async move {
-        // An error means that the node's owner is gone: down as well.
-        let _ = going_down.wait_for(|down| *down).await;
-    };
-    let served = Server::builder()
+    let mut sales =
+        SalesServiceServer::new(Sales::new(entrance)).max_decoding_message_size(bytes_max);
+    let mut others = services.routes().prepare();
+    // Holds and confirmations are most calls, and go past the router.
+    let routes = tower::service_fn(move |request: hyper::Request<Incoming>| {
+        if request
+            .uri()
+            .path()
+            .starts_with("/onsale.channel.v1.SalesService/")
+        {
+            sales.call(request)
+        } else {
+            Box::pin(others.call(request))
+        }
+    });
+    let service = ServiceBuilder::new()
         .layer(Meter::new(
             partners.metrics.clone(),
             partners.tracer.clone(),
@@ -139,22 +134,13 @@ pub async fn serve(
         .layer(DateLayer::new(partners.wall.clone()))
         .layer(Guard(partners.door.clone()))
         .layer(Reasons { bytes_max })
-        .initial_stream_window_size(STREAM_WINDOW)
-        .initial_connection_window_size(CONNECTION_WINDOW)
-        .max_concurrent_streams(config.streams_max)
-        .http2_keepalive_interval(Some(KEEPALIVE_EVERY))
-        .http2_keepalive_timeout(Some(KEEPALIVE_TIMEOUT))
-        .add_routes(services.routes())
-        .serve_with_incoming_shutdown(
-            incoming.map(|io| io.map(|io| Connection::open(io, &partners.metrics))),
-            down(partners.going_down.clone()),
-        );
+        .service(routes);
     let drained = async {
-        down(partners.going_down.clone()).await;
+        listener::down(&partners).await;
         tokio::time::sleep(config.drain).await;
     };
     tokio::select! {
-        served = served => Ok(served?),
+        () = listener::serve(&partners, service, incoming) => Ok(()),
         () = drained => Ok(()),
         never = follow_readiness(health, whereabouts, partners.going_down.clone()) => match never {},
     }
@@ -233,98 +219,5 @@ async fn follow_readiness(
 async fn tell_health(health: &HealthReporter, status: ServingStatus) {
     for service in std::iter::once("").chain(SERVICES) {
         health.set_service_status(service, status).await;
-    }
-}
-
-/// What HTTP/2 begins with is this long, and must be there by then: else who says nothing stays for ever.
-const PREFACE_BYTES: usize = 24;
-const PREFACE_LIMIT: Duration = Duration::from_secs(10);
-
-/// A connection that has not said yet that it speaks HTTP/2.
-struct Begins {
-    bytes: usize,
-    until: Pin<Box<Sleep>>,
-}
-
-/// A connection from the injected listener, counted while it is open.
-struct Connection {
-    io: Accepted,
-    begins: Option<Begins>,
-    metrics: Arc<RpcMetrics>,
-}
-
-impl Connection {
-    fn open(io: Accepted, metrics: &Arc<RpcMetrics>) -> Connection {
-        metrics.observe_connect();
-        let until = Box::pin(tokio::time::sleep(PREFACE_LIMIT));
-        Connection {
-            io,
-            begins: Some(Begins { bytes: 0, until }),
-            metrics: Arc::clone(metrics),
-        }
-    }
-}
-
-impl Drop for Connection {
-    fn drop(&mut self) {
-        self.metrics.observe_disconnect();
-    }
-}
-
-impl Connected for Connection {
-    type ConnectInfo = Certified;
-
-    fn connect_info(&self) -> Certified {
-        self.io.certified.clone()
-    }
-}
-
-impl AsyncRead for Connection {
-    fn poll_read(
-        mut self: Pin<&mut Self>,
-        cx: &mut Context<'_>,
-        buf: &mut ReadBuf<'_>,
-    ) -> Poll<std::io::Result<()>> {
-        let before = buf.filled().len();
-        let read = Pin::new(&mut self.io).poll_read(cx, buf);
-        if let Some(begins) = &mut self.begins {
-            begins.bytes += buf.filled().len() - before;
-            if begins.bytes >= PREFACE_BYTES {
-                self.begins = None;
-            } else if begins.until.as_mut().poll(cx).is_ready() {
-                return Poll::Ready(Err(std::io::ErrorKind::TimedOut.into()));
-            }
-        }
-        read
-    }
-}
-
-impl AsyncWrite for Connection {
-    fn poll_write(
-        mut self: Pin<&mut Self>,
-        cx: &mut Context<'_>,
-        bytes: &[u8],
-    ) -> Poll<std::io::Result<usize>> {
-        Pin::new(&mut self.io).poll_write(cx, bytes)
-    }
-
-    fn poll_flush(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<std::io::Result<()>> {
-        Pin::new(&mut self.io).poll_flush(cx)
-    }
-
-    fn poll_shutdown(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<std::io::Result<()>> {
-        Pin::new(&mut self.io).poll_shutdown(cx)
-    }
-
-    fn poll_write_vectored(
-        mut self: Pin<&mut Self>,
-        cx: &mut Context<'_>,
-        slices: &[std::io::IoSlice<'_>],
-    ) -> Poll<std::io::Result<usize>> {
-        Pin::new(&mut self.io).poll_write_vectored(cx, slices)
-    }
-
-    fn is_write_vectored(&self) -> bool {
-        self.io.is_write_vectored()
     }
 }
