@@ -13,6 +13,7 @@ use onsale::config::TlsConfig;
 
 use crate::local::{Local, Profile, Settings};
 
+mod against;
 mod gate;
 mod loadgen;
 mod measure;
@@ -26,6 +27,7 @@ mod tally;
 mod unary;
 mod workload;
 
+use against::Earlier;
 use report::Report;
 pub use workload::Workload;
 
@@ -76,6 +78,10 @@ pub struct Args {
     /// How many nodes to start.
     #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u32).range(1..=7))]
     nodes: u32,
+    /// Runtime threads of each node [default: 2, or 1 where the nodes would have more threads than the machine has
+    /// processors]
+    #[arg(long, value_parser = clap::value_parser!(u32).range(1..=64))]
+    threads: Option<u32>,
     /// How many connections to use.
     #[arg(long, default_value_t = 4, value_parser = clap::value_parser!(u32).range(1..=256))]
     sessions: u32,
@@ -109,6 +115,9 @@ pub struct Args {
     /// Write the figures here as JSON; `-` is the standard output.
     #[arg(long, value_name = "FILE")]
     json: Option<PathBuf>,
+    /// Compare by ratio with the figures that --json wrote of an earlier run.
+    #[arg(long, value_name = "FILE")]
+    against: Option<PathBuf>,
     /// Seed of the load: which seats, which ids.
     #[arg(long, default_value_t = 1)]
     seed: u64,
@@ -151,6 +160,18 @@ impl Args {
             Mode::Stream if self.pack == 1 => 1024,
             Mode::Stream => 4096,
         })
+    }
+
+    fn threads(&self) -> usize {
+        let processors = std::thread::available_parallelism().map_or(1, usize::from);
+        let share = (processors / self.nodes as usize).clamp(1, 2);
+        self.threads.map_or(share, |threads| threads as usize)
+    }
+
+    fn settings(&self) -> anyhow::Result<Settings> {
+        let mut settings = Settings::of_this_program(self.nodes as usize, self.profile)?;
+        settings.base.node.threads = self.threads();
+        Ok(settings)
     }
 
     /// Connections that have at least one call each.
@@ -205,7 +226,11 @@ impl Args {
         if let Some(file) = &self.json
             && file.as_os_str() != "-"
         {
-            std::fs::File::create(file)
+            // An earlier result stays until there is a new one.
+            std::fs::File::options()
+                .create(true)
+                .append(true)
+                .open(file)
                 .with_context(|| format!("--json: cannot write {}", file.display()))?;
         }
         Ok(())
@@ -213,18 +238,29 @@ impl Args {
 }
 
 pub fn run(args: Args) -> anyhow::Result<()> {
+    // Read first: --json may name the same file.
+    let earlier = args
+        .against
+        .as_ref()
+        .map(|file| Earlier::read(file, args.workload.name()))
+        .transpose()?;
     args.check()?;
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_all()
         .build()
         .context("cannot start a runtime")?;
-    let (text, json) = runtime.block_on(async {
+    let (mut text, mut json) = runtime.block_on(async {
         tokio::select! {
             biased;
             _ = tokio::signal::ctrl_c() => bail!("interrupted"),
             told = told(&args) => told,
         }
     })?;
+    if let Some(earlier) = earlier {
+        let (table, compared) = earlier.compare(&json)?;
+        text += &table;
+        json = compared;
+    }
     // Where the figures go is where scripts look: people read the standard error.
     eprint!("{text}");
     match &args.json {
@@ -255,7 +291,7 @@ async fn told(args: &Args) -> anyhow::Result<(String, String)> {
 }
 
 async fn measured(args: &Args) -> anyhow::Result<Report> {
-    let mut settings = Settings::of_this_program(args.nodes as usize, args.profile)?;
+    let mut settings = args.settings()?;
     settings.data.clone_from(&args.data);
     if args.overload.is_some() {
         let sale = &mut settings.base.sale;

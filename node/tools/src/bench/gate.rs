@@ -11,14 +11,15 @@ use tickets::{Scanner, Verdict};
 
 use super::Args;
 use crate::load::{Counter, venue};
+use crate::local::Local;
 use crate::local::api::{self, Api, NewEvent};
-use crate::local::{Local, Settings};
 
 const PARTY: u32 = 10;
 
 /// The JSON object's keys are its fields.
 #[derive(Clone, Debug, Default, Serialize)]
 pub struct GateReport {
+    pub workload: &'static str,
     pub tickets: usize,
     pub gates: usize,
     pub scans_per_s: f64,
@@ -54,7 +55,7 @@ impl GateReport {
 }
 
 pub async fn measured(args: &Args) -> anyhow::Result<GateReport> {
-    let mut settings = Settings::of_this_program(args.nodes as usize, args.profile)?;
+    let mut settings = args.settings()?;
     settings.data.clone_from(&args.data);
     let local = Local::started(settings).await?;
     let (api, tickets) = (local.api(), args.tickets);
@@ -90,6 +91,7 @@ pub async fn measured(args: &Args) -> anyhow::Result<GateReport> {
     let report = api::off(move || {
         let (first, second) = codes.split_at(codes.len() / 2);
         let mut report = GateReport {
+            workload: super::Workload::Gate.name(),
             tickets: codes.len(),
             gates: gates.len(),
             ..GateReport::default()

@@ -30,7 +30,7 @@ use crate::load::keys::Keys;
 use crate::load::{Answer, Call, Client, Line, PaymentStream, venue};
 use crate::local::api::{self, NewEvent};
 use crate::local::provider::{Provider, Running};
-use crate::local::{self, Local, Settings};
+use crate::local::{self, Local};
 
 /// Seats enough for the longest measurement that makes sense.
 const SECTIONS: u32 = 8;
@@ -93,7 +93,7 @@ struct Shop {
 }
 
 pub async fn measured(args: &Args) -> anyhow::Result<PageReport> {
-    let mut settings = Settings::of_this_program(args.nodes as usize, args.profile)?;
+    let mut settings = args.settings()?;
     settings.data.clone_from(&args.data);
     let provider = Provider::new()?;
     provider.configure(&mut settings.base);

@@ -28,8 +28,8 @@ use crate::load::connect::{self, Bearer, Tcp};
 use crate::load::packed::{Answers, Head, Outcome, Writer};
 use crate::load::session::Stream;
 use crate::load::venue;
+use crate::local::Local;
 use crate::local::api::{self, NewEvent, moment_in};
-use crate::local::{Local, Settings};
 use onsale::http::bodies::{ArmQueue, MoveQueue};
 
 /// Joins under way on a connection.
@@ -103,7 +103,7 @@ struct Room {
 }
 
 pub async fn measured(args: &Args) -> anyhow::Result<QueueReport> {
-    let mut settings = Settings::of_this_program(args.nodes as usize, args.profile)?;
+    let mut settings = args.settings()?;
     settings.data.clone_from(&args.data);
     // What the log keeps for followers is not the room's memory.
     settings.base.log.cache_mib = 8;

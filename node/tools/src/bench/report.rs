@@ -30,6 +30,7 @@ pub struct Report {
     pub seconds: f64,
     pub warmup_s: u32,
     pub sessions: u32,
+    pub threads: usize,
     pub spread: bool,
     pub server_cpu_us_per_op_by_node: Vec<f64>,
     pub server_mib_by_node: Vec<f64>,
@@ -84,6 +85,7 @@ impl Report {
             seconds: round(seconds, 3),
             warmup_s: args.warmup,
             sessions: args.sessions() as u32,
+            threads: args.threads(),
             spread: args.spread,
             server_cpu_us_per_op_by_node: figures.server_cpu.iter().map(|c| per_op(*c)).collect(),
             server_mib_by_node: figures
