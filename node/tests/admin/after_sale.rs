@@ -122,9 +122,9 @@ impl Night {
             );
             let said = String::from_utf8_lossy(&output.stderr);
             let passes = [
-                "NO_LEADER",
-                "NODE_UNREACHABLE",
-                "NOT_READY",
+                "No leader at the moment",
+                "A node did not answer",
+                "The node is not ready",
                 "idempotency_key",
             ]
             .iter()
