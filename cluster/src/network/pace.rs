@@ -4,6 +4,7 @@
 //! - A request that only reports a commit waits a moment, and the next entries carry the commit instead.
 //! - A follower that the quorum did without gets its entries in larger steps, for as long as that stays so.
 //!
+//! Both apply only while entries keep coming: in a quiet group a caller mostly finds its own write on any copy.
 //! Requests are only delayed, or dropped in favour of a later one that says more. Answers are untouched, so an entry is
 //! still committed by a majority's disks.
 
@@ -26,6 +27,10 @@ const COMMIT_WAIT: Duration = Duration::from_millis(2);
 const STEP: Duration = Duration::from_millis(8);
 /// Steps after which the followers race again, so that the slower one becomes the spare.
 const STEPS_MAX: u32 = 32;
+
+/// Requests with entries after which a group counts as busy, and the pause that ends that.
+const BUSY_REQUESTS: u32 = 64;
+const PAUSE: Duration = Duration::from_millis(25);
 
 /// The role of the spare follower. A group has one, so the others always make a prompt quorum.
 #[derive(Clone)]
@@ -58,6 +63,8 @@ pub(crate) struct Paced<S> {
     spare: Spare,
     role: Option<OwnedSemaphorePermit>,
     steps: u32,
+    /// Requests with entries since the last pause, and the time of the latest.
+    streak: (u32, Instant),
     /// A request without entries that waits for `timer`.
     commit: Option<Append>,
     /// The end of a spare's step, or of a commit's wait.
@@ -72,9 +79,20 @@ impl<S: Stream<Item = Append> + Unpin> Paced<S> {
             spare,
             role: None,
             steps: 0,
+            streak: (0, Instant::now()),
             commit: None,
             timer: Box::pin(sleep(Duration::ZERO)),
         }
+    }
+
+    /// Counts a request, and returns whether the group is busy.
+    fn note(&mut self, request: &Append) -> bool {
+        if !request.entries.is_empty() {
+            let (now, (requests, latest)) = (Instant::now(), self.streak);
+            let requests = if now - latest > PAUSE { 0 } else { requests };
+            self.streak = (requests.saturating_add(1), now);
+        }
+        self.streak.0 >= BUSY_REQUESTS
     }
 
     /// Returns whether entries were committed without this follower, though it is not catching up.
@@ -116,6 +134,9 @@ impl<S: Stream<Item = Append> + Unpin> Stream for Paced<S> {
                 }
             };
             let has_waited = self.commit.take().is_some();
+            if !self.note(&request) {
+                return Poll::Ready(Some(request));
+            }
             let is_spare = self.is_overtaken(&request) && self.begin_step(role);
             if !request.entries.is_empty() {
                 return Poll::Ready(Some(request));
@@ -157,11 +178,12 @@ mod tests {
     struct Follower(mpsc::Sender<Append>, Paced<ReceiverStream<Append>>);
 
     impl Follower {
-        /// Returns a follower that has acknowledged entry 1.
+        /// Returns a follower of a busy group that has acknowledged entry 1.
         fn of(spare: &Spare) -> Follower {
             let (sender, requests) = mpsc::channel(4);
-            let paced = Paced::new(requests.into(), spare.clone(), Acknowledged::default());
+            let mut paced = Paced::new(requests.into(), spare.clone(), Acknowledged::default());
             paced.acknowledged.reach(Some(id(1)));
+            paced.streak.0 = BUSY_REQUESTS;
             Follower(sender, paced)
         }
 
@@ -186,7 +208,8 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn the_last_request_of_a_stream_is_not_lost() {
         let probe = futures::stream::iter([request(1, 1, 1)]);
-        let paced = Paced::new(probe, Spare::default(), Acknowledged::default());
+        let mut paced = Paced::new(probe, Spare::default(), Acknowledged::default());
+        paced.streak.0 = BUSY_REQUESTS;
         assert_eq!(paced.count().await, 1);
     }
 
@@ -221,5 +244,13 @@ mod tests {
                 Duration::ZERO
             );
         }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn nothing_waits_in_a_quiet_group() {
+        let mut follower = Follower::of(&Spare::default());
+        sleep(2 * PAUSE).await;
+        assert_eq!(follower.wait(request(1, 2, 1)).await, Duration::ZERO);
+        assert_eq!(follower.wait(request(2, 2, 2)).await, Duration::ZERO);
     }
 }

@@ -6,14 +6,18 @@ use domain::ids::{SaleId, VisitorId};
 use domain::rejection::Rejection;
 use proto::channel::v1::admission_service_client::AdmissionServiceClient;
 use proto::channel::v1::{self as pb, StatusManyRequest};
-use tokio::time::Instant;
+use tokio::time::{Duration, Instant};
 use tonic::Status;
 
 use super::told;
 use super::waits::Waits;
 use crate::bugs::{Bug, planted};
-use crate::grpc::place::{self, Copy, Place};
+use crate::gateway::PeerChannel;
+use crate::grpc::place::{self, Copy, Keeper, Place};
 use crate::grpc::{Entrance, Reader, status};
+
+/// The longest wait for the leader where this node has an answer of its own.
+const LEADER_WAIT: Duration = Duration::from_millis(250);
 
 /// Cheap to clone.
 #[derive(Clone)]
@@ -73,6 +77,32 @@ impl Rooms {
         Ok(places.into_iter().next().unwrap_or_default())
     }
 
+    /// Asks the leader about visitors that this copy does not know: they may have joined a moment ago. They stay unknown
+    /// if it does not answer soon.
+    async fn ask_for_unknown(
+        &self,
+        reader: Reader,
+        sale: SaleId,
+        visitors: &[VisitorId],
+        places: &mut [pb::Place],
+        until: Instant,
+    ) {
+        let all = visitors.iter().copied().zip(places);
+        let (visitors, unknown): (Vec<_>, Vec<_>) = all
+            .filter(|(_, place)| place.phase() == pb::VisitorPhase::Unknown)
+            .unzip();
+        if !unknown.is_empty()
+            && let Entrance::Partners(partners) = &self.entrance
+            && let Keeper::There(channel) = partners.whereabouts.keeper(sale)
+        {
+            let until = until.min(Instant::now() + LEADER_WAIT);
+            let known = ask(channel, reader, sale, visitors, Copy::Any, until).await;
+            for (place, known) in unknown.into_iter().zip(known.unwrap_or_default()) {
+                *place = known;
+            }
+        }
+    }
+
     /// Where visitors stand, as such a copy has it.
     pub async fn read(
         &self,
@@ -87,37 +117,51 @@ impl Rooms {
                 if copy == Copy::Proved && !planted(Bug::PlaceUnproved) {
                     place::in_time(until, replica.prove()).await?;
                 }
-                let visitors: Vec<_> = visitors
-                    .into_iter()
-                    .map(|visitor| (visitor, reader.partner))
+                let keys: Vec<_> = visitors
+                    .iter()
+                    .map(|visitor| (*visitor, reader.partner))
                     .collect();
-                let drawn = self.waits.draw(sale, Instant::now(), &visitors);
-                let places = place::in_time(until, replica.places(visitors)).await?;
+                let drawn = self.waits.draw(sale, Instant::now(), &keys);
+                let places = place::in_time(until, replica.places(keys)).await?;
                 let places = places.ok_or_else(|| status::rejected(Rejection::NoRoom, 0))?;
                 let (now, released) = (Instant::now(), places.room.census.released);
                 let flow = self.waits.flow(sale, now, released);
                 let told = |status| told::place(&places.room, flow, reader.partner, status);
-                let told: Vec<_> = places.statuses.iter().copied().map(told).collect();
+                let mut told: Vec<_> = places.statuses.iter().copied().map(told).collect();
                 if let Some((at, visitor)) = drawn
                     && let Some(place) = told.get(at)
                 {
                     self.waits.follow(sale, visitor, now, place);
                 }
+                if copy == Copy::Any {
+                    self.ask_for_unknown(reader, sale, &visitors, &mut told, until)
+                        .await;
+                }
                 Ok(told)
             }
-            Place::There(channel) => {
-                let message = StatusManyRequest {
-                    event_id: sale.0,
-                    visitors: visitors.into_iter().map(bytes).collect(),
-                    linearizable: copy == Copy::Proved,
-                };
-                let request = place::passed_on(message, reader, Some(until));
-                let mut client = AdmissionServiceClient::new(channel);
-                let answer = place::told_in_time(until, client.status_many(request)).await?;
-                Ok(answer.into_inner().places)
-            }
+            Place::There(channel) => ask(channel, reader, sale, visitors, copy, until).await,
         }
     }
+}
+
+/// Reads places from another node.
+async fn ask(
+    channel: PeerChannel,
+    reader: Reader,
+    sale: SaleId,
+    visitors: Vec<VisitorId>,
+    copy: Copy,
+    until: Instant,
+) -> Result<Vec<pb::Place>, Status> {
+    let message = StatusManyRequest {
+        event_id: sale.0,
+        visitors: visitors.into_iter().map(bytes).collect(),
+        linearizable: copy == Copy::Proved,
+    };
+    let request = place::passed_on(message, reader, Some(until));
+    let mut client = AdmissionServiceClient::new(channel);
+    let answer = place::told_in_time(until, client.status_many(request)).await?;
+    Ok(answer.into_inner().places)
 }
 
 /// A visitor's key as it travels.
