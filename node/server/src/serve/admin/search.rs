@@ -287,7 +287,7 @@ mod tests {
         page.sales_missing = 2;
         let later = absent(Reason::UnknownOrder, &page, &elsewhere);
         assert_eq!(later.status, 503);
-        assert!(later.to_string().contains("2 events"), "{later}");
+        assert!(later.to_string().contains("2 or more events"), "{later}");
     }
 
     #[test]
