@@ -51,10 +51,12 @@ fn check(house: &House, row: &dyn Row, credentials: &[Credential]) -> Vec<String
     let mut cell = |sample: &Sample<'_>, credential: &Credential| {
         let refusal = row.refusal(credential);
         let wanted = refusal.unwrap_or_else(|| success(&name));
-        let waits = refusal.is_none() && unexpected.is_empty();
+        // An index that is behind denies nothing and says to ask again. Any other answer to a refused caller is final.
+        let waits =
+            |got: &str| (refusal.is_none() || got == "503 NOT_READY") && unexpected.is_empty();
         let begun = Instant::now();
         let mut got = sample(credential);
-        while got != wanted && waits && begun.elapsed() < PATIENCE {
+        while got != wanted && waits(&got) && begun.elapsed() < PATIENCE {
             std::thread::sleep(Duration::from_millis(50));
             got = sample(credential);
         }
