@@ -1,6 +1,6 @@
 //! Wire and durable formats: generated code only, no behaviour.
 //!
-//! One message is written by hand: [`seat_map`] keeps its largest field as bytes.
+//! One message is written by hand: [`seat_map`] keeps its largest field as bytes. `codec` sizes the services' buffers.
 //!
 //! One package per audience and promise: [`channel`] for partners (stable for years),
 //! [`cluster`] between nodes (one version apart), [`log`] for our own past (readable for ever).

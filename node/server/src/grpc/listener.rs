@@ -113,7 +113,7 @@ where
     )
 }
 
-/// What HTTP/2 begins with is this long, and must be there by then: else who says nothing stays for ever.
+/// The length of HTTP/2's preface, and the time in which it must come: a silent connection would stay for ever.
 const PREFACE_BYTES: usize = 24;
 const PREFACE_LIMIT: Duration = Duration::from_secs(10);
 

@@ -2,8 +2,8 @@
 //! too many, a method that nobody has. Every other status has one already and passes untouched, as do
 //! answers that went well.
 //!
-//! What the listener's clock ends is not seen here: it stands outside all layers. Whoever set that time has
-//! gone by then, and a service that is asked answers before.
+//! Calls that the listener ends at their time limit are not seen here: it stands outside all layers. Their callers
+//! have gone by then, and a service that is asked answers before.
 
 use std::pin::Pin;
 use std::task::{Context, Poll, ready};
