@@ -47,6 +47,8 @@ pub struct Config {
     pub entry_bytes_max: usize,
     /// Replicas compare their digests after every so many entries, and when a group is at rest.
     pub digest_entries: u64,
+    /// Paces followers as under load, however little is written. For the simulation, whose buyers are few.
+    pub is_always_busy: bool,
     pub log: crate::log::Config,
 }
 
@@ -69,6 +71,7 @@ impl Default for Config {
             in_flight_entries: 6,
             entry_bytes_max: 256 << 10,
             digest_entries: 256,
+            is_always_busy: false,
             log: crate::log::Config::default(),
         }
     }

@@ -61,10 +61,11 @@ impl<R> Network<R> {
         peers: Arc<Peers>,
         metrics: GroupMetrics,
         echoes: Arc<Echoes>,
+        is_always_busy: bool,
     ) -> Self {
         Network {
             group,
-            spare: Spare::default(),
+            spare: Spare::new(is_always_busy),
             echoes,
             peers,
             metrics,

@@ -513,6 +513,7 @@ impl Plan {
                 snapshot_after_bytes: self.snapshot_after_bytes,
                 entry_bytes_max: 32 << 10,
                 digest_entries: self.digest_entries(),
+                is_always_busy: self.seed % 3 == 2,
                 log: cluster::log::Config {
                     segment_bytes: self.segment_bytes,
                     cache_bytes: self.cache_bytes,

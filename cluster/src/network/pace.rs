@@ -4,7 +4,7 @@
 //! - A request that only reports a commit waits a moment, and the next entries carry the commit instead.
 //! - A follower that the quorum did without gets its entries in larger steps, for as long as that stays so.
 //!
-//! Both apply only while entries keep coming: in a quiet group a caller mostly finds its own write on any copy.
+//! Both apply only under a lasting load: after a script of some hundred calls its writes are on every copy at once.
 //! Requests are only delayed, or dropped in favour of a later one that says more. Answers are untouched, so an entry is
 //! still committed by a majority's disks.
 
@@ -18,7 +18,7 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::{Duration, Instant, Sleep, sleep};
 
 use super::last_of;
-use crate::types::LogId;
+use crate::types::{Entry, EntryPayload, LogId};
 use crate::wire::Append;
 
 /// The longest that a prompt follower's commit waits for entries to travel with.
@@ -28,17 +28,27 @@ const STEP: Duration = Duration::from_millis(8);
 /// Steps after which the followers race again, so that the slower one becomes the spare.
 const STEPS_MAX: u32 = 32;
 
-/// Requests with entries after which a group counts as busy, and the pause that ends that.
-const BUSY_REQUESTS: u32 = 64;
+/// The work after which a group counts as busy: one for each entry, and one for each `WORK_BYTES` in it.
+const BUSY_WORK: usize = 1024;
+const WORK_BYTES: usize = 256;
+/// The most that one entry counts, so that a seating plan is no load.
+const ENTRY_WORK_MAX: usize = 32;
+/// The pause after which work counts from zero again.
 const PAUSE: Duration = Duration::from_millis(25);
 
 /// The role of the spare follower. A group has one, so the others always make a prompt quorum.
 #[derive(Clone)]
-pub(crate) struct Spare(Arc<Semaphore>);
+pub(crate) struct Spare {
+    role: Arc<Semaphore>,
+    busy_work: usize,
+}
 
-impl Default for Spare {
-    fn default() -> Spare {
-        Spare(Arc::new(Semaphore::new(1)))
+impl Spare {
+    pub(crate) fn new(is_always_busy: bool) -> Spare {
+        Spare {
+            role: Arc::new(Semaphore::new(1)),
+            busy_work: if is_always_busy { 0 } else { BUSY_WORK },
+        }
     }
 }
 
@@ -56,6 +66,13 @@ fn index(id: Option<LogId>) -> u64 {
     id.map_or(0, |id| id.index)
 }
 
+fn work(entry: &Entry) -> usize {
+    match &entry.payload {
+        EntryPayload::Normal(payload) => (1 + payload.0.len() / WORK_BYTES).min(ENTRY_WORK_MAX),
+        _ => 1,
+    }
+}
+
 /// The requests for one follower.
 pub(crate) struct Paced<S> {
     requests: futures::stream::Fuse<S>,
@@ -63,8 +80,8 @@ pub(crate) struct Paced<S> {
     spare: Spare,
     role: Option<OwnedSemaphorePermit>,
     steps: u32,
-    /// Requests with entries since the last pause, and the time of the latest.
-    streak: (u32, Instant),
+    /// The work since the last pause, and the time of the latest entry.
+    streak: (usize, Instant),
     /// A request without entries that waits for `timer`.
     commit: Option<Append>,
     /// The end of a spare's step, or of a commit's wait.
@@ -88,11 +105,12 @@ impl<S: Stream<Item = Append> + Unpin> Paced<S> {
     /// Counts a request, and returns whether the group is busy.
     fn note(&mut self, request: &Append) -> bool {
         if !request.entries.is_empty() {
-            let (now, (requests, latest)) = (Instant::now(), self.streak);
-            let requests = if now - latest > PAUSE { 0 } else { requests };
-            self.streak = (requests.saturating_add(1), now);
+            let (now, (before, latest)) = (Instant::now(), self.streak);
+            let before = if now - latest > PAUSE { 0 } else { before };
+            let more = request.entries.iter().map(work).sum();
+            self.streak = (before.saturating_add(more), now);
         }
-        self.streak.0 >= BUSY_REQUESTS
+        self.streak.0 >= self.spare.busy_work
     }
 
     /// Returns whether entries were committed without this follower, though it is not catching up.
@@ -106,7 +124,7 @@ impl<S: Stream<Item = Append> + Unpin> Paced<S> {
     fn begin_step(&mut self, role: Option<OwnedSemaphorePermit>) -> bool {
         self.steps = if role.is_some() { self.steps + 1 } else { 0 };
         if self.steps < STEPS_MAX {
-            self.role = role.or_else(|| Arc::clone(&self.spare.0).try_acquire_owned().ok());
+            self.role = role.or_else(|| Arc::clone(&self.spare.role).try_acquire_owned().ok());
         }
         if self.role.is_some() {
             self.timer.as_mut().reset(Instant::now() + STEP);
@@ -155,7 +173,7 @@ mod tests {
     use tokio_stream::wrappers::ReceiverStream;
 
     use super::*;
-    use crate::types::{CommittedLeaderId, Entry, EntryPayload, Vote};
+    use crate::types::{CommittedLeaderId, Payload, Vote};
 
     fn id(index: u64) -> LogId {
         LogId::new(CommittedLeaderId::new(1), index)
@@ -183,7 +201,7 @@ mod tests {
             let (sender, requests) = mpsc::channel(4);
             let mut paced = Paced::new(requests.into(), spare.clone(), Acknowledged::default());
             paced.acknowledged.reach(Some(id(1)));
-            paced.streak.0 = BUSY_REQUESTS;
+            paced.streak.0 = BUSY_WORK;
             Follower(sender, paced)
         }
 
@@ -198,7 +216,7 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn a_commit_travels_with_the_next_entries_or_alone_soon_after() {
-        let mut follower = Follower::of(&Spare::default());
+        let mut follower = Follower::of(&Spare::new(false));
         assert_eq!(follower.wait(request(1, 1, 1)).await, COMMIT_WAIT);
         assert!(follower.0.try_send(request(1, 1, 1)).is_ok());
         assert_eq!(follower.wait(request(1, 2, 1)).await, Duration::ZERO);
@@ -208,14 +226,14 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn the_last_request_of_a_stream_is_not_lost() {
         let probe = futures::stream::iter([request(1, 1, 1)]);
-        let mut paced = Paced::new(probe, Spare::default(), Acknowledged::default());
-        paced.streak.0 = BUSY_REQUESTS;
+        let mut paced = Paced::new(probe, Spare::new(false), Acknowledged::default());
+        paced.streak.0 = BUSY_WORK;
         assert_eq!(paced.count().await, 1);
     }
 
     #[tokio::test(start_paused = true)]
     async fn one_follower_is_spare_until_the_quorum_needs_it() {
-        let spare = Spare::default();
+        let spare = Spare::new(false);
         let (mut first, mut second) = (Follower::of(&spare), Follower::of(&spare));
         assert_eq!(first.wait(request(2, 3, 2)).await, Duration::ZERO);
         assert_eq!(second.wait(request(2, 3, 2)).await, Duration::ZERO);
@@ -227,7 +245,7 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn a_spare_gets_another_chance() {
-        let mut follower = Follower::of(&Spare::default());
+        let mut follower = Follower::of(&Spare::new(false));
         let mut waited = Duration::ZERO;
         for prev in 2..u64::from(STEPS_MAX) + 4 {
             waited += follower.wait(request(prev, prev + 1, prev)).await;
@@ -237,7 +255,7 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn a_follower_that_catches_up_is_not_slowed() {
-        let mut follower = Follower::of(&Spare::default());
+        let mut follower = Follower::of(&Spare::new(false));
         for prev in 1..10 {
             assert_eq!(
                 follower.wait(request(prev, prev + 1, 500)).await,
@@ -248,9 +266,27 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn nothing_waits_in_a_quiet_group() {
-        let mut follower = Follower::of(&Spare::default());
+        let mut follower = Follower::of(&Spare::new(false));
         sleep(2 * PAUSE).await;
         assert_eq!(follower.wait(request(1, 2, 1)).await, Duration::ZERO);
         assert_eq!(follower.wait(request(2, 2, 2)).await, Duration::ZERO);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_script_of_single_calls_is_no_load_but_full_batches_are() {
+        for (entries, bytes, wait) in [
+            (500, 150, Duration::ZERO),
+            (3, 1 << 20, Duration::ZERO),
+            (40, 64 << 10, COMMIT_WAIT),
+        ] {
+            let mut follower = Follower::of(&Spare::new(false));
+            sleep(2 * PAUSE).await;
+            for prev in 0..entries {
+                let mut request = request(prev, prev + 1, 1);
+                request.entries[0].payload = EntryPayload::Normal(Payload(vec![0; bytes].into()));
+                follower.wait(request).await;
+            }
+            assert_eq!(follower.wait(request(entries, entries, 1)).await, wait);
+        }
     }
 }

@@ -120,6 +120,7 @@ pub(crate) async fn start<R: AsyncRuntime>(
             starting.peers.clone(),
             metrics.clone(),
             echoes.clone(),
+            config.is_always_busy,
         ),
         starting.log.group::<R>(group),
         adapter,

@@ -481,6 +481,7 @@ fn cluster_config(config: &Config, seed: u64) -> cluster::Config {
         election_min_ms: raft.election_min_ms,
         election_max_ms: raft.election_max_ms,
         sync_max_ms: config.log.sync_max_ms,
+        is_always_busy: false,
         keep_entries: raft.keep_entries,
         snapshot_after_bytes: raft.snapshot_after_mib << 20,
         in_flight_entries: raft.in_flight_entries,
