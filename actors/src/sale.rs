@@ -22,7 +22,7 @@ mod turnstile;
 mod view;
 
 pub(crate) use actor::{Birth, Origin, spawn};
-pub use change_log::{ChangeFeed, WatchFailure};
+pub use change_log::{ChangeFeed, WatchFailure, WatchedChange};
 pub use handle::{ReadFailure, SaleHandle};
 pub(crate) use journal::{Body, Frozen, JournalEntry};
 pub(crate) use message::{Creation, Delivery, DeliveryBody, SalePart};

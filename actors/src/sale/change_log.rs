@@ -10,8 +10,9 @@ use std::hint::black_box;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-use domain::change::Change;
+use domain::change::{Change, Fact, SeatState};
 use domain::ids::Revision;
+use domain::outcome::SeatRun;
 use tokio::sync::watch;
 
 use super::handle::SaleHandle;
@@ -29,9 +30,31 @@ pub enum WatchFailure {
     Stopped,
 }
 
+/// A change as watchers see it. Without the ids of holds, orders and buyers it takes less than half the room.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct WatchedChange {
+    pub revision: Revision,
+    pub at_ms: u64,
+    /// The seats that moved, with their state before and after.
+    pub seats: Option<(SeatRun, SeatState, SeatState)>,
+}
+
+impl From<&Change> for WatchedChange {
+    fn from(change: &Change) -> WatchedChange {
+        WatchedChange {
+            revision: change.revision,
+            at_ms: change.at_ms,
+            seats: match change.fact {
+                Fact::SeatsChanged { run, from, to } => Some((run, from, to)),
+                _ => None,
+            },
+        }
+    }
+}
+
 /// The actor's side.
 pub(crate) struct ChangeLog {
-    ring: VecDeque<Change>,
+    ring: VecDeque<WatchedChange>,
     kept_max: usize,
     /// Everything after this revision is kept.
     from: Revision,
@@ -42,7 +65,7 @@ pub(crate) struct ChangeLog {
 
 struct Asked {
     after: Revision,
-    changes: Arc<[Change]>,
+    changes: Arc<[WatchedChange]>,
 }
 
 /// Changes told at once; a reader far behind asks again.
@@ -82,12 +105,12 @@ impl ChangeLog {
         if let Some(gone) = left_out.last() {
             self.from = gone.revision;
         }
-        self.ring.extend(kept);
+        self.ring.extend(kept.iter().map(WatchedChange::from));
         self.tell(last.revision);
     }
 
     /// The changes that came first after `after`.
-    pub fn after(&mut self, after: Revision) -> Result<Arc<[Change]>, WatchFailure> {
+    pub fn after(&mut self, after: Revision) -> Result<Arc<[WatchedChange]>, WatchFailure> {
         if after < self.from {
             return Err(WatchFailure::Compacted);
         }
@@ -101,7 +124,7 @@ impl ChangeLog {
         }
         let start = self.ring.partition_point(|change| change.revision <= after);
         let end = self.ring.len().min(start + CHANGES_AT_ONCE);
-        let changes: Arc<[Change]> = self.ring.range(start..end).copied().collect();
+        let changes: Arc<[WatchedChange]> = self.ring.range(start..end).copied().collect();
         self.asked = Some(Asked {
             after,
             changes: Arc::clone(&changes),
@@ -147,7 +170,7 @@ impl ChangeFeed {
     }
 
     /// The changes that came next; waits until there are some. Never skips one.
-    pub async fn next(&mut self) -> Result<Arc<[Change]>, WatchFailure> {
+    pub async fn next(&mut self) -> Result<Arc<[WatchedChange]>, WatchFailure> {
         loop {
             self.moved.borrow_and_update();
             let changes = self.sale.changes_after(self.at).await?;
@@ -171,8 +194,6 @@ impl Drop for ChangeFeed {
 
 #[cfg(test)]
 mod tests {
-    use domain::change::Fact;
-
     use super::*;
 
     fn changes(revisions: std::ops::RangeInclusive<u64>) -> Vec<Change> {

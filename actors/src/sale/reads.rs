@@ -5,13 +5,12 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use bytes::Bytes;
-use domain::change::Change;
 use domain::ids::{HoldId, OrderId, PartnerId, Revision, VisitorId};
 use domain::order::Order;
 use domain::sale::HoldNow;
 use domain::{Earnings, Sale, SaleImage};
 
-use super::change_log::{ChangeFeed, WatchFailure};
+use super::change_log::{ChangeFeed, WatchFailure, WatchedChange};
 use super::handle::{ReadFailure, SaleHandle};
 use super::owner::{Owner, State};
 use super::room::{Places, Proof, Published, RoomLook, RoomReport};
@@ -183,7 +182,7 @@ impl SaleHandle {
     pub(super) async fn changes_after(
         &self,
         after: Revision,
-    ) -> Result<Arc<[Change]>, WatchFailure> {
+    ) -> Result<Arc<[WatchedChange]>, WatchFailure> {
         let changes = self.look(move |owner| owner.change_log.after(after));
         changes.await.map_err(|_| WatchFailure::Stopped)?
     }

@@ -166,7 +166,7 @@ fn three_nodes_that_sold_out() {
         let cancelled = shop.act(event, Call::CancelOrder { order }).await;
         cancelled.expect("is there");
     });
-    let seats = api.event(event).expect("is there").seats;
+    let seats = api.event_proved(event).expect("is there").seats;
     assert_eq!(seats.free, orders[0]["seats"].as_u64().expect("a number"));
 }
 
@@ -361,7 +361,7 @@ async fn sells_on(local: &Local, figures: &Value) -> BTreeMap<u64, u64> {
                 );
             }
         }
-        sold.insert(id, api.event(id).expect("is there").seats.sold);
+        sold.insert(id, api.event_proved(id).expect("is there").seats.sold);
     }
     sold
 }
@@ -385,7 +385,7 @@ async fn sells_out(local: &Local, event: u64, figures: &Value, shop: &mut Shop, 
         let twice = places.any(|seat| before.contains(&(run.section, seat)));
         assert!(!twice, "of {run:?} some were sold before");
     }
-    let counts = local.api().event(event).expect("is there").seats;
+    let counts = local.api().event_proved(event).expect("is there").seats;
     assert_eq!(counts.sold + counts.held, counts.total - counts.blocked);
 }
 

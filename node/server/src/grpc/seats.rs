@@ -6,10 +6,11 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use actors::sale::{ChangeFeed, SeatsView, SectionSeats as SectionView, WatchFailure};
-use domain::change::{Change, Fact, SeatState};
+use actors::sale::{
+    ChangeFeed, SeatsView, SectionSeats as SectionView, WatchFailure, WatchedChange,
+};
+use domain::change::SeatState;
 use domain::ids::{Revision, SaleId};
-use domain::outcome::SeatRun;
 use futures::stream::BoxStream;
 use futures::{FutureExt as _, StreamExt as _, TryStreamExt as _};
 use proto::channel::v1::seats_service_client::SeatsServiceClient;
@@ -142,7 +143,7 @@ fn over<T>() -> impl futures::Stream<Item = Result<T, Status>> {
 fn follow(feed: ChangeFeed) -> BoxStream<'static, Result<WatchSeatsResponse, Status>> {
     struct Following {
         feed: ChangeFeed,
-        changes: Arc<[Change]>,
+        changes: Arc<[WatchedChange]>,
         told: usize,
     }
     let following = Following {
@@ -164,7 +165,7 @@ fn follow(feed: ChangeFeed) -> BoxStream<'static, Result<WatchSeatsResponse, Sta
     .boxed()
 }
 
-fn message(changes: &[Change]) -> WatchSeatsResponse {
+fn message(changes: &[WatchedChange]) -> WatchSeatsResponse {
     WatchSeatsResponse {
         revision: changes.last().map_or(0, |change| change.revision.0),
         changes: changes.iter().filter_map(seats_change).collect(),
@@ -172,42 +173,17 @@ fn message(changes: &[Change]) -> WatchSeatsResponse {
 }
 
 /// `None` for a change that moves no seat; its revision counts all the same.
-fn seats_change(change: &Change) -> Option<SeatsChange> {
-    let Change {
-        revision,
-        at_ms,
-        fact,
-    } = change;
-    match fact {
-        Fact::SeatsChanged {
-            run:
-                SeatRun {
-                    section,
-                    count,
-                    first,
-                },
-            from,
-            to,
-        } => Some(SeatsChange {
-            revision: revision.0,
-            at_ms: *at_ms,
-            section: (*section).into(),
-            first: *first,
-            count: (*count).into(),
-            from: state(*from).into(),
-            to: state(*to).into(),
-        }),
-        Fact::PhaseChanged { .. }
-        | Fact::RulesSet
-        | Fact::HoldPlaced { .. }
-        | Fact::HoldChanged { .. }
-        | Fact::HoldReleased { .. }
-        | Fact::HoldExpired { .. }
-        | Fact::OrderPlaced { .. }
-        | Fact::OrderShrunk { .. }
-        | Fact::OrderCancelled { .. }
-        | Fact::SaleReopened { .. } => None,
-    }
+fn seats_change(change: &WatchedChange) -> Option<SeatsChange> {
+    let (run, from, to) = change.seats?;
+    Some(SeatsChange {
+        revision: change.revision.0,
+        at_ms: change.at_ms,
+        section: run.section.into(),
+        first: run.first,
+        count: run.count.into(),
+        from: state(from).into(),
+        to: state(to).into(),
+    })
 }
 
 fn state(state: SeatState) -> proto::channel::v1::SeatState {

@@ -160,10 +160,24 @@ pub async fn list(call: Call) -> Response {
     .await
 }
 
+/// Other parameters are ignored, as the first release ignores all.
+#[derive(Deserialize)]
+struct ShowQuery {
+    /// True: proved to be current, by the leader.
+    #[serde(default)]
+    linearizable: bool,
+}
+
 pub async fn show(call: Call) -> Response {
     let event_id = call.number("event_id")?;
-    call.answer(move |admin| async move { admin.summary(event_id).await })
-        .await
+    let query: ShowQuery = call.query()?;
+    call.answer(move |admin| async move {
+        if query.linearizable {
+            admin.prove_current(event_id).await?;
+        }
+        admin.summary(event_id).await
+    })
+    .await
 }
 
 /// Renames an event, or puts it off.

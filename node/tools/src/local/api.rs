@@ -321,6 +321,12 @@ impl Api {
         self.persist(Method::Get, &format!("/v1/events/{event}"), b"")
     }
 
+    /// Returns the event with everything that was acknowledged; `event` may read a copy that is a moment old.
+    pub fn event_proved(&self, event: u64) -> anyhow::Result<Event> {
+        let path = format!("/v1/events/{event}?linearizable=true");
+        self.persist(Method::Get, &path, b"")
+    }
+
     /// Without patience: the first node that answers, or an error.
     pub fn event_now(&self, event: u64) -> anyhow::Result<Event> {
         let path = format!("/v1/events/{event}");

@@ -1,14 +1,14 @@
 //! What is read of events: lists from the cluster map, the rest from this node's replica.
 
 use actors::SaleHandle;
-use actors::sale::{ChangeFeed, Frost, SeatsView, Summary, WatchFailure};
+use actors::sale::{ChangeFeed, Frost, SeatsView, Summary, WatchFailure, WatchedChange};
 use actors::sales::encode_sale;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
 use cluster::map::{SaleEntry, SaleState};
 use domain::Purpose;
-use domain::change::{Change, Fact, SeatState};
+use domain::change::SeatState;
 use domain::ids::{Revision, SaleId};
 use domain::rules::SaleRules;
 use futures::{StreamExt as _, stream};
@@ -73,6 +73,12 @@ impl Admin {
             group: sale.group,
             leader: self.parts.cluster.leader(sale.group),
         }
+    }
+
+    /// Returns once this node's copy has everything that was acknowledged. A follower refers to its leader.
+    pub async fn prove_current(&self, event_id: u64) -> Answer<()> {
+        let proof = self.replica(event_id)?.prove().await;
+        proof.map(drop).map_err(|failure| self.read_failed(failure))
     }
 
     pub async fn summary(&self, event_id: u64) -> Answer<views::EventSummary> {
@@ -316,23 +322,16 @@ fn following(feed: ChangeFeed) -> Feed {
     stream::unfold(feed, next).fuse().boxed()
 }
 
-fn seats_change(change: &Change) -> Option<views::SeatsChange> {
-    let Change {
-        revision,
-        at_ms,
-        fact,
-    } = change;
-    let Fact::SeatsChanged { run, from, to } = fact else {
-        return None;
-    };
+fn seats_change(change: &WatchedChange) -> Option<views::SeatsChange> {
+    let (run, from, to) = change.seats?;
     Some(views::SeatsChange {
-        revision: revision.0,
-        at_ms: *at_ms,
+        revision: change.revision.0,
+        at_ms: change.at_ms,
         section: run.section,
         first: run.first,
         count: run.count,
-        from: seat_state(*from).into(),
-        to: seat_state(*to).into(),
+        from: seat_state(from).into(),
+        to: seat_state(to).into(),
     })
 }
 
