@@ -37,6 +37,7 @@ use crate::rejection::Rejection;
 use crate::rules::SaleRules;
 use crate::sale::FIRST_LEVEL;
 use crate::venue::{Venue, VenueFault};
+use crate::warm::Lines;
 use deadlines::Deadlines;
 use ended::Ended;
 pub(crate) use holds::{Earmark, KeptHold};
@@ -102,14 +103,19 @@ impl Floor {
 
     /// See `Sale::warm_for`.
     #[inline]
-    pub(crate) fn warm_hold(&self, hold: HoldId) {
-        self.holds.warm_id(hold.0);
+    pub(crate) fn warm_hold<'a>(&'a self, hold: HoldId, lines: &mut Lines<'a>) {
+        self.holds.warm_id(hold.0, lines);
     }
 
     /// See `Sale::warm_for`.
     #[inline]
-    pub(crate) fn warm_buyer(&self, partner: PartnerId, buyer: BuyerId) {
-        self.usage.warm_buyer(partner, buyer);
+    pub(crate) fn warm_buyer<'a>(
+        &'a self,
+        partner: PartnerId,
+        buyer: BuyerId,
+        lines: &mut Lines<'a>,
+    ) {
+        self.usage.warm_buyer(partner, buyer, lines);
     }
 
     /// See `Sale::raise_level`.

@@ -9,6 +9,7 @@ use core::hint::black_box;
 use crate::digest::hash_id;
 use crate::pieces::Pieces;
 use crate::tag_index::TagIndex;
+use crate::warm::Lines;
 
 /// The records by place, with their ids; a vacant place has none.
 pub(crate) type Slab<V> = Pieces<Option<(u128, V)>>;
@@ -34,15 +35,15 @@ impl<V: Clone> IdTable<V> {
     /// See `Sale::warm`.
     #[inline]
     pub(crate) fn warm(&self) {
-        self.index.warm(0);
+        black_box(*self.index.home(0));
         black_box(self.slab.last().map(Option::is_some));
         black_box(self.vacant.last().copied());
     }
 
     /// As `warm`, for a record that is about to be asked for.
     #[inline]
-    pub(crate) fn warm_id(&self, id: u128) {
-        self.index.warm(hash_id(self.seed, id));
+    pub(crate) fn warm_id<'a>(&'a self, id: u128, lines: &mut Lines<'a>) {
+        lines.add(self.index.home(hash_id(self.seed, id)));
     }
 
     pub(crate) fn len(&self) -> usize {

@@ -23,6 +23,7 @@ use crate::outcome::Outcome;
 use crate::pieces::Pieces;
 use crate::rejection::Rejection;
 use crate::state::{RememberedRejection, RememberedSuccess, Watermark};
+use crate::warm::Lines;
 use generations::Generations;
 use slot::{Key, RejectionSlot, SuccessSlot};
 
@@ -130,10 +131,14 @@ impl Idempotency {
 
     /// As `warm`, for a key that is about to be recalled.
     #[inline]
-    pub(crate) fn warm_key(&self, partner: PartnerId, key: IdempotencyKey) {
-        self.index
-            .of(key.made_at_ms())
-            .warm(self.hash(Key::new(partner, key)));
+    pub(crate) fn warm_key<'a>(
+        &'a self,
+        partner: PartnerId,
+        key: IdempotencyKey,
+        lines: &mut Lines<'a>,
+    ) {
+        let hash = self.hash(Key::new(partner, key));
+        lines.add(self.index.of(key.made_at_ms()).home(hash));
     }
 
     #[inline]

@@ -15,7 +15,8 @@ const PIECE: usize = 1 << PIECE_BITS;
 
 #[derive(Clone, Debug)]
 pub(crate) struct Pieces<T> {
-    full: VecDeque<Arc<[T]>>,
+    /// Each was the tail once: an `Arc<[T]>` would have to be a copy of it.
+    full: VecDeque<Arc<Vec<T>>>,
     /// The last items, fewer than a piece.
     tail: Vec<T>,
     /// Items at the front that were taken off, fewer than a piece.
@@ -66,8 +67,8 @@ impl<T> Pieces<T> {
     pub(crate) fn push(&mut self, item: T) {
         self.tail.push(item);
         if self.tail.len() == PIECE {
-            // As one copy of its bytes; item by item it was a hundredth of a rush.
-            let full = core::mem::replace(&mut self.tail, Vec::with_capacity(PIECE));
+            let mut full = core::mem::replace(&mut self.tail, Vec::with_capacity(PIECE));
+            full.shrink_to_fit();
             self.full.push_back(full.into());
         }
     }

@@ -104,12 +104,11 @@ impl TagIndex {
         None
     }
 
-    /// Reads the first bucket of a hash and drops it, so that it is near when it is needed: many such
-    /// reads overlap, while searches wait for one another.
+    /// Returns a word of the bucket where a search for this hash begins. See `Sale::warm`.
     #[inline]
-    pub(crate) fn warm(&self, hash: u64) {
+    pub(crate) fn home(&self, hash: u64) -> &u64 {
         let home = tag_of(hash) as usize & self.buckets.len().wrapping_sub(1);
-        core::hint::black_box(self.buckets.get(home).map_or(0, |bucket| bucket.head));
+        self.buckets.get(home).map_or(&0, |bucket| &bucket.head)
     }
 
     /// Adds a reference that is not there yet.

@@ -31,6 +31,7 @@ use crate::office::Deal;
 use crate::order::OrderState;
 use crate::price::Word;
 use crate::rejection::Rejection;
+use crate::warm::Lines;
 use payments::NewPayment;
 
 /// An order without its seats.
@@ -94,10 +95,10 @@ impl Till {
 
     /// See `Sale::warm_for`.
     #[inline]
-    pub(crate) fn warm_order(&self, order: OrderId) {
-        self.bills.warm_id(order.0);
+    pub(crate) fn warm_order<'a>(&'a self, order: OrderId, lines: &mut Lines<'a>) {
+        self.bills.warm_id(order.0, lines);
         if let Some(prices) = &self.prices {
-            prices.warm_order(order);
+            prices.warm_order(order, lines);
         }
     }
 

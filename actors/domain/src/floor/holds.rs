@@ -10,6 +10,7 @@ use crate::hold::Hold;
 use crate::ids::{HoldId, PartnerId};
 use crate::outcome::{SeatRun, SeatRuns};
 use crate::rejection::Rejection;
+use crate::warm::Lines;
 
 /// Holds that are looked at before the first of them ends: their reads overlap.
 const AHEAD: usize = 16;
@@ -265,14 +266,16 @@ impl Floor {
 
     /// See `Sale::warm`: one pass for each read that waits for the one before.
     fn warm_due(&self, due: &[(u64, HoldId)]) {
-        for (_, id) in due {
-            self.holds.warm_id(id.0);
-        }
-        for (_, id) in due {
-            if let Some(hold) = self.hold(*id) {
-                self.usage.warm_buyer(hold.partner, hold.buyer);
+        Lines::warm(|lines| {
+            for (_, id) in due {
+                self.holds.warm_id(id.0, lines);
             }
-        }
+        });
+        Lines::warm(|lines| {
+            for hold in due.iter().filter_map(|(_, id)| self.hold(*id)) {
+                self.usage.warm_buyer(hold.partner, hold.buyer, lines);
+            }
+        });
     }
 
     #[inline]

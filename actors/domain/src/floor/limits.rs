@@ -18,7 +18,7 @@ use crate::id_table::IdTable;
 use crate::ids::{BuyerId, ChannelId, PartnerId};
 use crate::rejection::Rejection;
 use crate::rules::{ChannelRules, SaleRules};
-use crate::warm::warm_first;
+use crate::warm::{Lines, warm_first};
 
 #[derive(Clone, Debug)]
 pub(crate) struct Usage {
@@ -58,11 +58,16 @@ impl Usage {
 
     /// As `warm`, for a buyer who is about to be counted.
     #[inline]
-    pub(crate) fn warm_buyer(&self, partner: PartnerId, buyer: BuyerId) {
+    pub(crate) fn warm_buyer<'a>(
+        &'a self,
+        partner: PartnerId,
+        buyer: BuyerId,
+        lines: &mut Lines<'a>,
+    ) {
         if self.counts_buyers
             && let Some(person) = self.whose.person(partner, buyer)
         {
-            self.buyers.warm_id(person);
+            self.buyers.warm_id(person, lines);
         }
     }
 

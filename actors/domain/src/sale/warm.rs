@@ -3,6 +3,7 @@
 
 use crate::ids::{BuyerId, HoldId, IdempotencyKey, OrderId, PartnerId};
 use crate::sale::Sale;
+use crate::warm::Lines;
 
 /// A command that is about to be applied, as far as its first bytes say.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -31,17 +32,21 @@ impl Sale {
     /// Touches the places in the sale's tables that these commands will look at. Pays for a large sale, whose tables
     /// do not fit into the caches.
     pub fn warm_for(&self, commands: &[Option<Upcoming>]) {
+        Lines::warm(|lines| self.name_lines(commands, lines));
+    }
+
+    fn name_lines<'a>(&'a self, commands: &[Option<Upcoming>], lines: &mut Lines<'a>) {
         for command in commands.iter().flatten() {
-            self.memory.warm_key(command.partner, command.key);
+            self.memory.warm_key(command.partner, command.key, lines);
             match command.touches {
                 Touches::Unknown => {}
                 Touches::NewHold(hold, buyer) => {
-                    self.floor.warm_hold(hold);
-                    self.floor.warm_buyer(command.partner, buyer);
+                    self.floor.warm_hold(hold, lines);
+                    self.floor.warm_buyer(command.partner, buyer, lines);
                 }
                 Touches::NewOrder(hold, order) => {
-                    self.floor.warm_hold(hold);
-                    self.till.warm_order(order);
+                    self.floor.warm_hold(hold, lines);
+                    self.till.warm_order(order, lines);
                 }
             }
         }

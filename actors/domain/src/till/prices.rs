@@ -21,6 +21,7 @@ use crate::price::{Basket, Price, Scratch, Spot, Step, Stock, Unpriced, Wishes};
 use crate::recent::Recent;
 use crate::rejection::Rejection;
 use crate::till::PriceList;
+use crate::warm::Lines;
 
 /// One version with the places of its rules in `Prices::given`.
 #[derive(Clone, Debug)]
@@ -216,8 +217,8 @@ impl Prices {
 
     /// Touches the place that a new order will take; see `Sale::warm_for`.
     #[inline]
-    pub(crate) fn warm_order(&self, order: OrderId) {
-        self.of_orders.warm_id(order.0);
+    pub(crate) fn warm_order<'a>(&'a self, order: OrderId, lines: &mut Lines<'a>) {
+        self.of_orders.warm_id(order.0, lines);
     }
 
     /// Returns for each line of a hold the categories in which its tickets are not sold.
