@@ -86,8 +86,9 @@ impl PeerService for PeerServer {
 
     async fn list_led_groups(
         &self,
-        _: Request<pb::ListLedGroupsRequest>,
+        request: Request<pb::ListLedGroupsRequest>,
     ) -> Result<Response<pb::ListLedGroupsResponse>, Status> {
+        let asked = request.into_inner().digests;
         let able = self.replicas.able();
         let groups = self.replicas.led().into_iter().map(|led| pb::LedGroup {
             group_id: led.group,
@@ -104,6 +105,12 @@ impl PeerService for PeerServer {
             highest_log_level: crate::level::HIGHEST,
             able: Some(pb::Able {
                 groups: able.into_iter().collect(),
+            }),
+            clock: Some(pb::GetClockResponse {
+                wall_ms: self.components.wall.now_ms(),
+            }),
+            digests: asked.map(|asked| pb::ListDigestsResponse {
+                groups: self.check.tell(&self.replicas, &asked.known),
             }),
         }))
     }

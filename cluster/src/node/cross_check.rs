@@ -275,24 +275,35 @@ impl Inner {
         *before = now;
     }
 
-    pub(super) async fn ask_digests(&self, node: NodeId) {
-        let Some(link) = self.link(node) else {
-            return;
-        };
+    /// Asks a peer for its gossip and its digests: in one call, unless its version is older.
+    pub(super) async fn ask_with_digests(&self, node: NodeId) {
         let request = pb::ListDigestsRequest {
             known: self.check.known(node),
         };
-        let mut client = link.client();
+        let answer = match self.ask(node, Some(request.clone())).await {
+            Some(answer) => Some(answer),
+            None => self.ask_digests(node, request).await,
+        };
+        if let Some(answer) = answer {
+            self.check
+                .hear(node, answer.groups, crate::replica::digests::KEPT);
+        }
+    }
+
+    async fn ask_digests(
+        &self,
+        node: NodeId,
+        request: pb::ListDigestsRequest,
+    ) -> Option<pb::ListDigestsResponse> {
+        let mut client = self.link(node)?.client();
         match timeout(self.config.request_limit(), client.list_digests(request)).await {
-            Ok(Ok(answer)) => {
-                let groups = answer.into_inner().groups;
-                self.check.hear(node, groups, crate::replica::digests::KEPT);
-            }
+            Ok(Ok(answer)) => return Some(answer.into_inner()),
             Ok(Err(status)) => {
                 tracing::debug!(node, why = status.message(), "a peer tells no digests");
             }
             Err(_) => tracing::debug!(node, "a peer tells no digests in time"),
         }
+        None
     }
 
     /// Stops the replicas here that differ from a majority.

@@ -43,6 +43,8 @@ impl Able {
 
 /// The last words of one peer.
 struct Told {
+    /// The time of the question: nothing in the answer is older.
+    asked_at: Instant,
     at: Instant,
     /// What its wall clock showed then.
     wall_ms: u64,
@@ -62,6 +64,15 @@ impl Gossip {
             silent: Mutex::default(),
             strangers: Mutex::default(),
             metrics,
+        }
+    }
+
+    /// Keeps the answer to the latest question: an operator's may overtake that of the regular round.
+    fn hear(&self, node: NodeId, answer: Told) {
+        let mut told = self.lock();
+        let known = told.get(&node);
+        if known.is_none_or(|known| known.asked_at <= answer.asked_at) {
+            told.insert(node, answer);
         }
     }
 
@@ -89,21 +100,21 @@ impl Gossip {
         full.map(|(node, _)| *node).collect()
     }
 
-    /// The highest log level that each peer's version knows, of those heard after `since`.
+    /// The highest log level that each peer's version knows, of those asked after `since`.
     pub(super) fn levels(&self, since: Instant) -> BTreeMap<NodeId, Level> {
         let told = self.lock();
-        let fresh = told.iter().filter(|(_, told)| told.at >= since);
+        let fresh = told.iter().filter(|(_, told)| told.asked_at >= since);
         fresh
             .map(|(node, told)| (*node, told.knows_level))
             .collect()
     }
 
-    /// `since`: only what was heard after that.
+    /// `since`: only what was asked for after that.
     pub(super) fn led(&self, group: GroupId, since: Option<Instant>) -> Option<(NodeId, Led)> {
         let told = self.lock();
         let fresh = told
             .iter()
-            .filter(|(_, told)| since.is_none_or(|since| told.at > since));
+            .filter(|(_, told)| since.is_none_or(|since| told.asked_at > since));
         let claims = fresh.flat_map(|(node, told)| {
             let leads = told.leads.iter().filter(|led| led.group == group);
             leads.map(|led| (*node, led))
@@ -234,11 +245,7 @@ impl Inner {
             tick.tick().await;
             let others = self.members_among(self.others());
             self.digest_at_rest(&mut applied).await;
-            join_all(others.iter().map(|node| async {
-                self.ask(*node).await;
-                self.ask_digests(*node).await;
-            }))
-            .await;
+            join_all(others.iter().map(|node| self.ask_with_digests(*node))).await;
             self.gossip.retain(&others);
             self.check.retain(&others);
         }
@@ -253,19 +260,30 @@ impl Inner {
         nodes
     }
 
-    pub(super) async fn ask(&self, node: NodeId) {
-        let Some(link) = self.link(node) else {
-            return;
-        };
+    /// Records what a peer says of itself. Returns the digests that came with it.
+    pub(super) async fn ask(
+        &self,
+        node: NodeId,
+        digests: Option<pb::ListDigestsRequest>,
+    ) -> Option<pb::ListDigestsResponse> {
+        let link = self.link(node)?;
         let limit = self.config.request_limit();
         let asking = async {
             let mut client = link.client();
-            let sent = Instant::now();
-            let clock = client.get_clock(pb::GetClockRequest {}).await?.into_inner();
+            let asked_at = Instant::now();
+            let mut sent = asked_at;
+            let request = pb::ListLedGroupsRequest { digests };
+            let led = client.list_led_groups(request).await?.into_inner();
+            let clock = match led.clock {
+                Some(clock) => clock,
+                None => {
+                    sent = Instant::now();
+                    client.get_clock(pb::GetClockRequest {}).await?.into_inner()
+                }
+            };
             let at = Instant::now();
-            let led = client.list_led_groups(pb::ListLedGroupsRequest {}).await?;
-            let led = led.into_inner();
-            Ok::<_, tonic::Status>(Told {
+            let told = Told {
+                asked_at,
                 at,
                 wall_ms: super::clocks::shown_ms(clock.wall_ms, at - sent),
                 leads: led.groups.into_iter().map(read_led).collect(),
@@ -275,16 +293,19 @@ impl Inner {
                     None => Able::AllOrNone(!led.catching_up),
                 },
                 knows_level: led.highest_log_level.max(level::FIRST),
-            })
+            };
+            Ok::<_, tonic::Status>((told, led.digests))
         };
         match timeout(limit, asking).await {
-            Ok(Ok(told)) => {
-                self.gossip.lock().insert(node, told);
+            Ok(Ok((told, digests))) => {
+                self.gossip.hear(node, told);
                 self.gossip.answers(node);
+                return digests;
             }
             Ok(Err(status)) => self.gossip.is_silent(node, status.message()),
             Err(_) => self.gossip.is_silent(node, "not in time"),
         }
+        None
     }
 }
 
@@ -296,5 +317,32 @@ fn read_led(led: pb::LedGroup) -> Led {
         learners: led.learners.into_iter().collect(),
         settled: led.settled,
         members_index: led.members_index,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_late_answer_to_an_earlier_question_does_not_make_a_peer_silent() {
+        let metrics = ClusterMetrics::new(&prometheus::Registry::new()).expect("a new registry");
+        let gossip = Gossip::new(metrics);
+        let earlier = Instant::now();
+        let later = earlier + Duration::from_millis(1);
+        let answer = |asked_at| Told {
+            asked_at,
+            at: later,
+            wall_ms: 0,
+            leads: Vec::new(),
+            disk_full: false,
+            able: Able::AllOrNone(true),
+            knows_level: 1,
+        };
+        gossip.hear(3, answer(earlier));
+        assert!(gossip.levels(later).is_empty());
+        gossip.hear(3, answer(later));
+        gossip.hear(3, answer(earlier));
+        assert_eq!(gossip.levels(later), [(3, 1)].into());
     }
 }

@@ -44,7 +44,7 @@ impl Inner {
     ) -> Result<pb::ListLedGroupsResponse, HandOverRefused> {
         let link = self.link(node).ok_or(HandOverRefused::NotAVoter(node))?;
         let mut client = link.client();
-        let asking = client.list_led_groups(pb::ListLedGroupsRequest {});
+        let asking = client.list_led_groups(pb::ListLedGroupsRequest::default());
         match timeout(self.config.election_min(), asking).await {
             Ok(Ok(told)) => Ok(told.into_inner()),
             Ok(Err(_)) | Err(_) => Err(HandOverRefused::Silent(node)),

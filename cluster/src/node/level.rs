@@ -116,7 +116,7 @@ impl Inner {
     async fn ask_levels(&self) -> Levels {
         let begun = Instant::now();
         let others = self.others();
-        join_all(others.iter().map(|node| self.ask(*node))).await;
+        join_all(others.iter().map(|node| self.ask(*node, None))).await;
         self.levels(begun)
     }
 
