@@ -100,3 +100,33 @@ fn a_node_that_leaves_ends_its_feeds() {
         .expect("is read to its end");
     assert!(told.starts_with(": connected\n\n"), "{told}");
 }
+
+#[test]
+fn a_proved_read_of_an_event_needs_a_majority() {
+    let mut cluster = start(3, Config::default());
+    let event = until("an event is created", || {
+        let create = Asked::by(&cluster, "POST", "/v1/events?name=Aida&dedupe=true").body(HALL);
+        create.send_to(&cluster.nodes()[0].http_address).json()["event_id"].as_u64()
+    });
+    cluster.api().command(event, "open").expect("opens");
+    let read = |cluster: &Local, node: usize, query: &str| {
+        Asked::by(cluster, "GET", &format!("/v1/events/{event}?{query}"))
+            .send_to(&cluster.nodes()[node].http_address)
+    };
+    for node in 0..3 {
+        let shown = until("a leader answers", || {
+            Some(read(&cluster, node, "linearizable=true")).filter(|shown| shown.status == 200)
+        });
+        assert_eq!(shown.json()["phase"], "open");
+    }
+    until("other parameters are ignored", || {
+        (read(&cluster, 0, "_=1").status == 200).then_some(())
+    });
+    cluster.kill(1);
+    cluster.kill(2);
+    let problem = read(&cluster, 0, "linearizable=true").problem();
+    assert!(
+        problem == "NO_LEADER" || problem == "NODE_UNREACHABLE",
+        "{problem}"
+    );
+}
