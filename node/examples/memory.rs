@@ -1,5 +1,5 @@
-//! How much memory a node takes: `cargo run --release -p onsale --example memory [idle events]`
-//! starts one real node (this very program), puts an event of 100,000 seats on sale, sells it out
+//! How much memory a node takes: `cargo run --release -p onsale --example memory [idle events [program]]`
+//! starts one real node (this very program, or the named one), puts an event of 100,000 seats on sale, sells it out
 //! by the public gRPC, and does the same with 10,000 idle events of 500 seats on another node. The
 //! figures are resident memory above the empty node's, as JSON on the standard output.
 
@@ -63,6 +63,9 @@ fn measure() -> anyhow::Result<()> {
 async fn node() -> anyhow::Result<Local> {
     let mut settings = Settings::of_this_program(1, Profile::Default)?;
     settings.base.cluster.replicas = 1;
+    if let Some(program) = std::env::args_os().nth(2) {
+        settings.executable = program.into();
+    }
     Local::started(settings).await
 }
 
