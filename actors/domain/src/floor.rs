@@ -109,6 +109,12 @@ impl Floor {
 
     /// See `Sale::warm_for`.
     #[inline]
+    pub(crate) fn warm_new_holds(&self, count: usize) {
+        self.holds.warm_vacant(count);
+    }
+
+    /// See `Sale::warm_for`.
+    #[inline]
     pub(crate) fn warm_buyer<'a>(
         &'a self,
         partner: PartnerId,

@@ -46,6 +46,14 @@ impl<V: Clone> IdTable<V> {
         lines.add(self.index.home(hash_id(self.seed, id)));
     }
 
+    /// As `warm`, for the places that the next `count` records will take.
+    #[inline]
+    pub(crate) fn warm_vacant(&self, count: usize) {
+        let places = self.vacant.iter().rev().take(count);
+        let places = places.filter_map(|reference| self.slab.get(*reference as usize));
+        black_box(places.filter(|place| place.is_some()).count());
+    }
+
     pub(crate) fn len(&self) -> usize {
         self.index.len()
     }

@@ -88,6 +88,9 @@ impl Owner {
         );
         let now = Instant::now();
         let mut batch = Batch::default();
+        let waiting = self.waiting.iter().take(commands_max);
+        let bytes: usize = waiting.map(|waiting| waiting.calls.records.len()).sum();
+        batch.records.reserve(bytes.min(bytes_max));
         while let Some(Waiting {
             calls,
             since,

@@ -5,6 +5,9 @@ use crate::ids::{BuyerId, HoldId, IdempotencyKey, OrderId, PartnerId};
 use crate::sale::Sale;
 use crate::warm::Lines;
 
+/// Commands from which on searching each hold twice costs less than waiting for each.
+const SECOND_PASS_MIN: usize = 16;
+
 /// A command that is about to be applied, as far as its first bytes say.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Upcoming {
@@ -33,6 +36,28 @@ impl Sale {
     /// do not fit into the caches.
     pub fn warm_for(&self, commands: &[Option<Upcoming>]) {
         Lines::warm(|lines| self.name_lines(commands, lines));
+        if commands.len() >= SECOND_PASS_MIN {
+            self.warm_holds(commands);
+        }
+    }
+
+    /// Touches the holds themselves, which can be found only once their index is at hand.
+    fn warm_holds(&self, commands: &[Option<Upcoming>]) {
+        let mut new = 0_usize;
+        Lines::warm(|lines| {
+            for command in commands.iter().flatten() {
+                match command.touches {
+                    Touches::Unknown => {}
+                    Touches::NewHold(..) => new = new.wrapping_add(1),
+                    Touches::NewOrder(hold, _) => {
+                        if let Some(hold) = self.floor.hold(hold) {
+                            lines.add(&hold.deadline_ms);
+                        }
+                    }
+                }
+            }
+        });
+        self.floor.warm_new_holds(new);
     }
 
     fn name_lines<'a>(&'a self, commands: &[Option<Upcoming>], lines: &mut Lines<'a>) {
