@@ -1,5 +1,6 @@
 //! The command line: one subcommand, one module.
 
+use std::io::Write as _;
 use std::process::ExitCode;
 
 use clap::{CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
@@ -33,6 +34,12 @@ pub enum Command {
     Bench(tools::bench::Args),
     /// Be a payment provider for trials: no money moves.
     SandboxPay(tools::sandbox::Args),
+    /// Print the script that lets a shell complete these commands: `source <(onsale completion bash)`.
+    Completion {
+        /// The shell that is to read the script.
+        #[arg(ignore_case = true)]
+        shell: clap_complete::Shell,
+    },
 }
 
 impl Cli {
@@ -111,7 +118,18 @@ impl Command {
             Command::VerifyQueue(args) => onsale::verify_queue::run(args),
             Command::Bench(args) => tools::bench::run(args),
             Command::SandboxPay(args) => tools::sandbox::run(args),
+            Command::Completion { shell } => print_completion(shell),
         }
+    }
+}
+
+fn print_completion(shell: clap_complete::Shell) -> anyhow::Result<()> {
+    // The generator panics when a reader closes the pipe.
+    let mut script = Vec::new();
+    clap_complete::generate(shell, &mut Cli::command(), "onsale", &mut script);
+    match std::io::stdout().write_all(&script) {
+        Err(error) if error.kind() == std::io::ErrorKind::BrokenPipe => Ok(()),
+        written => Ok(written?),
     }
 }
 

@@ -20,6 +20,7 @@ mod replacement;
 mod report;
 mod tables;
 mod tickets;
+mod top;
 mod trouble;
 
 #[cfg(test)]
@@ -89,6 +90,7 @@ pub fn run(args: Args) -> anyhow::Result<()> {
         args::Noun::Nodes { verb } => operations::nodes(&client, verb)?,
         args::Noun::Upgrade { verb } => operations::upgrade(&client, verb)?,
         args::Noun::Groups { verb } => operations::groups(&client, verb)?,
+        args::Noun::Top(top) => top::run(&client, top, json)?,
         args::Noun::Observe { sale } => operations::observe(&client, sale)?,
     };
     let text = match json {

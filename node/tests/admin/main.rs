@@ -9,6 +9,7 @@ mod matrix;
 mod payments;
 mod prices;
 mod refusals;
+mod top;
 
 use std::path::PathBuf;
 use std::sync::LazyLock;

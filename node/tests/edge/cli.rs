@@ -205,3 +205,24 @@ fn help_and_version_are_no_errors() {
         assert!(!output.stdout.is_empty() && output.stderr.is_empty());
     }
 }
+
+#[test]
+fn bash_completes_commands_and_flags() {
+    let script = r#"source <("$0" completion BASH)
+        COMP_WORDS=(onsale "$@") COMP_CWORD=$#
+        _onsale onsale "${COMP_WORDS[$#]}" "${COMP_WORDS[$# - 1]}"
+        echo "${COMPREPLY[@]}""#;
+    for (typed, offered) in [
+        ("verify", "verify-queue\n"),
+        ("ctl events forec", "forecast\n"),
+        ("ctl top --ev", "--every\n"),
+    ] {
+        let output = Command::new("bash")
+            .args(["-c", script, env!("CARGO_BIN_EXE_onsale")])
+            .args(typed.split(' '))
+            .output()
+            .expect("bash starts");
+        assert_eq!(String::from_utf8_lossy(&output.stdout), offered, "{typed}");
+    }
+    refused_with(&["completion", "sh"], &["bash", "fish", "zsh"]);
+}

@@ -121,6 +121,8 @@ pub enum Noun {
         #[command(subcommand)]
         verb: Groups,
     },
+    /// Watch the cluster live: what needs attention, the load of each node, and how events sell.
+    Top(super::top::Top),
     /// Show the state of a sale's actor, for debugging.
     Observe {
         /// The event's number, as `events list` shows it.

@@ -69,6 +69,27 @@ impl Client {
         }
     }
 
+    /// Returns a client for the node at `host:port`, with the same scheme, key and trust.
+    pub fn at(&self, address: &str) -> Client {
+        let (scheme, _) = self.url.split_once("://").unwrap_or_default();
+        Client {
+            url: format!("{scheme}://{address}"),
+            ..self.clone()
+        }
+    }
+
+    /// Returns the node's metrics. They need no key, so none is sent.
+    pub fn metrics(&self) -> anyhow::Result<String> {
+        let request = Request::get(format!("{}/metrics", self.url)).body(())?;
+        let response = self.run(request).map_err(|error| self.silence(&error))?;
+        Ok(String::from_utf8(self.good(response)?)?)
+    }
+
+    fn silence(&self, error: &ureq::Error) -> anyhow::Error {
+        let hint = hint(&error.to_string());
+        anyhow!("{} does not answer: {error}{hint}", self.url)
+    }
+
     fn run(&self, request: Request<impl ureq::AsSendBody>) -> Result<Response<Body>, ureq::Error> {
         let request = self.agent.configure_request(request);
         self.agent
@@ -164,10 +185,7 @@ impl Client {
         } else {
             self.run(request.body(body)?)
         };
-        sent.map_err(|error| {
-            let hint = hint(&error.to_string());
-            anyhow!("{} does not answer: {error}{hint}", self.url)
-        })
+        sent.map_err(|error| self.silence(&error))
     }
 
     fn read<T: DeserializeOwned>(&self, response: Response<Body>) -> anyhow::Result<T> {

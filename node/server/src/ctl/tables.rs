@@ -530,7 +530,7 @@ pub(super) fn with(header: &[&str]) -> Table {
     table
 }
 
-fn numbers(table: &mut Table, columns: &[usize]) {
+pub(super) fn numbers(table: &mut Table, columns: &[usize]) {
     for column in columns {
         if let Some(column) = table.column_mut(*column) {
             column.set_cell_alignment(CellAlignment::Right);
@@ -538,7 +538,7 @@ fn numbers(table: &mut Table, columns: &[usize]) {
     }
 }
 
-fn number(value: Option<u64>) -> String {
+pub(super) fn number(value: Option<u64>) -> String {
     value.map_or_else(|| "-".to_owned(), |value| value.to_string())
 }
 
