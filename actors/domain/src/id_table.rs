@@ -46,7 +46,7 @@ impl<V: Clone> IdTable<V> {
         lines.add(self.index.home(hash_id(self.seed, id)));
     }
 
-    /// As `warm`, for the places that the next `count` records will take.
+    /// Touches the places that the next `count` records will take. See `Sale::warm`.
     #[inline]
     pub(crate) fn warm_vacant(&self, count: usize) {
         let places = self.vacant.iter().rev().take(count);
