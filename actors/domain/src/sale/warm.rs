@@ -5,7 +5,7 @@ use crate::ids::{BuyerId, HoldId, IdempotencyKey, OrderId, PartnerId};
 use crate::sale::Sale;
 use crate::warm::Lines;
 
-/// Commands from which on searching each hold twice costs less than waiting for each.
+/// Shorter batches skip the second pass: they have few cache misses to overlap.
 const SECOND_PASS_MIN: usize = 16;
 
 /// A command that is about to be applied, as far as its first bytes say.
