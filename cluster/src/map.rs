@@ -6,6 +6,7 @@ pub(crate) mod change;
 mod group;
 mod invitation;
 mod key;
+mod listing;
 pub(crate) mod machine;
 mod node;
 mod partner;
@@ -27,6 +28,7 @@ use crate::types::{GroupId, NodeId};
 pub use group::Placement;
 pub use invitation::Invitation;
 pub use key::ApiKey;
+pub use listing::Listing;
 pub use node::{NodeEntry, NodeState};
 pub use partner::Partner;
 pub use pass_key::PassKey;
@@ -50,6 +52,8 @@ pub struct Map {
     pub trusts: BTreeMap<(u64, u32), Trust>,
     pub strays: BTreeMap<StrayId, Stray>,
     pub invitations: BTreeMap<String, Invitation>,
+    /// By sale.
+    pub listings: BTreeMap<u64, Listing>,
     /// Rises by one with each change that was not rejected.
     pub version: u64,
     /// What the log level was raised to; 0 before it ever was.
@@ -76,6 +80,7 @@ impl Map {
             Change::PutStray(put) => self.put_stray(put),
             Change::PutInvitation(put) => self.put_invitation(put),
             Change::TakeInvitation(take) => self.take_invitation(take),
+            Change::PutListing(put) => self.put_listing(put),
         }?;
         // A map from a snapshot may say anything; it must not stop the root group.
         self.version = self.version.saturating_add(1);

@@ -215,6 +215,12 @@ fn changes() -> Vec<Change> {
             made_at_ms: 1,
             until_ms: 2,
         }),
+        Change::PutListing(log::PutListing {
+            sale_id: 9,
+            zone: "Europe/Berlin".to_owned(),
+            texts: vec![log::ListedText::default()],
+            ..log::PutListing::default()
+        }),
         Change::TakeInvitation(log::TakeInvitation {
             id: "00ff".to_owned(),
         }),

@@ -146,6 +146,7 @@ impl Map {
     pub(super) fn remove_sale(&mut self, remove: &pb::RemoveSale) -> Result<(), MapRejection> {
         let removed = self.sales.remove(&remove.sale_id);
         removed.ok_or(MapRejection::UnknownSale)?;
+        self.listings.remove(&remove.sale_id);
         self.trusts
             .retain(|(sale_id, _), _| *sale_id != remove.sale_id);
         Ok(())

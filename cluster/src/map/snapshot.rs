@@ -24,6 +24,7 @@ impl Map {
             trusts,
             strays,
             invitations,
+            listings,
             version,
             raised_to,
         } = self;
@@ -58,6 +59,10 @@ impl Map {
                 .iter()
                 .map(|(id, invitation)| invitation.put(id))
                 .collect(),
+            listings: listings
+                .values()
+                .map(|listing| pb::PutListing::clone(&listing.0))
+                .collect(),
         };
         snapshot.encode_to_vec().into()
     }
@@ -78,6 +83,7 @@ impl Map {
             log_level,
             strays,
             invitations,
+            listings,
         } = snapshot;
         let raised = level::read(log_level.as_ref());
         let raised_to = match raised.map_err(|later| BadMapSnapshot(later.to_string()))? {
@@ -127,6 +133,9 @@ impl Map {
         }
         for put in &invitations {
             map.put_invitation(put).map_err(rejected)?;
+        }
+        for put in &listings {
+            map.put_listing(put).map_err(rejected)?;
         }
         Ok(map)
     }

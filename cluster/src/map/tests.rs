@@ -163,6 +163,31 @@ fn a_sale_is_described_anew_and_removed() {
 }
 
 #[test]
+fn a_listing_is_in_the_snapshot_and_ends_with_its_sale() {
+    let listing = |sale_id| {
+        Change::PutListing(pb::PutListing {
+            sale_id,
+            city: "Köln".into(),
+            ..Default::default()
+        })
+    };
+    let mut map = full_map();
+    assert_eq!(map.apply(&listing(1)), Err(MapRejection::UnknownSale));
+    assert_eq!(map.apply(&listing(77)), Ok(()));
+    assert_eq!(
+        Map::decode(map.encode()).expect("is read").listings[&77]
+            .0
+            .city,
+        "Köln"
+    );
+    assert_eq!(
+        map.apply(&Change::RemoveSale(pb::RemoveSale { sale_id: 77 })),
+        Ok(())
+    );
+    assert!(map.listings.is_empty());
+}
+
+#[test]
 fn steps_may_be_repeated() {
     let mut map = full_map();
     for change in [

@@ -1,0 +1,25 @@
+//! The catalogue's entries: texts, media links and the time zone of each sale. The node that proposes one checks it.
+
+use std::sync::Arc;
+
+use proto::log::v1 as pb;
+
+use super::{Map, MapRejection};
+
+/// A sale's entry in the catalogue. Versions of the map share it.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Listing(pub Arc<pb::PutListing>);
+
+// The message has no floating-point field.
+impl Eq for Listing {}
+
+impl Map {
+    pub(super) fn put_listing(&mut self, put: &pb::PutListing) -> Result<(), MapRejection> {
+        if !self.sales.contains_key(&put.sale_id) {
+            return Err(MapRejection::UnknownSale);
+        }
+        let listing = Listing(Arc::new(put.clone()));
+        self.listings.insert(put.sale_id, listing);
+        Ok(())
+    }
+}
