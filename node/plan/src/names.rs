@@ -110,17 +110,26 @@ fn one_way(seats: &[Seat]) -> Vec<&[Seat]> {
 /// may go without it.
 pub fn numbered(map: &SeatMap, name: &str) -> Result<Numbered, NameFault> {
     let asked = plain(name);
-    let mut found = find(map, &asked);
-    if found.is_empty()
-        && let [section] = &map.sections[..]
-    {
-        found = find(map, &format!("{}/{asked}", plain(&section.name)));
-    }
-    match found[..] {
+    match find_in_any_form(map, &asked)[..] {
         [(seats, true)] => Err(turns(map, name, seats)),
         [(seats, false)] => Ok(seats),
         [] => Err(unknown(map, name, &asked)),
         _ => Err(NameFault::Ambiguous { name: name.into() }),
+    }
+}
+
+/// Returns all seats that a name may mean: a search need not choose among them.
+pub fn all_numbered(map: &SeatMap, name: &str) -> Vec<Numbered> {
+    let found = find_in_any_form(map, &plain(name)).into_iter();
+    found.map(|(seats, _)| seats).collect()
+}
+
+fn find_in_any_form(map: &SeatMap, asked: &str) -> Vec<(Numbered, bool)> {
+    match (find(map, asked), &map.sections[..]) {
+        (found, [section]) if found.is_empty() => {
+            find(map, &format!("{}/{asked}", plain(&section.name)))
+        }
+        (found, _) => found,
     }
 }
 
