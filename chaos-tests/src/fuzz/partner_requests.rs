@@ -82,6 +82,7 @@ messages! {
     38 DescribeOrderRequest => command::<pb::DescribeOrderRequest>;
     39 GetCaseRequest => query::<pb::GetCaseRequest>;
     40 AskReminderRequest => command::<pb::AskReminderRequest>;
+    41 SearchEventsRequest => query::<pb::SearchEventsRequest>;
 }
 
 /// What is decoded is written so that it decodes to the same.

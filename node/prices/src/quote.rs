@@ -5,6 +5,7 @@ use domain::price::{
     Basket, Fee, FeePer, List, Scratch, Skip, Spot, Step, Stock, TICKETS_MAX, TicketWish, Unpriced,
     Wishes, Word,
 };
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::fields::lower;
@@ -38,7 +39,7 @@ pub struct Asked<'a> {
 }
 
 /// Amounts in minor units.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct Quote {
     pub currency: String,
     pub tickets: Vec<Quoted>,
@@ -50,7 +51,7 @@ pub struct Quote {
     pub total: i64,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct Quoted {
     pub category: String,
     pub kind: String,
@@ -64,7 +65,7 @@ pub struct Quoted {
 }
 
 /// A rule that did not apply.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct Skipped {
     pub rule: String,
     pub why: &'static str,

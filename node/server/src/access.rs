@@ -15,7 +15,7 @@ pub mod password;
 pub mod risk;
 pub mod role;
 pub mod secret;
-mod stand_in;
+pub(crate) mod stand_in;
 pub mod token;
 
 pub use door::{Bound, Caller, Door, Identity, KeyRecord, Keys, PartnerRecord, Refused};

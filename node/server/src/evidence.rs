@@ -11,12 +11,13 @@ use domain::ids::VisitorId;
 use domain::room::shuffle::{self, Line, Misfit, Seed};
 use domain::room::{Reason, Removal};
 use ed25519_dalek::{Signature, Signer as _, SigningKey, VerifyingKey};
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::access::pass::PassKey;
 
 /// Hashes, seeds and keys are in hexadecimal.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Evidence {
     pub content: Content,
@@ -27,8 +28,9 @@ pub struct Evidence {
     pub signature: String,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(rename = "EvidenceContent")]
 pub struct Content {
     pub event_id: u64,
     pub commitment: String,
@@ -45,8 +47,9 @@ pub struct Content {
     pub visitors: Vec<Came>,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(rename = "EvidenceGone")]
 pub struct Gone {
     pub number: u32,
     pub at_ms: u64,
@@ -54,8 +57,9 @@ pub struct Gone {
     pub reason: Option<u32>,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(rename = "EvidenceCame")]
 pub struct Came {
     pub visitor: String,
     pub lane: u8,

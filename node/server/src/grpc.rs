@@ -58,6 +58,7 @@ pub mod records {
     pub use crate::access::pass::NoPassKeys;
 }
 
+pub(crate) use self::catalogue::event_at_peer;
 pub(crate) use self::prices::price_message;
 pub use admission::{Waits, follow as follow_waits};
 pub use metrics::RpcMetrics;

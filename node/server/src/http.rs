@@ -1,12 +1,15 @@
 //! The cluster API over HTTP: `/v1` for operators, health and metrics for whoever watches the node,
-//! one page that draws an event's seats. Runs on actix-web's own workers and hands all work to the
+//! the console's files. Runs on actix-web's own workers and hands all work to the
 //! main runtime (`door`), where `serve::admin` answers. Started by `serve`, called by
 //! `onsale ctl`, browsers and Prometheus.
 
 pub mod api;
 pub mod bodies;
 mod books;
+mod catalogue;
 mod changes;
+mod console;
+mod counter;
 mod door;
 mod events;
 mod forecast;
@@ -15,19 +18,23 @@ mod gate;
 mod health;
 mod layout;
 mod listener;
+mod live;
 mod log_in;
 mod metrics;
 mod nodes;
 mod office;
+mod openapi;
 mod partners;
 mod payments;
 pub mod price_list;
 mod prices;
 pub mod problem;
 mod queue;
+mod reports;
 mod routes;
 mod rows;
 mod sales;
+mod session;
 mod tickets;
 pub mod timestamp;
 mod upgrade;
@@ -46,7 +53,7 @@ use tokio::runtime::Handle;
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
 
-pub use self::routes::{OPEN, OPERATORS, policies};
+pub use self::routes::{OPERATORS, policies};
 pub use self::rows::Policy;
 
 use self::door::Door;

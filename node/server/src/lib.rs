@@ -5,6 +5,8 @@
 //! cli ─┬─ serve ── grpc ── gateway ─┐   partners
 //!      │        ├─ http ── index    ├── actors, cluster
 //!      │        │    └─ recommend ── index
+//!      │        ├─ catalogue        │   partners, operators
+//!      │        ├─ report           │   tables and their exports
 //!      │        ├─ forecast         │   operators, Prometheus
 //!      │        ├─ observe          │   Prometheus
 //!      │        ├─ providers        │   payment providers
@@ -21,6 +23,7 @@ pub mod access;
 pub mod bugs;
 #[cfg(not(feature = "bugs"))]
 mod bugs;
+mod catalogue;
 pub mod certs;
 pub mod config;
 pub mod ctl;
@@ -36,9 +39,11 @@ mod price_trial;
 pub mod providers;
 pub mod recommend;
 mod refusal;
+mod report;
 pub mod serve;
 pub mod trace;
 pub mod verify_queue;
+mod zone;
 
 /// Commands come in on one thread, are kept by another and freed by a third.
 #[global_allocator]

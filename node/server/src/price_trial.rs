@@ -5,12 +5,14 @@ use anyhow::{Context as _, bail};
 use domain::price::TICKETS_MAX;
 use prices::{Ask, Asked, Event, PriceList, Quote, Unmatched};
 use proto::channel::v1::SeatMap;
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::http::timestamp;
 
 /// The contents of a price list.
-#[derive(Debug, Serialize)]
+#[derive(Debug, Serialize, JsonSchema)]
+#[schemars(rename = "PriceListReport")]
 pub struct Report {
     pub currency: String,
     pub types: Vec<String>,
@@ -75,16 +77,20 @@ fn percent(ppm: u32) -> String {
 }
 
 /// An order to be priced, in the words of `onsale ctl prices explain`.
-#[derive(Debug, Default)]
+#[derive(Debug, Default, JsonSchema)]
 pub struct Question {
     /// Each is `CATEGORY[:TYPE[:COUNT[:SECTION]]]`.
+    #[schemars(rename = "ticket")]
     pub tickets: Vec<String>,
     pub at: Option<String>,
     pub starts_at: Option<String>,
     pub channel: Option<u16>,
     pub member: Option<String>,
+    #[schemars(rename = "code", default)]
     pub codes: Vec<String>,
+    #[schemars(default)]
     pub sold: u32,
+    #[schemars(default)]
     pub used: u32,
 }
 

@@ -3,12 +3,15 @@
 mod after_sale;
 mod ask;
 mod calls;
+mod catalogue;
 mod certificates;
 mod hop;
 mod matrix;
 mod payments;
 mod prices;
 mod refusals;
+mod reports;
+mod session;
 mod top;
 
 use std::path::PathBuf;

@@ -2,7 +2,8 @@
 //! an entitled one before and after them, so a refusal can only be about the credential, and has had no effect.
 
 mod credentials;
-mod house;
+mod described;
+pub mod house;
 mod organisers;
 mod routes;
 mod rpcs;

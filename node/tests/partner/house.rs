@@ -162,6 +162,7 @@ impl Whereabouts for Town {
             organiser: "us".into(),
             starts_at_ms: 0,
             test_mode: false,
+            listing: None,
         })
     }
 

@@ -1,9 +1,10 @@
 //! A scanner's kit: all that a gate needs without a network. `README.md` in this folder defines its JSON.
 
 use domain::entry;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 pub struct Kit {
     pub event_id: u64,
     /// The cluster's time when the kit was finished.
@@ -22,7 +23,7 @@ pub struct Kit {
 }
 
 /// A ticket of a paid order.
-#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct Listed {
     /// The id in the text form of `TicketId`.
@@ -41,7 +42,7 @@ pub struct Listed {
     pub scans: Vec<Passage>,
 }
 
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Passage {
     pub scan_id: u64,
     pub at_ms: u64,
@@ -51,18 +52,19 @@ pub struct Passage {
 }
 
 /// A passage as a scanner keeps and uploads it.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Passed {
     pub ticket: String,
     #[serde(flatten)]
     pub passage: Passage,
 }
 
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+#[schemars(inline)]
 pub struct Way(#[serde(with = "WayFields")] pub entry::Way);
 
 /// A scanner that passed over a condition it does not know would let too many in.
-#[derive(Serialize, Deserialize)]
+#[derive(Serialize, Deserialize, JsonSchema)]
 #[serde(remote = "entry::Way", deny_unknown_fields)]
 struct WayFields {
     types: Vec<String>,

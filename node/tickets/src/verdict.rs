@@ -1,6 +1,7 @@
 //! The decision at a gate, in words for the person who works there. Nodes and scanners without a network both make it here.
 
 use domain::entry::{Bearer, Entry, Obstacle, Reason, Scan};
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::kit::{Listed, Passage};
@@ -9,7 +10,7 @@ use crate::{Fault, TicketId};
 /// The tickets that an ambiguous name is answered with.
 pub const NAMESAKES_MAX: usize = 10;
 
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Verdict {
     pub passes: bool,
     /// The reason of a refusal, by pretix's name.

@@ -16,6 +16,8 @@ pub enum Right {
     PauseSales,
     /// Holding and buying, in the name of a partner.
     Sell,
+    /// Selling to somebody at a counter, and printing, renaming and reissuing the tickets of any order.
+    SellAtCounter,
     ReadOrders,
     /// Cancelling orders and releasing holds of partners.
     ManageOrders,
@@ -38,11 +40,12 @@ pub enum Right {
 }
 
 impl Right {
-    pub const ALL: [Right; 17] = [
+    pub const ALL: [Right; 18] = [
         Right::ReadEvents,
         Right::ManageEvents,
         Right::PauseSales,
         Right::Sell,
+        Right::SellAtCounter,
         Right::ReadOrders,
         Right::ManageOrders,
         Right::ReadMoney,
@@ -64,6 +67,7 @@ impl Right {
             Right::ManageEvents => "events:manage",
             Right::PauseSales => "sales:pause",
             Right::Sell => "sales:sell",
+            Right::SellAtCounter => "counter:sell",
             Right::ReadOrders => "orders:read",
             Right::ManageOrders => "orders:manage",
             Right::ReadMoney => "money:read",
@@ -139,11 +143,19 @@ impl Role {
         match self {
             Role::Partner => &[Sell],
             Role::Scanner => &[ReadEvents, CheckTickets],
-            Role::BoxOffice => &[ReadEvents, Sell, ReadOrders, ManageOrders, CheckTickets],
+            Role::BoxOffice => &[
+                ReadEvents,
+                Sell,
+                SellAtCounter,
+                ReadOrders,
+                ManageOrders,
+                CheckTickets,
+            ],
             Role::Organiser => &[
                 ReadEvents,
                 ManageEvents,
                 PauseSales,
+                SellAtCounter,
                 ReadOrders,
                 ManageOrders,
                 ReadMoney,
@@ -157,6 +169,7 @@ impl Role {
                 ReadEvents,
                 ManageEvents,
                 PauseSales,
+                SellAtCounter,
                 ReadOrders,
                 ManageOrders,
                 ReadMoney,

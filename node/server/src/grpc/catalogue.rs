@@ -2,21 +2,25 @@
 
 use std::sync::Arc;
 
-use domain::ids::SaleId;
-use domain::rejection::Phase;
+use domain::ids::{ChannelId, PartnerId, SaleId};
 use proto::channel::v1::catalogue_service_client::CatalogueServiceClient;
 use proto::channel::v1::catalogue_service_server::CatalogueService;
 use proto::channel::v1::{
-    Event, EventPhase, GetEventRequest, GetEventResponse, GetSeatMapRequest, GetSeatMapResponse,
-    ListEventsRequest, ListEventsResponse, SeatCounts, WaitingRoom,
+    Event, GetEventRequest, GetEventResponse, GetSeatMapRequest, GetSeatMapResponse,
+    ListEventsRequest, ListEventsResponse, SearchEventsRequest, SearchEventsResponse,
 };
+use tokio::time::Instant;
 use tonic::{Request, Response, Status};
+use tonic_types::FieldViolation;
 use xxhash_rust::xxh3::xxh3_128;
 
 use super::place::{self, Copy, EventEntry, Place};
 use super::seat_map_page::Start;
 use super::seat_maps::SeatMaps;
-use super::{Entrance, Lane, seat_map_page, status};
+use super::{Entrance, Lane, Reader, seat_map_page, status};
+use crate::access::Bound;
+use crate::catalogue::{self, Fault, Figures};
+use crate::gateway::PeerChannel;
 
 const PAGE_DEFAULT: usize = 100;
 const PAGE_MAX: usize = 1000;
@@ -29,6 +33,7 @@ const LAYOUT_BYTES_MAX: usize = 1 << 30;
 pub struct Catalogue {
     entrance: Entrance,
     seat_maps: Arc<SeatMaps>,
+    events: Arc<catalogue::Catalogue>,
 }
 
 impl Catalogue {
@@ -36,6 +41,7 @@ impl Catalogue {
         Catalogue {
             entrance,
             seat_maps: Arc::default(),
+            events: Arc::default(),
         }
     }
 }
@@ -90,9 +96,31 @@ impl CatalogueService for Catalogue {
             _ => String::new(),
         };
         Ok(Response::new(ListEventsResponse {
-            events: entries.into_iter().map(event).collect(),
+            events: entries.into_iter().map(catalogue::described).collect(),
             next_page_token,
         }))
+    }
+
+    async fn search_events(
+        &self,
+        request: Request<SearchEventsRequest>,
+    ) -> Result<Response<SearchEventsResponse>, Status> {
+        let (reader, _) = place::read(&self.entrance, Lane::Reporting, &request)?;
+        let is_shown = |entry: &EventEntry| {
+            reader.bound.knows(&entry.organiser)
+                && entry
+                    .listing
+                    .as_ref()
+                    .is_none_or(|listing| !listing.is_draft)
+        };
+        let whereabouts = self.entrance.whereabouts().as_ref();
+        let found = self
+            .events
+            .search(whereabouts, request.get_ref(), is_shown)
+            .await;
+        let refused =
+            |Fault(field, why)| status::bad_request(vec![FieldViolation::new(field, why)]);
+        found.map(Response::new).map_err(refused)
     }
 
     async fn get_event(
@@ -110,36 +138,17 @@ impl CatalogueService for Catalogue {
                 return place::told_in_time(until, client.get_event(request)).await;
             }
         };
-        let summary = place::in_time(until, replica.summary()).await?;
-        let mut event = self.entrance.whereabouts().event(sale).map_or_else(
-            || Event {
+        let read =
+            replica.read_now(|sale, now_ms| (Figures::of(sale, now_ms), sale.rules().test_mode));
+        let (figures, test_mode) = place::in_time(until, read).await?;
+        let event = match self.entrance.whereabouts().event(sale) {
+            Some(entry) => catalogue::whole(entry, Some(figures)),
+            None => figures.add_to(Event {
                 event_id: sale.0,
+                test_mode,
                 ..Event::default()
-            },
-            event,
-        );
-        event.phase = match summary.phase {
-            Phase::Announced => EventPhase::Announced,
-            Phase::Open => EventPhase::Open,
-            Phase::Paused => EventPhase::Paused,
-            Phase::Closed => EventPhase::Closed,
-        }
-        .into();
-        event.test_mode = summary.rules.test_mode;
-        let counts = summary.counts;
-        event.seats = Some(SeatCounts {
-            total: counts.free + counts.held + counts.sold + counts.blocked,
-            free: counts.free,
-            held: counts.held,
-            sold: counts.sold,
-            blocked: counts.blocked,
-        });
-        let room = place::in_time(until, replica.room()).await?;
-        event.waiting_room = room.map(|report| WaitingRoom {
-            lobby_at_ms: report.room.lobby_at_ms,
-            opens_at_ms: report.room.open_at_ms,
-            closed: report.room.is_closed,
-        });
+            }),
+        };
         Ok(Response::new(GetEventResponse { event: Some(event) }))
     }
 
@@ -212,24 +221,17 @@ fn page_start(message: &GetSeatMapRequest, etag: &str) -> Result<Start, Status> 
     violations.none(start).map_err(status::bad_request)
 }
 
-fn event(entry: EventEntry) -> Event {
-    let EventEntry {
-        sale,
-        name,
-        venue,
-        organiser,
-        starts_at_ms,
-        test_mode,
-    } = entry;
-    Event {
-        event_id: sale.0,
-        name,
-        venue,
-        organiser,
-        starts_at_ms,
-        phase: EventPhase::Unspecified.into(),
-        test_mode,
-        seats: None,
-        waiting_room: None,
-    }
+/// Asks the node that leads a sale for its event.
+pub async fn event_at_peer(channel: PeerChannel, sale: SaleId, until: Instant) -> Option<Event> {
+    // The answer is the same for every partner.
+    let reader = Reader {
+        partner: PartnerId(0),
+        channel: ChannelId(0),
+        bound: Bound::default(),
+    };
+    let request = place::passed_on(GetEventRequest { event_id: sale.0 }, reader, Some(until));
+    let answer = CatalogueServiceClient::new(channel)
+        .get_event(request)
+        .await;
+    answer.ok()?.into_inner().event
 }

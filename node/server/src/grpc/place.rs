@@ -1,5 +1,6 @@
 //! Where a read is answered: by a replica of the sale on this node, or by the node that has one.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use actors::SaleHandle;
@@ -7,6 +8,7 @@ use actors::sale::ReadFailure;
 use cluster::level::Level;
 use domain::ids::SaleId;
 use proto::channel::v1::FailureReason;
+use proto::log::v1::PutListing;
 use tokio::time::Instant;
 use tonic::metadata::MetadataValue;
 use tonic::{Request, Status};
@@ -17,7 +19,7 @@ use crate::gateway::PeerChannel;
 use super::{Entrance, Lane, READER, Reader, deadline, status};
 
 /// An event as the cluster map has it.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq)]
 pub struct EventEntry {
     pub sale: SaleId,
     pub name: String,
@@ -25,6 +27,7 @@ pub struct EventEntry {
     pub organiser: String,
     pub starts_at_ms: i64,
     pub test_mode: bool,
+    pub listing: Option<Arc<PutListing>>,
 }
 
 /// Where a sale's leader is.

@@ -34,6 +34,7 @@ const fn row(method: usize) -> Policy {
         rpc::PROOF => (Right::Sell, Scope::Event),
         rpc::LIST_PASS_KEYS => (Right::Sell, Scope::Listing),
         rpc::LIST_EVENTS => (Right::Sell, Scope::Listing),
+        rpc::SEARCH_EVENTS => (Right::Sell, Scope::Listing),
         rpc::GET_EVENT => (Right::Sell, Scope::Event),
         rpc::GET_SEAT_MAP => (Right::Sell, Scope::Event),
         rpc::START_PAYMENT => (Right::Sell, Scope::Event),

@@ -4,7 +4,7 @@ use std::fmt;
 use std::sync::Arc;
 
 use bytes::Bytes;
-use domain::ids::IdempotencyKey;
+use domain::ids::{ChannelId, IdempotencyKey, PartnerId};
 use domain::room::LaneRules;
 use domain::room::pace::Ceilings;
 use domain::rules::SaleRules;
@@ -41,6 +41,8 @@ pub struct Operator {
     pub role: Role,
     /// Of whose events; `None`: of all.
     pub organiser: Option<Arc<str>>,
+    /// The partner and the channel of a box office.
+    pub sells_as: Option<(PartnerId, ChannelId)>,
 }
 
 impl Operator {

@@ -2,6 +2,8 @@
 //! `api`. Unknown fields are refused, so that a misspelt limit is not silently no limit.
 
 mod books;
+mod catalogue;
+mod counter;
 mod event;
 mod gate;
 mod node;
@@ -9,6 +11,7 @@ mod office;
 mod partner;
 mod payment;
 mod prices;
+mod report;
 mod room;
 mod rules;
 mod search;
@@ -16,6 +19,8 @@ mod seats;
 mod ticket;
 
 pub use books::{BookTransfer, Collected, Period};
+pub use catalogue::{CatalogueQuery, listing};
+pub use counter::{CounterHold, CounterOrder, Holder, Rehearsal};
 pub use event::{ChangeEvent, CreateEvent, CreateEventQuery};
 pub use gate::{Redeem, UPLOAD_MAX, Upload};
 pub use node::{Invite, Join, Replace, Transfer};
@@ -25,6 +30,7 @@ pub use office::{
 pub use partner::{AddKey, AddPartner};
 pub use payment::RefundCharge;
 pub use prices::{DecidePrices, PricedCategory, ProposePrices};
+pub use report::{FormatQuery, OrderQuery, ReportQuery};
 pub use room::{
     ArmQueue, Beacon, MoveQueue, QueueLane, QueueSettings, RemoveVisitor, Trust, TrustPurpose,
 };

@@ -2,25 +2,39 @@
 
 use actix_web::HttpResponse;
 use domain::command::Service;
+use schemars::JsonSchema;
 use serde::Deserialize;
 
-use super::bodies::Period;
+use super::bodies::{BookTransfer, Collected, Period};
 use super::door::{Call, Reached};
 use super::office::serve;
 use super::problem::Problem;
 use super::rows::{Rows, needs};
-use crate::access::role::Right;
+use super::views::{self, Applied};
+use crate::access::role::Right::*;
 
 type Response = Result<HttpResponse, Problem>;
 
+#[rustfmt::skip] // A table.
 pub fn rows(rows: &mut Rows) {
-    let (reads, keeps) = (needs(Right::ReadMoney), needs(Right::KeepBooks));
-    rows.get("/v1/events/{event_id}/books", reads, balances);
-    rows.get("/v1/events/{event_id}/books/postings", reads, postings);
-    rows.get("/v1/events/{event_id}/books/settlement", reads, settlement);
-    rows.get("/v1/events/{event_id}/books/movements", reads, movements);
-    rows.post("/v1/events/{event_id}/books/transfers", keeps, transfer);
-    rows.post("/v1/events/{event_id}/books/close", keeps, close);
+    rows.get("/v1/events/{event_id}/books", needs(ReadMoney), balances)
+        .answers::<views::Balances>()
+        .says("Returns the balance of each account.");
+    rows.get("/v1/events/{event_id}/books/postings", needs(ReadMoney), postings)
+        .asks::<Page>().answers::<views::PostingList>()
+        .says("Lists postings, a thousand at a time.");
+    rows.get("/v1/events/{event_id}/books/settlement", needs(ReadMoney), settlement)
+        .asks::<Period>().answers::<views::Settlement>()
+        .says("Returns who is owed what for a period.");
+    rows.get("/v1/events/{event_id}/books/movements", needs(ReadMoney), movements)
+        .asks::<Collected>().answers_file("application/x-ndjson")
+        .says("Returns our side of a reconciliation, an order a line.");
+    rows.post("/v1/events/{event_id}/books/transfers", needs(KeepBooks), transfer)
+        .takes::<BookTransfer>().answers::<Applied>()
+        .says("Records money that has moved outside any order.");
+    rows.post("/v1/events/{event_id}/books/close", needs(KeepBooks), close)
+        .takes::<Period>().answers::<Applied>()
+        .says("Closes a settlement period.");
 }
 
 async fn balances(call: Call) -> Response {
@@ -29,12 +43,14 @@ async fn balances(call: Call) -> Response {
         .await
 }
 
+#[derive(Default, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
+struct Page {
+    /// The number of the last posting that the caller has.
+    after: u32,
+}
+
 async fn postings(call: Call) -> Response {
-    #[derive(Default, Deserialize)]
-    #[serde(default, deny_unknown_fields)]
-    struct Page {
-        after: u32,
-    }
     let (event_id, Page { after }) = (call.number("event_id")?, call.query()?);
     call.answer(move |admin| async move { admin.postings(event_id, after).await })
         .await

@@ -8,6 +8,7 @@ use actix_web::HttpResponse;
 use actix_web::http::header::CACHE_CONTROL;
 use bytes::Bytes;
 use futures::StreamExt as _;
+use schemars::JsonSchema;
 use serde::Deserialize;
 use tokio::sync::{OwnedSemaphorePermit, mpsc, watch};
 use tokio::time::{Instant, timeout, timeout_at};
@@ -24,23 +25,19 @@ const GATHER_CHANGES: usize = 20_000;
 /// Proxies and readers tell a quiet feed from a dead one by this.
 const QUIET: Duration = Duration::from_secs(10);
 /// Messages waiting for a slow reader; behind them the feed waits, until it is compacted.
-const QUEUE: usize = 4;
+pub const QUEUE: usize = 4;
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct ChangesQuery {
+pub struct ChangesQuery {
+    /// The revision that the caller has.
     from: u64,
 }
 
 pub async fn watch(call: Call) -> Result<HttpResponse, Problem> {
     let event_id = call.number("event_id")?;
     let query: ChangesQuery = call.query()?;
-    let permit = call.door.feeds.clone().try_acquire_owned().map_err(|_| {
-        Problem::new(
-            Reason::Busy,
-            "this node has no room for another change feed",
-        )
-    })?;
+    let permit = permit(&call)?;
     let feed = match call
         .run(move |admin| async move { admin.follow(event_id, query.from).await })
         .await?
@@ -57,6 +54,17 @@ pub async fn watch(call: Call) -> Result<HttpResponse, Problem> {
         .content_type("text/event-stream")
         .insert_header((CACHE_CONTROL, "no-store"))
         .streaming(ReceiverStream::new(queue).map(Ok::<_, Problem>)))
+}
+
+/// Takes one of the node's places for feeds.
+pub fn permit(call: &Call) -> Result<OwnedSemaphorePermit, Problem> {
+    let permit = call.door.feeds.clone().try_acquire_owned();
+    permit.map_err(|_| {
+        Problem::new(
+            Reason::Busy,
+            "this node has no room for another change feed",
+        )
+    })
 }
 
 async fn pump(
@@ -88,7 +96,7 @@ async fn pump(
 }
 
 /// The node stops, or nobody is left who could say so.
-async fn stopped(stopping: &mut watch::Receiver<bool>) {
+pub async fn stopped(stopping: &mut watch::Receiver<bool>) {
     let _seen = stopping.wait_for(|stopping| *stopping).await;
 }
 

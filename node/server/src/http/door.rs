@@ -21,13 +21,13 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use tokio::runtime::Handle;
 use tokio::sync::{Semaphore, watch};
-use tokio_stream::wrappers::ReceiverStream;
 
 use super::api::{Answer, Operator, Refusal};
 use super::forward::{CALLER_HEADER, Forward, HOP_HEADER, Hop, HopFailure};
 use super::metrics::HttpMetrics;
 use super::problem::{Problem, Reason};
 use super::rows::Policy;
+use super::session;
 use crate::access::role::Role;
 use crate::serve::admin::Admin;
 use crate::trace::{CallSpan, TRACE_HEADER, Tracer, within};
@@ -49,6 +49,9 @@ const JOINING: &str = "a node that joins";
 /// Change feeds open on one node.
 const FEEDS: usize = 256;
 
+/// Exports and reports that one node works on at once.
+const REPORTS: usize = 8;
+
 /// What all workers share.
 pub struct Door {
     pub(super) admin: Arc<Admin>,
@@ -60,6 +63,8 @@ pub struct Door {
     pub(super) tracer: Tracer,
     /// One permit per open feed.
     pub(super) feeds: Arc<Semaphore>,
+    /// One permit per report or export under way.
+    pub(super) reports: Arc<Semaphore>,
     /// True when the node stops: feeds end.
     pub(super) stopping: watch::Receiver<bool>,
     keys: Mutex<StdRng>,
@@ -85,6 +90,7 @@ impl Door {
             metrics: HttpMetrics::new(&registry)?,
             registry,
             feeds: Arc::new(Semaphore::new(FEEDS)),
+            reports: Arc::new(Semaphore::new(REPORTS)),
             stopping,
             tracer,
             keys: Mutex::new(StdRng::seed_from_u64(seed)),
@@ -167,7 +173,12 @@ impl Call {
             key_id: JOINING.into(),
             role: Role::Operator,
             organiser: None,
+            sells_as: None,
         };
+        if let Some(token) = self.session() {
+            session::must_be_meant(&self.request)?;
+            return admin.authorize(token);
+        }
         let lets_nodes_join = self.policy()?.lets_nodes_join;
         match self.request.conn_data::<Certified>() {
             Some(Certified::Key(key_id)) if shown.is_none() => {
@@ -186,6 +197,14 @@ impl Call {
             return Ok(joins());
         }
         admin.authorize(token)
+    }
+
+    /// Returns the token of a browser's session, unless the call names its own key.
+    fn session(&self) -> Option<&str> {
+        if self.request.headers().contains_key(AUTHORIZATION) {
+            return None;
+        }
+        session::cookie(&self.request, &self.door.admin)
     }
 
     /// What callers of one organiser may not know of is not there; then their role counts.
@@ -261,15 +280,16 @@ impl Call {
         self.request.match_info().get(name).unwrap_or("")
     }
 
-    /// By what another node knows who calls: the header that came, or whom the certificate here has named.
+    /// By what another node knows who calls: the header or the cookie that came, or whom the certificate here has named.
     pub fn credentials(&self) -> (String, String) {
         let named = self
             .request
             .extensions()
             .get::<Operator>()
             .map(|operator| operator.key_id.clone());
-        match header(&self.request, AUTHORIZATION.as_str()) {
-            Some(shown) => ("authorization".into(), shown.to_owned()),
+        let shown = header(&self.request, AUTHORIZATION.as_str()).map(str::to_owned);
+        match shown.or_else(|| Some(format!("Bearer {}", self.session()?))) {
+            Some(shown) => ("authorization".into(), shown),
             None => (CALLER_HEADER.into(), named.unwrap_or_default()),
         }
     }
@@ -407,7 +427,7 @@ impl Call {
                         response.insert_header((name, value));
                     }
                 }
-                Ok(response.streaming(ReceiverStream::new(passed.body).map(Ok::<_, Problem>)))
+                Ok(response.streaming(passed.into_stream()))
             }
             Err(HopFailure::BrokeOff(_)) if self.changes_something() => Err(self.unknown()),
             Err(failure) => Err(Problem::new(

@@ -6,6 +6,7 @@ use actix_web::http::header::{ETag, EntityTag, IfNoneMatch, LOCATION};
 use actix_web::{HttpMessage, HttpResponse};
 use domain::command::Command;
 use domain::ids::IdempotencyKey;
+use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::api::{Answer, NewEvent, Operator};
@@ -13,98 +14,79 @@ use super::bodies::{ChangeEvent, CreateEvent, CreateEventQuery, Note, Rules, Sea
 use super::door::{Call, Reached};
 use super::problem::{Problem, Reason};
 use super::rows::{Rows, needs};
+use super::views::Applied;
 use super::{changes, views};
-use crate::access::role::Right;
+use crate::access::role::Right::*;
 use crate::serve::admin::Admin;
 
 type Response = Result<HttpResponse, Problem>;
 
+#[rustfmt::skip] // A table.
 pub fn rows(rows: &mut Rows) {
-    rows.get("/v1/events", needs(Right::ReadEvents).by_organiser(), list);
-    rows.post(
-        "/v1/events",
-        needs(Right::ManageEvents).with_plan().by_organiser(),
-        create,
-    );
-    rows.get("/v1/events/{event_id}", needs(Right::ReadEvents), show);
-    rows.patch("/v1/events/{event_id}", needs(Right::ManageEvents), change);
-    rows.delete("/v1/events/{event_id}", needs(Right::ManageEvents), delete);
-    rows.get(
-        "/v1/events/{event_id}/layout",
-        needs(Right::ReadEvents),
-        layout,
-    );
-    rows.get(
-        "/v1/events/{event_id}/seats",
-        needs(Right::ReadEvents),
-        seats,
-    );
-    rows.get(
-        "/v1/events/{event_id}/changes",
-        needs(Right::ReadEvents),
-        changes::watch,
-    );
-    rows.get(
-        "/v1/events/{event_id}/observe",
-        needs(Right::ReadNodes),
-        observe,
-    );
-    rows.post("/v1/events/{event_id}/dump", needs(Right::DumpSales), dump);
-    rows.post(
-        "/v1/events/{event_id}/open",
-        needs(Right::ManageEvents),
-        open,
-    );
-    rows.post(
-        "/v1/events/{event_id}/pause",
-        needs(Right::PauseSales),
-        pause,
-    );
-    rows.post(
-        "/v1/events/{event_id}/resume",
-        needs(Right::PauseSales),
-        resume,
-    );
-    rows.post(
-        "/v1/events/{event_id}/close",
-        needs(Right::ManageEvents),
-        close,
-    );
-    rows.post(
-        "/v1/events/{event_id}/reopen",
-        needs(Right::ManageEvents),
-        reopen,
-    );
-    rows.post(
-        "/v1/events/{event_id}/release",
-        needs(Right::ManageNodes),
-        release,
-    );
-    rows.post(
-        "/v1/events/{event_id}/block",
-        needs(Right::ManageEvents).with_plan(),
-        block,
-    );
-    rows.post(
-        "/v1/events/{event_id}/unblock",
-        needs(Right::ManageEvents).with_plan(),
-        unblock,
-    );
-    rows.get(
-        "/v1/events/{event_id}/blocked",
-        needs(Right::ReadEvents),
-        blocked,
-    );
-    rows.put(
-        "/v1/events/{event_id}/note",
-        needs(Right::ManageEvents),
-        set_note,
-    );
-    rows.put(
-        "/v1/events/{event_id}/rules",
-        needs(Right::ManageEvents),
-        set_rules,
-    );
+    rows.get("/v1/events", needs(ReadEvents).by_organiser(), list)
+        .answers::<views::EventList>()
+        .says("Lists all events.");
+    rows.post("/v1/events", needs(ManageEvents).with_plan().by_organiser(), create)
+        .asks::<CreateEventQuery>().takes::<CreateEvent<'_>>().takes_file("application/octet-stream").creates::<views::EventSummary>()
+        .says("Creates an event. Where the query names it, the whole body is its seating plan.");
+    rows.get("/v1/events/{event_id}", needs(ReadEvents), show)
+        .asks::<ShowQuery>().answers::<views::EventSummary>()
+        .says("Returns an event with its phase, counts and rules.");
+    rows.patch("/v1/events/{event_id}", needs(ManageEvents), change)
+        .takes::<ChangeEvent>().answers::<views::EventEntry>()
+        .says("Changes an event's name, venue, organiser or start.");
+    rows.delete("/v1/events/{event_id}", needs(ManageEvents), delete)
+        .says("Deletes an event from which nobody has bought.");
+    rows.get("/v1/events/{event_id}/layout", needs(ReadEvents), layout)
+        .asks::<LayoutQuery>().answers::<views::Layout>()
+        .says("Returns the sections, rows and seats. Takes If-None-Match.");
+    rows.get("/v1/events/{event_id}/plan", needs(ReadEvents), plan)
+        .answers::<views::PlanFile>()
+        .says("Returns the seating plan in the format from which events are created.");
+    rows.get("/v1/events/{event_id}/seats", needs(ReadEvents), seats)
+        .asks::<SeatsQuery>().answers::<views::Seats>()
+        .says("Returns the state of every seat at one revision.");
+    rows.get("/v1/events/{event_id}/changes", needs(ReadEvents), changes::watch)
+        .asks::<changes::ChangesQuery>().streams::<views::Changes>("changes")
+        .says("Streams the changes of seats after a revision.");
+    rows.get("/v1/events/{event_id}/observe", needs(ReadNodes), observe)
+        .answers::<views::Belief>()
+        .says("Returns what this node's replica believes.");
+    rows.post("/v1/events/{event_id}/dump", needs(DumpSales), dump)
+        .answers_file("application/x-protobuf")
+        .says("Returns the whole state of this node's replica, for audits.");
+    rows.post("/v1/events/{event_id}/open", needs(ManageEvents), open)
+        .answers::<Applied>()
+        .says("Opens the sale.");
+    rows.post("/v1/events/{event_id}/pause", needs(PauseSales), pause)
+        .answers::<Applied>()
+        .says("Pauses the sale.");
+    rows.post("/v1/events/{event_id}/resume", needs(PauseSales), resume)
+        .answers::<Applied>()
+        .says("Lets a paused sale go on.");
+    rows.post("/v1/events/{event_id}/close", needs(ManageEvents), close)
+        .answers::<Applied>()
+        .says("Closes the sale.");
+    rows.post("/v1/events/{event_id}/reopen", needs(ManageEvents), reopen)
+        .answers::<Applied>()
+        .says("Frees everything sold and opens the sale again. Only in test mode.");
+    rows.post("/v1/events/{event_id}/release", needs(ManageNodes), release)
+        .says("Takes a frozen sale up again, without the command that broke it.");
+    rows.post("/v1/events/{event_id}/block", needs(ManageEvents).with_plan(), block)
+        .takes::<SeatList>().answers::<Applied>()
+        .says("Takes free seats off sale.");
+    rows.post("/v1/events/{event_id}/unblock", needs(ManageEvents).with_plan(), unblock)
+        .takes::<SeatList>().answers::<Applied>()
+        .says("Puts blocked seats back on sale.");
+    rows.get("/v1/events/{event_id}/blocked", needs(ReadEvents), blocked)
+        .answers::<views::Blocked>()
+        .says("Lists the blocked seats by purpose.");
+    rows.put("/v1/events/{event_id}/note", needs(ManageEvents), set_note)
+        .takes::<Note>().answers::<Applied>()
+        .says("Sets the note for the box office.");
+    rows.put("/v1/events/{event_id}/rules", needs(ManageEvents), set_rules)
+        .takes::<Rules>().answers::<Applied>()
+        .says("Sets hold times, limits and quotas.");
 }
 
 /// The plan inside a JSON body, or, when the query names the event, as the whole body.
@@ -161,7 +143,7 @@ pub async fn list(call: Call) -> Response {
 }
 
 /// Other parameters are ignored, as the first release ignores all.
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 struct ShowQuery {
     /// True: proved to be current, by the leader.
     #[serde(default)]
@@ -198,7 +180,7 @@ pub async fn delete(call: Call) -> Response {
         .await
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct LayoutQuery {
     /// `positions`: what a drawing needs, a tenth of the bytes.
@@ -242,7 +224,13 @@ pub async fn layout(call: Call) -> Response {
         .json(super::layout::view(event_id, layout.map, positions)))
 }
 
-#[derive(Deserialize)]
+async fn plan(call: Call) -> Response {
+    let event_id = call.number("event_id")?;
+    call.answer(move |admin| async move { admin.read_plan(event_id).await })
+        .await
+}
+
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct SeatsQuery {
     /// True: proved to be current, by the leader.

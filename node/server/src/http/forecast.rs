@@ -7,31 +7,25 @@ use super::bodies::{DecidePrices, ProposePrices};
 use super::door::Call;
 use super::problem::Problem;
 use super::rows::{Rows, needs};
-use crate::access::role::Right;
+use super::views;
+use crate::access::role::Right::*;
 
 type Response = Result<HttpResponse, Problem>;
 
+#[rustfmt::skip] // A table.
 pub fn rows(rows: &mut Rows) {
-    rows.get(
-        "/v1/events/{event_id}/forecast",
-        needs(Right::ReadEvents),
-        show,
-    );
-    rows.get(
-        "/v1/events/{event_id}/recommendations",
-        needs(Right::ReadEvents),
-        recommendations,
-    );
-    rows.post(
-        "/v1/events/{event_id}/price-proposals",
-        needs(Right::ManageEvents),
-        propose_prices,
-    );
-    rows.post(
-        "/v1/events/{event_id}/price-decisions",
-        needs(Right::ManageEvents),
-        decide_prices,
-    );
+    rows.get("/v1/events/{event_id}/forecast", needs(ReadEvents), show)
+        .answers::<views::Forecast>()
+        .says("Returns when the event will have sold out, with a band.");
+    rows.get("/v1/events/{event_id}/recommendations", needs(ReadEvents), recommendations)
+        .answers::<views::RecommendationList>()
+        .says("Lists events that the same buyers bought.");
+    rows.post("/v1/events/{event_id}/price-proposals", needs(ManageEvents), propose_prices)
+        .takes::<ProposePrices>().answers::<views::PriceProposal>()
+        .says("Proposes prices that follow from the forecast.");
+    rows.post("/v1/events/{event_id}/price-decisions", needs(ManageEvents), decide_prices)
+        .takes::<DecidePrices>().answers::<views::PriceDecision>()
+        .says("Approves or declines a proposal.");
 }
 
 pub async fn show(call: Call) -> Response {

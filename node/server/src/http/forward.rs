@@ -7,12 +7,15 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use cluster::components::Net;
+use futures::{Stream, StreamExt as _, stream};
 use http_body_util::{BodyExt as _, Full};
 use hyper::Request;
 use hyper::body::Incoming;
 use hyper_util::rt::TokioIo;
 use tokio::sync::mpsc;
+use tokio::task::JoinHandle;
 use tokio::time::timeout;
+use tokio_stream::wrappers::ReceiverStream;
 
 use crate::trace::{STATE_HEADER, TRACE_HEADER};
 
@@ -23,7 +26,8 @@ pub const HOP_HEADER: &str = "x-onsale-hop";
 pub const CALLER_HEADER: &str = "x-onsale-for";
 
 /// Headers that travel with a request.
-const REQUEST_HEADERS: [&str; 6] = [
+const REQUEST_HEADERS: [&str; 7] = [
+    "last-event-id",
     "authorization",
     "content-type",
     "if-none-match",
@@ -33,8 +37,9 @@ const REQUEST_HEADERS: [&str; 6] = [
 ];
 
 /// Headers that travel with an answer.
-const ANSWER_HEADERS: [&str; 6] = [
+const ANSWER_HEADERS: [&str; 7] = [
     "content-type",
+    "content-disposition",
     "etag",
     "location",
     "retry-after",
@@ -78,6 +83,19 @@ pub struct Passed {
     pub status: u16,
     pub headers: Vec<(String, String)>,
     pub body: mpsc::Receiver<Bytes>,
+    /// Ends with whether the body came to its end.
+    passing: JoinHandle<bool>,
+}
+
+impl Passed {
+    /// Returns the body. One that broke off ends in an error, so that nobody takes half an export for a whole one.
+    pub fn into_stream(self) -> impl Stream<Item = Result<Bytes, HopFailure>> {
+        let broken = stream::once(self.passing).filter_map(|is_whole| async {
+            let is_whole = is_whole.unwrap_or(false);
+            (!is_whole).then(|| Err(HopFailure::BrokeOff("in the middle of its answer".into())))
+        });
+        ReceiverStream::new(self.body).map(Ok).chain(broken)
+    }
 }
 
 #[derive(Debug, thiserror::Error)]
@@ -132,8 +150,8 @@ impl Forward {
             })
             .collect();
         let (parts, body) = mpsc::channel(BODY_QUEUE);
-        tokio::spawn(pass_on(answer.into_body(), parts));
         Ok(Passed {
+            passing: tokio::spawn(pass_on(answer.into_body(), parts)),
             status,
             headers,
             body,
@@ -167,18 +185,66 @@ impl Forward {
     }
 }
 
-/// Stops when nobody reads any more.
-async fn pass_on(mut body: Incoming, parts: mpsc::Sender<Bytes>) {
+/// Returns whether the body came to its end. Stops when nobody reads any more.
+async fn pass_on(mut body: Incoming, parts: mpsc::Sender<Bytes>) -> bool {
     loop {
         let frame = tokio::select! {
             frame = body.frame() => frame,
-            () = parts.closed() => return,
+            () = parts.closed() => return false,
         };
-        let Some(Ok(frame)) = frame else { return };
+        let Some(Ok(frame)) = frame else {
+            return frame.is_none();
+        };
         if let Ok(part) = frame.into_data()
             && parts.send(part).await.is_err()
         {
-            return;
+            return false;
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+
+    use super::*;
+
+    async fn passed(answer: &'static str) -> Vec<bool> {
+        let (here, mut there) = tokio::io::duplex(1024);
+        tokio::spawn(async move {
+            assert!(there.read(&mut [0; 1024]).await.unwrap() > 0);
+            there.write_all(answer.as_bytes()).await.unwrap();
+        });
+        let (mut sender, connection) = hyper::client::conn::http1::handshake(TokioIo::new(here))
+            .await
+            .unwrap();
+        tokio::spawn(connection);
+        let answer = sender
+            .send_request(Request::new(Full::new(Bytes::new())))
+            .await
+            .unwrap();
+        let (parts, body) = mpsc::channel(BODY_QUEUE);
+        let passing = tokio::spawn(pass_on(answer.into_body(), parts));
+        let passed = Passed {
+            status: 200,
+            headers: Vec::new(),
+            body,
+            passing,
+        };
+        passed
+            .into_stream()
+            .map(|part| part.is_ok())
+            .collect()
+            .await
+    }
+
+    #[tokio::test]
+    async fn an_answer_that_breaks_off_is_not_passed_on_as_a_whole_one() {
+        let whole = "HTTP/1.1 200 OK\r\ntransfer-encoding: chunked\r\n\r\n3\r\nrow\r\n0\r\n\r\n";
+        assert_eq!(passed(whole).await, [true]);
+        assert_eq!(
+            passed(whole.trim_end_matches("0\r\n\r\n")).await.last(),
+            Some(&false)
+        );
     }
 }

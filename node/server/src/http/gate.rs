@@ -7,19 +7,28 @@ use super::bodies::{Redeem, Upload};
 use super::door::Call;
 use super::problem::Problem;
 use super::rows::{Rows, needs};
-use crate::access::role::Right;
+use super::views;
+use crate::access::role::Right::*;
 
 type Response = Result<HttpResponse, Problem>;
 
 /// The sale keeps each scan, so calls of this route need no line in the operators' log.
 pub const REDEEM: &str = "/v1/events/{event_id}/gate/redeem";
 
+#[rustfmt::skip] // A table.
 pub fn rows(rows: &mut Rows) {
-    let scans = needs(Right::CheckTickets);
-    rows.post(REDEEM, scans, redeem);
-    rows.post("/v1/events/{event_id}/gate/scans", scans, upload);
-    rows.get("/v1/events/{event_id}/gate/kit", scans, kit);
-    rows.get("/v1/events/{event_id}/gate", scans, report);
+    rows.post(REDEEM, needs(CheckTickets), redeem)
+        .takes::<Redeem>().answers::<tickets::Verdict>()
+        .says("Lets a ticket pass a gate, or says why not.");
+    rows.post("/v1/events/{event_id}/gate/scans", needs(CheckTickets), upload)
+        .takes::<Upload>().answers::<views::Uploaded>()
+        .says("Records what a gate did without a network.");
+    rows.get("/v1/events/{event_id}/gate/kit", needs(CheckTickets), kit)
+        .answers::<tickets::kit::Kit>()
+        .says("Returns all that a gate needs without a network.");
+    rows.get("/v1/events/{event_id}/gate", needs(CheckTickets), report)
+        .answers::<views::GateReport>()
+        .says("Returns how many have entered, and the conflicts among offline scans.");
 }
 
 async fn redeem(call: Call) -> Response {

@@ -1,7 +1,6 @@
-//! What needs no key: is the node alive, is it ready, its metrics, and the page.
+//! What needs no key: is the node alive, is it ready, and its metrics.
 
 use actix_web::HttpResponse;
-use actix_web::http::header::{CACHE_CONTROL, CONTENT_SECURITY_POLICY};
 use actix_web::web::Data;
 use prometheus::{Encoder as _, TextEncoder};
 use serde_json::{Value, json};
@@ -9,13 +8,6 @@ use serde_json::{Value, json};
 use super::api::Health;
 use super::door::Door;
 use super::problem::{Problem, Reason};
-
-const PAGE: &str = include_str!("page.html");
-
-/// The page talks to its own node and to nobody else.
-const PAGE_POLICY: &str = "default-src 'none'; style-src 'unsafe-inline'; \
-     script-src 'unsafe-inline'; connect-src 'self'; img-src data:; base-uri 'none'; \
-     form-action 'none'; frame-ancestors 'none'";
 
 pub async fn alive() -> HttpResponse {
     HttpResponse::Ok().json(json!({ "alive": true }))
@@ -60,14 +52,6 @@ pub async fn metrics(door: Data<Door>) -> Result<HttpResponse, Problem> {
     Ok(HttpResponse::Ok()
         .content_type("text/plain; version=0.0.4")
         .body(text))
-}
-
-pub async fn page() -> HttpResponse {
-    HttpResponse::Ok()
-        .content_type("text/html; charset=utf-8")
-        .insert_header((CONTENT_SECURITY_POLICY, PAGE_POLICY))
-        .insert_header((CACHE_CONTROL, "no-cache"))
-        .body(PAGE)
 }
 
 #[cfg(test)]

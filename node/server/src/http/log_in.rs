@@ -4,25 +4,38 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use actix_web::http::Method;
 use actix_web::http::header::{AUTHORIZATION, CACHE_CONTROL};
 use actix_web::web::Data;
 use actix_web::{HttpRequest, HttpResponse};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 use super::door::{Door, Small};
 use super::problem::{Problem, Reason};
+use super::rows::Rows;
 use super::views::LoggedIn;
 
 type Response = Result<HttpResponse, Problem>;
 
 /// A working day, and a call's worth of patience.
-const OF_PEOPLE: Duration = Duration::from_secs(12 * 3600);
+pub const OF_PEOPLE: Duration = Duration::from_secs(12 * 3600);
 const OF_PROGRAMS: Duration = Duration::from_secs(600);
 
-#[derive(Deserialize, Serialize)]
+#[rustfmt::skip] // A table.
+pub fn rows(rows: &mut Rows) {
+    rows.open(Method::POST, "/v1/log-in", |route| route.to(log_in))
+        .takes::<LogIn>().answers::<LoggedIn>()
+        .says("Returns a token for a person's name and password.");
+    rows.open(Method::POST, "/oauth/token", |route| route.to(exchange))
+        .takes_as::<Grant>("application/x-www-form-urlencoded").answers::<Granted>()
+        .says("Returns a token for a key: OAuth 2.0 client credentials. Refusals are in the JSON of RFC 6749.");
+}
+
+#[derive(Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct LogIn {
     pub name: String,
@@ -46,13 +59,21 @@ pub async fn log_in(door: Data<Door>, Small(body): Small) -> Response {
     }))
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 struct Grant {
     grant_type: String,
     #[serde(default)]
     client_id: String,
     #[serde(default)]
     client_secret: String,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct Granted {
+    access_token: String,
+    token_type: &'static str,
+    /// Seconds.
+    expires_in: u64,
 }
 
 /// OAuth 2.0, client credentials (RFC 6749, section 4.4): `client_id` is a key's id, `client_secret` the key.
@@ -82,9 +103,11 @@ pub async fn exchange(request: HttpRequest, door: Data<Door>, Small(body): Small
     match work.await.map_err(broke_off)? {
         Ok((token, ends_ms)) => {
             let left_s = ends_ms.saturating_sub(door.admin.now_ms()) / 1000;
-            Ok(unkept().json(
-                json!({ "access_token": token, "token_type": "Bearer", "expires_in": left_s }),
-            ))
+            Ok(unkept().json(Granted {
+                access_token: token,
+                token_type: "Bearer",
+                expires_in: left_s,
+            }))
         }
         Err(problem) if problem.status == 401 => {
             Ok(refused(401, "invalid_client", &problem.detail))
@@ -113,13 +136,13 @@ fn refused(status: u16, error: &str, why: &str) -> HttpResponse {
     response.json(json!({ "error": error, "error_description": why }))
 }
 
-fn unkept() -> actix_web::HttpResponseBuilder {
+pub fn unkept() -> actix_web::HttpResponseBuilder {
     let mut response = HttpResponse::Ok();
     response.insert_header((CACHE_CONTROL, "no-store"));
     response
 }
 
-fn broke_off(_panicked: tokio::task::JoinError) -> Problem {
+pub fn broke_off(_panicked: tokio::task::JoinError) -> Problem {
     Problem::new(Reason::Internal, "the call broke off")
 }
 

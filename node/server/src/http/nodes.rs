@@ -4,80 +4,71 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use actix_web::http::Method;
 use actix_web::web::Data;
 use actix_web::{HttpRequest, HttpResponse};
 use cluster::components::Certified;
 use futures::future::join_all;
+use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::bodies::{Invite, Join, Replace, Transfer};
 use super::door::{Call, Door, Reached};
 use super::problem::{Problem, Reason};
 use super::rows::{Rows, needs};
-use super::views::{GroupList, GroupView, LogFilter, NodeView, Sampling};
-use crate::access::role::Right;
+use super::views::{GroupList, GroupView, LogFilter, NodeList, NodeView, Sampling};
+use crate::access::role::Right::*;
 
 type Response = Result<HttpResponse, Problem>;
 
 /// Other nodes have this long to say what they know; then the list is shown without them.
 const ASK_LIMIT: Duration = Duration::from_secs(1);
 
+#[rustfmt::skip] // A table.
 pub fn rows(rows: &mut Rows) {
-    rows.get("/v1/nodes", needs(Right::ReadNodes), list);
-    rows.post("/v1/nodes", needs(Right::ManageNodes).or_new_node(), join);
-    rows.delete("/v1/nodes/{node_id}", needs(Right::ManageNodes), remove);
-    rows.post(
-        "/v1/nodes/{node_id}/promote",
-        needs(Right::ManageNodes),
-        promote,
-    );
-    rows.post(
-        "/v1/nodes/{node_id}/drain",
-        needs(Right::ManageNodes),
-        drain,
-    );
-    rows.post(
-        "/v1/nodes/{node_id}/replace",
-        needs(Right::ManageNodes),
-        replace,
-    );
-    rows.get(
-        "/v1/nodes/{node_id}/log-filter",
-        needs(Right::ReadNodes),
-        log_filter,
-    );
-    rows.put(
-        "/v1/nodes/{node_id}/log-filter",
-        needs(Right::ManageNodes),
-        set_log_filter,
-    );
-    rows.get(
-        "/v1/nodes/{node_id}/sampling",
-        needs(Right::ReadNodes),
-        sampling,
-    );
-    rows.put(
-        "/v1/nodes/{node_id}/sampling",
-        needs(Right::ManageNodes),
-        set_sampling,
-    );
-    rows.post("/v1/invitations", needs(Right::ManageNodes), invite);
-    rows.get("/v1/groups", needs(Right::ReadNodes), groups);
-    rows.post(
-        "/v1/groups/{group_id}/transfer",
-        needs(Right::ManageNodes),
-        transfer,
-    );
-    rows.post(
-        "/v1/groups/{group_id}/snapshot",
-        needs(Right::ManageNodes),
-        snapshot,
-    );
-    rows.post(
-        "/v1/groups/{group_id}/rebuild",
-        needs(Right::ManageNodes),
-        rebuild,
-    );
+    rows.open(Method::POST, "/invitations/{id}", |route| route.to(accept))
+        .answers_file("application/octet-stream")
+        .says("Hands an invitation's sealed certificates to the node that knows its id, once.");
+    rows.get("/v1/nodes", needs(ReadNodes), list)
+        .answers::<NodeList>()
+        .says("Lists the nodes.");
+    rows.post("/v1/nodes", needs(ManageNodes).or_new_node(), join)
+        .takes::<Join>()
+        .says("Takes a node in as a learner.");
+    rows.delete("/v1/nodes/{node_id}", needs(ManageNodes), remove)
+        .says("Removes a drained node.");
+    rows.post("/v1/nodes/{node_id}/promote", needs(ManageNodes), promote)
+        .says("Lets a node carry replicas and vote.");
+    rows.post("/v1/nodes/{node_id}/drain", needs(ManageNodes), drain)
+        .says("Has a node give its replicas away.");
+    rows.post("/v1/nodes/{node_id}/replace", needs(ManageNodes), replace)
+        .takes::<Replace>()
+        .says("Takes the folder that a node has now in place of one that was lost.");
+    rows.get("/v1/nodes/{node_id}/log-filter", needs(ReadNodes), log_filter)
+        .answers::<LogFilter>()
+        .says("Returns what a node logs.");
+    rows.put("/v1/nodes/{node_id}/log-filter", needs(ManageNodes), set_log_filter)
+        .takes::<LogFilter>().answers::<LogFilter>()
+        .says("Sets what a node logs.");
+    rows.get("/v1/nodes/{node_id}/sampling", needs(ReadNodes), sampling)
+        .answers::<Sampling>()
+        .says("Returns which share of calls a node traces.");
+    rows.put("/v1/nodes/{node_id}/sampling", needs(ManageNodes), set_sampling)
+        .takes::<Sampling>().answers::<Sampling>()
+        .says("Sets which share of calls a node traces.");
+    rows.post("/v1/invitations", needs(ManageNodes), invite)
+        .takes::<Invite>()
+        .says("Keeps sealed certificates for a node that is to join.");
+    rows.get("/v1/groups", needs(ReadNodes), groups)
+        .asks::<GroupsQuery>().answers::<GroupList>()
+        .says("Lists the Raft groups with their leaders, members and lag.");
+    rows.post("/v1/groups/{group_id}/transfer", needs(ManageNodes), transfer)
+        .takes::<Transfer>()
+        .says("Hands a group's leadership to another node.");
+    rows.post("/v1/groups/{group_id}/snapshot", needs(ManageNodes), snapshot)
+        .says("Has this node take a snapshot of a group.");
+    rows.post("/v1/groups/{group_id}/rebuild", needs(ManageNodes), rebuild)
+        .says("Has this node's replica begin anew from the other members.");
 }
 
 pub async fn list(call: Call) -> Response {
@@ -116,7 +107,9 @@ pub async fn accept(request: HttpRequest, door: Data<Door>) -> Response {
         .runtime
         .spawn(async move { admin.take_invitation(id).await });
     match taken.await {
-        Ok(taken) => Ok(HttpResponse::Ok().body(taken?)),
+        Ok(taken) => Ok(HttpResponse::Ok()
+            .content_type("application/octet-stream")
+            .body(taken?)),
         Err(_panicked) => Err(Problem::new(Reason::Internal, "the call broke off")),
     }
 }
@@ -176,7 +169,7 @@ async fn sampled(call: Call, ratio: Option<f64>) -> Response {
         .await
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct GroupsQuery {
     /// Only what the answering node knows.

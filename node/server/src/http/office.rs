@@ -12,28 +12,61 @@ use super::door::Call;
 use super::problem::Problem;
 use super::routes::OPERATORS;
 use super::rows::{Rows, needs};
+use super::views::{self, Applied};
 use crate::access::role::Right::*;
 
 type Response = Result<HttpResponse, Problem>;
 
 #[rustfmt::skip] // A table.
 pub fn rows(rows: &mut Rows) {
-    rows.put("/v1/events/{event_id}/policy", needs(ManageEvents), set_policy);
-    rows.get("/v1/events/{event_id}/policy", needs(ReadMoney), policy);
-    rows.post("/v1/events/{event_id}/cancel", needs(Refund), cancel);
-    rows.post("/v1/events/{event_id}/postpone", needs(ManageEvents), postpone);
-    rows.get("/v1/events/{event_id}/returns", needs(ReadEvents), returns);
-    rows.get("/v1/events/{event_id}/orders/{order_id}", needs(ReadOrders), case);
-    rows.post("/v1/events/{event_id}/orders/{order_id}/take-back", needs(Refund), take_back);
-    rows.post("/v1/events/{event_id}/orders/{order_id}/receipts", needs(ManageOrders), receipt);
-    rows.get("/v1/events/{event_id}/leases", needs(ReadOrders), leases);
-    rows.post("/v1/events/{event_id}/leases", needs(ManageEvents), take_lease);
-    rows.post("/v1/events/{event_id}/leases/{order_id}/report", needs(ManageOrders), report_lease);
-    rows.post("/v1/events/{event_id}/leases/{order_id}/end", needs(ManageEvents), end_lease);
-    rows.get("/v1/events/{event_id}/post", needs(ReadEvents), post);
-    rows.post("/v1/events/{event_id}/post/{destination}/rewind", needs(ManageEvents), rewind);
-    rows.get("/v1/events/{event_id}/unusual", needs(ReadOrders), unusual);
-    rows.post("/v1/events/{event_id}/unusual/review", needs(ManageOrders), review);
+    rows.put("/v1/events/{event_id}/policy", needs(ManageEvents), set_policy)
+        .takes_file("application/toml").answers::<Applied>()
+        .says("Sets the rules of entry, refunds, resale, commission and notices.");
+    rows.get("/v1/events/{event_id}/policy", needs(ReadMoney), policy)
+        .answers::<views::PolicyFile>()
+        .says("Returns the policy as it was set.");
+    rows.post("/v1/events/{event_id}/cancel", needs(Refund), cancel)
+        .takes::<CancelEvent>().answers::<views::Returns>()
+        .says("Cancels the event and refunds all orders. Nothing undoes this.");
+    rows.post("/v1/events/{event_id}/postpone", needs(ManageEvents), postpone)
+        .takes::<Postpone>().answers::<views::Returns>()
+        .says("Moves the event's start and asks its buyers.");
+    rows.get("/v1/events/{event_id}/returns", needs(ReadEvents), returns)
+        .answers::<views::Returns>()
+        .says("Returns how many tickets came back, and how far a cancellation has got.");
+    rows.get("/v1/events/{event_id}/orders/{order_id}", needs(ReadOrders), case)
+        .answers::<views::Case>()
+        .says("Returns an order with its tickets and its money.");
+    rows.post("/v1/events/{event_id}/orders/{order_id}/take-back", needs(Refund), take_back)
+        .takes::<TakeBack>().answers::<Applied>()
+        .says("Takes tickets back for all that they cost, whatever the policy says.");
+    rows.post("/v1/events/{event_id}/orders/{order_id}/receipts", needs(ManageOrders), receipt)
+        .takes::<Receipt>().answers::<Applied>()
+        .says("Notes a tracking or an invoice number.");
+    rows.get("/v1/events/{event_id}/leases", needs(ReadOrders), leases)
+        .answers::<views::LeaseList>()
+        .says("Lists the blocks of seats that box offices sell without a network.");
+    rows.post("/v1/events/{event_id}/leases", needs(ManageEvents), take_lease)
+        .takes::<TakeLease>().answers::<views::Leased>()
+        .says("Leases seats to a box office, and returns their tickets.");
+    rows.post("/v1/events/{event_id}/leases/{order_id}/report", needs(ManageOrders), report_lease)
+        .takes::<ReportLease>().answers::<views::LeaseList>()
+        .says("Reports what was sold of a lease.");
+    rows.post("/v1/events/{event_id}/leases/{order_id}/end", needs(ManageEvents), end_lease)
+        .takes::<EndLease>().answers::<views::LeaseList>()
+        .says("Ends a lease without its last report.");
+    rows.get("/v1/events/{event_id}/post", needs(ReadEvents), post)
+        .answers::<views::PostReport>()
+        .says("Returns how far each destination has been through the event's news.");
+    rows.post("/v1/events/{event_id}/post/{destination}/rewind", needs(ManageEvents), rewind)
+        .takes::<Through>().answers::<Applied>()
+        .says("Sends a destination's news again from a place on.");
+    rows.get("/v1/events/{event_id}/unusual", needs(ReadOrders), unusual)
+        .answers::<views::UnusualList>()
+        .says("Lists unusual orders that nobody has looked at.");
+    rows.post("/v1/events/{event_id}/unusual/review", needs(ManageOrders), review)
+        .takes::<Through>().answers::<Applied>()
+        .says("Marks unusual orders as looked at.");
 }
 
 pub(super) async fn serve(call: &Call, service: Service) -> Response {

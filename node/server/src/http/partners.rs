@@ -6,24 +6,27 @@ use super::bodies::{AddKey, AddPartner};
 use super::door::{Call, Reached};
 use super::problem::Problem;
 use super::rows::{Rows, needs};
-use crate::access::role::Right;
+use super::views;
+use crate::access::role::Right::*;
 
 type Response = Result<HttpResponse, Problem>;
 
+#[rustfmt::skip] // A table.
 pub fn rows(rows: &mut Rows) {
-    rows.get(
-        "/v1/partners",
-        needs(Right::ReadPartners).by_organiser(),
-        list,
-    );
-    rows.post("/v1/partners", needs(Right::ManagePartners), add);
-    rows.get("/v1/keys", needs(Right::ReadKeys).by_organiser(), keys);
-    rows.post("/v1/keys", needs(Right::ManageKeys).by_organiser(), add_key);
-    rows.delete(
-        "/v1/keys/{key_id}",
-        needs(Right::ManageKeys).by_organiser(),
-        revoke_key,
-    );
+    rows.get("/v1/partners", needs(ReadPartners).by_organiser(), list)
+        .answers::<views::PartnerList>()
+        .says("Lists the partners.");
+    rows.post("/v1/partners", needs(ManagePartners), add)
+        .takes::<AddPartner>().creates::<views::PartnerView>()
+        .says("Adds a partner.");
+    rows.get("/v1/keys", needs(ReadKeys).by_organiser(), keys)
+        .answers::<views::KeyList>()
+        .says("Lists keys and people, without their secrets.");
+    rows.post("/v1/keys", needs(ManageKeys).by_organiser(), add_key)
+        .takes::<AddKey>().creates::<views::NewKey>()
+        .says("Makes a key or a person's log-in. Only this answer has the secret.");
+    rows.delete("/v1/keys/{key_id}", needs(ManageKeys).by_organiser(), revoke_key)
+        .says("Revokes a key, and ends its tokens and sessions.");
 }
 
 pub async fn list(call: Call) -> Response {

@@ -1,5 +1,6 @@
 //! News of payment providers, and handlers of `/v1/events/{event_id}/payments`.
 
+use actix_web::http::Method;
 use actix_web::web::Data;
 use actix_web::{HttpRequest, HttpResponse};
 use payments::signature::standard::Headers;
@@ -8,25 +9,28 @@ use super::bodies::{RefundCharge, id};
 use super::door::{Call, Door, Small};
 use super::problem::{Problem, Reason};
 use super::rows::{Rows, needs};
-use crate::access::role::Right;
+use super::views;
+use crate::access::role::Right::*;
 
 type Response = Result<HttpResponse, Problem>;
 
 /// The path to which providers send their news. They have no key: each message is signed.
 pub const NEWS: &str = "/payments/{provider}/news";
 
+#[rustfmt::skip] // A table.
 pub fn rows(rows: &mut Rows) {
-    rows.get("/v1/payments", needs(Right::ReadMoney), strays);
-    rows.get(
-        "/v1/events/{event_id}/payments",
-        needs(Right::ReadMoney),
-        list,
-    );
-    rows.post(
-        "/v1/events/{event_id}/payments/{order_id}/refund",
-        needs(Right::Refund),
-        refund,
-    );
+    rows.open(Method::POST, NEWS, |route| route.to(news))
+        .takes::<serde_json::Value>()
+        .says("Takes a payment provider's news, signed as a Standard Webhook.");
+    rows.get("/v1/payments", needs(ReadMoney), strays)
+        .answers::<views::Payments>()
+        .says("Lists money that providers took for unknown events.");
+    rows.get("/v1/events/{event_id}/payments", needs(ReadMoney), list)
+        .answers::<views::Payments>()
+        .says("Lists the payments that are not at rest.");
+    rows.post("/v1/events/{event_id}/payments/{order_id}/refund", needs(Refund), refund)
+        .takes::<RefundCharge>().answers::<views::Applied>()
+        .says("Sends back money that fits no order.");
 }
 
 /// Answers with success once the news is in the log. A provider that is refused sends it again.

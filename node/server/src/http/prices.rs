@@ -1,44 +1,42 @@
 //! Handlers of an event's prices and of what they have brought in. The body of a list is the file as it is, in TOML.
 
 use actix_web::HttpResponse;
+use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::door::Call;
 use super::events::decided;
 use super::problem::Problem;
 use super::rows::{Rows, needs};
-use crate::access::role::Right;
-use crate::price_trial::Question;
+use super::views;
+use crate::access::role::Right::*;
+use crate::price_trial::{Question, Report};
 
 type Response = Result<HttpResponse, Problem>;
 
+#[rustfmt::skip] // A table.
 pub fn rows(rows: &mut Rows) {
-    let trial = needs(Right::ManageEvents);
-    rows.post("/v1/prices/check", trial.by_organiser(), check);
-    rows.post("/v1/prices/explain", trial.by_organiser(), explain);
-    rows.post(
-        "/v1/events/{event_id}/prices/check",
-        trial,
-        check_beside_plan,
-    );
-    rows.get(
-        "/v1/events/{event_id}/prices",
-        needs(Right::ReadEvents),
-        show,
-    );
-    rows.put(
-        "/v1/events/{event_id}/prices",
-        needs(Right::ManageEvents),
-        put,
-    );
-    rows.get(
-        "/v1/events/{event_id}/earnings",
-        needs(Right::ReadMoney),
-        earnings,
-    );
+    rows.post("/v1/prices/check", needs(ManageEvents).by_organiser(), check)
+        .takes_file("application/toml").answers::<Report>()
+        .says("Checks a price list.");
+    rows.post("/v1/prices/explain", needs(ManageEvents).by_organiser(), explain)
+        .asks::<Question>().takes_file("application/toml").answers::<prices::Quote>()
+        .says("Prices an order by the list in the body, step by step.");
+    rows.post("/v1/events/{event_id}/prices/check", needs(ManageEvents), check_beside_plan)
+        .takes_file("application/toml").answers::<Report>()
+        .says("Checks a price list beside the event's plan.");
+    rows.get("/v1/events/{event_id}/prices", needs(ReadEvents), show)
+        .asks::<Which>().answers::<views::Prices>()
+        .says("Returns the price list, or an earlier one.");
+    rows.put("/v1/events/{event_id}/prices", needs(ManageEvents), put)
+        .takes_file("application/toml").answers::<views::Applied>()
+        .says("Sells by this price list from now on.");
+    rows.get("/v1/events/{event_id}/earnings", needs(ReadMoney), earnings)
+        .answers::<views::Earnings>()
+        .says("Returns what paid orders have brought in.");
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct Which {
     /// An earlier list, counted from 1 on.

@@ -9,12 +9,13 @@ use actix_web::http::header::{RETRY_AFTER, WWW_AUTHENTICATE};
 use actix_web::{HttpResponse, HttpResponseBuilder, ResponseError};
 use domain::rejection::{Class, Rejection, Retry};
 use proto::channel::v1::FailureReason;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::refusal;
 
 /// A problem as it is answered, and as `onsale ctl` reads it.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Problem {
     /// A URN made of the reason.
     #[serde(rename = "type")]

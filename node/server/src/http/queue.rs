@@ -9,53 +9,43 @@ use super::door::{Call, Reached};
 use super::events::{command, decided};
 use super::problem::Problem;
 use super::rows::{Rows, needs};
-use crate::access::role::Right;
+use super::views::{self, Applied};
+use crate::access::role::Right::*;
 
 type Response = Result<HttpResponse, Problem>;
 
+#[rustfmt::skip] // A table.
 pub fn rows(rows: &mut Rows) {
-    rows.get(
-        "/v1/events/{event_id}/queue",
-        needs(Right::ReadEvents),
-        show,
-    );
-    rows.post(
-        "/v1/events/{event_id}/queue",
-        needs(Right::ManageEvents),
-        arm,
-    );
-    rows.put(
-        "/v1/events/{event_id}/queue",
-        needs(Right::ManageEvents),
-        set,
-    );
-    rows.put(
-        "/v1/events/{event_id}/queue/times",
-        needs(Right::ManageEvents),
-        reschedule,
-    );
-    rows.put(
-        "/v1/events/{event_id}/queue/beacon",
-        needs(Right::ManageEvents),
-        beacon,
-    );
-    rows.post(
-        "/v1/events/{event_id}/queue/removals",
-        needs(Right::ManageEvents),
-        remove,
-    );
-    rows.put(
-        "/v1/events/{event_id}/queue/trust",
-        needs(Right::ManageEvents),
-        trust,
-    );
-    rows.get(
-        "/v1/events/{event_id}/queue/evidence",
-        needs(Right::ReadEvents),
-        evidence,
-    );
-    rows.get("/v1/pass-keys", needs(Right::ReadKeys), pass_keys);
-    rows.post("/v1/pass-keys", needs(Right::ManageNodes), rotate_pass_key);
+    rows.get("/v1/events/{event_id}/queue", needs(ReadEvents), show)
+        .answers::<views::Queue>()
+        .says("Returns the waiting room's state and flow.");
+    rows.post("/v1/events/{event_id}/queue", needs(ManageEvents), arm)
+        .takes::<ArmQueue>().answers::<Applied>()
+        .says("Gives an announced event a waiting room, which opens the sale when it opens.");
+    rows.put("/v1/events/{event_id}/queue", needs(ManageEvents), set)
+        .takes::<QueueSettings>().answers::<Applied>()
+        .says("Sets the pace, and whether the room is paused or closed.");
+    rows.put("/v1/events/{event_id}/queue/times", needs(ManageEvents), reschedule)
+        .takes::<MoveQueue>().answers::<Applied>()
+        .says("Moves the times of lobby and opening.");
+    rows.put("/v1/events/{event_id}/queue/beacon", needs(ManageEvents), beacon)
+        .takes::<Beacon>().answers::<Applied>()
+        .says("Gives the outside value for which the shuffle waits.");
+    rows.post("/v1/events/{event_id}/queue/removals", needs(ManageEvents), remove)
+        .takes::<RemoveVisitor>().answers::<Applied>()
+        .says("Removes a visitor, with a reason that the evidence names.");
+    rows.put("/v1/events/{event_id}/queue/trust", needs(ManageEvents), trust)
+        .takes::<Trust>()
+        .says("Trusts a partner's key for this event, or ends that.");
+    rows.get("/v1/events/{event_id}/queue/evidence", needs(ReadEvents), evidence)
+        .answers::<crate::evidence::Evidence>()
+        .says("Returns the signed evidence of the shuffle.");
+    rows.get("/v1/pass-keys", needs(ReadKeys), pass_keys)
+        .answers::<views::PassKeyList>()
+        .says("Lists the public keys of passes.");
+    rows.post("/v1/pass-keys", needs(ManageNodes), rotate_pass_key)
+        .answers::<views::PassKeyList>()
+        .says("Makes a new key for passes and tokens.");
 }
 
 pub async fn arm(call: Call) -> Response {

@@ -7,7 +7,7 @@ use actix_web::dev::{ServiceRequest, ServiceResponse};
 use actix_web::http::StatusCode;
 use actix_web::http::header::{ALLOW, HeaderName, HeaderValue};
 use actix_web::middleware::{Next, from_fn};
-use actix_web::web::{self, ServiceConfig, get, head, post};
+use actix_web::web::{self, ServiceConfig, get, head};
 use actix_web::{
     Error, HttpMessage as _, HttpRequest, HttpResponse, Resource, ResponseError as _, Route,
 };
@@ -18,26 +18,33 @@ use super::door::Door;
 use super::problem::{Problem, Reason};
 use super::rows::{Policy, Rows, methods};
 use super::{
-    books, events, forecast, gate, health, log_in, nodes, office, partners, payments, prices,
-    queue, sales, tickets, upgrade,
+    books, catalogue, console, counter, events, forecast, gate, health, live, log_in, nodes,
+    office, openapi, partners, payments, prices, queue, reports, sales, session, tickets, upgrade,
 };
 use crate::trace::{CallSpan, STATE_HEADER, TRACE_HEADER, Value};
 
-fn rows() -> Rows {
+pub(super) fn rows() -> Rows {
     let mut rows = Rows::default();
-    events::rows(&mut rows);
-    queue::rows(&mut rows);
-    forecast::rows(&mut rows);
-    sales::rows(&mut rows);
-    prices::rows(&mut rows);
-    tickets::rows(&mut rows);
-    gate::rows(&mut rows);
-    office::rows(&mut rows);
-    books::rows(&mut rows);
-    payments::rows(&mut rows);
-    partners::rows(&mut rows);
-    nodes::rows(&mut rows);
-    upgrade::rows(&mut rows);
+    rows.part("Events", events::rows);
+    rows.part("Events", live::rows);
+    rows.part("Catalogue", catalogue::rows);
+    rows.part("Waiting rooms", queue::rows);
+    rows.part("Prices", prices::rows);
+    rows.part("Forecasts", forecast::rows);
+    rows.part("Counter", counter::rows);
+    rows.part("Orders", sales::rows);
+    rows.part("After the purchase", office::rows);
+    rows.part("Gates", tickets::rows);
+    rows.part("Gates", gate::rows);
+    rows.part("Reports", reports::rows);
+    rows.part("Money", books::rows);
+    rows.part("Money", payments::rows);
+    rows.part("Access", partners::rows);
+    rows.part("Access", log_in::rows);
+    rows.part("Access", session::rows);
+    rows.part("Cluster", nodes::rows);
+    rows.part("Cluster", upgrade::rows);
+    rows.part("Description", openapi::rows);
     rows
 }
 
@@ -46,29 +53,15 @@ pub fn policies() -> Vec<(String, &'static str, Policy)> {
     rows().policies()
 }
 
-/// What needs none: probes, the page, and what is let in by something else than a key.
-pub const OPEN: [(&str, &str); 10] = [
-    ("GET", "/"),
-    ("GET", "/gate"),
-    ("GET", "/gate.js"),
-    ("GET", "/healthz"),
-    ("GET", "/readyz"),
-    ("GET", "/metrics"),
-    ("POST", payments::NEWS),
-    ("POST", "/invitations/{id}"),
-    ("POST", "/v1/log-in"),
-    ("POST", "/oauth/token"),
-];
-
 pub fn configure(config: &mut ServiceConfig) {
     let rows = rows();
-    // What needs no key.
+    // Probes and pages: they need no key, and are no part of the API.
     let scope = web::scope("")
         .wrap(from_fn(observe))
         .service(looked_at(
             "/",
-            get().to(health::page),
-            head().to(health::page),
+            get().to(console::page),
+            head().to(console::page),
         ))
         .service(looked_at(
             "/healthz",
@@ -85,15 +78,9 @@ pub fn configure(config: &mut ServiceConfig) {
             get().to(health::metrics),
             head().to(health::metrics),
         ))
+        .service(at("/console/{file:.+}").route(get().to(console::file)))
         .service(at("/gate").route(get().to(gate::page)))
-        .service(at("/gate.js").route(get().to(gate::script)))
-        // Signed instead.
-        .service(at(payments::NEWS).route(post().to(payments::news)))
-        // Whoever knows its name was invited.
-        .service(at("/invitations/{id}").route(post().to(nodes::accept)))
-        // How people and programs come by a token.
-        .service(at("/v1/log-in").route(post().to(log_in::log_in)))
-        .service(at("/oauth/token").route(post().to(log_in::exchange)));
+        .service(at("/gate.js").route(get().to(gate::script)));
     config.service(
         scope
             .configure(|config| rows.configure(config, at))

@@ -1,4 +1,5 @@
-//! Operators' routes as rows: method, path, policy, handler. Each file of handlers has its own.
+//! The table of routes: method, path, policy, handler, description. Each file of handlers adds its rows. The router, the
+//! check of rights, the OpenAPI document and the labels of metrics all come from it.
 
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -9,6 +10,7 @@ use actix_web::{Handler, HttpRequest, HttpResponse, Resource, Route};
 use futures::future::LocalBoxFuture;
 
 use super::door::Call;
+use super::openapi::{About, Draft};
 use super::problem::Problem;
 use crate::access::role::Right;
 
@@ -55,19 +57,19 @@ impl Policy {
         self
     }
 
-    /// Returns the policy of the route that a request has come to. There is no route without one.
+    /// Returns the policy of the route that a request has come to. Each route that takes a `Call` has one.
     pub fn of(request: &HttpRequest) -> Option<Policy> {
         let policies = request.app_data::<Policies>();
         let row = policies.and_then(|Policies(rows)| {
             let mut rows = rows.iter();
             rows.find(|(method, _)| method == request.method())
         });
-        row.map(|(_, policy)| *policy)
+        row.and_then(|(_, policy)| *policy)
     }
 }
 
 /// The policies of one path, by method.
-struct Policies(Vec<(Method, Policy)>);
+struct Policies(Vec<(Method, Option<Policy>)>);
 
 /// Returns the methods of the path that a request has come to, if rows made it.
 pub fn methods(request: &HttpRequest) -> Option<String> {
@@ -80,77 +82,95 @@ fn route(method: Method, handler: AnyHandler) -> Route {
     web::method(method).to(move |call: Call| handler(call))
 }
 
+pub struct Row {
+    pub method: Method,
+    pub path: &'static str,
+    /// `None`: the route needs no key.
+    pub policy: Option<Policy>,
+    pub about: About,
+    route: Route,
+}
+
 #[derive(Default)]
 pub struct Rows {
-    by_path: BTreeMap<&'static str, Vec<(Method, Policy, Route)>>,
+    rows: Vec<Row>,
+    /// The heading of the rows that are added next.
+    part: &'static str,
+}
+
+macro_rules! methods {
+    ($($name:ident $method:ident),+) => { $(
+        pub fn $name<H>(&mut self, path: &'static str, policy: Policy, handler: H) -> Draft<'_>
+        where
+            H: Handler<(Call,), Output = Response>,
+        {
+            let handler: AnyHandler = Rc::new(move |call| Box::pin(handler.call((call,))));
+            let route = route(Method::$method, handler);
+            self.draft(Method::$method, path, Some(policy), route)
+        }
+    )+ };
 }
 
 impl Rows {
-    pub fn get<H>(&mut self, path: &'static str, policy: Policy, handler: H)
-    where
-        H: Handler<(Call,), Output = Response>,
-    {
-        self.add(Method::GET, path, policy, handler);
+    methods!(get GET, post POST, put PUT, patch PATCH, delete DELETE);
+
+    /// Adds a route that needs no key. `to` gives the route its handler.
+    pub fn open(
+        &mut self,
+        method: Method,
+        path: &'static str,
+        to: fn(Route) -> Route,
+    ) -> Draft<'_> {
+        let route = to(web::method(method.clone()));
+        self.draft(method, path, None, route)
     }
 
-    pub fn post<H>(&mut self, path: &'static str, policy: Policy, handler: H)
-    where
-        H: Handler<(Call,), Output = Response>,
-    {
-        self.add(Method::POST, path, policy, handler);
+    /// Adds the rows of one file under a heading.
+    pub fn part(&mut self, heading: &'static str, add: fn(&mut Rows)) {
+        self.part = heading;
+        add(self);
     }
 
-    pub fn put<H>(&mut self, path: &'static str, policy: Policy, handler: H)
-    where
-        H: Handler<(Call,), Output = Response>,
-    {
-        self.add(Method::PUT, path, policy, handler);
+    fn draft(
+        &mut self,
+        method: Method,
+        path: &'static str,
+        policy: Option<Policy>,
+        route: Route,
+    ) -> Draft<'_> {
+        Draft::new(self.part, move |about| {
+            self.rows.push(Row {
+                method,
+                path,
+                policy,
+                about,
+                route,
+            });
+        })
     }
 
-    pub fn patch<H>(&mut self, path: &'static str, policy: Policy, handler: H)
-    where
-        H: Handler<(Call,), Output = Response>,
-    {
-        self.add(Method::PATCH, path, policy, handler);
+    pub fn iter(&self) -> impl Iterator<Item = &Row> {
+        self.rows.iter()
     }
 
-    pub fn delete<H>(&mut self, path: &'static str, policy: Policy, handler: H)
-    where
-        H: Handler<(Call,), Output = Response>,
-    {
-        self.add(Method::DELETE, path, policy, handler);
-    }
-
-    fn add<H>(&mut self, method: Method, path: &'static str, policy: Policy, handler: H)
-    where
-        H: Handler<(Call,), Output = Response>,
-    {
-        let route = route(
-            method.clone(),
-            Rc::new(move |call| Box::pin(handler.call((call,)))),
-        );
-        let rows = self.by_path.entry(path).or_default();
-        rows.push((method, policy, route));
-    }
-
-    /// Each row: method, path and policy.
+    /// Each row that needs a key: method, path and policy.
     pub fn policies(&self) -> Vec<(String, &'static str, Policy)> {
-        let rows = self
-            .by_path
-            .iter()
-            .flat_map(|(path, rows)| rows.iter().map(move |row| (*path, row)));
-        rows.map(|(path, (method, policy, _))| (method.to_string(), path, *policy))
-            .collect()
+        let guarded = |row: &Row| Some((row.method.to_string(), row.path, row.policy?));
+        let mut policies: Vec<_> = self.iter().filter_map(guarded).collect();
+        policies.sort_by_key(|(_, path, _)| *path);
+        policies
     }
 
     /// Registers the rows; `resource` makes one for a path, with its answer to other methods.
     pub fn configure(self, config: &mut ServiceConfig, resource: fn(&str) -> Resource) {
-        for (path, rows) in self.by_path {
-            let policies = rows
-                .iter()
-                .map(|(method, policy, _)| (method.clone(), *policy));
+        let mut by_path: BTreeMap<_, Vec<Row>> = BTreeMap::new();
+        for row in self.rows {
+            by_path.entry(row.path).or_default().push(row);
+        }
+        for (path, rows) in by_path {
+            let policies = rows.iter().map(|row| (row.method.clone(), row.policy));
             let made = resource(path).app_data(Policies(policies.collect()));
-            let routes = rows.into_iter().map(|(_, _, route)| route);
+            let routes = rows.into_iter().map(|row| row.route);
             config.service(routes.fold(made, Resource::route));
         }
     }

@@ -8,37 +8,31 @@ use super::door::Call;
 use super::events::decided;
 use super::problem::Problem;
 use super::rows::{Rows, needs};
-use crate::access::role::Right;
+use super::views::{self, Applied};
+use crate::access::role::Right::*;
 
 type Response = Result<HttpResponse, Problem>;
 
+#[rustfmt::skip] // A table.
 pub fn rows(rows: &mut Rows) {
-    rows.get(
-        "/v1/orders",
-        needs(Right::ReadOrders).by_organiser(),
-        orders,
-    );
-    rows.get(
-        "/v1/orders/{order_id}",
-        needs(Right::ReadOrders).by_organiser(),
-        order,
-    );
-    rows.get("/v1/holds", needs(Right::ReadOrders).by_organiser(), holds);
-    rows.get(
-        "/v1/holds/{hold_id}",
-        needs(Right::ReadOrders).by_organiser(),
-        hold,
-    );
-    rows.post(
-        "/v1/events/{event_id}/orders/{order_id}/cancel",
-        needs(Right::ManageOrders),
-        cancel,
-    );
-    rows.post(
-        "/v1/events/{event_id}/holds/{hold_id}/release",
-        needs(Right::ManageOrders),
-        release,
-    );
+    rows.get("/v1/orders", needs(ReadOrders).by_organiser(), orders)
+        .asks::<SearchQuery>().answers::<views::OrderPage>()
+        .says("Searches this node's index for orders, the oldest first.");
+    rows.get("/v1/orders/{order_id}", needs(ReadOrders).by_organiser(), order)
+        .answers::<views::OrderRow>()
+        .says("Finds an order of any event.");
+    rows.get("/v1/holds", needs(ReadOrders).by_organiser(), holds)
+        .asks::<SearchQuery>().answers::<views::HoldPage>()
+        .says("Searches this node's index for holds, the oldest first.");
+    rows.get("/v1/holds/{hold_id}", needs(ReadOrders).by_organiser(), hold)
+        .answers::<views::HoldRow>()
+        .says("Finds a hold of any event.");
+    rows.post("/v1/events/{event_id}/orders/{order_id}/cancel", needs(ManageOrders), cancel)
+        .answers::<Applied>()
+        .says("Cancels an order in the name of the partner that sold it.");
+    rows.post("/v1/events/{event_id}/holds/{hold_id}/release", needs(ManageOrders), release)
+        .answers::<Applied>()
+        .says("Releases a hold in the name of the partner that placed it.");
 }
 
 const ORDER_STATES: [&str; 2] = ["paid", "cancelled"];

@@ -6,21 +6,19 @@ use super::bodies::TicketCode;
 use super::door::Call;
 use super::problem::Problem;
 use super::rows::{Rows, needs};
-use crate::access::role::Right;
+use super::views;
+use crate::access::role::Right::*;
 
 type Response = Result<HttpResponse, Problem>;
 
+#[rustfmt::skip] // A table.
 pub fn rows(rows: &mut Rows) {
-    rows.post(
-        "/v1/events/{event_id}/tickets/check",
-        needs(Right::CheckTickets),
-        check,
-    );
-    rows.get(
-        "/v1/events/{event_id}/tickets/key",
-        needs(Right::CheckTickets),
-        key,
-    );
+    rows.post("/v1/events/{event_id}/tickets/check", needs(CheckTickets), check)
+        .takes::<TicketCode>().answers::<views::TicketCheck>()
+        .says("Says whether a code is that of a good ticket. Notes nothing.");
+    rows.get("/v1/events/{event_id}/tickets/key", needs(CheckTickets), key)
+        .answers::<views::ScannerKey>()
+        .says("Returns the key by which scanners know the event's codes.");
 }
 
 async fn check(call: Call) -> Response {

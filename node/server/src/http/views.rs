@@ -1,14 +1,21 @@
 //! What the HTTP API says, as JSON: one struct per object. `onsale ctl` reads the same structs, so
 //! a field has one name in both. No behaviour beyond the formats of ids and moments.
 
+mod catalogue;
+mod counter;
 mod forecast;
+mod office;
 mod upgrade;
 
+pub use catalogue::*;
+pub use counter::*;
 pub use forecast::{
     Band, Forecast, PriceDecision, PriceProposal, PriceSuggestion, RecommendationList, Recommended,
 };
+pub use office::*;
 pub use upgrade::{Upgrade, UpgradedNode};
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::bodies::{QueueLane, Rules, Span};
@@ -19,7 +26,7 @@ fn is_none(count: &u32) -> bool {
 }
 
 /// An event as the cluster map knows it.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct EventEntry {
     pub event_id: u64,
     pub name: String,
@@ -36,13 +43,13 @@ pub struct EventEntry {
     pub leader: Option<u64>,
 }
 
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct EventList {
     pub events: Vec<EventEntry>,
 }
 
 /// An event with what its sale says of itself.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct EventSummary {
     #[serde(flatten)]
     pub entry: EventEntry,
@@ -69,7 +76,7 @@ pub struct EventSummary {
 }
 
 /// The blocked seats of an event.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Blocked {
     pub event_id: u64,
     /// In all.
@@ -81,7 +88,7 @@ pub struct Blocked {
 }
 
 /// Seats that are kept for one purpose.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Kept {
     pub purpose: String,
     pub seats: u64,
@@ -92,7 +99,7 @@ pub struct Kept {
 }
 
 /// Seats side by side as the plan names them; standing places have a section and a count.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Place {
     pub section: String,
     pub row: String,
@@ -104,7 +111,7 @@ pub struct Place {
     pub name: String,
 }
 
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct SeatCounts {
     pub total: u64,
     pub free: u64,
@@ -114,7 +121,7 @@ pub struct SeatCounts {
 }
 
 /// A command on an event was applied.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Applied {
     pub event_id: u64,
     pub revision: u64,
@@ -130,7 +137,7 @@ pub struct Applied {
 }
 
 /// A price list of an event.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Prices {
     pub event_id: u64,
     /// Counted from 1 on.
@@ -144,7 +151,7 @@ pub struct Prices {
 }
 
 /// What an event's paid orders have brought in. Amounts are in minor units of the currency.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Earnings {
     pub event_id: u64,
     pub currency: String,
@@ -160,7 +167,7 @@ pub struct Earnings {
     pub earned: Vec<Earned>,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Earned {
     pub category: String,
     pub ticket_type: String,
@@ -171,7 +178,7 @@ pub struct Earned {
 }
 
 /// Payments through providers that are not at rest, at most 1,000 of them.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Payments {
     /// Payments for which a provider may take money.
     pub open: u32,
@@ -182,7 +189,7 @@ pub struct Payments {
     pub payments: Vec<Payment>,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Payment {
     /// Where payments of several events are listed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -198,7 +205,7 @@ pub struct Payment {
     pub charges: Vec<Charge>,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Charge {
     /// The provider's name for it.
     pub charge: String,
@@ -210,7 +217,7 @@ pub struct Charge {
 }
 
 /// Whether a ticket's code opens the gate.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct TicketCheck {
     pub is_good: bool,
     /// Of a code that is not good.
@@ -227,7 +234,7 @@ pub struct TicketCheck {
 }
 
 /// The key by which scanners know an event's codes.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct ScannerKey {
     pub event_id: u64,
     /// Base64 of its PEM text, as scanners take it.
@@ -235,7 +242,7 @@ pub struct ScannerKey {
 }
 
 /// The waiting room of an event, as its leader has it.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct Queue {
     pub event_id: u64,
     /// gathering, awaits_beacon or open.
@@ -282,7 +289,7 @@ pub struct Queue {
     pub lanes: Vec<QueueLaneView>,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct QueueLaneView {
     #[serde(flatten)]
     pub rules: QueueLane,
@@ -290,7 +297,7 @@ pub struct QueueLaneView {
 }
 
 /// What a node logs.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct LogFilter {
     /// Level, then target=level, as in tracing's EnvFilter.
@@ -298,20 +305,20 @@ pub struct LogFilter {
 }
 
 /// Which share of calls a node traces beside those whose caller asks.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Sampling {
     /// From 0 to 1.
     pub ratio: f64,
 }
 
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct PassKeyList {
     /// The newest last.
     pub keys: Vec<PassKeyView>,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct PassKeyView {
     pub key_id: String,
     /// Ed25519, hexadecimal.
@@ -319,7 +326,7 @@ pub struct PassKeyView {
     pub made_at: String,
 }
 
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct Layout {
     pub event_id: u64,
     pub name: String,
@@ -329,14 +336,14 @@ pub struct Layout {
     pub sections: Vec<Section>,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Category {
     pub name: String,
     pub color: String,
 }
 
 /// A section's number everywhere else is its index in the layout.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct Section {
     pub name: String,
     /// Of general admission, else 0.
@@ -352,13 +359,13 @@ pub struct Section {
     pub positions: Vec<i64>,
 }
 
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct Row {
     pub label: String,
     pub seats: Vec<Seat>,
 }
 
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct Seat {
     pub guid: String,
     pub number: String,
@@ -380,7 +387,7 @@ fn is_false(value: &bool) -> bool {
 }
 
 /// The state of every seat at one revision.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Seats {
     pub event_id: u64,
     pub revision: u64,
@@ -390,7 +397,7 @@ pub struct Seats {
 
 /// Bit planes in base64: seat n is bit n % 8 (least significant first) of byte n / 8. A seat in no
 /// plane is free. General admission has counts alone.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct SectionSeats {
     pub section: u32,
     pub seat_count: u32,
@@ -404,7 +411,7 @@ pub struct SectionSeats {
 }
 
 /// One message of the change feed: the revision after it, and the changes in sequence.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Changes {
     pub revision: u64,
     pub changes: Vec<SeatsChange>,
@@ -412,7 +419,7 @@ pub struct Changes {
 
 /// Seats `first` to `first + count - 1` went from one state to another; in general admission only
 /// the count means something. States: free, held, sold, blocked.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct SeatsChange {
     pub revision: u64,
     pub at_ms: u64,
@@ -424,7 +431,7 @@ pub struct SeatsChange {
 }
 
 /// An order, as this node's index has it.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct OrderRow {
     pub order_id: String,
     pub event_id: u64,
@@ -445,7 +452,7 @@ pub struct OrderRow {
 }
 
 /// A hold, as this node's index has it.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct HoldRow {
     pub hold_id: String,
     pub event_id: u64,
@@ -465,7 +472,7 @@ pub struct HoldRow {
     pub places: Vec<Place>,
 }
 
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct OrderPage {
     pub orders: Vec<OrderRow>,
     /// Give it back as `page` for more; absent on the last page.
@@ -481,7 +488,7 @@ pub struct OrderPage {
     pub events_elsewhere: usize,
 }
 
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct HoldPage {
     pub holds: Vec<HoldRow>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -496,20 +503,20 @@ fn is_zero(number: &usize) -> bool {
     *number == 0
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct PartnerView {
     pub partner_id: u32,
     pub name: String,
     pub channel: u16,
 }
 
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct PartnerList {
     pub partners: Vec<PartnerView>,
 }
 
 /// A key without its secret.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct KeyView {
     pub key_id: String,
     pub partner_id: u32,
@@ -531,19 +538,19 @@ pub struct KeyView {
 }
 
 /// A token that stands for a key until its end.
-#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct LoggedIn {
     pub token: String,
     pub ends_at: String,
 }
 
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct KeyList {
     pub keys: Vec<KeyView>,
 }
 
 /// A new key: the only time its secret is shown.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct NewKey {
     #[serde(flatten)]
     pub view: KeyView,
@@ -551,7 +558,7 @@ pub struct NewKey {
     pub key: String,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct NodeView {
     pub node_id: u64,
     pub peer_address: String,
@@ -573,7 +580,7 @@ pub struct NodeView {
     pub knows_log_level: Option<u32>,
 }
 
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct NodeList {
     pub nodes: Vec<NodeView>,
     /// That of the cluster: see `/v1/upgrade`.
@@ -581,7 +588,7 @@ pub struct NodeList {
     pub log_level: u32,
 }
 
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct GroupView {
     pub group_id: u32,
     /// Where the map wants replicas.
@@ -597,7 +604,7 @@ pub struct GroupView {
 }
 
 /// One replica of a group.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct MemberView {
     pub node_id: u64,
     /// leader, follower, learner, candidate or stopped.
@@ -618,7 +625,7 @@ pub struct MemberView {
     pub lag: Option<u64>,
 }
 
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct GroupList {
     pub groups: Vec<GroupView>,
     /// Nodes that did not answer in time: their replicas are missing above.

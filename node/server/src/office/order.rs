@@ -26,7 +26,7 @@ pub struct WholeOrder {
 
 pub struct WholeTicket {
     pub ticket: Ticket,
-    listed: Listed,
+    pub listed: Listed,
     /// It is neither given away nor on offer, so its code may be sent to the buyer.
     pub is_buyers: bool,
 }

@@ -2,8 +2,11 @@
 //! changes of the cluster map, and commands that travel through the gateway like partners' own.
 //! Decides nothing; what only another node can do it names.
 
+mod attention;
 mod books;
+mod catalogue;
 mod commands;
+mod counter;
 mod describe;
 mod documents;
 mod events;
@@ -14,6 +17,7 @@ mod leases;
 mod log_in;
 mod members;
 mod office;
+mod order_list;
 mod payments;
 mod people;
 mod policy;
@@ -22,8 +26,11 @@ mod prices;
 mod queue;
 mod reads;
 mod refusals;
+mod rehearsal;
+mod reports;
 mod search;
 mod seats;
+mod session;
 mod strays;
 mod tickets;
 mod upgrade;
@@ -34,6 +41,8 @@ use cluster::Cluster;
 use cluster::components::Components;
 use subtle::ConstantTimeEq as _;
 use tokio::sync::{Mutex, Semaphore, watch};
+
+pub(crate) use self::order_list::OrderWalk;
 
 use super::logs::Logs;
 use super::place::Place;
@@ -84,6 +93,9 @@ pub struct Admin {
     passwords: Passwords,
     names: crate::grpc::SeatNames,
     venues: gate::Venues,
+    catalogue: crate::catalogue::Catalogue,
+    first_link: session::FirstLink,
+    rehearsals: Arc<Semaphore>,
 }
 
 fn known(identity: Identity) -> Operator {
@@ -91,6 +103,9 @@ fn known(identity: Identity) -> Operator {
         key_id: identity.key_id.to_string(),
         role: identity.role,
         organiser: identity.organiser,
+        sells_as: identity
+            .partner
+            .map(|partner| (partner.id, partner.channel)),
     }
 }
 
@@ -118,6 +133,9 @@ impl Admin {
             passwords: Passwords::default(),
             names: Default::default(),
             venues: Default::default(),
+            catalogue: Default::default(),
+            first_link: Default::default(),
+            rehearsals: Arc::new(Semaphore::new(rehearsal::AT_ONCE)),
         }
     }
 
@@ -138,7 +156,11 @@ impl Admin {
             return Ok(known(Identity::first_operator()));
         }
         let identity = self.parts.door.identify(Some(&format!("Bearer {token}")));
-        identity.map(known).map_err(refused)
+        let identity =
+            identity.or_else(|refused| self.session_of_first_operator(token).ok_or(refused));
+        let identity = identity.map_err(refused)?;
+        self.first_link.end();
+        Ok(known(identity))
     }
 
     /// Whoever a certificate has named.
@@ -148,6 +170,14 @@ impl Admin {
             .certified(key_id)
             .map(known)
             .map_err(refused)
+    }
+
+    /// Checks once more what `Call::credentials` has returned.
+    pub fn authorize_again(&self, (header, value): &(String, String)) -> Result<Operator, Problem> {
+        match value.trim_start().split_once(' ') {
+            Some((_bearer, token)) if header == "authorization" => self.authorize(token.trim()),
+            _ => self.authorize_certified(value),
+        }
     }
 
     /// Returns whether a node belongs to the cluster. A removed one still has its certificate.

@@ -177,7 +177,7 @@ impl Running {
             &leaves,
             &registry,
         )?;
-        let admin = Admin::new(Parts {
+        let admin = Arc::new(Admin::new(Parts {
             courier,
             cluster: cluster.clone(),
             place,
@@ -190,20 +190,20 @@ impl Running {
             leaving: leaves,
             logs,
             tracer: tracer.clone(),
-        });
+        }));
         let http = Http::start(
             http::Settings {
                 tls: tls.clone(),
                 ..http_settings(&config, &components, tracer.clone())
             },
-            Arc::new(admin),
+            Arc::clone(&admin),
             hops(&components, tls.as_ref()),
             registry,
         )?;
         say_where(&config);
         let net = hops(&components, tls.as_ref());
         Ok(Running {
-            beginning: tokio::spawn(begin(config, net, cluster.clone())),
+            beginning: tokio::spawn(begin(config, net, cluster.clone(), admin)),
             cluster,
             http,
             partners,
@@ -395,26 +395,35 @@ fn start_index(
 }
 
 /// Joining, or the first operator's key.
-async fn begin(config: Config, net: Arc<dyn Net>, cluster: Cluster) -> anyhow::Result<()> {
+async fn begin(
+    config: Config,
+    net: Arc<dyn Net>,
+    cluster: Cluster,
+    admin: Arc<Admin>,
+) -> anyhow::Result<()> {
     if !config.cluster.join.is_empty() {
         return welcome::join(&config, &Forward::new(net), &cluster).await;
     }
     let founders = founders(&config);
     let founds = founders.iter().map(|founder| founder.id).min() == Some(config.node.id);
     if founds && config.http.operator_key.is_empty() {
-        welcome::first_operator(&cluster).await;
+        welcome::first_operator(&cluster, &admin, &http_origin(&config)).await;
     }
     Ok(())
+}
+
+fn http_origin(config: &Config) -> String {
+    let scheme = if config.tls.is_on() { "https" } else { "http" };
+    format!("{scheme}://{}", config.node.http_address)
 }
 
 fn say_where(config: &Config) {
     let node = &config.node;
     println!(
-        "onsale: node {}: partners (gRPC) {}, operators {}://{}, peers {}, data in {}",
+        "onsale: node {}: partners (gRPC) {}, operators {}, peers {}, data in {}",
         node.id,
         node.partner_address,
-        if config.tls.is_on() { "https" } else { "http" },
-        node.http_address,
+        http_origin(config),
         node.peer_address,
         node.data_dir.display()
     );

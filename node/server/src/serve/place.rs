@@ -101,7 +101,8 @@ impl Directory for Place {
 
 impl Whereabouts for Place {
     fn event(&self, sale: SaleId) -> Option<EventEntry> {
-        self.map()?.sales.get(&sale.0).map(entry)
+        let map = self.map()?;
+        map.sales.get(&sale.0).map(|sale| entry(&map, sale))
     }
 
     fn events_after(&self, after: SaleId, count: usize) -> Vec<EventEntry> {
@@ -115,7 +116,10 @@ impl Whereabouts for Place {
             .sales
             .range(first..)
             .filter(|(_, entry)| entry.state != SaleState::Reserved);
-        created.take(count).map(|(_, sale)| entry(sale)).collect()
+        created
+            .take(count)
+            .map(|(_, sale)| entry(&map, sale))
+            .collect()
     }
 
     fn replica(&self, sale: SaleId) -> Option<SaleHandle> {
@@ -147,7 +151,7 @@ impl Whereabouts for Place {
     }
 }
 
-fn entry(entry: &SaleEntry) -> EventEntry {
+fn entry(map: &Map, entry: &SaleEntry) -> EventEntry {
     let SaleEntry {
         sale_id,
         group: _,
@@ -165,6 +169,10 @@ fn entry(entry: &SaleEntry) -> EventEntry {
         organiser: organiser.clone(),
         starts_at_ms: *starts_at_ms,
         test_mode: *test_mode,
+        listing: map
+            .listings
+            .get(sale_id)
+            .map(|listing| Arc::clone(&listing.0)),
     }
 }
 

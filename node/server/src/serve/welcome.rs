@@ -9,6 +9,7 @@ use proto::log::v1::PutKey;
 use proto::log::v1::map_change::Change;
 use tokio::time::sleep;
 
+use super::admin::Admin;
 use crate::access::key;
 use crate::access::secret::random;
 use crate::config::Config;
@@ -67,16 +68,22 @@ pub async fn join(config: &Config, forward: &Forward, cluster: &Cluster) -> anyh
     Ok(())
 }
 
-/// Makes the first operator's key of a new cluster and prints it, this once. For the founding node.
-pub async fn first_operator(cluster: &Cluster) {
+/// Makes the first operator's key of a new cluster and prints it, this once, with a link into the console at `page`. For the
+/// founding node.
+pub async fn first_operator(cluster: &Cluster, admin: &Admin, page: &str) {
     loop {
         if cluster.ready() {
             if cluster.map().keys.values().any(|key| key.operator) {
                 return;
             }
             match make_operator_key(cluster).await {
-                Ok(text) => {
+                Ok((key_id, text)) => {
+                    let link = admin.offer_link(key_id);
                     println!("onsale: operator key (shown once): {text}");
+                    match link {
+                        Ok(secret) => println!("onsale: open {page}/#enter={secret}"),
+                        Err(error) => tracing::warn!(%error, "no link into the console"),
+                    }
                     return;
                 }
                 Err(error) => tracing::warn!(%error, "no operator key yet"),
@@ -86,10 +93,11 @@ pub async fn first_operator(cluster: &Cluster) {
     }
 }
 
-async fn make_operator_key(cluster: &Cluster) -> anyhow::Result<String> {
+/// Returns its id and its text.
+async fn make_operator_key(cluster: &Cluster) -> anyhow::Result<(String, String)> {
     let made = key::make(random()?);
     let put = PutKey {
-        key_id: made.key_id,
+        key_id: made.key_id.clone(),
         partner_id: 0,
         salt: made.salt.into(),
         hash: made.hash.into(),
@@ -97,5 +105,5 @@ async fn make_operator_key(cluster: &Cluster) -> anyhow::Result<String> {
         access: None,
     };
     cluster.change_map(Change::PutKey(put)).await?;
-    Ok(made.text)
+    Ok((made.key_id, made.text))
 }

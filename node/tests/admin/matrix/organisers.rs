@@ -33,6 +33,7 @@ fn lists_searches_and_recommendations_name_nothing_of_another_organiser() {
         let orders = house.done("GET", "/v1/orders", "");
         (orders["orders"].as_array()?.len() == 30).then_some(())
     });
+    house.done("POST", &format!("/v1/events/{theirs}/pause"), "");
     let get = |path: &str| house.ask(&key, "GET", path, "");
     let names_others = |text: String| text.contains(OTHERS) || text.contains(&theirs.to_string());
     let recommendations = format!("/v1/events/{ours}/recommendations");
@@ -41,16 +42,54 @@ fn lists_searches_and_recommendations_name_nothing_of_another_organiser() {
         "/v1/keys",
         "/v1/orders",
         "/v1/holds",
+        "/v1/catalogue",
+        "/v1/attention",
+        "/v1/reports/orders",
+        "/v1/reports/tickets?format=csv",
         &recommendations,
     ] {
         assert!(
-            names_others(house.done("GET", path, "").to_string()),
+            names_others(
+                house
+                    .ask(house.local.operator_key(), "GET", path, "")
+                    .text()
+            ),
             "{path}"
         );
         let seen = get(path);
         assert_eq!(seen.status, 200, "{path}");
         assert!(!names_others(seen.text()), "{path}: {}", seen.text());
     }
+    assert_eq!(
+        house.done("GET", "/v1/reports/returning-buyers", "")["rows_in_all"],
+        10
+    );
+    assert_eq!(get("/v1/reports/returning-buyers").json()["rows_in_all"], 0);
+    for event in [ours, theirs] {
+        house.done(
+            "PATCH",
+            &format!("/v1/events/{event}"),
+            r#"{"starts_at": "2099-01-01"}"#,
+        );
+    }
+    for path in [
+        format!("/v1/reports/orders?event={theirs}"),
+        format!("/v1/live?topics=seats:{theirs}"),
+        format!("/v1/events/{ours}/reports/pace?compare={theirs}"),
+    ] {
+        assert_eq!(get(&path).problem(), "UNKNOWN_EVENT", "{path}");
+    }
+    assert_eq!(get("/v1/live?topics=nodes").problem(), "FORBIDDEN");
+    let found: Result<pb::SearchEventsResponse, _> =
+        house.rpc(Some(&format!("Bearer {counter}")), "search_events", ());
+    assert!(
+        found
+            .expect("is found")
+            .events
+            .iter()
+            .map(|event| event.event_id)
+            .eq([ours])
+    );
     let page = get("/v1/orders?page_size=10").json();
     assert_eq!(
         page["orders"][9]["order_id"],

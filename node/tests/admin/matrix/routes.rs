@@ -4,6 +4,7 @@ use onsale::http::Policy;
 use serde_json::{Value, json};
 
 use super::credentials::Credential;
+use super::described::must_be_described;
 use super::house::{House, OTHERS, OURS, POLICY, PRICES, ROOM, best, fresh, id, id_text};
 use super::{DONE, Row, Sample};
 use crate::HALL;
@@ -14,6 +15,7 @@ pub const ENDS_TOKENS: &str = "POST /v1/pass-keys";
 
 const SEAT: &str = r#"{"seats": [{"section": 0, "seat": 3}]}"#;
 const LEASE: &str = r#"{"partner_id": 1, "until": "2099-01-01", "seats": ["0:1-2"]}"#;
+const CART: &str = r#"{"lines": [{"quantity": 1}]}"#;
 const SCANNER: &str = r#"{"role": "scanner", "organiser": "Opera"}"#;
 
 struct Route {
@@ -73,15 +75,36 @@ impl Row for Route {
     }
 
     fn sample<'a>(&self, house: &'a House) -> Sample<'a> {
-        let (method, path, body) = (self.method, self.filled_path(house), self.body());
+        let (method, path, body, row) =
+            (self.method, self.filled_path(house), self.body(), self.path);
         Box::new(move |credential| {
             let mut asked = Asked::nobody(method, &path).body(&body);
             if let Some(shown) = &credential.shows {
                 asked = asked.header("authorization", shown);
+                // Only who placed a hold can sell it.
+                if let Some(counter) = path.strip_suffix("/counter/orders") {
+                    let hold = Asked::nobody("POST", &format!("{counter}/counter/holds"))
+                        .header("authorization", shown);
+                    let hold = hold
+                        .body(CART)
+                        .send_to(&house.local.nodes()[0].http_address)
+                        .json();
+                    asked = asked.body(
+                        &json!({ "hold_id": hold["hold_id"], "payment_reference": "cash" })
+                            .to_string(),
+                    );
+                }
             }
             // The body of a feed never ends.
             let mut answer = asked.begin(&house.local.nodes()[0].http_address);
             if answer.status().is_success() {
+                let content_type = answer
+                    .headers()
+                    .get("content-type")
+                    .map(|text| text.to_str().expect("is text").to_owned());
+                let status = answer.status().as_u16();
+                let body = || answer.body_mut().read_json().expect("is JSON");
+                must_be_described((method, row), status, content_type.as_deref(), body);
                 return DONE.into();
             }
             let text = answer.body_mut().read_to_string().expect("has a body");
@@ -144,7 +167,8 @@ impl Route {
                 }
                 node.to_string()
             }
-            "{node_id}" | "{group_id}" => "1".into(),
+            "{node_id}" | "{group_id}" | "{place}" => "1".into(),
+            "{report}" => "sections".into(),
             word => word.into(),
         });
         let query = match (self.method, self.tail()) {
@@ -196,6 +220,12 @@ impl Route {
                 return PRICES.into();
             }
             (_, "/v1/keys") => return SCANNER.into(),
+            (_, "/counter/holds") => return CART.into(),
+            (_, "/orders/{order_id}/tickets/{place}/holder") => json!({ "holder": "Ada" }),
+            (_, "/rehearsal") => json!({ "visitors": 1 }),
+            (_, "/listing") => {
+                json!({ "zone": "Europe/Berlin", "texts": { "en": {} }, "media": [{ "url": "https://example.org/a" }] })
+            }
             (_, "") => json!({ "venue": "Arena" }),
             (_, "/policy") => return POLICY.into(),
             (_, "/leases") => return LEASE.into(),

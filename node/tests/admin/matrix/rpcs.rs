@@ -88,7 +88,9 @@ impl Row for Rpc {
             };
         }
         match label {
-            "list_events" | "list_pass_keys" | "session" => sending(house, label, ()),
+            "list_events" | "search_events" | "list_pass_keys" | "session" => {
+                sending(house, label, ())
+            }
             "join" => of_event!(JoinRequest, visitor: id()),
             "join_many" => of_event!(JoinManyRequest, visitors: vec![id()]),
             "status" => of_event!(StatusRequest, visitor: VISITOR),

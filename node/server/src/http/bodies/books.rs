@@ -5,6 +5,7 @@ use domain::entry::folded;
 use domain::ids::PartnerId;
 use domain::office::voucher_key;
 use domain::price::Word;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::{instant, text};
@@ -14,7 +15,7 @@ use crate::http::problem::Problem;
 const VOUCHER_LETTERS_LEAST: usize = 12;
 
 /// Money that has moved outside any order.
-#[derive(Debug, Serialize, Deserialize, clap::Args)]
+#[derive(Debug, Serialize, Deserialize, clap::Args, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct BookTransfer {
     /// provider_fee, provider_payout, organiser_paid, partner_paid, commission_back, tax_paid, resale_profit_paid or
@@ -40,7 +41,7 @@ pub struct BookTransfer {
     pub code: Option<String>,
 }
 
-#[derive(Debug, Serialize, Deserialize, clap::Args)]
+#[derive(Debug, Serialize, Deserialize, clap::Args, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Period {
     /// The period's first moment, like 2026-09-01T00:00+02:00.
@@ -51,7 +52,7 @@ pub struct Period {
     pub until: Option<String>,
 }
 
-#[derive(Debug, Serialize, Deserialize, clap::Args)]
+#[derive(Debug, Serialize, Deserialize, clap::Args, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Collected {
     /// The provider that took the money. The default is the nodes' first.

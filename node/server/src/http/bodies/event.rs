@@ -3,6 +3,7 @@
 
 use bytes::Bytes;
 use domain::ids::IdempotencyKey;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 
@@ -11,7 +12,7 @@ use crate::http::api::{EventChange, NewEvent};
 use crate::http::problem::{Problem, Reason};
 
 /// An event to be created, with its plan inside.
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct CreateEvent<'a> {
     pub name: String,
@@ -35,7 +36,7 @@ pub struct CreateEvent<'a> {
 }
 
 /// The same when the whole body is the plan.
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct CreateEventQuery {
     pub name: Option<String>,
@@ -55,7 +56,7 @@ pub struct CreateEventQuery {
 }
 
 /// What people read of an event; what is absent stays as it is.
-#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ChangeEvent {
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -1,5 +1,6 @@
 //! The messages of scanners.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use tickets::kit::Passed;
 use tickets::{Claim, Fault, TicketId};
@@ -11,7 +12,7 @@ pub const UPLOAD_MAX: usize = 1_000;
 const GATE_BYTES_MAX: usize = 64;
 
 /// A visitor at a gate, known by exactly one of code, number, medium and name.
-#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct Redeem {
     pub gate: String,
@@ -24,7 +25,7 @@ pub struct Redeem {
     pub scan_id: Option<u64>,
 }
 
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Upload {
     /// The scanner's clock at this moment, by which the times of its scans are corrected.

@@ -5,12 +5,13 @@ use std::collections::BTreeMap;
 use domain::outcome::SeatRun;
 use domain::price::TICKETS_MAX;
 use proto::channel::v1::SeatMap;
+use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::instant;
 use crate::http::problem::Problem;
 
-#[derive(Debug, Deserialize)]
+#[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct TakeBack {
     /// Empty: all tickets.
@@ -20,20 +21,20 @@ pub struct TakeBack {
     pub reason: String,
 }
 
-#[derive(Debug, Deserialize)]
+#[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct CancelEvent {
     pub name: String,
 }
 
-#[derive(Debug, Deserialize)]
+#[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Postpone {
     pub starts_at: String,
     pub answer_until: String,
 }
 
-#[derive(Debug, Deserialize)]
+#[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct TakeLease {
     pub partner_id: u32,
@@ -46,7 +47,7 @@ pub struct TakeLease {
     pub standing: BTreeMap<String, u16>,
 }
 
-#[derive(Debug, Deserialize)]
+#[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ReportLease {
     pub sold: Vec<u16>,
@@ -54,7 +55,7 @@ pub struct ReportLease {
     pub is_last: bool,
 }
 
-#[derive(Debug, Deserialize)]
+#[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct EndLease {
     /// The number of tickets that may have been sold, and whose codes die.
@@ -62,13 +63,13 @@ pub struct EndLease {
 }
 
 /// A place in a list whose rows count from 1: all up to it are dealt with.
-#[derive(Debug, Deserialize)]
+#[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Through {
     pub through: u32,
 }
 
-#[derive(Debug, Deserialize)]
+#[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Receipt {
     pub destination: String,

@@ -1,5 +1,6 @@
 //! Bodies of the calls about partners and keys.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::{instant, text};
@@ -8,7 +9,7 @@ use crate::access::role::{Right, Role};
 use crate::http::api::{KeyToMake, Person};
 use crate::http::problem::Problem;
 
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct AddPartner {
     pub partner_id: Option<u32>,
@@ -26,7 +27,7 @@ impl AddPartner {
     }
 }
 
-#[derive(Debug, Default, Serialize, Deserialize)]
+#[derive(Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
 pub struct AddKey {
     /// In whose name it sells.

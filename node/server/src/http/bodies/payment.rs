@@ -1,12 +1,13 @@
 //! Money that fits no order, to be sent back.
 
 use domain::command::PaymentReference;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::text;
 use crate::http::problem::Problem;
 
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct RefundCharge {
     /// The provider's name for it.

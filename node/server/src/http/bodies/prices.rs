@@ -1,5 +1,6 @@
 //! Bodies of the calls about prices.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::forecast::price::Category;
@@ -7,14 +8,14 @@ use crate::http::problem::Problem;
 
 const CATEGORIES_MAX: usize = 100;
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ProposePrices {
     pub categories: Vec<PricedCategory>,
 }
 
 /// Amounts in minor units of one currency.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct PricedCategory {
     pub name: String,
@@ -24,7 +25,7 @@ pub struct PricedCategory {
     pub step: i64,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct DecidePrices {
     pub proposal_id: String,

@@ -4,6 +4,7 @@ use domain::command::Command;
 use domain::ids::{ChannelId, PartnerId, VisitorId};
 use domain::room::LaneRules;
 use domain::room::pace::Ceilings;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::{chosen_key, instant, milliseconds};
@@ -12,7 +13,7 @@ use crate::http::api::NewRoom;
 use crate::http::problem::Problem;
 
 /// A waiting room to be armed.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ArmQueue {
     /// RFC 3339: from when on visitors may come, and when the lobby closes and the first are let in.
@@ -39,7 +40,7 @@ pub struct ArmQueue {
     pub lanes: Vec<QueueLane>,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct QueueLane {
     /// Absent: of any channel.
@@ -110,7 +111,7 @@ impl ArmQueue {
 }
 
 /// What can be changed while visitors wait; all of it is set.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct QueueSettings {
     /// Nobody is let in.
@@ -126,7 +127,7 @@ pub struct QueueSettings {
     pub weights: Vec<u16>,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct MoveQueue {
     pub lobby_at: String,
@@ -146,7 +147,7 @@ impl MoveQueue {
     }
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Beacon {
     /// 32 bytes in hexadecimal, that nobody could know when the lobby closed.
@@ -160,7 +161,7 @@ impl Beacon {
     }
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct RemoveVisitor {
     /// The visitor's key as the partner gave it, or as a UUID.
@@ -183,7 +184,7 @@ impl RemoveVisitor {
 }
 
 /// A partner's key whose tokens are taken for the event.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Trust {
     pub partner_id: u32,
@@ -195,7 +196,9 @@ pub struct Trust {
 }
 
 /// What tokens of a partner's key are taken for.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, clap::ValueEnum)]
+#[derive(
+    Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, clap::ValueEnum, JsonSchema,
+)]
 #[serde(rename_all = "snake_case")]
 pub enum TrustPurpose {
     /// As passes: the partner runs a waiting room of its own.

@@ -2,13 +2,14 @@
 
 use domain::ids::ChannelId;
 use domain::rules::{ChannelRules, SaleRules};
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::milliseconds;
 use crate::http::problem::Problem;
 
 /// Hold times, limits, quotas. What is left out has its default.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
 pub struct Rules {
     pub hold_ttl_s: u32,
@@ -22,7 +23,7 @@ pub struct Rules {
     pub channels: Vec<Channel>,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Channel {
     pub channel: u16,

@@ -1,5 +1,6 @@
 //! The query string of the searches for orders and holds.
 
+use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::{chosen_key, instant};
@@ -9,7 +10,7 @@ use crate::http::problem::Problem;
 const PAGE_SIZE: usize = 100;
 const PAGE_SIZE_MAX: usize = 1_000;
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct SearchQuery {
     event: Option<u64>,

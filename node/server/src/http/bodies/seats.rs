@@ -2,6 +2,7 @@
 
 use domain::ids::SeatRef;
 use proto::channel::v1::SeatMap;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::text;
@@ -20,7 +21,7 @@ const PURPOSE_BYTES_MAX: usize = 255;
 /// Bytes of a note: a page, and it fits one command record.
 const NOTE_BYTES_MAX: usize = 8_000;
 
-#[derive(Debug, Default, Serialize, Deserialize)]
+#[derive(Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct SeatList {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -34,7 +35,7 @@ pub struct SeatList {
 }
 
 /// A seat, or `count` seats from it on.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Span {
     pub section: u16,
@@ -137,7 +138,7 @@ impl Span {
 }
 
 /// What the box office is to know of an event.
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Note {
     /// Empty: nothing any more.

@@ -1,16 +1,18 @@
 //! What is foreseen of a sale, what prices follow from it, and what goes with it.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// One in ten is lower, half are lower, nine in ten are lower.
-#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[schemars(inline)]
 pub struct Band<T> {
     pub low: T,
     pub likely: T,
     pub high: T,
 }
 
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct Forecast {
     pub event_id: u64,
     /// small, middle or large.
@@ -34,7 +36,7 @@ pub struct Forecast {
 }
 
 /// A proposal, which is nothing more until an operator decides.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct PriceProposal {
     pub event_id: u64,
     /// Absent when nothing is proposed.
@@ -44,7 +46,7 @@ pub struct PriceProposal {
 }
 
 /// Amounts in minor units of the currency that was asked with.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct PriceSuggestion {
     pub name: String,
     pub price: i64,
@@ -53,7 +55,7 @@ pub struct PriceSuggestion {
     pub break_even: f64,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct PriceDecision {
     pub event_id: u64,
     pub proposal_id: String,
@@ -63,7 +65,7 @@ pub struct PriceDecision {
     pub note: String,
 }
 
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct RecommendationList {
     pub event_id: u64,
     /// The best first.
@@ -75,7 +77,7 @@ pub struct RecommendationList {
     pub events_missing: usize,
 }
 
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct Recommended {
     pub event_id: u64,
     pub name: String,

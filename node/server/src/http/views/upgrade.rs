@@ -1,8 +1,9 @@
 //! How far the upgrade of a cluster has come.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Upgrade {
     /// What the cluster's logs and snapshots may hold now.
     pub log_level: u32,
@@ -13,7 +14,7 @@ pub struct Upgrade {
     pub nodes: Vec<UpgradedNode>,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct UpgradedNode {
     pub node_id: u64,
     /// The highest log level that the node's version of onsale knows; absent: it does not answer.

@@ -17,13 +17,15 @@ use crate::http::{timestamp, views};
 use crate::office::money;
 use crate::office::movements::{self, Collector};
 
-async fn apart<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> Result<T, Problem> {
+pub(super) async fn apart<T: Send + 'static>(
+    work: impl FnOnce() -> T + Send + 'static,
+) -> Result<T, Problem> {
     let done = tokio::task::spawn_blocking(work).await;
     done.map_err(|fault| Problem::new(Reason::Internal, fault.to_string()))
 }
 
 impl Admin {
-    async fn books(&self, event_id: u64) -> Answer<(domain::books::Books, Vec<u64>)> {
+    pub(super) async fn books(&self, event_id: u64) -> Answer<(domain::books::Books, Vec<u64>)> {
         self.report(event_id, |sale, _| {
             (sale.books().clone(), sale.desk().closed_ms.clone())
         })

@@ -27,8 +27,8 @@ pub(super) const TRY_LIMIT: Duration = Duration::from_secs(10);
 pub(super) const ANSWER_GRACE: Duration = Duration::from_secs(2);
 
 /// Commands of operators are no partner's.
-const OPERATOR: PartnerId = PartnerId(0);
-const NO_CHANNEL: ChannelId = ChannelId(0);
+pub(super) const OPERATOR: PartnerId = PartnerId(0);
+pub(super) const NO_CHANNEL: ChannelId = ChannelId(0);
 
 /// The answer to a command that was carried out, and the seats it was about.
 pub(super) struct Carried {
@@ -153,7 +153,7 @@ impl Admin {
         }
     }
 
-    async fn decide(
+    pub(super) async fn decide(
         &self,
         event_id: u64,
         key: IdempotencyKey,

@@ -10,7 +10,7 @@ use crate::http::api::Refusal;
 use crate::http::problem::{Problem, Reason};
 
 /// A token and its end, Unix milliseconds.
-type Token = (String, u64);
+pub(super) type Token = (String, u64);
 
 pub(super) fn not_looked(why: NotLooked) -> Problem {
     match why {
@@ -64,7 +64,7 @@ impl Admin {
         self.stand_in(key_id, life).await
     }
 
-    async fn stand_in(&self, key_id: &str, life: Duration) -> Result<Token, Problem> {
+    pub(super) async fn stand_in(&self, key_id: &str, life: Duration) -> Result<Token, Problem> {
         let door = &self.parts.door;
         if let Some(token) = door.stand_in(key_id, life) {
             return Ok(token);

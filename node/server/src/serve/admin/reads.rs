@@ -20,7 +20,7 @@ use super::Admin;
 use super::refusals::unfinished;
 use super::seats::places;
 use crate::grpc::Whereabouts as _;
-use crate::http::api::{Answer, Dump, Feed, Layout};
+use crate::http::api::{Answer, Dump, Feed, Layout, Operator};
 use crate::http::bodies::{Channel, Rules, Span};
 use crate::http::problem::{Problem, Reason};
 use crate::http::{timestamp, views};
@@ -47,6 +47,14 @@ impl Admin {
             return Err(unfinished(event_id).into());
         }
         Err(self.at_leader(entry.group))
+    }
+
+    /// Returns the finished events that a caller may know of, the newest first.
+    pub(super) fn events_known_to(&self, by: &Operator) -> Vec<SaleEntry> {
+        let map = self.parts.cluster.map();
+        let known =
+            |sale: &&SaleEntry| sale.state != SaleState::Reserved && by.knows(&sale.organiser);
+        map.sales.values().rev().filter(known).cloned().collect()
     }
 
     pub fn list_events(&self) -> views::EventList {

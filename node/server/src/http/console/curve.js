@@ -1,0 +1,60 @@
+// Curves over a common axis, each with a table for those who cannot see it.
+
+import { fill, h, svg } from "./dom.js";
+import { table } from "./table.js";
+import { number, t } from "./text.js";
+
+/** @typedef {{name: string, points: number[][]}} Series Points are x and y, in rising x. */
+
+const POINTS_MAX = 300;
+
+/** @param {number[][]} points @param {number} most */
+function thinned(points, most) {
+  const step = Math.ceil(points.length / most);
+  return points.filter((_, at) => at % step === 0 || at === points.length - 1);
+}
+
+/** Returns a round number at or above this one, whose half is round, too. @param {number} value */
+function ceiling(value) {
+  const unit = 10 ** Math.floor(Math.log10(value));
+  return unit * ([1, 2, 4, 6, 8].find((times) => times * unit >= value) ?? 10);
+}
+
+/** @param {string} title @param {{x: (x: number) => string, y?: (y: number) => string, least?: number}} axes `least` is the lowest top. */
+export function curve(title, { x, y = number, least = 2 }) {
+  const [picture, numbers] = [h("div"), h("div")];
+  const details = h("details", { ontoggle: () => list() }, h("summary", {}, t("curve.table")), numbers);
+  /** @type {Series[]} */
+  let shown = [];
+
+  function list() {
+    const rows = shown.flatMap(({ name, points }) => thinned(points, 30).map((point) => [name, x(point[0]), y(point[1])]));
+    fill(numbers, details.open && table(title, [t("curve.series"), t("curve.at"), `#${t("curve.value")}`], rows));
+  }
+
+  /** @param {Series[]} series */
+  function show(series) {
+    shown = series.map(({ name, points }) => ({ name, points: thinned(points, POINTS_MAX) }));
+    const all = shown.flatMap(({ points }) => points);
+    if (!all.length) return void fill(picture, h("p", { class: "quiet" }, t("curve.empty")));
+    const [left, right] = [Math.min(...all.map(([at]) => at)), Math.max(...all.map(([at]) => at))];
+    const top = ceiling(Math.max(least, ...all.map(([, value]) => value)));
+    const lines = shown.map(({ points }, at) => {
+      const drawn = points.map((point) => `${right > left ? ((point[0] - left) / (right - left)) * 100 : 50},${100 - (point[1] / top) * 100}`);
+      return [
+        shown.length === 1 && drawn.length > 1 && svg("polygon", { class: "under", points: `0,100 ${drawn.join(" ")} 100,100` }),
+        svg("polyline", { class: `series-${at % 6}`, points: drawn.join(" ") }),
+        drawn.length > 0 && svg("polyline", { class: `series-${at % 6} end`, points: `${drawn.at(-1)} ${drawn.at(-1)}` }),
+      ];
+    });
+    fill(picture,
+      h("div", { class: "plot", role: "img", "aria-label": title },
+        h("div", { class: "y" }, [top, top / 2, 0].map((value) => h("span", {}, y(value)))),
+        svg("svg", { viewBox: "0 0 100 100", preserveAspectRatio: "none" }, svg("path", { class: "grid", d: "M0 0H100M0 50H100M0 100H100" }), lines),
+        h("div", { class: "x" }, h("span", {}, x(left)), right > left && h("span", {}, x(right)))),
+      shown.length > 1 && h("ul", { class: "legend" }, shown.map(({ name }, at) =>
+        h("li", {}, svg("svg", { class: "stroke", viewBox: "0 0 24 4" }, svg("polyline", { class: `series-${at % 6}`, points: "0,2 24,2" })), name))));
+    if (!numbers.contains(document.activeElement)) list();
+  }
+  return { element: h("div", { class: "curve" }, picture, details), show };
+}

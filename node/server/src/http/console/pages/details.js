@@ -1,0 +1,142 @@
+// An event's details: what the catalogue shows of it, its rules, quotas and policy, its blocked seats, and its end.
+
+import { get, send, stepKey } from "../api.js";
+import { action, ask, form, notify, submit } from "../ask.js";
+import { copy, organiserField, zoneField } from "../create.js";
+import { bar, button, card, check, field, h, input, quiet } from "../dom.js";
+import { table } from "../table.js";
+import { clockAt, language, momentOf, money, number, t } from "../text.js";
+
+const POLICY = `handover = "face value"
+
+[returns]
+ladder = [{ before = "48 h", percent = 80 }]`;
+
+/** A group of fields that can be there several times. Their names end in the group's number.
+ * @template T @param {T[]} known @param {T} blank @param {string} add @param {(one: T, at: number) => Child} fields */
+function several(known, blank, add, fields) {
+  const groups = h("div", { class: "stack" }, known.map((one, at) => h("div", { class: "item form" }, fields(one, at))));
+  return [groups, bar(button(add, () => groups.append(h("div", { class: "item form" }, fields(blank, groups.children.length)))))];
+}
+
+/** Returns the numbers of the groups whose field of this name is filled. @param {Record<string, string>} given @param {string} name */
+const filled = (given, name) => Object.keys(given).filter((key) => key.startsWith(`${name}-`) && given[key].trim()).map((key) => key.slice(name.length + 1));
+
+/** @param {Page} page @param {Child} fields @param {import("../ask.js").Submit} write */
+function editable({ may, reload }, fields, write) {
+  const manages = may("events:manage");
+  return form(h("fieldset", { class: "form", disabled: !manages }, fields), manages && submit(t("save")), async (...given) => {
+    await write(...given);
+    notify(t("saved"));
+    reload();
+  });
+}
+
+/** @param {Page} page */
+function listingCard(page) {
+  const { event, listing, path, zone } = page;
+  const start = event.starts_at ? clockAt(event.starts_at, zone) : "";
+  const texts = Object.entries(listing.texts).map(([tag, text]) => ({ tag, ...text }));
+  const fields = [
+    input(t("event.name"), "name", { required: true, value: event.name }),
+    h("div", { class: "pair" }, input(t("event.start"), "start", { type: "datetime-local", value: start }, event.orders ? t("details.start.hint") : undefined), zoneField(zone)),
+    h("div", { class: "fields" }, input(t("event.venue"), "venue", { value: event.venue }), input(t("event.city"), "city", { value: listing.city }), input(t("event.kind"), "kind", { value: listing.kind })),
+    organiserField(page.session, event.organiser),
+    several(texts, { tag: texts.length ? "" : language, title: "", description: "" }, t("details.text"), ({ tag, title, description }, at) => [
+      h("div", { class: "pair" }, input(t("language"), `tag-${at}`, { value: tag }, t("details.tag.hint")), input(t("details.title"), `title-${at}`, { value: title })),
+      field(t("details.description"), h("textarea", { name: `description-${at}`, rows: 3, class: "prose" }, description)),
+    ]),
+    several(listing.media, { url: "", video: false, language: "", caption: "" }, t("details.medium"), (medium, at) => [
+      input(t("details.url"), `url-${at}`, { type: "url", value: medium.url }),
+      h("div", { class: "pair" }, input(t("details.caption"), `caption-${at}`, { value: medium.caption }), input(t("language"), `language-${at}`, { value: medium.language })),
+      check(t("details.video"), `video-${at}`, medium.video),
+    ]),
+    check(t("details.publish"), "published", !listing.draft),
+  ];
+  return card(t("details.listing"), editable(page, fields, async (given, key) => {
+    const { name, venue, kind, city, organiser = event.organiser } = given;
+    const isMoved = given.start !== start || given.zone !== zone;
+    const starts_at = isMoved ? given.start && momentOf(given.start, given.zone) : undefined;
+    const tags = filled(given, "tag");
+    if (new Set(tags.map((at) => given[`tag-${at}`])).size < tags.length) throw new Error(t("details.twice"));
+    const texts = Object.fromEntries(tags.map((at) => [given[`tag-${at}`], { title: given[`title-${at}`], description: given[`description-${at}`] }]));
+    const media = filled(given, "url").map((at) => ({ url: given[`url-${at}`], caption: given[`caption-${at}`], language: given[`language-${at}`], video: Boolean(given[`video-${at}`]) }));
+    await send("PUT", `${path}/listing`, { kind, city, zone: given.zone, texts, media, draft: !given.published }, key);
+    const isRenamed = name !== event.name || venue !== event.venue || organiser !== event.organiser;
+    if (isMoved || isRenamed) await send("PATCH", path, { name, venue, organiser, starts_at }, stepKey(key, 1));
+  }));
+}
+
+/** @param {Page} page */
+function rulesCard(page) {
+  const { rules, note = "" } = page.event;
+  /** @param {string} label @param {string} name @param {unknown} value @param {string} [hint] */
+  const count = (label, name, value, hint) => input(t(label), name, { type: "number", min: 0, value }, hint && t(hint));
+  const fields = [
+    h("div", { class: "pair" }, count("rules.hold", "hold", rules.hold_ttl_s), count("rules.limit", "limit", rules.buyer_limit, "rules.limit.hint")),
+    several(/** @type {Partial<Api["Channel"]>[]} */ (rules.channels), {}, t("rules.channel"), ({ channel, floor, cap }, at) =>
+      h("div", { class: "fields" }, count("column.channel", `channel-${at}`, channel), count("rules.floor", `floor-${at}`, floor), count("rules.cap", `cap-${at}`, cap))),
+    field(t("rules.note"), h("textarea", { name: "note", rows: 2, class: "prose" }, note)),
+  ];
+  return card(t("rules"), editable(page, fields, async (given, key) => {
+    const channels = filled(given, "channel").map((at) =>
+      ({ ...rules.channels[Number(at)], channel: Number(given[`channel-${at}`]), floor: Number(given[`floor-${at}`]), cap: given[`cap-${at}`] ? Number(given[`cap-${at}`]) : null }));
+    await send("PUT", `${page.path}/rules`, { ...rules, hold_ttl_s: Number(given.hold), buyer_limit: Number(given.limit), channels }, key);
+    if (given.note !== note) await send("PUT", `${page.path}/note`, { note: given.note.replaceAll("\r", "") }, stepKey(key, 1));
+  }));
+}
+
+/** @param {Page} page */
+async function policyCard(page) {
+  /** @type {Api["PolicyFile"]} */
+  const { source } = await get(`${page.path}/policy`, page.signal);
+  const editor = field(t("policy.what"), h("textarea", { name: "source", rows: 8, spellcheck: "false", placeholder: POLICY }, source), t("policy.hint"));
+  return card(t("policy"), editable(page, editor, (given, key) => send("PUT", `${page.path}/policy`, given.source, key)));
+}
+
+/** @param {Page} page */
+async function blockedCard({ path, signal, may, reload }) {
+  /** @type {Api["Blocked"]} */
+  const { purposes, seats } = await get(`${path}/blocked`, signal);
+  const rows = purposes.map(({ purpose, seats, places = [] }) => [
+    h("span", {}, purpose, h("small", {}, places.slice(0, 10).map(({ name }) => name).join(", "), places.length > 10 && " …")), number(seats),
+    may("events:manage") && action(t("unblock", { count: seats }), (key) => send("POST", `${path}/unblock`, { purpose }, key).then(reload)),
+  ]);
+  const block = () => ask(t("block.named"), [input(t("column.places"), "names", { required: true }, t("block.named.hint")), input(t("block.purpose"), "purpose", { required: true })],
+    ({ names, purpose }, key) => send("POST", `${path}/block`, { names: names.split(/[,，;]/).filter((name) => name.trim()), purpose }, key).then(reload));
+  return card(`${t("seat.blocked")}: ${number(seats)}`, rows.length > 0 && table(t("seat.blocked"), [t("block.purpose"), `#${t("column.places")}`, ""], rows),
+    may("events:manage") && bar(button(t("block.named"), block)));
+}
+
+/** @param {Page} page */
+async function fateCard(page) {
+  const { path, event, may, signal } = page;
+  /** @type {Api["Returns"]} */
+  const { fate, orders_to_go } = await get(`${path}/returns`, signal);
+  async function cancel() {
+    /** @type {Api["Table"]} */
+    const { columns, totals } = await get(`${path}/reports/channels`);
+    const [orders, total, currency] = ["orders", "total", "currency"].map((name) => totals[columns.findIndex((column) => column.name === name)]);
+    const [whole, part = ""] = String(total ?? 0).split(".");
+    const sum = currency ? `, ${money(Number(whole + part), { currency: String(currency), decimals: part.length })}` : "";
+    ask(t("fate.cancel"), [quiet(t("fate.cancel.hint")), input(t("fate.cancel.name"), "name", { required: true }, event.name)],
+      ({ name }, key) => send("POST", `${path}/cancel`, { name }, key).then(page.reload), submit(t("fate.cancel.confirm", { count: Number(orders ?? 0) }) + sum, "danger"));
+  }
+  const times = () => ["start", "until"].map((name) => input(t(`fate.postpone.${name}`), name, { type: "datetime-local", required: true }, page.zone));
+  const postpone = () => ask(t("fate.postpone"), times(), ({ start, until }, key) =>
+    send("POST", `${path}/postpone`, { starts_at: momentOf(start, page.zone), answer_until: momentOf(until, page.zone) }, key).then(page.reload));
+  const remove = () => ask(t("fate.delete"), quiet(t("fate.delete.hint")), (_, key) => send("DELETE", path, undefined, key).then(() => (location.hash = "#/events")), submit(t("fate.delete"), "danger"));
+  return card(t("column.event"), fate === "cancelled" && h("p", {}, t("fate.cancelled", { count: orders_to_go })),
+    bar(may("events:manage") && button(t("copy"), () => copy(page)),
+      may("events:manage") && fate !== "cancelled" && event.orders > 0 && button(t("fate.postpone"), postpone),
+      may("money:refund") && fate !== "cancelled" && action(t("fate.cancel"), cancel),
+      may("events:manage") && event.orders === 0 && button(t("fate.delete"), remove)),
+    quiet(`${t("column.event_id")} ${event.event_id}`));
+}
+
+/** @param {Page} page */
+export async function open(page) {
+  return h("div", { class: "halves" },
+    h("div", { class: "stack" }, listingCard(page), page.may("money:read") && await policyCard(page)),
+    h("div", { class: "stack" }, await fateCard(page), rulesCard(page), await blockedCard(page)));
+}

@@ -1,0 +1,159 @@
+// An event as it sells now: counts, the live map by state, price, channel or time of sale, and curves.
+
+import { get, now, send } from "../api.js";
+import { action, ask, notify, submit } from "../ask.js";
+import { rehearse } from "../create.js";
+import { curve } from "../curve.js";
+import { bar, button, card, field, figures, fill, h, input, link, quiet, refill, select } from "../dom.js";
+import { BLOCKED, FREE, SOLD, STATES } from "../hall.js";
+import { legend, seatMap } from "../seat-map.js";
+import { duration, moment, number, t, time } from "../text.js";
+
+const REST = "#9aa1ac";
+const CHANNELS = ["#2f7ed8", "#e07b00", "#17a074", "#c2458f", "#8a63d2", "#b39700"];
+/** From sold first to sold last. */
+const HEAT = ["#c81d25", "#e8702a", "#d9a400", "#35a37f", "#3b7dd8"];
+
+/** @typedef {Awaited<ReturnType<typeof seatMap>>} SeatMap */
+
+/** Returns the colours of a way to look at the hall, and what they mean.
+ * @param {string} by @param {SeatMap} map @param {Api["SeatSales"]} sales @returns {[import("../painter.js").Colouring | null, [string, Child][]]} */
+function colouring(by, { hall }, { runs }) {
+  /** @param {string[]} colours @param {string[]} names @param {(seat: number) => number} of Less than 0 is the rest. @param {string} rest
+   * @returns {ReturnType<typeof colouring>} */
+  const made = (colours, names, of, rest) =>
+    [{ colours: [REST, ...colours], of: (seat) => of(seat) + 1 }, [...colours, REST].map((colour, at) => [colour, names[at] ?? rest])];
+  if (by === "price") {
+    const colours = hall.categories.map(({ color }, at) => (/^#[0-9a-f]{6}$/i.test(color) ? color : CHANNELS[at % CHANNELS.length]));
+    return made(colours, hall.categories.map(({ name }) => name), (seat) => (hall.state[seat] === FREE ? hall.category[seat] : -1), t("map.taken"));
+  }
+  if (by === "channel") {
+    const channels = [...new Set(runs.map((run) => run[3]))].sort((a, b) => a - b);
+    const names = channels.map((channel) => (channel ? `${t("column.channel")} ${channel}` : t("house")));
+    return made(channels.map((_, at) => CHANNELS[at % CHANNELS.length]), names, (seat) => channels.indexOf(hall.channel[seat]), t("map.unsold"));
+  }
+  if (by === "time") {
+    // Fifths of the sales, not of the time: a rush is over in a minute and its tail takes weeks.
+    const limits = runs.length ? HEAT.map((_, at) => runs[Math.ceil(((at + 1) * runs.length) / HEAT.length) - 1][4]) : [];
+    const names = limits.map((limit) => t("map.within", { time: duration((limit - runs[0][4]) / 1000) }));
+    const of = (/** @type {number} */ seat) => limits.findIndex((limit, at) => hall.soldAt[seat] <= limit || at === HEAT.length - 1);
+    return made(HEAT.slice(0, limits.length), names, (seat) => (hall.state[seat] === SOLD ? of(seat) : -1), t("map.unsold"));
+  }
+  return [null, STATES.map((state) => [state, t(`seat.${state}`)])];
+}
+
+/** @param {Page} page @param {string} phase @param {boolean} hasRoom */
+function phaseButtons(page, phase, hasRoom) {
+  const { may, path, event } = page;
+  /** @param {string} verb @param {string} [look] */
+  const at = (verb, look) => action(t(`sale.${verb}`), async (key) => (await send("POST", `${path}/${verb}`, undefined, key), notify(t("done"))), look);
+  /** @param {string} verb */
+  const confirmed = (verb) => button(t(`sale.${verb}`), () =>
+    ask(t(`sale.${verb}`), quiet(t(`sale.${verb}.hint`)), (_, key) => send("POST", `${path}/${verb}`, undefined, key), submit(t(`sale.${verb}`), "danger")));
+  return [
+    may("events:manage") && phase === "announced" && !hasRoom && at("open", "primary"),
+    may("sales:pause") && phase === "open" && at("pause"),
+    may("sales:pause") && phase === "paused" && at("resume", "primary"),
+    may("events:manage") && (phase === "open" || phase === "paused") && confirmed("close"),
+    may("events:manage") && phase === "closed" && event.test_mode && confirmed("reopen"),
+    may("events:manage") && event.test_mode && !hasRoom && rehearse(page),
+  ];
+}
+
+/** Blocks or frees the seats that were picked on the map. @param {Page} page @param {SeatMap} map @param {() => void} done */
+function blockButtons({ path }, { hall, painter }, done) {
+  /** @param {number} state */
+  const picked = (state) => [...painter.chosen].filter((seat) => hall.state[seat] === state).map((seat) => hall.locate(seat));
+  const [free, blocked] = [picked(FREE), picked(BLOCKED)];
+  const block = () => ask(t("block", { count: free.length }), input(t("block.purpose"), "purpose", { required: true }, t("block.purpose.hint")),
+    ({ purpose }, key) => send("POST", `${path}/block`, { seats: free, purpose }, key).then(done));
+  return [
+    free.length > 0 && button(t("block", { count: free.length }), block, "primary"),
+    blocked.length > 0 && action(t("unblock", { count: blocked.length }), (key) => send("POST", `${path}/unblock`, { seats: blocked }, key).then(done)),
+    painter.chosen.size > 0 ? button(t("block.none"), done) : quiet(t("block.hint")),
+  ];
+}
+
+/** @param {Page} page */
+export async function open(page) {
+  const { path, signal, zone, may } = page;
+  const [counts, actions, meaning, picking, room] = [h("div", { class: "live" }), bar(), h("div"), bar(), h("div", { class: "live" })];
+  const map = await seatMap(page, (seat) => {
+    const { chosen } = map.painter;
+    if (!may("events:manage")) return;
+    if (!chosen.delete(seat) && [FREE, BLOCKED].includes(map.hall.state[seat])) chosen.add(seat);
+    showPicked();
+  });
+  function showPicked() {
+    fill(picking, may("events:manage") && blockButtons(page, map, () => (map.painter.chosen.clear(), showPicked())));
+    map.painter.repaint();
+  }
+
+  /** @type {Api["SeatSales"]} */
+  let sales = await get(`${path}/seat-sales`, signal);
+  let [event, salesAt] = [page.event, now()];
+  const ways = ["state", "price", "channel", "time"].map((way) => [way, t(`map.by.${way}`)]);
+  const by = select({ onchange: () => recolour().catch(() => {}) }, ways, page.params.by);
+  async function recolour() {
+    if (["channel", "time"].includes(by.value)) {
+      salesAt = now();
+      if (sales.revision < event.revision) sales = await get(`${path}/seat-sales`, signal);
+      map.hall.takeSales(sales);
+    }
+    const [colours, entries] = colouring(by.value, map, sales);
+    map.painter.colouring = colours;
+    map.painter.repaint();
+    fill(meaning, legend(entries), colours && !sales.is_whole && quiet(t("map.partial")));
+  }
+
+  let soFar = 0;
+  const sold = sales.is_whole ? sales.runs.map((run) => [run[4], (soFar += run[2])]) : [];
+  /** @type {number[][]} */
+  const waiting = [];
+  /** @param {number} at */
+  const x = (at) => time(at, zone, now() - (sold[0]?.[0] ?? now()) > 43200000 ? "day" : "clock");
+  const [soldCurve, waitingCurve] = [curve(t("now.curve"), { x }), curve(t("queue.waiting"), { x })];
+  const waitingCard = Object.assign(card(t("page.queue"), room, waitingCurve.element), { hidden: true });
+  /** @type {Api["Queue"] | null | undefined} */
+  let queue;
+
+  function show() {
+    const { seats, orders, phase } = event;
+    fill(counts, figures([
+      [t("seat.sold"), number(seats.sold)], [t("seat.held"), number(seats.held)], [t("seat.free"), number(seats.free)],
+      [t("seat.blocked"), number(seats.blocked)], [t("column.orders"), number(orders)],
+    ]));
+    refill(actions, [phase, queue === undefined, Boolean(queue)], () => queue !== undefined && phaseButtons(page, phase, Boolean(queue)));
+  }
+  page.follow(["seats", "queue"], {
+    ...map.readers,
+    event: (told) => ((event = told), show()),
+    queue(told) {
+      queue = told;
+      waitingCard.hidden = !queue;
+      show();
+      if (!queue) return;
+      const { phase, opens_at, released } = queue;
+      fill(room, figures([[t("queue.waiting"), number(queue.waiting)], [t("queue.released"), number(released)]]),
+        phase === "gathering" && quiet(t("queue.opens"), " ", moment(opens_at, zone)));
+    },
+    beat(at) {
+      map.readers.beat();
+      if (sold.at(-1)?.[1] !== event.seats.sold) sold.push([at, event.seats.sold]);
+      if (queue && waiting.push([at, queue.waiting]) > 3600) waiting.shift();
+      soldCurve.show([{ name: t("seat.sold"), points: event.orders ? sold : [] }]);
+      if (queue) waitingCurve.show([{ name: t("queue.waiting"), points: waiting }]);
+      if (["channel", "time"].includes(by.value) && sales.revision < event.revision && at - salesAt > 5000) recolour().catch(() => {});
+    },
+  });
+  show();
+  showPicked();
+  await recolour();
+  return [
+    event.note && h("p", { class: "note" }, event.note),
+    h("div", { class: "bar spread" }, counts, actions),
+    h("div", { class: "split" },
+      card(null, h("div", { class: "bar spread" }, h("div", { class: "inline" }, field(t("map.by"), by)), meaning), map.element, picking),
+      h("div", { class: "stack" }, card(t("now.curve"), h("div", { class: "live" }, soldCurve.element), may("money:read") && link(t("page.reports"), `${page.href}/reports`)), waitingCard)),
+  ];
+}

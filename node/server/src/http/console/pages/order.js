@@ -1,0 +1,70 @@
+// One order: its way from purchase to entry, its tickets, and what can be done with them.
+
+import { get, send, withQuery } from "../api.js";
+import { ask, notify, submit } from "../ask.js";
+import { bar, button, card, h, input, quiet } from "../dom.js";
+import { records, table } from "../table.js";
+import { moment, money, t, word } from "../text.js";
+import { line, tickets, typeName } from "../tickets.js";
+
+/** @param {{number: string}} ticket */
+const placeOf = ({ number }) => Number(number.split("-")[1]);
+
+/** @param {Page} page */
+export async function open(page) {
+  const { signal, may, zone, reload } = page;
+  const path = `${page.path}/orders/${encodeURIComponent(page.rest)}`;
+  /** @param {string} list */
+  const listed = (list) => get(withQuery(`/v1/reports/${list}`, { event: page.event.event_id, q: page.rest }), signal).then(records);
+  /** @type {[Api["Case"], Api["Tariff"], Record<string, any>[], Record<string, any>[]]} */
+  const [order, tariff, rows, ticketRows] = await Promise.all([get(path, signal), get(`${page.path}/tariff`, signal), listed("orders"), listed("tickets")]);
+  const row = rows.find(({ order_id }) => order_id === order.order_id) ?? {};
+  /** @type {Api["PrintedOrder"] | null} */
+  const printed = may("counter:sell") && order.tickets.length ? await get(`${path}/tickets`, signal) : null;
+  /** @param {number} minor */
+  const amount = (minor) => money(minor, tariff);
+  const done = () => (notify(t("done")), reload());
+
+  /** @param {Api["CaseTicket"][]} some */
+  function refund(some) {
+    const isAll = some.length === order.tickets.length;
+    const sum = isAll ? order.total : some[0].price ?? 0;
+    const label = t("order.refund.confirm", { count: some.length }) + (order.currency ? `, ${amount(sum)}` : "");
+    const hints = [!isAll && t("order.refund.fees"), t("order.refund.hint")].filter(Boolean).join(" ");
+    ask(t("order.refund"), [quiet(hints), input(t("order.reason"), "reason", { required: true })],
+      ({ reason }, key) => send("POST", `${path}/take-back`, { reason, places: some.map(placeOf) }, key).then(done), submit(label, "danger"));
+  }
+  const cancel = () => ask(t("order.cancel"), quiet(t("order.cancel.hint")), (_, key) => send("POST", `${path}/cancel`, undefined, key).then(done),
+    submit(t("order.refund.confirm", { count: order.tickets.length }) + (order.currency ? `, ${amount(order.total)}` : ""), "danger"));
+
+  /** @param {Api["PrintedTicket"]} ticket */
+  const ticketButtons = (ticket) => [
+    !ticket.holder && button(t("order.name"), () => ask(t("order.name"), input(t("column.holder"), "holder", { required: true }, t("order.name.hint")),
+      ({ holder }, key) => send("PUT", `${path}/tickets/${placeOf(ticket)}/holder`, { holder }, key).then(done))),
+    button(t("order.reissue"), () => ask(t("order.reissue"), quiet(t("order.reissue.hint")),
+      (_, key) => send("POST", `${path}/tickets/${placeOf(ticket)}/reissue`, undefined, key).then(done))),
+    may("money:refund") && order.tickets.length > 1 && button(t("order.refund.one"), () => refund(order.tickets.filter(({ number }) => number === ticket.number))),
+  ];
+  const entries = ticketRows.filter(({ entered_at, order_id }) => entered_at && order_id === order.order_id);
+  const steps = [
+    [t("order.bought", { partner: row.partner === "house" ? t("house") : row.partner ?? "", reference: order.payment_reference }), moment(row.placed_at, zone)],
+    ...order.receipts.map(({ destination, text }) => [`${destination}: ${text}`]),
+    ...entries.map(({ number, entered_at }) => [t("order.entered", { number }), moment(entered_at, zone)]),
+    ...(order.returned ? [[t("order.returned", { amount: amount(order.returned) })]] : []),
+    ...(order.refund_due ? [[t("order.due", { amount: amount(order.refund_due) })]] : []),
+    ...(order.is_disputed ? [[t("order.disputed")]] : []),
+  ];
+  const plain = order.tickets.map((ticket) => [ticket.number, ticket.place, typeName(tariff, ticket.ticket_type), ticket.holder]);
+  return h("div", { class: "split reversed" },
+    h("div", { class: "unprinted" }, card(`${t("order.title", { number: row.number ?? "" })} · ${word("state", order.state)}`,
+      (row.name || row.mail) && h("p", {}, [row.name, row.mail].filter(Boolean).join(" · ")),
+      h("ol", { class: "timeline" }, steps.map(([what, when]) => h("li", {}, what, when && h("small", {}, when)))),
+      order.currency && order.tickets.length > 0 && h("div", {},
+        order.tickets.map(({ place, price }) => line(place, amount(price ?? 0))), order.fees.map((fee) => line(fee.name, amount(fee.amount))), line(t("total"), amount(order.total), "sum")),
+      order.tickets.length > 0 && bar(
+        printed && button(t("print"), () => print()),
+        may("money:refund") ? button(t("order.refund"), () => refund(order.tickets)) : may("orders:manage") && button(t("order.cancel"), cancel)),
+      quiet(order.order_id))),
+    card(t("column.tickets"), printed ? tickets(page, tariff, printed, ticketButtons)
+      : plain.length ? table(t("column.tickets"), ["number", "place", "ticket_type", "holder"].map((name) => t(`column.${name}`)), plain) : quiet(t("order.empty", { places: row.places ?? "" }))));
+}

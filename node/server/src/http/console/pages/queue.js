@@ -1,0 +1,98 @@
+// The waiting room: who waits, how fast they are let in, and the knobs of both.
+
+import { getUnless, now, send } from "../api.js";
+import { action, ask, notify, submit } from "../ask.js";
+import { rehearse } from "../create.js";
+import { curve } from "../curve.js";
+import { bar, button, card, figures, fill, h, input, quiet, refill } from "../dom.js";
+import { clockAt, duration, moment, momentOf, number, percent, t, time } from "../text.js";
+
+/** @param {string} zone @param {string | number} lobby @param {string | number} opens */
+const timeFields = (zone, lobby, opens) => h("div", { class: "pair" },
+  input(t("queue.lobby"), "lobby", { type: "datetime-local", required: true, value: clockAt(lobby, zone) }, zone),
+  input(t("queue.opens"), "opens", { type: "datetime-local", required: true, value: clockAt(opens, zone) }, zone));
+
+/** @param {Record<string, string>} given @param {string} zone */
+const times = ({ lobby, opens }, zone) => ({ lobby_at: momentOf(lobby, zone), opens_at: momentOf(opens, zone) });
+
+/** @param {number | null} [value] */
+const paceField = (value) => input(t("queue.pace.most"), "pace", { type: "number", min: 1, value }, t("queue.pace.hint"));
+
+/** @param {Page} page */
+function unarmed(page) {
+  const { path, zone, may, event, reload } = page;
+  const arm = () => ask(t("queue.arm"), [timeFields(zone, now(), now() + 1800000), paceField()], (given, key) =>
+    send("POST", `${path}/queue`, { ...times(given, zone), per_minute: Number(given.pace) || undefined }, key).then(reload));
+  const canArm = event.phase === "announced";
+  return card(t("queue.none"), h("p", {}, t("queue.what")), !canArm && quiet(t("queue.late")),
+    may("events:manage") && bar(canArm && button(t("queue.arm"), arm, "primary"), rehearse(page, canArm ? undefined : "primary")),
+    may("events:manage") && quiet(t("rehearse.hint")));
+}
+
+/** @param {Page} page @param {() => Api["Queue"]} latest */
+function knobs({ path, zone, event }, latest) {
+  /** The call sets everything, so the rest is sent as it is. @param {object} changes @param {string} key */
+  function set(changes, key) {
+    const { paused, closed, per_minute, at_the_desk_max, hold_ms } = latest();
+    return send("PUT", `${path}/queue`, { paused, closed, per_minute, at_the_desk: at_the_desk_max, hold_ms, ...changes }, key);
+  }
+  const { paused, closed, phase, lobby_at, opens_at } = latest();
+  const removal = () => [
+    input(t("queue.visitor"), "visitor", { required: true }),
+    input(t("queue.rule"), "reason", { type: "number", min: 1, value: 1, required: true }, t("queue.rule.hint")),
+    input(t("queue.partner"), "partner", { type: "number", min: 0 }, t("queue.partner.hint")),
+  ];
+  return [
+    button(t("queue.pace"), () => ask(t("queue.pace"), paceField(latest().per_minute), ({ pace }, key) => set({ per_minute: Number(pace) || null }, key)), "primary"),
+    action(t(paused ? "queue.resume" : "queue.pause"), (key) => set({ paused: !paused }, key)),
+    action(t(closed ? "queue.reopen" : "queue.close"), (key) => set({ closed: !closed }, key)),
+    phase === "gathering" && button(t("queue.move"), () =>
+      ask(t("queue.move"), timeFields(zone, lobby_at, opens_at), (given, key) => send("PUT", `${path}/queue/times`, times(given, zone), key))),
+    button(t("queue.remove"), () => ask(t("queue.remove"), removal(), ({ visitor, reason, partner }, key) =>
+      send("POST", `${path}/queue/removals`, { visitor, reason: Number(reason), partner_id: partner ? Number(partner) : undefined }, key), submit(t("queue.remove"), "danger"))),
+    event.test_mode && action(t("rehearse"), async (key) => (await send("POST", `${path}/rehearsal`, { visitors: 500 }, key), notify(t("rehearse.coming")))),
+  ];
+}
+
+/** @param {Page} page */
+export async function open(page) {
+  const { path, zone, signal, may } = page;
+  /** @type {Api["Queue"]} */
+  let queue = await getUnless("NO_ROOM", `${path}/queue`, signal);
+  if (!queue) return unarmed(page);
+  const [counts, state, buttons] = [h("div", { class: "live" }), h("p"), bar()];
+  const x = (/** @type {number} */ at) => time(at, zone, "clock");
+  const [people, flow] = [curve(t("queue.people"), { x }), curve(t("queue.flow"), { x })];
+  /** @type {{at: number, queue: Api["Queue"]}[]} The last hour. */
+  const seen = [];
+
+  function show() {
+    const { waiting, outflow_per_s, conversion, phase, paused, closed } = queue;
+    fill(counts, figures([
+      [t("queue.waiting"), number(waiting)],
+      [t("queue.wait"), waiting && outflow_per_s ? duration(waiting / outflow_per_s) : "–"],
+      [t("queue.rate"), number(Math.round(outflow_per_s * 60))],
+      [t("queue.released"), number(queue.released)],
+      [t("queue.desk"), number(queue.at_the_desk)],
+      [t("queue.conversion"), conversion == null ? "–" : percent(conversion)],
+    ]));
+    fill(state, h("strong", {}, t(`queue.phase.${paused ? "paused" : phase}`)), closed && ` · ${t("queue.closed")}`,
+      ` · ${t("queue.lobby")} `, moment(queue.lobby_at, zone), ` · ${t("queue.opens")} `, moment(queue.opens_at, zone));
+    refill(buttons, [phase, paused, closed, queue.opens_at, queue.lobby_at], () => [
+      may("events:manage") && knobs(page, () => queue),
+      phase === "open" && h("a", { class: "button", href: `${path}/queue/evidence`, download: "evidence.json" }, t("queue.evidence")),
+    ]);
+  }
+  /** @param {string} name @param {(queue: Api["Queue"]) => number} of */
+  const series = (name, of) => ({ name: t(name), points: seen.map((one) => [one.at, of(one.queue)]) });
+  page.follow(["queue"], {
+    queue: (told) => told && ((queue = told), show()),
+    beat(at) {
+      if (seen.push({ at, queue }) > 3600) seen.shift();
+      people.show([series("queue.waiting", (one) => one.waiting), series("queue.released", (one) => one.released), series("stage.held", (one) => one.served)]);
+      flow.show([series("queue.in", (one) => one.inflow_per_s), series("queue.released", (one) => one.outflow_per_s)]);
+    },
+  });
+  show();
+  return [counts, state, buttons, h("div", { class: "halves live" }, card(t("queue.people"), people.element), card(t("queue.flow"), flow.element))];
+}

@@ -1,0 +1,84 @@
+// An event's reports, each with its curve, its table and its files; and the money that somebody has to look at.
+
+import { get, send, withQuery } from "../api.js";
+import { ask, notify, problemBox, submit } from "../ask.js";
+import { curve } from "../curve.js";
+import { bar, button, card, h, link, quiet, select } from "../dom.js";
+import { exportLinks, records, reportTable, table } from "../table.js";
+import { money, percent, t, time } from "../text.js";
+
+const REPORTS = ["sales", "channels", "sections", "prices", "pace", "funnel", "heat", "refunds", "settlement", "entries", "returning-buyers"];
+/** More rows make the page slow, and nobody reads them there. */
+const ROWS_SHOWN = 500;
+
+/** @param {string} name @param {Api["Table"]} report */
+function picture(name, report) {
+  const rows = records(report);
+  if (name === "sales" && rows.length > 1) {
+    const drawn = curve(t("column.tickets_so_far"), { x: (at) => time(at, report.about.zone, "day") });
+    drawn.show([{ name: t("column.tickets_so_far"), points: rows.map((row) => [Date.parse(row.from), row.tickets_so_far]) }]);
+    return drawn.element;
+  }
+  if (name !== "pace") return null;
+  const drawn = curve(t("report.pace"), { x: (weeks) => t("report.weeks", { count: Math.abs(weeks) }), y: percent, least: 0.02 });
+  const label = (/** @type {Record<string, any>} */ row) => `${row.event}, ${time(row.starts_at, report.about.zone)}`;
+  drawn.show([...new Set(rows.map(label))].map((name) => ({ name, points: rows.filter((row) => label(row) === name).map((row) => [-row.weeks_before, row.share_sold ?? 0]) })));
+  return drawn.element;
+}
+
+/** @param {Page} page */
+async function moneyToLookAt({ path, signal, may, reload }) {
+  /** @type {[Api["Payments"], Api["Tariff"]]} */
+  const [{ payments }, tariff] = await Promise.all([get(`${path}/payments`, signal), get(`${path}/tariff`, signal)]);
+  const done = () => (notify(t("done")), reload());
+  const rows = payments.flatMap(({ order_id, provider, charges }) => charges.filter(({ state }) => state === "unmatched" || state === "refund due").map((one) => {
+    // The decimals of another currency than the event's are not known here.
+    const amount = one.currency === tariff.currency ? money(one.amount, tariff) : t("money.minor", { amount: one.amount, currency: one.currency });
+    const refund = () => ask(t("money.refund"), quiet(`${provider}: ${one.charge}`),
+      (_, key) => send("POST", `${path}/payments/${order_id}/refund`, { charge: one.charge }, key).then(done), submit(`${t("money.refund")} ${amount}`, "danger"));
+    return [`${provider}: ${one.charge}`, t(`money.${one.state}`), amount, one.state === "unmatched" && may("money:refund") && button(t("money.refund"), refund)];
+  }));
+  const close = () => ask(t("money.close"), quiet(t("money.close.hint")), (_, key) => send("POST", `${path}/books/close`, {}, key).then(done), submit(t("money.close"), "danger"));
+  return card(t("money"), rows.length ? table(t("money"), [t("money.charge"), t("column.state"), `#${t("column.amount")}`, ""], rows) : quiet(t("money.calm")),
+    may("money:book") && bar(button(t("money.close"), close)));
+}
+
+/** @param {Page} page @param {string} name */
+async function shown(page, name) {
+  const { params: { step, compare }, href, signal } = page;
+  const path = name === "returning-buyers" ? `/v1/reports/${name}` : `${page.path}/reports/${name}`;
+  /** @type {Api["Table"]} */
+  const report = await get(withQuery(path, { step, compare }), signal);
+  /** @param {string} parameter @param {(string | number)[][]} options */
+  const choice = (parameter, options) => {
+    const onchange = () => (location.hash = withQuery(`${href}/reports`, { report: name, [parameter]: chosen.value }));
+    const chosen = select({ "aria-label": t(`report.${parameter}`), onchange }, [["", t(`report.${parameter}.usual`)], ...options], page.params[parameter]);
+    return chosen;
+  };
+  /** @type {Api["CatalogueEvent"][]} */
+  const others = name === "pace" ? (await get("/v1/catalogue?page_size=1000", signal)).events : [];
+  const comparable = others.filter(({ event_id, starts_at }) => starts_at && event_id !== page.event.event_id);
+  const { zone, revision, made_at, events_elsewhere } = report.about;
+  return [
+    h("div", { class: "bar spread" },
+      bar(name === "sales" && choice("step", ["minute", "hour", "day", "week"].map((step) => [step, t(`report.step.${step}`)])),
+        name === "pace" && choice("compare", comparable.map(({ event_id, name, starts_at }) => [event_id, `${name}, ${starts_at?.slice(0, 10)}`])),
+        name === "heat" && link(t("report.heat.map"), `${href}?by=time`)),
+      exportLinks(path, { step, compare })),
+    report.rows.length ? [picture(name, report), reportTable({ ...report, rows: report.rows.slice(0, ROWS_SHOWN) }, t(`report.${name}`))] : quiet(t("report.empty")),
+    (report.rows_in_all ?? 0) > ROWS_SHOWN && quiet(t("first.of", { shown: ROWS_SHOWN, all: report.rows_in_all ?? 0 })),
+    events_elsewhere > 0 && quiet(t("elsewhere", { count: events_elsewhere })),
+    quiet([time(made_at, zone || page.zone), zone, revision !== null && t("report.revision", { revision })].filter(Boolean).join(" · ")),
+  ];
+}
+
+/** @param {Page} page */
+export async function open(page) {
+  const name = REPORTS.includes(page.params.report) ? page.params.report : "sales";
+  const links = REPORTS.map((report) => h("a", { href: `${page.href}/reports?report=${report}`, "aria-current": report === name && "true" }, t(`report.${report}`)));
+  return [
+    h("nav", { class: "chips", "aria-label": t("page.reports") }, links),
+    card(t(`report.${name}`), quiet(t(`report.${name}.what`)), await shown(page, name).catch((error) => problemBox(error, page.reload))),
+    name === "settlement" && await moneyToLookAt(page),
+  ];
+}

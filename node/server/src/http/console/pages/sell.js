@@ -1,0 +1,179 @@
+// The counter. Whatever is in the cart is held, so its price is the one that will be charged. The sale is noted in the tab
+// before it is sent: after a reload it is asked for again under the same key, and happens once.
+
+import { get, newKey, send } from "../api.js";
+import { form, isUnknown, problemBox, submit } from "../ask.js";
+import { rehearse } from "../create.js";
+import { bar, button, card, field, fill, h, input, link, quiet, select } from "../dom.js";
+import { FREE, STATES } from "../hall.js";
+import { legend, seatMap } from "../seat-map.js";
+import { money, number, t } from "../text.js";
+import { line, sums, tickets, typeName } from "../tickets.js";
+
+/** @typedef {{section: number, seat: number, type: string}} Place */
+
+/** @param {Page} page @param {Api["Tariff"]} tariff @param {Api["PrintedOrder"]} order */
+function sold(page, tariff, order) {
+  const next = button(t("sell.next"), () => (history.replaceState(null, "", `${page.href}/sell`), page.reload()), "primary");
+  next.dataset.focus = "";
+  const code = order.tickets[0]?.code ?? "";
+  return card(t("sell.sold", { number: String(order.number) }) + (order.price ? ` · ${money(order.price.total, order.price)}` : ""),
+    tickets(page, tariff, order),
+    h("div", { class: "bar unprinted" }, next, button(t("print"), () => print()), link(t("sell.order"), `${page.href}/orders/${order.order_id}`, "button"),
+      page.event.test_mode && [
+        button(t("sell.scan"), () => (sessionStorage.setItem("onsale-code", code), (location.hash = `${page.href}/gate`))),
+        page.may("events:manage") && [rehearse(page), link(t("sell.own"), "#/", "button")],
+      ]));
+}
+
+/** Sends the sale that is noted in the tab, and forgets it once its outcome is certain.
+ * @param {string} path @returns {Promise<Api["PrintedOrder"]>} */
+async function settle(path) {
+  const { key, body } = JSON.parse(sessionStorage.getItem(path) ?? "");
+  try {
+    const order = await send("POST", `${path}/counter/orders`, body, key);
+    sessionStorage.removeItem(path);
+    return order;
+  } catch (error) {
+    if (!isUnknown(error)) sessionStorage.removeItem(path);
+    throw error;
+  }
+}
+
+/** @param {Page} page */
+export async function open(page) {
+  const { path, signal } = page;
+  /** @type {Api["Tariff"]} */
+  const tariff = await get(`${path}/tariff`, signal);
+  if (sessionStorage.getItem(path)) return sold(page, tariff, await settle(path));
+  if (page.event.phase !== "open") {
+    page.follow([], { event: ({ phase }) => phase === "open" && page.reload() });
+    return card(t("sell.shut"), quiet(t(`sell.shut.${page.event.phase}`)), bar(link(t("page.now"), page.href, "button")));
+  }
+
+  /** @type {Api["Cart"] | null} */
+  let cart = null;
+  /** @type {Place[]} */
+  let places = [];
+  let [endsAt, turn] = [0, Promise.resolve()];
+  const [whole, lines, trouble, left] = [h("div"), h("div"), h("div"), quiet()];
+  const code = h("input", { autocomplete: "off", onchange: () => change((kept) => kept) });
+  const map = await seatMap(page, (seat) => {
+    const picked = { ...map.hall.locate(seat), type: "" };
+    const isOther = (/** @type {Place} */ place) => place.section !== picked.section || place.seat !== picked.seat;
+    if (map.painter.chosen.has(seat) || map.hall.state[seat] === FREE) change((kept) => (kept.every(isOther) ? [...kept, picked] : kept.filter(isOther)));
+  });
+  const { hall, painter } = map;
+
+  async function release() {
+    const held = cart;
+    cart = null;
+    // A hold that is not released ends by itself.
+    if (held && !sessionStorage.getItem(path)) await send("POST", `${path}/holds/${held.hold_id}/release`).catch(() => {});
+  }
+
+  /** @param {Place[]} wanted @param {object[]} more Lines for places that the sale is to find. */
+  async function hold(wanted, more) {
+    const asked = wanted.map(({ section, seat, type }) => ({ ticket_type: type, ...(hall.standing[section] ? { section, quantity: 1 } : { seats: [{ section, seat }] }) }));
+    // Neighbours of one type share a line: a hold has few of them.
+    /** @type {any[]} */
+    const joined = [];
+    for (const one of asked.sort((a, b) => a.ticket_type.localeCompare(b.ticket_type))) {
+      const alike = joined.find((other) => other.ticket_type === one.ticket_type && other.section === ("section" in one ? one.section : undefined));
+      if (!alike) joined.push(one);
+      else if ("seats" in one) alike.seats.push(...one.seats);
+      else alike.quantity++;
+    }
+    const body = { lines: [...joined, ...more], codes: code.value.split(/[\s,]+/).filter(Boolean) };
+    /** @type {Api["Cart"] | null} */
+    const held = body.lines.length ? await send("POST", `${path}/counter/holds`, body) : null;
+    [cart, endsAt] = [held, Date.now() + (held?.left_ms ?? 0)];
+    places = held?.places.map(({ section, seat }, at) => ({ section, seat, type: held.price?.tickets[at]?.ticket_type ?? "" })) ?? [];
+  }
+
+  /** Changes the cart, one change at a time. One that is refused leaves it as it was.
+   * @param {(places: Place[]) => Place[]} edit @param {object[]} more */
+  function change(edit, more = []) {
+    return (turn = turn.then(async () => {
+      if (sessionStorage.getItem(path)) return;
+      const before = places;
+      await release();
+      try {
+        await hold(edit(before), more);
+        fill(trouble);
+      } catch (error) {
+        fill(trouble, problemBox(error, null));
+        if (/** @type {any} */ (error).reason === "UNKNOWN_CODE") code.value = "";
+        await hold(before, []).catch(() => (places = []));
+      }
+      if (signal.aborted) await release();
+      show();
+    }));
+  }
+
+  /** @param {Api["CartPlace"]} place @param {number} at */
+  function placeLine({ name }, at) {
+    const [price, mine] = [cart?.price, places[at]];
+    const ticket = price?.tickets[at];
+    /** @param {Place[]} all */
+    const find = (all) => all.findIndex((place) => JSON.stringify(place) === JSON.stringify(mine));
+    const types = tariff.types.map(({ ticket_type }) => [ticket_type, typeName(tariff, ticket_type)]);
+    const onchange = () => change((all) => all.map((place, other) => (other === find(all) ? { ...place, type: type.value } : place)));
+    const type = select({ "aria-label": `${t("column.ticket_type")} ${name}`, onchange }, types, mine.type);
+    const remove = Object.assign(button("×", () => change((all) => all.filter((_, other) => other !== find(all)))), { ariaLabel: t("sell.remove", { name }) });
+    return h("div", { class: "item" },
+      h("div", { class: "bar" }, h("strong", { class: "grow" }, name), types.length > 1 && type, remove),
+      price && ticket && [line(t("price.list"), money(ticket.list, price)), ticket.off.map((off) => line(off.name, money(-off.amount, price), "quiet"))]);
+  }
+
+  const confirm = submit("", "primary large");
+  const ways = ["cash", "card"].map((way) => [way, t(`sell.${way}`)]);
+  const paying = form(
+    [h("div", { class: "pair" }, input(t("column.name"), "name", {}, t("sell.name.hint")), field(t("sell.paid"), select({ name: "payment_reference" }, ways))),
+      h("details", {}, h("summary", {}, t("sell.more")), h("div", { class: "pair" }, input(t("column.mail"), "mail", { type: "email" }), field(t("sell.code"), code)))],
+    confirm,
+    async (given) => {
+      const shown = cart;
+      await turn;
+      // Nobody is charged a price that the button did not show.
+      if (!cart || cart.price?.total !== shown?.price?.total) return;
+      if (!sessionStorage.getItem(path)) sessionStorage.setItem(path, JSON.stringify({ key: newKey(), body: { ...given, hold_id: cart.hold_id } }));
+      const order = await settle(path);
+      cart = null;
+      /** @type {HTMLElement} */ (fill(whole, sold(page, tariff, order)).querySelector("[data-focus]")).focus();
+    });
+
+  function show() {
+    painter.chosen = new Set(places.filter(({ section }) => !hall.standing[section]).map(({ section, seat }) => hall.first[section] + seat));
+    painter.repaint();
+    const controls = () => /** @type {HTMLElement[]} */ ([...lines.querySelectorAll("select, button")]);
+    const focused = controls().findIndex((control) => control === document.activeElement);
+    fill(lines, cart ? [cart.places.map(placeLine), cart.price && sums(cart.price)] : quiet(t("sell.empty")));
+    if (focused >= 0) (controls()[focused] ?? quick[0]).focus();
+    paying.hidden = !cart;
+    fill(confirm, t("sell.confirm", { count: places.length }), cart?.price && ` · ${money(cart.price.total, cart.price)}`);
+    showLeft();
+  }
+
+  function showLeft() {
+    const seconds = Math.max(0, Math.floor((endsAt - Date.now()) / 1000));
+    fill(left, cart && (seconds ? t("sell.left", { time: `${Math.floor(seconds / 60)}:${String(seconds % 60).padStart(2, "0")}` }) : t("problem.HOLD_EXPIRED")));
+  }
+
+  const categories = [["", t("sell.any")], ...hall.categories.map(({ name }, at) => [at, name])];
+  const category = select({ "aria-label": t("column.category") }, categories);
+  /** @param {number} quantity */
+  const best = (quantity) => change(() => [], [{ quantity, category: category.value ? Number(category.value) : undefined }]);
+  const quick = [1, 2, 3, 4, 5, 6].map((count) => Object.assign(button(number(count), () => best(count)), { ariaLabel: t("sell.best.count", { count }) }));
+  const areas = hall.areas.map(({ section }) => button(`+ ${hall.sections[section].name}`, () => change((kept) => [...kept, { section, seat: 0, type: "" }])));
+  if (page.params.best && hall.size) await best(Number(page.params.best));
+  show();
+  (cart ? confirm : hall.size ? quick[1] : areas[0]).dataset.focus = "";
+  signal.addEventListener("abort", () => turn.then(release));
+  addEventListener("pagehide", release, { signal });
+  page.follow(["seats"], { ...map.readers, beat: () => (map.readers.beat(), showLeft()) });
+  return fill(whole, page.event.note && h("p", { class: "note" }, page.event.note),
+    h("div", { class: "split counter" },
+      card(null, legend([...STATES.map((state) => /** @type {[string, Child]} */ ([state, t(`seat.${state}`)])), ["var(--text)", t("map.chosen")]]), map.element),
+      card(t("sell.best"), hall.size > 0 && [h("div", { class: "bar quick" }, quick), hall.categories.length > 1 && category], areas.length > 0 && bar(areas), trouble, lines, paying, left)));
+}

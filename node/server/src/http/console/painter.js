@@ -1,0 +1,188 @@
+// Paints a hall on a canvas. Only seats that changed are painted again, so a stadium in a rush costs a frame little.
+
+import { BLOCKED, FREE, HELD, SOLD, STATES } from "./hall.js";
+import { number } from "./text.js";
+
+/** Below this many pixels a seat is a square of colour, written straight into the picture. */
+const SHAPED_FROM = 6;
+
+/** @typedef {{colours: string[], of: (seat: number) => number}} Colouring `of` is an index into the colours. */
+
+export class Painter {
+  /** @param {HTMLCanvasElement} canvas @param {import("./hall.js").Hall} hall @param {AbortSignal} signal */
+  constructor(canvas, hall, signal) {
+    this.canvas = canvas;
+    this.hall = hall;
+    this.pen = /** @type {CanvasRenderingContext2D} */ (canvas.getContext("2d", { alpha: false }));
+    this.view = { scale: 1, x: 0, y: 0 };
+    /** @type {Colouring | null} Null is by state. */
+    this.colouring = null;
+    /** @type {Set<number>} */
+    this.chosen = new Set();
+    this.cursor = -1;
+    /** @type {Set<number>} */
+    this.changed = new Set();
+    this.isWholeDue = true;
+    this.frame = 0;
+    /** @type {Record<string, string>} */
+    this.theme = {};
+    const resizes = new ResizeObserver(() => this.#resize());
+    resizes.observe(canvas);
+    signal.addEventListener("abort", () => resizes.disconnect());
+    matchMedia("(prefers-color-scheme: dark)").addEventListener("change", () => this.repaint(), { signal });
+    addEventListener("theme", () => this.repaint(), { signal });
+  }
+
+  /** Paints one seat, or everything, in the next frame. @param {number} [seat] */
+  repaint(seat) {
+    if (seat === undefined) this.isWholeDue = true;
+    else if (seat >= 0) this.changed.add(seat);
+    this.frame ||= requestAnimationFrame(() => this.#paint());
+  }
+
+  #resize() {
+    this.canvas.width = Math.max(1, Math.round(this.canvas.clientWidth * devicePixelRatio));
+    this.canvas.height = Math.max(1, Math.round(this.canvas.clientHeight * devicePixelRatio));
+    this.fit();
+    // A resized canvas is black until it is painted.
+    this.#paint();
+  }
+
+  fit() {
+    const [[left, top, right, bottom], { width, height }] = [this.hall.box, this.canvas];
+    const scale = Math.min(width / (right - left), height / (bottom - top), (48 * devicePixelRatio) / this.hall.pitch);
+    this.view = { scale, x: (width - (right + left) * scale) / 2, y: (height - (bottom + top) * scale) / 2 };
+    this.repaint();
+  }
+
+  /** @param {number} factor */
+  zoom(factor, x = this.canvas.width / 2, y = this.canvas.height / 2) {
+    const view = this.view;
+    const scale = Math.min((96 * devicePixelRatio) / this.hall.pitch, Math.max(0.1 / this.hall.pitch, view.scale * factor));
+    this.view = { scale, x: x - ((x - view.x) * scale) / view.scale, y: y - ((y - view.y) * scale) / view.scale };
+    this.repaint();
+  }
+
+  /** @param {number} right @param {number} down */
+  move(right, down) {
+    this.view.x += right;
+    this.view.y += down;
+    this.repaint();
+  }
+
+  /** Returns a seat's place on the canvas. @param {number} seat */
+  at(seat) {
+    return [this.hall.x[seat] * this.view.scale + this.view.x, this.hall.y[seat] * this.view.scale + this.view.y];
+  }
+
+  #paint() {
+    const { hall, pen, canvas } = this;
+    const isWhole = this.isWholeDue || this.changed.size > 5000;
+    if (isWhole) {
+      const style = getComputedStyle(canvas);
+      for (const name of [...STATES, "panel", "text", "accent", "line"]) this.theme[name] = style.getPropertyValue(`--${name}`) || "#000";
+    }
+    const colouring = this.colouring ?? { colours: STATES.map((state) => this.theme[state]), of: (/** @type {number} */ seat) => hall.state[seat] };
+    const size = Math.max(1, hall.pitch * this.view.scale * 0.78);
+    if (!isWhole) for (const seat of this.changed) this.#seat(seat, size, colouring, true);
+    else if (size < SHAPED_FROM) this.#dots(Math.round(size), colouring);
+    else {
+      pen.fillStyle = this.theme.panel;
+      pen.fillRect(0, 0, canvas.width, canvas.height);
+      for (let seat = 0; seat < hall.size; seat++) this.#seat(seat, size, colouring, false);
+    }
+    hall.areas.forEach((area) => this.#area(area));
+    for (const seat of this.chosen) this.#mark(seat, size, this.theme.text, true);
+    if (this.cursor >= 0) this.#mark(this.cursor, size * 1.3, this.theme.accent, false);
+    [this.isWholeDue, this.frame] = [false, 0];
+    this.changed.clear();
+  }
+
+  /** @param {number} size @param {Colouring} colouring */
+  #dots(size, { colours, of }) {
+    const { hall, pen, view, canvas: { width, height } } = this;
+    const [ground, ...packed] = [this.theme.panel, ...colours].map((colour) => {
+      // The canvas gives any opaque colour back as #rrggbb.
+      pen.fillStyle = colour;
+      const rgb = parseInt(String(pen.fillStyle).slice(1), 16);
+      return 0xff000000 | ((rgb & 0xff) << 16) | (rgb & 0xff00) | (rgb >> 16);
+    });
+    const picture = pen.createImageData(width, height);
+    const pixels = new Uint32Array(picture.data.buffer).fill(ground);
+    for (let seat = 0; seat < hall.size; seat++) {
+      const x = Math.round(hall.x[seat] * view.scale + view.x - size / 2);
+      const y = Math.round(hall.y[seat] * view.scale + view.y - size / 2);
+      if (x < 0 || y < 0 || x + size > width || y + size > height) continue;
+      const colour = packed[of(seat)];
+      for (let down = 0; down < size; down++) for (let right = 0; right < size; right++) pixels[(y + down) * width + x + right] = colour;
+    }
+    pen.putImageData(picture, 0, 0);
+  }
+
+  /** The shape says the state, too: a disc, a ring, a square, a dash.
+   * @param {number} seat @param {number} size @param {Colouring} colouring @param {boolean} isOver Another shape is there. */
+  #seat(seat, size, { colours, of }, isOver) {
+    const { pen, hall, view } = this;
+    const x = hall.x[seat] * view.scale + view.x;
+    const y = hall.y[seat] * view.scale + view.y;
+    if (x < -size || y < -size || x > this.canvas.width + size || y > this.canvas.height + size) return;
+    if (size < SHAPED_FROM) {
+      const side = Math.round(size);
+      pen.fillStyle = colours[of(seat)];
+      return pen.fillRect(Math.round(x - side / 2), Math.round(y - side / 2), side, side);
+    }
+    /** @param {string} colour @param {number} radius */
+    const disc = (colour, radius) => {
+      pen.fillStyle = colour;
+      pen.beginPath();
+      pen.arc(x, y, radius, 0, 7);
+      pen.fill();
+    };
+    if (isOver) disc(this.theme.panel, size * 0.66);
+    const state = hall.state[seat];
+    if (state === FREE || state === HELD) disc(colours[of(seat)], size / 2);
+    if (state === HELD) disc(this.theme.panel, size / 4);
+    pen.fillStyle = colours[of(seat)];
+    if (state === SOLD) pen.fillRect(x - size * 0.42, y - size * 0.42, size * 0.84, size * 0.84);
+    if (state === BLOCKED) pen.fillRect(x - size * 0.42, y - size * 0.15, size * 0.84, size * 0.3);
+  }
+
+  /** @param {number} seat @param {number} size @param {string} colour @param {boolean} isFilled */
+  #mark(seat, size, colour, isFilled) {
+    const [pen, [x, y]] = [this.pen, this.at(seat)];
+    pen.beginPath();
+    pen.arc(x, y, Math.max(isFilled ? 2 : 6, size * 0.6), 0, 7);
+    pen.fillStyle = pen.strokeStyle = colour;
+    pen.lineWidth = 2 * devicePixelRatio;
+    if (isFilled) pen.fill();
+    else pen.stroke();
+  }
+
+  /** A standing area is a bar along its longer side. @param {{section: number, outline: number[]}} area */
+  #area({ section, outline }) {
+    const { pen, view, theme } = this;
+    const [{ name, capacity }, counts] = [this.hall.sections[section], this.hall.countsOf(section)];
+    const [xs, ys] = [view.x, view.y].map((shift, axis) => outline.filter((_, at) => at % 2 === axis).map((value) => value * view.scale + shift));
+    const path = new Path2D();
+    xs.forEach((x, at) => path.lineTo(x, ys[at]));
+    const [left, top] = [Math.min(...xs), Math.min(...ys)];
+    const [width, height] = [Math.max(...xs) - left, Math.max(...ys) - top];
+    const [long, short] = [Math.max(width, height), Math.min(width, height)];
+    pen.save();
+    pen.clip(path);
+    pen.translate(left + width / 2, top + height / 2);
+    if (height > width) pen.rotate(-Math.PI / 2);
+    let from = -long / 2;
+    for (const state of [SOLD, HELD, BLOCKED, FREE]) {
+      pen.fillStyle = theme[STATES[state]];
+      pen.fillRect(from, -short / 2, long, short);
+      from += (long * counts[state]) / capacity;
+    }
+    const text = `${name}  ${number(capacity - counts[FREE])} / ${number(capacity)}`;
+    pen.font = "600 20px system-ui, sans-serif";
+    const size = Math.min(18 * devicePixelRatio, short * 0.4, (20 * long * 0.9) / pen.measureText(text).width);
+    Object.assign(pen, { font: `600 ${size}px system-ui, sans-serif`, textAlign: "center", textBaseline: "middle", fillStyle: theme.panel });
+    if (size >= 7) pen.fillText(text, 0, 0);
+    pen.restore();
+  }
+}

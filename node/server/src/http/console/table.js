@@ -1,0 +1,60 @@
+// Tables, which become cards on a phone, and the reports of the API as such tables.
+
+import { withQuery } from "./api.js";
+import { h, meter } from "./dom.js";
+import { decimal, duration, moment, number, percent, t, word } from "./text.js";
+
+/**
+ * @param {string} caption For screen readers.
+ * @param {string[]} headings One that begins with # is a column of figures; an empty one is a column of buttons.
+ * @param {Child[][]} rows @param {Child[]} [totals]
+ */
+export function table(caption, headings, rows, totals) {
+  const names = headings.map((heading) => heading.replace(/^#/, ""));
+  /** @param {number} at */
+  const look = (at) => (headings[at].startsWith("#") ? "figure" : headings[at] ? null : "actions");
+  /** @param {Child[]} cells */
+  const row = (cells) => h("tr", {}, cells.map((cell, at) => h("td", { "data-label": names[at], class: look(at) }, cell)));
+  /** @param {string} name @param {number} at */
+  const heading = (name, at) => h("th", { scope: "col", class: look(at) }, name || h("span", { class: "unseen" }, t("actions")));
+  return h("div", { class: "table", role: "group", "aria-label": caption, tabindex: 0 },
+    h("table", {}, h("thead", {}, h("tr", {}, names.map(heading))), h("tbody", {}, rows.map(row)), totals && h("tfoot", {}, row(totals))));
+}
+
+/** Returns a report's rows as objects. @param {Api["Table"]} report @returns {Record<string, any>[]} */
+export const records = (report, rows = report.rows) =>
+  rows.map((row) => Object.fromEntries(report.columns.map((column, at) => [column.name, row[at]])));
+
+/** @param {Api["Column"]} column @param {Record<string, any>} record @param {string} zone @returns {Child} */
+function cell({ name, kind }, record, zone) {
+  const value = record[name];
+  if (value == null) return null;
+  if (name === "median_seconds") return duration(value);
+  if (name === "state" || name === "stage") return word(name, value);
+  if (name === "partner" && value === "house") return t("house");
+  if (kind === "share") return [percent(value), meter(value)];
+  if (kind === "money") return decimal(value, record.currency ?? "");
+  if (kind === "moment") return moment(value, record.zone ?? zone);
+  return kind === "count" ? number(value) : value;
+}
+
+/**
+ * @param {Api["Table"]} report @param {string} caption
+ * @param {{names?: string[], first?: (record: Record<string, any>) => Child}} how The columns to show, and the first cell.
+ */
+export function reportTable(report, caption, { names, first } = {}) {
+  const columns = report.columns.filter(({ name }) => (names ? names.includes(name) : name !== "currency"));
+  const headings = columns.map(({ name, kind }) => (kind === "text" || kind === "moment" ? "" : "#") + word("column", name));
+  /** @param {Record<string, any>} record */
+  const cells = (record) => columns.map((column) => cell(column, record, report.about.zone));
+  const rows = records(report).map((record) => (first ? [first(record), ...cells(record).slice(1)] : cells(record)));
+  const totals = cells(records(report, [report.totals])[0]);
+  const isSummed = totals.some((total) => total !== null) && !report.next_page;
+  return table(caption, headings, rows, isSummed ? [t("total"), ...totals.slice(1)] : undefined);
+}
+
+/** Links to the rows of the screen as files. @param {string} path @param {Record<string, unknown>} filter */
+export const exportLinks = (path, filter, label = t("export")) =>
+  h("span", { class: "exports" }, label,
+    ["xlsx", "csv", "ndjson"].map((format) =>
+      h("a", { href: withQuery(path, { ...filter, format }), download: true, "aria-label": `${label} ${format.toUpperCase()}` }, format.toUpperCase())));

@@ -1,0 +1,88 @@
+// Words, numbers, money and times in the reader's language. Times are by the venue's clocks, whatever the browser's are.
+
+import { h } from "./dom.js";
+
+const chosen = localStorage.getItem("onsale-language") ?? navigator.languages.find((tag) => /^(en|zh)\b/.test(tag)) ?? "en";
+export const language = chosen.startsWith("zh") ? "zh" : "en";
+/** The browser's own region, where it speaks the language. */
+const locale = navigator.languages.find((tag) => tag.startsWith(language)) ?? language;
+
+/** @type {Record<string, string>} */
+const texts = await (await fetch(`/console/text/${language}.json`)).json();
+
+/** @param {string} key */
+export const has = (key) => key in texts;
+
+/** Returns a text with its `{parameters}` filled in. @param {string} key @param {Record<string, string | number>} parameters */
+export function t(key, parameters = {}) {
+  const text = (parameters.count === 1 && texts[`${key}.one`]) || texts[key];
+  if (text === undefined) console.error(`no text for ${key}`);
+  return (text ?? key).replace(/\{(\w+)\}/g, (_, name) => {
+    const value = parameters[name] ?? "";
+    return typeof value === "number" ? number(value) : value;
+  });
+}
+
+/** Translates a word of the API, or leaves one that a later version has added. @param {string} kind @param {string} word */
+export const word = (kind, word) => texts[`${kind}.${word}`] ?? word;
+
+/** Picks the reader's language from texts by language. @template T @param {Record<string, T>} texts */
+export const inLanguage = (texts) => texts[Object.keys(texts).find((tag) => tag.split("-")[0] === language) ?? ""];
+
+/** @type {Map<string, any>} Making a format costs a thousand times its use. */
+const formats = new Map();
+
+/** @template T @param {string} key @param {() => T} make @returns {T} */
+const format = (key, make) => formats.get(key) ?? formats.set(key, make()).get(key);
+
+/** @param {number} value */
+export const number = (value) => format("number", () => new Intl.NumberFormat(locale, { maximumFractionDigits: 1 })).format(value);
+
+/** @param {number} share */
+export const percent = (share) =>
+  format("percent", () => new Intl.NumberFormat(locale, { style: "percent", maximumFractionDigits: 1 })).format(share);
+
+/** @param {number} minor @param {{currency: string, decimals: number}} of */
+export function money(minor, { currency, decimals }) {
+  const digits = { minimumFractionDigits: decimals, maximumFractionDigits: decimals };
+  const made = format(currency + decimals, () => new Intl.NumberFormat(locale, currency ? { style: "currency", currency, ...digits } : digits));
+  return made.format(minor / 10 ** decimals);
+}
+
+/** Formats a decimal of a report, like "12.50". @param {string} text @param {string} currency */
+export const decimal = (text, currency) => money(Number(text.replace(".", "")), { currency, decimals: text.split(".")[1]?.length ?? 0 });
+
+/** @param {number} seconds */
+export function duration(seconds) {
+  const [unit, size] = seconds < 120 ? ["second", 1] : seconds < 7200 ? ["minute", 60] : seconds < 172800 ? ["hour", 3600] : ["day", 86400];
+  return format(unit, () => new Intl.NumberFormat(locale, { style: "unit", unit })).format(Math.round(seconds / size));
+}
+
+export const ownZone = Intl.DateTimeFormat().resolvedOptions().timeZone;
+
+/** @type {Record<string, Intl.DateTimeFormatOptions>} */
+const TIMES = {
+  whole: { year: "numeric", month: "short", day: "numeric", hour: "numeric", minute: "2-digit", timeZoneName: "short" },
+  day: { month: "short", day: "numeric", hour: "numeric", minute: "2-digit" },
+  clock: { hour: "numeric", minute: "2-digit", second: "2-digit" },
+};
+
+/** @param {string | number} at @param {string} zone @param {"whole" | "day" | "clock"} kind */
+export const time = (at, zone, kind = "whole") =>
+  format(kind + zone, () => new Intl.DateTimeFormat(locale, { ...TIMES[kind], timeZone: zone || "UTC" })).format(new Date(at));
+
+/** Shows a moment at the venue, and the reader's own time on hover. @param {string | null | undefined} at @param {string} zone */
+export const moment = (at, zone) => (at ? h("time", { datetime: at, title: time(at, ownZone) }, time(at, zone)) : "");
+
+/** Returns what the venue's clocks show, as an input of a date and time takes it. @param {string | number} at @param {string} zone */
+export const clockAt = (at, zone) => new Date(at).toLocaleString("sv-SE", { timeZone: zone || "UTC" }).replace(" ", "T").slice(0, 16);
+
+/** Returns the moment at which the venue's clocks show this. @param {string} clock @param {string} zone */
+export function momentOf(clock, zone) {
+  const wanted = Date.parse(`${clock}Z`);
+  let at = wanted;
+  // The second round is for a change of the clocks between the guess and the moment.
+  for (let round = 0; round < 2; round++) at += wanted - Date.parse(`${clockAt(at, zone)}Z`);
+  if (clockAt(at, zone) !== clock) throw new Error(t("time.skipped", { clock: clock.replace("T", " "), zone }));
+  return new Date(at).toISOString();
+}

@@ -1,0 +1,30 @@
+// Tickets as they are shown and printed, and a price with all its parts.
+
+import { h } from "./dom.js";
+import { inLanguage, moment, money, t } from "./text.js";
+
+/** @param {Api["Tariff"]} tariff @param {string} id */
+export const typeName = ({ types }, id) => inLanguage(types.find((type) => type.ticket_type === id)?.names ?? {}) || id;
+
+/** @param {Page} page @param {Api["Tariff"]} tariff @param {Api["PrintedOrder"]} order @param {(ticket: Api["PrintedTicket"]) => Child} actions */
+export const tickets = ({ event, zone }, tariff, order, actions = () => null) =>
+  h("div", { class: "tickets" }, order.tickets.map((ticket) =>
+    h("article", { class: "ticket", "data-code": ticket.code },
+      ticket.drawn && h("img", { src: `data:image/svg+xml,${encodeURIComponent(ticket.drawn)}`, alt: t("ticket.code", { number: ticket.number }) }),
+      h("div", {},
+        h("strong", {}, event.name),
+        h("p", {}, moment(event.starts_at, zone), event.starts_at && event.venue && " · ", event.venue),
+        h("p", { class: "place" }, ticket.place),
+        h("p", {}, [ticket.number, typeName(tariff, ticket.ticket_type), ticket.holder].filter(Boolean).join(" · ")),
+        event.test_mode && h("p", {}, t("ticket.test"))),
+      h("div", { class: "bar unprinted" }, actions(ticket)))));
+
+/** @param {Child} name @param {Child} amount @param {string} [look] */
+export const line = (name, amount, look) => h("div", { class: `line ${look ?? ""}` }, h("span", {}, name), h("span", {}, amount));
+
+/** Returns the lines of fees, tax and total. @param {Api["CartPrice"]} price */
+export const sums = (price) => [
+  price.fees.map(({ name, amount }) => line(name, money(amount, price))),
+  line(t("total"), money(price.total, price), "sum"),
+  price.tax > 0 && line(t("price.tax"), money(price.tax, price), "quiet"),
+];

@@ -1,0 +1,277 @@
+//! Compares two OpenAPI documents: does every program that was written against the earlier one work with the later one?
+
+use serde_json::{Value, json};
+
+#[derive(Clone, Copy, PartialEq)]
+enum Way {
+    Request,
+    Answer,
+}
+
+struct Comparison<'d> {
+    old: &'d Value,
+    new: &'d Value,
+    breaks: Vec<String>,
+}
+
+/// Returns each change that is more than an addition.
+pub fn breaks(old: &Value, new: &Value) -> Vec<String> {
+    let mut comparison = Comparison {
+        old,
+        new,
+        breaks: Vec::new(),
+    };
+    for (path, methods) in fields(&old["paths"]) {
+        for (method, operation) in fields(methods) {
+            comparison.operation(
+                &format!("{method} {path}"),
+                operation,
+                &new["paths"][path][method],
+            );
+        }
+    }
+    comparison.breaks
+}
+
+fn fields(value: &Value) -> impl Iterator<Item = (&String, &Value)> {
+    value.as_object().into_iter().flatten()
+}
+
+/// Returns the items of a list, or a single value as one.
+fn items(value: &Value) -> Vec<&Value> {
+    match value {
+        Value::Null => Vec::new(),
+        Value::Array(items) => items.iter().collect(),
+        one => vec![one],
+    }
+}
+
+fn resolved<'d>(document: &'d Value, value: &'d Value) -> &'d Value {
+    let target = value["$ref"]
+        .as_str()
+        .and_then(|path| document.pointer(&path[1..]));
+    target.unwrap_or(value)
+}
+
+/// Returns the schema with its choices folded in: all their types, values and fields.
+fn folded(document: &Value, schema: &Value) -> Value {
+    let schema = resolved(document, schema);
+    let mut all = if schema.is_object() {
+        schema.clone()
+    } else {
+        json!({})
+    };
+    let mut types: Vec<Value> = items(&schema["type"]).into_iter().cloned().collect();
+    let mut values: Vec<Value> = [&schema["enum"], &schema["const"]]
+        .into_iter()
+        .flat_map(items)
+        .cloned()
+        .collect();
+    for choice in [&schema["anyOf"], &schema["oneOf"]]
+        .into_iter()
+        .flat_map(items)
+    {
+        let choice = folded(document, choice);
+        types.extend(items(&choice["type"]).into_iter().cloned());
+        values.extend(items(&choice["enum"]).into_iter().cloned());
+        fields(&choice).for_each(|(key, value)| all[key] = value.clone());
+    }
+    (all["type"], all["enum"]) = (types.into(), values.into());
+    all
+}
+
+impl Comparison<'_> {
+    fn must(&mut self, holds: bool, at: &str, what: &str) {
+        if !holds {
+            self.breaks.push(format!("{at}: {what}"));
+        }
+    }
+
+    fn operation(&mut self, at: &str, old: &Value, new: &Value) {
+        if new.is_null() {
+            return self.must(false, at, "is gone");
+        }
+        self.must(
+            old["operationId"] == new["operationId"],
+            at,
+            "has another name",
+        );
+        let keeps_roles = items(&old["x-roles"])
+            .iter()
+            .all(|role| items(&new["x-roles"]).contains(role));
+        self.must(keeps_roles, at, "is for fewer roles");
+        let [asked, asks] = [(self.old, old), (self.new, new)].map(|(document, operation)| {
+            let mut object = json!({ "required": [] });
+            for parameter in items(&operation["parameters"])
+                .into_iter()
+                .map(|one| resolved(document, one))
+            {
+                object["properties"][parameter["name"].as_str().unwrap()] =
+                    parameter["schema"].clone();
+                if parameter["required"] == true {
+                    object["required"]
+                        .as_array_mut()
+                        .unwrap()
+                        .push(parameter["name"].clone());
+                }
+            }
+            object
+        });
+        self.schema(at, Way::Request, &asked, &asks);
+        self.must(
+            !old["requestBody"].is_null() || new["requestBody"].is_null(),
+            at,
+            "needs a body",
+        );
+        self.content(at, Way::Request, &old["requestBody"], &new["requestBody"]);
+        for (event, data) in fields(&old["x-events"]) {
+            self.schema(
+                &format!("{at} {event}"),
+                Way::Answer,
+                data,
+                &new["x-events"][event],
+            );
+        }
+        for (status, answer) in fields(&old["responses"]) {
+            let (at, now) = (format!("{at} {status}"), &new["responses"][status]);
+            self.must(!now.is_null(), &at, "is gone");
+            self.content(
+                &at,
+                Way::Answer,
+                resolved(self.old, answer),
+                resolved(self.new, now),
+            );
+        }
+    }
+
+    fn content(&mut self, at: &str, way: Way, old: &Value, new: &Value) {
+        for (media, content) in fields(&old["content"]) {
+            self.schema(
+                &format!("{at} {media}"),
+                way,
+                &content["schema"],
+                &new["content"][media]["schema"],
+            );
+        }
+    }
+
+    fn schema(&mut self, at: &str, way: Way, old: &Value, new: &Value) {
+        if old.is_null() || new.is_null() {
+            return self.must(old.is_null(), at, "is gone");
+        }
+        let (old, new) = (folded(self.old, old), folded(self.new, new));
+        // Everything that one side may send, the other must take.
+        let (sent, taken) = if way == Way::Request {
+            (&old, &new)
+        } else {
+            (&new, &old)
+        };
+        for key in ["type", "enum"] {
+            let (sent, taken) = (items(&sent[key]), items(&taken[key]));
+            let fits =
+                taken.is_empty() || !sent.is_empty() && sent.iter().all(|one| taken.contains(one));
+            self.must(fits, at, &format!("has another {key}"));
+        }
+        let bound = |schema: &Value, key, none| schema[key].as_f64().unwrap_or(none);
+        let is_within = bound(sent, "minimum", f64::MIN) >= bound(taken, "minimum", f64::MIN)
+            && bound(sent, "maximum", f64::MAX) <= bound(taken, "maximum", f64::MAX);
+        self.must(is_within, at, "has another range");
+        for name in items(&taken["required"]) {
+            self.must(
+                items(&sent["required"]).contains(&name),
+                at,
+                &format!("{name} may be missing"),
+            );
+        }
+        for (name, field) in fields(&old["properties"]) {
+            self.schema(
+                &format!("{at} .{name}"),
+                way,
+                field,
+                &new["properties"][name],
+            );
+        }
+        self.schema(&format!("{at} []"), way, &old["items"], &new["items"]);
+        for (place, item) in items(&old["prefixItems"]).into_iter().enumerate() {
+            self.schema(
+                &format!("{at} [{place}]"),
+                way,
+                item,
+                &new["prefixItems"][place],
+            );
+        }
+    }
+}
+
+#[test]
+fn only_additions_pass() {
+    let body = |name: &str| json!({ "content": { "application/json": { "schema": { "$ref": format!("#/schemas/{name}") } } } });
+    let thing = json!({
+        "type": "object",
+        "required": ["id"],
+        "properties": { "id": { "type": "integer" }, "state": { "oneOf": [{ "const": "on" }, { "const": "off" }] } },
+    });
+    let old = json!({
+        "paths": { "things": { "put": {
+            "x-roles": ["operator", "sre"],
+            "parameters": [{ "name": "dry", "schema": { "type": "boolean" } }],
+            "requestBody": body("In"),
+            "responses": { "200": body("Out") },
+        } } },
+        "schemas": { "In": thing, "Out": thing },
+    });
+    let states = |names: &[&str]| json!({ "enum": names });
+    let dry = &old["paths"]["things"]["put"]["parameters"][0];
+    let page = |required| json!([dry, { "name": "page", "required": required, "schema": {} }]);
+    for (passes, at, value) in [
+        (true, "/paths/things/get", json!({})),
+        (true, "/paths/things/put/parameters", page(false)),
+        (
+            true,
+            "/schemas/In/properties/note",
+            json!({ "type": "string" }),
+        ),
+        (true, "/schemas/In/required", json!([])),
+        (
+            true,
+            "/schemas/In/properties/state",
+            states(&["on", "off", "half"]),
+        ),
+        (
+            true,
+            "/schemas/Out/properties/note",
+            json!({ "type": "string" }),
+        ),
+        (false, "/paths/things", json!({})),
+        (false, "/paths/things/put/x-roles", json!(["operator"])),
+        (false, "/paths/things/put/parameters", json!([])),
+        (false, "/paths/things/put/parameters", page(true)),
+        (
+            false,
+            "/paths/things/put/responses",
+            json!({ "201": body("Out") }),
+        ),
+        (false, "/schemas/In/required", json!(["id", "state"])),
+        (false, "/schemas/In/properties/state", states(&["on"])),
+        (false, "/schemas/In/properties/id/maximum", json!(9)),
+        (false, "/schemas/Out/required", json!([])),
+        (false, "/schemas/Out/properties/state", Value::Null),
+        (
+            false,
+            "/schemas/Out/properties/state",
+            states(&["on", "off", "half"]),
+        ),
+        (false, "/schemas/Out/properties/id/type", json!("string")),
+        (
+            false,
+            "/schemas/Out/properties/id/type",
+            json!(["integer", "null"]),
+        ),
+    ] {
+        let mut new = old.clone();
+        let (parent, key) = at.rsplit_once('/').unwrap();
+        new.pointer_mut(parent).unwrap()[key] = value.clone();
+        let breaks = breaks(&old, &new);
+        assert_eq!(breaks.is_empty(), passes, "{at} = {value}: {breaks:?}");
+    }
+}

@@ -1,0 +1,215 @@
+//! Sales at the counter, and what a clerk does with tickets. They are the commands that a partner would send.
+
+use domain::command::{Command, PaymentReference, Service};
+use domain::ids::{ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, SeatRef};
+use domain::office::Contact;
+use domain::rejection::Rejection;
+use domain::sale::HoldNow;
+use proto::channel::v1::{PlaceHoldRequest, SeatMap};
+use tickets::TicketId;
+
+use super::Admin;
+use super::books::apart;
+use super::commands::{NO_CHANNEL, OPERATOR};
+use super::office::step;
+use super::seats::with_name;
+use crate::grpc::price_message;
+use crate::grpc::records::{Stamp, ToRecord as _};
+use crate::http::api::{Answer, Operator};
+use crate::http::problem::Problem;
+use crate::http::views::{
+    Cart, CartPlace, PrintedOrder, PrintedTicket, Tariff, TariffType, id_text, moment_text,
+};
+use crate::office::order::place_name;
+
+/// Older versions know neither prices nor tickets.
+const LEVEL: cluster::level::Level = 2;
+
+fn seller(by: &Operator) -> (PartnerId, ChannelId) {
+    by.sells_as.unwrap_or((OPERATOR, NO_CHANNEL))
+}
+
+/// Marks a failure behind a command that was carried out: the caller has to come again under the same key.
+fn unknown<E>(key: IdempotencyKey) -> impl Fn(E) -> Problem {
+    move |_| Problem::unknown_outcome().with("idempotency_key", id_text(key.0))
+}
+
+impl Admin {
+    pub async fn tariff(&self, event_id: u64) -> Answer<Tariff> {
+        let known = self
+            .look(&self.replica(event_id)?, |sale, _| sale.price_list())
+            .await?;
+        let Some((_, known)) = known else {
+            return Ok(Tariff {
+                currency: String::new(),
+                decimals: 0,
+                types: Vec::new(),
+                prices: Vec::new(),
+            });
+        };
+        let list = &known.list;
+        let types = list.types.iter().map(|kind| TariffType {
+            ticket_type: kind.id.clone(),
+            names: kind.names.iter().cloned().collect(),
+            restricted: kind.who != Default::default(),
+        });
+        Ok(Tariff {
+            currency: list.currency.clone(),
+            decimals: list.decimals,
+            types: types.collect(),
+            prices: list.prices.clone(),
+        })
+    }
+
+    pub async fn hold_at_counter(
+        &self,
+        by: &Operator,
+        key: IdempotencyKey,
+        request: PlaceHoldRequest,
+    ) -> Answer<Cart> {
+        let (event_id, (partner, channel), hold) = (request.event_id, seller(by), HoldId(key.0));
+        let replica = self.leading_replica(event_id)?;
+        self.must_have_reached(LEVEL)?;
+        let mut record = Vec::new();
+        request
+            .to_record(Stamp { partner, channel }, &mut record)
+            .map_err(|faults| {
+                let faults: Vec<_> = faults
+                    .iter()
+                    .map(|fault| format!("{}: {}", fault.field, fault.description))
+                    .collect();
+                Problem::bad_request(faults.join("; "))
+            })?;
+        let map = self.seat_names(&replica).await?;
+        self.decide(event_id, key, record.into())
+            .await
+            .map_err(|problem| with_name(problem, &map))?;
+        let held = self.look(&replica, move |sale, now_ms| {
+            (sale.hold_now(hold), sale.price_of_hold(hold), now_ms)
+        });
+        match held.await.map_err(unknown(key))? {
+            (HoldNow::Held(held), priced, now_ms) => Ok(Cart {
+                hold_id: id_text(hold.0),
+                deadline: moment_text(held.deadline_ms),
+                left_ms: held.deadline_ms.saturating_sub(now_ms),
+                places: cart_places(&map, held.seats.as_slice()),
+                price: priced.map(|priced| price_message(&priced, channel).into()),
+            }),
+            (HoldNow::Ordered(_), ..) => Err(Problem::rejected(Rejection::HoldConfirmed).into()),
+            (HoldNow::Gone(why), ..) => Err(Problem::rejected(why).into()),
+        }
+    }
+
+    pub async fn sell_at_counter(
+        &self,
+        by: &Operator,
+        event_id: u64,
+        key: IdempotencyKey,
+        (hold, payment, contact): (HoldId, PaymentReference, Contact),
+    ) -> Answer<PrintedOrder> {
+        // First what could refuse the tickets, so that nothing is sold without them.
+        self.must_have_reached(LEVEL)?;
+        self.venue(&self.leading_replica(event_id)?, key).await?;
+        let order = OrderId(key.0);
+        self.command_as(
+            seller(by),
+            event_id,
+            key,
+            Command::ConfirmHold {
+                hold,
+                order,
+                payment,
+            },
+        )
+        .await?;
+        if contact != Contact::default() {
+            let describe = Service::DescribeOrder {
+                order,
+                contact: Some(contact),
+                referral: String::new(),
+            };
+            self.command_as(seller(by), event_id, step(key, 4), describe.into())
+                .await
+                .map_err(unknown(key))?;
+        }
+        Ok(self
+            .print_order(event_id, key, order)
+            .await
+            .map_err(unknown(key))?)
+    }
+
+    /// Has the sale decide a command about a ticket in the name of the partner that sold it.
+    pub async fn change_ticket(
+        &self,
+        event_id: u64,
+        key: IdempotencyKey,
+        order: OrderId,
+        command: Command<'_>,
+    ) -> Answer<PrintedOrder> {
+        let sold = self.whole_order(event_id, order).await?.order;
+        self.command_as((sold.partner, sold.channel), event_id, key, command)
+            .await?;
+        Ok(self
+            .print_order(event_id, key, order)
+            .await
+            .map_err(unknown(key))?)
+    }
+
+    pub async fn print_order(
+        &self,
+        event_id: u64,
+        key: IdempotencyKey,
+        order: OrderId,
+    ) -> Answer<PrintedOrder> {
+        let whole = self.whole_order(event_id, order).await?;
+        let first = whole
+            .tickets
+            .first()
+            .ok_or_else(|| Problem::rejected(Rejection::OrderCancelled))?;
+        let number = first.ticket.number.order + 1;
+        let venue = self.venue(&self.leading_replica(event_id)?, key).await?;
+        let print = move || {
+            let tickets = whole.tickets.iter().map(|one| {
+                let code = one.is_buyers.then(|| one.code(&venue.key));
+                PrintedTicket {
+                    number: TicketId::short(one.ticket.number),
+                    ticket_type: one.listed.kind.clone(),
+                    place: place_name(&venue.map, one.ticket.place),
+                    holder: one.listed.holder.clone(),
+                    drawn: code.as_deref().and_then(tickets::svg),
+                    code,
+                }
+            });
+            PrintedOrder {
+                order_id: id_text(order.0),
+                number,
+                price: whole
+                    .priced
+                    .as_ref()
+                    .map(|priced| price_message(priced, whole.order.channel).into()),
+                tickets: tickets.collect(),
+            }
+        };
+        Ok(apart(print).await?)
+    }
+}
+
+fn cart_places(map: &SeatMap, runs: &[domain::outcome::SeatRun]) -> Vec<CartPlace> {
+    let places = runs.iter().flat_map(|run| {
+        let is_seated = map
+            .sections
+            .get(usize::from(run.section))
+            .is_some_and(|section| !section.rows.is_empty());
+        (0..u32::from(run.count)).map(move |at| SeatRef {
+            section: run.section,
+            seat: if is_seated { run.first + at } else { 0 },
+        })
+    });
+    places
+        .map(|place| CartPlace {
+            section: place.section,
+            seat: place.seat,
+            name: place_name(map, place),
+        })
+        .collect()
+}
