@@ -3,6 +3,7 @@
 use proto::channel::v1 as pb;
 use serde_json::{Value, json};
 
+use crate::ask::{Asked, until};
 use crate::matrix::house::{House, OURS, best, id_text};
 
 const PRICES: &str = r#"currency = "EUR"
@@ -202,7 +203,11 @@ fn one_box_finds_an_order_by_all_that_people_know_of_it() {
         .into_iter()
         .chain(["MÜLLER zoë", "zoe@", "slip 7", "4", "#4", "4-2"])
     {
-        assert_eq!(evening.found(&[("q", words)]), "4", "{words}");
+        assert_eq!(
+            evening.found(&[("q", words), ("state", "paid")]),
+            "4",
+            "{words}"
+        );
     }
     // A buyer's key, which is an order's number, too.
     assert_eq!(evening.found(&[("q", "002")]), "2");
@@ -292,4 +297,55 @@ fn a_list_goes_on_over_many_looks_and_events_without_a_gap() {
             .expect("is one")
     });
     assert!(numbers.eq((1..=601).rev().chain([2, 1])));
+}
+
+#[test]
+fn a_refund_is_what_was_quoted_and_leaves_the_entry_and_no_sale_to_ask_for_again() {
+    let Evening {
+        house,
+        event,
+        printed,
+    } = &Evening::sell();
+    let at = |tail: &str| format!("/v1/events/{event}{tail}");
+    let id = printed["order_id"].as_str().expect("is text");
+    let order = at(&format!("/orders/{id}"));
+    let mut quoted = 0;
+    for (query, places) in [("?place=1", json!([1])), ("", json!([]))] {
+        quoted += house.done("GET", &format!("{order}/take-back{query}"), "")["refund"]
+            .as_i64()
+            .expect("is an amount");
+        house.done(
+            "POST",
+            &format!("{order}/take-back"),
+            &json!({ "places": places, "reason": "ill" }).to_string(),
+        );
+        assert_eq!(house.done("GET", &order, "")["returned"], quoted);
+    }
+    assert_eq!(quoted, 4_450);
+    assert_eq!(
+        total(&house.done("GET", &at("/reports/entries"), ""), "entries"),
+        1
+    );
+
+    let hold_id = until("the index has the order", || {
+        let found = house
+            .ask(
+                house.local.operator_key(),
+                "GET",
+                &format!("/v1/orders/{id}"),
+                "",
+            )
+            .json();
+        found.get("hold_id").cloned()
+    });
+    let again =
+        Asked::by(&house.local, "POST", &at("/counter/orders")).header("idempotency-key", id);
+    let again =
+        again.body(&json!({ "hold_id": hold_id, "payment_reference": "Slip 7" }).to_string());
+    assert_eq!(
+        again
+            .send_to(&house.local.nodes()[0].http_address)
+            .problem(),
+        "ORDER_CANCELLED"
+    );
 }

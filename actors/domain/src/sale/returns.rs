@@ -72,6 +72,12 @@ impl Sale {
         })
     }
 
+    /// Works out what `TakeBack` would send back. No places: all tickets.
+    pub fn quote_take_back(&self, order: OrderId, places: &[u16]) -> Result<i64, Rejection> {
+        self.check_unleased(order)?;
+        Ok(self.check_leaving(order, places, Rest::AsItIs)?.refund())
+    }
+
     /// Finds tickets of a paid order, and all that they are worth. No places: all tickets.
     pub(crate) fn check_leaving(
         &self,

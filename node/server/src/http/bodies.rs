@@ -25,7 +25,8 @@ pub use event::{ChangeEvent, CreateEvent, CreateEventQuery};
 pub use gate::{Redeem, UPLOAD_MAX, Upload};
 pub use node::{Invite, Join, Replace, Transfer};
 pub use office::{
-    CancelEvent, EndLease, Postpone, Receipt, ReportLease, TakeBack, TakeLease, Through, places,
+    CancelEvent, EndLease, OnePlace, Postpone, Receipt, ReportLease, TakeBack, TakeLease, Through,
+    places,
 };
 pub use partner::{AddKey, AddPartner};
 pub use payment::RefundCharge;

@@ -12,7 +12,6 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use serde_json::json;
 
 use super::door::{Door, Small};
 use super::problem::{Problem, Reason};
@@ -31,7 +30,7 @@ pub fn rows(rows: &mut Rows) {
         .takes::<LogIn>().answers::<LoggedIn>()
         .says("Returns a token for a person's name and password.");
     rows.open(Method::POST, "/oauth/token", |route| route.to(exchange))
-        .takes_as::<Grant>("application/x-www-form-urlencoded").answers::<Granted>()
+        .takes_as::<Grant>("application/x-www-form-urlencoded").answers::<Granted>().refuses::<NotGranted<'_>>(400).refuses::<NotGranted<'_>>(401)
         .says("Returns a token for a key: OAuth 2.0 client credentials. Refusals are in the JSON of RFC 6749.");
 }
 
@@ -74,6 +73,12 @@ struct Granted {
     token_type: &'static str,
     /// Seconds.
     expires_in: u64,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct NotGranted<'a> {
+    error: &'a str,
+    error_description: &'a str,
 }
 
 /// OAuth 2.0, client credentials (RFC 6749, section 4.4): `client_id` is a key's id, `client_secret` the key.
@@ -133,7 +138,10 @@ fn refused(status: u16, error: &str, why: &str) -> HttpResponse {
     if status.as_u16() == 401 {
         response.insert_header(("www-authenticate", "Basic realm=\"onsale\""));
     }
-    response.json(json!({ "error": error, "error_description": why }))
+    response.json(NotGranted {
+        error,
+        error_description: why,
+    })
 }
 
 pub fn unkept() -> actix_web::HttpResponseBuilder {

@@ -6,7 +6,8 @@ use domain::ids::OrderId;
 use serde_json::json;
 
 use super::bodies::{
-    self, CancelEvent, EndLease, Postpone, Receipt, ReportLease, TakeBack, TakeLease, Through,
+    self, CancelEvent, EndLease, OnePlace, Postpone, Receipt, ReportLease, TakeBack, TakeLease,
+    Through,
 };
 use super::door::Call;
 use super::problem::Problem;
@@ -20,8 +21,8 @@ type Response = Result<HttpResponse, Problem>;
 #[rustfmt::skip] // A table.
 pub fn rows(rows: &mut Rows) {
     rows.put("/v1/events/{event_id}/policy", needs(ManageEvents), set_policy)
-        .takes_file("application/toml").answers::<Applied>()
-        .says("Sets the rules of entry, refunds, resale, commission and notices.");
+        .takes_file("text/plain").answers::<Applied>()
+        .says("Sets the rules of entry, refunds, resale, commission and notices, from a TOML file.");
     rows.get("/v1/events/{event_id}/policy", needs(ReadMoney), policy)
         .answers::<views::PolicyFile>()
         .says("Returns the policy as it was set.");
@@ -37,6 +38,9 @@ pub fn rows(rows: &mut Rows) {
     rows.get("/v1/events/{event_id}/orders/{order_id}", needs(ReadOrders), case)
         .answers::<views::Case>()
         .says("Returns an order with its tickets and its money.");
+    rows.get("/v1/events/{event_id}/orders/{order_id}/take-back", needs(ReadOrders), quote_take_back)
+        .asks::<OnePlace>().answers::<views::Worth>()
+        .says("Returns what taking a ticket or the whole order back would refund.");
     rows.post("/v1/events/{event_id}/orders/{order_id}/take-back", needs(Refund), take_back)
         .takes::<TakeBack>().answers::<Applied>()
         .says("Takes tickets back for all that they cost, whatever the policy says.");
@@ -113,6 +117,21 @@ async fn case(call: Call) -> Response {
     let (event_id, order) = (call.number("event_id")?, order(&call)?);
     call.answer(move |admin| async move { admin.case(event_id, order).await })
         .await
+}
+
+async fn quote_take_back(call: Call) -> Response {
+    let (event_id, order, OnePlace { place }) =
+        (call.number("event_id")?, order(&call)?, call.query()?);
+    let places = bodies::places("place", place.as_slice())?;
+    call.answer(move |admin| async move {
+        let quote = admin.report(event_id, move |sale, _| {
+            sale.quote_take_back(order, &places)
+        });
+        Ok(views::Worth {
+            refund: quote.await?.map_err(Problem::rejected)?,
+        })
+    })
+    .await
 }
 
 async fn take_back(call: Call) -> Response {

@@ -127,7 +127,7 @@ fn operation(row: &Row, schemas: &mut Schemas) -> Value {
     for (status, media, shape) in answers {
         let schema = shape.map_or_else(file, |shape| shape(&mut schemas.outputs).into());
         let response = &mut operation["responses"][status.to_string()];
-        response["description"] = "Done.".into();
+        response["description"] = if *status < 400 { "Done." } else { "Refused." }.into();
         response["content"][media]["schema"] = schema;
     }
     for (event, shape) in &row.about.events {

@@ -17,20 +17,20 @@ type Response = Result<HttpResponse, Problem>;
 #[rustfmt::skip] // A table.
 pub fn rows(rows: &mut Rows) {
     rows.post("/v1/prices/check", needs(ManageEvents).by_organiser(), check)
-        .takes_file("application/toml").answers::<Report>()
+        .takes_file("text/plain").answers::<Report>()
         .says("Checks a price list.");
     rows.post("/v1/prices/explain", needs(ManageEvents).by_organiser(), explain)
-        .asks::<Question>().takes_file("application/toml").answers::<prices::Quote>()
+        .asks::<Question>().takes_file("text/plain").answers::<prices::Quote>()
         .says("Prices an order by the list in the body, step by step.");
     rows.post("/v1/events/{event_id}/prices/check", needs(ManageEvents), check_beside_plan)
-        .takes_file("application/toml").answers::<Report>()
+        .takes_file("text/plain").answers::<Report>()
         .says("Checks a price list beside the event's plan.");
     rows.get("/v1/events/{event_id}/prices", needs(ReadEvents), show)
         .asks::<Which>().answers::<views::Prices>()
         .says("Returns the price list, or an earlier one.");
     rows.put("/v1/events/{event_id}/prices", needs(ManageEvents), put)
-        .takes_file("application/toml").answers::<views::Applied>()
-        .says("Sells by this price list from now on.");
+        .takes_file("text/plain").answers::<views::Applied>()
+        .says("Sells by this price list, a TOML file, from now on.");
     rows.get("/v1/events/{event_id}/earnings", needs(ReadMoney), earnings)
         .answers::<views::Earnings>()
         .says("Returns what paid orders have brought in.");

@@ -45,6 +45,9 @@ pub struct OrderFacts {
     pub tickets: Vec<TicketFacts>,
     /// The number of tickets that it had at first.
     pub issued: u32,
+    /// The passages of each ticket that has any, also of those that went back since.
+    pub scans: Vec<(u16, Vec<Scan>)>,
+    pub is_lease: bool,
     /// The money that went back.
     pub returned: i64,
     pub name: String,
@@ -58,7 +61,6 @@ pub struct TicketFacts {
     /// After discounts, without fees.
     pub price: Option<i64>,
     pub holder: String,
-    pub scans: Vec<Scan>,
 }
 
 impl EventFacts {
@@ -160,15 +162,20 @@ impl OrderFacts {
                         .as_ref()
                         .and_then(|priced| Some(priced.price.tickets.get(at)?.price)),
                     holder: stub.map(|stub| stub.holder.clone()).unwrap_or_default(),
-                    scans: stub
-                        .iter()
-                        .flat_map(|stub| &stub.scans)
-                        .filter(|scan| scan.counts())
-                        .cloned()
-                        .collect(),
                 }
             });
         let tickets = tickets.collect();
+        let issued = sale.issued(id);
+        let scans = (0..=u16::MAX).take(issued as usize).filter_map(|place| {
+            let scans = sale
+                .stub(TicketNumber {
+                    order: number,
+                    place,
+                })?
+                .scans
+                .iter();
+            Some((place, scans.filter(|scan| scan.counts()).cloned().collect()))
+        });
         // An order that was simply cancelled has no case: all of its money went back.
         let cancelled = priced
             .as_ref()
@@ -176,7 +183,9 @@ impl OrderFacts {
         Some(OrderFacts {
             number,
             tickets,
-            issued: sale.issued(id),
+            issued,
+            scans: scans.collect(),
+            is_lease: case.is_some_and(|case| case.lease.is_some()),
             returned: case.map_or(cancelled.map_or(0, |priced| priced.price.total), |case| {
                 case.returned
             }),
@@ -209,6 +218,14 @@ impl OrderFacts {
             .as_ref()
             .filter(|_| self.is_paid())
             .map_or(0, |priced| priced.price.total)
+    }
+
+    pub fn first_entry(&self, ticket: &TicketFacts) -> Option<&Scan> {
+        let at = self
+            .scans
+            .binary_search_by_key(&ticket.number.place, |(place, _)| *place)
+            .ok()?;
+        self.scans[at].1.iter().find(|scan| !scan.is_exit)
     }
 
     pub fn type_of(&self, ticket: &TicketFacts) -> &str {

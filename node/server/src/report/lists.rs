@@ -84,7 +84,7 @@ impl List {
             return rows.push(ended(order_cells(event, facts)));
         }
         rows.extend(facts.tickets.iter().map(|ticket| {
-            let entry = ticket.scans.iter().find(|scan| !scan.is_exit);
+            let entry = facts.first_entry(ticket);
             ended(vec![
                 Cell::Text(TicketId::short(ticket.number)),
                 Cell::Text(place_name(&event.map, ticket.place)),

@@ -198,6 +198,10 @@ impl Tally for Refunds {
     }
 
     fn add(&mut self, _: &EventFacts, order: &OrderFacts) {
+        // What comes back of a lease was never sold.
+        if order.is_lease {
+            return;
+        }
         let (issued, back) = self.0.entry(seller(order)).or_default();
         let gone = u64::from(order.issued).saturating_sub(order.tickets.len() as u64);
         *issued += u64::from(order.issued);

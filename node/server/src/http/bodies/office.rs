@@ -23,6 +23,13 @@ pub struct TakeBack {
 
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+pub struct OnePlace {
+    /// Without it: all tickets.
+    pub place: Option<u16>,
+}
+
+#[derive(Debug, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
 pub struct CancelEvent {
     pub name: String,
 }

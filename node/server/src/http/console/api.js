@@ -13,6 +13,10 @@ export class Problem extends Error {
     this.reason = told.reason ?? "INTERNAL";
     this.retry = told.retry ?? "never";
     this.inTheWay = told.in_the_way ?? {};
+    /** 0: there was no answer. */
+    this.status = told.status ?? 0;
+    /** An earlier call of the same form has had its effect. */
+    this.isPartial = false;
   }
 }
 

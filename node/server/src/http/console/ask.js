@@ -17,6 +17,16 @@ export function notify(text) {
 /** @param {unknown} error */
 export const isUnknown = (error) => error instanceof Problem && error.reason === "UNKNOWN_OUTCOME";
 
+/** Judges the failure of a write that was tried before without a certain answer. A refusal on the way to the sale, like a
+ * missing leader, says nothing of that first try. @param {unknown} error */
+export function ofRetry(error) {
+  const isUndecided = error instanceof Problem && ([0, 401, 429].includes(error.status) || error.status >= 500);
+  return isUndecided ? new Problem({ reason: "UNKNOWN_OUTCOME" }) : error;
+}
+
+/** Marks the failure of a form's later call. @param {Problem} error */
+export const partly = (error) => Promise.reject(Object.assign(error, { isPartial: true }));
+
 /** Says what happened and what was changed. @param {unknown} error @param {(() => unknown) | null} again @param {boolean} wrote */
 export function problemBox(error, again, wrote = false) {
   if (isUnknown(error)) {
@@ -28,7 +38,7 @@ export function problemBox(error, again, wrote = false) {
   return h("div", { class: "problem", role: "alert" },
     h("strong", {}, has(known) ? t(known) : t("problem")),
     problem.message && h("p", { lang: problem.reason ? "en" : null }, problem.message, problem.inTheWay.seat_name && ` (${problem.inTheWay.seat_name})`),
-    wrote && h("p", {}, t("problem.unchanged")),
+    wrote && h("p", {}, t(problem.isPartial ? "problem.partly" : "problem.unchanged")),
     problem.retry === "later" && again && button(t("problem.again"), again));
 }
 
@@ -46,12 +56,14 @@ export function form(fields, buttons, submit) {
     event?.preventDefault();
     if (element.ariaBusy) return;
     element.ariaBusy = "true";
+    const isRetry = open !== null;
     open ??= { key: newKey(), given: values(element) };
     try {
       await submit(open.given, open.key, element);
       open = null;
       fill(outcome);
-    } catch (error) {
+    } catch (failure) {
+      const error = isRetry ? ofRetry(failure) : failure;
       if (!isUnknown(error)) open = null;
       fill(outcome, problemBox(error, () => onsubmit(), true));
     } finally {
@@ -89,14 +101,15 @@ export function ask(title, fields, write, confirm = submit(title)) {
 export function action(label, write, look) {
   const element = button(label, () => run(newKey()), look);
   /** @param {string} key */
-  async function run(key) {
+  async function run(key, isRetry = false) {
     if (element.ariaBusy) return;
     element.ariaBusy = "true";
     try {
       await write(key);
-    } catch (error) {
+    } catch (failure) {
+      const error = isRetry ? ofRetry(failure) : failure;
       dialog(element.firstChild?.textContent ?? "", (close) => {
-        const again = () => (close(), run(isUnknown(error) ? key : newKey()));
+        const again = () => (close(), run(isUnknown(error) ? key : newKey(), isUnknown(error)));
         return [problemBox(error, again, true), bar(button(t("close"), close))];
       });
     } finally {

@@ -2,7 +2,7 @@
 // from one, so asking again goes on where it broke off.
 
 import { get, getUnless, now, send, stepKey, withQuery } from "./api.js";
-import { action, ask, isUnknown, problemBox, submit, tell } from "./ask.js";
+import { action, ask, isUnknown, ofRetry, problemBox, submit, tell } from "./ask.js";
 import { button, check, field, h, input, quiet, select } from "./dom.js";
 import { BLOCKED, Hall } from "./hall.js";
 import { clockAt, momentOf, ownZone, t } from "./text.js";
@@ -17,7 +17,7 @@ async function setUp({ event_id }, key, page, steps) {
   try {
     await steps((method, tail, body) => send(method, path + tail, body, stepKey(key, ++number)), path);
   } catch (error) {
-    if (isUnknown(error)) throw error;
+    if (isUnknown(ofRetry(error))) throw ofRetry(error);
     addEventListener("opened", () => tell(t("create.partly"), problemBox(error, null)), { once: true });
   }
   location.hash = `#/events/${event_id}${page}`;

@@ -83,7 +83,9 @@ export class Painter {
       for (const name of [...STATES, "panel", "text", "accent", "line"]) this.theme[name] = style.getPropertyValue(`--${name}`) || "#000";
     }
     const colouring = this.colouring ?? { colours: STATES.map((state) => this.theme[state]), of: (/** @type {number} */ seat) => hall.state[seat] };
-    const size = Math.max(1, hall.pitch * this.view.scale * 0.78);
+    const pitch = hall.pitch * this.view.scale;
+    // Gaps between seats of a pixel or two would wash the colours out.
+    const size = pitch < 3 ? Math.ceil(pitch) : pitch * 0.78;
     if (!isWhole) for (const seat of this.changed) this.#seat(seat, size, colouring, true);
     else if (size < SHAPED_FROM) this.#dots(Math.round(size), colouring);
     else {

@@ -25,6 +25,12 @@ export function table(caption, headings, rows, totals) {
 export const records = (report, rows = report.rows) =>
   rows.map((row) => Object.fromEntries(report.columns.map((column, at) => [column.name, row[at]])));
 
+/** Says an account of the books in words: `partner:3`, `tax:7`, `organiser`. @param {string} name */
+function account(name) {
+  const [kind, which] = name.split(":");
+  return name === "partner:0" ? t("house") : word("account", kind).replace("{which}", which);
+}
+
 /** @param {Api["Column"]} column @param {Record<string, any>} record @param {string} zone @returns {Child} */
 function cell({ name, kind }, record, zone) {
   const value = record[name];
@@ -32,6 +38,7 @@ function cell({ name, kind }, record, zone) {
   if (name === "median_seconds") return duration(value);
   if (name === "state" || name === "stage") return word(name, value);
   if (name === "partner" && value === "house") return t("house");
+  if (name === "account") return account(value);
   if (kind === "share") return [percent(value), meter(value)];
   if (kind === "money") return decimal(value, record.currency ?? "");
   if (kind === "moment") return moment(value, record.zone ?? zone);

@@ -70,6 +70,11 @@ impl<'r> Draft<'r> {
         self.answering(201, JSON, Some(SchemaGenerator::subschema_for::<A>))
     }
 
+    /// Names a refusal that is not a problem of RFC 9457.
+    pub fn refuses<R: JsonSchema>(self, status: u16) -> Self {
+        self.answering(status, JSON, Some(SchemaGenerator::subschema_for::<R>))
+    }
+
     pub fn answers_file(self, media: &'static str) -> Self {
         self.answering(200, media, None)
     }

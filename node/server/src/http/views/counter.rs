@@ -90,13 +90,19 @@ pub struct PrintedTicket {
     pub drawn: Option<String>,
 }
 
+#[derive(Serialize, JsonSchema)]
+pub struct Worth {
+    /// With fees and taxes.
+    pub refund: i64,
+}
+
 /// When and through which channel the seats that are sold now were sold.
 #[derive(Default, Serialize, JsonSchema)]
 pub struct SeatSales {
     /// The sale's revision when the reading began.
     pub revision: u64,
     /// Section, first seat, count, channel and Unix milliseconds of each run of seats, the oldest first.
-    pub runs: Vec<(u16, u32, u16, u16, u64)>,
+    pub runs: Vec<[u64; 5]>,
     /// False where only the first 250,000 runs are listed.
     pub is_whole: bool,
 }

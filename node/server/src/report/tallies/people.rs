@@ -10,7 +10,8 @@ use crate::recommend::Pseudonym;
 use crate::report::Kind::{Count, Moment, Share, Text};
 use crate::report::{Cell, Column, EventFacts, OrderFacts, Row};
 
-/// The stages of a waiting room count visitors; the others count orders.
+/// The stages of a waiting room count visitors; the others count orders. A visitor has held seats whose pass is neither
+/// unused nor expired, as for the room's conversion: `Census::served` waits for the pass to end.
 #[derive(Default)]
 pub struct Funnel {
     kept: u64,
@@ -30,7 +31,7 @@ impl Tally for Funnel {
     }
 
     fn add(&mut self, _: &EventFacts, order: &OrderFacts) {
-        let mut scans = order.tickets.iter().flat_map(|ticket| &ticket.scans);
+        let mut scans = order.scans.iter().flat_map(|(_, scans)| scans);
         self.kept += u64::from(order.is_paid());
         self.entered += u64::from(scans.any(|scan| !scan.is_exit));
     }
@@ -40,7 +41,11 @@ impl Tally for Funnel {
             [
                 ("joined", room.joined),
                 ("admitted", room.released),
-                ("held", room.served),
+                (
+                    "held",
+                    room.released
+                        .saturating_sub(room.at_the_desk + room.expired),
+                ),
             ]
         });
         let stages: Vec<_> = room
@@ -81,9 +86,9 @@ impl Tally for Entries {
     }
 
     fn add(&mut self, event: &EventFacts, order: &OrderFacts) {
-        for ticket in &order.tickets {
+        for (_, scans) in &order.scans {
             let mut has_entered = false;
-            for scan in &ticket.scans {
+            for scan in scans {
                 let from_ms = event.zone.local(scan.at_ms as i64).floor(15 * MINUTE_MS);
                 let kind = if scan.is_exit {
                     2

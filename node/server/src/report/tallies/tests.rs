@@ -21,7 +21,6 @@ fn order(at: &str, tickets: u16, (partner, buyer): (u32, u128)) -> OrderFacts {
         kind: None,
         price: None,
         holder: String::new(),
-        scans: Vec::new(),
     };
     let order = Order {
         id: OrderId(1),
@@ -41,6 +40,8 @@ fn order(at: &str, tickets: u16, (partner, buyer): (u32, u128)) -> OrderFacts {
         priced: None,
         tickets: (0..tickets).map(ticket).collect(),
         issued: tickets.into(),
+        scans: Vec::new(),
+        is_lease: false,
         returned: 0,
         name,
         mail,
@@ -110,4 +111,21 @@ fn a_customer_number_of_two_shops_is_two_buyers() {
     let rows = buyers.into_rows();
     assert_eq!(rows.len(), 1);
     assert_eq!(rows[0][1..], [2, 3, 6].map(Cell::Count));
+}
+
+#[test]
+fn the_unsold_places_of_a_lease_are_no_refunds() {
+    let shrunk = |is_lease| OrderFacts {
+        issued: 3,
+        is_lease,
+        ..order("2027-01-12", 1, (1, 1))
+    };
+    assert_eq!(
+        tallied(
+            &mut Refunds::default(),
+            &[shrunk(true), shrunk(false)],
+            &[1, 2]
+        ),
+        json!([[3, 2]])
+    );
 }

@@ -15,7 +15,7 @@ use super::office::step;
 use super::seats::with_name;
 use crate::grpc::price_message;
 use crate::grpc::records::{Stamp, ToRecord as _};
-use crate::http::api::{Answer, Operator};
+use crate::http::api::{Answer, Operator, Refusal};
 use crate::http::problem::Problem;
 use crate::http::views::{
     Cart, CartPlace, PrintedOrder, PrintedTicket, Tariff, TariffType, id_text, moment_text,
@@ -32,6 +32,16 @@ fn seller(by: &Operator) -> (PartnerId, ChannelId) {
 /// Marks a failure behind a command that was carried out: the caller has to come again under the same key.
 fn unknown<E>(key: IdempotencyKey) -> impl Fn(E) -> Problem {
     move |_| Problem::unknown_outcome().with("idempotency_key", id_text(key.0))
+}
+
+/// As `unknown`, unless the order has gone since the first call under this key: coming again would never help.
+fn unknown_unless_gone(key: IdempotencyKey) -> impl Fn(Refusal) -> Problem {
+    let gone = [Rejection::OrderCancelled, Rejection::UnknownOrder]
+        .map(|why| Problem::rejected(why).reason);
+    move |refusal| match refusal {
+        Refusal::Problem(problem) if gone.contains(&problem.reason) => problem,
+        other => unknown(key)(other),
+    }
 }
 
 impl Admin {
@@ -130,12 +140,12 @@ impl Admin {
             };
             self.command_as(seller(by), event_id, step(key, 4), describe.into())
                 .await
-                .map_err(unknown(key))?;
+                .map_err(unknown_unless_gone(key))?;
         }
         Ok(self
             .print_order(event_id, key, order)
             .await
-            .map_err(unknown(key))?)
+            .map_err(unknown_unless_gone(key))?)
     }
 
     /// Has the sale decide a command about a ticket in the name of the partner that sold it.
@@ -152,7 +162,7 @@ impl Admin {
         Ok(self
             .print_order(event_id, key, order)
             .await
-            .map_err(unknown(key))?)
+            .map_err(unknown_unless_gone(key))?)
     }
 
     pub async fn print_order(

@@ -1,5 +1,5 @@
 //! A rehearsal: simulated visitors come to an event in test mode, wait in its room if it has one, hold, hesitate and buy.
-//! Their commands pass the log like anybody's, as partner 0. It ends when the node stops or no longer has the sale.
+//! Their commands pass the log like anybody's, as partner 0. It ends when the trial is begun anew, or the node loses the sale.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -32,6 +32,8 @@ const LIMIT: Duration = Duration::from_secs(600);
 /// The hall as the visitors find it.
 struct Stage {
     event_id: u64,
+    /// How often the event had been reopened.
+    trials: u32,
     has_room: bool,
     /// The sections for standing, where the hall has no seats.
     areas: Vec<u16>,
@@ -67,6 +69,7 @@ impl Admin {
             };
             let stage = Stage {
                 event_id,
+                trials: sale.trials(),
                 has_room: sale.room().is_some(),
                 areas,
                 categories: sale.venue().categories(),
@@ -131,7 +134,7 @@ impl Admin {
         }
         sleep(Duration::from_millis(draw(3, 2_000))).await;
         // Two in five only look.
-        (draw(4, 5) >= 2).then_some(())?;
+        (draw(4, 5) >= 2 && self.is_same_trial(stage).await).then_some(())?;
         let line = match stage.areas.as_slice() {
             [] => HoldLine::BestAvailable {
                 quantity,
@@ -174,7 +177,7 @@ impl Admin {
         self.decide(event_id, key(2), record.into()).await.ok()?;
         sleep(Duration::from_millis(1_000 + draw(6, 4_000))).await;
         let end = match draw(7, 8) {
-            0 => Command::ReleaseHold { hold },
+            mind if mind == 0 || !self.is_same_trial(stage).await => Command::ReleaseHold { hold },
             _ => Command::ConfirmHold {
                 hold,
                 order: OrderId(key(3).0),
@@ -185,6 +188,17 @@ impl Admin {
             .await
             .ok()
             .map(drop)
+    }
+
+    /// Whoever begins the trial anew wants an empty hall.
+    async fn is_same_trial(&self, stage: &Stage) -> bool {
+        let Ok(replica) = self.replica(stage.event_id) else {
+            return false;
+        };
+        replica
+            .read(|sale| sale.trials())
+            .await
+            .is_ok_and(|trials| trials == stage.trials)
     }
 
     async fn wait_for_pass(&self, event_id: u64, visitor: VisitorId) -> Option<()> {

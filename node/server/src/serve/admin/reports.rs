@@ -113,13 +113,13 @@ impl Admin {
             {
                 let sold = order.seats.as_slice().iter();
                 runs.extend(sold.map(|run| {
-                    (
-                        run.section,
-                        run.first,
-                        run.count,
-                        order.channel.0,
+                    [
+                        run.section.into(),
+                        run.first.into(),
+                        run.count.into(),
+                        order.channel.0.into(),
                         order.placed_at_ms,
-                    )
+                    ]
                 }));
             }
             if runs.len() > RUNS_MAX {

@@ -1,7 +1,7 @@
 // An event's details: what the catalogue shows of it, its rules, quotas and policy, its blocked seats, and its end.
 
 import { get, send, stepKey } from "../api.js";
-import { action, ask, form, notify, submit } from "../ask.js";
+import { action, ask, form, notify, partly, submit } from "../ask.js";
 import { copy, organiserField, zoneField } from "../create.js";
 import { bar, button, card, check, field, h, input, quiet } from "../dom.js";
 import { table } from "../table.js";
@@ -63,7 +63,7 @@ function listingCard(page) {
     const media = filled(given, "url").map((at) => ({ url: given[`url-${at}`], caption: given[`caption-${at}`], language: given[`language-${at}`], video: Boolean(given[`video-${at}`]) }));
     await send("PUT", `${path}/listing`, { kind, city, zone: given.zone, texts, media, draft: !given.published }, key);
     const isRenamed = name !== event.name || venue !== event.venue || organiser !== event.organiser;
-    if (isMoved || isRenamed) await send("PATCH", path, { name, venue, organiser, starts_at }, stepKey(key, 1));
+    if (isMoved || isRenamed) await send("PATCH", path, { name, venue, organiser, starts_at }, stepKey(key, 1)).catch(partly);
   }));
 }
 
@@ -82,7 +82,7 @@ function rulesCard(page) {
     const channels = filled(given, "channel").map((at) =>
       ({ ...rules.channels[Number(at)], channel: Number(given[`channel-${at}`]), floor: Number(given[`floor-${at}`]), cap: given[`cap-${at}`] ? Number(given[`cap-${at}`]) : null }));
     await send("PUT", `${page.path}/rules`, { ...rules, hold_ttl_s: Number(given.hold), buyer_limit: Number(given.limit), channels }, key);
-    if (given.note !== note) await send("PUT", `${page.path}/note`, { note: given.note.replaceAll("\r", "") }, stepKey(key, 1));
+    if (given.note !== note) await send("PUT", `${page.path}/note`, { note: given.note.replaceAll("\r", "") }, stepKey(key, 1)).catch(partly);
   }));
 }
 

@@ -1,6 +1,6 @@
 // An event as it sells now: counts, the live map by state, price, channel or time of sale, and curves.
 
-import { get, now, send } from "../api.js";
+import { get, getUnless, now, send } from "../api.js";
 import { action, ask, notify, submit } from "../ask.js";
 import { rehearse } from "../create.js";
 import { curve } from "../curve.js";
@@ -114,8 +114,8 @@ export async function open(page) {
   const x = (at) => time(at, zone, now() - (sold[0]?.[0] ?? now()) > 43200000 ? "day" : "clock");
   const [soldCurve, waitingCurve] = [curve(t("now.curve"), { x }), curve(t("queue.waiting"), { x })];
   const waitingCard = Object.assign(card(t("page.queue"), room, waitingCurve.element), { hidden: true });
-  /** @type {Api["Queue"] | null | undefined} */
-  let queue;
+  /** @type {Api["Queue"] | null} */
+  let queue = await getUnless("NO_ROOM", `${path}/queue`, signal);
 
   function show() {
     const { seats, orders, phase } = event;
@@ -123,7 +123,7 @@ export async function open(page) {
       [t("seat.sold"), number(seats.sold)], [t("seat.held"), number(seats.held)], [t("seat.free"), number(seats.free)],
       [t("seat.blocked"), number(seats.blocked)], [t("column.orders"), number(orders)],
     ]));
-    refill(actions, [phase, queue === undefined, Boolean(queue)], () => queue !== undefined && phaseButtons(page, phase, Boolean(queue)));
+    refill(actions, [phase, Boolean(queue)], () => phaseButtons(page, phase, Boolean(queue)));
   }
   page.follow(["seats", "queue"], {
     ...map.readers,

@@ -1,7 +1,7 @@
 // One order: its way from purchase to entry, its tickets, and what can be done with them.
 
 import { get, send, withQuery } from "../api.js";
-import { ask, notify, submit } from "../ask.js";
+import { action, ask, notify, submit } from "../ask.js";
 import { bar, button, card, h, input, quiet } from "../dom.js";
 import { records, table } from "../table.js";
 import { moment, money, t, word } from "../text.js";
@@ -25,13 +25,12 @@ export async function open(page) {
   const amount = (minor) => money(minor, tariff);
   const done = () => (notify(t("done")), reload());
 
-  /** @param {Api["CaseTicket"][]} some */
-  function refund(some) {
-    const isAll = some.length === order.tickets.length;
-    const sum = isAll ? order.total : some[0].price ?? 0;
-    const label = t("order.refund.confirm", { count: some.length }) + (order.currency ? `, ${amount(sum)}` : "");
-    const hints = [!isAll && t("order.refund.fees"), t("order.refund.hint")].filter(Boolean).join(" ");
-    ask(t("order.refund"), [quiet(hints), input(t("order.reason"), "reason", { required: true })],
+  /** @param {Api["CaseTicket"][]} some All tickets, or one. */
+  async function refund(some) {
+    /** @type {Api["Worth"]} */
+    const worth = await get(withQuery(`${path}/take-back`, { place: some.length < order.tickets.length ? placeOf(some[0]) : null }));
+    const label = t("order.refund.confirm", { count: some.length }) + (order.currency ? `, ${amount(worth.refund)}` : "");
+    ask(t("order.refund"), [quiet(t("order.refund.hint")), input(t("order.reason"), "reason", { required: true })],
       ({ reason }, key) => send("POST", `${path}/take-back`, { reason, places: some.map(placeOf) }, key).then(done), submit(label, "danger"));
   }
   const cancel = () => ask(t("order.cancel"), quiet(t("order.cancel.hint")), (_, key) => send("POST", `${path}/cancel`, undefined, key).then(done),
@@ -43,7 +42,7 @@ export async function open(page) {
       ({ holder }, key) => send("PUT", `${path}/tickets/${placeOf(ticket)}/holder`, { holder }, key).then(done))),
     button(t("order.reissue"), () => ask(t("order.reissue"), quiet(t("order.reissue.hint")),
       (_, key) => send("POST", `${path}/tickets/${placeOf(ticket)}/reissue`, undefined, key).then(done))),
-    may("money:refund") && order.tickets.length > 1 && button(t("order.refund.one"), () => refund(order.tickets.filter(({ number }) => number === ticket.number))),
+    may("money:refund") && order.tickets.length > 1 && action(t("order.refund.one"), () => refund(order.tickets.filter(({ number }) => number === ticket.number))),
   ];
   const entries = ticketRows.filter(({ entered_at, order_id }) => entered_at && order_id === order.order_id);
   const steps = [
@@ -63,7 +62,7 @@ export async function open(page) {
         order.tickets.map(({ place, price }) => line(place, amount(price ?? 0))), order.fees.map((fee) => line(fee.name, amount(fee.amount))), line(t("total"), amount(order.total), "sum")),
       order.tickets.length > 0 && bar(
         printed && button(t("print"), () => print()),
-        may("money:refund") ? button(t("order.refund"), () => refund(order.tickets)) : may("orders:manage") && button(t("order.cancel"), cancel)),
+        may("money:refund") ? action(t("order.refund"), () => refund(order.tickets)) : may("orders:manage") && button(t("order.cancel"), cancel)),
       quiet(order.order_id))),
     card(t("column.tickets"), printed ? tickets(page, tariff, printed, ticketButtons)
       : plain.length ? table(t("column.tickets"), ["number", "place", "ticket_type", "holder"].map((name) => t(`column.${name}`)), plain) : quiet(t("order.empty", { places: row.places ?? "" }))));

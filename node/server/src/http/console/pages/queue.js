@@ -70,7 +70,7 @@ export async function open(page) {
     const { waiting, outflow_per_s, conversion, phase, paused, closed } = queue;
     fill(counts, figures([
       [t("queue.waiting"), number(waiting)],
-      [t("queue.wait"), waiting && outflow_per_s ? duration(waiting / outflow_per_s) : "–"],
+      [t("queue.wait"), waiting && outflow_per_s && !paused ? duration(waiting / outflow_per_s) : "–"],
       [t("queue.rate"), number(Math.round(outflow_per_s * 60))],
       [t("queue.released"), number(queue.released)],
       [t("queue.desk"), number(queue.at_the_desk)],
@@ -89,7 +89,7 @@ export async function open(page) {
     queue: (told) => told && ((queue = told), show()),
     beat(at) {
       if (seen.push({ at, queue }) > 3600) seen.shift();
-      people.show([series("queue.waiting", (one) => one.waiting), series("queue.released", (one) => one.released), series("stage.held", (one) => one.served)]);
+      people.show([series("queue.waiting", (one) => one.waiting), series("queue.released", (one) => one.released), series("stage.held", (one) => one.released - one.at_the_desk - one.no_shows)]);
       flow.show([series("queue.in", (one) => one.inflow_per_s), series("queue.released", (one) => one.outflow_per_s)]);
     },
   });

@@ -1,8 +1,8 @@
 // The counter. Whatever is in the cart is held, so its price is the one that will be charged. The sale is noted in the tab
 // before it is sent: after a reload it is asked for again under the same key, and happens once.
 
-import { get, newKey, send } from "../api.js";
-import { form, isUnknown, problemBox, submit } from "../ask.js";
+import { Problem, get, getUnless, newKey, send } from "../api.js";
+import { form, isUnknown, ofRetry, problemBox, submit } from "../ask.js";
 import { rehearse } from "../create.js";
 import { bar, button, card, field, fill, h, input, link, quiet, select } from "../dom.js";
 import { FREE, STATES } from "../hall.js";
@@ -27,14 +27,15 @@ function sold(page, tariff, order) {
 }
 
 /** Sends the sale that is noted in the tab, and forgets it once its outcome is certain.
- * @param {string} path @returns {Promise<Api["PrintedOrder"]>} */
-async function settle(path) {
+ * @param {string} path @param {boolean} isRetry @returns {Promise<Api["PrintedOrder"]>} */
+async function settle(path, isRetry) {
   const { key, body } = JSON.parse(sessionStorage.getItem(path) ?? "");
   try {
     const order = await send("POST", `${path}/counter/orders`, body, key);
     sessionStorage.removeItem(path);
     return order;
-  } catch (error) {
+  } catch (failure) {
+    const error = isRetry ? ofRetry(failure) : failure;
     if (!isUnknown(error)) sessionStorage.removeItem(path);
     throw error;
   }
@@ -45,7 +46,8 @@ export async function open(page) {
   const { path, signal } = page;
   /** @type {Api["Tariff"]} */
   const tariff = await get(`${path}/tariff`, signal);
-  if (sessionStorage.getItem(path)) return sold(page, tariff, await settle(path));
+  if (sessionStorage.getItem(path)) return sold(page, tariff, await settle(path, true));
+  if (await getUnless("NO_ROOM", `${path}/queue`, signal)) return card(t("problem.QUEUE_REQUIRED"), bar(link(t("page.queue"), `${page.href}/queue`, "button")));
   if (page.event.phase !== "open") {
     page.follow([], { event: ({ phase }) => phase === "open" && page.reload() });
     return card(t("sell.shut"), quiet(t(`sell.shut.${page.event.phase}`)), bar(link(t("page.now"), page.href, "button")));
@@ -55,7 +57,7 @@ export async function open(page) {
   let cart = null;
   /** @type {Place[]} */
   let places = [];
-  let [endsAt, turn] = [0, Promise.resolve()];
+  let [endsAt, turn, phase, acceptedCodes] = [0, Promise.resolve(), page.event.phase, ""];
   const [whole, lines, trouble, left] = [h("div"), h("div"), h("div"), quiet()];
   const code = h("input", { autocomplete: "off", onchange: () => change((kept) => kept) });
   const map = await seatMap(page, (seat) => {
@@ -87,15 +89,17 @@ export async function open(page) {
     const body = { lines: [...joined, ...more], codes: code.value.split(/[\s,]+/).filter(Boolean) };
     /** @type {Api["Cart"] | null} */
     const held = body.lines.length ? await send("POST", `${path}/counter/holds`, body) : null;
-    [cart, endsAt] = [held, Date.now() + (held?.left_ms ?? 0)];
+    [cart, endsAt, acceptedCodes] = [held, Date.now() + (held?.left_ms ?? 0), held ? code.value : ""];
     places = held?.places.map(({ section, seat }, at) => ({ section, seat, type: held.price?.tickets[at]?.ticket_type ?? "" })) ?? [];
   }
 
-  /** Changes the cart, one change at a time. One that is refused leaves it as it was.
+  /** Changes the cart, one change at a time. After a refusal it holds the places of before again, if it can.
    * @param {(places: Place[]) => Place[]} edit @param {object[]} more */
   function change(edit, more = []) {
     return (turn = turn.then(async () => {
       if (sessionStorage.getItem(path)) return;
+      // The hold that is there can still be sold; a new one would be refused.
+      if (phase !== "open") return void (fill(trouble, problemBox(new Problem({ reason: "NOT_ON_SALE" }), null)), show());
       const before = places;
       await release();
       try {
@@ -103,7 +107,7 @@ export async function open(page) {
         fill(trouble);
       } catch (error) {
         fill(trouble, problemBox(error, null));
-        if (/** @type {any} */ (error).reason === "UNKNOWN_CODE") code.value = "";
+        code.value = acceptedCodes;
         await hold(before, []).catch(() => (places = []));
       }
       if (signal.aborted) await release();
@@ -137,8 +141,9 @@ export async function open(page) {
       await turn;
       // Nobody is charged a price that the button did not show.
       if (!cart || cart.price?.total !== shown?.price?.total) return;
-      if (!sessionStorage.getItem(path)) sessionStorage.setItem(path, JSON.stringify({ key: newKey(), body: { ...given, hold_id: cart.hold_id } }));
-      const order = await settle(path);
+      const isRetry = sessionStorage.getItem(path) !== null;
+      if (!isRetry) sessionStorage.setItem(path, JSON.stringify({ key: newKey(), body: { ...given, hold_id: cart.hold_id } }));
+      const order = await settle(path, isRetry);
       cart = null;
       /** @type {HTMLElement} */ (fill(whole, sold(page, tariff, order)).querySelector("[data-focus]")).focus();
     });
@@ -171,7 +176,7 @@ export async function open(page) {
   (cart ? confirm : hall.size ? quick[1] : areas[0]).dataset.focus = "";
   signal.addEventListener("abort", () => turn.then(release));
   addEventListener("pagehide", release, { signal });
-  page.follow(["seats"], { ...map.readers, beat: () => (map.readers.beat(), showLeft()) });
+  page.follow(["seats"], { ...map.readers, event: (now) => (phase = now.phase), beat: () => (map.readers.beat(), showLeft()) });
   return fill(whole, page.event.note && h("p", { class: "note" }, page.event.note),
     h("div", { class: "split counter" },
       card(null, legend([...STATES.map((state) => /** @type {[string, Child]} */ ([state, t(`seat.${state}`)])), ["var(--text)", t("map.chosen")]]), map.element),
