@@ -1,0 +1,174 @@
+// Every page: for screen readers, on a phone, with longer texts, and for each role.
+
+import assert from "node:assert/strict";
+import { readdirSync } from "node:fs";
+import { before, test } from "node:test";
+
+import { go, picture, press, require, rig, tab } from "./browser.mjs";
+import { read, until } from "./node.mjs";
+
+const FOLDER = "node/server/src/http/console";
+const texts = (language) => JSON.parse(read(`${FOLDER}/text/${language}.json`));
+
+/** By name: the page's address, and a call of the API that it cannot do without. */
+let pages, id, queued, order;
+
+async function furnish() {
+  const { node } = rig;
+  const earlier = await node.theatre("Aida", { starts: "2099-01-11T19:30:00+01:00" });
+  [id, queued] = [await node.theatre("Aida"), await node.theatre("Die Zauberflöte 魔笛", { open: false })];
+  await node.call("POST", "/v1/partners", { name: "Web shop" });
+  await node.call("POST", "/v1/keys", { log_in: "ada@example.org", role: "organiser", organiser: "Opera" });
+  await node.call("POST", `/v1/events/${queued}/queue`, { lobby_at: "2020-01-01", opens_at: "2099-01-01" });
+  await node.call("POST", `/v1/events/${id}/block`, { names: ["Stalls/D"], purpose: "press" });
+  for (const [quantity, name] of [[4, "王芳"], [1, ""], [6, "Jan de Vries"]]) for (const event of [earlier, id]) await node.sell(event, quantity, { name });
+  order = await node.sell(id, 2, { name: "Zoë Müller", mail: "zoe@example.org" });
+  await node.call("POST", `/v1/events/${id}/gate/redeem`, { gate: "north", code: order.tickets[0].code });
+  await node.call("POST", `/v1/events/${earlier}/pause`);
+  const [at, of] = [`#/events/${id}`, `/v1/events/${id}`];
+  const reports = ["sales", "sections", "pace", "funnel", "heat", "settlement"];
+  pages = {
+    home: ["#/", "/v1/attention"],
+    catalogue: ["#/events", "/v1/catalogue"],
+    "all-orders": ["#/orders", "/v1/reports/orders"],
+    cluster: ["#/cluster", "/v1/groups"],
+    access: ["#/access", "/v1/keys"],
+    api: ["#/api", "/v1/session"],
+    now: [at, `${of}/seats`],
+    sell: [`${at}/sell?best=2`, `${of}/orders/${order.order_id}/tickets`],
+    orders: [`${at}/orders`, "/v1/reports/orders"],
+    order: [`${at}/orders/${order.order_id}`, `${of}/orders/${order.order_id}`],
+    "no-queue": [`${at}/queue`, of],
+    queue: [`#/events/${queued}/queue`, `/v1/events/${queued}/queue`],
+    prices: [`${at}/prices`, `${of}/prices`],
+    gate: [`${at}/gate`, `${of}/gate`],
+    details: [`${at}/details`, `${of}/listing`],
+    ...Object.fromEntries(reports.map((name) => [`report-${name}`, [`${at}/reports?report=${name}`, `${of}/reports/${name}`]])),
+  };
+}
+
+let furnished;
+before(() => (furnished = until("the node runs", () => rig.node).then(furnish)));
+
+/** Opens each page, and returns what `look` finds wrong there. */
+async function onEach(page, name, look) {
+  await furnished;
+  const found = [];
+  for (const [which, [hash]] of Object.entries(pages)) {
+    await go(page, hash);
+    if (which === "api") await page.getByText("POST /v1/events/{event_id}/counter/holds").click();
+    const faults = [...(await page.locator("main .problem").allInnerTexts()), ...(await look())];
+    found.push(...faults.map((fault) => `${which}: ${fault}`));
+    if (name) await picture(page, `${name}-${which}`);
+  }
+  return found;
+}
+
+for (const [colorScheme, locale] of [["light", "en-GB"], ["dark", "en-GB"], ["light", "zh-CN"], ["dark", "zh-CN"]]) {
+  test(`axe finds no fault on any page: ${colorScheme}, ${locale}`, async (t) => {
+    const page = await tab(t, { colorScheme, locale });
+    await page.addInitScript(require("axe-core").source);
+    const axe = () => page.evaluate(async () => {
+      const runOnly = ["wcag2a", "wcag2aa", "wcag21a", "wcag21aa", "wcag22aa"];
+      const { violations } = await window.axe.run({ runOnly, resultTypes: ["violations"], preload: false });
+      return violations.map(({ id, nodes }) => `${id}: ${nodes[0].html}`);
+    });
+    const isPictured = (colorScheme === "light") === (locale === "en-GB");
+    assert.deepEqual(await onEach(page, isPictured && `${colorScheme}-${locale.slice(0, 2)}`, axe), []);
+    await page.keyboard.press("?");
+    await page.getByRole("dialog").waitFor();
+    assert.deepEqual(await axe(), []);
+  });
+}
+
+/** Finds sideways scrolling, text that is cut or sticks out of its control, and controls too small for a thumb. */
+const misfits = (page, least = 0) => page.evaluate((least) => {
+  const shown = (selector) => [...document.querySelectorAll(selector)].filter((one) => one.checkVisibility() && !one.matches(".skip"));
+  const cut = shown("html, button, .button, nav a, .badge, h1, h2, dd, dt, .card, .field > span").filter((one) => one.scrollWidth > one.clientWidth + 1);
+  const scrolled = least ? shown(".table").filter((one) => one.scrollWidth > one.clientWidth + 1) : [];
+  const small = shown("button, .button, nav a, select, input:not([type=checkbox])").filter((one) => Math.min(one.offsetWidth, one.offsetHeight) < least);
+  return [...cut, ...scrolled, ...small].map((one) => one.outerHTML.slice(0, 120));
+}, least);
+
+test("every page fits 360 pixels, with targets of 44", async (t) => {
+  const page = await tab(t, { viewport: { width: 360, height: 740 }, hasTouch: true });
+  assert.deepEqual(await onEach(page, "phone", () => misfits(page, 44)), []);
+});
+
+test("both languages have the same texts, and the scripts name no other", () => {
+  const parameters = (all) => Object.entries(all).map(([key, text]) => [key, key.endsWith(".one") || [...text.matchAll(/\{\w+\}/g)].map(String).sort()]);
+  assert.deepEqual(parameters(texts("zh")), parameters(texts("en")));
+  const scripts = readdirSync(new URL(`../../../${FOLDER}`, import.meta.url), { recursive: true }).filter((name) => name.endsWith(".js"));
+  const named = scripts.flatMap((name) => [...read(`${FOLDER}/${name}`).matchAll(/\bt\("([^"]+)"/g)].map((match) => match[1]));
+  assert.ok(named.length > 300);
+  assert.deepEqual(named.filter((key) => !(key in texts("en"))), []);
+});
+
+test("nothing is cut when texts are 1.4 times as long", async (t) => {
+  const page = await tab(t, { viewport: { width: 360, height: 740 } });
+  const longer = (text) => text.replace(/\{\w+\}|\p{L}+/gu, (word) => (word[0] === "{" ? word : word + word.slice(0, Math.round(word.length * 0.4))));
+  const json = Object.fromEntries(Object.entries(texts("en")).map(([key, text]) => [key, longer(text)]));
+  await page.route("**/text/en.json", (route) => route.fulfill({ json }));
+  assert.deepEqual(await onEach(page, null, () => misfits(page)), []);
+});
+
+for (const role of ["organiser", "box-office", "scanner", "sre", "auditor", "operator"]) {
+  test(`the role ${role} is offered the pages and actions that the API allows it, and no others`, async (t) => {
+    await furnished;
+    const organiser = ["organiser", "box-office", "scanner"].includes(role) ? "Opera" : undefined;
+    const { key, key_id } = await rig.node.call("POST", "/v1/keys", { role, organiser, partner_id: role === "box-office" ? 1 : undefined });
+    const page = await tab(t, { key });
+    /** The bodies are no requests: a caller with the right is told so, and nothing happens. */
+    const isAllowed = async (method, path) => (await rig.node.fetch(method, path, method === "GET" ? undefined : "[", key)).status !== 403;
+    const [of, gone] = [`/v1/events/${id}`, "00000000-0000-7000-8000-000000000000"];
+    const actions = {
+      home: [[/sample theatre/, "POST", "/v1/events"]],
+      now: [[/^Pause$/, "POST", `/v1/events/${queued}/pause`], [/^Close the sale$/, "POST", `${of}/block`], [/500 visitors/, "POST", `${of}/rehearsal`]],
+      sell: [[/^Sell 2/, "POST", `${of}/counter/orders`]],
+      order: [[/^Refund the order$/, "POST", `${of}/orders/${gone}/take-back`], [/new code/, "POST", `${of}/orders/${gone}/tickets/1/reissue`]],
+      queue: [[/^Set the pace$/, "PUT", `${of}/queue`]],
+      prices: [[/^Sell by this list$/, "PUT", `${of}/prices`]],
+      gate: [[/admit/, "POST", `${of}/gate/redeem`]],
+      details: [[/^Save$/, "PUT", `${of}/listing`], [/^Cancel the event$/, "POST", `${of}/cancel`], [/^Copy/, "POST", "/v1/events"]],
+      "report-settlement": [[/^Close the period$/, "POST", `${of}/books/close`]],
+      cluster: [[/^Drain$/, "POST", "/v1/nodes/x/drain"]],
+      access: [[/^Invite/, "POST", "/v1/keys"], [/^Add a partner$/, "POST", "/v1/partners"]],
+    };
+    const refused = [];
+    page.on("response", (answer) => answer.status() === 403 && refused.push(answer.url()));
+    for (const [name, [hash, needed]] of Object.entries(pages)) {
+      await go(page, hash);
+      const mayOpen = await isAllowed("GET", needed);
+      assert.deepEqual(await page.locator("main .problem strong").allInnerTexts(), mayOpen ? [] : ["Your role may not do this"], name);
+      for (const [label, method, path] of actions[name] ?? []) {
+        assert.equal((await page.getByRole("button", { name: label }).count()) > 0, await isAllowed(method, path), `${name}: ${label}`);
+      }
+    }
+    assert.deepEqual(refused, []);
+    await go(page, pages.now[0]);
+    await rig.node.call("DELETE", `/v1/keys/${key_id}`);
+    await page.getByText("Your session has ended").waitFor();
+  });
+}
+
+test("a person who was invited signs in, and the viewer tries a call with their rights", async (t) => {
+  await furnished;
+  const page = await tab(t);
+  await go(page, "#/access");
+  await press(page, "Invite a person");
+  await page.getByLabel("For signing in").fill("Ben@example.org");
+  await page.getByLabel("Limits it to").fill("Opera");
+  await press(page.getByRole("dialog"), "Invite a person");
+  const password = await page.locator(".secret").innerText();
+
+  const bens = await tab(t, { key: null });
+  await bens.goto(`${rig.node.url}/#/api`);
+  await bens.getByLabel("Key or password").fill(password);
+  await bens.getByLabel("Only with a password").fill("ben@example.org");
+  await press(bens, "Sign in");
+  await bens.getByLabel("Find a call").fill("get /v1/session");
+  await bens.getByText("GET /v1/session").click();
+  await press(bens, "Send this call");
+  assert.match(await bens.locator("pre").innerText(), /^200 OK.*"role": "organiser"/s);
+  await picture(bens, "api-tried");
+});

@@ -1,0 +1,215 @@
+// What a newcomer, an organiser and a clerk do, from the first start on.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+
+import { figure, go, picture, press, rig, tab } from "./browser.mjs";
+import { until } from "./node.mjs";
+
+const summary = (id) => rig.node.call("GET", `/v1/events/${id}`);
+const idOf = (page) => /events\/(\d+)/.exec(page.url())[1];
+
+// First, because any use of a key ends the link.
+test("two clicks lead from the first start to a ticket that opens the gate", async (t) => {
+  const page = await tab(t, { key: null });
+  await page.goto(rig.node.link);
+  await page.getByText("Start with").waitFor();
+  assert.doesNotMatch(page.url(), /enter/);
+  await picture(page, "first-1-start");
+  await press(page, /sample theatre/);
+  await page.getByText("two-or-more").first().waitFor();
+  await picture(page, "first-2-cart");
+  await press(page, /Sell 2 tickets/);
+  const code = await page.locator(".ticket").first().getAttribute("data-code");
+  t.diagnostic(`from the process's start to the ticket: ${Date.now() - rig.startedAt} ms`);
+  await picture(page, "first-3-sold");
+  assert.equal((await rig.node.call("POST", `/v1/events/${idOf(page)}/tickets/check`, { code })).is_good, true);
+
+  await press(page, "Scan this ticket");
+  await press(page, "Check and admit");
+  await page.getByText("Welcome").waitFor();
+  await picture(page, "first-4-gate");
+
+  const second = await tab(t, { key: null });
+  await second.goto(rig.node.link);
+  await second.getByText("this link was used").waitFor();
+  await picture(second, "sign-in");
+  await second.getByLabel("Key or password").fill(rig.node.key);
+  await press(second, "Sign in");
+  await second.getByRole("link", { name: "First night" }).waitFor();
+  assert.equal(await second.evaluate(() => document.cookie + JSON.stringify(localStorage)), "{}");
+  await press(second, "Sign out");
+  await second.getByLabel("Key or password").waitFor();
+  assert.equal(await second.evaluate(async () => (await fetch("/v1/events")).status), 401);
+});
+
+test("500 visitors wait in the room of a copy, and buy", async (t) => {
+  const [page, id] = [await tab(t), await rig.node.theatre("Aida")];
+  await go(page, `#/events/${id}`);
+  await press(page, "Bring 500 visitors");
+  await page.getByRole("heading", { name: "Aida (rehearsal)" }).waitFor();
+  await until("visitors wait and buy", async () => Number(await figure(page, "Sold")) > 150);
+  assert.ok(Number(await figure(page, "Let in")) > 100);
+  await picture(page, "rehearsal-now");
+  await page.getByLabel("Show").first().selectOption("time");
+  await page.getByText("Not sold").waitFor();
+  await picture(page, "rehearsal-time-to-sale");
+  await go(page, `#/events/${idOf(page)}/queue`);
+  await press(page, "Set the pace");
+  await page.getByLabel("Visitors a minute").fill("120");
+  await press(page.getByRole("dialog"), "Set the pace");
+  await until("the pace is set", async () => (await rig.node.call("GET", `/v1/events/${idOf(page)}/queue`)).per_minute === 120);
+  await press(page, "Let nobody in");
+  await page.getByText("Lets nobody in").waitFor();
+  await picture(page, "rehearsal-queue");
+  assert.equal((await summary(id)).orders, 0);
+  const funnel = (await rig.node.call("GET", `/v1/events/${idOf(page)}/reports/funnel`)).rows.map(([, count]) => count);
+  assert.deepEqual(funnel, funnel.toSorted((a, b) => b - a));
+  assert.equal(funnel.length, 6);
+});
+
+test("a clerk sells, finds and refunds by keyboard alone", async (t) => {
+  const [page, id] = [await tab(t), await rig.node.theatre("Tosca")];
+  const { keyboard } = page;
+  const tabTo = (pattern) => until(`focus on ${pattern}`, async () => {
+    await keyboard.press("Tab");
+    return pattern.test(await page.evaluate(() => document.activeElement.ariaLabel ?? (document.activeElement.labels?.[0] ?? document.activeElement).textContent));
+  });
+  await go(page, `#/events/${id}`);
+  await keyboard.type("gs");
+  await page.getByText("Best seats").waitFor();
+  await tabTo(/^Seat map/);
+  for (const key of ["ArrowRight", "ArrowDown", "ArrowRight"]) await keyboard.press(key);
+  await page.getByText(/Stalls, row B, seat \d+ .* Free/).waitFor();
+  await keyboard.press("Enter");
+  await page.getByRole("button", { name: /Sell 1 ticket/ }).waitFor();
+  await tabTo(/^Name/);
+  await keyboard.type("Zoë <b>Müller</b>\n");
+  await page.getByText("Sold: order 1").waitFor();
+
+  await keyboard.type("/MÜLLER\n");
+  await page.getByText("Zoë <b>Müller</b>").waitFor();
+  await keyboard.press("Enter");
+  await page.getByText("Order 1 · Paid").waitFor();
+  await tabTo(/^Refund the order$/);
+  await keyboard.press("Enter");
+  await page.getByRole("button", { name: "Refund 1 ticket, €78.00" }).waitFor();
+  await picture(page, "refund");
+  await keyboard.type("ill\n");
+  await page.getByText("€78.00 went back").waitFor();
+  assert.equal((await summary(id)).seats.sold, 0);
+});
+
+test("a double click, a lost answer and a reload each make one order", async (t) => {
+  const [page, id] = [await tab(t), await rig.node.theatre("Carmen")];
+  const sell = page.getByRole("button", { name: /Sell 2 tickets/ });
+  await go(page, `#/events/${id}/sell?best=2`);
+  await sell.dblclick();
+  await page.getByText("Sold: order 1").waitFor();
+
+  await go(page, `#/events/${id}/sell?best=2`);
+  await page.route("**/counter/orders", async (route) => (await route.fetch(), route.abort()), { times: 1 });
+  await sell.click();
+  await page.getByText("We cannot tell yet").waitFor();
+  await picture(page, "unknown-outcome");
+  // A node that has just come back has no leader yet, which says nothing of the first try.
+  await page.route("**/counter/orders", (route) => route.fulfill({ status: 503, json: { status: 503, reason: "NO_LEADER", retry: "later" } }), { times: 1 });
+  await Promise.all([page.waitForResponse("**/counter/orders"), press(page, "Ask again")]);
+  await page.waitForSelector("form[aria-busy]", { state: "detached" });
+  await press(page, "Ask again");
+  await page.getByText("Sold: order 2").waitFor();
+
+  await go(page, `#/events/${id}/sell?best=2`);
+  let isPlaced = false;
+  await page.route("**/counter/orders", async (route) => (isPlaced = (await route.fetch()).ok()), { times: 1 });
+  await sell.click();
+  await until("the order is placed, and its answer is not there", () => isPlaced);
+  await page.reload();
+  await page.getByText("Sold: order 3").waitFor();
+
+  await go(page, `#/events/${id}/sell?best=4`);
+  await page.getByLabel(/^Ticket type/).last().selectOption("child");
+  await page.getByText("€39.00").waitFor();
+  await page.getByText("Mail address, code").click();
+  await page.getByLabel("Code", { exact: true }).fill("x".repeat(60));
+  await page.keyboard.press("Tab");
+  await page.getByText("Something in the form is not right").waitFor();
+  await until("the cart is held again", async () => (await summary(id)).seats.held === 4);
+  await go(page, "#/");
+  await until("the cart that was left is released", async () => (await summary(id)).seats.held === 0);
+  const { orders, seats } = await summary(id);
+  assert.deepEqual([orders, seats.sold], [3, 6]);
+});
+
+test("a browser in Shanghai makes and shows an event by Berlin's clocks", async (t) => {
+  const page = await tab(t, { timezoneId: "Asia/Shanghai" });
+  await go(page, "#/");
+  await press(page, /A plain hall/);
+  await page.getByLabel("Name of the event").fill("Lesung");
+  await page.getByLabel("Time zone of the venue").selectOption("Europe/Berlin");
+  await page.getByLabel("Price of a ticket").fill("12.5");
+  await page.getByLabel("Start").fill("2099-03-29T02:30");
+  await press(page, "Create the event");
+  await page.getByText("The clocks of Europe/Berlin skip 2099-03-29 02:30").waitFor();
+  await picture(page, "create");
+  await page.getByLabel("Start").fill("2099-07-01T19:30");
+  await press(page, "Create the event");
+  const start = page.locator(".heading time");
+  assert.match(await start.innerText(), /1 Jul 2099.* 19:30 CEST/);
+  assert.match(await start.getAttribute("title"), /2 Jul 2099.* 0?1:30/);
+  const event = await summary(idOf(page));
+  assert.deepEqual([event.starts_at, event.seats.total], ["2099-07-01T17:30:00Z", 240]);
+  await press(page, "Open the sale");
+  await page.getByText("On sale", { exact: true }).waitFor();
+  assert.equal((await rig.node.sell(event.event_id, 2)).price.total, 2500);
+});
+
+test("an organiser blocks seats, publishes texts, and copies the event with all of it", async (t) => {
+  const [page, id] = [await tab(t), await rig.node.theatre("Norma")];
+  await rig.node.call("POST", `/v1/events/${id}/block`, { names: ["Stalls/C"] });
+  await go(page, `#/events/${id}`);
+  await page.locator("canvas").press("ArrowRight");
+  await page.getByText("Stalls, row A").waitFor();
+  await page.locator("canvas").press("Enter");
+  await press(page, "Block 1 seat");
+  await page.getByLabel("Kept for").fill("press");
+  await press(page.getByRole("dialog"), "Block 1 seat");
+  await page.getByText("Pick seats to keep").waitFor();
+
+  await go(page, `#/events/${id}/details`);
+  await press(page, "Add a language");
+  await page.getByLabel("Like en or zh").fill("zh");
+  await page.getByLabel("Title").fill("诺尔玛");
+  await press(page, "Save");
+  await page.getByText("Saved").waitFor();
+  await page.waitForSelector("main:not([aria-busy])");
+  await press(page, "Copy this event");
+  await page.getByRole("dialog").getByLabel("Start").fill("2099-02-02T19:30");
+  await press(page.getByRole("dialog"), "Copy this event");
+  await page.getByText("Not published", { exact: true }).waitFor();
+  const ids = [id, idOf(page)];
+  const both = (tail) => Promise.all(ids.map(async (one) => ({ ...(await rig.node.call("GET", `/v1/events/${one}${tail}`)), event_id: 0, draft: false })));
+  for (const tail of ["/blocked", "/layout", "/plan", "/prices", "/listing"]) assert.deepEqual(...(await both(tail)), tail);
+  await go(page, "#/events?q=诺尔");
+  await page.getByText("2 events").waitFor();
+});
+
+test("the page greys while its node is dead, and is right again afterwards", async (t) => {
+  const [page, id] = [await tab(t), await rig.node.theatre("Otello")];
+  await rig.node.sell(id, 3);
+  await go(page, `#/events/${id}`);
+  await page.getByText("Seats by section").click();
+  await page.locator(".map tbody tr").first().waitFor();
+  await rig.node.kill();
+  const killedAt = Date.now();
+  await page.getByText("Nothing heard from the node since").waitFor();
+  t.diagnostic(`grey after ${Date.now() - killedAt} ms`);
+  assert.match(await page.locator(".map").evaluate((map) => getComputedStyle(map).filter), /grayscale/);
+  await picture(page, "stale");
+  rig.node.run();
+  await until("the node is back", () => fetch(`${rig.node.url}/readyz`).then(({ ok }) => ok, () => false));
+  await rig.node.sell(id, 2);
+  const onMap = async () => (await page.locator(".map td[data-label=Sold]").allInnerTexts()).reduce((sum, text) => sum + Number(text), 0);
+  await until("figures and map are those of the API", async () => (await figure(page, "Sold")) === "5" && (await onMap()) === 5);
+  assert.equal(await page.locator("body.stale").count(), 0);
+});

@@ -1,0 +1,29 @@
+// The types that the console's scripts share. `openapi.d.ts` is made from `node/server/openapi.json` by `check`, so a field
+// that is renamed in the API fails there.
+
+type Api = import("./openapi").components["schemas"];
+
+/** The content of an element. */
+type Child = Node | string | number | false | null | undefined | Child[];
+
+/** What a page's `open` is given. */
+interface Page {
+  /** Aborted when the page is left. */
+  signal: AbortSignal;
+  params: Record<string, string>;
+  session: Api["Session"];
+  may(right: string): boolean;
+  reload(): Promise<void>;
+  /** Names the live topics of the page's event that it follows, and their readers by event. */
+  follow(topics: string[], readers: Record<string, (data: any) => unknown>): void;
+
+  // Only the pages of an event have these.
+  event: Api["EventSummary"];
+  listing: Api["Listing"];
+  zone: string;
+  /** The event's path in the API, and its address in the console. */
+  path: string;
+  href: string;
+  /** The part of the address behind the page's name. */
+  rest: string;
+}
