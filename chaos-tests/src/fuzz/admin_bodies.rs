@@ -51,6 +51,16 @@ pub const BODIES: &[&str] = &[
     "Through",
     "Receipt",
     "Collected",
+    "CatalogueQuery",
+    "Listing",
+    "CounterHold",
+    "CounterOrder",
+    "OrderQuery",
+    "ReportQuery",
+    "FormatQuery",
+    "Holder",
+    "OnePlace",
+    "Rehearsal",
 ];
 
 /// The first byte says which body the rest is; one stands for texts that are no bodies.
@@ -173,6 +183,38 @@ pub fn run(data: &[u8]) {
         34 => told(read::<bodies::Through>(&body), |_| Ok(())),
         35 => told(read::<bodies::Receipt>(&body), |_| Ok(())),
         36 => told(read::<bodies::Collected>(&body), |_| Ok(())),
+        37 => told(read::<bodies::CatalogueQuery>(&body), |ask| {
+            ask.into_request().map(drop)
+        }),
+        38 => told(read(&body), |listing| {
+            let media = bodies::listing(1, listing)?.media;
+            assert!(
+                media
+                    .iter()
+                    .all(|medium| medium.url.to_lowercase().starts_with("http"))
+            );
+            Ok(())
+        }),
+        39 => told(read::<bodies::CounterHold>(&body), |ask| {
+            assert!(ask.into_request(1, key)?.lines.len() <= 100);
+            Ok(())
+        }),
+        40 => told(read::<bodies::CounterOrder>(&body), |ask| {
+            ask.into_domain().map(drop)
+        }),
+        41 => told(read::<bodies::OrderQuery>(&body), |ask| {
+            assert!((1..=1_000).contains(&ask.filter().and(ask.page())?.0));
+            Ok(())
+        }),
+        42 => told(read::<bodies::ReportQuery>(&body), |ask| {
+            ask.compared().map(drop)
+        }),
+        43 => told(read::<bodies::FormatQuery>(&body), |_| Ok(())),
+        44 => told(read::<bodies::Holder>(&body), |_| Ok(())),
+        45 => told(read::<bodies::OnePlace>(&body), |ask| {
+            bodies::places("place", ask.place.as_slice()).map(drop)
+        }),
+        46 => told(read::<bodies::Rehearsal>(&body), |_| Ok(())),
         _ => text(&body),
     }
 }
@@ -234,7 +276,7 @@ pub const WORDS: &[&str] = &[
 ];
 
 pub fn corpus() -> Vec<Vec<u8>> {
-    let inputs: [(u8, &str); 30] = [
+    let inputs: [(u8, &str); 36] = [
         (
             23,
             r#"{"id":"00112233445566778899aabbccddeeff","sealed":"AAAA"}"#,
@@ -322,6 +364,27 @@ pub fn corpus() -> Vec<Vec<u8>> {
             30,
             r#"{"kind":"tax_paid","amount":"-1.234,50 €","reference":"r","rate":"7"}"#,
         ),
+        (
+            37,
+            r#"{"q":"aida","from":"2026-09-01","currency":"eur","price_most":"12,50","order":"hot"}"#,
+        ),
+        (
+            38,
+            r#"{"zone":"Europe/Berlin","texts":{"zh-Hant":{"title":"a"}},"media":[{"url":"https://a.example/b","language":"en"}]}"#,
+        ),
+        (
+            39,
+            r#"{"lines":[{"seats":[{"section":1,"seat":4,"count":2}]},{"quantity":2,"section":3,"ticket_type":"child"}]}"#,
+        ),
+        (
+            40,
+            r#"{"hold_id":"0192f000-0000-7000-8000-000000000001","payment_reference":"cash","name":"a","mail":"a@b"}"#,
+        ),
+        (
+            41,
+            r#"{"q":"7-1","state":"paid","from":"2026-09-01","page":"12.500","page_size":10}"#,
+        ),
+        (42, r#"{"format":"csv","step":"day","compare":"1,2"}"#),
         (18, r#"{"note":"Doors at seven\nNo lift"}"#),
         (19, r#"{"peer_address":"node-3:7300"}"#),
         (20, r#"{"name":"Aida","starts_at":"2026-09-02T19:30:00Z"}"#),

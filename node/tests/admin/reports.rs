@@ -264,7 +264,7 @@ fn a_file_has_the_rows_of_the_screen() {
 #[test]
 fn a_list_goes_on_over_many_looks_and_events_without_a_gap() {
     let house = House::start();
-    let plan = String::from_utf8(tools::load::venue::plan("Hall", 1, 700).into()).expect("is text");
+    let plan = String::from_utf8(tools::load::venue::plan("Hall", 1, 700)).expect("is text");
     for orders in [2, 0, 601] {
         let event = house.done("POST", "/v1/events?name=Derby", &plan)["event_id"]
             .as_u64()
