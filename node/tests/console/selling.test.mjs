@@ -100,6 +100,19 @@ test("a clerk sells, finds and refunds by keyboard alone", async (t) => {
   assert.equal((await summary(id)).seats.sold, 0);
 });
 
+test("refunding many takes the orders that were counted, and no others", async (t) => {
+  const [page, id] = [await tab(t), await rig.node.theatre("Salome")];
+  for (const name of ["School A", "Somebody", "School B"]) await rig.node.sell(id, 1, { name });
+  await go(page, `#/events/${id}/orders?q=school`);
+  await press(page, "Refund all that were found");
+  await page.getByLabel("Reason").fill("no bus");
+  await rig.node.sell(id, 1, { name: "School C" });
+  await press(page, "Refund 2 orders, €156.00");
+  await page.getByRole("dialog").waitFor({ state: "detached" });
+  const { rows } = await rig.node.call("GET", `/v1/reports/orders?event=${id}&state=paid`);
+  assert.deepEqual(rows.map((row) => row[2]), ["School C", "Somebody"]);
+});
+
 test("a double click, a lost answer and a reload each make one order", async (t) => {
   const [page, id] = [await tab(t), await rig.node.theatre("Carmen")];
   const sell = page.getByRole("button", { name: /Sell 2 tickets/ });

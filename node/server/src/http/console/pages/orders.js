@@ -1,13 +1,15 @@
 // Orders of one event or of all: one search box, columns of choice, and the same rows as a file.
 
-import { get, send, withQuery } from "../api.js";
-import { action, submit } from "../ask.js";
+import { get, send, stepKey, withQuery } from "../api.js";
+import { action, ask, isUnknown, notify, ofRetry, submit } from "../ask.js";
 import { bar, card, check, field, fill, h, input, link, quiet, select } from "../dom.js";
-import { exportLinks, reportTable, table } from "../table.js";
-import { moment, ownZone, t, word } from "../text.js";
+import { exportLinks, records, reportTable, table } from "../table.js";
+import { moment, money, ownZone, t, word } from "../text.js";
 import { filterForm, withDays } from "./catalogue.js";
 
 const USUAL = ["state", "name", "places", "tickets", "total", "placed_at", "partner"];
+/** One page of the API. To refund everybody, the event is cancelled. */
+const REFUNDS_MAX = 1000;
 
 /** @param {Page} page */
 async function unusual({ path, signal, href, zone, may, reload }) {
@@ -17,6 +19,30 @@ async function unusual({ path, signal, href, zone, may, reload }) {
   const review = (/** @type {string} */ key) => send("POST", `${path}/unusual/review`, { through: orders.at(-1)?.number }, key).then(reload);
   return orders.length > 0 && card(t("matter.unusual_orders", { count: orders.length }),
     table(t("page.orders"), [t("orders.why"), t("column.placed_at")], rows), may("orders:manage") && bar(action(t("orders.reviewed"), review)));
+}
+
+/** Refunds the paid orders that a filter finds. The dialog counts and sums them first, and only those are refunded.
+ * @param {Page} page @param {Record<string, unknown>} filter */
+async function refundAll({ path, reload }, filter) {
+  /** @type {[Api["Table"], Api["Tariff"]]} */
+  const [found, tariff] = await Promise.all([get(withQuery("/v1/reports/orders", { ...filter, state: "paid", page_size: REFUNDS_MAX })), get(`${path}/tariff`)]);
+  if (found.next_page) throw new Error(t("orders.refund.many", { count: REFUNDS_MAX }));
+  const paths = records(found).map(({ order_id }) => `${path}/orders/${order_id}/take-back`);
+  let [sum, done] = [0, 0];
+  for (const one of paths) sum += /** @type {Api["Worth"]} */ (await get(one)).refund;
+  const progress = h("p", { role: "status" });
+  const label = t("fate.cancel.confirm", { count: paths.length }) + (tariff.currency ? `, ${money(sum, tariff)}` : "");
+  ask(t("orders.refund"), [quiet(t("order.refund.hint")), input(t("order.reason"), "reason", { required: true }), progress], async ({ reason }, key) => {
+    // After a failure it goes on with the order that failed. One that somebody has refunded meanwhile is passed over.
+    for (; done < paths.length; done++) {
+      await send("POST", paths[done], { reason }, stepKey(key, done + 1)).catch((error) => {
+        if (error.reason !== "ORDER_CANCELLED") throw done && isUnknown(ofRetry(error)) ? ofRetry(error) : Object.assign(error, { isPartial: done > 0 });
+      });
+      fill(progress, t("orders.refund.progress", { done: done + 1, all: paths.length }));
+    }
+    notify(t("done"));
+    reload();
+  }, submit(label, "danger"));
 }
 
 /** @param {Page} page */
@@ -58,6 +84,8 @@ export async function open(page) {
         ? [h("div", { class: "bar spread" }, columns, bar(exportLinks("/v1/reports/orders", filter, t("column.orders")), exportLinks("/v1/reports/tickets", filter, t("column.tickets")))), list]
         : [h("h2", {}, t(found.next_page ? "orders.none.yet" : "orders.none")), quiet(t("orders.examples"))],
       found.about.events_elsewhere > 0 && quiet(t("elsewhere", { count: found.about.events_elsewhere })),
-      found.next_page && bar(link(t("next"), withQuery(href, { ...asked, page: found.next_page }), "button"))),
+      bar(found.next_page && link(t("next"), withQuery(href, { ...asked, page: found.next_page }), "button"),
+        event && page.may("money:refund") && Object.keys(asked).length > 0 && records(found).some(({ tickets }) => tickets) &&
+          action(t("orders.refund"), () => refundAll(page, filter)))),
   ];
 }
