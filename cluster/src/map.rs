@@ -52,7 +52,7 @@ pub struct Map {
     pub trusts: BTreeMap<(u64, u32), Trust>,
     pub strays: BTreeMap<StrayId, Stray>,
     pub invitations: BTreeMap<String, Invitation>,
-    /// By sale.
+    /// The catalogue's entries, by sale.
     pub listings: BTreeMap<u64, Listing>,
     /// Rises by one with each change that was not rejected.
     pub version: u64,

@@ -1,4 +1,4 @@
-//! What only an event's sale knows of it: phase, seats, prices, popularity.
+//! The figures that only an event's sale knows: phase, seats, prices, popularity.
 
 use domain::Sale;
 use domain::office::Fate;

@@ -280,7 +280,7 @@ impl Call {
         self.request.match_info().get(name).unwrap_or("")
     }
 
-    /// By what another node knows who calls: the header or the cookie that came, or whom the certificate here has named.
+    /// Returns the header that names the caller to another node: its key, its session's token, or its certificate's key id.
     pub fn credentials(&self) -> (String, String) {
         let named = self
             .request

@@ -1,4 +1,4 @@
-//! What needs no key: is the node alive, is it ready, and its metrics.
+//! Probes that need no key: liveness, readiness and metrics.
 
 use actix_web::HttpResponse;
 use actix_web::web::Data;

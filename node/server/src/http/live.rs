@@ -109,7 +109,7 @@ struct Live {
     feed: Feed,
     /// The last message of each topic that comes whole.
     told: BTreeMap<&'static str, String>,
-    /// What is to be sent next.
+    /// The messages to send next.
     out: String,
 }
 

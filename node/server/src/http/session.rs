@@ -53,7 +53,7 @@ struct Session {
     /// The id of a key, or a person's name.
     key_id: String,
     role: &'static str,
-    /// Of whose events; null: of all.
+    /// The organiser to whose events the caller is bound; null: all events.
     organiser: Option<String>,
     rights: Vec<&'static str>,
 }
@@ -113,7 +113,7 @@ fn set_cookie(admin: &Admin, name: &str, token: &str, life_s: u64) -> String {
 
 async fn begin(request: HttpRequest, door: Data<Door>, Small(body): Small) -> Response {
     must_be_meant(&request)?;
-    // What was sent is never told: it has a secret.
+    // The refusal never quotes the body, which has a secret.
     let wrong =
         || Problem::bad_request("body: must have a key, or a name and a password, or a link");
     let asked: SignIn = serde_json::from_slice(&body).map_err(|_| wrong())?;

@@ -13,7 +13,7 @@ pub struct About {
     pub summary: &'static str,
     /// Each field of it is a parameter.
     pub query: Option<Shape>,
-    /// By media type. A body without a shape is a file.
+    /// The request bodies by media type. A body without a shape is a file.
     pub takes: Vec<(&'static str, Option<Shape>)>,
     /// Status, media type and shape. A route without any answers 204.
     pub answers: Vec<(u16, &'static str, Option<Shape>)>,
