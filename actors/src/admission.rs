@@ -285,6 +285,8 @@ impl State {
             },
             busy: thousandths(passed.busy, since),
             hold_p99_ms: passed.hold_p99_ms,
+            pass_life_ms: plan.pass_life_ms,
+            pass_tickets: plan.pass_tickets,
         });
         self.sale.flow().tell(pace);
         let counts = [census.joined, census.released, room.sold.into()];

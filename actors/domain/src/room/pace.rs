@@ -7,7 +7,9 @@
 //!    before anything is overloaded. The flow aims at `BUSY_AIM` of it, counted in visitors by the
 //!    share of those who show up.
 //! 2. **What is left.** Tickets that the visitors at the desk are expected to take are promised; no
-//!    more are promised than are free, and a little over, because some find nothing they like.
+//!    more are promised than are free, and a little over, because some find nothing they like. Until
+//!    enough visitors have had their time to choose, each counts with all the tickets of a pass: at
+//!    first only bots have bought, and a person who is still choosing looks like one who stays away.
 //! 3. **How it goes.** The flow grows by half a second at most. When holds take longer than they
 //!    may, it falls by a fifth a second until they do not.
 //!
@@ -40,6 +42,13 @@ const FALL: u64 = 800;
 /// do not wait for one visitor after the other; and ten tickets.
 const OVER_MS: u64 = 2_000;
 const OVER_TICKETS: u64 = 10;
+/// A fast sale serves its whole crowd in that time, and the quickest would win. So the excess is at most this many
+/// thousandths of the passes used.
+const OVER_OF_USES: u64 = 10;
+
+/// A visitor's time to choose: this many thousandths of a pass's life, up to five minutes.
+const CHOOSING_OF_LIFE: u64 = 200;
+const CHOOSING_MAX_MS: u64 = 300_000;
 
 /// What an operator allows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -81,6 +90,15 @@ pub struct Look<'a> {
     pub busy: u64,
     /// Of holds since the last look; 0 when there was none.
     pub hold_p99_ms: u32,
+    /// How long a pass lives, and how many tickets it is good for.
+    pub pass_life_ms: u32,
+    pub pass_tickets: u16,
+}
+
+impl Look<'_> {
+    fn choosing_ms(&self) -> u64 {
+        ratio(self.pass_life_ms.into(), CHOOSING_OF_LIFE, WHOLE).min(CHOOSING_MAX_MS)
+    }
 }
 
 #[derive(Clone, Debug)]
@@ -97,6 +115,8 @@ pub struct Pace {
     presence: Presence,
     /// (time, released) at the last look.
     last: Option<(u64, u64)>,
+    /// The time of the first look. Nothing is known of the passes given before it.
+    began_ms: u64,
 }
 
 impl Pace {
@@ -109,6 +129,7 @@ impl Pace {
             credit: 0,
             presence: Presence::default(),
             last: None,
+            began_ms: 0,
         }
     }
 
@@ -141,11 +162,13 @@ impl Pace {
 
     /// Up to which number visitors are to be let in now (see `Room::release`).
     pub fn look(&mut self, look: &Look<'_>) -> u64 {
+        self.presence.allow_for_choosing(look.choosing_ms());
         self.presence.pass_time(look.at_ms);
         look.used
             .iter()
             .for_each(|released_ms| self.presence.use_pass(*released_ms));
         let Some((last_ms, released)) = self.last.replace((look.at_ms, look.released)) else {
+            self.began_ms = look.at_ms;
             return look.released;
         };
         self.presence
@@ -221,15 +244,29 @@ impl Pace {
         }
         // Passes that are yet to be used for all that is free to be taken, and visitors for those.
         let may_promise = look.free.saturating_add(OVER_TICKETS);
+        if !self.presence.has_seen_choosing() {
+            let passes = may_promise.div_ceil(look.pass_tickets.max(1).into());
+            return by_operator.min(passes.saturating_sub(self.still_choosing(look)));
+        }
         let passes = match look.uses {
             0 => may_promise,
             uses => ratio(may_promise, uses, look.tickets.max(1)),
         };
         let over = ratio(self.capacity, OVER_MS, WHOLE.saturating_mul(1000));
+        let over = over.min(ratio(look.uses, OVER_OF_USES, WHOLE));
         // Nobody comes any more whose pass has ended, which only the desk knows.
         let expected = self.presence.expected().min(look.at_the_desk);
         let more = passes.saturating_add(over).saturating_sub(expected);
         by_operator.min(ratio(more, ONE, self.shows_up()))
+    }
+
+    /// Returns how many visitors at the desk may still be within their time to choose.
+    fn still_choosing(&self, look: &Look<'_>) -> u64 {
+        if look.at_ms < self.began_ms.saturating_add(look.choosing_ms()) {
+            look.at_the_desk
+        } else {
+            self.presence.choosing().min(look.at_the_desk)
+        }
     }
 
     /// The share of visitors who use their pass, in millionths; all of them until it is known.

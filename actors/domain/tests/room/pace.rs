@@ -14,7 +14,6 @@ use rand::{RngExt as _, SeedableRng as _};
 
 const TICK_MS: u64 = 50;
 const LOOK_MS: u64 = 250;
-const LIFE_MS: u64 = 600_000;
 const HOLD_TARGET_MS: u32 = 250;
 
 struct Chance(StdRng);
@@ -49,6 +48,7 @@ struct Night {
     shows_up: f64,
     /// Mean delay between pass and hold, beyond the second everybody needs.
     delay_ms: f64,
+    pass_life_ms: u32,
     ceilings: Ceilings,
 }
 
@@ -74,6 +74,8 @@ fn simulate(night: &Night) -> Course {
     let mut look = Look {
         waiting: 100_000_000,
         free: night.stock,
+        pass_life_ms: night.pass_life_ms,
+        pass_tickets: 4,
         ..Look::default()
     };
     // Who comes to the sale when, and when they were let in.
@@ -174,7 +176,7 @@ fn simulate(night: &Night) -> Course {
                 let delay_ms = 1000.0 + chance.exponential(night.delay_ms);
                 coming.push(Reverse((now_ms + delay_ms as u64, now_ms)));
             } else {
-                ends.push_back(now_ms + LIFE_MS);
+                ends.push_back(now_ms + u64::from(night.pass_life_ms));
             }
         }
         look.released += more;
@@ -205,6 +207,8 @@ fn night(shows_up: f64) -> Night {
         capacity: 100.0,
         shows_up,
         delay_ms: 6_000.0,
+        // Ten times the usual delay, like the default for people.
+        pass_life_ms: 60_000,
         ceilings: Ceilings {
             per_minute: None,
             at_the_desk: None,
@@ -245,6 +249,72 @@ fn the_sale_is_kept_busy_and_never_flooded_whoever_shows_up() {
             assert!(longer <= 1.1, "{night:?}: {course:?}");
         }
     }
+}
+
+/// The price of waiting for slow people where there are none.
+#[test]
+fn a_long_time_to_choose_delays_the_sell_out_once() {
+    const CHOOSING_MS: u64 = 120_000;
+    for shows_up in [0.05, 0.5, 0.95] {
+        let course = simulate(&Night {
+            pass_life_ms: 600_000,
+            ..night(shows_up)
+        });
+        let late_ms = course.sold_out_ms - course.shortest_ms;
+        println!("{shows_up:8} | {:.0} s late", late_ms as f64 / 1000.0);
+        assert!(late_ms <= CHOOSING_MS + 40_000, "{course:?}");
+    }
+}
+
+/// Every fifth visitor is a bot that buys at once, from a sale that could serve everybody in a second.
+#[test]
+fn seats_are_kept_for_people_who_are_still_choosing() {
+    let mut pace = Pace::new(Ceilings::default());
+    let mut look = Look {
+        waiting: 1_000_000,
+        free: 20_000,
+        pass_life_ms: 600_000,
+        pass_tickets: 4,
+        ..Look::default()
+    };
+    let mut used = Vec::new();
+    while look.at_ms < 100_000 {
+        look.at_ms += LOOK_MS;
+        let up_to = pace.look(&Look {
+            used: &used,
+            busy: 5,
+            ..look
+        });
+        let bots = up_to / 5 - look.released / 5;
+        used = vec![look.at_ms; bots as usize];
+        look.at_the_desk += up_to - look.released - bots;
+        look.released = up_to;
+        look.uses += bots;
+        look.tickets += 4 * bots;
+        look.free = look.free.saturating_sub(4 * bots);
+    }
+    assert_eq!(look.tickets, 4_000, "a fifth of the seats");
+}
+
+#[test]
+fn a_new_leader_keeps_the_seats_of_those_at_the_desk() {
+    let mut pace = Pace::new(Ceilings::default()).resume(1_000_000);
+    let mut look = Look {
+        at_ms: 5_000_000,
+        waiting: 1_000_000,
+        released: 9_000,
+        at_the_desk: 300,
+        free: 1_000,
+        pass_life_ms: 600_000,
+        pass_tickets: 4,
+        ..Look::default()
+    };
+    for _ in 0..=400 {
+        assert_eq!(pace.look(&look), 9_000);
+        look.at_ms += LOOK_MS;
+    }
+    look.at_ms += 20_000;
+    assert!(pace.look(&look) > 9_000, "their time to choose is over");
 }
 
 #[test]

@@ -58,9 +58,29 @@ pub(super) struct Presence {
     uses: u64,
     /// By seconds of waiting, and one more: the share who wait so long or stay away.
     remaining: Vec<u64>,
+    /// The time that a person may need from the pass to the hold.
+    choosing_s: u64,
 }
 
 impl Presence {
+    pub(super) fn allow_for_choosing(&mut self, choosing_ms: u64) {
+        self.choosing_s = second(choosing_ms);
+    }
+
+    /// Returns whether the estimate covers the whole time to choose.
+    pub(super) fn has_seen_choosing(&self) -> bool {
+        self.remaining.len().saturating_sub(1) as u64 >= self.choosing_s
+    }
+
+    /// Returns how many unused passes are younger than the time to choose.
+    pub(super) fn choosing(&self) -> u64 {
+        let young =
+            self.cohorts.iter().rev().take_while(|cohort| {
+                self.now_second.saturating_sub(cohort.second) <= self.choosing_s
+            });
+        young.map(Cohort::unused).sum()
+    }
+
     pub(super) fn pass_time(&mut self, now_ms: u64) {
         let now = second(now_ms);
         if self.cohorts.is_empty() {
