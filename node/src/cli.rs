@@ -32,6 +32,8 @@ pub enum Command {
     VerifyQueue(onsale::verify_queue::Args),
     /// Measure the speed of three real nodes.
     Bench(tools::bench::Args),
+    /// Show which share of the tickets touts get under each setting of a waiting room.
+    SimulateCrowd(tools::crowd::Args),
     /// Be a payment provider for trials: no money moves.
     SandboxPay(tools::sandbox::Args),
     /// Be a CAPTCHA service for trials: a token says whether it passes.
@@ -123,6 +125,7 @@ impl Command {
             Command::Certs(args) => onsale::certs::run(args),
             Command::VerifyQueue(args) => onsale::verify_queue::run(args),
             Command::Bench(args) => tools::bench::run(args),
+            Command::SimulateCrowd(args) => tools::crowd::run(args),
             Command::SandboxPay(args) => tools::sandbox::run(args),
             Command::SandboxCaptcha(args) => tools::sandbox_captcha::run(args),
             Command::TryProvider(args) => tools::try_provider::run(args),

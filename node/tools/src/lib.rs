@@ -3,12 +3,14 @@
 //! ```text
 //! demo ─┬─ local   starts nodes as processes, kills and restarts them
 //! bench ┴─ load    buyers and visitors over gRPC
+//! crowd            fans and touts in virtual time, without nodes
 //! sandbox          a payment provider
 //! sandbox_captcha  a CAPTCHA service
 //! try_provider     one payment and its refund at a real provider; its statements
 //! ```
 
 pub mod bench;
+pub mod crowd;
 pub mod demo;
 pub mod load;
 pub mod local;

@@ -1,0 +1,75 @@
+//! The settings that are compared, each one step stricter than the one before.
+
+use domain::room::LaneRules;
+
+/// The class that a node gives to visitors who come far too fast.
+pub const SLOW: u8 = 255;
+/// The class that shops give to customers who have been to an event before.
+pub const REGULAR: u8 = 1;
+
+#[derive(Clone, Copy, Debug)]
+pub struct Setting {
+    pub name: &'static str,
+    pub has_room: bool,
+    pub has_slow_lane: bool,
+    /// Everybody meets a CAPTCHA. Otherwise suspects are asked for proof of work.
+    pub asks_captcha: bool,
+    /// Shops sign a token to join only for an account with a verified identity.
+    pub asks_account: bool,
+    pub shares_buyers: bool,
+    pub pass_tickets: u8,
+    /// A party names a document for each ticket before the draw, and a document counts once.
+    pub registers_names: bool,
+    pub has_regulars_lane: bool,
+}
+
+pub fn ladder() -> Vec<Setting> {
+    type Step = (&'static str, fn(&mut Setting));
+    let steps: [Step; 9] = [
+        ("no waiting room", |_| {}),
+        ("waiting room, defaults", |next| next.has_room = true),
+        ("+ slow lane", |next| next.has_slow_lane = true),
+        ("+ CAPTCHA for all", |next| next.asks_captcha = true),
+        ("+ verified accounts", |next| next.asks_account = true),
+        ("+ shared buyers", |next| next.shares_buyers = true),
+        ("+ 4 tickets a pass", |next| next.pass_tickets = 4),
+        ("+ names before the draw", |next| {
+            next.registers_names = true
+        }),
+        ("+ lane for regulars", |next| next.has_regulars_lane = true),
+    ];
+    let mut setting = Setting {
+        name: "",
+        has_room: false,
+        has_slow_lane: false,
+        asks_captcha: false,
+        asks_account: false,
+        shares_buyers: false,
+        pass_tickets: 8,
+        registers_names: false,
+        has_regulars_lane: false,
+    };
+    let climb = |(name, step): Step| {
+        setting.name = name;
+        step(&mut setting);
+        setting
+    };
+    steps.map(climb).to_vec()
+}
+
+impl Setting {
+    pub fn lanes(&self) -> Vec<LaneRules> {
+        let lanes = [
+            (self.has_slow_lane, Some(SLOW), 1),
+            (self.has_regulars_lane, Some(REGULAR), 4_000),
+            (true, None, 1_000),
+        ];
+        let open = lanes.into_iter().filter(|(is_open, ..)| *is_open);
+        open.map(|(_, class, weight)| LaneRules {
+            channel: None,
+            class,
+            weight,
+        })
+        .collect()
+    }
+}

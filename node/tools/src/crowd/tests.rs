@@ -1,0 +1,62 @@
+//! What the manual says of the settings holds for a crowd a tenth the size.
+
+use super::people::Kind;
+use super::*;
+
+const CROWD: Crowd = Crowd {
+    seats: 2_000,
+    fans: 4_000,
+    scripted: 5_000,
+    farmed: 2_000,
+    identities: 1_000,
+    resellers: 100,
+    regulars_percent: 60,
+    bought_regulars_percent: 5,
+};
+
+fn night(crowd: &Crowd, name: &str, tactic: Tactic) -> Tally {
+    let ladder = setting::ladder();
+    let setting = ladder.iter().find(|setting| setting.name == name).unwrap();
+    simulate(crowd, setting, tactic, 1).unwrap()
+}
+
+#[test]
+fn without_a_room_bots_take_everything() {
+    let tally = night(&CROWD, "no waiting room", Tactic::AtOnce);
+    assert_eq!(tally.tickets[Kind::Fan as usize], 0);
+    assert_eq!(tally.tickets.iter().sum::<u64>(), 2_000);
+}
+
+#[test]
+fn in_a_room_the_draw_decides_and_not_the_speed() {
+    let tally = night(&CROWD, "+ 4 tickets a pass", Tactic::AtOnce);
+    // 1,100 touts want four tickets each; some 3,300 fans get in and stay, and want 2.4 each.
+    assert!((0.3..0.42).contains(&tally.touts_share()), "{tally:?}");
+    assert!(tally.of_fans(tally.let_in_for_nothing) < 0.02, "{tally:?}");
+    assert_eq!(tally.share(Kind::Script) + tally.share(Kind::Farm), 0.0);
+    assert_eq!(tally.tickets.iter().sum::<u64>(), 2_000);
+}
+
+#[test]
+fn registered_names_keep_touts_near_their_share_of_persons() {
+    for tactic in [Tactic::AtOnce, Tactic::LieLow] {
+        let tally = night(&CROWD, "+ names before the draw", tactic);
+        let ratio = tally.touts_share() / CROWD.touts_share_of_persons();
+        assert!((0.8..1.6).contains(&ratio), "{tactic:?}: {tally:?}");
+    }
+}
+
+#[test]
+fn a_night_ends_when_there_are_more_seats_than_buyers() {
+    let few = Crowd {
+        fans: 50,
+        scripted: 0,
+        farmed: 0,
+        identities: 3,
+        resellers: 0,
+        ..CROWD
+    };
+    let tally = night(&few, "+ lane for regulars", Tactic::LieLow);
+    assert_eq!(tally.tickets[Kind::Bought as usize], 3);
+    assert_eq!(tally.let_in_for_nothing, 0);
+}
