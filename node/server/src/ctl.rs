@@ -18,6 +18,7 @@ mod prices;
 mod queue;
 mod replacement;
 mod report;
+mod rollout;
 mod tables;
 mod tickets;
 mod top;
@@ -89,6 +90,7 @@ pub fn run(args: Args) -> anyhow::Result<()> {
         args::Noun::Keys { verb } => operations::keys(&client, verb)?,
         args::Noun::Nodes { verb } => operations::nodes(&client, verb)?,
         args::Noun::Upgrade { verb } => operations::upgrade(&client, verb)?,
+        args::Noun::Rollout(asked) => rollout::run(&client, asked)?,
         args::Noun::Groups { verb } => operations::groups(&client, verb)?,
         args::Noun::Top(top) => top::run(&client, top, json)?,
         args::Noun::Observe { sale } => operations::observe(&client, sale)?,

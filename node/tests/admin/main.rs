@@ -14,6 +14,7 @@ mod payments;
 mod prices;
 mod refusals;
 mod reports;
+mod rollout;
 mod session;
 mod top;
 

@@ -116,6 +116,8 @@ pub enum Noun {
         #[command(subcommand)]
         verb: Option<Upgrade>,
     },
+    /// Restart or upgrade one node after the other by a command of yours, and stop at the first trouble.
+    Rollout(super::rollout::Rollout),
     /// Raft groups: the root group (0) and the sale groups.
     Groups {
         #[command(subcommand)]

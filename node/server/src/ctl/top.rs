@@ -2,8 +2,8 @@
 //!
 //! `lookout` asks the nodes, `board` makes figures of two looks, and `text` draws them.
 
-mod board;
-mod lookout;
+pub(super) mod board;
+pub(super) mod lookout;
 mod scrape;
 mod text;
 

@@ -73,8 +73,7 @@ impl Board {
     /// Rates are of the time since `before`.
     pub fn new(before: Option<&Look>, now: &Look) -> Board {
         let nodes = now.nodes.nodes.iter();
-        let mut attention: Vec<String> = nodes.clone().flat_map(|node| faults(node, now)).collect();
-        attention.extend(group_faults(&now.groups));
+        let mut attention = cluster_faults(now);
         for Event { entry, trouble, .. } in &now.events {
             let id = entry.event_id;
             attention.extend(trouble.iter().map(|why| format!("event {id}: {why}")));
@@ -137,6 +136,13 @@ fn event_row(event: &Event, before: Option<&Look>) -> EventRow {
         orders_per_s: orders_per_s(),
         waiting: event.queue.as_ref().map(|queue| queue.waiting),
     }
+}
+
+/// Names what is wrong with nodes and groups.
+pub fn cluster_faults(look: &Look) -> Vec<String> {
+    let nodes = look.nodes.nodes.iter();
+    let of_nodes = nodes.flat_map(|node| faults(node, look));
+    of_nodes.chain(group_faults(&look.groups)).collect()
 }
 
 fn faults(node: &NodeView, look: &Look) -> Vec<String> {

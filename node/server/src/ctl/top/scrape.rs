@@ -32,6 +32,16 @@ impl Scrape {
         has_it.then(|| self.sum_with(name, ""))
     }
 
+    /// Returns a label's value in the metric's first series.
+    pub fn label(&self, name: &str, label: &str) -> Option<&str> {
+        let (labels, _) = self.series(name).next()?;
+        labels
+            .split_once(&format!("{label}=\""))?
+            .1
+            .split('"')
+            .next()
+    }
+
     /// Sums the series whose labels contain `label`.
     fn sum_with(&self, name: &str, label: &str) -> f64 {
         let series = self

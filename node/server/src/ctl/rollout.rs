@@ -1,0 +1,190 @@
+//! `onsale ctl rollout`: has the operator's command restart one node after the other, and stops at the first trouble.
+//!
+//! It keeps no state: each node reports its version, so the same command line goes on where another has stopped.
+//! `condition` judges the cluster, and `alarms` asks Prometheus.
+
+mod alarms;
+mod condition;
+
+use std::collections::BTreeSet;
+use std::process::{Command, Stdio};
+use std::thread::sleep;
+use std::time::{Duration, Instant};
+
+use anyhow::{Context as _, anyhow, bail, ensure};
+use clap::value_parser;
+
+use super::top::lookout::Lookout;
+use super::{Client, Shown};
+use alarms::Alarms;
+use condition::{Condition, Node, Version};
+
+const LOOK_EVERY: Duration = Duration::from_millis(500);
+/// Trouble that is over sooner, such as a change of leader, stops nothing.
+const PASSING: Duration = Duration::from_secs(5);
+
+/// Arguments of the command.
+#[derive(clap::Args, Debug)]
+pub struct Rollout {
+    /// The shell command that installs and restarts one node. It finds the node's number in $ROLLOUT_NODE and its host in
+    /// $ROLLOUT_HOST.
+    #[arg(long, value_name = "COMMAND")]
+    run: String,
+    /// The version that each node must come back with. Nodes that run it already are left alone.
+    #[arg(long, value_name = "VERSION")]
+    to: Option<Version>,
+    /// Restart only these nodes, like 2,3.
+    #[arg(long, value_delimiter = ',')]
+    nodes: Vec<u64>,
+    /// How long the cluster must stay well after each node, in seconds.
+    #[arg(long, default_value_t = 60, value_parser = value_parser!(u64).range(..=86_400))]
+    watch_s: u64,
+    /// How long a node may take to come back and catch up, in seconds.
+    #[arg(long, default_value_t = 600, value_parser = value_parser!(u64).range(1..=86_400))]
+    within_s: u64,
+    /// Also stop when one of Onsale's alarms fires at this Prometheus, like http://127.0.0.1:9090.
+    #[arg(long, value_name = "URL")]
+    prometheus: Option<String>,
+    /// Alarms that do not stop the rollout, like UnusualOrders,IndexLag.
+    #[arg(
+        long,
+        value_name = "ALARMS",
+        value_delimiter = ',',
+        requires = "prometheus"
+    )]
+    despite: Vec<String>,
+    /// Go on although a group has fewer than three voters, so that its sales stand still during a restart.
+    #[arg(long)]
+    interrupt: bool,
+}
+
+struct Course {
+    asked: Rollout,
+    lookout: Lookout,
+    alarms: Option<Alarms>,
+}
+
+pub fn run(client: &Client, asked: Rollout) -> anyhow::Result<Shown> {
+    let alarms = asked.prometheus.as_deref();
+    let alarms = alarms.map(|url| Alarms::new(url, &asked.despite));
+    let mut course = Course {
+        alarms: alarms.transpose()?,
+        lookout: Lookout::new(client, Vec::new()),
+        asked,
+    };
+    let mut left = course.plan()?;
+    let mut restarted = Vec::new();
+    while !left.is_empty() {
+        let node = course.step(&left).map_err(|why| {
+            let (restarted, left) = (listed(&restarted), listed(&left));
+            anyhow!("the rollout has stopped: {why:#}. Nodes done: {restarted}; left: {left}")
+        })?;
+        left.remove(&node);
+        restarted.push(node);
+    }
+    let said = format!("nodes restarted: {}", listed(&restarted));
+    Shown::new(&serde_json::json!({ "restarted": restarted }), said)
+}
+
+impl Course {
+    fn look(&mut self) -> anyhow::Result<Condition> {
+        let mut condition = Condition::of(&self.lookout.look()?);
+        if let Some(alarms) = &self.alarms {
+            condition.troubles.extend(alarms.firing()?);
+        }
+        Ok(condition)
+    }
+
+    /// Returns the nodes to restart, or why the rollout cannot work.
+    fn plan(&mut self) -> anyhow::Result<BTreeSet<u64>> {
+        let condition = self.look()?;
+        let Rollout { to, nodes, .. } = &self.asked;
+        if let Some(unknown) = nodes.iter().find(|id| condition.node(**id).is_none()) {
+            bail!("there is no node {unknown}: `onsale ctl nodes list` shows them");
+        }
+        let oldest: Version = cluster::level::release(condition.log_level).parse()?;
+        ensure!(
+            to.as_ref().is_none_or(|to| !to.is_older_than(&oldest)),
+            "the upgrade was finished, and versions before {oldest} cannot read the cluster's log"
+        );
+        let is_due = |node: &&Node| {
+            (nodes.is_empty() || nodes.contains(&node.id)) && (to.is_none() || node.version != *to)
+        };
+        let due = condition.nodes.iter().filter(is_due);
+        Ok(due.map(|node| node.id).collect())
+    }
+
+    /// Restarts one of the nodes that are left, and returns which.
+    fn step(&mut self, left: &BTreeSet<u64>) -> anyhow::Result<u64> {
+        let interrupt = self.asked.interrupt;
+        let node = self.wait(PASSING, |now| now.next(left, interrupt).cloned())?;
+        eprintln!("node {}: running the command", node.id);
+        self.restart(&node)?;
+        let within = Duration::from_secs(self.asked.within_s);
+        let back = self.wait(within, |now| now.successor_of(&node).cloned())?;
+        let version = back.version.as_ref();
+        let version = version.map_or("an unknown version".to_owned(), Version::to_string);
+        if let Some(to) = &self.asked.to {
+            ensure!(
+                back.version.as_ref() == Some(to),
+                "node {} came back with {version}, not {to}",
+                node.id
+            );
+        }
+        self.wait(within, |now| now.stays_well(&back))?;
+        let watch_s = self.asked.watch_s;
+        eprintln!(
+            "node {}: back with {version}; watching for {watch_s} s",
+            node.id
+        );
+        let until = Instant::now() + Duration::from_secs(watch_s);
+        while Instant::now() < until {
+            sleep(LOOK_EVERY);
+            self.wait(PASSING, |now| now.stays_well(&back))?;
+        }
+        Ok(node.id)
+    }
+
+    /// Looks again and again until `find` succeeds. Returns its last complaint when the time is over.
+    fn wait<T>(
+        &mut self,
+        within: Duration,
+        find: impl Fn(&Condition) -> anyhow::Result<T>,
+    ) -> anyhow::Result<T> {
+        let until = Instant::now() + within;
+        loop {
+            let is_last = Instant::now() >= until;
+            match self.look().and_then(|now| find(&now)) {
+                Err(_) if !is_last => sleep(LOOK_EVERY),
+                found => return found,
+            }
+        }
+    }
+
+    fn restart(&self, node: &Node) -> anyhow::Result<()> {
+        // The host comes from the cluster, so it is never part of the command's text.
+        let status = Command::new("sh")
+            .args(["-c", &self.asked.run])
+            .env("ROLLOUT_NODE", node.id.to_string())
+            .env("ROLLOUT_HOST", &node.host)
+            .env_remove("ONSALE_KEY")
+            .stdout(Stdio::from(std::io::stderr()))
+            .status()
+            .context("sh cannot be started")?;
+        ensure!(
+            status.success(),
+            "the command for node {} ended with {status}",
+            node.id
+        );
+        Ok(())
+    }
+}
+
+fn listed<'a>(ids: impl IntoIterator<Item = &'a u64>) -> String {
+    let ids: Vec<String> = ids.into_iter().map(u64::to_string).collect();
+    if ids.is_empty() {
+        "none".to_owned()
+    } else {
+        ids.join(",")
+    }
+}
