@@ -1,0 +1,34 @@
+# From the repository's root: docker build -f config/deploy/Dockerfile -t onsale:0.2.0 .
+
+# Both images are of one Debian release: the program needs a glibc as new as the one it was built with.
+ARG BUILD_IMAGE=rust:1.95.0-bookworm
+ARG RUN_IMAGE=gcr.io/distroless/cc-debian12:nonroot
+
+FROM ${BUILD_IMAGE} AS build
+WORKDIR /src
+COPY . .
+RUN --mount=type=cache,target=/usr/local/cargo/registry --mount=type=cache,target=/src/target \
+    cargo build --release --locked -p onsale --bin onsale \
+    && strip -o /onsale target/release/onsale
+
+# `--build-context program=FOLDER` replaces this stage by a folder with a built `onsale`.
+FROM scratch AS program
+COPY --from=build /onsale /onsale
+
+# The run image has no mkdir. A new volume takes its owner from this folder.
+FROM ${BUILD_IMAGE} AS data
+RUN mkdir -p /empty/onsale
+
+FROM ${RUN_IMAGE}
+LABEL org.opencontainers.image.title="Onsale" \
+      org.opencontainers.image.description="A replicated on-sale engine for tickets" \
+      org.opencontainers.image.licenses="Apache-2.0"
+COPY --from=program /onsale /usr/bin/onsale
+COPY --from=data --chown=65532:65532 /empty/onsale /var/lib/onsale
+USER 65532:65532
+WORKDIR /var/lib/onsale
+VOLUME /var/lib/onsale
+EXPOSE 7100 7200 7300
+STOPSIGNAL SIGTERM
+ENTRYPOINT ["/usr/bin/onsale"]
+CMD ["serve", "--config", "/etc/onsale/onsale.toml"]
