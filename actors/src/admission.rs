@@ -257,6 +257,7 @@ impl State {
         let RoomLook {
             room,
             recent_rate,
+            let_in_lately,
             plan,
             passed,
         } = look;
@@ -287,6 +288,7 @@ impl State {
             hold_p99_ms: passed.hold_p99_ms,
             pass_life_ms: plan.pass_life_ms,
             pass_tickets: plan.pass_tickets,
+            let_in_lately,
         });
         self.sale.flow().tell(pace);
         let counts = [census.joined, census.released, room.sold.into()];

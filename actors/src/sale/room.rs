@@ -90,6 +90,8 @@ pub struct RoomLook {
     pub room: RoomView,
     /// See `Room::recent_rate`.
     pub recent_rate: u64,
+    /// See `Room::let_in_lately`.
+    pub let_in_lately: u64,
     pub plan: Plan,
     pub passed: Passed,
 }
@@ -179,9 +181,11 @@ impl Owner {
         let room = self.room_view()?;
         let (sale, known) = self.room()?;
         let (plan, recent_rate) = (known.plan().clone(), known.recent_rate(sale.now_ms()));
+        let let_in_lately = known.let_in_lately(sale.now_ms());
         Some(RoomLook {
             room,
             recent_rate,
+            let_in_lately,
             plan,
             passed: self.turnstile.take(),
         })

@@ -8,7 +8,7 @@
 //!    share of those who show up.
 //! 2. **What is left.** Tickets that the visitors at the desk are expected to take are promised; no
 //!    more are promised than are free, and a little over, because some find nothing they like. Until
-//!    enough visitors have had their time to choose, each counts with all the tickets of a pass: at
+//!    enough visitors have had their time to choose, each who is within it counts as a buyer: at
 //!    first only bots have bought, and a person who is still choosing looks like one who stays away.
 //! 3. **How it goes.** The flow grows by half a second at most. When holds take longer than they
 //!    may, it falls by a fifth a second until they do not.
@@ -49,6 +49,8 @@ const OVER_OF_USES: u64 = 10;
 /// A visitor's time to choose: this many thousandths of a pass's life, up to five minutes.
 const CHOOSING_OF_LIFE: u64 = 200;
 const CHOOSING_MAX_MS: u64 = 300_000;
+/// Purchases from which on their mean size is taken for that of the next.
+const USES_TYPICAL: u64 = 5;
 
 /// What an operator allows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -93,11 +95,18 @@ pub struct Look<'a> {
     /// How long a pass lives, and how many tickets it is good for.
     pub pass_life_ms: u32,
     pub pass_tickets: u16,
+    /// See `Room::let_in_lately`.
+    pub let_in_lately: u64,
+}
+
+/// Returns the time for which a visitor with a new pass is waited for.
+pub fn choosing_ms(pass_life_ms: u32) -> u64 {
+    ratio(pass_life_ms.into(), CHOOSING_OF_LIFE, WHOLE).min(CHOOSING_MAX_MS)
 }
 
 impl Look<'_> {
     fn choosing_ms(&self) -> u64 {
-        ratio(self.pass_life_ms.into(), CHOOSING_OF_LIFE, WHOLE).min(CHOOSING_MAX_MS)
+        choosing_ms(self.pass_life_ms)
     }
 }
 
@@ -117,6 +126,8 @@ pub struct Pace {
     last: Option<(u64, u64)>,
     /// The time of the first look. Nothing is known of the passes given before it.
     began_ms: u64,
+    /// When this pace first saw a visitor let in.
+    first_release_ms: Option<u64>,
 }
 
 impl Pace {
@@ -130,6 +141,7 @@ impl Pace {
             presence: Presence::default(),
             last: None,
             began_ms: 0,
+            first_release_ms: None,
         }
     }
 
@@ -173,6 +185,9 @@ impl Pace {
         };
         self.presence
             .release(look.released.saturating_sub(released));
+        if look.released > released {
+            self.first_release_ms.get_or_insert(look.at_ms);
+        }
         let passed_ms = look.at_ms.saturating_sub(last_ms);
         if passed_ms == 0 {
             return look.released;
@@ -245,7 +260,7 @@ impl Pace {
         // Passes that are yet to be used for all that is free to be taken, and visitors for those.
         let may_promise = look.free.saturating_add(OVER_TICKETS);
         if !self.presence.has_seen_choosing() {
-            let passes = may_promise.div_ceil(look.pass_tickets.max(1).into());
+            let passes = may_promise.div_ceil(self.tickets_of_chooser(look));
             return by_operator.min(passes.saturating_sub(self.still_choosing(look)));
         }
         let passes = match look.uses {
@@ -260,10 +275,22 @@ impl Pace {
         by_operator.min(ratio(more, ONE, self.shows_up()))
     }
 
+    /// Returns the tickets kept for each visitor who is choosing: a whole pass, until the first have had their time.
+    fn tickets_of_chooser(&self, look: &Look<'_>) -> u64 {
+        let since_ms = look
+            .at_ms
+            .saturating_sub(self.first_release_ms.unwrap_or(look.at_ms));
+        if look.uses >= USES_TYPICAL && since_ms >= look.choosing_ms() {
+            look.tickets.div_ceil(look.uses).max(1)
+        } else {
+            look.pass_tickets.max(1).into()
+        }
+    }
+
     /// Returns how many visitors at the desk may still be within their time to choose.
     fn still_choosing(&self, look: &Look<'_>) -> u64 {
         if look.at_ms < self.began_ms.saturating_add(look.choosing_ms()) {
-            look.at_the_desk
+            look.at_the_desk.min(look.let_in_lately)
         } else {
             self.presence.choosing().min(look.at_the_desk)
         }

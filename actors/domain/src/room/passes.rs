@@ -39,6 +39,15 @@ impl Room {
             .unwrap_or(0)
     }
 
+    /// Returns how many visitors were let in so lately that they are within their time to choose.
+    pub fn let_in_lately(&self, now_ms: u64) -> u64 {
+        let life_ms = self.plan.pass_life_ms;
+        let ends_ms = now_ms.saturating_add(life_ms.into());
+        let since = ends_ms.saturating_sub(super::pace::choosing_ms(life_ms));
+        let before = self.ends.partition_point(|(ends_ms, _)| *ends_ms <= since);
+        self.ends.len().saturating_sub(before) as u64
+    }
+
     /// Whether a visitor's pass is good for so many tickets.
     pub fn may_spend(
         &self,

@@ -152,6 +152,7 @@ fn simulate(night: &Night) -> Course {
         look_now.at_ms = now_ms;
 
         look_now.used = &used;
+        look_now.let_in_lately = look.released;
         look_now.hold_p99_ms = waits
             .get(waits.len() * 99 / 100)
             .map_or(0, |wait| *wait as u32);
@@ -283,6 +284,7 @@ fn seats_are_kept_for_people_who_are_still_choosing() {
         let up_to = pace.look(&Look {
             used: &used,
             busy: 5,
+            let_in_lately: look.released,
             ..look
         });
         let bots = up_to / 5 - look.released / 5;
@@ -304,6 +306,7 @@ fn a_new_leader_keeps_the_seats_of_those_at_the_desk() {
         waiting: 1_000_000,
         released: 9_000,
         at_the_desk: 300,
+        let_in_lately: 900,
         free: 1_000,
         pass_life_ms: 600_000,
         pass_tickets: 4,
@@ -313,8 +316,40 @@ fn a_new_leader_keeps_the_seats_of_those_at_the_desk() {
         assert_eq!(pace.look(&look), 9_000);
         look.at_ms += LOOK_MS;
     }
-    look.at_ms += 20_000;
-    assert!(pace.look(&look) > 9_000, "their time to choose is over");
+    look.let_in_lately = 200;
+    assert_eq!(pace.look(&look), 9_053, "the others have had their time");
+}
+
+/// Everybody buys two tickets after a minute, so nobody is ever seen to wait for the whole time to choose.
+#[test]
+fn large_passes_hold_a_small_event_up_only_at_first() {
+    let mut pace = Pace::new(Ceilings::default());
+    let mut look = Look {
+        waiting: 1_000,
+        free: 640,
+        pass_life_ms: 600_000,
+        pass_tickets: 100,
+        ..Look::default()
+    };
+    let mut choosing = VecDeque::new();
+    while look.free > 0 {
+        look.at_ms += LOOK_MS;
+        assert!(look.at_ms < 240_000, "{look:?}");
+        let done = choosing.partition_point(|since_ms| since_ms + 60_000 <= look.at_ms);
+        let used: Vec<u64> = choosing.drain(..done).collect();
+        look.uses += done as u64;
+        look.tickets = 2 * look.uses;
+        look.free = 640_u64.saturating_sub(look.tickets);
+        look.at_the_desk = choosing.len() as u64;
+        look.let_in_lately = look.released;
+        let up_to = pace.look(&Look {
+            used: &used,
+            ..look
+        });
+        choosing.extend((look.released..up_to).map(|_| look.at_ms));
+        look.released = up_to;
+    }
+    assert!(look.released <= 325, "{look:?}");
 }
 
 #[test]

@@ -207,7 +207,8 @@ impl Night<'_> {
             self.wake_bots(false);
             let used = self.buy_until(self.now_ms + LOOK_MS);
             self.ask(OPERATOR, Command::ExpireHolds);
-            let census = self.sale.room().context("the room is gone")?.census();
+            let room = self.sale.room().context("the room is gone")?;
+            let census = room.census();
             if census.waiting == 0 {
                 break;
             }
@@ -224,6 +225,7 @@ impl Night<'_> {
                 hold_p99_ms: 10,
                 pass_life_ms: PASS_LIFE_MS,
                 pass_tickets: setting.pass_tickets.into(),
+                let_in_lately: room.let_in_lately(self.now_ms),
             });
             if up_to > census.released {
                 self.ask(OPERATOR, Command::ReleaseVisitors { up_to });

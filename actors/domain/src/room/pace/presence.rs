@@ -23,6 +23,9 @@ const USES_MORE: u64 = 10;
 /// After so many of the usual delays who comes has come.
 const DELAYS_ENOUGH: u64 = 3;
 
+/// Seconds beyond the time to choose.
+const STRAGGLING_S: u64 = 60;
+
 /// Thirds of the time that the last third goes on for.
 const GOES_ON: u32 = 5;
 
@@ -171,12 +174,23 @@ impl Presence {
         let Some(last) = self.remaining.get(seconds) else {
             return ONE;
         };
-        if seconds as u64 >= self.delay().saturating_mul(DELAYS_ENOUGH) {
+        let enough = self.delay().saturating_mul(DELAYS_ENOUGH);
+        if seconds as u64 >= enough.max(self.stragglers_s()) {
             return *last;
         }
         let third = seconds.saturating_sub(seconds.checked_div(3).unwrap_or(0));
         let before = self.remaining.get(third).copied().unwrap_or(ONE).max(1);
         (0..GOES_ON).fold(*last, |away, _| ratio(away, *last, before))
+    }
+
+    /// Returns how long people are taken to go on buying, however short bots make the usual delay look. A time to choose
+    /// of under a minute is not meant for people.
+    fn stragglers_s(&self) -> u64 {
+        if self.choosing_s < STRAGGLING_S {
+            0
+        } else {
+            self.choosing_s.saturating_add(STRAGGLING_S)
+        }
     }
 
     /// The usual delay of those who used their pass, in seconds.
