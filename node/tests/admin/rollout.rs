@@ -192,6 +192,10 @@ fn a_rollout_stops_at_a_node_that_stays_away_and_goes_on_with_it() {
     let refused = site.roll(this, &["--nodes", "2"]).unwrap_err();
     assert!(refused.contains("node 3 does not answer"), "{refused}");
     assert!(site.local.is_running(1));
+    let unwell = site
+        .roll(this, &["--nodes", "2", "--to", VERSION])
+        .unwrap_err();
+    assert!(unwell.contains("the cluster is not well"), "{unwell}");
 
     let done = site.roll(this, &[]).unwrap();
     assert!(

@@ -62,6 +62,8 @@ struct Course {
     asked: Rollout,
     lookout: Lookout,
     alarms: Option<Alarms>,
+    /// The nodes that are done, as they came back.
+    done: Vec<Node>,
 }
 
 pub fn run(client: &Client, asked: Rollout) -> anyhow::Result<Shown> {
@@ -71,6 +73,7 @@ pub fn run(client: &Client, asked: Rollout) -> anyhow::Result<Shown> {
         alarms: alarms.transpose()?,
         lookout: Lookout::new(client, Vec::new()),
         asked,
+        done: Vec::new(),
     };
     let mut left = course.plan()?;
     let mut restarted = Vec::new();
@@ -81,6 +84,11 @@ pub fn run(client: &Client, asked: Rollout) -> anyhow::Result<Shown> {
         })?;
         left.remove(&node);
         restarted.push(node);
+    }
+    if restarted.is_empty() {
+        // An earlier rollout may have stopped at its last node.
+        let watched = course.watch();
+        watched.context("no node is left to restart, but the cluster is not well")?;
     }
     let said = format!("nodes restarted: {}", listed(&restarted));
     Shown::new(&serde_json::json!({ "restarted": restarted }), said)
@@ -131,18 +139,28 @@ impl Course {
                 node.id
             );
         }
-        self.wait(within, |now| now.stays_well(&back))?;
+        self.done.push(back);
+        let done = self.done.clone();
+        self.wait(within, |now| now.stays_well(&done))?;
         let watch_s = self.asked.watch_s;
         eprintln!(
             "node {}: back with {version}; watching for {watch_s} s",
             node.id
         );
-        let until = Instant::now() + Duration::from_secs(watch_s);
-        while Instant::now() < until {
-            sleep(LOOK_EVERY);
-            self.wait(PASSING, |now| now.stays_well(&back))?;
-        }
+        self.watch()?;
         Ok(node.id)
+    }
+
+    fn watch(&mut self) -> anyhow::Result<()> {
+        let until = Instant::now() + Duration::from_secs(self.asked.watch_s);
+        let done = self.done.clone();
+        loop {
+            self.wait(PASSING, |now| now.stays_well(&done))?;
+            if Instant::now() >= until {
+                return Ok(());
+            }
+            sleep(LOOK_EVERY);
+        }
     }
 
     /// Looks again and again until `find` succeeds. Returns its last complaint when the time is over.

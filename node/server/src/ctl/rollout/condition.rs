@@ -53,6 +53,7 @@ pub struct Node {
     pub version: Option<Version>,
     started_s: Option<f64>,
     is_down: bool,
+    misses_a_peer: bool,
 }
 
 #[derive(Debug, Default)]
@@ -91,6 +92,8 @@ impl Condition {
         if let [node] = down[..]
             && left.contains(&node.id)
             && node.started_s.is_none()
+            // A node whose HTTP hangs may still vote.
+            && (self.nodes.iter()).all(|other| other.is_down || other.misses_a_peer)
         {
             return Ok(node);
         }
@@ -124,15 +127,15 @@ impl Condition {
         Ok(now)
     }
 
-    /// Checks that nothing is wrong and that the restarted node has not started once more.
-    pub fn stays_well(&self, restarted: &Node) -> anyhow::Result<()> {
+    /// Checks that nothing is wrong and that no restarted node has started once more.
+    pub fn stays_well(&self, restarted: &[Node]) -> anyhow::Result<()> {
         self.is_well()?;
-        let started_s = self.node(restarted.id).and_then(|now| now.started_s);
-        ensure!(
-            started_s == restarted.started_s,
-            "node {} has ended and was started again",
-            restarted.id
-        );
+        for Node { id, started_s, .. } in restarted {
+            ensure!(
+                self.node(*id).and_then(|now| now.started_s) == *started_s,
+                "node {id} has ended and was started again"
+            );
+        }
         Ok(())
     }
 
@@ -152,6 +155,7 @@ fn node(view: &NodeView, look: &Look) -> Node {
         host: host.trim_matches(['[', ']']).to_owned(),
         version: scrape.and_then(|of| of.label("onsale_build_info", "version")?.parse().ok()),
         started_s: scrape.and_then(|of| of.sum("process_start_time_seconds")),
+        misses_a_peer: scrape.and_then(|of| of.sum("onsale_cluster_silent_peers")) > Some(0.0),
         is_down: look.groups.silent_nodes.contains(&view.node_id),
     }
 }
@@ -216,6 +220,9 @@ mod tests {
             "only the asked node misses it"
         );
         now.nodes[2].started_s = None;
+        now.nodes[0].misses_a_peer = true;
+        assert!(next(&now, &[1, 2, 3]).is_err(), "node 2 still hears it");
+        now.nodes[1].misses_a_peer = true;
         assert_eq!(next(&now, &[1, 2, 3]), Ok(3));
         assert!(next(&now, &[1, 2]).is_err());
         now.nodes[1].is_down = true;
@@ -242,9 +249,9 @@ mod tests {
         assert!(now.successor_of(&before).is_err());
         now.nodes[1].started_s = Some(2.0);
         let back = now.successor_of(&before).unwrap().clone();
-        assert!(now.stays_well(&back).is_ok());
+        assert!(now.stays_well(std::slice::from_ref(&back)).is_ok());
         now.nodes[1].started_s = Some(3.0);
-        assert!(now.stays_well(&back).is_err());
+        assert!(now.stays_well(std::slice::from_ref(&back)).is_err());
     }
 
     #[test]
