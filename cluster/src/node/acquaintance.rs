@@ -149,7 +149,7 @@ impl Inner {
             } = founder;
             match met {
                 Ok(met) => match self.unfit_to_found(*id, &met) {
-                    Some(why) => waits.push(format!("node {id} at {peer_address} {why}")),
+                    Some(why) => waits.push(format!("node {id} at {peer_address}, which {why}")),
                     None => drop(lives.insert(*id, met.life)),
                 },
                 Err(NotMet::Nobody(_)) => waits.push(format!("node {id} at {peer_address}")),
