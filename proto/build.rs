@@ -16,6 +16,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
         "onsale/channel/v1/session.proto",
         "onsale/channel/v1/tickets.proto",
         "onsale/cluster/v1/peer.proto",
+        "onsale/log/v1/audit.proto",
         "onsale/log/v1/entry.proto",
         "onsale/log/v1/map.proto",
         "onsale/log/v1/prices.proto",

@@ -2,6 +2,7 @@
 
 pub(crate) mod level;
 mod machine;
+mod retired;
 mod snapshot;
 mod supervisor;
 
@@ -217,6 +218,22 @@ impl Sales {
         let delete = log::part::Body::DeleteSale(log::DeleteSale {});
         let entry = self.entry(sale.id(), 0, delete);
         propose(sale.shared.group.as_ref(), entry).await
+    }
+
+    /// Returns the audit trails of a group's sales, deleted ones included, with all that was acknowledged. Only the
+    /// group's leader can, and only while none of the wanted sales is frozen.
+    pub async fn trails(
+        &self,
+        group: GroupId,
+        wanted: impl Fn(SaleId) -> bool,
+    ) -> Result<Vec<(SaleId, Arc<domain::trail::Trails>)>, crate::sale::ReadFailure> {
+        let machine = {
+            let groups = self.groups.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut machines = groups.iter().filter_map(|machine| machine.upgrade());
+            machines.rfind(|machine| machine.group() == group)
+        };
+        let machine = machine.ok_or(crate::sale::ReadFailure::Stopped)?;
+        machine.trails(wanted).await
     }
 
     /// The latest that any node's clock shows, Unix milliseconds; the end of time before that is known.

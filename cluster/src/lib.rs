@@ -8,9 +8,11 @@
 //!    │     ├── snapshot  files of state
 //!    │     └── log       one write-ahead log for all groups
 //!    └── components, production, seeded   what is injected
+//!  author   the person for whom a task works
 //!  machine, group   the two seams to the application
 //! ```
 
+pub mod author;
 #[cfg(feature = "bugs")]
 pub mod bugs;
 #[cfg(not(feature = "bugs"))]

@@ -15,6 +15,7 @@ mod rejection;
 mod sale;
 mod snapshot;
 mod stray;
+pub(crate) mod trail;
 mod trust;
 
 use std::collections::BTreeMap;
@@ -36,6 +37,7 @@ pub use rejection::MapRejection;
 pub use sale::{SaleEntry, SaleState};
 pub use snapshot::BadMapSnapshot;
 pub use stray::{STRAYS_MAX, Stray, StrayId};
+pub use trail::Trail;
 pub use trust::{Trust, TrustPurpose};
 
 /// One version of the map. Readers hold it as long as they like.
@@ -77,6 +79,8 @@ impl Map {
             Change::RaiseLevel(raise) => self.raise_level(raise),
             Change::DescribeSale(describe) => self.describe_sale(describe),
             Change::RemoveSale(remove) => self.remove_sale(remove),
+            // The trail beside the map takes these.
+            Change::ExtendTrail(_) | Change::PutAuditKey(_) => Ok(()),
             Change::PutStray(put) => self.put_stray(put),
             Change::PutInvitation(put) => self.put_invitation(put),
             Change::TakeInvitation(take) => self.take_invitation(take),

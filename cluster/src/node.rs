@@ -95,6 +95,11 @@ impl Cluster {
         self.inner.published.map()
     }
 
+    /// Returns a cheap copy of the cluster's audit trail, as this node has it.
+    pub fn trail(&self) -> crate::map::Trail {
+        self.inner.published.trail().clone()
+    }
+
     /// Tells each new version of the map.
     pub fn map_version(&self) -> watch::Receiver<u64> {
         self.inner.published.version()

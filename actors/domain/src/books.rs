@@ -157,6 +157,10 @@ impl Books {
         self.postings.iter()
     }
 
+    pub fn postings_len(&self) -> usize {
+        self.postings.len()
+    }
+
     pub fn posting(&self, number: u32) -> Option<&Posting> {
         self.postings.get(number as usize)
     }

@@ -17,6 +17,7 @@ use crate::idempotency::Remembered;
 use crate::ids::{OrderId, Revision};
 use crate::office::OfficeImage;
 use crate::order::Order;
+use crate::pieces::Pieces;
 use crate::rejection::Phase;
 use crate::room::state::RoomState;
 use crate::rules::SaleRules;
@@ -24,6 +25,7 @@ use crate::sale::Sale;
 use crate::season::Season;
 use crate::state::SaleState;
 use crate::till::{Bill, Feed, Payment, Prices, PricesImage};
+use crate::trail::Record;
 use crate::venue::Venue;
 
 /// Shares with the sale, and with other images of it, whatever did not change in between.
@@ -41,6 +43,7 @@ pub struct SaleImage {
     prices: Option<PricesImage>,
     remembered: Remembered,
     room: Option<RoomState>,
+    trail: Pieces<Record>,
     gate: Gate,
     payments: Option<Slab<Payment>>,
     feed: Feed,
@@ -67,6 +70,7 @@ impl Sale {
             prices: self.till.prices_image(),
             remembered: self.memory.remembered(),
             room: self.room.as_ref().map(|room| room.export()),
+            trail: self.trail.clone(),
             gate: self.gate.clone(),
             payments: self.till.payments_slab(),
             feed: self.till.feed().clone(),
@@ -156,6 +160,7 @@ impl SaleImage {
             room: self.room.clone(),
             purposes: self.floor.purposes().to_vec(),
             note: self.note.clone(),
+            trail: self.trail.iter().cloned().collect(),
             gate: self.gate.clone(),
             payments: self.payments(),
             feed: self.feed.state(),

@@ -13,6 +13,7 @@
 //!                            ├─ season: this event's parts of orders over several events
 //!                            ├─ season: this event's parts of season tickets
 //!                            └─ room:  who waits, who was let in, how fast, if the sale has one
+//!   trail: who asked for which command, where a person did
 //!   price: what tickets cost, by the rules of a price list; the till asks it
 //!   inventory: passes, trips, tables and batches, as the policy says them; the floor keeps to it
 //!   image: as it is now ──► state: restore, full hash        invariants: what must always be true
@@ -71,6 +72,7 @@ mod sizes;
 pub mod state;
 mod tag_index;
 mod till;
+pub mod trail;
 pub mod venue;
 mod warm;
 

@@ -39,11 +39,13 @@ use crate::idempotency::Idempotency;
 use crate::ids::Revision;
 use crate::office::{Office, OfficeState};
 use crate::outcome::SeatRun;
+use crate::pieces::Pieces;
 use crate::rejection::Phase;
 use crate::room::Room;
 use crate::rules::SaleRules;
 use crate::season::Seasons;
 use crate::till::Till;
+use crate::trail::Record;
 use crate::venue::{Venue, VenueFault};
 
 /// The log level of the first release, at which every sale begins.
@@ -73,6 +75,8 @@ pub struct Sale {
     pub(crate) memory: Idempotency,
     /// For the box office; empty: none.
     pub(crate) note: String,
+    /// Only grows, also when a trial is begun anew.
+    pub(crate) trail: Pieces<Record>,
     /// See `is_changing`.
     pub(crate) changing: bool,
 }
@@ -99,6 +103,7 @@ impl Sale {
             room: None,
             seasons: None,
             note: String::new(),
+            trail: Pieces::default(),
             changing: false,
         })
     }

@@ -22,6 +22,7 @@ use crate::room::state::RoomState;
 use crate::rules::SaleRules;
 use crate::season::Season;
 use crate::till::{FeedState, Payment, PricesState};
+use crate::trail::Record;
 use crate::venue::Venue;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -53,6 +54,8 @@ pub struct SaleState {
     /// What blocked seats are kept for, sorted by name.
     pub purposes: Vec<Purpose>,
     pub note: String,
+    /// Oldest first.
+    pub trail: Vec<Record>,
     /// Without lists: the sale has no prices.
     pub prices: PricesState,
     pub gate: Gate,

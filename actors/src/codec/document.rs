@@ -24,6 +24,7 @@ pub fn to_proto(request: &Request<'_>) -> Result<log::Document, Malformed> {
         channel: u32::from(channel.0),
         key: key.0.to_be_bytes().to_vec().into(),
         bytes: body.into(),
+        byline: Default::default(),
     })
 }
 
@@ -37,6 +38,8 @@ pub fn from_proto<'a>(
         channel,
         key,
         bytes,
+        // Read by whoever applies the request.
+        byline: _,
     } = document;
     let key: [u8; 16] = key.as_ref().try_into().map_err(|_| Malformed)?;
     let header = Header {

@@ -15,6 +15,12 @@ use super::command::{Malformed, Scratch, decode_body, encode_body};
 /// Bytes before the body.
 pub const HEADER_LEN: usize = 26;
 
+/// Set beside the level in a header: the record ends in a byline and that one's length.
+const HAS_BYLINE: u8 = 128;
+
+/// The log level from which on a record may have a byline.
+const BYLINE_LEVEL: u8 = 2;
+
 /// What stands before a record's body.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Header {
@@ -104,10 +110,14 @@ pub fn split(record: &[u8]) -> Option<(Header, &[u8])> {
     let mut fields = Fields(record);
     let _len = fields.u16()?;
     let kind = CommandKind::from_number(fields.u8()?)?;
-    let says_from = fields.u8()?;
+    let mut says_from = fields.u8()?;
     let partner = PartnerId(fields.u32()?);
     let channel = ChannelId(fields.u16()?);
     let key = IdempotencyKey(fields.id()?);
+    if says_from & HAS_BYLINE != 0 {
+        says_from = (says_from & !HAS_BYLINE).max(BYLINE_LEVEL);
+        fields.0 = split_byline(fields.0)?.0;
+    }
     Some((
         Header {
             kind,
@@ -118,6 +128,35 @@ pub fn split(record: &[u8]) -> Option<(Header, &[u8])> {
         },
         fields.0,
     ))
+}
+
+/// Splits what follows a header into body and byline.
+#[cold]
+fn split_byline(rest: &[u8]) -> Option<(&[u8], &[u8])> {
+    let (rest, len) = rest.split_last_chunk()?;
+    rest.split_at_checked(rest.len().checked_sub(u16::from_le_bytes(*len).into())?)
+}
+
+/// Returns the byline of a whole record; it is empty unless a person asked for the command.
+#[inline(always)]
+pub fn byline(record: &[u8]) -> &[u8] {
+    if record.get(3).is_none_or(|level| level & HAS_BYLINE == 0) {
+        return &[];
+    }
+    let parts = record.get(HEADER_LEN..).and_then(split_byline);
+    parts.map_or(&[], |(_, byline)| byline)
+}
+
+/// Returns a whole record with a byline at its end; `None` when it would be too long, or has one. A retry is known by
+/// its body alone, so it may come under another byline.
+pub fn with_byline(record: &[u8], byline: &[u8]) -> Option<Vec<u8>> {
+    let byline_len = u16::try_from(byline.len()).ok()?;
+    let mut whole = [record, byline, &byline_len.to_le_bytes()].concat();
+    let len = u16::try_from(whole.len()).ok()?;
+    let level = record.get(3).filter(|level| *level & HAS_BYLINE == 0)?;
+    whole[..2].copy_from_slice(&len.to_le_bytes());
+    whole[3] = level | HAS_BYLINE;
+    Some(whole)
 }
 
 /// The number of the kind of a whole record, as `Records` gives it.

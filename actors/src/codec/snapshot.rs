@@ -90,6 +90,7 @@ pub fn to_proto(state: &SaleState) -> log::SaleContents {
         // Not at log level 1.
         purposes: _,
         note: _,
+        trail: _,
         prices: _,
         gate: _,
         payments: _,
@@ -176,6 +177,7 @@ pub fn restore(contents: &log::SaleContents) -> Result<Sale, Unreadable> {
         office: None,
         seasons: Vec::new(),
         note: String::new(),
+        trail: Vec::new(),
     };
     let sale = Sale::restore(state).map_err(inconsistent)?;
     match sale.export().released_hash() {

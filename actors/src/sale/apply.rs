@@ -157,7 +157,8 @@ impl Owner {
                 };
                 let asks = request.as_ref().ok().and_then(Asks::of);
                 let (changes, faults) = (&mut self.changes, &self.around.faults);
-                match apply_read(sale, at_ms, &request, changes, faults) {
+                let byline = record::byline(bytes);
+                match apply_read(sale, at_ms, &request, byline, changes, faults) {
                     Applied::Decided(outcome) => {
                         count.add(&outcome);
                         if tells && let Outcome::Rejected(rejection) = outcome {
@@ -236,7 +237,7 @@ impl Owner {
         let (changes, faults) = (&mut self.changes, &self.around.faults);
         // Checked before it was proposed.
         let applied = match document::from_proto(document, &mut self.scratch) {
-            Ok(request) => apply_request(sale, at_ms, &request, changes, faults),
+            Ok(request) => apply_request(sale, at_ms, &request, &document.byline, changes, faults),
             Err(_) => Applied::Decided(Outcome::Rejected(Rejection::Bug)),
         };
         // What a long list needs is not kept for the next command.
@@ -373,11 +374,12 @@ fn apply_read(
     sale: &mut Sale,
     at_ms: u64,
     request: &Result<Request<'_>, Malformed>,
+    byline: &[u8],
     changes: &mut Vec<Change>,
     faults: &Faults,
 ) -> Applied {
     match request {
-        Ok(request) => apply_request(sale, at_ms, request, changes, faults),
+        Ok(request) => apply_request(sale, at_ms, request, byline, changes, faults),
         Err(_) => Applied::Decided(Outcome::Rejected(Rejection::Bug)),
     }
 }
@@ -387,6 +389,7 @@ fn apply_request(
     sale: &mut Sale,
     at_ms: u64,
     request: &Request<'_>,
+    byline: &[u8],
     changes: &mut Vec<Change>,
     faults: &Faults,
 ) -> Applied {
@@ -396,7 +399,11 @@ fn apply_request(
     let changes_before = changes.len();
     let result = catch_unwind(AssertUnwindSafe(|| {
         faults.strike(request.key);
-        sale.apply(at_ms, request, changes)
+        if byline.is_empty() {
+            sale.apply(at_ms, request, changes)
+        } else {
+            sale.apply_by(at_ms, request, byline, changes)
+        }
     }));
     match result {
         Ok(outcome) => Applied::Decided(outcome),
@@ -435,7 +442,8 @@ fn replay(
             changes.clear();
             // Every one of these was applied before without a panic.
             let request = record::decode(bytes, &mut scratch);
-            match apply_read(&mut sale, *at_ms, &request, &mut changes, faults) {
+            let byline = record::byline(bytes);
+            match apply_read(&mut sale, *at_ms, &request, byline, &mut changes, faults) {
                 Applied::Decided(_) => {}
                 Applied::Broken(why) => return Err(why),
             }

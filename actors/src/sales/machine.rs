@@ -14,6 +14,7 @@ use cluster::types::{GroupId, Term};
 use domain::Sale;
 use domain::command::CommandKind;
 use domain::ids::SaleId;
+use domain::trail::Trails;
 use futures::FutureExt as _;
 use futures::future::{BoxFuture, Shared};
 use prost::Message as _;
@@ -22,11 +23,14 @@ use tokio::sync::{Mutex, oneshot};
 use xxhash_rust::xxh3::Xxh3;
 
 use super::level::GroupLevel;
+use super::retired::Retired;
 use super::snapshot::{part_from_proto, part_to_proto};
 use super::{CreateFailure, Sales};
 use crate::codec::record::{Records, kind_number};
 use crate::codec::{rules, venue};
-use crate::sale::{Birth, Creation, Delivery, DeliveryBody, Origin, SaleHandle, spawn};
+use crate::sale::{
+    Birth, Creation, Delivery, DeliveryBody, Origin, ReadFailure, SaleHandle, spawn,
+};
 
 /// One replica's sales of a group. Its registry is touched in log sequence only.
 pub struct GroupSales {
@@ -47,6 +51,7 @@ struct Registry {
     /// What each sale answered last, or will: asked again only after another delivery, so that
     /// thousands of idle sales are not woken for every digest of their group.
     digests: BTreeMap<SaleId, SaleDigest>,
+    retired: Retired,
     term: Option<Term>,
 }
 
@@ -106,6 +111,29 @@ impl GroupSales {
         if self.handle.propose(term, entry, reply).is_err() {
             self.raising.store(false, Ordering::Release);
         }
+    }
+
+    pub(super) fn group(&self) -> GroupId {
+        self.group
+    }
+
+    /// See `Sales::trails`.
+    pub(super) async fn trails(
+        &self,
+        wanted: impl Fn(SaleId) -> bool,
+    ) -> Result<Vec<(SaleId, Arc<Trails>)>, ReadFailure> {
+        let proof = self.handle.read_barrier().await;
+        proof.map_err(ReadFailure::Unproved)?;
+        let registry = self.registry.lock().await;
+        let retired = registry.retired.iter().filter(|(id, _)| wanted(*id));
+        let mut trails: Vec<_> = retired.cloned().collect();
+        let live = registry.sales.values().filter(|sale| wanted(sale.id()));
+        let live: Vec<SaleHandle> = live.cloned().collect();
+        drop(registry);
+        for sale in live {
+            trails.push((sale.id(), Arc::new(sale.read(Sale::trails).await?)));
+        }
+        Ok(trails)
     }
 
     async fn deliver_part(
@@ -232,6 +260,9 @@ impl GroupSales {
         let part = handle.barrier().await.map_err(|_| MachineFault::Stopped)?;
         let part = part.await.map_err(|_| MachineFault::Stopped)?;
         if part.body.is_unused() {
+            let trails = handle.read(Sale::trails).await;
+            let trails = trails.map_err(|_| MachineFault::Stopped)?;
+            registry.retired.keep(id, trails);
             registry.sales.remove(&id);
             registry.digests.remove(&id);
             self.sales.leave(id);
@@ -313,6 +344,7 @@ impl Machine for GroupSales {
     ) -> Result<BoxFuture<'static, Result<Encode, MachineFault>>, MachineFault> {
         let registry = self.registry.lock().await;
         let level = self.level.get();
+        let retired = registry.retired.clone();
         let mut parts = Vec::with_capacity(registry.sales.len());
         for sale in registry.sales.values() {
             parts.push(sale.barrier().await.map_err(|_| MachineFault::Stopped)?);
@@ -328,9 +360,14 @@ impl Machine for GroupSales {
                     .map(|part| part_to_proto(part, level))
                     .collect();
                 let log_level = level::write(level);
-                log::GroupSnapshot { sales, log_level }
-                    .encode_to_vec()
-                    .into()
+                let retired = retired.write();
+                log::GroupSnapshot {
+                    sales,
+                    log_level,
+                    retired,
+                }
+                .encode_to_vec()
+                .into()
             });
             Ok(encode)
         }))
@@ -338,14 +375,20 @@ impl Machine for GroupSales {
 
     async fn restore(&self, snapshot: Bytes) -> Result<(), MachineFault> {
         let bad = |why: String| MachineFault::BadSnapshot(why);
-        let log::GroupSnapshot { sales, log_level } =
-            log::GroupSnapshot::decode(snapshot).map_err(|why| bad(why.to_string()))?;
+        let log::GroupSnapshot {
+            sales,
+            log_level,
+            retired,
+        } = log::GroupSnapshot::decode(snapshot).map_err(|why| bad(why.to_string()))?;
         let level = level::read(log_level.as_ref()).map_err(|later| bad(later.to_string()))?;
         let parts = sales
             .into_iter()
             .map(|sale| part_from_proto(sale).map_err(|why| bad(why.to_string())))
             .collect::<Result<Vec<_>, _>>()?;
+        let retired = Retired::read(&retired);
+        let retired = retired.ok_or_else(|| bad("the trails of deleted sales".into()))?;
         let mut registry = self.registry.lock().await;
+        registry.retired = retired;
         self.level.raise(level);
         registry.digests.clear();
         let gone: Vec<SaleId> = registry
@@ -380,13 +423,17 @@ impl Machine for GroupSales {
     }
 
     async fn digest(&self) -> Result<BoxFuture<'static, Result<u64, MachineFault>>, MachineFault> {
-        let digests = self.registry.lock().await.digests().await?;
+        let mut registry = self.registry.lock().await;
+        let (digests, retired) = (registry.digests().await?, registry.retired.digest());
         Ok(Box::pin(async move {
             let mut hasher = Xxh3::new();
             for (sale, digest) in digests {
                 let digest = digest.await.map_err(|_| MachineFault::Stopped)?;
                 hasher.update(&sale.0.to_le_bytes());
                 hasher.update(&digest.to_le_bytes());
+            }
+            if let Some(retired) = retired {
+                hasher.update(&retired.to_le_bytes());
             }
             Ok(hasher.digest())
         }))

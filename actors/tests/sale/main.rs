@@ -14,4 +14,5 @@ mod seasons;
 mod selling;
 mod solo;
 mod traced;
+mod trails;
 mod watching;

@@ -125,6 +125,7 @@ fn change(change: Change) -> log::MapChange {
         proposer: 1,
         proposal: 2,
         at_ms: START_MS,
+        record: None,
         change: Some(change),
     }
 }

@@ -169,6 +169,7 @@ pub fn corpus() -> Vec<Vec<u8>> {
             proposer: 1,
             proposal: 2,
             at_ms: 3,
+            record: None,
             change: Some(log::map_change::Change::RemoveNode(log::RemoveNode {
                 node_id: 4,
             })),

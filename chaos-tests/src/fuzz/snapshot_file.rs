@@ -91,6 +91,7 @@ pub fn corpus() -> Vec<Vec<u8>> {
     let sale = samples::sold();
     let contents = actors::codec::snapshot::to_proto(&sale.export());
     let state = log::GroupSnapshot {
+        retired: Vec::new(),
         sales: vec![log::SaleSnapshot {
             sale_id: 9,
             applied_index: 12,

@@ -185,7 +185,10 @@ fn apply(sale: &mut Sale, at_ms: u64, records: &[u8], deeds: &mut Counts) -> App
         let before = sale.room().map(|room| room.census().released);
         let money = money::Before::of(sale, at_ms, &request.command);
         changes.clear();
-        sale.apply(at_ms, &request, &mut changes);
+        match record::byline(bytes) {
+            [] => sale.apply(at_ms, &request, &mut changes),
+            byline => sale.apply_by(at_ms, &request, byline, &mut changes),
+        };
         let became = money.and_then(|before| before.became(sale));
         became.into_iter().for_each(|deed| deeds.add(deed, 1));
         let room = sale.room().zip(before);

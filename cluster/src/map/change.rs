@@ -6,7 +6,7 @@ use std::sync::{Arc, OnceLock};
 
 use prost::Message;
 use proto::log::v1::map_change::Change;
-use proto::log::v1::{MapChange, MapEntry};
+use proto::log::v1::{AuditRecord, MapChange, MapEntry};
 use tokio::sync::oneshot;
 
 use super::machine::Published;
@@ -53,7 +53,7 @@ impl MapChanger {
     }
 
     /// Proposes at this node's root replica.
-    pub(crate) async fn propose(&self, change: Change) -> Changed {
+    pub(crate) async fn propose(&self, change: Change, record: Option<AuditRecord>) -> Changed {
         let Some(root) = self.root.get() else {
             return Changed::NotLeader { leader: None };
         };
@@ -65,6 +65,7 @@ impl MapChanger {
                 proposer: self.proposer,
                 proposal,
                 at_ms: self.wall.now_ms(),
+                record,
                 change: Some(change),
             }],
         };

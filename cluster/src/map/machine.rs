@@ -13,7 +13,7 @@ use proto::log::v1::MapEntry;
 use proto::log::v1::map_change::Change;
 use tokio::sync::{oneshot, watch};
 
-use super::{Map, MapRejection};
+use super::{Map, MapRejection, Trail};
 use crate::level::{self, Reached};
 use crate::machine::{Committed, Encode, Machine, MachineFault};
 use crate::types::Term;
@@ -24,6 +24,8 @@ pub(crate) type Outcome = Result<Arc<Map>, MapRejection>;
 /// The published map, shared by the machine and its readers.
 pub(crate) struct Published {
     map: ArcSwap<Map>,
+    /// Grows before the map of the same entry is published.
+    trail: Mutex<Trail>,
     version: watch::Sender<u64>,
     level: Reached,
     /// By (proposer, proposal): proposers of this node that wait.
@@ -34,6 +36,7 @@ impl Published {
     pub(crate) fn new(level: Reached) -> Arc<Self> {
         Arc::new(Published {
             map: ArcSwap::default(),
+            trail: Mutex::default(),
             version: watch::Sender::new(0),
             level,
             waiting: Mutex::default(),
@@ -42,6 +45,10 @@ impl Published {
 
     pub(crate) fn map(&self) -> Arc<Map> {
         self.map.load_full()
+    }
+
+    pub(crate) fn trail(&self) -> std::sync::MutexGuard<'_, Trail> {
+        self.trail.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     pub(crate) fn version(&self) -> watch::Receiver<u64> {
@@ -111,6 +118,7 @@ impl Machine for RootMachine {
                 Some(change) => map.apply(change),
                 None => Err(MapRejection::Empty),
             };
+            self.published.trail().apply(change, outcome);
             outcomes.push((id, outcome));
         }
         let map = self.published.publish(map);
@@ -128,13 +136,17 @@ impl Machine for RootMachine {
         &self,
     ) -> Result<BoxFuture<'static, Result<Encode, MachineFault>>, MachineFault> {
         let map = self.published.map();
-        let encode: Encode = Box::new(move || map.encode());
+        let trail = self.published.trail().clone();
+        let encode: Encode = Box::new(move || trail.encode_behind(map.encode()));
         Ok(Box::pin(std::future::ready(Ok(encode))))
     }
 
     async fn restore(&self, snapshot: Bytes) -> Result<(), MachineFault> {
+        let trail = Trail::decode(snapshot.clone());
         let map =
             Map::decode(snapshot).map_err(|error| MachineFault::BadSnapshot(error.to_string()))?;
+        let trail = trail.map_err(|error| MachineFault::BadSnapshot(error.to_string()))?;
+        *self.published.trail() = trail;
         // Dropped channels tell the proposers that the outcome is unknown.
         self.published.lock().clear();
         self.published.publish(map);
@@ -143,6 +155,7 @@ impl Machine for RootMachine {
 
     async fn digest(&self) -> Result<BoxFuture<'static, Result<u64, MachineFault>>, MachineFault> {
         let digest = xxhash_rust::xxh3::xxh3_64(&self.published.map().encode());
+        let digest = self.published.trail().digest(digest);
         Ok(Box::pin(std::future::ready(Ok(digest))))
     }
 

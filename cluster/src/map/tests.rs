@@ -395,6 +395,7 @@ fn entry(change: Option<Change>) -> Vec<u8> {
         proposer: 3,
         proposal: 4,
         at_ms: 5,
+        record: None,
         change,
     }];
     pb::MapEntry { changes }.encode_to_vec()

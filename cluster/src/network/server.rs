@@ -129,12 +129,11 @@ impl PeerService for PeerServer {
         request: Request<pb::ChangeMapRequest>,
     ) -> Result<Response<pb::ChangeMapResponse>, Status> {
         use pb::change_map_response::Outcome;
-        let change = request
-            .into_inner()
+        let asked = request.into_inner().change.unwrap_or_default();
+        let change = asked
             .change
-            .and_then(|change| change.change)
             .ok_or_else(|| Status::invalid_argument("no change"))?;
-        let outcome = match self.map.propose(change).await {
+        let outcome = match self.map.propose(change, asked.record).await {
             Changed::Applied(map) => Outcome::Version(map.version),
             Changed::Rejected(rejection) => {
                 Outcome::Rejection(pb::MapRejection::from(rejection) as i32)

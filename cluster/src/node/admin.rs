@@ -5,12 +5,12 @@ use std::time::Duration;
 
 use proto::cluster::v1 as pb;
 use proto::log::v1::map_change::Change;
-use proto::log::v1::{MapChange, PutGroup, PutNode, RemoveNode};
+use proto::log::v1::{AuditRecord, MapChange, PutGroup, PutNode, RemoveNode};
 use tokio::time::{Instant, sleep, timeout};
 
 use super::{Cluster, Inner};
 use crate::map::change::Changed;
-use crate::map::{Map, MapRejection, NodeState};
+use crate::map::{Map, MapRejection, NodeState, trail};
 use crate::replica::registry::Led;
 use crate::types::{GroupId, NodeId, ROOT_GROUP};
 
@@ -182,13 +182,17 @@ impl Inner {
     pub(super) async fn change_map(&self, change: Change) -> Result<Arc<Map>, MapFailure> {
         let deadline = Instant::now() + self.patience();
         let mut told: Option<NodeId> = None;
+        let record = trail::draft(&change, self.published.map().log_level());
         while Instant::now() < deadline {
             let leader = self.leader(ROOT_GROUP).or(told.take());
             let changed = match leader {
                 Some(leader) if leader == self.config.node_id => {
-                    self.changer.propose(change.clone()).await
+                    self.changer.propose(change.clone(), record.clone()).await
                 }
-                Some(leader) => self.change_at(leader, change.clone()).await?,
+                Some(leader) => {
+                    self.change_at(leader, change.clone(), record.clone())
+                        .await?
+                }
                 None => Changed::NotLeader { leader: None },
             };
             match changed {
@@ -203,7 +207,12 @@ impl Inner {
     }
 
     /// Has the root leader propose it, then waits until this node's map has it too.
-    async fn change_at(&self, leader: NodeId, change: Change) -> Result<Changed, MapFailure> {
+    async fn change_at(
+        &self,
+        leader: NodeId,
+        change: Change,
+        record: Option<AuditRecord>,
+    ) -> Result<Changed, MapFailure> {
         use pb::change_map_response::Outcome;
         let Some(link) = self.link(leader) else {
             return Ok(Changed::NotLeader { leader: None });
@@ -211,6 +220,7 @@ impl Inner {
         let request = pb::ChangeMapRequest {
             change: Some(MapChange {
                 change: Some(change),
+                record,
                 ..MapChange::default()
             }),
         };

@@ -143,7 +143,7 @@ impl Inner {
     }
 
     pub(super) async fn write(&self, change: Change) -> bool {
-        match self.changer.propose(change).await {
+        match self.changer.propose(change, None).await {
             Changed::Applied(_) => true,
             Changed::Rejected(rejection) => {
                 tracing::warn!(%rejection, "a planned change was refused");

@@ -9,7 +9,7 @@ mod payments;
 mod prices;
 mod room;
 
-use xxhash_rust::xxh3::Xxh3;
+use xxhash_rust::xxh3::{Xxh3, xxh3_64_with_seed};
 
 use crate::digest_words::rejection_words;
 use crate::floor::{EndedHold, Ending, Purpose, SectionPlanes};
@@ -51,7 +51,10 @@ impl Words {
 impl SaleState {
     /// Over all that the sale holds: equal sales have equal hashes.
     pub fn hash(&self) -> u64 {
-        let released = self.released_hash();
+        let mut released = self.released_hash();
+        if !self.trail.is_empty() {
+            released = xxh3_64_with_seed(&self.trail.to_bytes(), released);
+        }
         let has_prices = !self.prices.lists.is_empty();
         let has_gate = self.gate != Gate::default();
         let has_payments = !self.payments.is_empty();
@@ -125,6 +128,7 @@ impl SaleState {
             room,
             purposes: _,
             note: _,
+            trail: _,
             prices: _,
             gate: _,
             payments: _,

@@ -44,6 +44,8 @@ pub enum StateFault {
     Prices,
     /// Tickets were given out anew that there are not.
     Gate,
+    /// The audit records are out of sequence, or later than log time.
+    Trail,
     Payments,
     Feed,
     Office,
@@ -65,6 +67,7 @@ impl core::fmt::Display for StateFault {
             StateFault::Ended => write!(f, "the list of ended holds is not valid"),
             StateFault::Idempotency => write!(f, "the idempotency table is not valid"),
             StateFault::Purposes => write!(f, "the purposes of blocked seats are not valid"),
+            StateFault::Trail => write!(f, "the audit records are not valid"),
             StateFault::Prices => write!(f, "the prices are not valid"),
             StateFault::Gate => write!(f, "tickets that were given out anew are not valid"),
             StateFault::Office => write!(f, "the office is not valid"),
@@ -100,6 +103,7 @@ impl Sale {
             room,
             purposes,
             note,
+            trail,
             prices,
             gate,
             payments,
@@ -162,6 +166,10 @@ impl Sale {
             return Err(StateFault::Purposes);
         }
         sale.note = note;
+        if !(trail.iter().map(|record| record.at_ms).chain([now_ms])).is_sorted() {
+            return Err(StateFault::Trail);
+        }
+        sale.trail = trail.into_iter().collect();
         if !(sale.till).restore_prices(prices, hash_seed, &sale.floor) {
             return Err(StateFault::Prices);
         }

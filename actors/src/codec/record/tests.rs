@@ -33,6 +33,32 @@ fn round_trip(command: Command<'_>) {
 }
 
 #[test]
+fn a_byline_changes_nothing_of_the_request_and_a_wrong_length_is_malformed() {
+    let request = Request {
+        partner: PartnerId(0),
+        channel: ChannelId(0),
+        key: IdempotencyKey(1),
+        hash: 0,
+        command: Command::CancelOrder { order: OrderId(2) },
+    };
+    let mut plain = Vec::new();
+    encode(&request, &mut plain).expect("encodes");
+    let mut whole = with_byline(&plain, b"anna").expect("has room");
+    assert_eq!(
+        (&whole[..4], &whole[42..]),
+        (&[48, 0, 5, 128][..], &b"anna\x04\0"[..])
+    );
+    assert_eq!((byline(&plain), byline(&whole)), (&b""[..], &b"anna"[..]));
+    assert_eq!(split(&whole).expect("is whole").0.level(), 2);
+    let (mut one, mut other) = (Scratch::default(), Scratch::default());
+    assert_eq!(decode(&whole, &mut one), decode(&plain, &mut other));
+    assert_eq!(with_byline(&whole, b"bo"), None);
+    assert_eq!(with_byline(&plain, &vec![0; 65_500]), None);
+    whole[46] = 21;
+    assert_eq!(decode(&whole, &mut one), Err(Malformed));
+}
+
+#[test]
 fn every_command_comes_back_as_it_went() {
     let seats = [
         SeatRef {

@@ -36,6 +36,7 @@ const PAYMENTS: u32 = 8;
 const FEED: u32 = 9;
 const OFFICE: u32 = 10;
 const SEASONS: u32 = 11;
+const TRAIL: u32 = 13;
 
 /// All are in their first version.
 const VERSION: u32 = 1;
@@ -60,6 +61,7 @@ pub fn write(state: &SaleState) -> Vec<log::Chapter> {
         room,
         purposes,
         note,
+        trail,
         prices,
         gate,
         payments,
@@ -101,6 +103,10 @@ pub fn write(state: &SaleState) -> Vec<log::Chapter> {
         let purposes = purposes.iter().map(purpose_to_proto).collect();
         chapters.push(chapter(PURPOSES, &log::PurposesChapter { purposes }));
     }
+    if !trail.is_empty() {
+        let records = trail.to_bytes().into();
+        chapters.push(chapter(TRAIL, &log::TrailChapter { records }));
+    }
     if !prices.lists.is_empty() {
         chapters.push(chapter(PRICES, &prices_to_proto(prices)));
     }
@@ -141,6 +147,7 @@ pub fn read(chapters: &[log::Chapter]) -> Result<SaleState, Unreadable> {
     let mut keys = None;
     let mut stored_room = None;
     let mut kept = None;
+    let mut trail = None;
     let mut stored_prices = None;
     let mut stored_gate = None;
     let mut stored_payments = None;
@@ -158,6 +165,7 @@ pub fn read(chapters: &[log::Chapter]) -> Result<SaleState, Unreadable> {
             (PURPOSES, VERSION) => kept
                 .replace(open::<log::PurposesChapter>(chapter)?)
                 .is_none(),
+            (TRAIL, VERSION) => trail.replace(open::<log::TrailChapter>(chapter)?).is_none(),
             (PRICES, VERSION) => stored_prices
                 .replace(open::<log::PricesChapter>(chapter)?)
                 .is_none(),
@@ -236,6 +244,10 @@ pub fn read(chapters: &[log::Chapter]) -> Result<SaleState, Unreadable> {
         room: room.transpose()?,
         purposes: purposes.ok_or(field("purposes"))?,
         note,
+        trail: match trail {
+            Some(stored) => Stored::from_bytes(&stored.records).ok_or(field("trail"))?,
+            None => Vec::new(),
+        },
         prices: prices_from_proto(&stored_prices.unwrap_or_default()).ok_or(field("prices"))?,
         gate: gate_from_proto(&stored_gate.unwrap_or_default()).ok_or(field("gate"))?,
         payments: unpack(&payments, payment).ok_or(field("payments"))?,
