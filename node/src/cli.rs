@@ -28,6 +28,8 @@ pub enum Command {
     Demo(tools::demo::Args),
     /// Make and look at the certificates of a cluster's nodes and callers.
     Certs(onsale::certs::Args),
+    /// Check an export of the audit trails against checkpoints that you kept.
+    VerifyAudit(onsale::verify_audit::Args),
     /// Check a lobby's shuffle from its published evidence.
     VerifyQueue(onsale::verify_queue::Args),
     /// Measure the speed of three real nodes.
@@ -123,6 +125,7 @@ impl Command {
             Command::Gate(args) => onsale::ctl::gate::run(args),
             Command::Demo(args) => tools::demo::run(args),
             Command::Certs(args) => onsale::certs::run(args),
+            Command::VerifyAudit(args) => onsale::verify_audit::run(args),
             Command::VerifyQueue(args) => onsale::verify_queue::run(args),
             Command::Bench(args) => tools::bench::run(args),
             Command::SimulateCrowd(args) => tools::crowd::run(args),

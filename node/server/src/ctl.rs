@@ -3,6 +3,7 @@
 
 mod apply;
 mod args;
+mod audit;
 mod client;
 mod events;
 mod files;
@@ -82,6 +83,7 @@ pub fn run(args: Args) -> anyhow::Result<()> {
         args::Noun::Payments { verb } => payments::run(&client, verb)?,
         args::Noun::Office(noun) => office::run(&client, noun)?,
         args::Noun::Money(verb) => money::run(&client, verb, json)?,
+        args::Noun::Audit(verb) => audit::run(&client, verb)?,
         args::Noun::Leases(verb) => leases::run(&client, verb)?,
         args::Noun::Orders { verb } => operations::orders(&client, verb)?,
         args::Noun::Holds { verb } => operations::holds(&client, verb)?,

@@ -4,6 +4,7 @@
 //! `onsale ctl`, browsers and Prometheus.
 
 pub mod api;
+mod audit;
 pub mod bodies;
 mod books;
 mod catalogue;
@@ -31,6 +32,7 @@ pub mod price_list;
 mod prices;
 pub mod problem;
 mod queue;
+mod recording;
 mod reports;
 mod routes;
 mod rows;
@@ -54,6 +56,7 @@ use tokio::runtime::Handle;
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
 
+pub use self::recording::Recording;
 pub use self::routes::{OPERATORS, policies};
 pub use self::rows::Policy;
 

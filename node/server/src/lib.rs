@@ -16,10 +16,12 @@
 //!      ├─ ctl ───── http            ┘   operators
 //!      ├─ certs ─── tls                 whoever sets a cluster up
 //!      ├─ verify_queue ── evidence      anybody
+//!      ├─ verify_audit ── audit         auditors
 //!      └─ tools: local, load, demo, bench       start this product from outside; nothing here knows them
 //! ```
 
 pub mod access;
+pub mod audit;
 #[cfg(feature = "bugs")]
 pub mod bugs;
 #[cfg(not(feature = "bugs"))]
@@ -43,6 +45,7 @@ mod refusal;
 mod report;
 pub mod serve;
 pub mod trace;
+pub mod verify_audit;
 pub mod verify_queue;
 pub mod wallets;
 mod zone;

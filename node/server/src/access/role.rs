@@ -28,6 +28,10 @@ pub enum Right {
     KeepBooks,
     /// Telling whether a ticket is good, and the key by which scanners do so without a network.
     CheckTickets,
+    /// Searching the audit trails, as far as the other rights go, and taking checkpoints.
+    ReadAudit,
+    /// All records of all audit trails.
+    ExportAudit,
     ReadPartners,
     ManagePartners,
     ReadKeys,
@@ -40,7 +44,7 @@ pub enum Right {
 }
 
 impl Right {
-    pub const ALL: [Right; 18] = [
+    pub const ALL: [Right; 20] = [
         Right::ReadEvents,
         Right::ManageEvents,
         Right::PauseSales,
@@ -52,6 +56,8 @@ impl Right {
         Right::Refund,
         Right::KeepBooks,
         Right::CheckTickets,
+        Right::ReadAudit,
+        Right::ExportAudit,
         Right::ReadPartners,
         Right::ManagePartners,
         Right::ReadKeys,
@@ -74,6 +80,8 @@ impl Right {
             Right::Refund => "money:refund",
             Right::KeepBooks => "money:book",
             Right::CheckTickets => "tickets:check",
+            Right::ReadAudit => "audit:read",
+            Right::ExportAudit => "audit:export",
             Right::ReadPartners => "partners:read",
             Right::ManagePartners => "partners:manage",
             Right::ReadKeys => "keys:read",
@@ -161,6 +169,7 @@ impl Role {
                 ReadMoney,
                 Refund,
                 CheckTickets,
+                ReadAudit,
                 ReadPartners,
                 ReadKeys,
                 ManageKeys,
@@ -176,6 +185,8 @@ impl Role {
                 KeepBooks,
                 Refund,
                 CheckTickets,
+                ReadAudit,
+                ExportAudit,
                 ReadPartners,
                 ManagePartners,
                 ReadKeys,
@@ -184,11 +195,13 @@ impl Role {
                 ManageNodes,
                 DumpSales,
             ],
-            Role::Sre => &[ReadEvents, PauseSales, ReadNodes, ManageNodes],
+            Role::Sre => &[ReadEvents, PauseSales, ReadAudit, ReadNodes, ManageNodes],
             Role::Auditor => &[
                 ReadEvents,
                 ReadOrders,
                 ReadMoney,
+                ReadAudit,
+                ExportAudit,
                 ReadPartners,
                 ReadKeys,
                 ReadNodes,

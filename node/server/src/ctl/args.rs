@@ -78,6 +78,9 @@ pub enum Noun {
     /// Books, settlement and reconciliation.
     #[command(subcommand)]
     Money(super::money::Money),
+    /// Who changed what, and signed checkpoints over it.
+    #[command(subcommand)]
+    Audit(super::audit::Audit),
     /// Seats that a box office sells without a network.
     #[command(subcommand)]
     Leases(super::leases::Leases),

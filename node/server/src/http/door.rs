@@ -11,6 +11,7 @@ use actix_web::dev::Payload;
 use actix_web::http::header::{AUTHORIZATION, ContentType, HeaderName, HeaderValue};
 use actix_web::{FromRequest, HttpMessage as _, HttpRequest, HttpResponse, web};
 use bytes::{Bytes, BytesMut};
+use cluster::author;
 use cluster::components::Certified;
 use domain::ids::IdempotencyKey;
 use futures::StreamExt as _;
@@ -26,6 +27,7 @@ use super::api::{Answer, Operator, Refusal};
 use super::forward::{CALLER_HEADER, Forward, HOP_HEADER, Hop, HopFailure};
 use super::metrics::HttpMetrics;
 use super::problem::{Problem, Reason};
+use super::recording;
 use super::rows::Policy;
 use super::session;
 use crate::access::role::Role;
@@ -137,7 +139,9 @@ impl FromRequest for Call {
             call.must_be_allowed(&operator)?;
             request.extensions_mut().insert(operator);
             let body = call.read(payload).await?;
-            Ok(Call { body, ..call })
+            let call = Call { body, ..call };
+            recording::open(&call)?;
+            Ok(call)
         })
     }
 }
@@ -160,7 +164,7 @@ impl Call {
         })
     }
 
-    fn policy(&self) -> Result<Policy, Problem> {
+    pub(super) fn policy(&self) -> Result<Policy, Problem> {
         // Each row has one.
         Policy::of(&self.request)
             .ok_or_else(|| Problem::new(Reason::Internal, "the route has no policy"))
@@ -347,6 +351,7 @@ impl Call {
         F: Future<Output = Answer<T>> + Send + 'static,
     {
         let work = within(self.traced(), work(Arc::clone(&self.door.admin)));
+        let work = author::within(recording::author(&self.request), work);
         let task = self.door.runtime.spawn(work);
         let abort = task.abort_handle();
         match actix_web::rt::time::timeout(CALL_LIMIT, task).await {
@@ -385,6 +390,10 @@ impl Call {
                 format!("node {node} should answer this, but leadership is moving"),
             )
             .with("node_id", node));
+        }
+        if let Some(author) = recording::author(&self.request) {
+            // By the node that does the work, which checks the caller again.
+            author.set_recorded();
         }
         let headers = self.request.headers().iter();
         let mut headers = Hop::keep(

@@ -115,6 +115,13 @@ impl Reason {
 }
 
 impl Problem {
+    /// Returns whether a call that may be repeated freely can succeed in a moment: a leader changes, or a node is busy.
+    pub fn is_passing(&self) -> bool {
+        use Reason::{Busy, NoLeader, NodeUnreachable, UnknownOutcome};
+        let passing = [Busy, NoLeader, NodeUnreachable, UnknownOutcome];
+        passing.iter().any(|reason| reason.row().1 == self.reason)
+    }
+
     pub fn new(reason: Reason, detail: impl Into<String>) -> Problem {
         let (status, word, title, retry) = reason.row();
         Problem {

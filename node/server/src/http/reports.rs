@@ -143,7 +143,7 @@ async fn seat_sales(call: Call) -> Response {
         .await
 }
 
-fn turn(call: &Call) -> Result<OwnedSemaphorePermit, Problem> {
+pub(super) fn turn(call: &Call) -> Result<OwnedSemaphorePermit, Problem> {
     let turn = Arc::clone(&call.door.reports).try_acquire_owned();
     turn.map_err(|_| {
         Problem::new(

@@ -18,7 +18,7 @@ use super::door::Door;
 use super::problem::{Problem, Reason};
 use super::rows::{Policy, Rows, methods};
 use super::{
-    books, catalogue, console, counter, events, forecast, gate, health, live, log_in, nodes,
+    audit, books, catalogue, console, counter, events, forecast, gate, health, live, log_in, nodes,
     office, openapi, partners, payments, prices, queue, reports, sales, session, tickets, upgrade,
 };
 use crate::trace::{CallSpan, STATE_HEADER, TRACE_HEADER, Value};
@@ -39,6 +39,7 @@ pub(super) fn rows() -> Rows {
     rows.part("Reports", reports::rows);
     rows.part("Money", books::rows);
     rows.part("Money", payments::rows);
+    rows.part("Audit", audit::rows);
     rows.part("Access", partners::rows);
     rows.part("Access", log_in::rows);
     rows.part("Access", session::rows);
@@ -121,11 +122,11 @@ pub const OPERATORS: &str = "onsale::operators";
 /// Counts each call, and logs each that may have changed something.
 async fn observe(
     request: ServiceRequest,
-    next: Next<impl MessageBody>,
+    next: Next<impl MessageBody + 'static>,
 ) -> Result<ServiceResponse<impl MessageBody>, Error> {
     let begun = Instant::now();
     let traced = trace(&request);
-    let mut response = next.call(request).await?;
+    let mut response = super::recording::close(next.call(request).await?).await;
     if let Some(traced) = &traced {
         finish(traced, &mut response);
     }

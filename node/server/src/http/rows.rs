@@ -29,6 +29,8 @@ pub struct Policy {
     pub lets_nodes_join: bool,
     /// The body may be a plan, or name all seats of one.
     pub takes_plan: bool,
+    /// A read that leaves an audit record, whatever its right.
+    pub is_recorded: bool,
 }
 
 /// The policy of a route for those whose role has this right.
@@ -38,12 +40,18 @@ pub const fn needs(right: Right) -> Policy {
         knows_organisers: false,
         lets_nodes_join: false,
         takes_plan: false,
+        is_recorded: false,
     }
 }
 
 impl Policy {
     pub const fn with_plan(mut self) -> Policy {
         self.takes_plan = true;
+        self
+    }
+
+    pub const fn recorded(mut self) -> Policy {
+        self.is_recorded = true;
         self
     }
 

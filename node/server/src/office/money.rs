@@ -18,7 +18,8 @@ pub fn shown(amount: i64, currency: &str) -> String {
     )
 }
 
-fn account_name(books: &Books, account: Account) -> String {
+/// These names, and those of currencies and causes, stand in signed audit records: none may change.
+pub(crate) fn account_name(books: &Books, account: Account) -> String {
     let provider = account
         .provider()
         .and_then(|at| books.providers().get(at as usize));
@@ -41,10 +42,25 @@ fn account_name(books: &Books, account: Account) -> String {
     }
 }
 
-fn currency_name(currency: [u8; 3]) -> String {
+pub(crate) fn currency_name(currency: [u8; 3]) -> String {
     String::from_utf8_lossy(&currency)
         .trim_matches('\0')
         .to_owned()
+}
+
+pub(crate) fn cause_name(cause: Cause) -> &'static str {
+    match cause {
+        Cause::Sale => "sale",
+        Cause::Return => "return",
+        Cause::Exchange => "exchange",
+        Cause::Resale => "resale",
+        Cause::Referral => "referral",
+        Cause::Stray => "stray",
+        Cause::Refund => "refund",
+        Cause::Dispute => "dispute",
+        Cause::Transfer => "transfer",
+        Cause::Opening => "opening",
+    }
 }
 
 pub fn legs(books: &Books, legs: impl Iterator<Item = Leg>) -> Value {
@@ -69,18 +85,7 @@ pub fn posting(books: &Books, number: u32) -> Option<Value> {
     Some(json!({
         "number": number + 1,
         "at": timestamp::show(*at_ms as i64),
-        "cause": match cause {
-            Cause::Sale => "sale",
-            Cause::Return => "return",
-            Cause::Exchange => "exchange",
-            Cause::Resale => "resale",
-            Cause::Referral => "referral",
-            Cause::Stray => "stray",
-            Cause::Refund => "refund",
-            Cause::Dispute => "dispute",
-            Cause::Transfer => "transfer",
-            Cause::Opening => "opening",
-        },
+        "cause": cause_name(*cause),
         "order_id": (order.0 != 0).then(|| id_text(order.0)),
         "legs": legs(books, all.iter().copied()),
     }))

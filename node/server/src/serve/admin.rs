@@ -3,6 +3,7 @@
 //! Decides nothing; what only another node can do it names.
 
 mod attention;
+mod audit;
 mod books;
 mod catalogue;
 mod checkout;
@@ -59,6 +60,7 @@ use crate::http::problem::{Problem, Reason};
 use crate::providers::{Outside, Providers};
 use crate::recommend::Recommendations;
 use crate::trace::Tracer;
+pub use audit::Sealed;
 pub use checkout::Checkout;
 use index::Index;
 
@@ -92,6 +94,7 @@ pub struct Admin {
     desk: Desk,
     recommendations: Recommendations,
     outside: Outside,
+    trees: audit::TreesByGroup,
     passwords: Passwords,
     names: crate::grpc::SeatNames,
     venues: gate::Venues,
@@ -132,6 +135,7 @@ impl Admin {
             pricing: Mutex::new(()),
             desk: Desk::default(),
             recommendations: Recommendations::default(),
+            trees: Default::default(),
             passwords: Passwords::default(),
             names: Default::default(),
             venues: Default::default(),

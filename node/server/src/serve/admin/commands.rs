@@ -18,7 +18,7 @@ use tokio::time::Instant;
 use super::Admin;
 use super::refusals::floors_beyond;
 use crate::http::api::Answer;
-use crate::http::problem::Problem;
+use crate::http::problem::{Problem, Reason};
 use crate::http::views;
 use crate::trace;
 
@@ -114,9 +114,10 @@ impl Admin {
             command,
         };
         let mut records = Vec::new();
-        match record::encode(&request, &mut records) {
-            Ok(()) => Ok(self.decide(event_id, key, records.into()).await?),
-            Err(_) => self.decide_document(event_id, &request).await,
+        let encoded = record::encode(&request, &mut records).ok();
+        match encoded.and_then(|()| self.with_byline(records.into())) {
+            Some(record) => Ok(self.submit(event_id, key, record).await?),
+            None => self.decide_document(event_id, &request).await,
         }
     }
 
@@ -154,6 +155,25 @@ impl Admin {
     }
 
     pub(super) async fn decide(
+        &self,
+        event_id: u64,
+        key: IdempotencyKey,
+        record: Bytes,
+    ) -> Result<Carried, Problem> {
+        let too_long = || Problem::new(Reason::TooLarge, "the command names too much at once");
+        let record = self.with_byline(record).ok_or_else(too_long)?;
+        self.submit(event_id, key, record).await
+    }
+
+    /// Adds the byline of the person who asks, if one does; `None`: the record has no room for it.
+    fn with_byline(&self, record: Bytes) -> Option<Bytes> {
+        match self.byline() {
+            Some(byline) => record::with_byline(&record, &byline).map(Bytes::from),
+            None => Some(record),
+        }
+    }
+
+    async fn submit(
         &self,
         event_id: u64,
         key: IdempotencyKey,

@@ -33,7 +33,8 @@ impl Admin {
         self.must_have_reached(DOCUMENTS_LEVEL)?;
         let handle = self.leading_replica(event_id)?;
         let too_long = |_| Problem::new(Reason::TooLarge, "the command names too much at once");
-        let document = document::to_proto(request).map_err(too_long)?;
+        let mut document = document::to_proto(request).map_err(too_long)?;
+        document.byline = self.byline().unwrap_or_default();
         let (bytes, max) = (document.encoded_len(), self.parts.cluster.entry_bytes_max());
         if bytes + AROUND_BYTES > max {
             let why =

@@ -223,7 +223,7 @@ impl Admin {
         begun.map_err(|failure| self.admin_failed(failure))
     }
 
-    fn check_group(&self, group: GroupId) -> Result<(), Problem> {
+    pub(super) fn check_group(&self, group: GroupId) -> Result<(), Problem> {
         let map = self.parts.cluster.map();
         if group == ROOT_GROUP || map.groups.contains_key(&group) {
             return Ok(());

@@ -1,0 +1,202 @@
+//! Checkpoints as signed notes with Ed25519, by c2sp.org/signed-note and c2sp.org/tlog-checkpoint.
+
+use std::fmt;
+use std::str::FromStr;
+
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use domain::room::merkle::Hash;
+use ed25519_dalek::{Signature, Signer as _, SigningKey, VerifyingKey};
+use sha2::{Digest as _, Sha256};
+
+use crate::evidence::hex;
+
+/// The number of Ed25519 among the signature types.
+const ED25519: u8 = 1;
+
+const SIGNATURE_BEGINS: &str = "\u{2014} ";
+
+/// The head of the cluster's trail.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Checkpoint {
+    pub origin: String,
+    pub size: u64,
+    pub root: Hash,
+}
+
+/// A public key with its name. As text it is `NAME+ID+KEY`.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Key {
+    name: String,
+    public: VerifyingKey,
+}
+
+pub struct Signer {
+    pub key: Key,
+    secret: SigningKey,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum NoteFault {
+    #[error("is no checkpoint: {0}")]
+    Malformed(&'static str),
+    #[error("is not signed by {0}")]
+    AnotherSigner(String),
+    #[error("was changed after it was signed")]
+    BadSignature,
+}
+
+impl Signer {
+    /// Makes the signer of a cluster. Its name is the origin of its checkpoints, and follows from the key.
+    pub fn new(secret: &[u8; 32]) -> Signer {
+        let public = SigningKey::from_bytes(secret).verifying_key();
+        Signer::named(format!("onsale/{}", hex(&public.as_bytes()[..8])), secret)
+    }
+
+    fn named(name: String, secret: &[u8; 32]) -> Signer {
+        let secret = SigningKey::from_bytes(secret);
+        let public = secret.verifying_key();
+        let key = Key { name, public };
+        Signer { key, secret }
+    }
+
+    pub fn checkpoint(&self, size: u64, root: Hash) -> String {
+        let (origin, root) = (&self.key.name, STANDARD.encode(root));
+        self.sign(&format!("{origin}\n{size}\n{root}\n"))
+    }
+
+    fn sign(&self, text: &str) -> String {
+        let signature = self.secret.sign(text.as_bytes()).to_bytes();
+        let signature = STANDARD.encode([&self.key.id()[..], &signature].concat());
+        format!("{text}\n{SIGNATURE_BEGINS}{} {signature}\n", self.key.name)
+    }
+}
+
+impl Key {
+    fn id(&self) -> [u8; 4] {
+        let hash = Sha256::new()
+            .chain_update(&self.name)
+            .chain_update([b'\n', ED25519])
+            .chain_update(self.public)
+            .finalize();
+        [hash[0], hash[1], hash[2], hash[3]]
+    }
+
+    /// Reads a checkpoint that this key has signed.
+    pub fn open_checkpoint(&self, note: &str) -> Result<Checkpoint, NoteFault> {
+        let mut lines = self.open(note)?.lines();
+        let mut read = || {
+            Some(Checkpoint {
+                origin: lines.next()?.to_owned(),
+                size: lines.next()?.parse().ok()?,
+                root: STANDARD.decode(lines.next()?).ok()?.try_into().ok()?,
+            })
+        };
+        read().ok_or(NoteFault::Malformed("it lacks origin, size or root"))
+    }
+
+    /// Returns the text of a note that this key has signed. Signatures of other keys, such as witnesses', are passed over.
+    fn open<'a>(&self, note: &'a str) -> Result<&'a str, NoteFault> {
+        let gap = note.rfind("\n\n");
+        let gap = gap.ok_or(NoteFault::Malformed("no signature follows an empty line"))?;
+        let (text, signatures) = (&note[..=gap], &note[gap + 2..]);
+        let mut is_signed = false;
+        for line in signatures.lines() {
+            let parts = line.strip_prefix(SIGNATURE_BEGINS);
+            let (name, bytes) = parts
+                .and_then(|parts| parts.split_once(' '))
+                .and_then(|(name, bytes)| Some((name, STANDARD.decode(bytes).ok()?)))
+                .ok_or(NoteFault::Malformed(
+                    "a signature is not a long dash in UTF-8, a name and base64",
+                ))?;
+            if let Some(signature) = bytes.strip_prefix(&self.id()).filter(|_| name == self.name) {
+                Signature::from_slice(signature)
+                    .and_then(|signature| self.public.verify_strict(text.as_bytes(), &signature))
+                    .map_err(|_| NoteFault::BadSignature)?;
+                is_signed = true;
+            }
+        }
+        let signed = is_signed.then_some(text);
+        signed.ok_or_else(|| NoteFault::AnotherSigner(self.to_string()))
+    }
+}
+
+impl fmt::Display for Key {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let public = STANDARD.encode([&[ED25519][..], self.public.as_bytes()].concat());
+        write!(f, "{}+{}+{public}", self.name, hex(&self.id()))
+    }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("is no key like NAME+ID+KEY, as `onsale ctl audit checkpoint` prints it")]
+pub struct NotAKey;
+
+impl FromStr for Key {
+    type Err = NotAKey;
+
+    fn from_str(text: &str) -> Result<Key, NotAKey> {
+        let read = || {
+            let mut parts = text.splitn(3, '+');
+            let name = parts.next()?.to_owned();
+            let bytes = STANDARD.decode(parts.nth(1)?).ok()?;
+            let public = VerifyingKey::try_from(bytes.get(1..)?).ok()?;
+            Some(Key { name, public })
+        };
+        // Writing it again checks the id and the type.
+        read().filter(|key| key.to_string() == text).ok_or(NotAKey)
+    }
+}
+
+/// Returns a note as it was signed, whatever an editor or a mail program did to its encoding and its line ends.
+pub fn as_signed(saved: &[u8]) -> String {
+    let text = String::from_utf8_lossy(&plan::encoding::utf8(saved)).into_owned();
+    let lines = text.trim().lines();
+    lines.flat_map(|line| [line.trim(), "\n"]).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The example in the documentation of golang.org/x/mod/sumdb/note, the format's first implementation.
+    #[test]
+    fn a_note_is_signed_byte_for_byte_as_go_signs_it() {
+        let secret = STANDARD.decode("AYEKFALVFGyNhPJEMzD1QIDr+Y7hfZx09iUvxdXHKDFz");
+        let secret = secret.unwrap()[1..].try_into().unwrap();
+        let signer = Signer::named("PeterNeumann".into(), &secret);
+        let key = "PeterNeumann+c74f20a3+ARpc2QcUPDhMQegwxbzhKqiBfsVkmqq/LDE4izWy10TW";
+        assert_eq!(signer.key.to_string(), key);
+        let text = "If you think cryptography is the answer to your problem,\n\
+            then you don't know what your problem is.\n";
+        let signature = "x08go/ZJkuBS9UG/SffcvIAQxVBtiFupLLr8pAcElZInNIuGUgYN1FFYC2pZSNXgKvqfqdngotpRZb6KE6RyyBwJnAM=";
+        let note = format!("{text}\n— PeterNeumann {signature}\n");
+        assert_eq!(signer.sign(text), note);
+        assert_eq!(key.parse::<Key>().unwrap().open(&note), Ok(text));
+    }
+
+    #[test]
+    fn a_checkpoint_is_read_however_it_was_saved_and_beside_a_witness() {
+        let (signer, witness) = (Signer::new(&[1; 32]), Signer::new(&[2; 32]));
+        let note = signer.checkpoint(7, [9; 32]);
+        let read = signer.key.open_checkpoint(&note).unwrap();
+        assert_eq!((read.size, read.root), (7, [9; 32]));
+        let cosigned = witness.sign(signer.key.open(&note).unwrap());
+        let utf16 = [0xfeff].into_iter().chain(note.encode_utf16());
+        for saved in [
+            format!("\u{feff}{}\r\n", note.replace('\n', "\r\n")).into_bytes(),
+            note.trim_end().into(),
+            utf16.flat_map(u16::to_le_bytes).collect(),
+            format!("{note}{}", cosigned.lines().last().unwrap()).into_bytes(),
+        ] {
+            assert_eq!(
+                signer.key.open_checkpoint(&as_signed(&saved)),
+                Ok(read.clone())
+            );
+        }
+        let changed = signer.key.open_checkpoint(&note.replace("\n7\n", "\n8\n"));
+        assert_eq!(changed, Err(NoteFault::BadSignature));
+        let unsigned = witness.key.open_checkpoint(&note);
+        assert!(matches!(unsigned, Err(NoteFault::AnotherSigner(_))));
+    }
+}

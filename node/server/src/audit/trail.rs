@@ -1,0 +1,209 @@
+//! The three kinds of trails behind one face: a name, and records that can be read as lines.
+
+use std::sync::Arc;
+
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use domain::books::{Books, Posting};
+use domain::command::CommandKind;
+use domain::trail::{Record, Trails};
+use prost::Message as _;
+use proto::channel::v1::RejectionReason;
+use proto::cluster::v1::MapRejection;
+use proto::log::v1::{AuditRecord, Byline};
+
+use super::line::{Change, DONE, Leg, Line, Money, Seal};
+use crate::evidence::hex;
+use crate::http::timestamp;
+use crate::http::views::id_text;
+use crate::office::money::{account_name, cause_name, currency_name};
+
+/// The name of the cluster's trail.
+pub const CLUSTER: &str = "cluster";
+
+/// A copy of a trail at one moment. It shares its records with the replica.
+pub struct Trail {
+    pub name: String,
+    records: Records,
+}
+
+enum Records {
+    Cluster(cluster::map::Trail),
+    Changes(u64, Arc<Trails>),
+    Money(u64, Arc<Trails>),
+}
+
+/// What a search looks at before it makes a line.
+pub enum Glance {
+    /// `event_id` is that of the record.
+    Change(Byline),
+    Money,
+    Seal,
+}
+
+impl Trail {
+    pub fn of_cluster(trail: cluster::map::Trail) -> Trail {
+        Trail {
+            name: CLUSTER.into(),
+            records: Records::Cluster(trail),
+        }
+    }
+
+    /// Returns the trails of an event that have a record. A name ends in the time of the first one, because the id of a
+    /// deleted event can come again.
+    pub fn of_event(event_id: u64, trails: &Arc<Trails>) -> impl Iterator<Item = Trail> + use<> {
+        let changes = trails.record(0).map(|first| Trail {
+            name: format!("event/{event_id}/changes/{}", first.at_ms),
+            records: Records::Changes(event_id, Arc::clone(trails)),
+        });
+        let money = trails.books.posting(0).map(|first| Trail {
+            name: format!("event/{event_id}/money-{}/{}", trails.trial, first.at_ms),
+            records: Records::Money(event_id, Arc::clone(trails)),
+        });
+        changes.into_iter().chain(money)
+    }
+
+    pub fn size(&self) -> usize {
+        match &self.records {
+            Records::Cluster(trail) => trail.len(),
+            Records::Changes(_, trails) => trails.records_len(),
+            Records::Money(_, trails) => trails.books.postings_len(),
+        }
+    }
+
+    pub fn is_money(&self) -> bool {
+        matches!(self.records, Records::Money(..))
+    }
+
+    /// Returns the log time of a record, counted from 0.
+    pub fn at_ms(&self, at: usize) -> Option<u64> {
+        Some(match &self.records {
+            Records::Cluster(trail) => trail.get(at)?.at_ms,
+            Records::Changes(_, trails) => trails.record(at)?.at_ms,
+            Records::Money(_, trails) => trails.books.posting(at.try_into().ok()?)?.at_ms,
+        })
+    }
+
+    pub fn glance(&self, at: usize) -> Option<Glance> {
+        Some(match &self.records {
+            Records::Cluster(trail) => match trail.get(at)? {
+                AuditRecord { seal: Some(_), .. } => Glance::Seal,
+                record => Glance::Change(byline(&record.byline, record.sale_id)),
+            },
+            Records::Changes(event_id, trails) => {
+                Glance::Change(byline(&trails.record(at)?.byline, *event_id))
+            }
+            Records::Money(..) => Glance::Money,
+        })
+    }
+
+    pub fn line(&self, at: usize) -> Option<Line> {
+        let line = match &self.records {
+            Records::Cluster(trail) => of_cluster(trail.get(at)?),
+            Records::Changes(event_id, trails) => of_command(*event_id, trails.record(at)?),
+            Records::Money(event_id, trails) => {
+                let posting = trails.books.posting(at.try_into().ok()?)?;
+                of_posting(*event_id, &trails.books, posting)
+            }
+        };
+        Some(Line {
+            trail: self.name.clone(),
+            number: at as u64 + 1,
+            at: timestamp::show(self.at_ms(at)? as i64),
+            ..line
+        })
+    }
+}
+
+/// Returns the event that a trail's name says, and the trial if it is a trail of money.
+pub fn read_name(name: &str) -> Option<(u64, Option<u32>)> {
+    let mut parts = name.strip_prefix("event/")?.split('/');
+    let event_id = parts.next()?.parse().ok()?;
+    let trial = parts.next()?.strip_prefix("money-");
+    Some((event_id, trial.and_then(|trial| trial.parse().ok())))
+}
+
+/// Reads a byline. `event_id` is 0 where only the call's path can tell the event.
+fn byline(bytes: &[u8], event_id: u64) -> Byline {
+    let mut byline = Byline::decode(bytes).unwrap_or_default();
+    if event_id != 0 {
+        byline.event_id = event_id;
+    }
+    byline
+}
+
+fn unless_empty(text: &str) -> Option<String> {
+    (!text.is_empty()).then(|| text.to_owned())
+}
+
+fn of_change(byline: Byline, command: &str, subject: &str, outcome: &str) -> Line {
+    let call = byline.call.as_ref().try_into().map(u128::from_be_bytes);
+    let change = Change {
+        actor: byline.actor,
+        role: byline.role,
+        route: byline.route,
+        object: byline.object,
+        call: call.map(id_text).unwrap_or_default(),
+        body_sha256: unless_empty(&hex(&byline.body_sha256)),
+        command: unless_empty(command),
+        subject: unless_empty(subject),
+        outcome: outcome.to_owned(),
+    };
+    Line {
+        event_id: Some(byline.event_id).filter(|id| *id != 0),
+        change: Some(change),
+        ..Line::default()
+    }
+}
+
+fn of_cluster(record: &AuditRecord) -> Line {
+    if let Some(seal) = &record.seal {
+        let seal = Seal {
+            trail: seal.trail.clone(),
+            group: seal.group_id,
+            size: seal.size,
+            root: STANDARD.encode(&seal.root),
+        };
+        return Line {
+            seal: Some(seal),
+            ..Line::default()
+        };
+    }
+    let outcome = match record.rejection {
+        0 => DONE,
+        number => (MapRejection::try_from(number).unwrap_or_default())
+            .as_str_name()
+            .trim_start_matches("MAP_REJECTION_"),
+    };
+    let byline = byline(&record.byline, record.sale_id);
+    of_change(byline, &record.change, &record.subject, outcome)
+}
+
+fn of_command(event_id: u64, record: &Record) -> Line {
+    let outcome = match i32::from(record.rejection) {
+        0 => DONE,
+        number => (RejectionReason::try_from(number).unwrap_or_default())
+            .as_str_name()
+            .trim_start_matches("REJECTION_REASON_"),
+    };
+    let command = CommandKind::from_number(record.kind).map_or("", |kind| kind.about().name);
+    of_change(byline(&record.byline, event_id), command, "", outcome)
+}
+
+fn of_posting(event_id: u64, books: &Books, posting: &Posting) -> Line {
+    let legs = posting.legs.iter().map(|leg| Leg {
+        account: account_name(books, leg.account),
+        currency: currency_name(leg.currency),
+        amount: leg.amount,
+    });
+    let money = Money {
+        cause: cause_name(posting.cause).into(),
+        order_id: (posting.order.0 != 0).then(|| id_text(posting.order.0)),
+        legs: legs.collect(),
+    };
+    Line {
+        event_id: Some(event_id),
+        money: Some(money),
+        ..Line::default()
+    }
+}
