@@ -29,6 +29,7 @@ mod report;
 mod screen;
 mod season;
 mod takings;
+mod trails;
 mod watcher;
 
 use evening::{Evening, Kept};

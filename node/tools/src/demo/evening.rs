@@ -28,7 +28,7 @@ use super::party::{self, Offer, Party};
 use super::queue::{self, Admitted, Crowd};
 use super::report::{Admissions, Figures, Report, grouped};
 use super::screen::{Glance, Screen};
-use super::{Args, HOLD_TTL_S, Venue, kill_plan, pace, watcher};
+use super::{Args, HOLD_TTL_S, Venue, kill_plan, pace, trails, watcher};
 use crate::load::call::Id;
 use crate::load::client::Trouble;
 use crate::load::connect::{Bearer, MachineClock, Tcp};
@@ -287,11 +287,14 @@ impl Evening {
         let troubles: Vec<&Trouble> = (clients.iter().map(Client::trouble))
             .chain(payments.iter().map(|payments| payments.trouble()))
             .collect();
-        Ok((
-            self.report(args, &kills, &troubles, duration, findings, admissions)
-                .with(till),
-            self.kept,
-        ))
+        let (api, kept) = (self.api.clone(), kills.checkpoint.clone());
+        let folder = self.kept.local.folder().to_owned();
+        let trails = api::off(move || trails::verify(&api, &folder, kept.as_ref())).await?;
+        let report = Report {
+            trails: Some(trails),
+            ..self.report(args, &kills, &troubles, duration, findings, admissions)
+        };
+        Ok((report.with(till), self.kept))
     }
 
     fn clients(&self) -> anyhow::Result<[Client; 2]> {

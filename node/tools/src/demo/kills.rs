@@ -3,6 +3,7 @@
 
 use std::time::Duration;
 
+use onsale::audit::export::Signed;
 use rand::RngExt as _;
 use rand::rngs::StdRng;
 use tokio::time::Instant;
@@ -51,6 +52,8 @@ pub struct Kills {
     /// The longest silence after each kill.
     silences: Vec<Duration>,
     rng: StdRng,
+    /// Of the audit trails, taken just before the first kill.
+    pub checkpoint: Option<Signed>,
 }
 
 enum State {
@@ -71,6 +74,7 @@ impl Kills {
             state: State::Waiting,
             silences: Vec::new(),
             rng,
+            checkpoint: None,
         }
     }
 
@@ -113,6 +117,10 @@ impl Kills {
             State::Waiting => {
                 let due =
                     self.done < self.plan.count() && sold >= self.plan.due_at(self.done, for_sale);
+                if due && self.checkpoint.is_none() {
+                    let api = api.clone();
+                    self.checkpoint = Some(api::off(move || api.checkpoint()).await?);
+                }
                 if due {
                     self.kill(local, api, event, ledger, screen).await?;
                 }

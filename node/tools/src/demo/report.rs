@@ -6,6 +6,7 @@ use std::fmt::Write as _;
 use proto::channel::v1::RejectionReason;
 use serde::Serialize;
 
+use onsale::audit::verify::Verdict;
 use onsale::http::views::{Earned, Earnings};
 
 use super::audit::Findings;
@@ -41,6 +42,8 @@ pub struct Report {
     pub no_shows: u64,
     /// By category, type and channel.
     pub earned: Vec<Earned>,
+    /// What `onsale verify-audit` says of the night's export.
+    pub trails: Option<Result<Verdict, String>>,
 }
 
 /// The evening's money: what the orders must have brought in, and what the event says.
@@ -225,6 +228,9 @@ impl Report {
                 doors.recon_overlooked
             ),
         );
+        if let Some(Err(fault)) = &self.trails {
+            broken.push(format!("the audit trails are not true: {fault}"));
+        }
         broken
     }
 
@@ -444,6 +450,19 @@ impl Report {
                 false => "THE PUBLISHED EVIDENCE IS NOT TRUE".to_owned(),
             },
         );
+        if let Some(trails) = &self.trails {
+            line(
+                "audit trails",
+                match trails {
+                    Ok(verdict) => format!(
+                        "{} records verified, {} of them by a checkpoint kept before a node was killed",
+                        grouped(verdict.records),
+                        grouped(verdict.kept_records)
+                    ),
+                    Err(fault) => format!("NOT TRUE: {fault}"),
+                },
+            );
+        }
         if self.findings.untold_orders > 0 {
             line(
                 "orders nobody heard of",

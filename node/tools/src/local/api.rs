@@ -8,6 +8,7 @@ use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use ureq::Agent;
 
+use onsale::audit::export::{self, Signed};
 use onsale::evidence::hex;
 use onsale::http::bodies::{ArmQueue, MoveQueue, Note, SeatList, Span, Trust, TrustPurpose};
 use onsale::http::timestamp;
@@ -272,6 +273,18 @@ impl Api {
 
     pub fn queue(&self, event: u64) -> anyhow::Result<Queue> {
         self.persist(Method::Get, &format!("/v1/events/{event}/queue"), b"")
+    }
+
+    pub fn checkpoint(&self) -> anyhow::Result<Signed> {
+        self.persist(Method::Post, export::CHECKPOINTS_PATH, b"")
+    }
+
+    /// Returns what `onsale verify-audit` reads.
+    pub fn audit_export(&self) -> anyhow::Result<Vec<u8>> {
+        let mut file = Vec::new();
+        let get = |path: &str| self.persist_raw(Method::Get, path, b"");
+        export::write(&self.checkpoint()?, &get, &mut file)?;
+        Ok(file)
     }
 
     /// What `onsale verify-queue` reads.
