@@ -2,6 +2,7 @@
 
 mod after_sale;
 mod ask;
+mod audit;
 mod calls;
 mod captcha;
 mod catalogue;

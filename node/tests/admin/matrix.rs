@@ -5,6 +5,7 @@ mod credentials;
 mod described;
 pub mod house;
 mod organisers;
+mod recorded;
 mod routes;
 mod rpcs;
 
@@ -107,6 +108,8 @@ fn nobody_does_what_their_role_has_not() {
     }
     println!("matrix: {cells} cells, {} unexpected", unexpected.len());
     assert!(unexpected.is_empty(), "{}", unexpected.join("\n"));
+
+    recorded::must_have_each_change(&house);
 
     let log = std::fs::read_to_string(&house.local.nodes()[0].log).expect("has a log");
     assert!(log.contains("onsale::trace"), "has spans, too");
