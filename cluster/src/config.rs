@@ -41,6 +41,8 @@ pub struct Config {
     pub keep_entries: u64,
     /// A group is snapshotted after so many bytes of entries.
     pub snapshot_after_bytes: u64,
+    /// The least time from the end of one scrub to the next. Erasures in between share that one.
+    pub scrub_pause_ms: u64,
     /// Proposed entries of one group on their way at once.
     pub in_flight_entries: usize,
     /// Proposals are merged into one entry up to this size.
@@ -67,6 +69,7 @@ impl Default for Config {
             election_max_ms: 1_500,
             sync_max_ms: 2_000,
             keep_entries: 500,
+            scrub_pause_ms: 300_000,
             snapshot_after_bytes: 128 << 20,
             in_flight_entries: 6,
             entry_bytes_max: 256 << 10,

@@ -95,6 +95,16 @@ pub(crate) fn is_part_of_log(name: &str) -> bool {
     segment::number(name).is_some()
 }
 
+/// Returns whether all segments below a number are durably gone from the log's folder.
+pub(crate) async fn is_gone_below(disk: &dyn Disk, number: u64) -> io::Result<bool> {
+    let names = disk.list().await?;
+    let mut segments = names.iter().filter_map(|name| segment::number(name));
+    if segments.any(|segment| segment < number) {
+        return Ok(false);
+    }
+    disk.sync_dir().await.map(|()| true)
+}
+
 fn corrupt(segment: u64, offset: u64, why: &'static str) -> OpenFault {
     OpenFault::Corrupt {
         segment,
@@ -300,6 +310,29 @@ impl Log {
             }),
         });
         answer.await.map_err(|_| self.failure())?
+    }
+
+    /// Begins a new segment. Returns a number such that all that was appended before is in segments below it.
+    pub(crate) async fn turn(&self) -> io::Result<u64> {
+        let (reply, answer) = tokio::sync::oneshot::channel();
+        self.permit().await?.send(Request::Turn {
+            done: Box::new(|result| {
+                let _ = reply.send(result);
+            }),
+        });
+        answer.await.map_err(|_| self.failure())??;
+        let state = self.inner.shared.lock();
+        Ok(state.segments.keys().last().copied().unwrap_or(0))
+    }
+
+    /// Returns the groups with live entries in segments below a number, each with the index of its last one there.
+    pub(crate) fn live_below(&self, segment: u64) -> std::collections::BTreeMap<GroupId, u64> {
+        let state = self.inner.shared.lock();
+        let stored = state.segments.range(..segment);
+        let stored = stored.flat_map(|(_, used)| &used.highest);
+        let live = stored.filter(|(group, index)| state.purged.get(group) < Some(index));
+        // Later segments come later and win.
+        live.map(|(group, index)| (*group, *index)).collect()
     }
 
     /// Writes what is queued, then ends the log; later calls fail. Returns when nothing of it

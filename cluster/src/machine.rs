@@ -53,6 +53,12 @@ pub trait Machine: Send + Sync + 'static {
     /// delivered the same must answer the same: a minority that does not is stopped.
     async fn digest(&self) -> Result<BoxFuture<'static, Result<u64, MachineFault>>, MachineFault>;
 
+    /// Returns the index of the last entry that erased something of which no file may keep a copy; 0 if none did. A
+    /// snapshot keeps it. Every node scrubs its files behind such an entry.
+    fn erased(&self) -> u64 {
+        0
+    }
+
     /// Entries that were handed over and wait for their owners.
     fn behind(&self) -> u64 {
         0

@@ -5,6 +5,7 @@ mod admin;
 mod clocks;
 mod controller;
 pub(crate) mod cross_check;
+mod erasures;
 mod gossip;
 mod hand_over;
 mod level;
@@ -13,6 +14,7 @@ mod members;
 mod recollection;
 mod reconcile;
 mod replace;
+mod scrub;
 mod start;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -42,6 +44,7 @@ use cross_check::CrossCheck;
 pub use acquaintance::Stranger;
 pub use admin::{AdminFailure, MapFailure};
 pub use cross_check::Standing;
+pub use erasures::{Indexes, ScrubReport};
 pub use level::{Levels, RaiseFailure};
 pub use start::{StartCluster, StartFailure};
 
@@ -71,6 +74,7 @@ pub(crate) struct Inner {
     changer: Arc<MapChanger>,
     gossip: gossip::Gossip,
     check: Arc<CrossCheck>,
+    pub(crate) erasures: erasures::Erasures,
     miscalled: Arc<Miscalled>,
     callers: Arc<Callers>,
     /// Nobody else speaks in the name of this folder: its replicas may stand for election.

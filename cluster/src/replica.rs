@@ -90,6 +90,8 @@ pub(crate) trait Replica: Send + Sync + 'static {
     fn members_at(&self) -> Option<LogId>;
     /// Entries that are known to be committed and not applied, those that wait for their owners among them.
     fn behind(&self) -> u64;
+    /// See `Machine::erased`.
+    fn erased(&self) -> u64;
     /// Bytes of entries applied since the newest snapshot.
     fn bytes_since_snapshot(&self) -> u64;
 

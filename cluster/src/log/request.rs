@@ -40,6 +40,10 @@ pub enum Request {
         vote: Option<Vote>,
         done: Done,
     },
+    /// Ends the present segment early.
+    Turn {
+        done: Done,
+    },
     Close,
 }
 
@@ -50,6 +54,7 @@ impl Request {
             Request::Append { done, .. }
             | Request::Vote { done, .. }
             | Request::TruncateAfter { done, .. }
+            | Request::Turn { done }
             | Request::Forget { done, .. } => Some(done),
             Request::Purge { .. } | Request::Close => None,
         }

@@ -53,6 +53,7 @@ enum Effect {
     Truncated(GroupId, Option<LogId>),
     Purged(GroupId, LogId),
     Forgotten(GroupId),
+    Turned,
 }
 
 /// The write being put together.
@@ -110,7 +111,11 @@ impl Writer {
             state.writing_since = Some(Instant::now());
         }
         self.begin(write);
-        if !self.fits(write, first_len(pending)) {
+        // A turn never waits for a segment: on a full disk it would hold up all other writes.
+        let turns = matches!(pending.front(), Some(Request::Turn { .. }))
+            && !self.position.unused
+            && !self.prepared.is_empty();
+        if turns || !self.fits(write, first_len(pending)) {
             self.shared.lock().wants_segment = true;
             let rotated = self.rotate().await;
             {
@@ -263,6 +268,14 @@ impl Writer {
                 write.effects.push(Effect::Forgotten(group));
                 write.done.push(done);
             }
+            Request::Turn { done } if !write.effects.is_empty() || !write.done.is_empty() => {
+                return Some(Request::Turn { done });
+            }
+            Request::Turn { done } if self.position.unused => {
+                write.effects.push(Effect::Turned);
+                write.done.push(done);
+            }
+            Request::Turn { done } => done(Err(io::Error::other("no further segment is ready"))),
             Request::Close => {}
         }
         None
@@ -372,6 +385,7 @@ impl Writer {
                     state.stored_purge(group, upto);
                     reclaim = true;
                 }
+                Effect::Turned => reclaim = true,
                 Effect::Forgotten(group) => {
                     state.stored_forget(group);
                     reclaim = true;

@@ -100,6 +100,7 @@ impl PeerService for PeerServer {
         });
         Ok(Response::new(pb::ListLedGroupsResponse {
             groups: groups.collect(),
+            erasures: (self.node.upgrade()).map_or_else(Vec::new, |node| node.erasures.tell()),
             disk_full: self.log.is_full(),
             catching_up: able.len() < self.replicas.all().len(),
             highest_log_level: crate::level::HIGHEST,

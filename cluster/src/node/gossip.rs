@@ -282,6 +282,7 @@ impl Inner {
                 }
             };
             let at = Instant::now();
+            self.erasures.hear(node, &led.erasures);
             let told = Told {
                 asked_at,
                 at,

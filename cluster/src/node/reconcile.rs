@@ -47,6 +47,12 @@ impl Inner {
             if runs || !may_start || self.check.is_stopped(group) || self.is_stopping() {
                 continue;
             }
+            if !self.log.holds(group)
+                && let Err(error) = self.erasures.withdraw(group).await
+            {
+                tracing::error!(group, %error, "a replica does not start");
+                continue;
+            }
             match (self.start_sale)(group).await {
                 Ok(replica) => self.replicas.insert(group, replica),
                 // Tried again with the next tick; the node is not ready meanwhile.

@@ -147,6 +147,8 @@ async fn start_inner<R: AsyncRuntime>(
             "the data folder was empty: this node knows of no earlier event or order"
         );
     }
+    let erasures = super::erasures::Erasures::open(snapshots.clone()).await;
+    let erasures = erasures.map_err(StartFailure::Snapshots)?;
     let gossip = gossip::Gossip::new(metrics.clone());
     let check = Arc::new(CrossCheck::new(metrics.clone(), stopped_replicas));
     let limit = config.request_limit();
@@ -192,6 +194,7 @@ async fn start_inner<R: AsyncRuntime>(
         changer: Arc::new(changer),
         gossip,
         check,
+        erasures,
         miscalled: Arc::default(),
         callers: Arc::default(),
         settled,
@@ -281,6 +284,7 @@ impl Inner {
         self.keep(self.components.spawn(self.clone().gossip_loop()));
         self.keep(self.components.spawn(self.clone().level_loop()));
         self.keep(self.components.spawn(self.clone().maintenance_loop()));
+        self.keep(self.components.spawn(self.clone().scrub_loop()));
     }
 
     async fn stop(self: Arc<Self>) {

@@ -246,6 +246,10 @@ impl<R: AsyncRuntime> Replica for Running<R> {
         status.committed.saturating_sub(status.applied) + waiting
     }
 
+    fn erased(&self) -> u64 {
+        self.machine.upgrade().map_or(0, |machine| machine.erased())
+    }
+
     fn bytes_since_snapshot(&self) -> u64 {
         self.progress.bytes_since_snapshot.load(Ordering::Relaxed)
     }

@@ -307,6 +307,47 @@ impl SnapshotStore {
         .await
     }
 
+    /// Returns whether no file is unfinished, and none has a state of these groups from before their indexes.
+    pub(crate) async fn has_nothing_before(
+        &self,
+        indexes: std::collections::BTreeMap<GroupId, u64>,
+    ) -> io::Result<bool> {
+        self.run(move |disk| async move {
+            for (group, index) in indexes {
+                let oldest = names_of(&disk, group).await?.into_iter().next();
+                if oldest.is_some_and(|name| name < format!("g{group:010}-i{index:020}")) {
+                    return Ok(false);
+                }
+            }
+            let names = disk.list().await?;
+            Ok(!names.iter().any(|name| name.ends_with(TEMPORARY)))
+        })
+        .await
+    }
+
+    /// Replaces a small file that belongs to no group, durably.
+    pub(crate) async fn write_note(&self, name: &'static str, text: String) -> io::Result<()> {
+        self.run(move |disk| async move {
+            let temporary = format!("{name}{TEMPORARY}");
+            let file = replace(&disk, &temporary).await?;
+            file.write_at(0, text.as_bytes()).await?;
+            file.sync().await?;
+            publish(&disk, &temporary, name).await
+        })
+        .await
+    }
+
+    /// Reads what `write_note` has written; empty if it never has.
+    pub(crate) async fn read_note(&self, name: &'static str) -> io::Result<Vec<u8>> {
+        self.run(move |disk| async move {
+            match disk.open(name).await {
+                Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(Vec::new()),
+                opened => read_all(opened?.as_ref()).await,
+            }
+        })
+        .await
+    }
+
     /// The groups that bear a mark.
     pub(crate) async fn stopped(&self) -> io::Result<Vec<GroupId>> {
         self.run(|disk| async move {

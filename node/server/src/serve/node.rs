@@ -497,6 +497,7 @@ fn cluster_config(config: &Config, seed: u64) -> cluster::Config {
         is_always_busy: false,
         keep_entries: raft.keep_entries,
         snapshot_after_bytes: raft.snapshot_after_mib << 20,
+        scrub_pause_ms: cluster::Config::default().scrub_pause_ms,
         in_flight_entries: raft.in_flight_entries,
         entry_bytes_max: raft.entry_bytes_max,
         digest_entries: raft.digest_entries,
