@@ -22,6 +22,8 @@ mod decide_season;
 mod describe_order;
 mod describe_ticket;
 mod end_lease;
+mod erase_envelopes;
+mod expire_envelopes;
 mod expire_holds;
 mod extend_hold;
 mod finish_season;
@@ -32,6 +34,7 @@ mod lease_seats;
 mod leave_room;
 mod make_deal;
 mod move_room;
+mod note_reading;
 mod note_share;
 mod offer_ticket;
 mod open_room;
@@ -43,6 +46,7 @@ mod place_composed_hold;
 mod place_hold;
 mod postpone_event;
 mod record_charge;
+mod record_check;
 mod record_delivery;
 mod record_dispute;
 mod record_receipt;
@@ -67,6 +71,7 @@ mod set_beacon;
 mod set_note;
 mod set_policy;
 mod set_prices;
+mod set_privacy;
 mod set_room;
 mod set_rules;
 mod set_ticket_secret;
@@ -179,9 +184,24 @@ commands! {
     // Sent by the leader of an event whose part of a season ticket has gone back, to the first event and to its own.
     93 RefundShare        "refund_share"     Leader   Neither Repeated   Other    2;
     94 NoteShare          "note_share"       Leader   Neither Repeated   Other    2;
+    95 SetPrivacy         "set_privacy"      Operator Neither Remembered Other    2;
+    // A node also sends these two for a partner, after it has found the partner's own envelopes.
+    96 EraseEnvelopes     "erase_envelopes"  Operator Neither Repeated   Other    2;
+    97 NoteReading        "note_reading"     Operator Neither Repeated   Other    2;
+    98 ExpireEnvelopes    "expire_envelopes" Leader   Neither Repeated   Other    2;
+    99 RecordCheck        "record_check"     Operator Neither Repeated   Other    2;
 }
 
 impl CommandKind {
+    /// Returns whether such a command erases personal data, which every node then has to scrub from its files.
+    #[inline]
+    pub const fn erases(self) -> bool {
+        matches!(
+            self,
+            CommandKind::EraseEnvelopes | CommandKind::ExpireEnvelopes
+        )
+    }
+
     /// Returns whether a sale with a waiting room refuses such a command: it takes seats and shows no pass.
     #[inline]
     pub const fn lacks_pass(self) -> bool {

@@ -26,6 +26,7 @@ use crate::season::Season;
 use crate::state::SaleState;
 use crate::till::{Bill, Feed, Payment, Prices, PricesImage};
 use crate::trail::Record;
+use crate::vault::VaultImage;
 use crate::venue::Venue;
 
 /// Shares with the sale, and with other images of it, whatever did not change in between.
@@ -50,6 +51,7 @@ pub struct SaleImage {
     office: Option<Box<OfficeImage>>,
     note: String,
     seasons: Option<Slab<Season>>,
+    vault: Option<Box<VaultImage>>,
 }
 
 /// Visitors take little: so many, as a power of two, count as one row.
@@ -80,6 +82,7 @@ impl Sale {
             }),
             note: self.note.clone(),
             seasons: self.seasons.as_ref().map(|seasons| seasons.slab()),
+            vault: self.vault.image(),
         }
     }
 }
@@ -104,6 +107,11 @@ impl SaleImage {
 
     pub fn digest(&self) -> u64 {
         self.digest
+    }
+
+    /// Returns whether the sale's vault was ever used.
+    pub fn has_vault(&self) -> bool {
+        self.vault.is_some()
     }
 
     /// How large it is: holds, orders, keys, and visitors, of which some count as one.
@@ -165,6 +173,7 @@ impl SaleImage {
             payments: self.payments(),
             feed: self.feed.state(),
             office: self.office.as_deref().map(OfficeImage::state),
+            vault: self.vault.as_deref().map(VaultImage::state),
             seasons: (self.seasons.iter().flat_map(Slab::iter).flatten())
                 .map(|(order, season)| (OrderId(*order), season.clone()))
                 .collect(),

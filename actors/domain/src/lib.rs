@@ -10,7 +10,7 @@
 //!                            ├─ till:  orders, payments and what tickets cost; knows no seats
 //!                            ├─ gate:  which tickets are good; knows no prices
 //!                            ├─ office: what follows a purchase: policy, scans, returns, books, news
-//!                            ├─ season: this event's parts of orders over several events
+//!                            ├─ vault: personal data, sealed; knows no text
 //!                            ├─ season: this event's parts of season tickets
 //!                            └─ room:  who waits, who was let in, how fast, if the sale has one
 //!   trail: who asked for which command, where a person did
@@ -73,6 +73,7 @@ pub mod state;
 mod tag_index;
 mod till;
 pub mod trail;
+pub mod vault;
 pub mod venue;
 mod warm;
 

@@ -9,7 +9,7 @@ mod news;
 mod state;
 mod stubs;
 
-pub use case::{Case, Contact, Deal, Fund, Lease, LeaseStage, Source};
+pub use case::{Case, Deal, Fund, Lease, LeaseStage, Source};
 pub use groups::{Gathering, Group, GroupStage};
 pub use news::{News, Oddity, Position, Unusual, What};
 pub(crate) use state::OfficeImage;
@@ -22,7 +22,7 @@ use sha2::{Digest as _, Sha256};
 
 use crate::books::{Books, KnownShares};
 use crate::id_table::IdTable;
-use crate::ids::{OrderId, PartnerId};
+use crate::ids::OrderId;
 use crate::pieces::Pieces;
 use crate::policy::Policy;
 use crate::recent::Recent;
@@ -43,8 +43,9 @@ pub(crate) struct Office {
     pub(crate) vouchers: IdTable<i64>,
     /// The hash of each transfer, by its reference.
     pub(crate) transfers: IdTable<u128>,
-    pub(crate) reminders: IdTable<(PartnerId, Contact)>,
-    /// Unfinished payments by buyer, and orders by address.
+    /// The envelope of each reminder, by the number of its first one.
+    pub(crate) reminders: IdTable<u32>,
+    /// Unfinished payments by buyer.
     pub(crate) watched: IdTable<u32>,
     pub(crate) unusual: Pieces<Unusual>,
     pub(crate) news: Pieces<News>,

@@ -290,6 +290,16 @@ rejections! {
         Conflict Never "an event of the season ticket did not answer in time, and nothing was changed in any";
     111 SeasonPriceDiffers
         Conflict Never "the hold has another price or currency than the payment of the season ticket names for it";
+    112 NoMasterKey
+        Conflict Never "the node cannot read its master key for personal data: its log says why";
+    113 OtherMasterKey
+        Conflict Never "the event's personal data is sealed under another master key than this node has";
+    114 NotSealed
+        Unusable Never "personal data is not sealed as it must be";
+    115 DocumentNeeded
+        Unusable Never "the event has real-name tickets: a holder needs a document number";
+    116 TooManyGuesses { until_ms: u64 => a }
+        Conflict Later "too many wrong document numbers were tried for this ticket";
 }
 
 impl Rejection {

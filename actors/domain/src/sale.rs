@@ -15,6 +15,7 @@ mod prices;
 mod returns;
 mod room;
 mod tickets;
+mod vault;
 mod views;
 mod warm;
 mod watch;
@@ -46,6 +47,7 @@ use crate::rules::SaleRules;
 use crate::season::Seasons;
 use crate::till::Till;
 use crate::trail::Record;
+use crate::vault::Vault;
 use crate::venue::{Venue, VenueFault};
 
 /// The log level of the first release, at which every sale begins.
@@ -72,6 +74,7 @@ pub struct Sale {
     pub(crate) room: Option<Box<Room>>,
     /// `None` until the sale has a part in a season ticket.
     pub(crate) seasons: Option<Box<Seasons>>,
+    pub(crate) vault: Box<Vault>,
     pub(crate) memory: Idempotency,
     /// For the box office; empty: none.
     pub(crate) note: String,
@@ -102,6 +105,7 @@ impl Sale {
             is_served: false,
             room: None,
             seasons: None,
+            vault: Box::default(),
             note: String::new(),
             trail: Pieces::default(),
             changing: false,

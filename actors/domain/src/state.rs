@@ -23,6 +23,7 @@ use crate::rules::SaleRules;
 use crate::season::Season;
 use crate::till::{FeedState, Payment, PricesState};
 use crate::trail::Record;
+use crate::vault::VaultState;
 use crate::venue::Venue;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -66,6 +67,8 @@ pub struct SaleState {
     pub office: Option<OfficeState>,
     /// In the sequence in which the sale first heard of them.
     pub seasons: Vec<(OrderId, Season)>,
+    /// `None`: it was never used.
+    pub vault: Option<VaultState>,
 }
 
 /// A success the idempotency table remembers.

@@ -244,8 +244,13 @@ pub fn read<'a>(
         CommandKind::PlaceHoldWithPass => CommandKind::PlaceHold,
         kind => kind,
     };
-    let hash = xxh3_64_with_seed(body, asked as u64);
+    let mut hash = xxh3_64_with_seed(body, asked as u64);
     let command = decode_body(kind, says_from, body, scratch)?;
+    if let domain::command::Command::Service(service) = &command
+        && let Some(repeated) = service.as_asked()
+    {
+        hash = xxh3_64_with_seed(&repeated, asked as u64);
+    }
     Ok(Request {
         partner,
         channel,

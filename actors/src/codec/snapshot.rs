@@ -97,6 +97,7 @@ pub fn to_proto(state: &SaleState) -> log::SaleContents {
         feed: _,
         office: _,
         seasons: _,
+        vault: _,
     } = state;
     log::SaleContents {
         venue: Some(venue::to_proto(venue)),
@@ -176,6 +177,7 @@ pub fn restore(contents: &log::SaleContents) -> Result<Sale, Unreadable> {
         feed: FeedState::default(),
         office: None,
         seasons: Vec::new(),
+        vault: None,
         note: String::new(),
         trail: Vec::new(),
     };

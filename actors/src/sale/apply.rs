@@ -144,6 +144,7 @@ impl Owner {
             let watches = self.term.is_some() && sale.room().is_some();
             // Counted once in the cluster, where somebody is told.
             let tells = answering.has_callers();
+            let erasures = sale.vault().ledger().erasures;
             let mut ahead = Records::new(&records);
             for (number, bytes) in (0..).zip(Records::new(&records)) {
                 if number % WARMED_AT_ONCE == 0 {
@@ -190,6 +191,10 @@ impl Owner {
                 }
             }
             match &broken {
+                // The journal of a sale that freezes is written to snapshots, with the state that it follows.
+                None if sale.vault().ledger().erasures != erasures => {
+                    *journal = Journal::new(sale, self.around.config.journal_bytes);
+                }
                 None => {
                     journal.add(at_ms, &records);
                     journal.cut_when_long(sale);

@@ -22,6 +22,14 @@ pub(crate) enum Body {
 }
 
 impl Body {
+    /// Returns whether its vault was ever used.
+    pub fn has_vault(&self) -> bool {
+        match self {
+            Body::Live(image) => image.has_vault(),
+            Body::Frozen(frozen) => frozen.checkpoint.has_vault(),
+        }
+    }
+
     /// Returns whether it may go: nobody holds anything, has bought or has paid, and nobody can. A frozen sale may have
     /// sold more than its last good state says.
     pub fn is_unused(&self) -> bool {

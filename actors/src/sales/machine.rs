@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use async_trait::async_trait;
 use bytes::Bytes;
@@ -42,6 +42,8 @@ pub struct GroupSales {
     leads: AtomicBool,
     /// A part that raises the level is under way.
     raising: Arc<AtomicBool>,
+    /// See `Machine::erased`.
+    erased: AtomicU64,
     registry: Mutex<Registry>,
 }
 
@@ -86,6 +88,7 @@ impl GroupSales {
             level: GroupLevel::default(),
             leads: AtomicBool::new(false),
             raising: Arc::default(),
+            erased: AtomicU64::new(0),
             registry: Mutex::default(),
         }
     }
@@ -154,7 +157,9 @@ impl GroupSales {
         let nobody_waits = registry.term.is_none() && proposer != self.sales.around.proposer;
         let body = match body {
             Some(log::part::Body::Commands(log::Commands { count, records })) => {
-                check_kinds(&records).map_err(|why| MachineFault::Unreadable { index, why })?;
+                if check_kinds(&records).map_err(|why| MachineFault::Unreadable { index, why })? {
+                    self.erased.store(index, Ordering::Release);
+                }
                 DeliveryBody::Commands { count, records }
             }
             Some(log::part::Body::Document(document)) => {
@@ -177,7 +182,7 @@ impl GroupSales {
                 return Ok(());
             }
             Some(log::part::Body::DeleteSale(log::DeleteSale {})) => {
-                return self.delete(registry, sale).await;
+                return self.delete(registry, index, sale).await;
             }
             None => {
                 // A kind of part this version does not know: stop rather than skip.
@@ -253,7 +258,12 @@ impl GroupSales {
     }
 
     /// Forgets a sale that nobody has anything of; any other stays. Every replica decides it on the same state.
-    async fn delete(&self, registry: &mut Registry, id: SaleId) -> Result<(), MachineFault> {
+    async fn delete(
+        &self,
+        registry: &mut Registry,
+        index: u64,
+        id: SaleId,
+    ) -> Result<(), MachineFault> {
         let Some(handle) = registry.sales.get(&id) else {
             return Ok(());
         };
@@ -263,6 +273,9 @@ impl GroupSales {
             let trails = handle.read(Sale::trails).await;
             let trails = trails.map_err(|_| MachineFault::Stopped)?;
             registry.retired.keep(id, trails);
+            if part.body.has_vault() {
+                self.erased.store(index, Ordering::Release);
+            }
             registry.sales.remove(&id);
             registry.digests.remove(&id);
             self.sales.leave(id);
@@ -294,12 +307,17 @@ const LATER_VERSION: &str = "a later version of onsale wrote it: start that vers
 /// Refuses records of a kind that this version does not know. A replica that went on without such a
 /// command would hold another state than those that carried it out. A malformed record of a known kind
 /// is another matter: every version rejects it alike.
-fn check_kinds(records: &[u8]) -> Result<(), String> {
-    let mut numbers = Records::new(records).map(kind_number);
-    match numbers.find(|number| CommandKind::from_number(*number).is_none()) {
-        None => Ok(()),
-        Some(number) => check_kind(number.into()),
+///
+/// Returns whether one of the records erases personal data.
+fn check_kinds(records: &[u8]) -> Result<bool, String> {
+    let mut erases = false;
+    for number in Records::new(records).map(kind_number) {
+        match CommandKind::from_number(number) {
+            Some(kind) => erases |= kind.erases(),
+            None => check_kind(number.into())?,
+        }
     }
+    Ok(erases)
 }
 
 fn check_kind(number: u32) -> Result<(), String> {
@@ -343,7 +361,7 @@ impl Machine for GroupSales {
         &self,
     ) -> Result<BoxFuture<'static, Result<Encode, MachineFault>>, MachineFault> {
         let registry = self.registry.lock().await;
-        let level = self.level.get();
+        let (level, erased_index) = (self.level.get(), self.erased());
         let retired = registry.retired.clone();
         let mut parts = Vec::with_capacity(registry.sales.len());
         for sale in registry.sales.values() {
@@ -365,6 +383,7 @@ impl Machine for GroupSales {
                     sales,
                     log_level,
                     retired,
+                    erased_index,
                 }
                 .encode_to_vec()
                 .into()
@@ -379,6 +398,7 @@ impl Machine for GroupSales {
             sales,
             log_level,
             retired,
+            erased_index,
         } = log::GroupSnapshot::decode(snapshot).map_err(|why| bad(why.to_string()))?;
         let level = level::read(log_level.as_ref()).map_err(|later| bad(later.to_string()))?;
         let parts = sales
@@ -390,6 +410,7 @@ impl Machine for GroupSales {
         let mut registry = self.registry.lock().await;
         registry.retired = retired;
         self.level.raise(level);
+        self.erased.store(erased_index, Ordering::Release);
         registry.digests.clear();
         let gone: Vec<SaleId> = registry
             .sales
@@ -437,6 +458,10 @@ impl Machine for GroupSales {
             }
             Ok(hasher.digest())
         }))
+    }
+
+    fn erased(&self) -> u64 {
+        self.erased.load(Ordering::Acquire)
     }
 
     fn behind(&self) -> u64 {

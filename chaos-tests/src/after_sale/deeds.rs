@@ -335,7 +335,7 @@ impl House {
             None => Service::GiveTicket {
                 order,
                 place,
-                holder: "Friend".into(),
+                holder: None,
             },
             price => Service::OfferTicket {
                 order,

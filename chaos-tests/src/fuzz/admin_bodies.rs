@@ -61,6 +61,9 @@ pub const BODIES: &[&str] = &[
     "Holder",
     "OnePlace",
     "Rehearsal",
+    "ChangePrivacy",
+    "SubjectQuery",
+    "ErasureQuery",
 ];
 
 /// The first byte says which body the rest is; one stands for texts that are no bodies.
@@ -210,11 +213,23 @@ pub fn run(data: &[u8]) {
             ask.compared().map(drop)
         }),
         43 => told(read::<bodies::FormatQuery>(&body), |_| Ok(())),
-        44 => told(read::<bodies::Holder>(&body), |_| Ok(())),
+        44 => told(read::<bodies::Holder>(&body), |ask| {
+            ask.into_person().map(drop)
+        }),
         45 => told(read::<bodies::OnePlace>(&body), |ask| {
             bodies::places("place", ask.place.as_slice()).map(drop)
         }),
         46 => told(read::<bodies::Rehearsal>(&body), |_| Ok(())),
+        47 => told(read::<bodies::ChangePrivacy>(&body), |ask| {
+            assert!(ask.onto(Default::default())?.is_sound());
+            Ok(())
+        }),
+        48 => told(read::<bodies::SubjectQuery>(&body), |ask| {
+            ask.wanted().map(drop)
+        }),
+        49 => told(read::<bodies::ErasureQuery>(&body), |ask| {
+            ask.indexes().map(drop)
+        }),
         _ => text(&body),
     }
 }

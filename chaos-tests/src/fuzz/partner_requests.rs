@@ -94,6 +94,9 @@ messages! {
     50 CancelSeasonRequest => command::<pb::CancelSeasonRequest>;
     51 GetSeasonRequest => query::<pb::GetSeasonRequest>;
     52 StartSeasonPaymentRequest => command::<pb::StartSeasonPaymentRequest>;
+    53 ExportSubjectRequest => query::<pb::ExportSubjectRequest>;
+    54 EraseSubjectRequest => query::<pb::EraseSubjectRequest>;
+    55 GetErasureRequest => query::<pb::GetErasureRequest>;
 }
 
 /// What is decoded is written so that it decodes to the same.

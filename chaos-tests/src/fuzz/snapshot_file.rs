@@ -92,6 +92,7 @@ pub fn corpus() -> Vec<Vec<u8>> {
     let contents = actors::codec::snapshot::to_proto(&sale.export());
     let state = log::GroupSnapshot {
         retired: Vec::new(),
+        erased_index: 0,
         sales: vec![log::SaleSnapshot {
             sale_id: 9,
             applied_index: 12,

@@ -13,6 +13,7 @@ use std::path::{Path, PathBuf};
 use serde::{Deserialize, Serialize};
 
 use crate::access::captcha::CaptchaConfig;
+use crate::privacy::PrivacyConfig;
 use crate::wallets::WalletConfig;
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -30,6 +31,7 @@ pub struct Config {
     pub payment: PaymentConfig,
     pub post: post::Config,
     pub wallet: WalletConfig,
+    pub privacy: PrivacyConfig,
     pub tls: TlsConfig,
     pub access: AccessConfig,
 }

@@ -16,6 +16,7 @@ mod operations;
 mod payments;
 mod plans;
 mod prices;
+mod privacy;
 mod queue;
 mod replacement;
 mod report;
@@ -87,6 +88,7 @@ pub fn run(args: Args) -> anyhow::Result<()> {
         args::Noun::Leases(verb) => leases::run(&client, verb)?,
         args::Noun::Orders { verb } => operations::orders(&client, verb)?,
         args::Noun::Holds { verb } => operations::holds(&client, verb)?,
+        args::Noun::Privacy(verb) => privacy::run(&client, verb)?,
         args::Noun::Queue { verb } => queue::run(&client, verb)?,
         args::Noun::Partners { verb } => operations::partners(&client, verb)?,
         args::Noun::Keys { verb } => operations::keys(&client, verb)?,

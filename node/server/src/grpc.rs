@@ -22,6 +22,7 @@ mod payments;
 mod place;
 pub mod policy;
 mod prices;
+mod privacy;
 mod reasons;
 mod sales;
 mod season;

@@ -30,6 +30,7 @@ mod partners;
 mod payments;
 pub mod price_list;
 mod prices;
+mod privacy;
 pub mod problem;
 mod queue;
 mod recording;

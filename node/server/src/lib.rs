@@ -11,6 +11,7 @@
 //!      │        ├─ observe          │   Prometheus
 //!      │        ├─ providers        │   payment providers
 //!      │        ├─ office           │   webhooks, notices, reports
+//!      │        ├─ privacy          │   seals, opens and finds personal data
 //!      │        ├─ wallets          │   keys and images of passes for phones
 //!      │        └─ trace            │   spans of single calls
 //!      ├─ ctl ───── http            ┘   operators
@@ -39,6 +40,7 @@ pub mod observe;
 pub mod office;
 pub mod outside;
 mod price_trial;
+pub mod privacy;
 pub mod providers;
 pub mod recommend;
 mod refusal;

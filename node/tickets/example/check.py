@@ -152,6 +152,8 @@ class Scanner:
         scans = ticket.get("scans", [])
         ways = [way for way in self.kit["ways"] or [{"entries_max": 1}] if is_for(way, ticket)]
         _, verdict = max((self.obstacle(way, scans, now_ms) for way in ways), default=(0, "product"))
+        if verdict == "enter" and self.kit.get("real_names") and not ticket.get("holder"):
+            return "document_unknown"
         if verdict == "enter":
             self.tickets[number] = ticket | {"id": id_text, "scans": [*scans, {"at_ms": now_ms}]}
         return verdict

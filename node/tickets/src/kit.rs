@@ -13,6 +13,9 @@ pub struct Kit {
     pub public_key: String,
     pub rotating_key: String,
     pub is_cancelled: bool,
+    /// Holders have to show a document. The kit has nothing of its number.
+    #[serde(default)]
+    pub real_names: bool,
     /// The ticket types of the present price list.
     pub types: Vec<String>,
     pub ways: Vec<Way>,
@@ -80,7 +83,7 @@ struct WayFields {
 }
 
 impl Listed {
-    /// Lists a ticket as its sale knows it. The name of its place is the caller's to add.
+    /// Lists a ticket as its sale knows it. The names of its place and its holder are the caller's to add.
     pub fn of(sale: &domain::Sale, ticket: &domain::Ticket) -> Listed {
         let stub = sale.stub(ticket.number).cloned().unwrap_or_default();
         let counted = stub.scans.iter().filter(|scan| scan.counts());
@@ -91,7 +94,7 @@ impl Listed {
             place: String::new(),
             is_blocked: sale.barred(ticket).is_some(),
             scans: counted.map(Passage::from).collect(),
-            holder: stub.holder,
+            holder: String::new(),
             medium: stub.medium,
         }
     }

@@ -3,12 +3,11 @@
 use std::collections::{BTreeMap, HashMap};
 
 use domain::TicketNumber;
-use domain::entry::Entry;
-use domain::office::Mark;
+use domain::entry::{Entry, folded};
 
 use crate::kit::{Kit, Listed, Passage, Passed};
 use crate::verdict::NAMESAKES_MAX;
-use crate::{Claim, CodeKeys, Fault, TicketId, Verdict};
+use crate::{Claim, CodeKeys, DocumentFault, Fault, TicketId, Verdict};
 
 /// Without a network, a scanner's clock may be this far off before it takes rotating codes for old.
 const CLOCK_SLACK_S: u64 = 120;
@@ -17,10 +16,18 @@ pub struct Scanner {
     keys: CodeKeys,
     entry: Entry,
     is_cancelled: bool,
+    real_names: bool,
     types: Vec<String>,
     orders: u32,
     tickets: HashMap<TicketNumber, Listed>,
     marked: BTreeMap<Mark, Vec<TicketNumber>>,
+}
+
+/// A folded text by which tickets are found.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+enum Mark {
+    Holder(String),
+    Medium(String),
 }
 
 impl Scanner {
@@ -33,6 +40,7 @@ impl Scanner {
                 offsets: kit.offsets,
             },
             is_cancelled: kit.is_cancelled,
+            real_names: kit.real_names,
             types: kit.types,
             orders: kit.orders,
             tickets: HashMap::with_capacity(kit.tickets.len()),
@@ -40,8 +48,8 @@ impl Scanner {
         };
         for listed in kit.tickets {
             let number = listed.id.parse::<TicketId>().ok()?.number;
-            let holder = (!listed.holder.is_empty()).then(|| Mark::holder(&listed.holder));
-            let medium = (!listed.medium.is_empty()).then(|| Mark::medium(&listed.medium));
+            let holder = (!listed.holder.is_empty()).then(|| Mark::Holder(folded(&listed.holder)));
+            let medium = (!listed.medium.is_empty()).then(|| Mark::Medium(folded(&listed.medium)));
             for mark in holder.into_iter().chain(medium) {
                 scanner.marked.entry(mark).or_default().push(number);
             }
@@ -86,10 +94,21 @@ impl Scanner {
                 self.tickets.get(number).cloned().into_iter().collect(),
                 number.order < self.orders,
             ),
-            Claim::Medium(id) => (marked(Mark::medium(id)), false),
-            Claim::Name(name) => (marked(Mark::holder(name)), false),
+            Claim::Medium(id) => (marked(Mark::Medium(folded(id))), false),
+            Claim::Name(name) => (marked(Mark::Holder(folded(name))), false),
         };
-        Verdict::of(claim, &found, was_issued, &self.entry, passage)
+        let verdict = Verdict::of(claim, &found, was_issued, &self.entry, passage);
+        if !self.real_names || !verdict.passes || passage.exit {
+            return verdict;
+        }
+        if verdict.holder.is_empty() {
+            return verdict.but(DocumentFault::Unknown);
+        }
+        // A hash in the kit would let its owner try all numbers.
+        Verdict {
+            advice: "compare the name with the holder's document".into(),
+            ..verdict
+        }
     }
 
     /// Returns the ticket as a genuine code proves it to be: it may have been sold or reissued since the kit was made.

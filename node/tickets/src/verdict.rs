@@ -23,6 +23,18 @@ pub struct Verdict {
     pub holder: String,
 }
 
+/// The reason after which a scanner asks for the document and sends the scan again.
+pub const DOCUMENT_NEEDED: &str = "document_needed";
+
+/// The ways in which a real-name check fails.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum DocumentFault {
+    Needed,
+    Unknown,
+    Differs,
+    Locked { wait_s: u64 },
+}
+
 /// The thing by which a visitor is known at a gate.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Claim {
@@ -44,6 +56,34 @@ impl Verdict {
 
     pub fn event_cancelled() -> Verdict {
         Verdict::refusal(Reason::Canceled, "the event is cancelled")
+    }
+
+    /// Turns a verdict into a refusal for a document, and keeps what it says of the ticket.
+    pub fn but(self, fault: DocumentFault) -> Verdict {
+        let (reason, advice) = match fault {
+            DocumentFault::Needed => (
+                DOCUMENT_NEEDED,
+                "enter the number of the holder's document".into(),
+            ),
+            DocumentFault::Unknown => (
+                "document_unknown",
+                "no document is on file: send to the box office".into(),
+            ),
+            DocumentFault::Differs => (
+                "document_differs",
+                "this is not the holder's document".into(),
+            ),
+            DocumentFault::Locked { wait_s } => (
+                "document_locked",
+                format!("too many wrong numbers: try again in {wait_s} s"),
+            ),
+        };
+        Verdict {
+            passes: false,
+            reason: reason.into(),
+            advice,
+            ..self
+        }
     }
 
     /// Judges a passage. `found` has the good tickets that the claim names; `was_issued` says whether a ticket with its number

@@ -15,6 +15,10 @@ fn id(text: &str) -> TicketId {
 
 /// Its kit covers two orders. The second has gone back, and of the first the second ticket was reissued.
 fn scanner() -> Scanner {
+    scanner_for(false)
+}
+
+fn scanner_for(real_names: bool) -> Scanner {
     let listed = |text, holder: &str, medium: &str| Listed {
         id: id(text).to_string(),
         section: Some(0),
@@ -34,6 +38,7 @@ fn scanner() -> Scanner {
     ];
     let kit = serde_json::to_vec(&Kit {
         orders: 2,
+        real_names,
         tickets,
         ..key().code_keys().kit()
     })
@@ -111,4 +116,18 @@ fn names_media_and_numbers_are_found_as_people_type_them() {
     for (at_ms, (claim, reason)) in (NOW_MS..).zip(claims) {
         assert_eq!(pass(&mut scanner, &claim, at_ms), reason, "{claim:?}");
     }
+}
+
+#[test]
+fn without_a_network_a_real_name_is_compared_by_eye_and_a_nameless_ticket_stays_out() {
+    let scanner = scanner_for(true);
+    let judge = |place| {
+        let claim = Claim::Number(domain::TicketNumber { order: 0, place });
+        scanner.judge(&claim, &Passage::default())
+    };
+    assert!(judge(0).passes && judge(0).advice.contains("document"));
+    assert_eq!(
+        (judge(1).passes, &*judge(1).reason),
+        (false, "document_unknown")
+    );
 }

@@ -1,26 +1,50 @@
 //! `AskReminder`: a visitor wants a notice before the sale opens. Asking twice brings one notice.
 
-use super::service::{Served, at_most, served, short};
+use std::sync::Arc;
+
+use super::service::{Served, at_most, served};
 use crate::ids::PartnerId;
-use crate::office::{Contact, ROWS_MAX, key_of};
+use crate::office::ROWS_MAX;
 use crate::rejection::Rejection;
 use crate::sale::Sale;
-use crate::stored::Stored as _;
+use crate::vault::{Envelope, Origin};
+
+/// The newest envelopes with the same address among which an earlier request is looked for.
+const LOOKED_AT_MAX: usize = 100;
 
 impl Sale {
-    pub(super) fn ask_reminder(&mut self, partner: PartnerId, contact: &Contact) -> Served {
-        short(contact.texts())?;
+    pub(super) fn ask_reminder(&mut self, partner: PartnerId, contact: &Arc<Envelope>) -> Served {
+        self.vault.check_new(contact)?;
         if self.policy().remind_at_ms == 0 || self.now_ms >= self.policy().opens_at_ms {
             return Err(Rejection::NoReminders);
         }
         at_most(self.office.reminders.len(), ROWS_MAX)?;
+        let row = match self.earlier_reminder(partner, contact) {
+            Some((_, known)) if known.print == contact.print => return served(),
+            Some((row, _)) => row,
+            None => self.vault.taken().into(),
+        };
 
         self.changing = true;
-        let addresses = (contact.mail.to_ascii_lowercase(), contact.phone.clone());
-        let key = key_of((partner, addresses).to_bytes());
-        self.office
-            .reminders
-            .change(key, |known| *known = (partner, contact.clone()));
+        let number = self.keep(partner, Origin::Reminder { row }, contact, Vec::new());
+        self.office.reminders.change(row, |known| *known = number);
         served()
+    }
+
+    /// Returns the row of the partner's reminder to the same addresses, and its present envelope.
+    fn earlier_reminder(&self, partner: PartnerId, new: &Envelope) -> Option<(u128, &Envelope)> {
+        let addresses = (new.tags.mail, new.tags.phone);
+        let similar = self.vault.tagged(addresses.0.max(addresses.1), 0);
+        similar.rev().take(LOOKED_AT_MAX).find_map(|number| {
+            let kept = self.vault.get(number)?;
+            let Origin::Reminder { row } = kept.origin else {
+                return None;
+            };
+            let tags = &kept.envelope.tags;
+            (kept.partner == partner
+                && (tags.mail, tags.phone) == addresses
+                && self.office.reminders.get(row) == Some(&number))
+            .then_some((row, &*kept.envelope))
+        })
     }
 }

@@ -1,21 +1,24 @@
 //! `DescribeOrder`: an order gets the buyer's addresses, which start its notices, and the referral code that brought it.
 
-use super::service::{Served, served, short};
+use std::sync::Arc;
+
+use super::service::{Served, served};
 use crate::books::Cause;
 use crate::ids::{OrderId, PartnerId};
-use crate::office::{Contact, What};
+use crate::office::What;
 use crate::rejection::Rejection;
 use crate::sale::Sale;
+use crate::vault::{Envelope, Origin, Tags};
 
 impl Sale {
     pub(super) fn describe_order(
         &mut self,
         partner: PartnerId,
         order: OrderId,
-        contact: Option<&Contact>,
+        contact: Option<&Arc<Envelope>>,
         referral: &String,
     ) -> Served {
-        short(contact.into_iter().flat_map(Contact::texts))?;
+        contact.map_or(Ok(()), |contact| self.vault.check_new(contact))?;
         let number = self.till.check_paid(order, partner)?.count();
         let known = self.case(order).cloned().unwrap_or_default();
         let is_referred = !referral.is_empty() && !known.referral.eq_ignore_ascii_case(referral);
@@ -35,33 +38,33 @@ impl Sale {
                 .credit(&mut self.office.books, currency);
             self.post(Cause::Referral, order);
         }
-        if let Some(contact) = contact {
-            for (new, old) in [
-                (&contact.mail, &known.contact.mail),
-                (&contact.paper_to, &known.contact.paper_to),
-            ] {
-                if new != old {
-                    self.watch_address(order, new);
-                }
-            }
-            self.address(order, contact);
+        let old = self.contact(order).cloned().unwrap_or_default();
+        if let Some(contact) = contact.filter(|contact| contact.print != old.print) {
+            let (new, old) = (&contact.tags, &old.tags);
+            let counted = [(new.mailbox, old.mailbox), (new.paper_to, old.paper_to)]
+                .into_iter()
+                .filter(|(new, old)| new != old && self.watch_address(order, *new))
+                .map(|(new, _)| new)
+                .collect();
+            let number = self.keep(partner, Origin::Order { order }, contact, counted);
+            self.address(order, number);
         }
         served()
     }
 
-    /// Keeps addresses that differ from the order's, and has them written to.
-    pub(super) fn address(&mut self, order: OrderId, contact: &Contact) {
-        let known = self
-            .case(order)
-            .map(|case| case.contact.clone())
-            .unwrap_or_default();
-        if known != *contact {
-            self.change_case(order, |case| case.contact.clone_from(contact));
-            let (paper, invoice) = (
-                known.paper_to != contact.paper_to,
-                known.invoice_to != contact.invoice_to,
-            );
-            self.tell(order, What::Addressed { paper, invoice });
-        }
+    /// Gives an order the addresses in an envelope, and has them written to.
+    pub(super) fn address(&mut self, order: OrderId, envelope: u32) {
+        let tags = |sale: &Sale| {
+            let contact = sale.contact(order);
+            contact.map_or_else(Tags::default, |contact| contact.tags.clone())
+        };
+        let old = tags(self);
+        self.change_case(order, |case| case.contact = Some(envelope));
+        let new = tags(self);
+        let (paper, invoice) = (
+            old.paper_to != new.paper_to,
+            old.invoice_to != new.invoice_to,
+        );
+        self.tell(order, What::Addressed { paper, invoice });
     }
 }

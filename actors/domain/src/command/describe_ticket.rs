@@ -1,30 +1,37 @@
 //! `DescribeTicket`: a ticket gets its holder's name, or a medium by which it enters. `None` leaves one as it is.
 //!
-//! A name is given once; another holder needs `GiveTicket`. An empty medium unbinds the one that was lost.
+//! A name is given once; another holder needs `GiveTicket`, also after an erasure. The same holder may add a subject,
+//! and once a document number. An empty medium unbinds the one that was lost.
+
+use std::sync::Arc;
 
 use super::service::{Served, served, short};
-use crate::entry::folded;
 use crate::gate::TicketNumber;
 use crate::ids::{OrderId, PartnerId};
 use crate::office::Mark;
 use crate::rejection::Rejection;
 use crate::sale::Sale;
+use crate::vault::{Envelope, Origin, Tags};
 
 impl Sale {
     pub(super) fn describe_ticket(
         &mut self,
         partner: PartnerId,
         (order, place): (OrderId, u16),
-        holder: Option<&String>,
+        holder: Option<&Arc<Envelope>>,
         medium: Option<&String>,
     ) -> Served {
-        short(holder.into_iter().chain(medium))?;
+        short(medium)?;
+        holder.map_or(Ok(()), |holder| self.check_holder(holder))?;
         self.till.check_paid(order, partner)?;
         let number = self.ticket_of(order, place)?.number;
-        let known = self.stub(number).map_or("", |stub| &stub.holder);
-        if !known.is_empty() && holder.is_some_and(|holder| folded(holder) != folded(known)) {
+        let is_named = self.stub(number).is_some_and(|stub| stub.holder.is_some());
+        let known = self.holder(number);
+        let is_other = |new: &Arc<Envelope>| known.is_none_or(|old| !adds_to(&new.tags, &old.tags));
+        if is_named && holder.is_some_and(is_other) {
             return Err(Rejection::AlreadyNamed);
         }
+        let holder = holder.filter(|new| known.is_none_or(|old| old.print != new.print));
         let bound = medium.and_then(|id| {
             self.marked(Mark::medium(id), TicketNumber::default())
                 .next()
@@ -34,11 +41,18 @@ impl Sale {
         }
 
         self.changing = true;
+        let origin = Origin::Ticket { order, place };
+        let holder = holder.map(|holder| self.keep(partner, origin, holder, Vec::new()));
         self.office.stubs.change(number, |stub| {
-            holder.inspect(|holder| stub.holder.clone_from(holder));
+            stub.holder = holder.or(stub.holder);
             medium.inspect(|medium| stub.medium.clone_from(medium));
         });
         self.note_change(order);
         served()
     }
+}
+
+/// Returns whether the new tags say all that the old ones do. A document is never compared: that would allow guessing.
+fn adds_to(new: &Tags, old: &Tags) -> bool {
+    new.name == old.name && old.document == 0 && [0, new.subject].contains(&old.subject)
 }

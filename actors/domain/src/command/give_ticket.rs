@@ -1,6 +1,8 @@
 //! `GiveTicket`: the ticket gets another holder and another code. The old code and its medium are dead at once.
 
-use super::service::{Served, served, short};
+use std::sync::Arc;
+
+use super::service::{Served, served};
 use crate::bugs::{Bug, planted};
 use crate::gate::Ticket;
 use crate::ids::{OrderId, PartnerId};
@@ -8,20 +10,23 @@ use crate::office::Fate;
 use crate::policy::Handover;
 use crate::rejection::Rejection;
 use crate::sale::Sale;
+use crate::vault::{Envelope, Origin};
 
 impl Sale {
     pub(super) fn give_ticket(
         &mut self,
         partner: PartnerId,
-        ticket: (OrderId, u16),
-        holder: &String,
+        (order, place): (OrderId, u16),
+        holder: Option<&Arc<Envelope>>,
     ) -> Served {
-        short([holder])?;
-        let (ticket, _) = self.check_handover(partner, ticket, Handover::Gift)?;
+        holder.map_or(Ok(()), |holder| self.check_holder(holder))?;
+        let (ticket, _) = self.check_handover(partner, (order, place), Handover::Gift)?;
 
         self.changing = true;
+        let origin = Origin::Ticket { order, place };
+        let holder = holder.map(|holder| self.keep(partner, origin, holder, Vec::new()));
         self.office.stubs.change(ticket.number, |stub| {
-            stub.holder.clone_from(holder);
+            stub.holder = holder;
             (stub.medium, stub.offer, stub.is_given) = (String::new(), None, true);
         });
         if !planted(Bug::OldCodeLives) {

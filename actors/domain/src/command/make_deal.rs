@@ -144,7 +144,7 @@ impl Sale {
             Given::Tickets { old, credit } => {
                 heritage = self
                     .case(old.order.id)
-                    .map(|case| (case.contact.clone(), case.referral.clone()));
+                    .map(|case| (case.contact, case.referral.clone()));
                 chosen_at_ms = Some(self.chosen_at_ms(old.order.id));
                 holders.extend(old.tickets.iter().map(|ticket| {
                     (
@@ -196,7 +196,9 @@ impl Sale {
             (case.funds, case.at_partner, case.referral) = (funds, at_partner, referral)
         });
         self.draft_earnings(order);
-        self.address(order, &contact);
+        if let Some(contact) = contact.filter(|number| self.vault.get(*number).is_some()) {
+            self.address(order, contact);
+        }
         self.post(cause, order);
         if is_chosen {
             self.await_group(order);

@@ -9,7 +9,7 @@ use crate::change::Change;
 use crate::entry::Scan;
 use crate::gate::TicketNumber;
 use crate::ids::{HoldId, OrderId, SaleId};
-use crate::office::{Contact, TEXT_MAX};
+use crate::office::TEXT_MAX;
 use crate::outcome::{Done, SeatRun, SeatRuns};
 use crate::policy::Policy;
 use crate::price::Word;
@@ -17,6 +17,7 @@ use crate::rejection::Rejection;
 use crate::sale::Sale;
 use crate::season::{Refusal, Terms};
 use crate::till::{ChargeName, Dispute, Money};
+use crate::vault::{Envelope, Reading, Terms as Privacy};
 
 /// Each is described in its own file.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -32,7 +33,7 @@ pub enum Service {
     GiveTicket {
         order: OrderId,
         place: u16,
-        holder: String,
+        holder: Option<Arc<Envelope>>,
     },
     OfferTicket {
         order: OrderId,
@@ -42,16 +43,16 @@ pub enum Service {
     DescribeTicket {
         order: OrderId,
         place: u16,
-        holder: Option<String>,
+        holder: Option<Arc<Envelope>>,
         medium: Option<String>,
     },
     DescribeOrder {
         order: OrderId,
-        contact: Option<Contact>,
+        contact: Option<Arc<Envelope>>,
         referral: String,
     },
     AskReminder {
-        contact: Contact,
+        contact: Arc<Envelope>,
     },
     JoinGroup {
         order: OrderId,
@@ -163,6 +164,23 @@ pub enum Service {
         order: OrderId,
         left: i64,
     },
+    SetPrivacy {
+        terms: Arc<Privacy>,
+    },
+    EraseEnvelopes {
+        numbers: Vec<u32>,
+    },
+    ExpireEnvelopes {
+        starts_at_ms: u64,
+    },
+    NoteReading {
+        reading: Reading,
+        numbers: Vec<u32>,
+    },
+    RecordCheck {
+        envelope: u32,
+        is_match: bool,
+    },
 }
 
 macro_rules! services {
@@ -220,6 +238,34 @@ services! {
     92 PaySeason { hold order parts provider },
     93 RefundShare { order event left },
     94 NoteShare { order left },
+    95 SetPrivacy { terms },
+    96 EraseEnvelopes { numbers },
+    97 NoteReading { reading numbers },
+    98 ExpireEnvelopes { starts_at_ms },
+    99 RecordCheck { envelope is_match },
+}
+
+impl Service {
+    /// Returns the personal data that the command brings.
+    pub fn envelope_mut(&mut self) -> Option<&mut Arc<Envelope>> {
+        use Service::*;
+        match self {
+            GiveTicket { holder, .. } | DescribeTicket { holder, .. } => holder.as_mut(),
+            DescribeOrder { contact, .. } => contact.as_mut(),
+            AskReminder { contact } => Some(contact),
+            _ => None,
+        }
+    }
+
+    /// Returns the bytes that a retry repeats, where they are not the record's: each attempt is sealed under a new key.
+    pub fn as_asked(&self) -> Option<Vec<u8>> {
+        use CommandKind::*;
+        let may_be_sealed = matches!(self.kind(), GiveTicket | DescribeTicket | DescribeOrder);
+        let mut asked = may_be_sealed.then(|| self.clone())?;
+        let envelope = asked.envelope_mut()?;
+        *envelope = Arc::new(envelope.as_asked());
+        Some(crate::stored::Stored::to_bytes(&asked))
+    }
 }
 
 impl From<Service> for super::Command<'static> {
@@ -271,7 +317,7 @@ impl Sale {
                 order,
                 place,
                 holder,
-            } => self.give_ticket(partner, (*order, *place), holder),
+            } => self.give_ticket(partner, (*order, *place), holder.as_ref()),
             OfferTicket {
                 order,
                 place,
@@ -367,6 +413,11 @@ impl Sale {
             } => self.pay_season(partner, (*hold, *order), parts, *provider),
             RefundShare { order, event, left } => self.refund_share(*order, *event, *left),
             NoteShare { order, left } => self.note_share(*order, *left),
+            SetPrivacy { terms } => self.set_privacy(terms),
+            EraseEnvelopes { numbers } => self.erase_envelopes(numbers),
+            ExpireEnvelopes { starts_at_ms } => self.expire_envelopes(*starts_at_ms),
+            NoteReading { numbers, .. } => self.note_reading(numbers),
+            RecordCheck { envelope, is_match } => self.record_check(*envelope, *is_match),
         }?;
         self.is_served = true;
         Ok(self.done(0, seats))

@@ -20,7 +20,8 @@ pub struct Case {
     /// Inherited in an exchange: see `Sale::chosen_at_ms`.
     pub chosen_at_ms: Option<u64>,
     pub referral: String,
-    pub contact: Contact,
+    /// The number of the envelope with the buyer's addresses.
+    pub contact: Option<u32>,
     /// The newest word of each destination about this order, such as a tracking or an invoice number.
     pub receipts: Vec<(String, String)>,
     pub lease: Option<Lease>,
@@ -48,17 +49,6 @@ pub enum Source {
     Season {
         order: OrderId,
     },
-}
-
-/// The addresses of a buyer. Each that is not empty asks for its kind of post.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Contact {
-    pub name: String,
-    pub language: String,
-    pub mail: String,
-    pub phone: String,
-    pub paper_to: String,
-    pub invoice_to: String,
 }
 
 /// An order on consignment: a box office sells its tickets without a network.
@@ -122,24 +112,9 @@ impl Deal {
     }
 }
 
-impl Contact {
-    pub(crate) fn texts(&self) -> [&String; 6] {
-        let Contact {
-            name,
-            language,
-            mail,
-            phone,
-            paper_to,
-            invoice_to,
-        } = self;
-        [name, language, mail, phone, paper_to, invoice_to]
-    }
-}
-
 stored!(Case: gone funds heirs returned profit at_partner chosen_at_ms referral contact receipts lease gathering);
 stored!(Fund: source amount);
 stored!(Source: 1 Partner, 2 Payment { order }, 3 Voucher { key }, 4 Season { order });
-stored!(Contact: name language mail phone paper_to invoice_to);
 stored!(Lease: until_ms stage sold lost);
 stored!(LeaseStage: 1 Open, 2 Reported, 3 Forced);
 stored!(Deal: 1 Exchange { old places }, 2 Voucher { key }, 3 Resale { ticket price }, 4 Move { old places seats },

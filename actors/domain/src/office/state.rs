@@ -3,10 +3,10 @@
 use std::sync::Arc;
 
 use super::stubs::Stubs;
-use super::{Case, Contact, Desk, Group, News, Office, Stub, Unusual};
+use super::{Case, Desk, Group, News, Office, Stub, Unusual};
 use crate::books::{Books, Posting};
 use crate::id_table::{IdTable, Slab};
-use crate::ids::{OrderId, PartnerId};
+use crate::ids::OrderId;
 use crate::pieces::Pieces;
 use crate::price::Word;
 use crate::till::Forfeit;
@@ -20,7 +20,7 @@ pub struct OfficeState {
     pub stubs: Vec<(u128, Stub)>,
     pub vouchers: Vec<(u128, i64)>,
     pub transfers: Vec<(u128, u128)>,
-    pub reminders: Vec<(u128, (PartnerId, Contact))>,
+    pub reminders: Vec<(u128, u32)>,
     pub watched: Vec<(u128, u32)>,
     pub unusual: Vec<Unusual>,
     pub news: Vec<News>,
@@ -41,7 +41,7 @@ pub(crate) struct OfficeImage {
     stubs: Slab<Stub>,
     vouchers: Slab<i64>,
     transfers: Slab<u128>,
-    reminders: Slab<(PartnerId, Contact)>,
+    reminders: Slab<u32>,
     watched: Slab<u32>,
     unusual: Pieces<Unusual>,
     news: Pieces<News>,

@@ -9,7 +9,8 @@ use crate::ids::OrderId;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Stub {
-    pub holder: String,
+    /// The number of the holder's envelope. It stays after an erasure, so that the ticket is not named again.
+    pub holder: Option<u32>,
     /// The id of a wristband or card.
     pub medium: String,
     /// The buyer has given the ticket away, so notices to the buyer leave out its code.
@@ -36,7 +37,8 @@ stored!(Offer: price taker);
 /// The ways to look for tickets beside their numbers.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Mark {
-    Holder(String),
+    /// By the number of the holder's envelope.
+    Holder(u32),
     Medium(String),
     Offered,
     /// With a scan that was uploaded.
@@ -44,10 +46,6 @@ pub enum Mark {
 }
 
 impl Mark {
-    pub fn holder(name: &str) -> Mark {
-        Mark::Holder(folded(name))
-    }
-
     pub fn medium(id: &str) -> Mark {
         Mark::Medium(folded(id))
     }
@@ -61,7 +59,7 @@ impl Stub {
     fn marks(&self) -> impl Iterator<Item = Mark> {
         let is_offline = self.scans.iter().any(|scan| scan.is_offline);
         let marks = [
-            (!self.holder.is_empty()).then(|| Mark::holder(&self.holder)),
+            self.holder.map(Mark::Holder),
             (!self.medium.is_empty()).then(|| Mark::medium(&self.medium)),
             self.offer.map(|_| Mark::Offered),
             is_offline.then_some(Mark::Offline),

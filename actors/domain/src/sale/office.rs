@@ -3,11 +3,12 @@
 use std::sync::Arc;
 
 use crate::books::Books;
-use crate::ids::{OrderId, PartnerId};
-use crate::office::{Case, Contact, Desk, Fate, LeaseStage, News, Position, Tally, Unusual};
+use crate::ids::OrderId;
+use crate::office::{Case, Desk, Fate, LeaseStage, News, Position, Tally, Unusual};
 use crate::policy::Policy;
 use crate::sale::Sale;
 use crate::till::{Payment, Payments};
+use crate::vault::Kept;
 
 /// A cancelled event takes no further orders back while so many wait for their provider.
 const OWING_MAX: u32 = 4_000;
@@ -69,11 +70,10 @@ impl Sale {
         self.office.news.len() as u32
     }
 
-    pub fn reminder(&self, number: u32) -> Option<&(PartnerId, Contact)> {
-        self.office
-            .reminders
-            .nth(number)
-            .map(|(_, reminder)| reminder)
+    /// Returns `None` if the reminder was erased.
+    pub fn reminder(&self, number: u32) -> Option<&Kept> {
+        let (_, envelope) = self.office.reminders.nth(number)?;
+        self.vault.get(*envelope)
     }
 
     pub fn unusual(&self, number: u32) -> Option<Unusual> {

@@ -1,10 +1,10 @@
 //! Lists orders as unusual by the limits of the policy. Nothing is refused for it.
 
-use crate::entry::folded;
 use crate::ids::{BuyerId, OrderId, PartnerId};
-use crate::office::{Oddity, key_of};
+use crate::office::Oddity;
 use crate::sale::Sale;
 use crate::till::Payment;
+use crate::vault::Tag;
 
 impl Sale {
     /// Counts a payment that a buyer begins.
@@ -34,15 +34,15 @@ impl Sale {
         }
     }
 
-    /// Counts an address that is new to an order.
-    pub(crate) fn watch_address(&mut self, order: OrderId, address: &str) {
+    /// Judges an address that is new to an order. Returns whether the vault has to count it.
+    pub(crate) fn watch_address(&mut self, order: OrderId, address: Tag) -> bool {
         let most = self.policy().watch.per_address_max;
-        if most > 0 && !address.is_empty() {
-            let orders = self.office.count_watched(key_of(folded(address)));
-            if orders > most {
-                self.office
-                    .flag(order, self.now_ms, Oddity::SharedAddress { orders });
-            }
+        let is_counted = most > 0 && address != 0;
+        let orders = self.vault.orders_to(address).saturating_add(1);
+        if is_counted && orders > most {
+            self.office
+                .flag(order, self.now_ms, Oddity::SharedAddress { orders });
         }
+        is_counted
     }
 }

@@ -78,6 +78,8 @@ impl Sale {
             },
             DescribeTicket { .. } | DescribeOrder { .. } | AskReminder { .. } => Ok(()),
             JoinGroup { .. } => Ok(()),
+            SetPrivacy { .. } | EraseEnvelopes { .. } | ExpireEnvelopes { .. } => Ok(()),
+            NoteReading { .. } | RecordCheck { .. } => Ok(()),
             SetPolicy { .. } | TakeBack { .. } | CancelEvent | PostponeEvent { .. } => Ok(()),
             ReportLease { .. } | EndLease { .. } | RecordTransfer { .. } => Ok(()),
             ClosePeriod { .. } | ReviewUnusual { .. } | RewindPost { .. } => Ok(()),

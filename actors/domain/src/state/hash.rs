@@ -61,6 +61,7 @@ impl SaleState {
         let has_feed = self.feed != FeedState::default();
         let has_seasons = !self.seasons.is_empty();
         let is_released = self.purposes.is_empty() && self.note.is_empty() && self.office.is_none();
+        let is_released = is_released && self.vault.is_none();
         if is_released && !has_prices && !has_gate && !has_payments && !has_feed && !has_seasons {
             return released;
         }
@@ -102,6 +103,9 @@ impl SaleState {
         if has_seasons {
             self.seasons.put(&mut words.buffer);
         }
+        if let Some(vault) = &self.vault {
+            vault.put(&mut words.buffer);
+        }
         words.flush();
         words.hasher.digest()
     }
@@ -135,6 +139,7 @@ impl SaleState {
             feed: _,
             office: _,
             seasons: _,
+            vault: _,
         } = self;
         let mut words = Words {
             hasher: Xxh3::with_seed(*hash_seed),

@@ -11,6 +11,7 @@ use crate::room::state::RoomFault;
 use crate::sale::{Sale, TIME_MAX_MS};
 use crate::state::SaleState;
 use crate::till::Bill;
+use crate::vault::Vault;
 use crate::venue::VenueFault;
 
 /// Why a state cannot have been a sale's.
@@ -51,6 +52,7 @@ pub enum StateFault {
     Office,
     /// A season ticket is there twice, or does not fit its hold or order.
     Seasons,
+    Vault,
 }
 
 impl core::fmt::Display for StateFault {
@@ -72,6 +74,7 @@ impl core::fmt::Display for StateFault {
             StateFault::Gate => write!(f, "tickets that were given out anew are not valid"),
             StateFault::Office => write!(f, "the office is not valid"),
             StateFault::Seasons => write!(f, "the season tickets are not valid"),
+            StateFault::Vault => write!(f, "the sealed personal data is not valid"),
             StateFault::Feed => write!(f, "changes of orders are not valid"),
             StateFault::Payments => write!(f, "the payments are not valid"),
             StateFault::Room(fault) => write!(f, "the waiting room is not valid: {fault:?}"),
@@ -110,6 +113,7 @@ impl Sale {
             feed,
             office,
             seasons,
+            vault,
         } = state;
         let mut sale = Sale::new(&venue, rules, hash_seed).map_err(StateFault::Venue)?;
         sale.phase = phase;
@@ -203,6 +207,7 @@ impl Sale {
         if !sale.restore_seasons(seasons) {
             return Err(StateFault::Seasons);
         }
+        *sale.vault = Vault::restore(vault.unwrap_or_default()).ok_or(StateFault::Vault)?;
         sale.due_ms = sale.next_due_ms();
         Ok(sale)
     }

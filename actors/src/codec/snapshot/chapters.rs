@@ -36,6 +36,7 @@ const PAYMENTS: u32 = 8;
 const FEED: u32 = 9;
 const OFFICE: u32 = 10;
 const SEASONS: u32 = 11;
+const VAULT: u32 = 12;
 const TRAIL: u32 = 13;
 
 /// All are in their first version.
@@ -68,6 +69,7 @@ pub fn write(state: &SaleState) -> Vec<log::Chapter> {
         feed,
         office,
         seasons,
+        vault,
     } = state;
     let sale = log::SaleChapter {
         venue: Some(venue::to_proto(venue)),
@@ -138,6 +140,10 @@ pub fn write(state: &SaleState) -> Vec<log::Chapter> {
         let seasons = seasons.to_bytes().into();
         chapters.push(chapter(SEASONS, &log::SeasonsChapter { seasons }));
     }
+    if let Some(vault) = vault {
+        let vault = vault.to_bytes().into();
+        chapters.push(chapter(VAULT, &log::VaultChapter { vault }));
+    }
     chapters
 }
 
@@ -154,6 +160,7 @@ pub fn read(chapters: &[log::Chapter]) -> Result<SaleState, Unreadable> {
     let mut stored_feed = None;
     let mut office = None;
     let mut seasons = None;
+    let mut vault = None;
     for chapter in chapters {
         let is_first = match (chapter.kind, chapter.version) {
             (SALE, VERSION) => sale.replace(open::<log::SaleChapter>(chapter)?).is_none(),
@@ -184,6 +191,7 @@ pub fn read(chapters: &[log::Chapter]) -> Result<SaleState, Unreadable> {
             (SEASONS, VERSION) => seasons
                 .replace(open::<log::SeasonsChapter>(chapter)?)
                 .is_none(),
+            (VAULT, VERSION) => vault.replace(open::<log::VaultChapter>(chapter)?).is_none(),
             (kind, version) => return Err(Unreadable::Later { kind, version }),
         };
         if !is_first {
@@ -254,6 +262,9 @@ pub fn read(chapters: &[log::Chapter]) -> Result<SaleState, Unreadable> {
         feed: FeedState { trials, later },
         office: office
             .map(|stored| Stored::from_bytes(&stored.office).ok_or(field("office")))
+            .transpose()?,
+        vault: vault
+            .map(|stored| Stored::from_bytes(&stored.vault).ok_or(field("vault")))
             .transpose()?,
         seasons: match seasons {
             Some(stored) => Stored::from_bytes(&stored.seasons).ok_or(field("seasons"))?,

@@ -5,10 +5,11 @@ use std::sync::Arc;
 use domain::command::{Delivery, Payer, PaymentReference, Service, Transfer};
 use domain::entry::Scan;
 use domain::ids::{BuyerId, HoldId, OrderId, PartnerId};
-use domain::office::{Contact, Deal};
+use domain::office::Deal;
 use domain::outcome::SeatRun;
 use domain::policy::Policy;
 use domain::price::Word;
+use domain::vault::{Envelope, Reading, Tags, Terms};
 use domain::{ChargeName, Dispute, DisputeStage, TicketNumber};
 use prices::policy::Known;
 
@@ -59,7 +60,8 @@ pub(super) fn all() -> Vec<Service> {
     let (order, lease, text) = (OrderId(31), OrderId(32), String::from);
     let kinds = Policy { source: text("#"), ..policy(KINDS).expect("is sound") };
     let policy = Policy { source: text("#"), ..policy(POLICY).expect("is sound") };
-    let contact = Contact { name: text("N"), mail: text("n@shop.example"), paper_to: text("P"), ..Contact::default() };
+    let tags = Tags { subject: 5, name: 6, mail: 7, mailbox: 8, phone: 9, paper_to: 10, invoice_to: 11, document: 12, words: vec![13] };
+    let contact = Arc::new(Envelope { master: 1, key: vec![2], sealed: vec![3], print: 4, tags });
     let ticket = |place| TicketNumber { order: 0, place };
     let (deal, provider) = (Deal::Resale { ticket: ticket(1), price: 900 }, charge().provider);
     let ask = domain::command::MakeDeal { order: OrderId(33), hold: HoldId(34), buyer: BuyerId(35), deal, payer: Payer::Provider { provider } };
@@ -68,8 +70,8 @@ pub(super) fn all() -> Vec<Service> {
     vec![
         SetPolicy { policy: Arc::new(policy) },
         AskReminder { contact: contact.clone() },
-        DescribeOrder { order, contact: Some(contact), referral: text("radio") },
-        GiveTicket { order, place: 0, holder: text("H") },
+        DescribeOrder { order, contact: Some(contact.clone()), referral: text("radio") },
+        GiveTicket { order, place: 0, holder: Some(contact) },
         DescribeTicket { order, place: 0, holder: None, medium: Some(text("04A2")) },
         RecordScan { ticket: ticket(0), generation: 1, scan },
         OfferTicket { order, place: 1, price: Some(900) },
@@ -91,5 +93,10 @@ pub(super) fn all() -> Vec<Service> {
         PostponeEvent { starts_at_ms: 14, answer_until_ms: 13 },
         SweepOrders,
         CancelEvent,
+        SetPrivacy { terms: Arc::new(Terms { real_names: true, ..Terms::default() }) },
+        RecordCheck { envelope: 2, is_match: false },
+        NoteReading { reading: Reading::Export, numbers: vec![1] },
+        EraseEnvelopes { numbers: vec![1] },
+        ExpireEnvelopes { starts_at_ms: 15 },
     ]
 }

@@ -86,8 +86,8 @@ fn served() -> Sale {
     sale
 }
 
-/// The hash covers the bytes of the office as snapshots hold them.
+/// The hash covers the bytes of the office and the vault as snapshots hold them.
 #[test]
 fn the_office_is_stored_as_ever() {
-    assert_eq!(served().full_hash(), 6_445_778_746_056_907_547);
+    assert_eq!(served().full_hash(), 11_242_544_893_444_615_977);
 }

@@ -11,4 +11,5 @@ mod postings;
 mod railway;
 mod returns;
 mod shop;
+mod vault;
 mod walk;

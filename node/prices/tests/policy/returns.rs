@@ -3,11 +3,12 @@
 use domain::TicketNumber;
 use domain::command::{Command, Service};
 use domain::ids::OrderId;
-use domain::office::{Contact, Deal, Oddity, What};
+use domain::office::{Deal, Oddity, What};
 use domain::outcome::SeatRun;
 use domain::rejection::Rejection::*;
 
 use crate::shop::{DAY_MS, START_MS, Shop, charge};
+use crate::vault::{named, sealed};
 
 const LADDER: &str = r#"returns.ladder = [{ before = "48h", percent = 50, fee = "1,50 €" }, { before = "30 Days" }]"#;
 const FIRST: TicketNumber = TicketNumber { order: 0, place: 0 };
@@ -66,7 +67,7 @@ fn a_ticket_changes_hands_as_far_as_the_policy_allows() {
             shop.serve(Service::GiveTicket {
                 order,
                 place: 0,
-                holder: String::new()
+                holder: None
             }),
             gift
         );
@@ -89,7 +90,7 @@ fn a_gift_does_not_go_back_with_the_rest_of_its_order() {
     shop.serve(Service::GiveTicket {
         order,
         place: 0,
-        holder: "Friend".into(),
+        holder: Some(named("Friend")),
     })
     .unwrap();
     assert_eq!(shop.give_back(order, &[]), Err(TicketGivenAway));
@@ -135,7 +136,7 @@ fn an_exchange_keeps_the_holder_and_passes_no_limit() {
     let name = |order, holder: &str| Service::DescribeTicket {
         order,
         place: 0,
-        holder: Some(holder.into()),
+        holder: Some(named(holder)),
         medium: None,
     };
     shop.serve(name(old, "Buyer")).unwrap();
@@ -261,10 +262,7 @@ fn unusual_orders_are_listed_with_their_reason() {
     for address in ["Main Street 1", "MAIN STREET, 1"] {
         let (order, contact) = (
             shop.buy(1, ""),
-            Some(Contact {
-                paper_to: address.into(),
-                ..Contact::default()
-            }),
+            Some(sealed(address, |tags, tag| tags.paper_to = tag)),
         );
         shop.serve(Service::DescribeOrder {
             order,
@@ -405,7 +403,7 @@ fn an_exchange_seats_each_holder_as_asked_and_keeps_the_right_of_a_postponement(
     shop.serve(Service::DescribeTicket {
         order: old,
         place: 0,
-        holder: Some("First".into()),
+        holder: Some(named("First")),
         medium: None,
     })
     .unwrap();

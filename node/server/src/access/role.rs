@@ -41,6 +41,10 @@ pub enum Right {
     ManageNodes,
     /// All that a replica holds of a sale, buyers among it.
     DumpSales,
+    /// Seeing names and addresses in orders and lists unmasked, and searching orders by them.
+    ReadPersonal,
+    /// Finding, exporting and erasing a person in all events. An export has document numbers.
+    ManagePersonal,
 }
 
 impl Right {
@@ -65,6 +69,8 @@ impl Right {
         Right::ReadNodes,
         Right::ManageNodes,
         Right::DumpSales,
+        Right::ReadPersonal,
+        Right::ManagePersonal,
     ];
 
     pub fn name(self) -> &'static str {
@@ -89,6 +95,8 @@ impl Right {
             Right::ReadNodes => "nodes:read",
             Right::ManageNodes => "nodes:manage",
             Right::DumpSales => "sales:dump",
+            Right::ReadPersonal => "personal:read",
+            Right::ManagePersonal => "personal:manage",
         }
     }
 }
@@ -113,7 +121,7 @@ pub enum Role {
     Operator,
     /// Keeps the nodes running, and sees nothing of buyers.
     Sre,
-    /// Sees everything and changes nothing.
+    /// Sees everything, with personal data masked, and changes nothing.
     Auditor,
 }
 
@@ -158,6 +166,7 @@ impl Role {
                 ReadOrders,
                 ManageOrders,
                 CheckTickets,
+                ReadPersonal,
             ],
             Role::Organiser => &[
                 ReadEvents,
@@ -173,6 +182,8 @@ impl Role {
                 ReadPartners,
                 ReadKeys,
                 ManageKeys,
+                ReadPersonal,
+                ManagePersonal,
             ],
             Role::Operator => &[
                 ReadEvents,
@@ -194,6 +205,8 @@ impl Role {
                 ReadNodes,
                 ManageNodes,
                 DumpSales,
+                ReadPersonal,
+                ManagePersonal,
             ],
             Role::Sre => &[ReadEvents, PauseSales, ReadAudit, ReadNodes, ManageNodes],
             Role::Auditor => &[

@@ -61,6 +61,8 @@ impl Config {
         self.post.check().map_err(|why| fault("post", why))?;
         let wallet = self.wallet.check();
         wallet.map_err(|(key, why)| fault(&format!("wallet.{key}"), why))?;
+        let privacy = self.privacy.check(&self.node.data_dir);
+        privacy.map_err(|(key, why)| fault(key, why))?;
         self.check_tls()?;
         self.check_access()?;
         self.check_doors()

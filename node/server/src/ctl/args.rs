@@ -84,6 +84,9 @@ pub enum Noun {
     /// Seats that a box office sells without a network.
     #[command(subcommand)]
     Leases(super::leases::Leases),
+    /// Personal data: purposes, retention, export and erasure.
+    #[command(subcommand)]
+    Privacy(super::privacy::Privacy),
     /// Orders, from the index of the node at --url.
     Orders {
         #[command(subcommand)]

@@ -60,6 +60,9 @@ pub struct Args {
     json: bool,
 }
 
+/// A longer line is the next ticket's code.
+const DOCUMENT_BYTES_MAX: usize = 24;
+
 struct Gate {
     path: String,
     nodes: Vec<Client>,
@@ -116,6 +119,8 @@ pub fn run(args: Args) -> anyhow::Result<()> {
             let _away = beside.contact();
         }
     });
+    // The scan whose visitor was asked for a document.
+    let mut waiting: Option<Redeem> = None;
     for line in std::io::stdin().lock().split(b'\n') {
         let line = String::from_utf8_lossy(&line?).into_owned();
         for text in line
@@ -124,7 +129,16 @@ pub fn run(args: Args) -> anyhow::Result<()> {
             .map(str::trim)
             .filter(|text| !text.is_empty())
         {
-            let (verdict, is_offline) = gate.scan(&args.ask(text)?)?;
+            let is_document = text.len() <= DOCUMENT_BYTES_MAX && !text.contains(char::is_control);
+            let ask = match waiting.take().filter(|_| is_document) {
+                Some(ask) => Redeem {
+                    document: Some(text.into()),
+                    ..ask
+                },
+                None => args.ask(text)?,
+            };
+            let (verdict, is_offline) = gate.scan(&ask)?;
+            waiting = (verdict.reason == tickets::DOCUMENT_NEEDED).then_some(ask);
             writeln!(std::io::stdout(), "{}", args.line(&verdict, is_offline))?;
         }
     }
@@ -144,6 +158,7 @@ impl Args {
             number: by("number"),
             medium: by("medium"),
             name: by("name"),
+            document: None,
             exit: self.exit,
             scan_id: Some(u64::from_le_bytes(random()?) >> 11),
         };

@@ -15,7 +15,7 @@ use super::input::Violations;
 use super::payment_page::Page;
 use super::place::{self, Copy, Place};
 use super::sales::{Sales, chosen, read_id};
-use super::{Entrance, Lane, output, status};
+use super::{Entrance, Lane, output, privacy, status};
 
 const OFFERS_MAX: usize = 500;
 
@@ -261,6 +261,7 @@ impl AfterSaleService for AfterSale {
         &self,
         request: Request<pb::GiveTicketRequest>,
     ) -> Answer<pb::GiveTicketResponse> {
+        let request = privacy::seal(&self.entrance, request).await?;
         let (_, log_index, _) = self.sales.decide(request).await?;
         Ok(Response::new(pb::GiveTicketResponse { log_index }))
     }
@@ -277,6 +278,7 @@ impl AfterSaleService for AfterSale {
         &self,
         request: Request<pb::DescribeTicketRequest>,
     ) -> Answer<pb::DescribeTicketResponse> {
+        let request = privacy::seal(&self.entrance, request).await?;
         let (_, log_index, _) = self.sales.decide(request).await?;
         Ok(Response::new(pb::DescribeTicketResponse { log_index }))
     }
@@ -285,6 +287,7 @@ impl AfterSaleService for AfterSale {
         &self,
         request: Request<pb::DescribeOrderRequest>,
     ) -> Answer<pb::DescribeOrderResponse> {
+        let request = privacy::seal(&self.entrance, request).await?;
         let (_, log_index, _) = self.sales.decide(request).await?;
         Ok(Response::new(pb::DescribeOrderResponse { log_index }))
     }
@@ -293,7 +296,33 @@ impl AfterSaleService for AfterSale {
         &self,
         request: Request<pb::AskReminderRequest>,
     ) -> Answer<pb::AskReminderResponse> {
+        let request = privacy::seal(&self.entrance, request).await?;
         let (_, log_index, _) = self.sales.decide(request).await?;
         Ok(Response::new(pb::AskReminderResponse { log_index }))
+    }
+
+    async fn export_subject(
+        &self,
+        request: Request<pb::ExportSubjectRequest>,
+    ) -> Answer<pb::ExportSubjectResponse> {
+        privacy::export(&self.entrance, request)
+            .await
+            .map(Response::new)
+    }
+
+    async fn erase_subject(
+        &self,
+        request: Request<pb::EraseSubjectRequest>,
+    ) -> Answer<pb::EraseSubjectResponse> {
+        privacy::erase(&self.entrance, request)
+            .await
+            .map(Response::new)
+    }
+
+    async fn get_erasure(
+        &self,
+        request: Request<pb::GetErasureRequest>,
+    ) -> Answer<pb::GetErasureResponse> {
+        privacy::erasure(&self.entrance, &request).map(Response::new)
     }
 }

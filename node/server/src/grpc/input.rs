@@ -6,6 +6,7 @@
 
 mod after_sale;
 mod lists;
+mod personal;
 mod requests;
 mod season;
 
@@ -19,6 +20,7 @@ use tonic_types::FieldViolation;
 
 pub use self::lists::Lists;
 pub(super) use self::lists::{read_buyer, read_trip, read_types};
+pub(super) use self::personal::{Personal, Sealed};
 
 use crate::access::Caller;
 use crate::access::enqueue::JoinPolicy;

@@ -15,6 +15,7 @@ use tonic::{Request, Status};
 
 use crate::access::Bound;
 use crate::gateway::PeerChannel;
+use crate::privacy::MasterFile;
 
 use super::{Entrance, Lane, READER, Reader, deadline, status};
 
@@ -53,6 +54,14 @@ pub trait Whereabouts: Send + Sync + 'static {
     fn is_ready(&self) -> bool;
     /// Returns the level that the cluster's logs have reached: commands of a later one wait for it.
     fn log_level(&self) -> Level;
+    /// Returns the master key's file. A node that was given none refuses personal data.
+    fn master_file(&self) -> Arc<MasterFile> {
+        Arc::default()
+    }
+    /// Returns the cluster, once it has started.
+    fn cluster(&self) -> Option<&cluster::Cluster> {
+        None
+    }
 }
 
 /// What a read needs.

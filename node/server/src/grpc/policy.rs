@@ -70,6 +70,9 @@ const fn row(method: usize) -> Policy {
         rpc::JOIN_GROUP | rpc::GET_GROUP => (Right::Sell, Scope::Event),
         rpc::GET_CASE => (Right::Sell, Scope::Event),
         rpc::ASK_REMINDER => (Right::Sell, Scope::Event),
+        rpc::EXPORT_SUBJECT | rpc::ERASE_SUBJECT | rpc::GET_ERASURE => {
+            (Right::Sell, Scope::Listing)
+        }
         rpc::HOLD_SEASON => (Right::Sell, Scope::Event),
         rpc::RELEASE_SEASON => (Right::Sell, Scope::Event),
         rpc::CONFIRM_SEASON => (Right::Sell, Scope::Event),

@@ -39,6 +39,7 @@ use super::session::Sessions;
 use super::slow_calls::SlowCalls;
 use super::tickets::Tickets;
 use super::{Entrance, Partners, listener};
+use crate::privacy::search::VaultReads;
 
 /// The largest message for health and reflection, which anybody may call.
 const KEYLESS_BYTES_MAX: usize = 4 << 10;
@@ -181,9 +182,11 @@ fn descriptors() -> tonic_reflection::server::Builder<'static> {
 /// The reads that other nodes pass on, for the peer listener. Whoever reaches that listener is
 /// trusted to name the partner it reads for.
 pub fn for_peers(whereabouts: Arc<dyn Whereabouts>, waits: Arc<Waits>) -> Routes {
+    let vaults = VaultReads(Arc::clone(&whereabouts));
     let entrance = Entrance::Peers(whereabouts);
     let mut services = RoutesBuilder::default();
     services
+        .add_service(proto::cluster::v1::vault_service_server::VaultServiceServer::new(vaults))
         .add_service(CatalogueServiceServer::new(Catalogue::new(
             entrance.clone(),
         )))

@@ -27,6 +27,7 @@ use super::sales::{Sales, read_id};
 use super::seat_names::SeatNames;
 use super::{Entrance, Lane, Reader, buying, status, unary};
 use crate::access::secret::random;
+use crate::privacy::Sight;
 
 /// Codes that are drawn at once: a drawing has some ten kilobytes.
 pub(super) const DRAWN_MAX: usize = 50;
@@ -74,7 +75,8 @@ impl Tickets {
                     let secret = sale.ticket_secret().ok_or(Rejection::NoTicketSecret)?;
                     let kept = sale.tickets(id)?;
                     let stubs = kept.iter().filter_map(|ticket| {
-                        Some((ticket.number, sale.stub(ticket.number)?.clone()))
+                        let holder = sale.holder(ticket.number).cloned();
+                        Some((ticket.number, (sale.stub(ticket.number)?.clone(), holder)))
                     });
                     let stubs: std::collections::BTreeMap<_, _> = stubs.collect();
                     let further = kept.iter().map(|ticket| {
@@ -90,7 +92,7 @@ impl Tickets {
             }
         });
         let read = place::in_time(until, read).await?;
-        let (mut kept, (mut stubs, mut further), priced, secret) =
+        let (mut kept, (stubs, mut further), priced, secret) =
             read.map_err(|why| status::rejected(why, 0))?;
         if !message.places.is_empty() {
             let places: Vec<u32> = kept
@@ -119,6 +121,12 @@ impl Tickets {
                 status::bad_request,
             ));
         }
+        let sight = Sight::clear(self.entrance.whereabouts().master_file(), message.event_id);
+        let named = stubs.into_iter().map(|(number, (stub, holder))| {
+            Ok((number, (stub, sight.open(holder.as_ref())?.name)))
+        });
+        let named: Result<std::collections::BTreeMap<_, _>, _> = named.collect();
+        let mut stubs = named.map_err(|why| status::rejected(why, 0))?;
         let key = EventKey::new(message.event_id, secret);
         let further = kept
             .iter()
@@ -207,7 +215,7 @@ impl Tickets {
 
 fn coded(
     ticket: &Kept,
-    stub: domain::office::Stub,
+    (stub, holder): (domain::office::Stub, String),
     priced: Option<&Priced>,
     key: &EventKey,
     draws: bool,
@@ -223,7 +231,7 @@ fn coded(
             .and_then(|types| types.get(usize::from(kind)))
             .map_or_else(String::new, |kind| kind.id.clone()),
         has_entered: stub.has_entered(),
-        holder: stub.holder,
+        holder,
         medium: stub.medium,
         offered_at: stub.offer.map(|offer| offer.price),
         ..Ticket::default()

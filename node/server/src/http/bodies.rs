@@ -11,6 +11,7 @@ mod office;
 mod partner;
 mod payment;
 mod prices;
+mod privacy;
 mod report;
 mod room;
 mod rules;
@@ -31,6 +32,7 @@ pub use office::{
 pub use partner::{AddKey, AddPartner};
 pub use payment::RefundCharge;
 pub use prices::{DecidePrices, PricedCategory, ProposePrices};
+pub use privacy::{ChangePrivacy, ErasureQuery, SubjectQuery};
 pub use report::{FormatQuery, OrderQuery, ReportQuery};
 pub use room::{
     ArmQueue, Beacon, MoveQueue, QueueLane, QueueSettings, RemoveVisitor, Trust, TrustPurpose,

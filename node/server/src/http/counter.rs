@@ -1,7 +1,7 @@
 //! Handlers of the counter: selling to somebody who stands there, and the tickets of any order. Also the rehearsal of a sale.
 
 use actix_web::HttpResponse;
-use domain::command::{Command, Service};
+use domain::command::Command;
 use domain::ids::OrderId;
 
 use super::bodies::{self, CounterHold, CounterOrder, Holder, Rehearsal};
@@ -81,21 +81,13 @@ async fn reissue(call: Call) -> Response {
 }
 
 async fn name(call: Call) -> Response {
-    let (order, place, Holder { holder }) = (order(&call)?, place(&call)?, call.json()?);
-    bodies::text("holder", &holder, true)?;
-    let holder = Some(holder.trim().to_owned());
-    change(
-        &call,
-        order,
-        Service::DescribeTicket {
-            order,
-            place,
-            holder,
-            medium: None,
-        }
-        .into(),
-    )
-    .await
+    let (event_id, key) = (call.number("event_id")?, call.key);
+    let (ticket, holder) = (
+        (order(&call)?, place(&call)?),
+        call.json::<Holder>()?.into_person()?,
+    );
+    call.answer(move |admin| async move { admin.name_holder(event_id, key, ticket, holder).await })
+        .await
 }
 
 async fn change(call: &Call, order: OrderId, command: Command<'static>) -> Response {

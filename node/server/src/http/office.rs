@@ -115,7 +115,8 @@ async fn postpone(call: Call) -> Response {
 
 async fn case(call: Call) -> Response {
     let (event_id, order) = (call.number("event_id")?, order(&call)?);
-    call.answer(move |admin| async move { admin.case(event_id, order).await })
+    let by = call.operator()?;
+    call.answer(move |admin| async move { admin.case(&by, event_id, order).await })
         .await
 }
 

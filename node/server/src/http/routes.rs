@@ -34,6 +34,7 @@ pub(super) fn rows() -> Rows {
     rows.part("Counter", counter::rows);
     rows.part("Orders", sales::rows);
     rows.part("After the purchase", office::rows);
+    rows.part("Personal data", super::privacy::rows);
     rows.part("Gates", tickets::rows);
     rows.part("Gates", gate::rows);
     rows.part("Reports", reports::rows);

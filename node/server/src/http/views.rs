@@ -5,6 +5,7 @@ mod catalogue;
 mod counter;
 mod forecast;
 mod office;
+mod privacy;
 mod upgrade;
 
 pub use catalogue::*;
@@ -13,6 +14,7 @@ pub use forecast::{
     Band, Forecast, PriceDecision, PriceProposal, PriceSuggestion, RecommendationList, Recommended,
 };
 pub use office::*;
+pub use privacy::*;
 pub use upgrade::{Upgrade, UpgradedNode};
 
 use schemars::JsonSchema;

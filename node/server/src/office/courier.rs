@@ -16,7 +16,8 @@ use tickets::EventKey;
 use tokio::sync::Semaphore;
 
 use super::letters::{Draft, Letterhead};
-use crate::grpc::SeatNames;
+use crate::grpc::{SeatNames, Whereabouts as _};
+use crate::privacy::Sight;
 use crate::serve::place::Place;
 
 /// The news that one round looks through, the letters that it sends, and its time. A new leader repeats at most one round.
@@ -89,11 +90,10 @@ impl Courier {
         from: Position,
     ) -> anyhow::Result<Round> {
         let turn = Arc::clone(&lane.turns).acquire_owned().await?;
-        let map = self
-            .place
-            .upgrade()
-            .and_then(|place| place.map())
-            .context("the node stops")?;
+        let place = self.place.upgrade().context("the node stops")?;
+        let map = place.map().context("the node stops")?;
+        let sight = Sight::clear(place.master_file(), sale.id().0);
+        drop(place);
         let event = map
             .sales
             .get(&sale.id().0)
@@ -129,10 +129,15 @@ impl Courier {
                 sale.ticket_secret(),
             )
         });
-        let (drafts, end, trials, fate, opens_at_ms, secret) = look.await?;
+        let (mut drafts, end, trials, fate, opens_at_ms, secret) = look.await?;
         let (names, layout) = (self.names.clone(), sale.layout().await?);
         let send = move || {
             let _turn = turn;
+            for draft in &mut drafts {
+                draft
+                    .open(&sight)
+                    .map_err(|why| anyhow!(crate::refusal::sentence(why)))?;
+            }
             let (event_id, map) = (event.sale_id, names.map(&layout)?);
             let key = secret.map(|secret| EventKey::new(event_id, secret));
             let head = Letterhead {
@@ -204,11 +209,11 @@ impl Lane {
                     }
                 }
                 Err(Undelivered::Refused(why)) => {
-                    self.note(head.event_id, why);
+                    self.note(head.event_id, draft.to.struck_from(&why));
                     delivery.set_aside.push(draft.sequence);
                 }
                 Err(Undelivered::Later { why, after }) => {
-                    self.note(head.event_id, why);
+                    self.note(head.event_id, draft.to.struck_from(&why));
                     (delivery.next, round.failed) =
                         (draft.sequence - 1, Some(after.unwrap_or_default()));
                     break;

@@ -1,8 +1,12 @@
 //! Decides which news a kind of destination gets, and writes the letter.
 
+use std::sync::Arc;
+
 use domain::Sale;
 use domain::ids::{OrderId, PartnerId};
-use domain::office::{Contact, Fate, News, What};
+use domain::office::{Fate, News, What};
+use domain::rejection::Rejection;
+use domain::vault::Envelope;
 use post::{About, Carries, Letter, Notice, NoticeTicket};
 use proto::channel::v1::SeatMap;
 use serde_json::{Value, json};
@@ -12,6 +16,7 @@ use super::money;
 use super::order::{WholeOrder, ticket_place};
 use crate::http::timestamp;
 use crate::http::views::id_text;
+use crate::privacy::{Person, Sight};
 
 /// A mail has pictures of at most this many codes.
 const DRAWN_MAX: usize = 50;
@@ -22,11 +27,13 @@ pub struct Draft {
     pub sequence: u32,
     news: News,
     subject: Subject,
+    /// Empty until `open`.
+    pub to: Person,
 }
 
 enum Subject {
     Order(Box<WholeOrder>),
-    Reminder(Contact),
+    Reminder(Arc<Envelope>),
     Posting(Value),
 }
 
@@ -42,13 +49,25 @@ pub struct Letterhead<'a> {
 }
 
 /// Returns the buyer's address for a kind of destination; `None`: it needs none.
-fn address(carries: Carries, contact: &Contact) -> Option<&String> {
+fn address(carries: Carries, contact: &Person) -> Option<&String> {
     match carries {
         Carries::Orders | Carries::Accounting => None,
         Carries::Mail => Some(&contact.mail),
         Carries::Sms => Some(&contact.phone),
         Carries::Paper => Some(&contact.paper_to),
         Carries::Invoices => Some(&contact.invoice_to),
+    }
+}
+
+/// Returns whether a buyer has the address that a kind of destination needs.
+fn is_reachable(carries: Carries, contact: Option<&Arc<Envelope>>) -> bool {
+    let tags = contact.map(|contact| &contact.tags);
+    match carries {
+        Carries::Orders | Carries::Accounting => true,
+        Carries::Mail => tags.is_some_and(|tags| tags.mail != 0),
+        Carries::Sms => tags.is_some_and(|tags| tags.phone != 0),
+        Carries::Paper => tags.is_some_and(|tags| tags.paper_to != 0),
+        Carries::Invoices => tags.is_some_and(|tags| tags.invoice_to != 0),
     }
 }
 
@@ -78,9 +97,8 @@ impl Draft {
         let news = sale
             .news(number)
             .filter(|news| is_for(carries, news.what))?;
-        let is_meant = |partner: PartnerId, contact: &Contact| {
-            only.is_none_or(|only| only == partner)
-                && address(carries, contact).is_none_or(|to| !to.is_empty())
+        let is_meant = |partner: PartnerId, contact: Option<&Arc<Envelope>>| {
+            only.is_none_or(|only| only == partner) && is_reachable(carries, contact)
         };
         let subject = match news.what {
             What::Posting => {
@@ -93,15 +111,16 @@ impl Draft {
                 (!legs.is_empty()).then_some(Subject::Posting(posting))?
             }
             What::Reminder => {
-                let (partner, contact) = sale.reminder(news.subject)?;
-                is_meant(*partner, contact).then(|| Subject::Reminder(contact.clone()))?
+                let kept = sale.reminder(news.subject)?;
+                is_meant(kept.partner, Some(&kept.envelope))
+                    .then(|| Subject::Reminder(Arc::clone(&kept.envelope)))?
             }
             what => {
                 let whole = WholeOrder::of(sale, sale.nth_order(news.subject)?)?;
                 let is_empty = matches!(what, What::Addressed { .. } | What::Reissued)
                     && matches!(carries, Carries::Mail | Carries::Sms | Carries::Paper)
                     && !whole.tickets.iter().any(|ticket| ticket.is_buyers);
-                (is_meant(whole.order.partner, &whole.case.contact) && !is_empty)
+                (is_meant(whole.order.partner, whole.contact.as_ref()) && !is_empty)
                     .then(|| Subject::Order(Box::new(whole)))?
             }
         };
@@ -109,7 +128,21 @@ impl Draft {
             sequence: number + 1,
             news,
             subject,
+            to: Person::default(),
         })
+    }
+
+    /// Opens the personal data that the letter needs.
+    pub fn open(&mut self, sight: &Sight) -> Result<(), Rejection> {
+        self.to = match &mut self.subject {
+            Subject::Order(whole) => {
+                whole.open_holders(sight)?;
+                sight.open(whole.contact.as_ref())?
+            }
+            Subject::Reminder(contact) => sight.open(Some(contact))?,
+            Subject::Posting(_) => Person::default(),
+        };
+        Ok(())
     }
 
     pub fn order(&self) -> Option<OrderId> {
@@ -125,19 +158,15 @@ impl Draft {
         to: &post::DestinationConfig,
         previous: u32,
     ) -> Letter {
-        let (carries, nobody) = (to.carries, Contact::default());
+        let (carries, contact) = (to.carries, &self.to);
         let is_notice = matches!(carries, Carries::Mail | Carries::Sms);
-        let (mut data, contact) = match &self.subject {
-            Subject::Posting(posting) => (posting.clone(), &nobody),
-            Subject::Reminder(contact) => (json!({}), contact),
-            Subject::Order(whole) if is_notice => (json!({}), &whole.case.contact),
-            Subject::Order(whole) => (
-                whole.json(
-                    head.map,
-                    head.key.as_ref().filter(|_| carries == Carries::Paper),
-                ),
-                &whole.case.contact,
+        let mut data = match &self.subject {
+            Subject::Posting(posting) => posting.clone(),
+            Subject::Order(whole) if !is_notice => whole.json(
+                head.map,
+                head.key.as_ref().filter(|_| carries == Carries::Paper),
             ),
+            Subject::Order(_) | Subject::Reminder(_) => json!({}),
         };
         data["event_id"] = head.event_id.into();
         if let What::Returned { amount, credit } = self.news.what {

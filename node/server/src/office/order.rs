@@ -1,9 +1,13 @@
 //! An order with its tickets, taken from the sale in one look and put into words afterwards.
 
+use std::sync::Arc;
+
 use domain::ids::{OrderId, SeatRef};
 use domain::office::Case;
 use domain::order::{Order, OrderState};
+use domain::rejection::Rejection;
 use domain::sale::Priced;
+use domain::vault::Envelope;
 use domain::{Sale, Ticket};
 use plan::names::{Numbered, named};
 use proto::channel::v1::SeatMap;
@@ -13,10 +17,12 @@ use tickets::{EventKey, TicketId};
 
 use crate::grpc::price_message;
 use crate::http::views::id_text;
+use crate::privacy::Sight;
 
 pub struct WholeOrder {
     pub order: Order,
     pub case: Case,
+    pub contact: Option<Arc<Envelope>>,
     pub priced: Option<Priced>,
     pub tickets: Vec<WholeTicket>,
     is_disputed: bool,
@@ -26,7 +32,9 @@ pub struct WholeOrder {
 
 pub struct WholeTicket {
     pub ticket: Ticket,
+    /// Without the holder's name until `WholeOrder::open_holders`.
     pub listed: Listed,
+    holder: Option<Arc<Envelope>>,
     /// It is neither given away nor on offer, so its code may be sent to the buyer.
     pub is_buyers: bool,
 }
@@ -83,6 +91,7 @@ impl WholeOrder {
             .map(|ticket| WholeTicket {
                 ticket,
                 listed: Listed::of(sale, &ticket),
+                holder: sale.holder(ticket.number).cloned(),
                 is_buyers: sale
                     .stub(ticket.number)
                     .is_none_or(|stub| !stub.is_given && stub.offer.is_none()),
@@ -91,11 +100,20 @@ impl WholeOrder {
         Some(WholeOrder {
             order,
             case: sale.case(id).cloned().unwrap_or_default(),
+            contact: sale.contact(id).cloned(),
             priced: sale.price_of_order(id),
             tickets: tickets.collect(),
             is_disputed: sale.is_disputed(id),
             refunds: (payment.refund_due, payment.refunded),
         })
+    }
+
+    /// Fills in the holders' names. Returns whether there are any.
+    pub fn open_holders(&mut self, sight: &Sight) -> Result<bool, Rejection> {
+        for ticket in &mut self.tickets {
+            ticket.listed.holder = sight.open(ticket.holder.as_ref())?.name;
+        }
+        Ok(self.tickets.iter().any(|ticket| ticket.holder.is_some()))
     }
 
     /// Writes the order without the buyer's addresses. With a key it has the codes that are the buyer's.

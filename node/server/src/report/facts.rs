@@ -6,12 +6,15 @@ use std::sync::Arc;
 use domain::entry::Scan;
 use domain::ids::{PartnerId, SeatRef};
 use domain::order::{Order, OrderState};
+use domain::rejection::Rejection;
 use domain::room::Census;
 use domain::sale::Priced;
+use domain::vault::Envelope;
 use domain::{Sale, SectionPlanes, TicketNumber};
 use proto::channel::v1::SeatMap;
 
 use super::Cell;
+use crate::privacy::Sight;
 use crate::zone::Zone;
 
 /// An event at the beginning of a report.
@@ -50,6 +53,8 @@ pub struct OrderFacts {
     pub is_lease: bool,
     /// The money that went back.
     pub returned: i64,
+    pub contact: Option<Arc<Envelope>>,
+    /// Empty until `open`, like the names of holders.
     pub name: String,
     pub mail: String,
 }
@@ -64,6 +69,7 @@ pub struct TicketFacts {
     pub kind: Option<u16>,
     /// After discounts, without fees.
     pub price: Option<i64>,
+    pub sealed_holder: Option<Arc<Envelope>>,
     pub holder: String,
 }
 
@@ -161,23 +167,21 @@ impl OrderFacts {
             .unwrap_or_default()
             .into_iter()
             .enumerate()
-            .map(|(at, ticket)| {
-                let stub = sale.stub(ticket.number);
-                TicketFacts {
-                    number: ticket.number,
-                    place: ticket.place,
-                    also: if has_several {
-                        sale.places_of_ticket(&ticket).split_off(1)
-                    } else {
-                        Vec::new()
-                    },
-                    last_section: ticket.last_section,
-                    kind: ticket.kind,
-                    price: priced
-                        .as_ref()
-                        .and_then(|priced| Some(priced.price.tickets.get(at)?.price)),
-                    holder: stub.map(|stub| stub.holder.clone()).unwrap_or_default(),
-                }
+            .map(|(at, ticket)| TicketFacts {
+                number: ticket.number,
+                place: ticket.place,
+                also: if has_several {
+                    sale.places_of_ticket(&ticket).split_off(1)
+                } else {
+                    Vec::new()
+                },
+                last_section: ticket.last_section,
+                kind: ticket.kind,
+                price: priced
+                    .as_ref()
+                    .and_then(|priced| Some(priced.price.tickets.get(at)?.price)),
+                sealed_holder: sale.holder(ticket.number).cloned(),
+                holder: String::new(),
             });
         let tickets = tickets.collect();
         let issued = sale.issued(id);
@@ -204,15 +208,26 @@ impl OrderFacts {
             returned: case.map_or(cancelled.map_or(0, |priced| priced.price.total), |case| {
                 case.returned
             }),
-            name: case
-                .map(|case| case.contact.name.clone())
-                .unwrap_or_default(),
-            mail: case
-                .map(|case| case.contact.mail.clone())
-                .unwrap_or_default(),
+            contact: sale.contact(id).cloned(),
+            name: String::new(),
+            mail: String::new(),
             order,
             priced,
         })
+    }
+
+    /// Fills in the names and the mail address. Returns whether the order has any.
+    pub fn open(&mut self, sight: &Sight) -> Result<bool, Rejection> {
+        let buyer = sight.open(self.contact.as_ref())?;
+        (self.name, self.mail) = (buyer.name, buyer.mail);
+        for ticket in &mut self.tickets {
+            ticket.holder = sight.open(ticket.sealed_holder.as_ref())?.name;
+        }
+        Ok(self.contact.is_some()
+            || self
+                .tickets
+                .iter()
+                .any(|ticket| ticket.sealed_holder.is_some()))
     }
 
     pub fn is_paid(&self) -> bool {

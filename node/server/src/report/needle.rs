@@ -5,12 +5,14 @@ use std::ops::Range;
 
 use domain::office::Mark;
 use domain::order::{Order, OrderState};
+use domain::vault::Tag;
 use domain::{Sale, TicketNumber};
 use plan::names::Numbered;
 use proto::channel::v1::SeatMap;
 use tickets::{EventKey, TicketId};
 
 use crate::http::bodies::chosen_key;
+use crate::privacy::{Field, Master};
 
 /// No ticket's code is shorter.
 const CODE_LEN_LEAST: usize = 20;
@@ -28,8 +30,9 @@ pub struct Filter {
 /// A filter as it applies to one event.
 pub struct Needle {
     filter: Filter,
-    /// In lower case.
-    words: Vec<String>,
+    /// The tags of the words, and that of the text as a phone number. None for a reader without personal data.
+    words: Vec<Tag>,
+    phone: Option<Tag>,
     /// The id of an order or a hold, or a buyer's key.
     id: Option<u128>,
     seats: Vec<Numbered>,
@@ -45,10 +48,11 @@ impl Filter {
 }
 
 impl Needle {
-    /// `map` may be empty unless `Filter::may_name_seats`.
+    /// `map` may be empty unless `Filter::may_name_seats`. Without `master`, nobody is found by name or address.
     pub fn new(
         filter: Filter,
         (event_id, map): (u64, &SeatMap),
+        master: Option<&Master>,
         sale: &Sale,
         now_ms: u64,
     ) -> Needle {
@@ -63,14 +67,18 @@ impl Needle {
             .filter(|_| text.len() >= CODE_LEN_LEAST);
         let coded =
             secret.and_then(|secret| EventKey::new(event_id, secret).read(text, now_ms).ok());
-        let marks = [Mark::holder(text), Mark::medium(text)].into_iter();
-        let marked =
-            marks.flat_map(|mark| sale.marked(mark, TicketNumber::default()).take(HOLDERS_MAX));
+        let tag = |field| master.map(|master| master.tag(event_id, field, text));
+        let holders = tag(Field::Name)
+            .into_iter()
+            .flat_map(|name| sale.held_by(name));
+        let media = sale.marked(Mark::medium(text), TicketNumber::default());
+        let marked = holders.take(HOLDERS_MAX).chain(media.take(HOLDERS_MAX));
         let tickets = marked
             .chain(TicketId::read_short(text))
             .chain(coded.map(|said| said.ticket.number));
         Needle {
-            words: text.split_whitespace().map(str::to_lowercase).collect(),
+            words: master.map_or_else(Vec::new, |master| master.word_tags(event_id, text)),
+            phone: tag(Field::PhoneTail),
             id: chosen_key("q", text).ok().filter(|id| *id != 0),
             seats: plan::names::all_numbered(map, text),
             numbers: tickets.map(|ticket| ticket.order).chain(number).collect(),
@@ -91,7 +99,7 @@ impl Needle {
                 state.is_none_or(|state| state == order.state)
                     && partner.is_none_or(|partner| partner == order.partner.0)
                     && placed_ms.contains(&order.placed_at_ms)
-                    && (self.words.is_empty()
+                    && (self.filter.words.trim().is_empty()
                         || self.numbers.contains(&number)
                         || self.is_meant(sale, &order))
             })
@@ -107,13 +115,10 @@ impl Needle {
             })
         };
         let is_named = || {
-            sale.case(order.id).is_some_and(|case| {
-                let known = format!(
-                    "{} {} {}",
-                    case.contact.name, case.contact.mail, case.contact.phone
-                )
-                .to_lowercase();
-                self.words.iter().all(|word| known.contains(word))
+            sale.contact(order.id).is_some_and(|contact| {
+                let has = |tag| contact.tags.words.contains(tag);
+                self.phone.as_ref().is_some_and(has)
+                    || !self.words.is_empty() && self.words.iter().all(has)
             })
         };
         self.id

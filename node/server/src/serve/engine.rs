@@ -44,6 +44,7 @@ pub struct Settings {
     pub tls: Option<Arc<Tls>>,
     /// Who vouches for people.
     pub issuers: Arc<Issuers>,
+    pub master: Arc<crate::privacy::MasterFile>,
 }
 
 /// A running engine. It stops in two steps: `going_down` ends the partners' streams, and
@@ -94,6 +95,7 @@ impl Engine {
             partner_address,
             tls,
             issuers,
+            master,
         } = settings;
         let clock = Arc::new(DisciplinedClock::new(components.wall.now_ms()));
         let sales = Sales::start(
@@ -110,7 +112,7 @@ impl Engine {
             providers: bounds.providers.clone(),
             forward: Forward::new(Arc::clone(&components.net)),
         }));
-        let place = Arc::new(Place::new(Arc::clone(&sales)));
+        let place = Arc::new(Place::new(Arc::clone(&sales)).sealing_with(master));
         let node_id = cluster_config.node_id;
         let wall = Arc::clone(&components.wall);
         let tracer = Tracer::new(node_id, wall, components.seed, &tracing, registry)?;

@@ -36,6 +36,7 @@ use crate::http::{self, Http};
 use crate::observe;
 use crate::office::courier::Courier;
 use crate::outside::Trust;
+use crate::privacy::MasterFile;
 use crate::providers::Providers;
 use crate::trace::{self, Tracer};
 use crate::wallets::Wallets;
@@ -193,6 +194,7 @@ impl Running {
             logs,
             tracer: tracer.clone(),
         }));
+        tokio::spawn(Arc::clone(&admin).keep_retention());
         let http = Http::start(
             http::Settings {
                 tls: tls.clone(),
@@ -446,7 +448,11 @@ fn founders(config: &Config) -> Vec<Founder> {
 }
 
 fn engine_settings(config: &Config, seed: u64) -> anyhow::Result<Settings> {
+    let is_alone = config.cluster.founders.len() <= 1 && config.cluster.join.is_empty();
+    let is_shared = is_alone || config.is_on_this_machine();
+    let master = MasterFile::new(&config.privacy, &config.node.data_dir, is_shared)?;
     Ok(Settings {
+        master: Arc::new(master),
         cluster: cluster_config(config, seed),
         sales: actors_config(config),
         partners: grpc::Config {
@@ -497,7 +503,7 @@ fn cluster_config(config: &Config, seed: u64) -> cluster::Config {
         is_always_busy: false,
         keep_entries: raft.keep_entries,
         snapshot_after_bytes: raft.snapshot_after_mib << 20,
-        scrub_pause_ms: cluster::Config::default().scrub_pause_ms,
+        scrub_pause_ms: u64::from(config.privacy.scrub_pause_s) * 1_000,
         in_flight_entries: raft.in_flight_entries,
         entry_bytes_max: raft.entry_bytes_max,
         digest_entries: raft.digest_entries,

@@ -18,10 +18,12 @@ use crate::access::role::Role;
 use crate::access::{KeyRecord, Keys, PartnerRecord};
 use crate::gateway::{Directory, PeerChannel, Route, boxed};
 use crate::grpc::{EventEntry, Keeper, Whereabouts};
+use crate::privacy::MasterFile;
 
 /// Made before the cluster starts, because the cluster's peer listener already serves from it.
 pub struct Place {
     pub sales: Arc<Sales>,
+    master: Arc<MasterFile>,
     cluster: OnceLock<Cluster>,
     /// True once the map was seen to be of this node's own time.
     has_joined: AtomicBool,
@@ -38,9 +40,14 @@ impl Place {
     pub fn new(sales: Arc<Sales>) -> Place {
         Place {
             sales,
+            master: Arc::default(),
             cluster: OnceLock::new(),
             has_joined: AtomicBool::new(false),
         }
+    }
+
+    pub fn sealing_with(self, master: Arc<MasterFile>) -> Place {
+        Place { master, ..self }
     }
 
     /// Before this, nothing is anywhere.
@@ -140,6 +147,14 @@ impl Whereabouts for Place {
             },
             Some(Leader::Nobody) | None => Keeper::Nobody,
         }
+    }
+
+    fn master_file(&self) -> Arc<MasterFile> {
+        Arc::clone(&self.master)
+    }
+
+    fn cluster(&self) -> Option<&Cluster> {
+        self.cluster.get()
     }
 
     fn is_ready(&self) -> bool {

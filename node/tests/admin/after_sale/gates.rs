@@ -54,6 +54,7 @@ fn of_gates_at_all_nodes_one_opens_and_every_way_to_name_a_ticket_works() {
         place: 2,
         holder: None,
         medium: Some("04:A2".into()),
+        ..Default::default()
     };
     rpc!(
         night,
@@ -66,6 +67,7 @@ fn of_gates_at_all_nodes_one_opens_and_every_way_to_name_a_ticket_works() {
         order_id: order_id.clone(),
         place: 3,
         holder: "Guest Ö".into(),
+        ..Default::default()
     };
     rpc!(
         night,

@@ -222,6 +222,10 @@ impl Route {
             (_, "/v1/keys") => return SCANNER.into(),
             (_, "/counter/holds") => return CART.into(),
             (_, "/orders/{order_id}/tickets/{place}/holder") => json!({ "holder": "Ada" }),
+            (_, "/privacy") => json!({ "contact": { "keep_days": 30 } }),
+            (_, "/v1/subjects/search" | "/v1/subjects/export" | "/v1/subjects/erase") => {
+                json!({ "phone": "1" })
+            }
             (_, "/rehearsal") => json!({ "visitors": 1 }),
             (_, "/listing") => {
                 json!({ "zone": "Europe/Berlin", "texts": { "en": {} }, "media": [{ "url": "https://example.org/a" }] })

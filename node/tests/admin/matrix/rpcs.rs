@@ -203,6 +203,16 @@ impl Row for Rpc {
                 };
                 of_event!(AskReminderRequest, contact: Some(contact))
             }
+            "export_subject" | "erase_subject" => {
+                let known_by = Some(pb::person::KnownBy::Phone("1".into()));
+                let person = Some(pb::Person { known_by });
+                // Both requests have this one field.
+                sending(house, label, pb::ExportSubjectRequest { person })
+            }
+            "get_erasure" => {
+                let receipt = "1.1".into();
+                sending(house, label, pb::GetErasureRequest { receipt })
+            }
             "make_deal" => {
                 let old = pb::Exchange {
                     order_id: order(),

@@ -3,7 +3,7 @@
 use domain::TicketNumber;
 use domain::command::{Command, MakeDeal, Payer, PaymentReference, Service};
 use domain::ids::{BuyerId, HoldId, OrderId};
-use domain::office::{Contact, Deal, TEXT_MAX, voucher_key};
+use domain::office::{Deal, TEXT_MAX, voucher_key};
 use domain::price::{TICKETS_MAX, Word};
 use proto::channel::v1::make_deal_request::Deal as Asked;
 use proto::channel::v1::{
@@ -12,7 +12,7 @@ use proto::channel::v1::{
 };
 use tickets::TicketId;
 
-use super::{Lists, ToRecord, Violations};
+use super::{Lists, Personal as _, ToRecord, Violations};
 
 impl Violations {
     pub(super) fn place(&mut self, field: &str, place: u32) -> u16 {
@@ -82,29 +82,6 @@ impl Violations {
         }
         text.to_owned()
     }
-
-    fn contact(&mut self, contact: &pb::Contact) -> Contact {
-        let pb::Contact {
-            name,
-            language,
-            mail,
-            phone,
-            paper_to,
-            invoice_to,
-        } = contact;
-        if !mail.trim().is_empty() && !mail.contains('@') {
-            self.add("contact.mail", "must be a mail address");
-        }
-        let joined = |address: &str| address.lines().collect::<Vec<_>>().join(", ");
-        Contact {
-            name: self.line("contact.name", name),
-            language: self.line("contact.language", language),
-            mail: self.line("contact.mail", mail),
-            phone: self.line("contact.phone", phone),
-            paper_to: self.line("contact.paper_to", &joined(paper_to)),
-            invoice_to: self.line("contact.invoice_to", &joined(invoice_to)),
-        }
-    }
 }
 
 /// Implements `ToRecord` for a message that names an event, a key and an order.
@@ -143,7 +120,7 @@ about_order!(GiveTicketRequest, |asked, check, order| {
     Service::GiveTicket {
         order,
         place: check.place("place", asked.place),
-        holder: check.line("holder", &asked.holder),
+        holder: asked.unsealed(check),
     }
 });
 about_order!(OfferTicketRequest, |asked, check, order| {
@@ -157,7 +134,7 @@ about_order!(DescribeTicketRequest, |asked, check, order| {
     Service::DescribeTicket {
         order,
         place: check.place("place", asked.place),
-        holder: asked.holder.as_ref().map(|text| check.line("holder", text)),
+        holder: asked.unsealed(check),
         medium: asked.medium.as_ref().map(|text| check.line("medium", text)),
     }
 });
@@ -170,7 +147,7 @@ about_order!(JoinGroupRequest, |asked, check, order| {
 about_order!(DescribeOrderRequest, |asked, check, order| {
     Service::DescribeOrder {
         order,
-        contact: asked.contact.as_ref().map(|contact| check.contact(contact)),
+        contact: asked.unsealed(check),
         referral: prices::lower(&check.line("referral", &asked.referral)),
     }
 });
@@ -185,10 +162,7 @@ impl ToRecord for AskReminderRequest {
     }
 
     fn command<'a>(&'a self, _: u128, check: &mut Violations, _: &'a mut Lists) -> Command<'a> {
-        let contact = check.contact(&self.contact.clone().unwrap_or_default());
-        if contact.mail.is_empty() && contact.phone.is_empty() {
-            check.add("contact", "must have a mail address or a phone number");
-        }
+        let contact = self.unsealed(check).unwrap_or_default();
         Command::from(Service::AskReminder { contact })
     }
 }

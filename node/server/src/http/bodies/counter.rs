@@ -3,13 +3,13 @@
 use bytes::Bytes;
 use domain::command::PaymentReference;
 use domain::ids::{HoldId, IdempotencyKey};
-use domain::office::Contact;
 use proto::channel::v1::{self as pb, hold_line::Line};
 use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::{Span, id, text};
 use crate::http::problem::Problem;
+use crate::privacy::Person;
 
 /// More would not be printed at a counter; a block for a company is a lease.
 const PLACES_MAX: u64 = 100;
@@ -50,12 +50,21 @@ pub struct CounterOrder {
     /// The address that gets the tickets, where the event's policy sends mail.
     #[serde(default)]
     mail: String,
+    /// The seller's number for the buyer, by which the person is exported and erased.
+    #[serde(default)]
+    subject: String,
 }
 
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Holder {
-    pub holder: String,
+    holder: String,
+    /// The number of the holder's identity document, which a real-name event needs.
+    #[serde(default)]
+    document: String,
+    /// The number for the holder at the partner that sold the order.
+    #[serde(default)]
+    subject: String,
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -146,29 +155,44 @@ impl CounterLine {
 }
 
 impl CounterOrder {
-    pub fn into_domain(self) -> Result<(HoldId, PaymentReference, Contact), Problem> {
+    pub fn into_domain(self) -> Result<(HoldId, PaymentReference, Person), Problem> {
         text("payment_reference", &self.payment_reference, true)?;
         let payment = PaymentReference::new(self.payment_reference.trim().as_bytes());
         let payment =
             payment.ok_or_else(|| Problem::bad_request("payment_reference: is too long"))?;
-        for (field, given) in [("name", &self.name), ("mail", &self.mail)] {
-            text(field, given, false)?;
-            // The sale would refuse it only after the order is placed.
-            if given.len() > domain::office::TEXT_MAX {
-                return Err(Problem::bad_request(format!("{field}: is too long")));
-            }
-        }
-        let mail = self.mail.trim();
+        let mail = personal("mail", &self.mail)?;
         if !mail.is_empty() && !mail.contains('@') {
             return Err(Problem::bad_request(format!(
                 "mail: {mail:?} is no mail address"
             )));
         }
-        let contact = Contact {
-            name: self.name.trim().into(),
-            mail: mail.into(),
-            ..Contact::default()
+        let contact = Person {
+            subject: personal("subject", &self.subject)?,
+            name: personal("name", &self.name)?,
+            mail,
+            ..Person::default()
         };
         Ok((HoldId(id("hold_id", &self.hold_id)?), payment, contact))
     }
+}
+
+impl Holder {
+    pub fn into_person(self) -> Result<Person, Problem> {
+        text("holder", &domain::entry::folded(&self.holder), true)?;
+        Ok(Person {
+            name: personal("holder", &self.holder)?,
+            document: personal("document", &self.document)?,
+            subject: personal("subject", &self.subject)?,
+            ..Person::default()
+        })
+    }
+}
+
+/// Checks a text that is to be sealed: a sale cannot.
+fn personal(field: &str, given: &str) -> Result<String, Problem> {
+    text(field, given, false)?;
+    if given.len() > domain::office::TEXT_MAX {
+        return Err(Problem::bad_request(format!("{field}: is too long")));
+    }
+    Ok(given.trim().into())
 }

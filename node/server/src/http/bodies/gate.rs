@@ -12,7 +12,7 @@ pub const UPLOAD_MAX: usize = 1_000;
 const GATE_BYTES_MAX: usize = 64;
 
 /// A visitor at a gate, known by exactly one of code, number, medium and name.
-#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct Redeem {
     pub gate: String,
@@ -20,6 +20,8 @@ pub struct Redeem {
     pub number: Option<String>,
     pub medium: Option<String>,
     pub name: Option<String>,
+    /// The number of the document that the visitor shows. It is compared with the holder's and not kept.
+    pub document: Option<String>,
     pub exit: bool,
     /// Makes a retry safe, and a later upload of the same scan.
     pub scan_id: Option<u64>,
@@ -43,6 +45,9 @@ fn check_gate(name: &str) -> Result<(), Problem> {
 impl Redeem {
     pub fn checked(self) -> Result<Redeem, Problem> {
         check_gate(&self.gate)?;
+        self.document
+            .iter()
+            .try_for_each(|number| text("document", number, true))?;
         if [&self.code, &self.number, &self.medium, &self.name]
             .into_iter()
             .flatten()

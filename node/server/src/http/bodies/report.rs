@@ -35,7 +35,8 @@ pub struct ReportQuery {
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct OrderQuery {
-    /// A part of a name, mail address or phone number; or a whole order or ticket number, ticket code, holder's name, seat
+    /// Words of a name or mail address, or a phone number (these and holders need personal:read);
+    /// or a whole order or ticket number, ticket code, holder's name, seat
     /// (Stalls/A/5), payment reference, buyer's key, or id of an order or a hold.
     #[serde(default)]
     q: String,

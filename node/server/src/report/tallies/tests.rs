@@ -22,6 +22,7 @@ fn order(at: &str, tickets: u16, (partner, buyer): (u32, u128)) -> OrderFacts {
         },
         kind: None,
         price: None,
+        sealed_holder: None,
         holder: String::new(),
     };
     let order = Order {
@@ -45,6 +46,7 @@ fn order(at: &str, tickets: u16, (partner, buyer): (u32, u128)) -> OrderFacts {
         scans: Vec::new(),
         is_lease: false,
         returned: 0,
+        contact: None,
         name,
         mail,
     }

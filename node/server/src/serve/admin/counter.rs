@@ -2,9 +2,9 @@
 
 use domain::command::{Command, PaymentReference, Service};
 use domain::ids::{ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, SeatRef};
-use domain::office::Contact;
 use domain::rejection::Rejection;
 use domain::sale::HoldNow;
+use domain::vault::Reading;
 use proto::channel::v1::{PlaceHoldRequest, SeatMap};
 use tickets::TicketId;
 
@@ -21,6 +21,7 @@ use crate::http::views::{
     Cart, CartPlace, PrintedOrder, PrintedTicket, Tariff, TariffType, id_text, moment_text,
 };
 use crate::office::order::{place_name, ticket_place};
+use crate::privacy::Person;
 
 /// Older versions know neither prices nor tickets.
 const LEVEL: cluster::level::Level = 2;
@@ -120,11 +121,16 @@ impl Admin {
         by: &Operator,
         event_id: u64,
         key: IdempotencyKey,
-        (hold, payment, contact): (HoldId, PaymentReference, Contact),
+        (hold, payment, contact): (HoldId, PaymentReference, Person),
     ) -> Answer<PrintedOrder> {
         // First what could refuse the tickets, so that nothing is sold without them.
         self.must_have_reached(LEVEL)?;
         self.venue(&self.leading_replica(event_id)?, key).await?;
+        let contact = if contact == Person::default() {
+            None
+        } else {
+            Some(self.seal(event_id, seller(by).0, &contact).await?)
+        };
         let order = OrderId(key.0);
         self.command_as(
             seller(by),
@@ -137,10 +143,10 @@ impl Admin {
             },
         )
         .await?;
-        if contact != Contact::default() {
+        if contact.is_some() {
             let describe = Service::DescribeOrder {
                 order,
-                contact: Some(contact),
+                contact,
                 referral: String::new(),
             };
             self.command_as(seller(by), event_id, step(key, 4), describe.into())
@@ -151,6 +157,24 @@ impl Admin {
             .print_order(event_id, key, order)
             .await
             .map_err(unknown_unless_gone(key))?)
+    }
+
+    pub async fn name_holder(
+        &self,
+        event_id: u64,
+        key: IdempotencyKey,
+        (order, place): (OrderId, u16),
+        holder: Person,
+    ) -> Answer<PrintedOrder> {
+        let partner = self.whole_order(event_id, order).await?.order.partner;
+        let describe = Service::DescribeTicket {
+            order,
+            place,
+            holder: Some(self.seal(event_id, partner, &holder).await?),
+            medium: None,
+        };
+        self.change_ticket(event_id, key, order, describe.into())
+            .await
     }
 
     /// Has the sale decide a command about a ticket in the name of the partner that sold it.
@@ -176,7 +200,13 @@ impl Admin {
         key: IdempotencyKey,
         order: OrderId,
     ) -> Answer<PrintedOrder> {
-        let whole = self.whole_order(event_id, order).await?;
+        let mut whole = self.whole_order(event_id, order).await?;
+        if whole
+            .open_holders(&self.sight(event_id))
+            .map_err(Problem::rejected)?
+        {
+            self.note_reading(event_id, Reading::Order).await?;
+        }
         let first = whole
             .tickets
             .first()

@@ -9,6 +9,7 @@ use domain::entry::{Reason as Why, Scan};
 use domain::ids::IdempotencyKey;
 use domain::office::{Fate, Mark};
 use domain::rejection::Rejection;
+use domain::vault::{Envelope, Reading, Tag};
 use domain::{Sale, Ticket, TicketNumber};
 use futures::{StreamExt as _, TryStreamExt as _};
 use proto::channel::v1::SeatMap;
@@ -17,11 +18,13 @@ use tickets::kit::{Kit, Listed, Passage, Passed, Way};
 use tickets::{Claim, CodeKeys, EventKey, NAMESAKES_MAX, TicketId, Verdict};
 
 use super::Admin;
+use super::real_names::Named;
 use crate::http::api::{Answer, Refusal};
 use crate::http::bodies::{Redeem, Upload};
 use crate::http::problem::Problem;
 use crate::http::timestamp;
 use crate::office::order::ticket_place;
+use crate::privacy::Field;
 
 /// The orders or tickets of one look at a sale, which answers nobody meanwhile.
 pub(super) const LOOKED_AT: u32 = 1_000;
@@ -79,9 +82,16 @@ impl Admin {
                 Err(fault) => return Ok(fault.into()),
             };
         // The log checks generations, but not to which ticket a medium or a name leads.
-        if matches!(claim, Claim::Medium(_) | Claim::Name(_)) {
+        if matches!(claim, Claim::Medium(_) | Claim::Name(_)) || ask.document.is_some() {
             replica = self.proved(event_id).await?;
         }
+        let name = match &claim {
+            Claim::Name(name) => {
+                let master = self.master_of(&replica).await?;
+                master.map_or(0, |master| master.tag(event_id, Field::Name, name))
+            }
+            _ => 0,
+        };
         // JavaScript's numbers hold 53 bits.
         let scan_id = ask.scan_id.unwrap_or(key.0 as u64 & ((1 << 53) - 1));
         let passage = Passage {
@@ -93,14 +103,22 @@ impl Admin {
         for attempt in 0..3 {
             let (claim, passed, venue) = (claim.clone(), passage.clone(), Arc::clone(&venue));
             let look = move |sale: &Sale, at_ms| {
-                judge(sale, &claim, &venue.map, &Passage { at_ms, ..passed })
+                let verdict = judge(
+                    sale,
+                    (&claim, name),
+                    &venue.map,
+                    &Passage { at_ms, ..passed },
+                );
+                (Named::of(sale, &verdict), verdict)
             };
-            let verdict = self.look(&replica, look).await?;
+            let (named, verdict) = self.look(&replica, look).await?;
+            let verdict = self.check_holder(event_id, &ask, named, verdict).await?;
             match verdict.ticket.parse().ok().filter(|_| verdict.passes) {
                 Some(id) if self.record_scan(event_id, id, Scan::from(&passage)).await? => {
                     return Ok(verdict);
                 }
-                None if attempt > 0 => return Ok(verdict),
+                // A wrong document must count once.
+                None if attempt > 0 || ask.document.is_some() => return Ok(verdict),
                 _ => replica = self.proved(event_id).await?,
             }
         }
@@ -201,6 +219,7 @@ impl Admin {
         let keys = venue.codes.kit();
         let head = self.look(&replica, move |sale, _| Kit {
             is_cancelled: sale.desk().fate == Fate::Cancelled,
+            real_names: sale.vault().terms().real_names,
             types: sale
                 .price_list()
                 .iter()
@@ -212,7 +231,7 @@ impl Admin {
             orders: sale.orders_placed(),
             ..keys
         });
-        let mut kit = head.await?;
+        let (mut kit, sight) = (head.await?, self.sight(event_id));
         for first in (0..kit.orders).step_by(LOOKED_AT as usize) {
             let (numbers, map) = (
                 first..kit.orders.min(first + LOOKED_AT),
@@ -223,7 +242,13 @@ impl Admin {
                     numbers.filter_map(|number| sale.tickets(sale.nth_order(number)?).ok());
                 listed(sale, &map, tickets.flatten())
             });
-            kit.tickets.extend(page.await?);
+            for (listed, holder) in page.await? {
+                let holder = sight.open(holder.as_ref()).map_err(Problem::rejected)?.name;
+                kit.tickets.push(Listed { holder, ..listed });
+            }
+        }
+        if kit.tickets.iter().any(|listed| !listed.holder.is_empty()) {
+            self.note_reading(event_id, Reading::Kit).await?;
         }
         Ok(Kit {
             made_at_ms: self.now_ms(),
@@ -232,16 +257,24 @@ impl Admin {
     }
 }
 
-fn listed(sale: &Sale, map: &SeatMap, tickets: impl Iterator<Item = Ticket>) -> Vec<Listed> {
-    tickets
-        .map(|ticket| Listed {
+/// Returns tickets with their holders, which are still sealed.
+fn listed(
+    sale: &Sale,
+    map: &SeatMap,
+    tickets: impl Iterator<Item = Ticket>,
+) -> Vec<(Listed, Option<Arc<Envelope>>)> {
+    let list = |ticket: Ticket| {
+        let listed = Listed {
             place: ticket_place(map, ticket.place, ticket.last_section),
             ..Listed::of(sale, &ticket)
-        })
-        .collect()
+        };
+        (listed, sale.holder(ticket.number).cloned())
+    };
+    tickets.map(list).collect()
 }
 
-fn judge(sale: &Sale, claim: &Claim, map: &SeatMap, passage: &Passage) -> Verdict {
+/// `name` is the tag of a claim by name.
+fn judge(sale: &Sale, (claim, name): (&Claim, Tag), map: &SeatMap, passage: &Passage) -> Verdict {
     if sale.desk().fate == Fate::Cancelled {
         return Verdict::event_cancelled();
     }
@@ -254,7 +287,7 @@ fn judge(sale: &Sale, claim: &Claim, map: &SeatMap, passage: &Passage) -> Verdic
         Claim::Code(said) => vec![said.ticket.number],
         Claim::Number(number) => vec![*number],
         Claim::Medium(id) => marked(Mark::medium(id)),
-        Claim::Name(name) => marked(Mark::holder(name)),
+        Claim::Name(_) => sale.held_by(name).take(NAMESAKES_MAX).collect(),
     };
     let found: Vec<_> = numbers
         .into_iter()
@@ -264,6 +297,7 @@ fn judge(sale: &Sale, claim: &Claim, map: &SeatMap, passage: &Passage) -> Verdic
         .iter()
         .any(|found| *found != Err(Rejection::UnknownTicket));
     let found = listed(sale, map, found.into_iter().flatten());
+    let found: Vec<Listed> = found.into_iter().map(|(listed, _)| listed).collect();
     Verdict::of(claim, &found, was_issued, &sale.policy().entry, passage)
 }
 

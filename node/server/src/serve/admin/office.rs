@@ -8,13 +8,15 @@ use domain::command::Service;
 use domain::ids::{IdempotencyKey, OrderId};
 use domain::office::Oddity;
 use domain::rejection::Rejection;
+use domain::vault::Reading;
 use futures::future::BoxFuture;
 use proto::channel::v1::SeatMap;
 use serde_json::{Value, json};
 
 use super::Admin;
 use super::payments::ROWS_MAX;
-use crate::http::api::Answer;
+use crate::access::role::Right;
+use crate::http::api::{Answer, Operator};
 use crate::http::problem::{Problem, Reason};
 use crate::http::{timestamp, views};
 use crate::office::order::WholeOrder;
@@ -80,8 +82,14 @@ impl Admin {
         Ok(whole.ok_or_else(|| Problem::rejected(Rejection::UnknownOrder))?)
     }
 
-    pub async fn case(&self, event_id: u64, order: OrderId) -> Answer<Value> {
-        let whole = self.whole_order(event_id, order).await?;
+    pub async fn case(&self, by: &Operator, event_id: u64, order: OrderId) -> Answer<Value> {
+        let mut whole = self.whole_order(event_id, order).await?;
+        let sight = self
+            .sight(event_id)
+            .masked_if(!by.role.may(Right::ReadPersonal));
+        if whole.open_holders(&sight).map_err(Problem::rejected)? && !sight.is_masked() {
+            self.note_reading(event_id, Reading::Order).await?;
+        }
         let map = self.seat_names(&self.replica(event_id)?).await?;
         Ok(whole.json(&map, None))
     }

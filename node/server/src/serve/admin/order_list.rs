@@ -4,9 +4,11 @@
 use std::sync::Arc;
 
 use actors::SaleHandle;
+use domain::vault::Reading;
 
 use super::Admin;
 use super::reports::LOOKED_AT;
+use crate::access::role::Right;
 use crate::http::api::{Answer, Operator};
 use crate::http::problem::{Problem, Reason};
 use crate::report::lists::List;
@@ -23,6 +25,7 @@ pub struct OrderWalk {
     pub list: List,
     pub about: About,
     filter: Filter,
+    is_masked: bool,
     /// The events that are not begun, each with the number below which it begins. The next is the last.
     events: Vec<(u64, u32)>,
     at: Option<Begun>,
@@ -33,6 +36,8 @@ struct Begun {
     event: EventFacts,
     needle: Arc<Needle>,
     below: u32,
+    /// The log has it that personal data of this event is shown.
+    is_noted: bool,
 }
 
 impl Admin {
@@ -81,6 +86,7 @@ impl Admin {
             list,
             about,
             filter,
+            is_masked: !by.role.may(Right::ReadPersonal),
             events: events.collect(),
             at: None,
         })
@@ -121,7 +127,16 @@ impl OrderWalk {
                 }
                 (found, below)
             });
-            let (found, below) = looked.await?;
+            let (mut found, below) = looked.await?;
+            let event_id = at.event.event_id;
+            let sight = self.admin.sight(event_id).masked_if(self.is_masked);
+            for order in &mut found {
+                if order.open(&sight).map_err(Problem::rejected)? && !self.is_masked && !at.is_noted
+                {
+                    self.admin.note_reading(event_id, Reading::List).await?;
+                    at.is_noted = true;
+                }
+            }
             if !found.is_empty() && at.event.map.sections.is_empty() {
                 at.event = self.admin.with_plan(&at.replica, at.event).await?;
             }
@@ -149,11 +164,16 @@ impl OrderWalk {
         if self.filter.may_name_seats() && event.orders > 0 {
             event = self.admin.with_plan(&replica, event).await?;
         }
+        let master = if self.is_masked || self.filter.words.trim().is_empty() {
+            None
+        } else {
+            self.admin.master_of(&replica).await?
+        };
         let (filter, map) = (self.filter.clone(), Arc::clone(&event.map));
         let needle = self
             .admin
             .look(&replica, move |sale, now_ms| {
-                Needle::new(filter, (event_id, &map), sale, now_ms)
+                Needle::new(filter, (event_id, &map), master.as_deref(), sale, now_ms)
             })
             .await?;
         Ok(Begun {
@@ -161,6 +181,7 @@ impl OrderWalk {
             below: below.min(event.orders),
             event,
             needle: Arc::new(needle),
+            is_noted: false,
         })
     }
 }

@@ -1,0 +1,29 @@
+//! `SetPrivacy`: the event's purposes and retention. A new retention also holds for the data that is there already.
+
+use std::sync::Arc;
+
+use super::service::{Served, at_most, served};
+use crate::rejection::Rejection;
+use crate::sale::Sale;
+use crate::vault::{KEEP_DAYS_MAX, Terms};
+
+const VERSIONS_MAX: usize = 1_000;
+
+impl Sale {
+    pub(super) fn set_privacy(&mut self, terms: &Arc<Terms>) -> Served {
+        if !terms.is_sound() {
+            let max = KEEP_DAYS_MAX.into();
+            return Err(Rejection::TooMuchToKeep { max });
+        }
+        let from = self.vault.taken();
+        let versions = self.vault.ledger().terms.iter();
+        let used = versions.filter(|(first, _)| *first < from).count();
+        at_most(used.saturating_add(1), VERSIONS_MAX)?;
+
+        self.changing = true;
+        let versions = &mut self.vault.ledger_mut().terms;
+        versions.truncate(used);
+        versions.push((from, Arc::clone(terms)));
+        served()
+    }
+}

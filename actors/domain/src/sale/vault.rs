@@ -1,0 +1,74 @@
+//! Reads the vault, and leads from orders and tickets to their envelopes.
+
+use std::sync::Arc;
+
+use crate::gate::TicketNumber;
+use crate::ids::{OrderId, PartnerId};
+use crate::office::{Fate, Mark};
+use crate::rejection::Rejection;
+use crate::sale::{Sale, TIME_MAX_MS};
+use crate::vault::{Envelope, Kept, Origin, Tag, Vault};
+
+impl Sale {
+    pub fn vault(&self) -> &Vault {
+        &self.vault
+    }
+
+    /// Returns the buyer's addresses; `None`: there are none, or they were erased.
+    pub fn contact(&self, order: OrderId) -> Option<&Arc<Envelope>> {
+        self.vault.envelope(self.case(order)?.contact)
+    }
+
+    /// Returns the ticket's holder; `None`: there is none, or the holder was erased.
+    pub fn holder(&self, ticket: TicketNumber) -> Option<&Arc<Envelope>> {
+        self.vault.envelope(self.stub(ticket)?.holder)
+    }
+
+    /// Returns the tickets whose holders have a tag.
+    pub fn held_by(&self, tag: Tag) -> impl Iterator<Item = TicketNumber> {
+        let envelopes = self.vault.tagged(tag, 0);
+        envelopes.flat_map(|number| self.marked(Mark::Holder(number), TicketNumber::default()))
+    }
+
+    /// Returns the time from which retention counts: the event's start or the end of its entry, whichever is last.
+    /// `starts_at_ms` is the start that the cluster map has.
+    pub fn ends_ms(&self, starts_at_ms: u64) -> u64 {
+        let postponed_ms = match self.desk().fate {
+            Fate::Postponed { starts_at_ms, .. } => starts_at_ms,
+            Fate::AsPlanned | Fate::Cancelled => 0,
+        };
+        let ways = self.policy().entry.ways.iter();
+        ways.flat_map(|way| [way.from_ms, way.until_ms])
+            .filter(|at_ms| *at_ms < TIME_MAX_MS)
+            .chain([postponed_ms, self.policy().starts_at_ms])
+            .fold(starts_at_ms, u64::max)
+    }
+
+    /// Checks the envelope of a new holder.
+    pub(crate) fn check_holder(&self, holder: &Envelope) -> Result<(), Rejection> {
+        self.vault.check_new(holder)?;
+        if self.vault.terms().real_names && holder.tags.document == 0 {
+            return Err(Rejection::DocumentNeeded);
+        }
+        Ok(())
+    }
+
+    /// Puts an envelope into the vault and returns its number.
+    pub(crate) fn keep(
+        &mut self,
+        partner: PartnerId,
+        origin: Origin,
+        envelope: &Arc<Envelope>,
+        counted: Vec<Tag>,
+    ) -> u32 {
+        self.vault.push(Some(Kept {
+            envelope: Arc::clone(envelope),
+            partner,
+            origin,
+            at_ms: self.now_ms,
+            counted,
+            misses: 0,
+            missed_ms: 0,
+        }))
+    }
+}

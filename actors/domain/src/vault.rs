@@ -1,0 +1,280 @@
+//! The vault: all personal data of one event, as envelopes that a sale can compare and erase but never open.
+//!
+//! Orders, tickets and reminders refer to an envelope by its number. Only erasure and the end of retention remove one, and
+//! its number is never used again. An envelope that was replaced stays until then, so that it is still found and erased.
+
+mod envelope;
+mod terms;
+
+pub use envelope::{Envelope, Tag, Tags, WORDS_MAX};
+pub use terms::{KEEP_DAYS_MAX, Purpose, Term, Terms};
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use crate::ids::{OrderId, PartnerId};
+use crate::pieces::Pieces;
+use crate::rejection::Rejection;
+
+/// The most envelopes that an event takes over its life.
+const ENVELOPES_MAX: u32 = 1 << 22;
+/// The most envelopes that one command erases or names.
+pub const AT_ONCE_MAX: usize = 1_000;
+/// The wrong document numbers that cost no waiting. Each further one doubles the wait.
+const MISSES_FREE: u32 = 3;
+const FIRST_WAIT_MS: u64 = 60_000;
+
+#[derive(Clone, Debug, Default)]
+pub struct Vault {
+    ledger: Ledger,
+    kept: Pieces<Option<Kept>>,
+    /// The remaining fields are derived from `kept`.
+    tagged: BTreeSet<(Tag, u32)>,
+    by_purpose: BTreeSet<(Purpose, u32)>,
+    /// The orders that go to each address, where the policy counts them.
+    addressed: BTreeMap<Tag, u32>,
+}
+
+/// The part of the vault that stays small.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Ledger {
+    /// Each version of the terms, with the number of the first envelope that came under it.
+    pub terms: Vec<(u32, Arc<Terms>)>,
+    /// The envelopes that were erased on request, and those whose retention ended.
+    pub erased: u32,
+    pub expired: u32,
+    /// The commands that asked for either, whatever they found.
+    pub erasures: u64,
+    /// The times that somebody was shown personal data unmasked.
+    pub readings: u64,
+}
+
+/// An envelope with what the sale knows about it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Kept {
+    pub envelope: Arc<Envelope>,
+    pub partner: PartnerId,
+    pub origin: Origin,
+    /// The log time at which it came.
+    pub at_ms: u64,
+    /// The addresses that it has brought to its order and that were counted.
+    pub counted: Vec<Tag>,
+    /// The wrong document numbers that were tried at gates, and the time of the last.
+    pub misses: u32,
+    pub missed_ms: u64,
+}
+
+/// The thing for which an envelope was given.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Origin {
+    Order { order: OrderId },
+    Ticket { order: OrderId, place: u16 },
+    Reminder { row: u128 },
+}
+
+/// The ways in which personal data is shown unmasked.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Reading {
+    Export,
+    List,
+    Order,
+    Kit,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct VaultState {
+    pub ledger: Ledger,
+    pub kept: Vec<Option<Kept>>,
+}
+
+#[derive(Clone, Debug)]
+pub(crate) struct VaultImage(Ledger, Pieces<Option<Kept>>);
+
+stored!(VaultState: ledger kept);
+stored!(Ledger: terms erased expired erasures readings);
+stored!(Kept: envelope partner origin at_ms counted misses missed_ms);
+stored!(Origin: 1 Order { order }, 2 Ticket { order place }, 3 Reminder { row });
+stored!(Reading: 1 Export, 2 List, 3 Order, 4 Kit);
+
+impl Origin {
+    pub fn purpose(self) -> Purpose {
+        match self {
+            Origin::Order { .. } => Purpose::Contact,
+            Origin::Ticket { .. } => Purpose::Admission,
+            Origin::Reminder { .. } => Purpose::Reminder,
+        }
+    }
+}
+
+impl Kept {
+    /// Returns the time before which no further document number may be tried.
+    pub fn locked_until_ms(&self) -> u64 {
+        self.misses.checked_sub(MISSES_FREE).map_or(0, |doublings| {
+            let wait_ms = FIRST_WAIT_MS.saturating_mul(2u64.saturating_pow(doublings));
+            self.missed_ms.saturating_add(wait_ms)
+        })
+    }
+}
+
+impl Vault {
+    pub fn ledger(&self) -> &Ledger {
+        &self.ledger
+    }
+
+    /// Returns the newest terms.
+    pub fn terms(&self) -> &Terms {
+        self.terms_at(u32::MAX)
+    }
+
+    /// Returns the terms under which an envelope came.
+    pub fn terms_at(&self, number: u32) -> &Terms {
+        let found = self.ledger.terms.iter().rfind(|(from, _)| *from <= number);
+        found.map_or(&terms::USUAL, |(_, terms)| terms)
+    }
+
+    /// Returns the number of envelopes that ever came.
+    pub fn taken(&self) -> u32 {
+        self.kept.len() as u32
+    }
+
+    /// Returns the number of envelopes that are here now.
+    pub fn held(&self) -> u32 {
+        self.by_purpose.len() as u32
+    }
+
+    pub fn get(&self, number: u32) -> Option<&Kept> {
+        self.kept.get(number as usize)?.as_ref()
+    }
+
+    /// Returns the envelope that an order, a ticket or a reminder refers to, unless it was erased.
+    pub fn envelope(&self, number: Option<u32>) -> Option<&Arc<Envelope>> {
+        self.get(number?).map(|kept| &kept.envelope)
+    }
+
+    /// Returns the envelopes with a tag, from a number on.
+    pub fn tagged(&self, tag: Tag, from: u32) -> impl DoubleEndedIterator<Item = u32> {
+        let found = self.tagged.range((tag, from)..=(tag, u32::MAX));
+        found.map(|(_, number)| *number)
+    }
+
+    /// Refuses another master key than the one that all present envelopes are sealed under.
+    pub fn check_master(&self, master: u64) -> Result<(), Rejection> {
+        let any = self.by_purpose.first().map(|(_, number)| *number);
+        match self.envelope(any) {
+            Some(known) if known.master != master => Err(Rejection::OtherMasterKey),
+            _ => Ok(()),
+        }
+    }
+
+    /// Returns the time at which an envelope's retention ends. `ends_ms` is the end of the event.
+    pub fn until_ms(&self, kept: &Kept, ends_ms: u64) -> u64 {
+        let keep_ms = self.terms().of(kept.origin.purpose()).keep_ms();
+        kept.at_ms.max(ends_ms).saturating_add(keep_ms)
+    }
+
+    /// Returns the envelopes whose retention has ended.
+    pub fn overdue(&self, ends_ms: u64, now_ms: u64) -> impl Iterator<Item = u32> {
+        Purpose::ALL.into_iter().flat_map(move |purpose| {
+            let all = self.by_purpose.range((purpose, 0)..=(purpose, u32::MAX));
+            all.map(|(_, number)| *number).take_while(move |number| {
+                self.get(*number)
+                    .is_some_and(|kept| self.until_ms(kept, ends_ms) <= now_ms)
+            })
+        })
+    }
+
+    pub(crate) fn check_new(&self, envelope: &Envelope) -> Result<(), Rejection> {
+        if !envelope.is_sound() {
+            return Err(Rejection::NotSealed);
+        }
+        if self.taken() >= ENVELOPES_MAX {
+            return Err(Rejection::TooMuchToKeep { max: ENVELOPES_MAX });
+        }
+        self.check_master(envelope.master)
+    }
+
+    pub(crate) fn orders_to(&self, address: Tag) -> u32 {
+        self.addressed.get(&address).copied().unwrap_or(0)
+    }
+
+    /// Adds an envelope, or a gap where one was erased. Returns its number.
+    pub(crate) fn push(&mut self, kept: Option<Kept>) -> u32 {
+        let number = self.taken();
+        if let Some(kept) = &kept {
+            let tags = kept.envelope.tags.all();
+            self.tagged.extend(tags.map(|tag| (tag, number)));
+            self.by_purpose.insert((kept.origin.purpose(), number));
+            for address in &kept.counted {
+                let orders = self.addressed.entry(*address).or_default();
+                *orders = orders.saturating_add(1);
+            }
+        }
+        self.kept.push(kept);
+        number
+    }
+
+    /// Removes envelopes with their keys and tags, as one erasure. Returns how many were there.
+    pub(crate) fn erase(&mut self, numbers: &[u32]) -> u32 {
+        let before = self.held();
+        for number in numbers {
+            let Some(kept) = self.kept.get_mut(*number as usize).and_then(Option::take) else {
+                continue;
+            };
+            for tag in kept.envelope.tags.all() {
+                self.tagged.remove(&(tag, *number));
+            }
+            self.by_purpose.remove(&(kept.origin.purpose(), *number));
+            for address in kept.counted {
+                match self.orders_to(address).saturating_sub(1) {
+                    0 => self.addressed.remove(&address),
+                    orders => self.addressed.insert(address, orders),
+                };
+            }
+        }
+        self.ledger.erasures = self.ledger.erasures.saturating_add(1);
+        before.saturating_sub(self.held())
+    }
+
+    pub(crate) fn ledger_mut(&mut self) -> &mut Ledger {
+        &mut self.ledger
+    }
+
+    pub(crate) fn note_miss(&mut self, number: u32, now_ms: u64) {
+        if let Some(Some(kept)) = self.kept.get_mut(number as usize) {
+            (kept.misses, kept.missed_ms) = (kept.misses.saturating_add(1), now_ms);
+        }
+    }
+
+    /// Returns `None` for a vault that was never used.
+    pub(crate) fn image(&self) -> Option<Box<VaultImage>> {
+        let is_used = self.taken() > 0 || self.ledger != Ledger::default();
+        is_used.then(|| Box::new(VaultImage(self.ledger.clone(), self.kept.clone())))
+    }
+
+    /// Returns `None` for a state that no vault can have had.
+    pub(crate) fn restore(state: VaultState) -> Option<Vault> {
+        let VaultState { ledger, kept } = state;
+        let is_sound = ledger.terms.iter().all(|(_, terms)| terms.is_sound())
+            && kept.iter().flatten().is_sorted_by_key(|kept| kept.at_ms);
+        let mut vault = Vault {
+            ledger,
+            ..Vault::default()
+        };
+        for kept in kept {
+            if let Some(kept) = &kept {
+                vault.check_new(&kept.envelope).ok()?;
+            }
+            vault.push(kept);
+        }
+        is_sound.then_some(vault)
+    }
+}
+
+impl VaultImage {
+    pub(crate) fn state(&self) -> VaultState {
+        VaultState {
+            ledger: self.0.clone(),
+            kept: self.1.iter().cloned().collect(),
+        }
+    }
+}

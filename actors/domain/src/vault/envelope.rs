@@ -1,0 +1,72 @@
+//! The sealed form of what one call said about one person. A node makes it before the command enters the log.
+
+/// A keyed hash of a normalised text; 0 stands for an empty text.
+pub type Tag = u128;
+
+const SEALED_BYTES_MAX: usize = 4_096;
+pub const WORDS_MAX: usize = 16;
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Envelope {
+    /// Identifies the master key, and reveals nothing of it.
+    pub master: u64,
+    /// The envelope's own random key, wrapped under the master key.
+    pub key: Vec<u8>,
+    /// The texts, encrypted under that key.
+    pub sealed: Vec<u8>,
+    /// A keyed hash of all texts exactly as they are. Equal prints mean equal contents.
+    pub print: Tag,
+    pub tags: Tags,
+}
+
+/// The hashes by which an envelope is compared and found.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Tags {
+    /// The partner together with its number for the person.
+    pub subject: Tag,
+    pub name: Tag,
+    pub mail: Tag,
+    /// The mail address without its punctuation, by which orders to one address are counted.
+    pub mailbox: Tag,
+    pub phone: Tag,
+    pub paper_to: Tag,
+    pub invoice_to: Tag,
+    pub document: Tag,
+    /// The parts that a search may name: words of the name and the mail address, and the end of the phone number.
+    pub words: Vec<Tag>,
+}
+
+stored!(Envelope: master key sealed print tags);
+stored!(Tags: subject name mail mailbox phone paper_to invoice_to document words);
+
+impl Envelope {
+    pub(crate) fn is_sound(&self) -> bool {
+        let lens = [self.key.len(), self.sealed.len()];
+        lens.iter().all(|len| (1..=SEALED_BYTES_MAX).contains(len))
+            && self.tags.words.len() <= WORDS_MAX
+    }
+
+    /// Returns the part that a retry repeats. Only 16 bits of the print are in it, because hashes of requests outlive an
+    /// erasure and must not single out a person.
+    pub(crate) fn as_asked(&self) -> Envelope {
+        Envelope {
+            print: self.print & 0xffff,
+            ..Envelope::default()
+        }
+    }
+}
+
+impl Tags {
+    /// Returns the tags by which the envelope can be found.
+    pub fn all(&self) -> impl Iterator<Item = Tag> {
+        let whole = [
+            self.subject,
+            self.name,
+            self.mail,
+            self.phone,
+            self.document,
+        ];
+        let all = whole.into_iter().chain(self.words.iter().copied());
+        all.filter(|tag| *tag != 0)
+    }
+}

@@ -1,0 +1,26 @@
+//! The receipt of an erasure: its log index in each group that carried it out, like `3.120-5.77`.
+
+use cluster::node::Indexes;
+
+const GROUPS_MAX: usize = 4_096;
+
+pub fn write(indexes: &Indexes) -> String {
+    let parts: Vec<String> = indexes
+        .iter()
+        .map(|(group, index)| format!("{group}.{index}"))
+        .collect();
+    // Index 0 is reached by every node.
+    if parts.is_empty() {
+        "0.0".into()
+    } else {
+        parts.join("-")
+    }
+}
+
+pub fn read(text: &str) -> Option<Indexes> {
+    let part = |part: &str| {
+        let (group, index) = part.split_once('.')?;
+        Some((group.parse().ok()?, index.parse().ok()?))
+    };
+    text.trim().splitn(GROUPS_MAX, '-').map(part).collect()
+}

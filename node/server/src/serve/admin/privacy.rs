@@ -1,0 +1,217 @@
+//! Personal data for operators and box offices: an event's terms, and finding, exporting and erasing a person.
+
+use std::sync::Arc;
+
+use actors::SaleHandle;
+use cluster::node::Indexes;
+use domain::command::Service;
+use domain::ids::{IdempotencyKey, PartnerId};
+use domain::vault::{Envelope, Purpose, Reading};
+use futures::{StreamExt as _, TryStreamExt as _, stream};
+use tokio::time::Instant;
+
+use super::Admin;
+use super::commands::TRY_LIMIT;
+use crate::grpc::Whereabouts as _;
+use crate::http::api::{Answer, Operator};
+use crate::http::bodies::{ChangePrivacy, SubjectQuery};
+use crate::http::problem::{Problem, Reason};
+use crate::http::views::{self, id_text, moment_text};
+use crate::privacy::search::{self, Findings, Search, SearchFailure, TOGETHER};
+use crate::privacy::{Master, Person, Sight, receipt};
+
+/// Older versions know no personal data.
+const LEVEL: cluster::level::Level = 2;
+
+fn problem(failure: SearchFailure) -> Problem {
+    match failure {
+        SearchFailure::Rejected(why) => Problem::rejected(why),
+        SearchFailure::Unread(event_id) => {
+            let why = format!("event {event_id} has no leader that answers, or is frozen");
+            Problem::new(Reason::NoLeader, why).with("event_id", event_id)
+        }
+        SearchFailure::NotReady => Problem::new(Reason::NotReady, "this node is still catching up"),
+    }
+}
+
+impl Admin {
+    pub(super) fn sight(&self, event_id: u64) -> Sight {
+        Sight::clear(self.parts.place.master_file(), event_id)
+    }
+
+    /// Returns the key under which an event's tags are made; `None` if it holds no personal data.
+    pub(super) async fn master_of(&self, replica: &SaleHandle) -> Answer<Option<Arc<Master>>> {
+        if self.look(replica, |sale, _| sale.vault().held()).await? == 0 {
+            return Ok(None);
+        }
+        let master = self
+            .parts
+            .place
+            .master_file()
+            .open()
+            .map_err(Problem::rejected)?;
+        let id = master.id();
+        let agrees = self.look(replica, move |sale, _| sale.vault().check_master(id));
+        agrees.await?.map_err(Problem::rejected)?;
+        Ok(Some(master))
+    }
+
+    /// Seals a person, unless the event would refuse this node's key.
+    pub(super) async fn seal(
+        &self,
+        event_id: u64,
+        partner: PartnerId,
+        person: &Person,
+    ) -> Answer<Arc<Envelope>> {
+        self.must_have_reached(LEVEL)?;
+        self.master_of(&self.leading_replica(event_id)?).await?;
+        let sealed = search::seal(
+            Arc::clone(&self.parts.place) as _,
+            (event_id, partner),
+            person,
+        );
+        Ok(sealed.await.map_err(Problem::rejected)?)
+    }
+
+    /// Returns once the log has it that personal data is shown.
+    pub(super) async fn note_reading(&self, event_id: u64, reading: Reading) -> Answer<()> {
+        let numbers = Vec::new();
+        let note = Service::NoteReading { reading, numbers };
+        self.serve(event_id, IdempotencyKey(0), note)
+            .await
+            .map(drop)
+    }
+
+    pub async fn privacy(&self, event_id: u64) -> Answer<views::Privacy> {
+        let starts_at_ms = self.entry(event_id)?.starts_at_ms.try_into().unwrap_or(0);
+        let report = self.report(event_id, move |sale, _| {
+            let (vault, ends_ms) = (sale.vault(), sale.ends_ms(starts_at_ms));
+            let purposes = Purpose::ALL.map(|purpose| views::PurposeTerm {
+                purpose: purpose.name().into(),
+                statement: vault.terms().of(purpose).statement.clone(),
+                keep_days: vault.terms().of(purpose).keep_days,
+            });
+            views::Privacy {
+                real_names: vault.terms().real_names,
+                purposes: purposes.into(),
+                counted_from: (ends_ms > 0).then(|| moment_text(ends_ms)),
+                entries: vault.held(),
+                erased: vault.ledger().erased,
+                expired: vault.ledger().expired,
+                readings: vault.ledger().readings,
+            }
+        });
+        report.await
+    }
+
+    pub async fn change_privacy(
+        &self,
+        event_id: u64,
+        key: IdempotencyKey,
+        change: ChangePrivacy,
+    ) -> Answer<views::Privacy> {
+        let known = self.report(event_id, |sale, _| sale.vault().terms().clone());
+        let terms = Arc::new(change.onto(known.await?)?);
+        self.serve(event_id, key, Service::SetPrivacy { terms })
+            .await?;
+        self.privacy(event_id).await
+    }
+
+    /// Lists a person's entries masked, which is not recorded.
+    pub async fn find_subject(
+        &self,
+        by: &Operator,
+        query: SubjectQuery,
+    ) -> Answer<views::PersonalEntries> {
+        Ok(listed(&self.findings(by, &query).await?, Person::masked))
+    }
+
+    pub async fn export_subject(
+        &self,
+        by: &Operator,
+        query: SubjectQuery,
+    ) -> Answer<views::PersonalEntries> {
+        query.must_be_one_person()?;
+        let findings = self.findings(by, &query).await?;
+        self.serve_all(findings.readings()).await?;
+        Ok(listed(&findings, Person::clone))
+    }
+
+    pub async fn erase_subject(&self, by: &Operator, query: SubjectQuery) -> Answer<views::Erased> {
+        query.must_be_one_person()?;
+        let (findings, place) = (self.findings(by, &query).await?, &*self.parts.place);
+        // Some events may have erased their part, so no failure from here on is certain.
+        let unknown =
+            || Problem::unknown_outcome().because("the erasure may be incomplete: repeat it");
+        let done = self
+            .serve_all(findings.erasures(place))
+            .await
+            .map_err(|_| unknown())?;
+        let indexes = search::indexes(place, &done).map_err(|_| unknown())?;
+        Ok(views::Erased {
+            erased: findings.entries().len() as u32,
+            erasure: self.scrub_report(&indexes),
+        })
+    }
+
+    /// Reports on one erasure, or on all that this node has heard of.
+    pub fn erasure(&self, indexes: Option<Indexes>) -> Answer<views::Erasure> {
+        let cluster = &self.parts.cluster;
+        if !cluster.ready() {
+            return Err(problem(SearchFailure::NotReady).into());
+        }
+        Ok(self.scrub_report(&indexes.unwrap_or_else(|| cluster.erasures())))
+    }
+
+    fn scrub_report(&self, indexes: &Indexes) -> views::Erasure {
+        let report = self.parts.cluster.scrub_report(indexes);
+        views::Erasure {
+            receipt: receipt::write(indexes),
+            is_complete: report.pending.is_empty(),
+            scrubbed_nodes: report.scrubbed,
+            pending_nodes: report.pending,
+        }
+    }
+
+    async fn findings(&self, by: &Operator, query: &SubjectQuery) -> Answer<Findings> {
+        self.must_have_reached(LEVEL)?;
+        let (place, until) = (Arc::clone(&self.parts.place), Instant::now() + TRY_LIMIT);
+        let search = Search::new(
+            place,
+            |organiser| by.knows(organiser),
+            query.partner(),
+            until,
+        );
+        Ok(search.find(&query.wanted()?).await.map_err(problem)?)
+    }
+
+    /// Has each command carried out in its event. Returns the events with the log indexes.
+    async fn serve_all(&self, commands: Vec<(u64, Service)>) -> Answer<Vec<(u64, u64)>> {
+        let sent = stream::iter(commands).map(|(event_id, service)| async move {
+            let applied = self.serve(event_id, IdempotencyKey(0), service).await?;
+            Ok((event_id, applied.log_index))
+        });
+        sent.buffer_unordered(TOGETHER).try_collect().await
+    }
+}
+
+fn listed(findings: &Findings, shown: fn(&Person) -> Person) -> views::PersonalEntries {
+    let entries = findings.entries().map(|entry| {
+        let (order, place) = entry.given_for();
+        views::PersonalEntry {
+            entry: entry.id(),
+            event_id: entry.event_id,
+            partner_id: entry.kept.partner.0,
+            purpose: entry.kept.origin.purpose().name().into(),
+            statement: entry.statement.clone(),
+            given_at: moment_text(entry.kept.at_ms),
+            kept_until: moment_text(entry.until_ms),
+            order_id: order.map(|order| id_text(order.0)),
+            place,
+            texts: shown(&entry.person).given(),
+        }
+    });
+    views::PersonalEntries {
+        entries: entries.collect(),
+    }
+}
