@@ -12,6 +12,8 @@ const SETTINGS = ["key", "event", "gate"];
 const counts = { passed: 0, refused: 0 };
 /** The ids of scans without an answer. The same ticket is asked again under its id, so it is not "already redeemed". */
 const unanswered = new Map();
+/** The scan whose holder was asked for a document. */
+let identified = { by: "", text: "" };
 let fading = 0;
 let turn = Promise.resolve();
 
@@ -39,8 +41,8 @@ function show(colour, word, advice = "", ticket = "") {
   element("count").textContent = `${counts.passed} passed, ${counts.refused} refused`;
 }
 
-/** @param {string} by @param {string} text */
-async function redeem(by, text) {
+/** @param {string} by @param {string} text @param {string} [shown] The number of a document. */
+async function redeem(by, text, shown) {
   const exit = setting("way") === "out";
   // A rotating code begins with its ticket.
   const subject = `${exit} ${by} ${by === "code" ? text.split(".")[0] : text}`;
@@ -48,10 +50,18 @@ async function redeem(by, text) {
   unanswered.set(subject, id);
   show("", "Checking…");
   try {
-    const scan = { gate: setting("gate"), [by]: text, exit, scan_id: id };
+    const scan = { gate: setting("gate"), [by]: text, document: shown, exit, scan_id: id };
     const verdict = await call(`/${setting("event")}/gate/redeem`, scan);
     unanswered.delete(subject);
     const ticket = [verdict.holder, verdict.ticket_type, verdict.place].filter(Boolean).join(" · ");
+    const asks = ["document_needed", "document_differs"].includes(verdict.reason);
+    element("identify").hidden = !asks;
+    element("document").value = "";
+    if (asks) {
+      identified = { by, text };
+      element("document").focus();
+    } else if (shown) element("text").focus();
+    if (verdict.reason === "document_needed") return show("unknown", "Document", verdict.advice, ticket);
     counts[verdict.passes ? "passed" : "refused"] += 1;
     if (verdict.passes) show("yes", exit ? "✓ Goodbye" : "✓ Enter", "", ticket);
     else show("no", "✕ Stop", `${verdict.reason.replaceAll("_", " ")}: ${verdict.advice}`, ticket);
@@ -132,6 +142,12 @@ element("typed").addEventListener("submit", (submitted) => {
   // A printed code may hold any text, so it must never be taken for a number or a name.
   if (by !== "medium") element("by").value = "code";
   turn = turn.then(() => redeem(by, text));
+});
+
+element("identify").addEventListener("submit", (submitted) => {
+  submitted.preventDefault();
+  const [{ by, text }, shown] = [identified, setting("document")];
+  turn = turn.then(() => redeem(by, text, shown));
 });
 
 element("leave").addEventListener("click", () => location.reload());

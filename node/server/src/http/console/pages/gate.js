@@ -28,17 +28,23 @@ export async function open({ path, signal, zone }) {
     ]);
   }
   const ways = ["in", "out"].map((way) => [way, t(`gate.${way}`)]);
+  const shown = h("input", { name: "document", autocomplete: "off" });
+  /** @type {Api["Privacy"]} */
+  const { real_names } = await get(`${path}/privacy`, signal);
   const fields = [
     field(t("gate.ticket"), ticket, t("gate.ticket.hint")),
+    real_names && field(t("gate.document"), shown),
     h("div", { class: "pair" }, input(t("column.gate"), "gate", { required: true, value: localStorage.getItem("onsale-gate") ?? "main" }), field(t("gate.way"), select({ name: "way" }, ways))),
   ];
   const admitting = form(fields, submit(t("gate.admit"), "primary large"), async (given, key) => {
     localStorage.setItem("onsale-gate", given.gate);
     fill(verdict);
     /** @type {Api["Verdict"]} */
-    const { passes, reason, advice, place, holder } = await send("POST", `${path}/gate/redeem`, { gate: given.gate, exit: given.way === "out", ...claim(given.ticket.trim()) }, key);
+    const { passes, reason, advice, place, holder } = await send("POST", `${path}/gate/redeem`, { gate: given.gate, exit: given.way === "out", document: shown.value.trim() || undefined, ...claim(given.ticket.trim()) }, key);
     fill(verdict, h("div", { class: `verdict ${passes ? "open" : "bad"}` }, h("strong", {}, passes ? `✓ ${t("gate.passes")}` : `✕ ${word("gate", reason)}`),
       h("p", {}, [place, holder].filter(Boolean).join(" · ")), advice && h("p", { lang: "en" }, advice)));
+    shown.value = "";
+    if (reason === "document_needed") return shown.focus();
     ticket.value = "";
     ticket.focus();
     look().catch(() => {});

@@ -38,8 +38,9 @@ export async function open(page) {
 
   /** @param {Api["PrintedTicket"]} ticket */
   const ticketButtons = (ticket) => [
-    !ticket.holder && button(t("order.name"), () => ask(t("order.name"), input(t("column.holder"), "holder", { required: true }, t("order.name.hint")),
-      ({ holder }, key) => send("PUT", `${path}/tickets/${placeOf(ticket)}/holder`, { holder }, key).then(done))),
+    !ticket.holder && button(t("order.name"), () => ask(t("order.name"), [input(t("column.holder"), "holder", { required: true }, t("order.name.hint")),
+      input(t("gate.document"), "document", {}, t("order.document.hint"))],
+      (given, key) => send("PUT", `${path}/tickets/${placeOf(ticket)}/holder`, { holder: given.holder, document: given.document }, key).then(done))),
     button(t("order.reissue"), () => ask(t("order.reissue"), quiet(t("order.reissue.hint")),
       (_, key) => send("POST", `${path}/tickets/${placeOf(ticket)}/reissue`, undefined, key).then(done))),
     may("money:refund") && order.tickets.length > 1 && action(t("order.refund.one"), () => refund(order.tickets.filter(({ number }) => number === ticket.number))),
