@@ -37,10 +37,14 @@ static CLUSTER: LazyLock<Local> = LazyLock::new(|| {
 });
 
 fn start(nodes: usize, base: Config) -> Local {
+    start_as(Profile::Fast, nodes, base)
+}
+
+fn start_as(profile: Profile, nodes: usize, base: Config) -> Local {
     let started = Local::start(Settings {
         executable: PathBuf::from(env!("CARGO_BIN_EXE_onsale")),
         nodes,
-        profile: Profile::Fast,
+        profile,
         data: None,
         base,
     });

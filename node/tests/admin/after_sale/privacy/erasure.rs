@@ -1,0 +1,168 @@
+//! After an erasure, no byte of a person is left in any file of any node.
+
+use super::*;
+
+#[test]
+fn nothing_is_left_after_a_restart_a_snapshot_and_a_follower_that_was_away() {
+    let mut night = open(|_| {});
+    let plan = venue::plan("Hall", 1, 50);
+    let second = NewEvent {
+        name: "Tosca",
+        venue: "Hall",
+        test_mode: false,
+        hold_ttl_s: 600,
+        plan: &plan,
+        dedupe: false,
+    };
+    let second = night.local.api().open_event(&second).unwrap().event_id;
+    let (events, folder) = ([night.event, second], night.local.folder().to_owned());
+    let key = night.local.api().partner("Other shop").unwrap().key;
+    let other_shop = night.counter(&key, night.event);
+    night.sell(&other_shop, night.event, &BOB);
+    let order = night.sell(&night.shop, night.event, &ADA);
+    // This scrub moves the first envelopes from the log into snapshots.
+    night.until_scrubbed(&night.ctl("privacy erase --mail nobody@example.org")["erasure"]);
+    let key = night.ctl("keys add --partner 1")["key"].take();
+    night.sell(&night.counter(key.as_str().unwrap(), second), second, &ADA);
+    let (ada, bob) = (
+        Traces::of(&folder, &events, ADA.name),
+        Traces::of(&folder, &events, BOB.name),
+    );
+    assert!(ada.envelopes() >= 4);
+    assert_eq!(ada.texts_in(&folder), [].into());
+    for node in 0..3 {
+        until("the search finds keys in the log and in a snapshot", || {
+            let files = ada.keys_in(&night.data(node));
+            let has = |ending: &str| files.iter().any(|file| file.extension().unwrap() == ending);
+            (has("wal") && has("snap")).then_some(())
+        });
+    }
+    let exported = night.ctl("privacy export --phone 07700-900123");
+    assert_eq!(exported["entries"].as_array().unwrap().len(), 4);
+    assert_eq!(exported["entries"][1]["texts"]["document"], ADA.document);
+    std::fs::write(folder.join("export.json"), exported.to_string()).unwrap();
+    assert_eq!(ada.texts_in(&folder).len(), 1, "the search finds texts");
+    std::fs::remove_file(folder.join("export.json")).unwrap();
+
+    night.local.kill(2);
+    let person = Some(pb::Person {
+        known_by: Some(pb::person::KnownBy::Subject(ADA.subject.into())),
+    });
+    let erase = pb::EraseSubjectRequest {
+        person: person.clone(),
+    };
+    let receipt = rpc!(
+        night,
+        after_sale_service_client::AfterSaleServiceClient.erase_subject,
+        erase
+    )
+    .receipt;
+    until("the two that run have scrubbed", || {
+        let ask = pb::GetErasureRequest {
+            receipt: receipt.clone(),
+        };
+        let told = rpc!(
+            night,
+            after_sale_service_client::AfterSaleServiceClient.get_erasure,
+            ask
+        );
+        assert!(told.pending_nodes.contains(&3));
+        (told.scrubbed_nodes == [1, 2]).then_some(())
+    });
+    ada.must_be_gone_from(&night.data(0));
+    ada.must_be_gone_from(&night.data(1));
+    assert!(!ada.keys_in(&night.data(2)).is_empty());
+    // The others have purged their logs, so it is sent snapshots.
+    night.revive(2);
+    night.until_scrubbed(&json!({ "receipt": receipt }));
+    ada.must_be_gone_from(&folder);
+
+    (0..3).for_each(|node| night.local.kill(node));
+    (0..2).for_each(|node| night.local.restart(node).unwrap());
+    night.revive(2);
+    night.until_scrubbed(&json!({ "receipt": receipt }));
+    let export = pb::ExportSubjectRequest { person };
+    let left = |shop: &Counter| {
+        let told = shop.call(export.clone(), |node, ask| async {
+            Client::new(node).export_subject(ask).await
+        });
+        night.wait(told).entries.len()
+    };
+    assert_eq!((left(&night.shop), left(&other_shop)), (0, 2));
+    ada.must_be_gone_from(&folder);
+    assert!(!bob.keys_in(&folder).is_empty());
+    let ticket = night.wait(night.shop.tickets(&order)).remove(0);
+    assert_eq!(
+        (&*ticket.holder, &*night.redeem("code", &ticket.code)),
+        ("", "")
+    );
+}
+
+#[test]
+fn erasures_share_a_scrub_which_survives_a_restart_and_reaches_a_follower_by_the_log() {
+    let mut night = open(|config| config.privacy.scrub_pause_s = 3_600);
+    let folder = night.local.folder().to_owned();
+    night.sell(&night.shop, night.event, &ADA);
+    night.until_scrubbed(&night.ctl("privacy erase --mail nobody@example.org")["erasure"]);
+    let ada = Traces::of(&folder, &[night.event], ADA.name);
+    night.local.kill(2);
+    night.ctl("privacy erase --document c01x-00t47");
+    let erasure = night.ctl("privacy erase --mail nobody@example.org")["erasure"].take();
+    night.revive(2);
+    until("only the follower has scrubbed", || {
+        (night.ctl("privacy erasure")["scrubbed_nodes"] == json!([3])).then_some(())
+    });
+    ada.must_be_gone_from(&night.data(2));
+    for node in 0..2 {
+        assert!(!ada.keys_in(&night.data(node)).is_empty());
+        night.local.kill(node);
+        night.revive(node);
+    }
+    night.until_scrubbed(&erasure);
+    ada.must_be_gone_from(&folder);
+    for node in night.local.nodes() {
+        until("each has scrubbed twice for three erasures", || {
+            let log = std::fs::read_to_string(&node.log).unwrap();
+            (log.matches("erased data is scrubbed").count() == 2).then_some(())
+        });
+    }
+}
+
+#[test]
+fn retention_erases_by_itself_also_on_a_node_that_gave_the_replica_up() {
+    let night = open(|config| (config.cluster.replicas, config.cluster.sale_groups) = (1, 1));
+    let (api, folder) = (night.local.api(), night.local.folder());
+    night.sell(&night.shop, night.event, &ADA);
+    let ada = Traces::of(folder, &[night.event], ADA.name);
+    let first = until("somebody leads", || api.event(night.event).ok()?.leader);
+    api.drain(first).unwrap();
+    let at = night.local.index_of(first).unwrap();
+    until("the replica has moved", || {
+        let log = std::fs::read_to_string(&night.local.nodes()[at].log).unwrap();
+        log.contains("a replica was moved away").then_some(())
+    });
+    assert!(!ada.keys_in(&night.data(at)).is_empty());
+
+    for (purpose, left) in [("admission", 1), ("contact", 0)] {
+        night.ctl(&format!(
+            "privacy set EVENT --purpose {purpose} --keep-days 0"
+        ));
+        until("the purpose's data has expired", || {
+            (night.ctl("privacy show EVENT")["entries"] == left).then_some(())
+        });
+    }
+    assert_eq!(night.ctl("privacy show EVENT")["expired"], 2);
+    let leader = until("somebody leads", || api.event(night.event).ok()?.leader);
+    let at = night.local.index_of(leader).unwrap();
+    night.until_scrubbed(
+        &night
+            .ask(
+                at,
+                night.local.operator_key(),
+                "GET /v1/erasures",
+                json!(null),
+            )
+            .json(),
+    );
+    ada.must_be_gone_from(folder);
+}
