@@ -48,7 +48,7 @@ pub enum Right {
 }
 
 impl Right {
-    pub const ALL: [Right; 20] = [
+    pub const ALL: [Right; 22] = [
         Right::ReadEvents,
         Right::ManageEvents,
         Right::PauseSales,
