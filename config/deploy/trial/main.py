@@ -94,7 +94,9 @@ class Trial:
     def sell(self, node: Host) -> None:
         counter = f"/v1/events/{self.event}/counter"
         hold = self.call(node, f"{counter}/holds", {"lines": [{"quantity": 1}]})
-        self.call(node, f"{counter}/orders", {"hold_id": hold["hold_id"], "payment_reference": "cash"})
+        # A name is sealed, so the node needs the same master key as the others.
+        order = {"hold_id": hold["hold_id"], "payment_reference": "cash", "name": "A buyer"}
+        self.call(node, f"{counter}/orders", order)
         self.sold += 1
 
     def terminate(self, node: Host) -> None:
