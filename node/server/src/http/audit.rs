@@ -45,7 +45,7 @@ async fn checkpoint(call: Call) -> Response {
 
 async fn seal(call: Call) -> Response {
     let (_turn, group) = (turn(&call)?, call.number("group_id")?);
-    call.answer(move |admin| async move { admin.seal(group).await })
+    call.answer(move |admin| async move { admin.seal_trails(group).await })
         .await
 }
 

@@ -114,7 +114,7 @@ impl Admin {
         let mut size = 0;
         for group in map.groups.keys().copied().chain([ROOT_GROUP]) {
             let there = ("POST", format!("/v1/audit/groups/{group}/seals"));
-            let sealed = self.of_leader(|| self.seal(group), there, credentials);
+            let sealed = self.of_leader(|| self.seal_trails(group), there, credentials);
             size = sealed.await?.size.max(size);
         }
         let trail = self.cluster_trail(size).await?;
@@ -128,7 +128,7 @@ impl Admin {
     }
 
     /// Writes the heads of a group's trails into the cluster's, as far as they have grown.
-    pub async fn seal(&self, group: GroupId) -> Answer<Sealed> {
+    pub async fn seal_trails(&self, group: GroupId) -> Answer<Sealed> {
         self.must_have_reached(author::LEVEL)?;
         let cluster = &self.parts.cluster;
         let trails = self.trails(group, |_| true).await?;
