@@ -26,6 +26,7 @@ pub const MESSAGES: &[&str] = &[
     "ListLedGroupsRequest",
     "MeetRequest",
     "ReplaceNodeRequest",
+    "FindEnvelopesRequest",
 ];
 
 /// The first byte says which message the rest is.
@@ -51,7 +52,8 @@ pub fn run(data: &[u8]) {
         }
         8 => message::<pb::ListLedGroupsRequest>(bytes),
         9 => message::<pb::MeetRequest>(bytes),
-        _ => message::<pb::ReplaceNodeRequest>(bytes),
+        10 => message::<pb::ReplaceNodeRequest>(bytes),
+        _ => message::<pb::FindEnvelopesRequest>(bytes),
     }
 }
 
