@@ -76,6 +76,17 @@ pub enum CreateFailure {
     Unknown,
 }
 
+/// The sales whose audit trails are read.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum TrailScope {
+    /// Deleted sales too. A frozen sale fails the read.
+    All,
+    /// Leaves out deleted sales. A frozen sale fails the read.
+    Undeleted,
+    /// Leaves out frozen sales.
+    Unfrozen,
+}
+
 impl Sales {
     /// `proposer` names this node and incarnation: no two may be alike.
     pub async fn start(
@@ -215,16 +226,18 @@ impl Sales {
 
     /// Proposes that a sale is forgotten. One that somebody has something of stays: `get` tells afterwards.
     pub async fn delete(&self, sale: &SaleHandle) -> Proposed {
-        let delete = log::part::Body::DeleteSale(log::DeleteSale {});
+        // Deletions and bylines begin at the same log level.
+        let byline = cluster::author::byline(cluster::author::LEVEL).unwrap_or_default();
+        let delete = log::part::Body::DeleteSale(log::DeleteSale { byline });
         let entry = self.entry(sale.id(), 0, delete);
         propose(sale.shared.group.as_ref(), entry).await
     }
 
-    /// Returns the audit trails of a group's sales, deleted ones included, with all that was acknowledged. Only the
-    /// group's leader can, and only while none of the wanted sales is frozen.
+    /// Returns the audit trails of a group's sales, with all that was acknowledged. Only the group's leader can.
     pub async fn trails(
         &self,
         group: GroupId,
+        scope: TrailScope,
         wanted: impl Fn(SaleId) -> bool,
     ) -> Result<Vec<(SaleId, Arc<domain::trail::Trails>)>, crate::sale::ReadFailure> {
         let machine = {
@@ -233,7 +246,7 @@ impl Sales {
             machines.rfind(|machine| machine.group() == group)
         };
         let machine = machine.ok_or(crate::sale::ReadFailure::Stopped)?;
-        machine.trails(wanted).await
+        machine.trails(scope, wanted).await
     }
 
     /// The latest that any node's clock shows, Unix milliseconds; the end of time before that is known.

@@ -31,6 +31,14 @@ impl Author {
         })
     }
 
+    /// Returns the same author, for the record of a call that may or may not have taken effect.
+    pub fn with_unknown_outcome(&self) -> Arc<Author> {
+        Author::new(&Byline {
+            is_outcome_unknown: true,
+            ..Byline::decode(self.byline.clone()).unwrap_or_default()
+        })
+    }
+
     /// Returns whether a proposal has taken the byline along, or another node has taken the call over.
     pub fn is_recorded(&self) -> bool {
         self.is_recorded.load(Ordering::Acquire)

@@ -17,11 +17,14 @@ use crate::pieces::Pieces;
 use crate::sale::Sale;
 use crate::stored::Stored;
 
+/// The kind of the record that ends a deleted sale's trail. No command has this number.
+pub const DELETION: u8 = u8::MAX;
+
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Record {
     /// Log time. It never goes back.
     pub at_ms: u64,
-    /// The number of the command's kind.
+    /// The number of the command's kind, or `DELETION`.
     pub kind: u8,
     /// The number of the rejection; 0: the command was carried out.
     pub rejection: u16,
@@ -35,8 +38,8 @@ stored!(Record: at_ms kind rejection byline);
 #[derive(Clone, Debug)]
 pub struct Trails {
     records: Pieces<Record>,
-    /// How often the sale was reopened. Each trial has books of its own.
-    pub trial: u32,
+    /// How often a sale in test mode was reopened: each trial has books of its own. `None`: the sale is real.
+    pub trial: Option<u32>,
     pub books: Books,
 }
 
@@ -44,7 +47,7 @@ impl Trails {
     pub fn new(records: Vec<Record>) -> Trails {
         Trails {
             records: records.into_iter().collect(),
-            trial: 0,
+            trial: None,
             books: Books::default(),
         }
     }
@@ -115,8 +118,22 @@ impl Sale {
     pub fn trails(&self) -> Trails {
         Trails {
             records: self.trail.clone(),
-            trial: self.trials(),
+            trial: self.rules().test_mode.then(|| self.trials()),
             books: self.books().clone(),
         }
+    }
+
+    /// Returns the trails that the sale leaves behind. They end in the record of its deletion, if a person asked for it.
+    pub fn last_trails(&self, at_ms: u64, byline: Vec<u8>) -> Trails {
+        let mut trails = self.trails();
+        if !byline.is_empty() {
+            trails.records.push(Record {
+                at_ms: at_ms.max(self.now_ms),
+                kind: DELETION,
+                rejection: 0,
+                byline: Arc::new(byline),
+            });
+        }
+        trails
     }
 }

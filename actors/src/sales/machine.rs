@@ -25,7 +25,7 @@ use xxhash_rust::xxh3::Xxh3;
 use super::level::GroupLevel;
 use super::retired::Retired;
 use super::snapshot::{part_from_proto, part_to_proto};
-use super::{CreateFailure, Sales};
+use super::{CreateFailure, Sales, TrailScope};
 use crate::codec::record::{Records, kind_number};
 use crate::codec::{rules, venue};
 use crate::sale::{
@@ -123,18 +123,23 @@ impl GroupSales {
     /// See `Sales::trails`.
     pub(super) async fn trails(
         &self,
+        scope: TrailScope,
         wanted: impl Fn(SaleId) -> bool,
     ) -> Result<Vec<(SaleId, Arc<Trails>)>, ReadFailure> {
         let proof = self.handle.read_barrier().await;
         proof.map_err(ReadFailure::Unproved)?;
         let registry = self.registry.lock().await;
-        let retired = registry.retired.iter().filter(|(id, _)| wanted(*id));
+        let retired = registry.retired.iter();
+        let retired = retired.filter(|(id, _)| scope != TrailScope::Undeleted && wanted(*id));
         let mut trails: Vec<_> = retired.cloned().collect();
         let live = registry.sales.values().filter(|sale| wanted(sale.id()));
         let live: Vec<SaleHandle> = live.cloned().collect();
         drop(registry);
         for sale in live {
-            trails.push((sale.id(), Arc::new(sale.read(Sale::trails).await?)));
+            match sale.read(Sale::trails).await {
+                Err(ReadFailure::Frozen) if scope == TrailScope::Unfrozen => {}
+                read => trails.push((sale.id(), Arc::new(read?))),
+            }
         }
         Ok(trails)
     }
@@ -181,8 +186,10 @@ impl GroupSales {
                 self.sales.created(proposer, proposal, created);
                 return Ok(());
             }
-            Some(log::part::Body::DeleteSale(log::DeleteSale {})) => {
-                return self.delete(registry, index, sale).await;
+            Some(log::part::Body::DeleteSale(log::DeleteSale { byline })) => {
+                return self
+                    .delete(registry, index, at_ms, sale, byline.to_vec())
+                    .await;
             }
             None => {
                 // A kind of part this version does not know: stop rather than skip.
@@ -262,7 +269,9 @@ impl GroupSales {
         &self,
         registry: &mut Registry,
         index: u64,
+        at_ms: u64,
         id: SaleId,
+        byline: Vec<u8>,
     ) -> Result<(), MachineFault> {
         let Some(handle) = registry.sales.get(&id) else {
             return Ok(());
@@ -270,8 +279,8 @@ impl GroupSales {
         let part = handle.barrier().await.map_err(|_| MachineFault::Stopped)?;
         let part = part.await.map_err(|_| MachineFault::Stopped)?;
         if part.body.is_unused() {
-            let trails = handle.read(Sale::trails).await;
-            let trails = trails.map_err(|_| MachineFault::Stopped)?;
+            let trails = handle.read(move |sale| sale.last_trails(at_ms, byline));
+            let trails = trails.await.map_err(|_| MachineFault::Stopped)?;
             registry.retired.keep(id, trails);
             if part.body.has_vault() {
                 self.erased.store(index, Ordering::Release);

@@ -6,10 +6,15 @@ use std::time::Duration;
 use actors::codec::answer::{Answer, FailureReason};
 use actors::codec::{document, record};
 use actors::faults::Faults;
+use actors::sales::TrailScope;
 use actors::{Config, SaleHandle};
+use cluster::author::{self, Author};
 use domain::command::{Command, CommandKind, Request};
 use domain::ids::{ChannelId, IdempotencyKey, PartnerId, SaleId};
 use domain::rules::SaleRules;
+use domain::trail::DELETION;
+use prost::Message as _;
+use proto::log::v1::Byline;
 use tokio::time::Instant;
 
 use crate::levels::raise;
@@ -32,7 +37,11 @@ async fn ask_by(
 
 /// Returns the kind, whether it was carried out, and the byline of each record in the group.
 async fn records(solo: &Solo) -> Vec<(u8, bool, String)> {
-    let sales = solo.sales.trails(1, |_| true).await.expect("leads");
+    let sales = solo
+        .sales
+        .trails(1, TrailScope::All, |_| true)
+        .await
+        .expect("leads");
     let records = sales
         .iter()
         .flat_map(|(_, trails)| (0..).map_while(|at| trails.record(at)));
@@ -115,9 +124,20 @@ async fn a_deleted_sale_leaves_its_records_in_the_group() {
     let sale = solo.open_sale(1, 1, &SaleRules::default()).await;
     raise(&solo).await;
     ask_by(&solo, &sale, solo.key(), Command::CloseSale, "anna").await;
-    solo.sales.delete(&sale).await;
+    let bo = Byline {
+        actor: "bo".into(),
+        ..Byline::default()
+    };
+    author::within(Some(Author::new(&bo)), solo.sales.delete(&sale)).await;
     assert!(solo.sales.get(SaleId(1)).is_none());
-    let wanted = [(CommandKind::CloseSale as u8, true, "anna".to_owned())];
+    let bo = String::from_utf8(bo.encode_to_vec()).expect("is text");
+    let wanted = [
+        (CommandKind::CloseSale as u8, true, "anna".to_owned()),
+        (DELETION, true, bo),
+    ];
+    assert_eq!(CommandKind::from_number(DELETION), None);
+    let undeleted = solo.sales.trails(1, TrailScope::Undeleted, |_| true).await;
+    assert!(undeleted.expect("leads").is_empty());
     assert_eq!(records(&solo).await, wanted);
     assert_eq!(records(&restored(&solo).await).await, wanted);
     assert_ne!(digest(&solo).await, empty, "replicas compare them");
@@ -136,9 +156,15 @@ async fn a_frozen_sale_has_its_records_again_when_it_is_released() {
     ask_by(&solo, &sale, solo.key(), hold_one(1), "anna").await;
     ask_by(&solo, &sale, poison, hold_one(2), "bo").await;
     assert!(
-        solo.sales.trails(1, |_| true).await.is_err(),
+        solo.sales
+            .trails(1, TrailScope::All, |_| true)
+            .await
+            .is_err(),
         "none may be missing"
     );
+    solo.open_sale(2, 1, &SaleRules::default()).await;
+    let others = solo.sales.trails(1, TrailScope::Unfrozen, |_| true).await;
+    assert!(others.expect("leads").iter().map(|(id, _)| id.0).eq([2]));
     solo.sales.release(&sale).await;
     let wanted = [(CommandKind::PlaceHold as u8, true, "anna".to_owned())];
     assert_eq!(records(&solo).await, wanted);

@@ -251,7 +251,7 @@ pub fn corpus() -> Vec<Vec<u8>> {
             part(log::part::Body::CreateSale(create)),
             part(log::part::Body::Commands(commands)),
             part(log::part::Body::ReleaseSale(log::ReleaseSale {})),
-            part(log::part::Body::DeleteSale(log::DeleteSale {})),
+            part(log::part::Body::DeleteSale(log::DeleteSale::default())),
         ],
     };
     let map_entry = log::MapEntry {

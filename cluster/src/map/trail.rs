@@ -61,7 +61,11 @@ impl Trail {
     pub fn apply(&mut self, change: MapChange, outcome: Result<(), MapRejection>) {
         let last = self.len.checked_sub(1).and_then(|last| self.get(last));
         let at_ms = change.at_ms.max(last.map_or(0, |last| last.at_ms));
-        if let Some(record) = change.record {
+        if let Some(mut record) = change.record {
+            if outcome == Err(MapRejection::UnknownKey) {
+                // The caller's text names no key, and may be a secret.
+                record.subject = String::new();
+            }
             let rejection = outcome
                 .err()
                 .map(|why| proto::cluster::v1::MapRejection::from(why) as i32);
@@ -139,6 +143,7 @@ pub(crate) fn draft(change: &Change, reached: Level) -> Option<AuditRecord> {
         Change::PutNode(put) => (format!("node {}", put.node_id), 0),
         Change::PutPartner(put) => (format!("partner {}", put.partner_id), 0),
         Change::PutKey(put) => (format!("key {}", put.key_id), 0),
+        Change::RevokeKey(revoke) => (format!("key {}", revoke.key_id), 0),
         Change::PutPassKey(put) => (format!("pass key {}", put.key_id), 0),
         Change::PutTrust(put) => (format!("partner {}", put.partner_id), put.sale_id),
         Change::ReserveSale(reserve) => (String::new(), reserve.sale_id),

@@ -158,8 +158,68 @@ fn each_role_reads_the_records_of_what_it_may_read() {
     onsale(&house.local, 0, "ctl audit export all").expect("is written");
     let said = onsale(&house.local, 0, "verify-audit all --checkpoint kept").expect("is true");
     assert!(
-        said.contains(&format!("Not checked: \"event/{ours}/money-0/")),
+        said.contains(&format!("Not checked: \"event/{ours}/trial-0/")),
         "{said}"
+    );
+}
+
+#[test]
+fn a_secret_in_a_path_reaches_no_record() {
+    let mut house = House::start();
+    let (key_id, key) = house.key(json!({ "role": "auditor" }));
+    let secret = key.rsplit('_').next().expect("has parts");
+    let event = house.event(OURS);
+    let ask =
+        |method, path: String, body| house.ask(house.local.operator_key(), method, &path, body);
+    for text in [&*key, secret] {
+        assert_eq!(
+            ask("DELETE", format!("/v1/keys/{text}"), "").problem(),
+            "UNKNOWN_KEY"
+        );
+        ask(
+            "POST",
+            format!("/v1/events/{event}/post/{text}/rewind"),
+            r#"{"through": 0}"#,
+        );
+    }
+    house.done("DELETE", &format!("/v1/keys/{key_id}"), "");
+    let all = house.done("GET", "/v1/audit", "").to_string();
+    house.has_no_secret(&all);
+    assert!(all.contains(&format!("/v1/keys/{key_id}")), "{all}");
+}
+
+#[test]
+fn an_organiser_finds_nothing_of_a_deleted_event_whose_id_came_again() {
+    let mut house = House::start();
+    let (_, annas) = house.key(json!({ "role": "organiser", "organiser": OURS }));
+    let key = id_text(&id());
+    let create = |organiser: &str| {
+        let path = format!("/v1/events?name=Aida&dedupe=true&organiser={organiser}");
+        let asked = Asked::by(&house.local, "POST", &path).header("idempotency-key", &key);
+        let created = asked
+            .body(HALL)
+            .send_to(&house.local.nodes()[0].http_address);
+        created.json()["event_id"].as_u64().expect("has an id")
+    };
+    let event = create(OTHERS);
+    house.done("PUT", &format!("/v1/events/{event}/prices"), PRICES);
+    house.done("DELETE", &format!("/v1/events/{event}"), "");
+    assert_eq!(create(OURS), event);
+
+    let (all, own) = (
+        house.done("GET", "/v1/audit", ""),
+        house.ask(&annas, "GET", "/v1/audit", "").json(),
+    );
+    let (all, own) = (commands(&all), commands(&own));
+    for name in ["set_prices", "delete_sale", "remove_sale"] {
+        assert!(
+            all.contains(&name) && !own.contains(&name),
+            "{name}: {own:?}"
+        );
+    }
+    assert_eq!(
+        own.iter().filter(|name| **name == "reserve_sale").count(),
+        1
     );
 }
 
@@ -194,7 +254,10 @@ fn a_call_that_is_passed_on_has_one_record_and_any_node_finds_it() {
         // Its answer does not wait long for the record.
         let is_there = || (commands(&search("route=sampling")) == [""; 3]).then_some(());
         until("each change of a node's sampling has one record", is_there);
-        assert_eq!(commands(&search("route=DELETE"))[0], "remove_sale");
+        let deletion = search("route=DELETE");
+        for step in ["delete_sale", "remove_sale"] {
+            assert!(commands(&deletion).contains(&step), "{deletion}");
+        }
         onsale(&cluster, node, &format!("ctl audit export {node}")).expect("is written");
     }
     let table = onsale(&cluster, 2, "ctl audit search --route note --page-size 2").expect("finds");
@@ -296,7 +359,7 @@ fn a_kept_checkpoint_holds_through_a_new_leader_and_a_restart_from_snapshots() {
     let fault =
         verify(&file.replacen(r#""amount":1250"#, r#""amount":1350"#, 1)).expect_err("is forged");
     assert!(
-        fault.contains(&format!("record 1 of \"event/{event}/money-0/")),
+        fault.contains(&format!("record 1 of \"event/{event}/money/")),
         "{fault}"
     );
 }

@@ -9,6 +9,8 @@ use serde::{Deserialize, Serialize};
 
 /// The outcome of a change that was carried out.
 pub const DONE: &str = "done";
+/// The outcome of a call that may or may not have taken effect.
+pub const UNKNOWN: &str = "unknown";
 
 /// One record of an audit trail: a person's change, a posting of the books, or a seal.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -51,7 +53,7 @@ pub struct Change {
     /// The key, partner or node that was changed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub subject: Option<String>,
-    /// `done`, or the reason of the rejection.
+    /// `done`, `unknown`, or the reason of the rejection.
     pub outcome: String,
 }
 

@@ -83,6 +83,8 @@ pub struct Search {
     role: Role,
     /// The events whose records are wanted and may be read; `None`: all, and the records of no event.
     events: Option<BTreeSet<u64>>,
+    /// The caller is bound to an organiser. A deleted event with the id of one of theirs may have been another's.
+    pub is_bound: bool,
 }
 
 impl Search {
@@ -104,6 +106,7 @@ impl Search {
         if !(1..=PAGE_SIZE_MAX).contains(&page_size) {
             return Err(format!("page_size: must be 1 to {PAGE_SIZE_MAX}"));
         }
+        let is_bound = own.is_some();
         let events = match (query.event_id, own) {
             (Some(id), Some(own)) => Some(own.into_iter().filter(|own| *own == id).collect()),
             (Some(id), None) => Some([id].into()),
@@ -116,6 +119,7 @@ impl Search {
             page_size,
             role,
             events,
+            is_bound,
         })
     }
 
@@ -128,6 +132,11 @@ impl Search {
         // One more than a page, which tells that there is another.
         let mut found: BTreeMap<Place<'_>, &Trail> = BTreeMap::new();
         for trail in trails.iter().filter(|trail| self.wants_trail(trail)) {
+            let removals = if self.is_bound {
+                trail.removals()
+            } else {
+                BTreeMap::new()
+            };
             for at in (0..self.end_in(trail)).rev() {
                 let place = place(trail, at);
                 let is_full = found.len() > self.page_size;
@@ -135,7 +144,11 @@ impl Search {
                 if place.0 < self.from_ms || oldest.is_some_and(|oldest| place < *oldest) {
                     break;
                 }
-                if trail.glance(at).is_some_and(|glance| self.wants(&glance)) {
+                let is_of_deleted = |glance: &Glance| matches!(glance, Glance::Change(it) if removals.get(&it.event_id) >= Some(&at));
+                if trail
+                    .glance(at)
+                    .is_some_and(|it| self.wants(&it) && !is_of_deleted(&it))
+                {
                     found.insert(place, trail);
                     if is_full {
                         found.pop_first();

@@ -7,15 +7,15 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use domain::books::{Account, Cause, Leg, Posting};
 use domain::command::CommandKind;
-use domain::ids::OrderId;
+use domain::ids::{OrderId, PartnerId};
 use domain::price::Word;
 use domain::rejection::Rejection;
 use domain::room::merkle::leaf_hash;
 use domain::stored::Stored as _;
-use domain::trail::{Record, Trails};
+use domain::trail::{DELETION, Record, Trails};
 use prost::Message as _;
 use proto::log::v1::map_change::Change;
-use proto::log::v1::{AuditRecord, Byline, ExtendTrail, MapChange};
+use proto::log::v1::{AuditRecord, Byline, ExtendTrail, MapChange, Seal};
 
 use super::export::{self, Lines, Signed};
 use super::note::Signer;
@@ -28,7 +28,7 @@ use crate::access::role::Role;
 /// 2026-01-01.
 const START_MS: u64 = 1_767_225_600_000;
 const CHANGES: &str = "event/7/changes/1767225600000";
-const MONEY: &str = "event/7/money-0/1767225600000";
+const MONEY: &str = "event/7/money/1767225600000";
 
 fn byline(actor: &str) -> Vec<u8> {
     let byline = Byline {
@@ -40,6 +40,7 @@ fn byline(actor: &str) -> Vec<u8> {
         event_id: 7,
         call: vec![1; 16].into(),
         body_sha256: vec![0xab; 32].into(),
+        is_outcome_unknown: false,
     };
     byline.encode_to_vec()
 }
@@ -59,7 +60,7 @@ struct History {
     cluster: cluster::map::Trail,
     records: Vec<Record>,
     postings: Vec<Posting>,
-    trial: u32,
+    trial: Option<u32>,
 }
 
 impl History {
@@ -125,7 +126,12 @@ impl History {
 
     /// Exports in pages of three records.
     fn export(&mut self, signer: &Signer) -> String {
-        let (signed, trails, mut file) = (self.checkpoint(signer), self.trails(), Vec::new());
+        self.export_with(signer, self.of_event())
+    }
+
+    fn export_with(&mut self, signer: &Signer, mut trails: Vec<Trail>) -> String {
+        let (signed, mut file) = (self.checkpoint(signer), Vec::new());
+        trails.push(Trail::of_cluster(self.cluster.clone()));
         let get = |path: &str| {
             let asked: Lines = serde_urlencoded::from_str(path.split_once('?').unwrap().1)?;
             let trail = trails
@@ -211,7 +217,7 @@ fn the_bytes_of_leaves_never_change() {
     );
     assert_eq!(
         text(1, 0),
-        r#"{"trail":"event/7/money-0/1767225600000","number":1,"at":"2026-01-01T00:00:00Z","event_id":7,"money":{"cause":"sale","order_id":"00000000-0000-0000-0000-000000000005","legs":[{"account":"provider:stripe","currency":"EUR","amount":2500},{"account":"organiser","currency":"EUR","amount":-2500}]}}"#
+        r#"{"trail":"event/7/money/1767225600000","number":1,"at":"2026-01-01T00:00:00Z","event_id":7,"money":{"cause":"sale","order_id":"00000000-0000-0000-0000-000000000005","legs":[{"account":"provider:stripe","currency":"EUR","amount":2500},{"account":"organiser","currency":"EUR","amount":-2500}]}}"#
     );
     assert_eq!(
         text(2, 0),
@@ -223,6 +229,82 @@ fn the_bytes_of_leaves_never_change() {
         r#"{{"trail":"cluster","number":3,"at":"2026-01-01T00:00:00Z","seal":{{"trail":"{MONEY}","group":1,"size":2,"root":""#
     );
     assert!(text(2, 2).starts_with(&seal), "{}", text(2, 2));
+}
+
+#[test]
+fn the_bytes_of_seals_calls_and_deletions_never_change() {
+    let mut history = History::default();
+    let seals = vec![Seal {
+        trail: MONEY.into(),
+        group_id: 1,
+        size: 2,
+        root: vec![0; 32].into(),
+    }];
+    history.change_map(None, Some(Change::ExtendTrail(ExtendTrail { seals })));
+    let call = Byline {
+        actor: "anna".into(),
+        is_outcome_unknown: true,
+        ..Byline::default()
+    };
+    let call = AuditRecord {
+        byline: call.encode_to_vec().into(),
+        ..AuditRecord::default()
+    };
+    history.change_map(Some(call), None);
+    history.records.push(Record {
+        kind: DELETION,
+        byline: Arc::default(),
+        ..record(START_MS + 1, "")
+    });
+    let trails = history.trails();
+    let text = |trail: usize, at| trails[trail].line(at).unwrap().text();
+    assert_eq!(
+        text(1, 0),
+        r#"{"trail":"cluster","number":1,"at":"2026-01-01T00:00:00Z","seal":{"trail":"event/7/money/1767225600000","group":1,"size":2,"root":"AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA="}}"#
+    );
+    assert_eq!(
+        text(1, 1),
+        r#"{"trail":"cluster","number":2,"at":"2026-01-01T00:00:00Z","change":{"actor":"anna","role":"","route":"","object":"","call":"","outcome":"unknown"}}"#
+    );
+    assert_eq!(
+        text(0, 0),
+        r#"{"trail":"event/7/changes/1767225600001","number":1,"at":"2026-01-01T00:00:00.001Z","event_id":7,"change":{"actor":"","role":"","route":"","object":"","call":"","command":"delete_sale","outcome":"done"}}"#
+    );
+}
+
+/// Reports use the same names, and could be tempted to improve them.
+#[test]
+fn the_names_of_accounts_and_causes_in_leaves_never_change() {
+    use Account::*;
+    let provider = 0;
+    #[rustfmt::skip] // A table.
+    let accounts = [
+        (Provider { provider }, "provider:stripe"), (Disputed { provider }, "disputed:stripe"),
+        (RefundsDue { provider }, "refunds_due:stripe"), (Unmatched { provider }, "unmatched:stripe"),
+        (Partner { partner: PartnerId(3) }, "partner:3"), (Tax { rate_ppm: 81_000 }, "tax:8.1"),
+        (Tax { rate_ppm: 190_000 }, "tax:19"), (Bank, "bank"), (Organiser, "organiser"), (Vouchers, "vouchers"),
+        (Seasons, "seasons"), (ResaleProfit, "resale_profit"), (FeeIncome, "fee_income"),
+        (ProviderCost, "provider_cost"), (PromotionCost, "promotion_cost"),
+    ];
+    #[rustfmt::skip] // A table.
+    let causes = [
+        (Cause::Sale, "sale"), (Cause::Return, "return"), (Cause::Exchange, "exchange"), (Cause::Resale, "resale"),
+        (Cause::Referral, "referral"), (Cause::Stray, "stray"), (Cause::Refund, "refund"),
+        (Cause::Dispute, "dispute"), (Cause::Transfer, "transfer"), (Cause::Opening, "opening"),
+    ];
+    for ((account, account_name), (cause, cause_name)) in
+        accounts.into_iter().zip(causes.into_iter().cycle())
+    {
+        let mut history = History::default();
+        history.act(&["anna"]);
+        history.postings[0].cause = cause;
+        history.postings[0].legs[0].account = account;
+        let money = history.of_event()[1].line(0).unwrap().money.unwrap();
+        assert_eq!(
+            (&*money.legs[0].account, &*money.cause),
+            (account_name, cause_name)
+        );
+    }
 }
 
 #[test]
@@ -315,7 +397,7 @@ fn a_record_with_a_new_hash_is_found_between_two_seals() {
 }
 
 #[test]
-fn a_trail_may_go_only_with_the_trial_that_it_was_of() {
+fn real_books_may_never_go() {
     let dropped = |name: &str| format!("the trail {name:?} was signed and is missing");
     assert_eq!(
         forged(|lines, at| drop(lines.drain(at - 1..at + 4))),
@@ -323,20 +405,60 @@ fn a_trail_may_go_only_with_the_trial_that_it_was_of() {
     );
     assert_eq!(forged(|lines, at| lines.truncate(at + 4)), dropped(MONEY));
 
+    // The key's holder appends a reopening.
     let (mut history, _) = night("anna");
-    history.records.push(Record {
+    history.records.push(reopening(START_MS + 9));
+    history.postings.clear();
+    let said = check(&history.export(&signer())).unwrap_err().to_string();
+    assert_eq!(said, dropped(MONEY));
+}
+
+fn reopening(at_ms: u64) -> Record {
+    Record {
         kind: CommandKind::ReopenSale as u8,
-        ..record(START_MS + 9, "anna")
-    });
-    history.trial = 1;
-    let file = history.export(&signer());
-    let verdict = check(&file).unwrap();
-    assert_eq!(verdict.ended_trials, [MONEY.to_owned()].into());
-    assert!(verdict.to_string().contains("Not checked"));
-    let (without_the_present, _) = file.split_once("trail event/7/money-1").unwrap();
-    assert!(
-        matches!(check(without_the_present), Err(Fault::Dropped(name)) if name.contains("money-1"))
-    );
+        ..record(at_ms, "anna")
+    }
+}
+
+#[test]
+fn a_trials_books_may_go_only_with_a_reopening_in_their_own_life() {
+    let check = |file: &str| verify(file.as_bytes(), &[], None);
+    // Trial 3 follows reopenings that have no record. In life 0 the books begin before the first change.
+    for (trial, began_ms, life) in [
+        (0, START_MS + 5, START_MS),
+        (3, START_MS + 5, START_MS),
+        (0, START_MS, 0),
+    ] {
+        let mut history = History {
+            trial: Some(trial),
+            ..History::default()
+        };
+        history.act(&["anna"]);
+        history.postings[0].at_ms = began_ms;
+        history.checkpoint(&signer());
+        let ended = format!("event/7/trial-{trial}/{life}/{began_ms}");
+
+        let mut other_life = history.clone();
+        other_life.postings.clear();
+        let mut trails = other_life.of_event();
+        other_life.records = vec![record(START_MS - 1, "eve"), reopening(START_MS + 9)];
+        trails.extend(other_life.of_event());
+        let file = other_life.export_with(&signer(), trails);
+        assert!(matches!(check(&file), Err(Fault::Dropped(name)) if name == ended));
+
+        history.records.push(reopening(START_MS + 9));
+        history.postings[0].at_ms = START_MS + 9;
+        history.trial = Some(trial + 1);
+        let file = history.export(&signer());
+        let verdict = check(&file).unwrap();
+        assert_eq!(verdict.ended_trials, [ended].into());
+        assert!(verdict.to_string().contains("Not checked"));
+        let present = format!("event/7/trial-{}", trial + 1);
+        let (without_the_present, _) = file.split_once(&format!("trail {present}")).unwrap();
+        assert!(
+            matches!(check(without_the_present), Err(Fault::Dropped(name)) if name.starts_with(&present))
+        );
+    }
 }
 
 #[test]

@@ -1,18 +1,19 @@
 //! The three kinds of trails behind one face: a name, and records that can be read as lines.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use domain::books::{Books, Posting};
 use domain::command::CommandKind;
-use domain::trail::{Record, Trails};
+use domain::trail::{DELETION, Record, Trails};
 use prost::Message as _;
 use proto::channel::v1::RejectionReason;
 use proto::cluster::v1::MapRejection;
 use proto::log::v1::{AuditRecord, Byline};
 
-use super::line::{Change, DONE, Leg, Line, Money, Seal};
+use super::line::{Change, DONE, Leg, Line, Money, Seal, UNKNOWN};
 use crate::evidence::hex;
 use crate::http::timestamp;
 use crate::http::views::id_text;
@@ -57,7 +58,7 @@ impl Trail {
             records: Records::Changes(event_id, Arc::clone(trails)),
         });
         let money = trails.books.posting(0).map(|first| Trail {
-            name: format!("event/{event_id}/money-{}/{}", trails.trial, first.at_ms),
+            name: books_name(event_id, trails, first.at_ms),
             records: Records::Money(event_id, Arc::clone(trails)),
         });
         changes.into_iter().chain(money)
@@ -69,6 +70,18 @@ impl Trail {
             Records::Changes(_, trails) => trails.records_len(),
             Records::Money(_, trails) => trails.books.postings_len(),
         }
+    }
+
+    /// Returns the place of each event's last removal from the map. Only the cluster's trail has any.
+    pub fn removals(&self) -> BTreeMap<u64, usize> {
+        let Records::Cluster(trail) = &self.records else {
+            return BTreeMap::new();
+        };
+        let records = trail.iter().enumerate();
+        records
+            .filter(|(_, it)| it.change == "remove_sale" && it.rejection == 0)
+            .map(|(at, it)| (byline(&it.byline, it.sale_id).event_id, at))
+            .collect()
     }
 
     pub fn is_money(&self) -> bool {
@@ -115,12 +128,48 @@ impl Trail {
     }
 }
 
-/// Returns the event that a trail's name says, and the trial if it is a trail of money.
-pub fn read_name(name: &str) -> Option<(u64, Option<u32>)> {
-    let mut parts = name.strip_prefix("event/")?.split('/');
-    let event_id = parts.next()?.parse().ok()?;
-    let trial = parts.next()?.strip_prefix("money-");
-    Some((event_id, trial.and_then(|trial| trial.parse().ok())))
+/// Returns the event that a trail's name says.
+pub fn event_of(name: &str) -> Option<u64> {
+    name.strip_prefix("event/")?.split('/').next()?.parse().ok()
+}
+
+/// The meaning of the name of an event's trail. Times are log times.
+pub enum Name {
+    /// `life` is the time of the first change.
+    Changes { life: u64 },
+    /// The books of an event in test mode. `life` is that of its changes; 0: the books began before the first change.
+    Trial {
+        number: u64,
+        life: u64,
+        began_ms: u64,
+    },
+}
+
+/// Reads the name of a trail of changes or of a trial's books. Real books are neither.
+pub fn read_name(name: &str) -> Option<(u64, Name)> {
+    let parts: Vec<&str> = name.split('/').collect();
+    let read = match parts[..] {
+        ["event", _, "changes", life] => Name::Changes {
+            life: life.parse().ok()?,
+        },
+        ["event", _, trial, life, began_ms] => Name::Trial {
+            number: trial.strip_prefix("trial-")?.parse().ok()?,
+            life: life.parse().ok()?,
+            began_ms: began_ms.parse().ok()?,
+        },
+        _ => return None,
+    };
+    Some((event_of(name)?, read))
+}
+
+fn books_name(event_id: u64, trails: &Trails, began_ms: u64) -> String {
+    let Some(trial) = trails.trial else {
+        return format!("event/{event_id}/money/{began_ms}");
+    };
+    // A first change that comes later must not rename books that are sealed.
+    let life = trails.record(0).map(|first| first.at_ms);
+    let life = life.filter(|life| *life < began_ms).unwrap_or(0);
+    format!("event/{event_id}/trial-{trial}/{life}/{began_ms}")
 }
 
 /// Reads a byline. `event_id` is 0 where only the call's path can tell the event.
@@ -138,6 +187,11 @@ fn unless_empty(text: &str) -> Option<String> {
 
 fn of_change(byline: Byline, command: &str, subject: &str, outcome: &str) -> Line {
     let call = byline.call.as_ref().try_into().map(u128::from_be_bytes);
+    let outcome = if byline.is_outcome_unknown {
+        UNKNOWN
+    } else {
+        outcome
+    };
     let change = Change {
         actor: byline.actor,
         role: byline.role,
@@ -186,7 +240,10 @@ fn of_command(event_id: u64, record: &Record) -> Line {
             .as_str_name()
             .trim_start_matches("REJECTION_REASON_"),
     };
-    let command = CommandKind::from_number(record.kind).map_or("", |kind| kind.about().name);
+    let command = match record.kind {
+        DELETION => "delete_sale",
+        kind => CommandKind::from_number(kind).map_or("", |kind| kind.about().name),
+    };
     of_change(byline(&record.byline, event_id), command, "", outcome)
 }
 

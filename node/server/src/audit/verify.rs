@@ -19,7 +19,8 @@ use domain::room::merkle::{Tree, leaf_hash};
 use super::export::{FIRST_LINE, KEY_BEGINS, TRAIL_BEGINS};
 use super::line::{DONE, Line};
 use super::note::{Checkpoint, Key};
-use super::trail::{CLUSTER, read_name};
+use super::trail::{CLUSTER, Name, read_name};
+use crate::http::timestamp;
 
 /// No record is nearly as long.
 const LINE_BYTES_MAX: u64 = 1 << 20;
@@ -41,6 +42,9 @@ struct Head {
 
 /// The heads of one trail, by size.
 type Heads = BTreeMap<u64, Vec<Head>>;
+
+/// The times of reopenings, by event and life.
+type Reopenings = BTreeMap<(u64, u64), Vec<u64>>;
 
 pub fn verify(export: impl BufRead, kept: &[Kept], key: Option<&Key>) -> Result<Verdict, Fault> {
     let mut file = Reader::new(export)?;
@@ -73,7 +77,7 @@ pub fn verify(export: impl BufRead, kept: &[Kept], key: Option<&Key>) -> Result<
             .push(Head { root, said_by });
     })?;
 
-    let (mut trails, mut reopenings) = (1, BTreeMap::<u64, u32>::new());
+    let (mut trails, mut reopenings) = (1, Reopenings::new());
     while let Some(name) = file.heading()? {
         let line = file.number - 1;
         let heads = sealed.remove(&name);
@@ -82,22 +86,22 @@ pub fn verify(export: impl BufRead, kept: &[Kept], key: Option<&Key>) -> Result<
             line,
         })?;
         records += file.trail(&name, &heads, |line| {
-            if let (Some(event_id), Some(change)) = (line.event_id, line.change)
+            if let Some(change) = line.change
                 && change.command.as_deref() == Some("reopen_sale")
                 && change.outcome == DONE
+                && let Some((event_id, Name::Changes { life })) = read_name(&name)
             {
-                *reopenings.entry(event_id).or_default() += 1;
+                let at_ms = timestamp::read(&line.at).unwrap_or(0).max(0) as u64;
+                reopenings.entry((event_id, life)).or_default().push(at_ms);
             }
         })?;
         trails += 1;
     }
 
-    // Reopening an event in test mode forgets its books. That is the only way for a trail to go.
     let ended_trials: BTreeSet<String> = sealed.into_keys().collect();
     for name in &ended_trials {
-        match read_name(name) {
-            Some((event_id, Some(trial))) if reopenings.get(&event_id) > Some(&trial) => {}
-            _ => return Err(Fault::Dropped(name.clone())),
+        if !is_ended_trial(name, &reopenings) {
+            return Err(Fault::Dropped(name.clone()));
         }
         kept_sizes.remove(name);
     }
@@ -109,6 +113,32 @@ pub fn verify(export: impl BufRead, kept: &[Kept], key: Option<&Key>) -> Result<
         kept_checkpoints: kept.len(),
         kept_records: kept_sizes.values().sum(),
         ended_trials,
+    })
+}
+
+/// Returns whether a trail is the books of a trial that was reopened. That is the only way for a trail to go.
+///
+/// The name alone says that the books are a trial's, and a kept checkpoint fixes it. The key's holder can append
+/// reopenings, but cannot make real books a trial's.
+fn is_ended_trial(name: &str, reopenings: &Reopenings) -> bool {
+    let Some((
+        event_id,
+        Name::Trial {
+            number,
+            life,
+            began_ms,
+        },
+    )) = read_name(name)
+    else {
+        return false;
+    };
+    let lives = match life {
+        0 => (event_id, began_ms)..=(event_id, u64::MAX),
+        _ => (event_id, life)..=(event_id, life),
+    };
+    // The count is short after a reopening without a record. The time cannot order what happened in one millisecond.
+    reopenings.range(lives).any(|(_, times)| {
+        times.len() as u64 > number || times.iter().any(|at_ms| *at_ms > began_ms)
     })
 }
 

@@ -27,7 +27,7 @@ use super::api::{Answer, Operator, Refusal};
 use super::forward::{CALLER_HEADER, Forward, HOP_HEADER, Hop, HopFailure};
 use super::metrics::HttpMetrics;
 use super::problem::{Problem, Reason};
-use super::recording;
+use super::recording::{self, Recorder};
 use super::rows::Policy;
 use super::session;
 use crate::access::role::Role;
@@ -352,9 +352,27 @@ impl Call {
     {
         let work = within(self.traced(), work(Arc::clone(&self.door.admin)));
         let work = author::within(recording::author(&self.request), work);
-        let task = self.door.runtime.spawn(work);
+        let recorder = Recorder::of(&self.request);
+        let task = self.door.runtime.spawn(async move {
+            let answer = work.await;
+            if let Some(recorder) = recorder {
+                if answer.is_ok() {
+                    recorder.done().await?;
+                } else if matches!(&answer, Err(Refusal::Problem(it)) if it.is(Reason::UnknownOutcome)) {
+                    recorder.unknown();
+                }
+            }
+            answer
+        });
         let abort = task.abort_handle();
-        match actix_web::rt::time::timeout(CALL_LIMIT, task).await {
+        let ended = actix_web::rt::time::timeout(CALL_LIMIT, task).await;
+        if !matches!(ended, Ok(Ok(_)))
+            && self.changes_something()
+            && let Some(recorder) = Recorder::of(&self.request)
+        {
+            recorder.unknown();
+        }
+        match ended {
             Ok(Ok(Ok(value))) => Ok(Reached::Here(value)),
             Ok(Ok(Err(Refusal::Problem(problem)))) => Err(problem),
             Ok(Ok(Err(Refusal::Elsewhere { node, address }))) => {

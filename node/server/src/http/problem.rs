@@ -122,6 +122,10 @@ impl Problem {
         passing.iter().any(|reason| reason.row().1 == self.reason)
     }
 
+    pub fn is(&self, reason: Reason) -> bool {
+        self.reason == reason.row().1
+    }
+
     pub fn new(reason: Reason, detail: impl Into<String>) -> Problem {
         let (status, word, title, retry) = reason.row();
         Problem {

@@ -21,6 +21,14 @@ pub fn must_have_each_change(house: &House) {
     let changes = lines.filter_map(|line: Line| line.change);
     // The samples name a ticket's holder. Hashes in base64 may have those letters, so only the records are looked at.
     let changes = changes.inspect(|change| assert!(!format!("{change:?}").contains("Ada")));
+    let changes = changes.inspect(|change| {
+        assert!(!change.actor.is_empty(), "{change:?}");
+        if change.route.contains("/v1/subjects/") {
+            // The person is named in the body, of which not even a hash may stay.
+            assert_eq!(change.route, format!("POST {}", change.object));
+            assert_eq!((&change.body_sha256, &change.subject), (&None, &None));
+        }
+    });
     let done = changes.filter(|change| change.outcome == "done");
     let recorded: BTreeSet<String> = done.map(|change| change.route).collect();
     let routes = policies().into_iter();

@@ -6,6 +6,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use actors::sale::ReadFailure;
+use actors::sales::TrailScope;
 use bytes::Bytes;
 use cluster::author;
 use cluster::node::MapFailure;
@@ -25,7 +26,7 @@ use crate::access::secret::random;
 use crate::audit::export::{Lines, Signed};
 use crate::audit::note::Signer;
 use crate::audit::search::{Page, Query, Search};
-use crate::audit::trail::{CLUSTER, Trail, read_name};
+use crate::audit::trail::{CLUSTER, Trail, event_of};
 use crate::audit::trees::Trees;
 use crate::http::api::{Answer, Operator, Refusal};
 use crate::http::forward::Hop;
@@ -51,10 +52,36 @@ pub struct Sealed {
     pub size: u64,
 }
 
+/// Adds the event to the refusal of a frozen sale, since the caller of an export has named none.
+fn name_frozen(refusal: Refusal, event_id: u64) -> Refusal {
+    match refusal {
+        Refusal::Problem(problem) if problem.is(Reason::SaleFrozen) => {
+            let why = format!(
+                "the sale of event {event_id} is frozen: `onsale ctl events release` takes it up again"
+            );
+            Problem::new(Reason::SaleFrozen, why)
+                .with("event_id", event_id)
+                .into()
+        }
+        other => other,
+    }
+}
+
 impl Admin {
     /// Returns the byline for a command that is about to be proposed, if a person asks for it.
     pub(super) fn byline(&self) -> Option<Bytes> {
         author::byline(self.parts.cluster.map().log_level())
+    }
+
+    /// Returns whether this node knows a key or a log-in name.
+    pub fn has_key(&self, key_id: &str) -> bool {
+        self.parts.cluster.map().keys.contains_key(key_id)
+    }
+
+    /// Returns whether news goes to a destination of this name.
+    pub fn has_destination(&self, name: &str) -> bool {
+        let mut destinations = self.parts.config.post.destinations.iter();
+        destinations.any(|destination| destination.name == name)
     }
 
     /// Writes an entry that holds nothing but the byline of the present call.
@@ -101,7 +128,14 @@ impl Admin {
     }
 
     async fn search_group(&self, group: GroupId, search: &Search) -> Answer<Page> {
-        let trails = self.trails(group, |id| search.wants_event(id)).await?;
+        let scope = if search.is_bound {
+            TrailScope::Undeleted
+        } else {
+            TrailScope::All
+        };
+        let trails = self
+            .trails(group, scope, |id| search.wants_event(id))
+            .await?;
         let search = search.clone();
         Ok(apart(move || search.run(&trails)).await?)
     }
@@ -127,11 +161,12 @@ impl Admin {
         })
     }
 
-    /// Writes the heads of a group's trails into the cluster's, as far as they have grown.
+    /// Writes the heads of a group's trails into the cluster's, as far as they have grown. A frozen sale keeps its
+    /// earlier seals.
     pub async fn seal_trails(&self, group: GroupId) -> Answer<Sealed> {
         self.must_have_reached(author::LEVEL)?;
         let cluster = &self.parts.cluster;
-        let trails = self.trails(group, |_| true).await?;
+        let trails = self.trails(group, TrailScope::Unfrozen, |_| true).await?;
         if group != ROOT_GROUP {
             let sealed = cluster.trail();
             let seals = self.with_trees(group, move |trees| trees.seals(group, &trails, &sealed));
@@ -148,9 +183,12 @@ impl Admin {
     pub async fn audit_lines(&self, asked: Lines) -> Answer<String> {
         self.must_have_reached(author::LEVEL)?;
         let name = asked.trail.as_deref().unwrap_or(CLUSTER);
-        let trail = match read_name(name) {
-            Some((event_id, _)) => {
-                let trails = self.trails(asked.group, |id| id == event_id).await?;
+        let trail = match event_of(name) {
+            Some(event_id) => {
+                let trails = self.trails(asked.group, TrailScope::All, |id| id == event_id);
+                let trails = trails
+                    .await
+                    .map_err(|refusal| name_frozen(refusal, event_id))?;
                 trails.into_iter().find(|trail| trail.name == name)
             }
             None if name == CLUSTER => Some(self.cluster_trail(asked.through.unwrap_or(0)).await?),
@@ -168,7 +206,12 @@ impl Admin {
     }
 
     /// Returns the trails that a group keeps, with all that was acknowledged; or the node that can.
-    async fn trails(&self, group: GroupId, wanted: impl Fn(u64) -> bool) -> Answer<Vec<Trail>> {
+    async fn trails(
+        &self,
+        group: GroupId,
+        scope: TrailScope,
+        wanted: impl Fn(u64) -> bool,
+    ) -> Answer<Vec<Trail>> {
         self.check_group(group)?;
         let cluster = &self.parts.cluster;
         let replica = cluster.group(group).ok_or_else(|| self.at_leader(group))?;
@@ -181,7 +224,7 @@ impl Admin {
             .parts
             .place
             .sales
-            .trails(group, |id| wanted(id.0))
+            .trails(group, scope, |id| wanted(id.0))
             .await;
         let sales = sales.map_err(|failure| self.read_failed(failure))?;
         let trails = sales

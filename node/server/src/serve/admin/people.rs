@@ -192,6 +192,11 @@ impl Admin {
     }
 
     pub async fn remove_key(&self, by: &Operator, key_id: String) -> Answer<()> {
+        if key::parse(key_id.trim()).is_some() && !self.has_key(&key_id) {
+            // A secret must not reach the log.
+            let why = "this is a whole key: name its id, the eight characters after `onsale_`";
+            return Err(Problem::new(Reason::UnknownKey, why).into());
+        }
         if by.organiser.is_some() {
             // A key that this node has not heard of yet may be anybody's.
             let map = self.parts.cluster.map();
