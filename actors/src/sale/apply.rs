@@ -10,7 +10,7 @@ use std::sync::atomic::Ordering;
 use bytes::Bytes;
 use cluster::level::Level;
 use domain::change::Change;
-use domain::command::{Command, Request, Service};
+use domain::command::{Command, CommandKind, Request, Service};
 use domain::ids::{HoldId, OrderId, PartnerId};
 use domain::outcome::{Done, Outcome};
 use domain::rejection::Rejection;
@@ -136,6 +136,7 @@ impl Owner {
         };
         let mut answering = Answering::new(pieces);
         let mut broken: Option<(u32, String)> = None;
+        let mut has_erased = false;
         let mut count = OutcomeCount::default();
         if let State::Live { sale, journal } = &mut self.state {
             sale.warm();
@@ -205,6 +206,10 @@ impl Owner {
                         .map(<[u8]>::len)
                         .sum();
                     journal.add(at_ms, &records[..good]);
+                    // The records are asked, because a half-changed sale is never read.
+                    has_erased = Records::new(&records[..good])
+                        .filter_map(|bytes| CommandKind::from_number(record::kind_number(bytes)))
+                        .any(|kind| kind.erases());
                 }
             }
         }
@@ -217,6 +222,9 @@ impl Owner {
                 command,
                 why,
             });
+        }
+        if has_erased {
+            self.fold_journal();
         }
         if matches!(self.state, State::Frozen(_)) {
             for _ in Records::new(&records) {
@@ -292,6 +300,17 @@ impl Owner {
         let frozen = journal.freeze(frost);
         self.set_state(State::Frozen(Box::new(frozen)));
         self.fail_waiting(FailureReason::SaleFrozen);
+    }
+
+    /// Replaces a frozen sale's checkpoint and journal by the state that they lead to, which lacks what was erased.
+    fn fold_journal(&mut self) {
+        let State::Frozen(frozen) = &mut self.state else {
+            return;
+        };
+        match replay(&frozen.checkpoint, &frozen.journal, &self.around.faults) {
+            Ok(sale) => (frozen.checkpoint, frozen.journal) = (sale.image().into(), Vec::new()),
+            Err(why) => tracing::error!(sale = self.id.0, why, "a frozen sale keeps erased data"),
+        }
     }
 
     /// Takes a frozen sale up again: its last good state and the journal, without the command that

@@ -4,9 +4,11 @@ use actors::Config;
 use actors::codec::answer::{Answer, FailureReason};
 use actors::faults::Faults;
 use actors::sale::ReadFailure;
+use domain::command::Service;
 use domain::ids::{HoldId, IdempotencyKey, OrderId, PartnerId, SaleId, VisitorId};
 use domain::rejection::Rejection;
 use domain::rules::SaleRules;
+use domain::vault::Envelope;
 
 use crate::solo::*;
 
@@ -169,4 +171,49 @@ async fn a_panic_while_changing_freezes_that_sale_alone_until_it_is_released() {
         solo.ask(&sale, hold_one(14)).await,
         Answer::Done { .. }
     ));
+}
+
+#[tokio::test]
+async fn a_sale_that_freezes_right_behind_an_erasure_keeps_nothing_of_the_envelope() {
+    const KEY: &[u8] = b"the wrapped key of an envelope";
+    let faults = Faults {
+        panic_in_change: Some(POISON),
+        ..Faults::default()
+    };
+    let solo = Solo::start(Config::default(), faults).await;
+    let sale = solo.open_sale(1, 1, &SaleRules::default()).await;
+    crate::levels::raise(&solo).await;
+    let envelope = Envelope {
+        master: 1,
+        key: KEY.into(),
+        sealed: vec![2],
+        print: 3,
+        ..Envelope::default()
+    };
+    let describe = Service::DescribeOrder {
+        order: OrderId(1),
+        contact: Some(envelope.into()),
+        referral: String::new(),
+    };
+    for command in [hold_one(1), confirm(1), describe.into()] {
+        let done = solo.ask(&sale, command).await;
+        assert!(matches!(done, Answer::Done { .. }), "{done:?}");
+    }
+    let has_key = async || {
+        let taken = solo.machine.snapshot().await.expect("queues");
+        let snapshot = taken.await.expect("answers")();
+        snapshot.windows(KEY.len()).any(|bytes| bytes == KEY)
+    };
+    assert!(has_key().await);
+
+    let (erase, mut records) = (Service::EraseEnvelopes { numbers: vec![0] }, Vec::new());
+    put_record(solo.key(), erase.into(), &mut records);
+    put_record(POISON, hold_one(2), &mut records);
+    let mut answers = solo.submit(&sale, records, Duration::from_secs(5));
+    assert!(matches!(answers.next().await.1, Answer::Done { .. }));
+    assert!(frozen(&answers.next().await.1));
+    assert!(!has_key().await);
+    solo.sales.release(&sale).await;
+    let erased = sale.read(|sale| sale.vault().ledger().erased).await;
+    assert_eq!(erased, Ok(1));
 }
