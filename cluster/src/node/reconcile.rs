@@ -24,6 +24,7 @@ impl Inner {
         let mut version = self.published.version();
         let mut tick = interval(self.gossip_period());
         tick.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        let mut leftovers = self.leftovers().await;
         loop {
             tokio::select! {
                 biased;
@@ -36,6 +37,36 @@ impl Inner {
                 self.clear_stopped().await;
                 self.initialise_new().await;
                 self.stop_moved().await;
+                self.remove_leftovers(&mut leftovers).await;
+            }
+        }
+    }
+
+    /// Returns the groups with snapshots but no log, as a crash in `forget` leaves them. Only at the start is it certain
+    /// that a log which is forgotten in memory is gone from the disk too.
+    async fn leftovers(&self) -> BTreeSet<GroupId> {
+        let mut groups = self.snapshots.groups().await.unwrap_or_else(|error| {
+            tracing::warn!(%error, "the snapshots cannot be listed");
+            BTreeSet::new()
+        });
+        groups.retain(|group| !self.log.holds(*group));
+        groups
+    }
+
+    /// Removes the snapshots of those that the map places elsewhere. They would keep every scrub from ending.
+    async fn remove_leftovers(&self, leftovers: &mut BTreeSet<GroupId>) {
+        for group in std::mem::take(leftovers) {
+            let is_elsewhere = (self.published.map().groups.get(&group))
+                .is_some_and(|placement| !placement.replicas.contains(&self.config.node_id));
+            let is_in_use = self.replicas.get(group).is_some()
+                || self.log.holds(group)
+                || self.check.is_stopped(group);
+            if !is_elsewhere || is_in_use {
+                continue;
+            }
+            if let Err(error) = self.snapshots.remove(group).await {
+                tracing::warn!(group, %error, "a moved group's snapshots stay behind");
+                leftovers.insert(group);
             }
         }
     }

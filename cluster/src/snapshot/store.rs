@@ -348,6 +348,15 @@ impl SnapshotStore {
         .await
     }
 
+    /// Returns the groups that have a snapshot here.
+    pub(crate) async fn groups(&self) -> io::Result<std::collections::BTreeSet<GroupId>> {
+        self.run(|disk| async move {
+            let names = disk.list().await?;
+            Ok(names.iter().filter_map(|name| group_of(name)).collect())
+        })
+        .await
+    }
+
     /// The groups that bear a mark.
     pub(crate) async fn stopped(&self) -> io::Result<Vec<GroupId>> {
         self.run(|disk| async move {
@@ -431,6 +440,11 @@ fn mark_name(group: GroupId) -> String {
 /// Holds the log index at which the group let its replica here go.
 fn let_go_name(group: GroupId) -> String {
     format!("g{group:010}-let-go")
+}
+
+fn group_of(name: &str) -> Option<GroupId> {
+    let stem = name.strip_prefix('g')?.strip_suffix(SUFFIX)?;
+    stem.split_once('-')?.0.parse().ok()
 }
 
 fn marked(name: &str) -> Option<GroupId> {

@@ -68,6 +68,8 @@ async fn the_newest_is_kept_and_found_again() {
         .await
         .expect("saved");
     assert_eq!(disk.names().len(), 2);
+    store.note_let_go(5, 1).await.expect("noted");
+    assert_eq!(store.groups().await.expect("listed"), [GROUP, 4].into());
     disk.crash();
 
     let store = self::store(&disk).await;

@@ -130,17 +130,29 @@ fn erasures_share_a_scrub_which_survives_a_restart_and_reaches_a_follower_by_the
 
 #[test]
 fn retention_erases_by_itself_also_on_a_node_that_gave_the_replica_up() {
-    let night = open(|config| (config.cluster.replicas, config.cluster.sale_groups) = (1, 1));
-    let (api, folder) = (night.local.api(), night.local.folder());
+    let mut night = open(|config| (config.cluster.replicas, config.cluster.sale_groups) = (1, 1));
+    let (api, folder) = (night.local.api(), &night.local.folder().to_owned());
     night.sell(&night.shop, night.event, &ADA);
     let ada = Traces::of(folder, &[night.event], ADA.name);
     let first = until("somebody leads", || api.event(night.event).ok()?.leader);
-    api.drain(first).unwrap();
     let at = night.local.index_of(first).unwrap();
+    let group = api.event(night.event).unwrap().group;
+    let leftover = night
+        .data(at)
+        .join(format!("snapshots/g{group:010}-i{:020}-t{:020}.snap", 0, 0));
+    std::fs::write(&leftover, "").unwrap();
+    api.drain(first).unwrap();
     until("the replica has moved", || {
         let log = std::fs::read_to_string(&night.local.nodes()[at].log).unwrap();
         log.contains("a replica was moved away").then_some(())
     });
+    // A crash between forgetting the log and removing the snapshots leaves such a file.
+    until("its snapshots are gone", || {
+        (!leftover.exists()).then_some(())
+    });
+    night.local.kill(at);
+    std::fs::write(&leftover, "").unwrap();
+    night.revive(at);
     assert!(!ada.keys_in(&night.data(at)).is_empty());
 
     for (purpose, left) in [("admission", 1), ("contact", 0)] {
