@@ -16,7 +16,9 @@ pub use code_keys::CodeKeys;
 pub use draw::svg;
 pub use id::TicketId;
 pub use scanner::Scanner;
-pub use verdict::{Claim, DOCUMENT_NEEDED, DocumentFault, NAMESAKES_MAX, Verdict};
+pub use verdict::{
+    Claim, DOCUMENT_DIFFERS, DOCUMENT_NEEDED, DocumentFault, NAMESAKES_MAX, Verdict,
+};
 
 use ed25519_dalek::SigningKey;
 use hmac::{Hmac, KeyInit as _, Mac as _};

@@ -26,6 +26,9 @@ pub struct Verdict {
 /// The reason after which a scanner asks for the document and sends the scan again.
 pub const DOCUMENT_NEEDED: &str = "document_needed";
 
+/// The reason after which the number may be typed again.
+pub const DOCUMENT_DIFFERS: &str = "document_differs";
+
 /// The ways in which a real-name check fails.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum DocumentFault {
@@ -69,10 +72,9 @@ impl Verdict {
                 "document_unknown",
                 "no document is on file: send to the box office".into(),
             ),
-            DocumentFault::Differs => (
-                "document_differs",
-                "this is not the holder's document".into(),
-            ),
+            DocumentFault::Differs => {
+                (DOCUMENT_DIFFERS, "this is not the holder's document".into())
+            }
             DocumentFault::Locked { wait_s } => (
                 "document_locked",
                 format!("too many wrong numbers: try again in {wait_s} s"),

@@ -11,6 +11,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use anyhow::Context as _;
+use domain::rejection::Rejection;
 use serde_json::{Value, json};
 use tickets::Verdict;
 
@@ -18,6 +19,7 @@ use self::booth::Booth;
 use super::{Client, files};
 use crate::access::secret::random;
 use crate::http::bodies::{Redeem, Upload};
+use crate::http::problem::Problem;
 use crate::outside::Trust;
 
 /// A visitor waits this long for the cluster before the gate decides alone.
@@ -62,6 +64,8 @@ pub struct Args {
 
 /// A longer line is the next ticket's code.
 const DOCUMENT_BYTES_MAX: usize = 24;
+/// Begins a line with a document number. Only a code can be told from one without it.
+const DOCUMENT_MARK: char = '+';
 
 struct Gate {
     path: String,
@@ -103,7 +107,7 @@ pub fn run(args: Args) -> anyhow::Result<()> {
         // A gate whose key is refused would stay offline for ever.
         Err(why)
             if why
-                .downcast_ref::<crate::http::problem::Problem>()
+                .downcast_ref::<Problem>()
                 .is_some_and(|problem| matches!(problem.status, 401 | 403)) =>
         {
             return Err(why);
@@ -129,16 +133,20 @@ pub fn run(args: Args) -> anyhow::Result<()> {
             .map(str::trim)
             .filter(|text| !text.is_empty())
         {
-            let is_document = text.len() <= DOCUMENT_BYTES_MAX && !text.contains(char::is_control);
-            let ask = match waiting.take().filter(|_| is_document) {
-                Some(ask) => Redeem {
-                    document: Some(text.into()),
+            let ask = match waiting.take().zip(args.document(text)) {
+                Some((ask, number)) => Redeem {
+                    document: Some(number.into()),
                     ..ask
                 },
                 None => args.ask(text)?,
             };
-            let (verdict, is_offline) = gate.scan(&ask)?;
-            waiting = (verdict.reason == tickets::DOCUMENT_NEEDED).then_some(ask);
+            let (mut verdict, is_offline) = gate.scan(&ask)?;
+            let asks =
+                [tickets::DOCUMENT_NEEDED, tickets::DOCUMENT_DIFFERS].contains(&&*verdict.reason);
+            if asks && args.by != "code" {
+                verdict.advice += &format!(" (type {DOCUMENT_MARK} before the number)");
+            }
+            waiting = asks.then_some(ask);
             writeln!(std::io::stdout(), "{}", args.line(&verdict, is_offline))?;
         }
     }
@@ -149,7 +157,27 @@ pub fn run(args: Args) -> anyhow::Result<()> {
     Ok(())
 }
 
+/// Returns the refusal of a node that cannot open the ticket's holder. The kit would let any document pass.
+fn refusal_for_key(why: &anyhow::Error) -> Option<Verdict> {
+    let problem = why.downcast_ref::<Problem>()?;
+    let reasons = [Rejection::NoMasterKey, Rejection::OtherMasterKey]
+        .map(|why| Problem::rejected(why).reason);
+    reasons.contains(&problem.reason).then(|| Verdict {
+        reason: problem.reason.to_lowercase(),
+        advice: "this node cannot check the holder: call the operator".into(),
+        ..Verdict::default()
+    })
+}
+
 impl Args {
+    /// Returns the document number in a line, unless the line may be the next visitor's ticket.
+    fn document<'a>(&self, text: &'a str) -> Option<&'a str> {
+        let unmarked = (self.by == "code").then_some(text);
+        let number = text.strip_prefix(DOCUMENT_MARK).or(unmarked)?.trim();
+        let fits = (1..=DOCUMENT_BYTES_MAX).contains(&number.len());
+        (fits && !number.contains(char::is_control)).then_some(number)
+    }
+
     fn ask(&self, text: &str) -> anyhow::Result<Redeem> {
         let by = |kind: &str| (self.by == kind).then(|| text.to_owned());
         let ask = Redeem {
@@ -216,7 +244,10 @@ impl Gate {
                 .post(&format!("{}/redeem", self.path), ask)
             {
                 Ok(verdict) => return booth.keep(ask, &verdict, false).map(|()| (verdict, false)),
-                Err(why) => eprintln!("offline, deciding by the kit: {why:#}"),
+                Err(why) => match refusal_for_key(&why) {
+                    Some(refusal) => return Ok((refusal, false)),
+                    None => eprintln!("offline, deciding by the kit: {why:#}"),
+                },
             }
             booth.node = None;
         }
