@@ -54,7 +54,11 @@ pub struct Ledger {
 pub struct Kept {
     pub envelope: Arc<Envelope>,
     pub partner: PartnerId,
+    /// Staff gave it for the partner's order. The subject is the partner's, but the partner may not reach the envelope.
+    pub by_staff: bool,
     pub origin: Origin,
+    /// The earlier envelope of the same person whose place it took. That one may lack the tags of this one.
+    pub replaces: Option<u32>,
     /// The log time at which it came.
     pub at_ms: u64,
     /// The addresses that it has brought to its order and that were counted.
@@ -92,7 +96,7 @@ pub(crate) struct VaultImage(Ledger, Pieces<Option<Kept>>);
 
 stored!(VaultState: ledger kept);
 stored!(Ledger: terms erased expired erasures readings);
-stored!(Kept: envelope partner origin at_ms counted misses missed_ms);
+stored!(Kept: envelope partner by_staff origin replaces at_ms counted misses missed_ms);
 stored!(Origin: 1 Order { order }, 2 Ticket { order place }, 3 Reminder { row });
 stored!(Reading: 1 Export, 2 List, 3 Order, 4 Kit);
 

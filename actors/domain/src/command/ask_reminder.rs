@@ -26,7 +26,11 @@ impl Sale {
         };
 
         self.changing = true;
-        let number = self.keep(partner, Origin::Reminder { row }, contact, Vec::new());
+        let (origin, replaces) = (
+            Origin::Reminder { row },
+            self.office.reminders.get(row).copied(),
+        );
+        let number = self.keep((partner, false), origin, contact, replaces, Vec::new());
         self.office.reminders.change(row, |known| *known = number);
         served()
     }

@@ -46,7 +46,8 @@ impl Sale {
                 .filter(|(new, old)| new != old && self.watch_address(order, *new))
                 .map(|(new, _)| new)
                 .collect();
-            let number = self.keep(partner, Origin::Order { order }, contact, counted);
+            let origin = Origin::Order { order };
+            let number = self.keep((partner, false), origin, contact, known.contact, counted);
             self.address(order, number);
         }
         served()

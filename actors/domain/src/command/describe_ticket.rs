@@ -16,7 +16,7 @@ use crate::vault::{Envelope, Origin, Tags};
 impl Sale {
     pub(super) fn describe_ticket(
         &mut self,
-        partner: PartnerId,
+        (partner, by_staff): (PartnerId, bool),
         (order, place): (OrderId, u16),
         holder: Option<&Arc<Envelope>>,
         medium: Option<&String>,
@@ -25,10 +25,10 @@ impl Sale {
         holder.map_or(Ok(()), |holder| self.check_holder(holder))?;
         self.till.check_paid(order, partner)?;
         let number = self.ticket_of(order, place)?.number;
-        let is_named = self.stub(number).is_some_and(|stub| stub.holder.is_some());
+        let named = self.stub(number).and_then(|stub| stub.holder);
         let known = self.holder(number);
         let is_other = |new: &Arc<Envelope>| known.is_none_or(|old| !adds_to(&new.tags, &old.tags));
-        if is_named && holder.is_some_and(is_other) {
+        if named.is_some() && holder.is_some_and(is_other) {
             return Err(Rejection::AlreadyNamed);
         }
         let holder = holder.filter(|new| known.is_none_or(|old| old.print != new.print));
@@ -42,7 +42,8 @@ impl Sale {
 
         self.changing = true;
         let origin = Origin::Ticket { order, place };
-        let holder = holder.map(|holder| self.keep(partner, origin, holder, Vec::new()));
+        let holder =
+            holder.map(|holder| self.keep((partner, by_staff), origin, holder, named, Vec::new()));
         self.office.stubs.change(number, |stub| {
             stub.holder = holder.or(stub.holder);
             medium.inspect(|medium| stub.medium.clone_from(medium));

@@ -24,7 +24,8 @@ impl Sale {
 
         self.changing = true;
         let origin = Origin::Ticket { order, place };
-        let holder = holder.map(|holder| self.keep(partner, origin, holder, Vec::new()));
+        let holder =
+            holder.map(|holder| self.keep((partner, false), origin, holder, None, Vec::new()));
         self.office.stubs.change(ticket.number, |stub| {
             stub.holder = holder;
             (stub.medium, stub.offer, stub.is_given) = (String::new(), None, true);

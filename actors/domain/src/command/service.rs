@@ -45,6 +45,7 @@ pub enum Service {
         place: u16,
         holder: Option<Arc<Envelope>>,
         medium: Option<String>,
+        by_staff: bool,
     },
     DescribeOrder {
         order: OrderId,
@@ -209,7 +210,7 @@ services! {
     12 MakeDeal { ask },
     13 GiveTicket { order place holder },
     14 OfferTicket { order place price },
-    15 DescribeTicket { order place holder medium },
+    15 DescribeTicket { order place holder medium by_staff },
     16 DescribeOrder { order contact referral },
     17 AskReminder { contact },
     30 JoinGroup { order name },
@@ -328,7 +329,13 @@ impl Sale {
                 place,
                 holder,
                 medium,
-            } => self.describe_ticket(partner, (*order, *place), holder.as_ref(), medium.as_ref()),
+                by_staff,
+            } => self.describe_ticket(
+                (partner, *by_staff),
+                (*order, *place),
+                holder.as_ref(),
+                medium.as_ref(),
+            ),
             DescribeOrder {
                 order,
                 contact,

@@ -53,18 +53,24 @@ impl Sale {
         Ok(())
     }
 
-    /// Puts an envelope into the vault and returns its number.
+    /// Puts an envelope into the vault and returns its number. It is linked to the one that it replaces, unless that
+    /// has another subject.
     pub(crate) fn keep(
         &mut self,
-        partner: PartnerId,
+        (partner, by_staff): (PartnerId, bool),
         origin: Origin,
         envelope: &Arc<Envelope>,
+        replaces: Option<u32>,
         counted: Vec<Tag>,
     ) -> u32 {
+        let old = self.vault.envelope(replaces);
+        let is_same = old.is_some_and(|old| [0, envelope.tags.subject].contains(&old.tags.subject));
         self.vault.push(Some(Kept {
             envelope: Arc::clone(envelope),
             partner,
+            by_staff,
             origin,
+            replaces: replaces.filter(|_| is_same),
             at_ms: self.now_ms,
             counted,
             misses: 0,

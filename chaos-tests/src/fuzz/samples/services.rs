@@ -72,7 +72,7 @@ pub(super) fn all() -> Vec<Service> {
         AskReminder { contact: contact.clone() },
         DescribeOrder { order, contact: Some(contact.clone()), referral: text("radio") },
         GiveTicket { order, place: 0, holder: Some(contact) },
-        DescribeTicket { order, place: 0, holder: None, medium: Some(text("04A2")) },
+        DescribeTicket { order, place: 0, holder: None, medium: Some(text("04A2")), by_staff: false },
         RecordScan { ticket: ticket(0), generation: 1, scan },
         OfferTicket { order, place: 1, price: Some(900) },
         MakeDeal { ask },

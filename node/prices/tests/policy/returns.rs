@@ -138,6 +138,7 @@ fn an_exchange_keeps_the_holder_and_passes_no_limit() {
         place: 0,
         holder: Some(named(holder)),
         medium: None,
+        by_staff: false,
     };
     shop.serve(name(old, "Buyer")).unwrap();
     shop.ask(Command::SetRules(Box::new(domain::rules::SaleRules {
@@ -405,6 +406,7 @@ fn an_exchange_seats_each_holder_as_asked_and_keeps_the_right_of_a_postponement(
         place: 0,
         holder: Some(named("First")),
         medium: None,
+        by_staff: false,
     })
     .unwrap();
     let seats = [2, 1]

@@ -39,6 +39,7 @@ fn name(order: OrderId, holder: Arc<Envelope>) -> Service {
         place: 0,
         holder: Some(holder),
         medium: None,
+        by_staff: false,
     }
 }
 
@@ -161,4 +162,31 @@ fn a_real_name_needs_a_document_and_a_day_allows_few_guesses_at_it() {
     }
     assert_eq!(guesses, 13);
     shop.serve(check(true)).unwrap();
+}
+
+#[test]
+fn an_envelope_is_linked_to_the_one_it_replaces_unless_the_person_is_another() {
+    let mut shop = Shop::new("handover = 'gift'");
+    let order = shop.buy(1, "");
+    let contact = |subject: &str| DescribeOrder {
+        order,
+        contact: Some(sealed(subject, |tags, tag| tags.subject = tag)),
+        referral: String::new(),
+    };
+    let gift = GiveTicket {
+        order,
+        place: 0,
+        holder: Some(named("Bob")),
+    };
+    for (number, (service, replaces)) in (0..).zip([
+        (name(order, named("Ada")), None),
+        (name(order, with_document("ADA")), Some(0)),
+        (gift, None),
+        (address(order, "ada@example.org"), None),
+        (contact("17"), Some(3)),
+        (contact("18"), None),
+    ]) {
+        shop.serve(service).unwrap();
+        assert_eq!(shop.sale.vault().get(number).unwrap().replaces, replaces);
+    }
 }

@@ -109,7 +109,14 @@ impl<'a> Asked<'a> {
             Some(caller.partner),
             until,
         );
-        let findings = search.find(&wanted).await.map_err(failed)?;
+        let findings = search
+            .without_staffs()
+            .find(&wanted)
+            .await
+            .map_err(failed)?;
+        if findings.is_ambiguous {
+            return Err(malformed("person.subject", "is used by several organisers"));
+        }
         Ok(Asked {
             partners,
             caller,
@@ -182,8 +189,11 @@ pub(super) async fn erase(
     let asked = Asked::find(entrance, &request, request.get_ref().person.as_ref()).await?;
     let whereabouts = &*asked.partners.whereabouts;
     // Some events may have erased their part, so no failure from here on is certain.
-    let done = asked.send(asked.findings.erasures(whereabouts)).await;
-    let indexes = search::indexes(whereabouts, &done.map_err(|_| status::unknown())?);
+    let mut done = Vec::new();
+    for round in asked.findings.erasures(whereabouts) {
+        done.extend(asked.send(round).await.map_err(|_| status::unknown())?);
+    }
+    let indexes = search::indexes(whereabouts, &done);
     Ok(pb::EraseSubjectResponse {
         erased: asked.findings.entries().len() as u32,
         receipt: receipt::write(&indexes.map_err(|_| status::unknown())?),

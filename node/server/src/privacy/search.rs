@@ -24,6 +24,9 @@ use tokio::time::Instant;
 use super::{Field, Master, Person, spelling};
 use crate::grpc::Whereabouts;
 
+/// The seller of every key without a partner. Each organiser has its own subjects there.
+const HOUSE: PartnerId = PartnerId(0);
+
 /// The events that are asked at once.
 pub const TOGETHER: usize = 32;
 /// The most entries of one search, and the most subjects that it leads to.
@@ -62,13 +65,19 @@ pub struct Findings {
     entries: BTreeMap<(u64, u32), Entry>,
     /// The events that were searched, each with whether it was ever given personal data.
     events: BTreeMap<u64, bool>,
+    /// The entries that match by themselves. All others were reached through these.
+    matched: BTreeSet<(u64, u32)>,
+    /// The house's subject that was asked for exists at several organisers.
+    pub is_ambiguous: bool,
 }
 
 /// The part of the cluster's personal data that a caller may see.
 pub struct Search {
     whereabouts: Arc<dyn Whereabouts>,
-    events: Vec<u64>,
+    /// The organiser of each event.
+    events: BTreeMap<u64, String>,
     partner: Option<PartnerId>,
+    sees_staffs: bool,
     until: Instant,
 }
 
@@ -104,44 +113,114 @@ impl Search {
         let mut events = whereabouts.events_after(SaleId(0), usize::MAX);
         events.retain(|event| knows_organiser(&event.organiser));
         Search {
-            events: events.iter().map(|event| event.sale.0).collect(),
+            events: events
+                .into_iter()
+                .map(|event| (event.sale.0, event.organiser))
+                .collect(),
             whereabouts,
             partner,
+            sees_staffs: true,
             until,
         }
     }
 
-    /// Returns the entries that match, and all others of their subjects.
+    /// Leaves out what staff have entered for a partner's orders.
+    pub fn without_staffs(self) -> Search {
+        Search {
+            sees_staffs: false,
+            ..self
+        }
+    }
+
+    fn sees(&self, entry: &Entry) -> bool {
+        self.sees_staffs || !entry.kept.by_staff
+    }
+
+    /// Returns the organiser to which an entry's subject is confined, if it is the house's.
+    fn scope(&self, entry: &Entry) -> Option<&String> {
+        self.events
+            .get(&entry.event_id)
+            .filter(|_| entry.kept.partner == HOUSE)
+    }
+
+    /// Returns the entries that match, all others of their subjects, and the earlier ones that any of these replaced.
     pub async fn find(&self, wanted: &Wanted) -> Result<Findings, SearchFailure> {
         // Until then the list of events may be an old one.
         if !self.whereabouts.is_ready() {
             return Err(SearchFailure::NotReady);
         }
         let mut findings = Findings::default();
-        self.add(wanted, &mut findings).await?;
+        self.add(wanted, None, &mut findings).await?;
+        findings.matched = findings.entries.keys().copied().collect();
         if matches!(wanted, Wanted::Text(Field::Subject(_), _)) {
-            return Ok(findings);
+            let scopes: BTreeSet<_> = findings.entries().map(|entry| self.scope(entry)).collect();
+            findings.is_ambiguous = scopes.len() > 1;
+        } else {
+            self.add_subjects(&mut findings).await?;
         }
+        self.add_replaced(&mut findings).await?;
+        Ok(findings)
+    }
+
+    async fn add_subjects(&self, findings: &mut Findings) -> Result<(), SearchFailure> {
         let named = findings
             .entries()
             .filter(|entry| !entry.person.subject.is_empty());
         let subjects: BTreeSet<_> = named
-            .map(|entry| (entry.kept.partner, entry.person.subject.clone()))
+            .map(|entry| {
+                (
+                    entry.kept.partner,
+                    entry.person.subject.clone(),
+                    self.scope(entry),
+                )
+            })
             .collect();
         at_most(subjects.len(), SUBJECTS_MAX)?;
-        for (partner, subject) in subjects {
+        for (partner, subject, organiser) in subjects {
             let wanted = Wanted::Text(Field::Subject(partner), subject);
-            self.add(&wanted, &mut findings).await?;
+            self.add(&wanted, organiser, findings).await?;
         }
-        Ok(findings)
+        Ok(())
     }
 
-    async fn add(&self, wanted: &Wanted, findings: &mut Findings) -> Result<(), SearchFailure> {
+    /// Follows each chain of replaced entries to its beginning, also through entries that the caller does not see.
+    async fn add_replaced(&self, findings: &mut Findings) -> Result<(), SearchFailure> {
         let master = self.whereabouts.master_file().read().ok();
-        let asked = stream::iter(self.events.clone())
+        let link = |entry: &Entry| Some((entry.event_id, entry.kept.replaces?));
+        let mut links: Vec<_> = findings.entries().filter_map(link).collect();
+        while let Some((event_id, number)) = links.pop() {
+            if findings.entries.contains_key(&(event_id, number)) {
+                continue;
+            }
+            let wanted = Wanted::Entry(event_id, number);
+            let found = self.in_event(event_id, master.as_deref(), &wanted).await?;
+            links.extend(found.entries().filter_map(link));
+            findings.entries.extend(found.entries);
+            at_most(findings.entries.len(), ENTRIES_MAX)?;
+        }
+        findings.entries.retain(|_, entry| self.sees(entry));
+        Ok(())
+    }
+
+    /// Returns the events of one organiser, or all.
+    fn events_of(&self, organiser: Option<&String>) -> Vec<u64> {
+        let events = self.events.iter();
+        let events = events.filter(|(_, own)| organiser.is_none_or(|organiser| organiser == *own));
+        events.map(|(event_id, _)| *event_id).collect()
+    }
+
+    async fn add(
+        &self,
+        wanted: &Wanted,
+        organiser: Option<&String>,
+        findings: &mut Findings,
+    ) -> Result<(), SearchFailure> {
+        let master = self.whereabouts.master_file().read().ok();
+        let asked = stream::iter(self.events_of(organiser))
             .map(|event_id| self.in_event(event_id, master.as_deref(), wanted));
         let mut answers = asked.buffer_unordered(TOGETHER);
-        while let Some(found) = answers.try_next().await? {
+        while let Some(mut found) = answers.try_next().await? {
+            found.entries.retain(|_, entry| self.sees(entry));
             findings.entries.extend(found.entries);
             findings.events.extend(found.events);
             at_most(findings.entries.len(), ENTRIES_MAX)?;
@@ -218,17 +297,21 @@ fn at_most(count: usize, max: usize) -> Result<(), Rejection> {
 }
 
 /// Seals a person for an event. Until this node has seen the cluster's data under its own master key, it first looks
-/// for data under another: a cluster with two keys could export and erase with neither.
+/// for data under another: a cluster with two keys could export and erase with neither. A missing key is made only
+/// when every event has answered that it holds nothing.
 pub async fn seal(
     whereabouts: Arc<dyn Whereabouts>,
     (event_id, partner): (u64, PartnerId),
     person: &Person,
 ) -> Result<Arc<Envelope>, Rejection> {
     let file = whereabouts.master_file();
+    let mut may_make = false;
     if !file.is_agreed.load(Ordering::Relaxed) {
+        // Until then the list of events may be an old one.
+        may_make = whereabouts.is_ready();
         let search = Search::new(whereabouts, |_| true, None, Instant::now() + AGREE_LIMIT);
         let (master, nobody) = (file.read().ok(), Wanted::Entry(0, u32::MAX));
-        let asked = stream::iter(search.events.clone())
+        let asked = stream::iter(search.events_of(None))
             .map(|event_id| search.in_event(event_id, master.as_deref(), &nobody));
         let (mut answers, mut has_seen) = (asked.buffer_unordered(TOGETHER), false);
         while let Some(answer) = answers.next().await {
@@ -236,14 +319,18 @@ pub async fn seal(
                 Ok(found) => has_seen |= found.events.values().any(|has_taken_any| *has_taken_any),
                 Err(SearchFailure::Rejected(why)) => return Err(why),
                 // Each sale still refuses a second key by itself.
-                Err(SearchFailure::Unread(_) | SearchFailure::NotReady) => {}
+                Err(SearchFailure::Unread(_) | SearchFailure::NotReady) => may_make = false,
             }
         }
-        file.is_agreed.store(has_seen, Ordering::Relaxed);
+        file.is_agreed
+            .store(has_seen && master.is_some(), Ordering::Relaxed);
     }
-    file.open_or_make()?
-        .seal(event_id, partner, person)
-        .map(Arc::new)
+    let master = if may_make {
+        file.open_or_make()
+    } else {
+        file.open()
+    };
+    master?.seal(event_id, partner, person).map(Arc::new)
 }
 
 impl Entry {
@@ -269,49 +356,79 @@ impl Findings {
     /// Returns the commands that have to be in the log before the entries are shown.
     pub fn readings(&self) -> Vec<(u64, Service)> {
         let reading = Reading::Export;
-        let pieces = self.pieces().into_iter();
+        let pieces = pieces(self.entries.keys()).into_iter();
         pieces
             .map(|(event_id, numbers)| (event_id, Service::NoteReading { reading, numbers }))
             .collect()
     }
 
-    /// Returns the commands that erase the entries. Each other group with personal data gets an empty one, so that the
-    /// receipt also covers what an earlier attempt erased, and envelopes of refused calls that only the log has.
-    pub fn erasures(&self, whereabouts: &dyn Whereabouts) -> Vec<(u64, Service)> {
-        let mut pieces = self.pieces();
+    /// Returns the commands that erase the entries, in rounds. A round may be sent only when the one before is done.
+    ///
+    /// Each other group with personal data gets an empty command, so that the receipt also covers what an earlier
+    /// attempt erased, and envelopes of refused calls that only the log has.
+    pub fn erasures(&self, whereabouts: &dyn Whereabouts) -> Vec<Vec<(u64, Service)>> {
+        let mut rounds = rounds(self.entries.keys(), &self.matched);
         let group = |event_id: &u64| group_of(whereabouts, *event_id);
-        let mut covered: BTreeSet<_> = pieces.iter().map(|(event_id, _)| group(event_id)).collect();
+        let mut covered: BTreeSet<_> = self
+            .entries
+            .keys()
+            .map(|(event_id, _)| group(event_id))
+            .collect();
+        let mut empty = Vec::new();
         for (event_id, has_taken_any) in &self.events {
             if *has_taken_any && covered.insert(group(event_id)) {
-                pieces.push((*event_id, Vec::new()));
+                empty.push((*event_id, Vec::new()));
             }
         }
-        if pieces.is_empty() {
-            pieces.extend(
+        if covered.is_empty() {
+            empty.extend(
                 self.events
                     .keys()
                     .next()
                     .map(|event_id| (*event_id, Vec::new())),
             );
         }
-        let pieces = pieces.into_iter();
-        pieces
-            .map(|(event_id, numbers)| (event_id, Service::EraseEnvelopes { numbers }))
+        rounds.push(empty);
+        let erase = |(event_id, numbers)| (event_id, Service::EraseEnvelopes { numbers });
+        let rounds = rounds.into_iter();
+        rounds
+            .map(|round| round.into_iter().map(erase).collect())
             .collect()
     }
+}
 
-    fn pieces(&self) -> Vec<(u64, Vec<u32>)> {
-        let mut pieces: Vec<(u64, Vec<u32>)> = Vec::new();
-        for (event_id, number) in self.entries.keys() {
-            match pieces.last_mut() {
-                Some((last, numbers)) if last == event_id && numbers.len() < AT_ONCE_MAX => {
-                    numbers.push(*number)
-                }
-                _ => pieces.push((*event_id, vec![*number])),
+/// An event and the numbers of as many of its entries as one command takes.
+type Piece = (u64, Vec<u32>);
+
+fn pieces<'a>(entries: impl IntoIterator<Item = &'a (u64, u32)>) -> Vec<Piece> {
+    let mut pieces: Vec<Piece> = Vec::new();
+    for (event_id, number) in entries {
+        match pieces.last_mut() {
+            Some((last, numbers)) if last == event_id && numbers.len() < AT_ONCE_MAX => {
+                numbers.push(*number)
+            }
+            _ => pieces.push((*event_id, vec![*number])),
+        }
+    }
+    pieces
+}
+
+/// Orders an erasure so that a repeat finds whatever a failure has left: no entry goes before one that it leads to.
+/// The matched entries go last, and within an event the older ones go first.
+fn rounds<'a>(
+    entries: impl Iterator<Item = &'a (u64, u32)>,
+    matched: &BTreeSet<(u64, u32)>,
+) -> Vec<Vec<Piece>> {
+    let reached = entries.filter(|entry| !matched.contains(*entry));
+    let mut rounds = BTreeMap::<_, Vec<Piece>>::new();
+    for (stage, pieces) in [pieces(reached), pieces(matched)].iter().enumerate() {
+        for of_event in pieces.chunk_by(|one, next| one.0 == next.0) {
+            for (turn, piece) in of_event.iter().enumerate() {
+                rounds.entry((stage, turn)).or_default().push(piece.clone());
             }
         }
-        pieces
     }
+    rounds.into_values().collect()
 }
 
 fn group_of(whereabouts: &dyn Whereabouts, event_id: u64) -> Option<u32> {
@@ -330,4 +447,22 @@ pub fn indexes(
         *last = (*last).max(*index);
     }
     Ok(indexes)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn no_entry_is_erased_before_one_that_it_leads_to() {
+        let full = AT_ONCE_MAX as u32;
+        let mut entries: BTreeSet<_> = (0..=full).map(|number| (2, number)).collect();
+        entries.extend([(1, 0), (1, 1)]);
+        let expected = [
+            vec![(1, vec![0]), (2, (0..full).collect())],
+            vec![(2, vec![full])],
+            vec![(1, vec![1])],
+        ];
+        assert_eq!(rounds(entries.iter(), &[(1, 1)].into()), expected);
+    }
 }

@@ -1,6 +1,7 @@
 //! Personal data on three real nodes: who sees what, the real-name check, and a node with another master key.
 
 mod erasure;
+mod reach;
 mod traces;
 
 use std::path::PathBuf;
@@ -116,6 +117,16 @@ impl Night {
             .block_on(told)
             .map(drop)
             .map_err(|why| why.to_string())
+    }
+
+    /// Runs `onsale gate` and compares the beginnings of its lines.
+    fn gate_says(&self, node: usize, by: &str, input: &str, expected: &[&str]) {
+        let output = self.run(node, &format!("gate EVENT --name south --by {by}"), input);
+        let said = String::from_utf8_lossy(&output.stdout);
+        assert_eq!(said.lines().count(), expected.len(), "{output:?}");
+        for (line, beginning) in said.lines().zip(expected) {
+            assert!(line.starts_with(beginning), "{output:?}");
+        }
     }
 
     fn until_scrubbed(&self, erasure: &Value) {
@@ -263,15 +274,16 @@ fn gates(night: &Night, code: &str) {
     let kit = String::from_utf8(api.read(night.event, "gate/kit").unwrap()).unwrap();
     assert!(kit.contains(ADA.name) && !kit.contains(ADA.document));
 
-    let output = night.run(
+    let (needed, differs) = ("STOP  document_needed", "STOP  document_differs");
+    let next_visitor = [needed, "STOP  document_unknown", needed, differs];
+    night.gate_says(1, "number", "1-1\n2-2\n1-1\n+X1\n", &next_visitor);
+    let retyped = format!("{code}\nX2\nc01x 00t47\n");
+    night.gate_says(
         1,
-        "gate EVENT --name south",
-        &format!("{code}\nc01x 00t47\n"),
+        "code",
+        &retyped,
+        &[needed, differs, "ENTER Ada Quillfeather"],
     );
-    let lines = String::from_utf8(output.stdout).unwrap();
-    let lines: Vec<&str> = lines.lines().collect();
-    assert!(lines[0].starts_with("STOP  document_needed"), "{lines:?}");
-    assert!(lines[1].starts_with("ENTER Ada Quillfeather"), "{lines:?}");
 }
 
 fn another_master_key(night: &mut Night, order: &bytes::Bytes) {
@@ -295,6 +307,8 @@ fn another_master_key(night: &mut Night, order: &bytes::Bytes) {
             json!({ "mail": ADA.mail }),
         );
         assert_eq!(erase.problem(), reason);
+        let stop = format!("STOP  {}", reason.to_lowercase());
+        night.gate_says(2, "number", "2-1\n", &[&stop]);
         std::fs::write(&file, "ab".repeat(32)).unwrap();
     }
     assert_eq!(night.ctl("privacy show EVENT")["entries"], 3);

@@ -136,6 +136,7 @@ about_order!(DescribeTicketRequest, |asked, check, order| {
         place: check.place("place", asked.place),
         holder: asked.unsealed(check),
         medium: asked.medium.as_ref().map(|text| check.line("medium", text)),
+        by_staff: false,
     }
 });
 about_order!(JoinGroupRequest, |asked, check, order| {

@@ -172,6 +172,7 @@ impl Admin {
             place,
             holder: Some(self.seal(event_id, partner, &holder).await?),
             medium: None,
+            by_staff: true,
         };
         self.change_ticket(event_id, key, order, describe.into())
             .await

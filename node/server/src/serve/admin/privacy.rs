@@ -131,22 +131,20 @@ impl Admin {
         by: &Operator,
         query: SubjectQuery,
     ) -> Answer<views::PersonalEntries> {
-        query.must_be_one_person()?;
-        let findings = self.findings(by, &query).await?;
+        let findings = self.one_person(by, &query).await?;
         self.serve_all(findings.readings()).await?;
         Ok(listed(&findings, Person::clone))
     }
 
     pub async fn erase_subject(&self, by: &Operator, query: SubjectQuery) -> Answer<views::Erased> {
-        query.must_be_one_person()?;
-        let (findings, place) = (self.findings(by, &query).await?, &*self.parts.place);
+        let (findings, place) = (self.one_person(by, &query).await?, &*self.parts.place);
         // Some events may have erased their part, so no failure from here on is certain.
         let unknown =
             || Problem::unknown_outcome().because("the erasure may be incomplete: repeat it");
-        let done = self
-            .serve_all(findings.erasures(place))
-            .await
-            .map_err(|_| unknown())?;
+        let mut done = Vec::new();
+        for round in findings.erasures(place) {
+            done.extend(self.serve_all(round).await.map_err(|_| unknown())?);
+        }
         let indexes = search::indexes(place, &done).map_err(|_| unknown())?;
         Ok(views::Erased {
             erased: findings.entries().len() as u32,
@@ -171,6 +169,18 @@ impl Admin {
             scrubbed_nodes: report.scrubbed,
             pending_nodes: report.pending,
         }
+    }
+
+    /// Works like `findings`, but refuses a query that may mean several people.
+    async fn one_person(&self, by: &Operator, query: &SubjectQuery) -> Answer<Findings> {
+        query.must_be_one_person()?;
+        let findings = self.findings(by, query).await?;
+        if findings.is_ambiguous {
+            let why =
+                "subject: several organisers use this number: search by it, then give an entry";
+            return Err(Problem::bad_request(why).into());
+        }
+        Ok(findings)
     }
 
     async fn findings(&self, by: &Operator, query: &SubjectQuery) -> Answer<Findings> {
