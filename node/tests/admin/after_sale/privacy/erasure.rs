@@ -153,6 +153,9 @@ fn retention_erases_by_itself_also_on_a_node_that_gave_the_replica_up() {
     night.local.kill(at);
     std::fs::write(&leftover, "").unwrap();
     night.revive(at);
+    until("the leftover is gone", || {
+        (!leftover.exists()).then_some(())
+    });
     assert!(!ada.keys_in(&night.data(at)).is_empty());
 
     for (purpose, left) in [("admission", 1), ("contact", 0)] {
