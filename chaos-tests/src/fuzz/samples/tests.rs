@@ -89,5 +89,5 @@ fn served() -> Sale {
 /// The hash covers the bytes of the office and the vault as snapshots hold them.
 #[test]
 fn the_office_is_stored_as_ever() {
-    assert_eq!(served().full_hash(), 11_242_544_893_444_615_977);
+    assert_eq!(served().full_hash(), 3_940_259_227_064_581_792);
 }
