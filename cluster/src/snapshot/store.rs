@@ -119,7 +119,7 @@ impl SnapshotStore {
     }
 
     /// Compresses and writes; returns when the file is durable under its name and its elders are
-    /// gone.
+    /// gone. A state that a received snapshot has overtaken meanwhile gets no name: the log before that one is gone.
     pub(crate) async fn save(
         &self,
         group: GroupId,
@@ -140,8 +140,12 @@ impl SnapshotStore {
                     disk.remove(&temporary).await.ok();
                     return Err(error);
                 }
-                publish(&disk, &temporary, &named).await?;
-                remove_others(&disk, group, &named).await?;
+                if has_later(&disk, group, &of).await? {
+                    disk.remove(&temporary).await?;
+                } else {
+                    publish(&disk, &temporary, &named).await?;
+                    remove_others(&disk, group, &named).await?;
+                }
                 Ok((file, bytes.len() as u64, crc32fast::hash(&bytes)))
             })
             .await?;
@@ -481,6 +485,20 @@ async fn written(file: &dyn File, bytes: &[u8]) -> io::Result<()> {
 async fn publish(disk: &Arc<dyn Disk>, from: &str, to: &str) -> io::Result<()> {
     disk.rename(from, to).await?;
     disk.sync_dir().await
+}
+
+/// Returns whether the group has an undamaged snapshot of a later state.
+async fn has_later(disk: &Arc<dyn Disk>, group: GroupId, meta: &SnapshotMeta) -> io::Result<bool> {
+    let stem = file_stem(group, meta);
+    for name in names_of(disk, group).await? {
+        if name > stem && !name.starts_with(&stem) {
+            let bytes = read_all(disk.open(&name).await?.as_ref()).await?;
+            if format::check(group, &bytes).is_ok() {
+                return Ok(true);
+            }
+        }
+    }
+    Ok(false)
 }
 
 async fn remove_others(disk: &Arc<dyn Disk>, group: GroupId, keep: &str) -> io::Result<()> {

@@ -79,6 +79,28 @@ async fn the_newest_is_kept_and_found_again() {
     assert_eq!(state, "state at 100");
 }
 
+/// A follower builds a snapshot of its own while the leader's is installed.
+#[tokio::test]
+async fn a_snapshot_that_is_finished_late_replaces_only_a_damaged_later_one() {
+    let disk = MemoryDisk::new(1);
+    let store = store(&disk).await;
+    let save = async |index| {
+        let saved = store
+            .save(GROUP, &meta(1, index), Bytes::from_static(b"state"))
+            .await;
+        saved.expect("saved")
+    };
+    let newest = async || store.newest(GROUP).await.expect("read").expect("one").0;
+    let later = save(100).await;
+    let late = save(9).await;
+    assert_eq!(store.load(GROUP, &late).await.expect("loaded"), "state");
+    assert_eq!((disk.names().len(), newest().await), (1, meta(1, 100)));
+
+    disk.flip(later.name(), 60, 1);
+    save(10).await;
+    assert_eq!((disk.names().len(), newest().await), (1, meta(1, 10)));
+}
+
 #[tokio::test]
 async fn a_damaged_snapshot_is_refused_by_name() {
     let disk = MemoryDisk::new(1);
