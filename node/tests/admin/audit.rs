@@ -363,3 +363,17 @@ fn a_kept_checkpoint_holds_through_a_new_leader_and_a_restart_from_snapshots() {
         "{fault}"
     );
 }
+
+#[test]
+fn lines_beyond_the_end_of_the_clusters_trail_are_no_fault_of_any_node() {
+    let cluster = three_nodes(3);
+    done(&cluster, 0, "POST", "/v1/partners", r#"{"name": "Shop"}"#);
+    for node in cluster.nodes() {
+        let lines = until("the node answers", || {
+            let path = "/v1/audit/lines?trail=cluster&group=0&after=0&through=1000000";
+            let answer = Asked::by(&cluster, "GET", path).send_to(&node.http_address);
+            (answer.status == 200).then(|| answer.text())
+        });
+        assert!(lines.contains("put_partner"), "{lines}");
+    }
+}

@@ -191,7 +191,16 @@ impl Admin {
                     .map_err(|refusal| name_frozen(refusal, event_id))?;
                 trails.into_iter().find(|trail| trail.name == name)
             }
-            None if name == CLUSTER => Some(self.cluster_trail(asked.through.unwrap_or(0)).await?),
+            None if name == CLUSTER => {
+                let own = self.parts.cluster.trail();
+                if asked.through <= Some(own.len() as u64) {
+                    Some(Trail::of_cluster(own))
+                } else {
+                    // This node may be behind, or the trail may end before: the leader knows.
+                    let trails = self.trails(ROOT_GROUP, TrailScope::All, |_| true);
+                    trails.await?.pop()
+                }
+            }
             None => {
                 return Err(Problem::bad_request("trail: must be a name that a seal has").into());
             }
