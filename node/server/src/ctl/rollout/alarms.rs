@@ -10,6 +10,8 @@ use crate::outside::Trust;
 
 /// Groups of rules in `grafana/alerts` begin with this.
 const OURS: &str = "onsale-";
+/// This alarm always fires, to show that alarms get through.
+const WATCHDOG: &str = "Watchdog";
 const CALL_LIMIT: Duration = Duration::from_secs(5);
 
 pub struct Alarms {
@@ -78,7 +80,8 @@ impl Alarms {
             );
         }
         let stops = |rule: &&Rule| {
-            rule.state == "firing" && !self.despite.iter().any(|name| is_named(rule, name))
+            let is_excused = self.despite.iter().any(|name| is_named(rule, name));
+            rule.state == "firing" && rule.name != WATCHDOG && !is_excused
         };
         let firing = rules.iter().filter(stops);
         Ok(firing
@@ -97,6 +100,7 @@ mod tests {
         let rule = |name, state| json!({ "name": name, "state": state });
         let groups = json!([
             { "name": "printers", "rules": [rule("PaperOut", "firing")] },
+            { "name": group, "rules": [rule("Watchdog", "firing")] },
             { "name": group, "rules": [rule("NodeDown", "pending"), rule("IndexLag", "firing")] },
         ]);
         let answer = serde_json::from_value(json!({ "data": { "groups": groups } })).unwrap();
