@@ -1,4 +1,4 @@
-//! What this node knows of erasures: the last one of each group, and up to which one each node has scrubbed its files.
+//! Tracks erasures: the last one of each group, and up to which one each node has scrubbed its files.
 //!
 //! Machines report erasures and gossip spreads them, so a node that has given a replica up hears of them too. Only this
 //! node's own progress is kept on disk: everything else is reported again after a restart. `scrub.rs` does the work.
@@ -39,7 +39,7 @@ struct Known {
     scrubbed: Indexes,
     /// The groups that came to this node since the present scrub began.
     arrived: BTreeSet<GroupId>,
-    /// What each peer said last that it has scrubbed.
+    /// The progress that each peer reported last.
     peers: BTreeMap<NodeId, Indexes>,
 }
 

@@ -34,7 +34,7 @@ enum Records {
     Money(u64, Arc<Trails>),
 }
 
-/// What a search looks at before it makes a line.
+/// The fields that a search compares before it makes a line.
 pub enum Glance {
     /// `event_id` is that of the record.
     Change(Byline),

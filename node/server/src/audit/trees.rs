@@ -11,7 +11,7 @@ use super::trail::Trail;
 
 #[derive(Default)]
 pub struct Trees {
-    /// By the trail's name, with its last leaf.
+    /// The trees by their trails' names, each with its last leaf.
     grown: HashMap<String, (Tree, Option<Hash>)>,
 }
 

@@ -1,4 +1,4 @@
-//! What can be wrong with an export. Names that come from the file are quoted, because a forger chose them.
+//! The faults of an export. Names that come from the file are quoted, because a forger chose them.
 
 use crate::audit::export::FIRST_LINE;
 use crate::audit::note::NoteFault;

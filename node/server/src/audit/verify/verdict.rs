@@ -1,4 +1,4 @@
-//! What a check without a fault has proven, and what it has not.
+//! The verdict on an export without faults: what is proven, and what is not.
 
 use std::collections::BTreeSet;
 use std::fmt;
