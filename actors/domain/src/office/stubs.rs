@@ -37,7 +37,7 @@ stored!(Offer: price taker);
 /// The ways to look for tickets beside their numbers.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Mark {
-    /// The key is the number of the holder's envelope.
+    /// The number of the envelope with the holder's name.
     Holder(u32),
     Medium(String),
     Offered,
