@@ -174,14 +174,12 @@ fn a_certificate_stands_for_its_key(local: &Local, folder: &Path, key: &str, eve
     let shown = authorities
         .caller(made["key_id"].as_str().expect("is text"), now_s)
         .expect("is made");
-    let groups = ctl(&[
-        "--certificate",
-        shown.to_str().expect("is text"),
-        "groups",
-        "list",
-    ]);
-    let silent = groups.get("silent_nodes");
-    assert_eq!(silent, None, "each node has answered for itself");
+    let shown = shown.to_str().expect("is text");
+    // A node refuses the new key until its own copy of the map has it.
+    wait("each node has answered for itself", || {
+        let groups = ctl(&["--certificate", shown, "groups", "list"]);
+        groups.get("silent_nodes").is_none()
+    });
 }
 
 /// A partner's program that was told of both.
