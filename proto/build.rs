@@ -19,6 +19,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
         "onsale/cluster/v1/peer.proto",
         "onsale/cluster/v1/vault.proto",
         "onsale/log/v1/audit.proto",
+        "onsale/log/v1/backup.proto",
         "onsale/log/v1/entry.proto",
         "onsale/log/v1/map.proto",
         "onsale/log/v1/prices.proto",

@@ -39,6 +39,8 @@ pub struct Config {
     pub sync_max_ms: u64,
     /// Entries of the log kept behind a snapshot, for followers a little behind.
     pub keep_entries: u64,
+    /// The least time for which an applied entry stays in the log, so that a backup can read it.
+    pub purge_delay_ms: u64,
     /// A group is snapshotted after so many bytes of entries.
     pub snapshot_after_bytes: u64,
     /// The least time from the end of one scrub to the next. Erasures in between share that one.
@@ -69,6 +71,7 @@ impl Default for Config {
             election_max_ms: 1_500,
             sync_max_ms: 2_000,
             keep_entries: 500,
+            purge_delay_ms: 0,
             scrub_pause_ms: 300_000,
             snapshot_after_bytes: 128 << 20,
             in_flight_entries: 6,

@@ -8,6 +8,7 @@
 //!    │     ├── snapshot  files of state
 //!    │     └── log       one write-ahead log for all groups
 //!    └── components, production, seeded   what is injected
+//!  restore  makes a folder out of a backup's states
 //!  author   the person for whom a task works
 //!  machine, group   the two seams to the application
 //! ```
@@ -34,6 +35,7 @@ mod placement;
 pub mod production;
 mod replica;
 mod responder;
+pub mod restore;
 pub mod seeded;
 mod snapshot;
 pub mod types;

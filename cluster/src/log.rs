@@ -244,6 +244,17 @@ impl Log {
         log.read(0, u64::MAX, usize::MAX).await
     }
 
+    /// Reads live entries of a group in a range of indexes: as many as fit `bytes_max`, and at least one if there is one.
+    pub(crate) async fn read(
+        &self,
+        group: GroupId,
+        range: std::ops::Range<u64>,
+        bytes_max: usize,
+    ) -> io::Result<Vec<Entry>> {
+        let log = GroupLog::<()>::new(self.clone(), group);
+        log.read(range.start, range.end, bytes_max).await
+    }
+
     /// Groups whose live entries keep the oldest segment, with the bytes of all their live
     /// entries. While there is but one segment nothing is kept needlessly.
     pub fn pinning(&self) -> Vec<(GroupId, u64)> {

@@ -8,6 +8,7 @@ pub(crate) mod cross_check;
 mod erasures;
 mod gossip;
 mod hand_over;
+mod history;
 mod level;
 mod maintenance;
 mod members;
@@ -45,6 +46,7 @@ pub use acquaintance::Stranger;
 pub use admin::{AdminFailure, MapFailure};
 pub use cross_check::Standing;
 pub use erasures::{Indexes, ScrubReport};
+pub use history::LogPiece;
 pub use level::{Levels, RaiseFailure};
 pub use start::{StartCluster, StartFailure};
 
@@ -68,6 +70,7 @@ pub(crate) struct Inner {
     components: Components,
     log: Log,
     snapshots: SnapshotStore,
+    lingering: history::Lingering,
     replicas: Arc<Replicas>,
     peers: Arc<Peers>,
     published: Arc<Published>,

@@ -44,7 +44,7 @@ pub enum Unreadable {
 }
 
 /// The state of a sale as a snapshot of a group with this log level holds it.
-pub(crate) fn write(state: &SaleState, level: Level) -> log::SaleSnapshot {
+pub fn write(state: &SaleState, level: Level) -> log::SaleSnapshot {
     let mut snapshot = log::SaleSnapshot::default();
     match level {
         ..=level::FIRST => snapshot.contents = Some(to_proto(state)),
@@ -54,7 +54,7 @@ pub(crate) fn write(state: &SaleState, level: Level) -> log::SaleSnapshot {
 }
 
 /// Restores what `write` has written, at whatever level.
-pub(crate) fn read(
+pub fn read(
     contents: Option<&log::SaleContents>,
     chapters: &[log::Chapter],
 ) -> Result<Sale, Unreadable> {

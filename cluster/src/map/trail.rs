@@ -115,7 +115,7 @@ impl Trail {
     }
 
     /// Returns the root group's snapshot: the map's bytes, and the trail behind them.
-    pub(super) fn encode_behind(&self, map: Bytes) -> Bytes {
+    pub(crate) fn encode_behind(&self, map: Bytes) -> Bytes {
         let snapshot = AuditSnapshot {
             records: self.iter().cloned().collect(),
             secret: self.secret.map(Vec::from).unwrap_or_default().into(),

@@ -106,6 +106,7 @@ impl Inner {
                 self.config.keep_entries
             };
             let spare = status.snapshot.saturating_sub(kept);
+            let spare = self.purgeable(group, spare, status.applied);
             let mut done = Ok(());
             if status.purged < spare {
                 done = replica.purge(spare).await;

@@ -81,7 +81,8 @@ impl Inner {
                 else {
                     continue;
                 };
-                if status.snapshot >= goal && is_live {
+                let has_waited = self.purgeable(group, goal, status.applied) >= goal;
+                if status.snapshot >= goal && is_live && has_waited {
                     *asked += 1;
                     failure = replica.purge(goal).await.err().or(failure);
                 } else if status.snapshot < goal && status.applied >= goal {

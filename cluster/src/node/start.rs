@@ -188,6 +188,7 @@ async fn start_inner<R: AsyncRuntime>(
         components,
         log,
         snapshots,
+        lingering: Default::default(),
         replicas: Arc::default(),
         peers,
         published,

@@ -13,6 +13,7 @@ use std::path::{Path, PathBuf};
 use serde::{Deserialize, Serialize};
 
 use crate::access::captcha::CaptchaConfig;
+use crate::backup::BackupConfig;
 use crate::privacy::PrivacyConfig;
 use crate::wallets::WalletConfig;
 
@@ -23,6 +24,7 @@ pub struct Config {
     pub cluster: ClusterConfig,
     pub raft: RaftConfig,
     pub log: LogConfig,
+    pub backup: BackupConfig,
     pub sale: SaleConfig,
     pub partner: PartnerConfig,
     pub http: HttpConfig,

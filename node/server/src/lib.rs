@@ -5,6 +5,7 @@
 //! cli ─┬─ serve ── grpc ── gateway ─┐   partners
 //!      │        ├─ http ── index    ├── actors, cluster
 //!      │        │    └─ recommend ── index
+//!      │        ├─ backup           │   ships the logs to a store; restores from it
 //!      │        ├─ catalogue        │   partners, operators
 //!      │        ├─ report           │   tables and their exports
 //!      │        ├─ forecast         │   operators, Prometheus
@@ -23,6 +24,7 @@
 
 pub mod access;
 pub mod audit;
+pub mod backup;
 #[cfg(feature = "bugs")]
 pub mod bugs;
 #[cfg(not(feature = "bugs"))]

@@ -56,6 +56,8 @@ impl Config {
         self.check_node()?;
         self.check_cluster()?;
         self.check_raft()?;
+        let backup = self.backup.check(&self.node.data_dir);
+        backup.map_err(|(key, why)| fault(key, why))?;
         self.check_sale()?;
         self.check_payment()?;
         self.post.check().map_err(|why| fault("post", why))?;

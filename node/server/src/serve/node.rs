@@ -27,6 +27,7 @@ use super::welcome;
 use crate::access::captcha::Captchas;
 use crate::access::issuer::Issuers;
 use crate::access::risk::RiskScorer;
+use crate::backup::{Shipping, Store};
 use crate::config::{Config, Founder, TlsConfig};
 use crate::forecast;
 use crate::gateway;
@@ -47,7 +48,7 @@ const DRAIN: Duration = Duration::from_secs(2);
 /// The log and the replicas stop within this, or are left as they are: they survive a crash.
 const STOP_LIMIT: Duration = Duration::from_secs(5);
 
-/// What waits to be told to a collector of traces has this long.
+/// What waits for the backup or for a collector of traces has this long, each.
 const FLUSH_LIMIT: Duration = Duration::from_secs(2);
 
 /// Time and length of an issuer's list of keys.
@@ -76,6 +77,7 @@ pub async fn run(config: Config, logs: Logs) -> anyhow::Result<()> {
         going_down,
         leaving,
         tracer,
+        shipping,
     } = running;
     let mut has_begun = false;
     let failure = loop {
@@ -104,6 +106,7 @@ pub async fn run(config: Config, logs: Logs) -> anyhow::Result<()> {
         http.stop().await;
         // What is left of partners' calls after this has had its deadline.
         let _drained = timeout(DRAIN + Duration::from_secs(1), &mut partners).await;
+        shipping.finish(FLUSH_LIMIT).await;
         if !tracer.flush(FLUSH_LIMIT).await {
             tracing::warn!("not all spans were told: the collector does not take them in time");
         }
@@ -127,6 +130,7 @@ struct Running {
     /// True makes the node unready.
     leaving: watch::Sender<bool>,
     tracer: Tracer,
+    shipping: Shipping,
 }
 
 impl Running {
@@ -135,6 +139,7 @@ impl Running {
         let components = open_folder(&config.node.data_dir)
             .await
             .with_context(|| format!("node.data_dir {folder}"))?;
+        let store = Store::configured(&config.backup).context("backup.to")?;
         let registry = Registry::new();
         tokio::spawn(logs.tell_what_was_left_out());
         let tls = certificates(&config, &components, &registry)?;
@@ -162,6 +167,7 @@ impl Running {
         )
         .await?;
         export(&config, &tracer)?;
+        let shipping = Shipping::start(&config.backup, store, &cluster, &registry)?;
         let courier = Arc::new(Courier::new(&config.post, &place)?);
         sales.post_through(Arc::clone(&courier) as _);
         let (leaving, leaves) = watch::channel(false);
@@ -214,6 +220,7 @@ impl Running {
             going_down,
             leaving,
             tracer,
+            shipping,
         })
     }
 }
@@ -502,6 +509,7 @@ fn cluster_config(config: &Config, seed: u64) -> cluster::Config {
         sync_max_ms: config.log.sync_max_ms,
         is_always_busy: false,
         keep_entries: raft.keep_entries,
+        purge_delay_ms: config.backup.purge_delay_ms(),
         snapshot_after_bytes: raft.snapshot_after_mib << 20,
         scrub_pause_ms: u64::from(config.privacy.scrub_pause_s) * 1_000,
         in_flight_entries: raft.in_flight_entries,

@@ -1,0 +1,40 @@
+//! Continuous backup, and the way back from it. `config/backup.md` is the operator's manual.
+//!
+//! ```text
+//! shipping ─┬─ shipper    one group's log and snapshots, on its leader
+//!           ├─ claim      which cluster a place belongs to
+//!           └─ retention  deletes what no kept moment needs
+//! reader ───── history    which moments of a group a backup covers
+//! layout, store           the names and bytes of the objects; a folder or a bucket
+//! ```
+//!
+//! Everything here blocks. In a node it runs on threads of its own, and no sale waits for it.
+
+mod claim;
+mod config;
+mod history;
+mod layout;
+mod metrics;
+mod reader;
+mod retention;
+mod shipper;
+mod shipping;
+mod store;
+
+pub use config::BackupConfig;
+pub use history::{History, Span, Start};
+pub use reader::{Backup, Entries, Item, Snapshot};
+pub use shipping::Shipping;
+pub use store::Store;
+
+use cluster::components::WallClock as _;
+use cluster::production::SystemWall;
+
+fn now_ms() -> u64 {
+    SystemWall.now_ms()
+}
+
+/// Spells Unix milliseconds for people.
+fn moment(unix_ms: u64) -> String {
+    crate::http::timestamp::show(unix_ms.min(domain::sale::TIME_MAX_MS) as i64)
+}

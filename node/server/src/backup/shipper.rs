@@ -1,0 +1,288 @@
+//! Ships one group while this node leads it: committed entries in chunks, and a snapshot now and then.
+//!
+//! It keeps nothing but its place, which it finds again in the store. Two leaders may overlap: they write the same
+//! entries. Its memory is one chunk, however long the store is away.
+
+use std::sync::Arc;
+use std::thread::JoinHandle;
+
+use anyhow::{Context as _, bail, ensure};
+use cluster::GroupStatus;
+use cluster::machine::Committed;
+use cluster::node::LogPiece;
+use cluster::types::GroupId;
+use proto::log::v1::{BackupChunk, BackupDigest, BackupEntry, BackupMark};
+
+use super::claim::Claim;
+use super::layout::{self, Base, Chunk, Mark, Object};
+use super::reader::{read_chunk, read_heads, read_history};
+use super::shipping::{Shared, lock};
+use super::{moment, now_ms};
+
+const CHUNK_BYTES: usize = 4 << 20;
+/// A snapshot that the node has taken anyway is shipped after so many bytes of entries. It shortens a restore.
+const BASE_AFTER_BYTES: u64 = 128 << 20;
+/// A group that has changed gets a new snapshot this often, so that retention can delete what is before it.
+const BASE_EVERY_MS: u64 = 86_400_000;
+
+pub struct Shipper {
+    shared: Arc<Shared>,
+    group: GroupId,
+    place: Option<Place>,
+    /// A snapshot on its way. The log does not wait for it.
+    upload: Option<JoinHandle<anyhow::Result<Base>>>,
+}
+
+/// How far the store has the group.
+struct Place {
+    claim: Claim,
+    /// The first index that it lacks.
+    next: u64,
+    as_of_ms: u64,
+    /// The newest snapshot; without one, the beginning of the log.
+    base: Base,
+    bytes_since_base: u64,
+    /// The index that a snapshot which was asked for must reach.
+    asked: Option<u64>,
+}
+
+impl Shipper {
+    pub fn new(shared: Arc<Shared>, group: GroupId) -> Shipper {
+        Shipper {
+            shared,
+            group,
+            place: None,
+            upload: None,
+        }
+    }
+
+    /// Ships what is committed now. `may_prove`: it also proves that nothing else was acknowledged, as only a leader can.
+    pub fn round(&mut self, may_prove: bool) -> anyhow::Result<()> {
+        let claim = self.shared.claim()?;
+        // After a failure the store is asked again: a write may have arrived all the same.
+        let mut place = match self.place.take() {
+            Some(place) if place.claim == claim => place,
+            _ => self.find_place(claim)?,
+        };
+        let proof = may_prove.then(|| self.prove()).flatten();
+        self.ship_log(&mut place, proof)?;
+        if let Some(index) = place.next.checked_sub(1) {
+            let digests = self.shared.cluster.digests_from(self.group, index);
+            self.shared.note(BackupMark {
+                group_id: self.group,
+                index,
+                as_of_ms: place.as_of_ms,
+                digest: digests.get(&index).copied(),
+            });
+        }
+        let based = if may_prove {
+            self.keep_bases(&mut place)
+        } else {
+            Ok(())
+        };
+        self.place = Some(place);
+        based
+    }
+
+    fn prove(&self) -> Option<Mark> {
+        let (as_of_ms, replica) = (now_ms(), self.shared.cluster.group(self.group)?);
+        let index = self.shared.runtime.block_on(replica.read_barrier()).ok()?;
+        Some(Mark { index, as_of_ms })
+    }
+
+    fn find_place(&self, claim: Claim) -> anyhow::Result<Place> {
+        let (store, group) = (&self.shared.store, self.group);
+        // A damaged head must not stop the backup: its node replaces it.
+        let heads = read_heads(store).unwrap_or_default();
+        let history = read_history(store, group, &heads)?;
+        if let Some((newest, _)) = history.chunks.iter().max_by_key(|(chunk, _)| chunk.last) {
+            self.check_same_log(*newest)?;
+        }
+        let start = history.starts().pop();
+        let next = start.map_or(0, |start| start.end);
+        let mut times = history.chunks.iter().map(|(chunk, _)| chunk.as_of_ms);
+        let beginning = Base {
+            index: 0,
+            at_ms: times.find(|at_ms| *at_ms > 0).unwrap_or_else(now_ms),
+        };
+        let base = start.and_then(|start| start.base).unwrap_or(beginning);
+        let since = history.chunks.iter();
+        let since = since.filter(|(chunk, _)| chunk.last > base.index);
+        Ok(Place {
+            claim,
+            next,
+            as_of_ms: history.as_of_ms(next),
+            base,
+            bytes_since_base: since.map(|(_, bytes)| bytes).sum(),
+            asked: None,
+        })
+    }
+
+    /// Refuses to continue a log that went another way: that of a cluster on copies of these folders.
+    fn check_same_log(&self, newest: Chunk) -> anyhow::Result<()> {
+        let (store, group) = (&self.shared.store, self.group);
+        let is_same = match self.read(newest.last, 1)? {
+            LogPiece::Nothing => self.status()?.last_log >= newest.last,
+            LogPiece::Purged => true,
+            LogPiece::Entries {
+                entries, last_term, ..
+            } => {
+                let chunk = read_chunk(store, group, newest)?;
+                let stored = chunk.entries.last().filter(|one| one.index == newest.last);
+                chunk.last_term == last_term
+                    && stored.map(|one| &one.payload) == entries.first().map(|one| &one.payload)
+            }
+        };
+        ensure!(
+            is_same,
+            "{store} has an entry {} of group {group} that this cluster has not: if this one runs on older copies of its \
+             folders, name an empty place as backup.to",
+            newest.last
+        );
+        Ok(())
+    }
+
+    fn ship_log(&self, place: &mut Place, proof: Option<Mark>) -> anyhow::Result<()> {
+        let goal = self.status()?.applied.max(proof.map_or(0, |it| it.index));
+        let proven_ms = |end: u64| {
+            proof
+                .filter(|it| it.index < end)
+                .map_or(0, |it| it.as_of_ms)
+        };
+        while place.next <= goal {
+            self.shared.confirm(&place.claim)?;
+            match self.read(place.next, CHUNK_BYTES)? {
+                LogPiece::Nothing => break,
+                LogPiece::Purged => self.bridge(place)?,
+                LogPiece::Entries {
+                    entries,
+                    last_index,
+                    last_term,
+                } => {
+                    let chunk = Chunk {
+                        first: place.next,
+                        last: last_index,
+                        as_of_ms: place.as_of_ms.max(proven_ms(last_index + 1)),
+                    };
+                    place.bytes_since_base += self.put_chunk(chunk, last_term, entries)?;
+                    place.next = last_index + 1;
+                }
+            }
+        }
+        place.as_of_ms = place.as_of_ms.max(proven_ms(place.next));
+        Ok(())
+    }
+
+    fn put_chunk(
+        &self,
+        chunk: Chunk,
+        last_term: u64,
+        entries: Vec<Committed>,
+    ) -> anyhow::Result<u64> {
+        let Shared { cluster, .. } = &*self.shared;
+        let digests = cluster.digests_from(self.group, chunk.first.saturating_sub(1));
+        let digests = digests.range(..=chunk.last);
+        let entries = entries.into_iter().map(|entry| BackupEntry {
+            index: entry.index,
+            term: entry.term,
+            payload: entry.payload,
+        });
+        let message = BackupChunk {
+            group_id: self.group,
+            first_index: chunk.first,
+            last_index: chunk.last,
+            last_term,
+            written_ms: now_ms(),
+            entries: entries.collect(),
+            digests: digests
+                .map(|(&index, &digest)| BackupDigest { index, digest })
+                .collect(),
+        };
+        let name = Object::Chunk(chunk).name(self.group);
+        let bytes = layout::seal(&name, &message);
+        let length = bytes.len() as u64;
+        self.shared.store.put(&name, bytes)?;
+        self.shared.metrics.written.inc_by(length);
+        Ok(length)
+    }
+
+    /// Goes on from a snapshot, because the log no longer has what the store lacks.
+    fn bridge(&self, place: &mut Place) -> anyhow::Result<()> {
+        let (group, as_of_ms) = (self.group, place.as_of_ms);
+        let last = place.next.checked_sub(1);
+        if let Some(index) = last {
+            // The heads that say so now will be replaced.
+            let name = Object::Mark(Mark { index, as_of_ms }).name(group);
+            self.shared.store.put(&name, bytes::Bytes::new())?;
+        }
+        let base = put_base(&self.shared, group, place.next)?;
+        if last.is_some() {
+            self.shared.metrics.holes.inc();
+            let (from, until) = (moment(as_of_ms), moment(base.at_ms));
+            tracing::error!(
+                group,
+                from,
+                until,
+                "the backup has a hole: no moment in between can be restored"
+            );
+        }
+        (place.next, place.base, place.bytes_since_base) = (base.index + 1, base, 0);
+        Ok(())
+    }
+
+    /// Has a snapshot shipped when one is due.
+    fn keep_bases(&mut self, place: &mut Place) -> anyhow::Result<()> {
+        if let Some(upload) = self.upload.take_if(|upload| upload.is_finished()) {
+            let Ok(base) = upload.join() else {
+                bail!("the upload of a snapshot panicked");
+            };
+            (place.base, place.bytes_since_base, place.asked) = (base?.max(place.base), 0, None);
+        }
+        let (status, group) = (self.status()?, self.group);
+        if self.upload.is_some() || status.applied <= place.base.index {
+            return Ok(());
+        }
+        let least = if now_ms() >= place.base.at_ms + BASE_EVERY_MS {
+            *place.asked.get_or_insert(status.applied)
+        } else if place.bytes_since_base >= BASE_AFTER_BYTES {
+            place.base.index + 1
+        } else {
+            return Ok(());
+        };
+        if status.snapshot >= least {
+            let shared = Arc::clone(&self.shared);
+            let thread = std::thread::Builder::new().name("backup-snapshot".into());
+            self.upload = Some(thread.spawn(move || put_base(&shared, group, least))?);
+        } else if place.asked.is_some() {
+            let taking = self.shared.cluster.snapshot(group);
+            self.shared.runtime.block_on(taking)?;
+        }
+        Ok(())
+    }
+
+    fn read(&self, from: u64, bytes_max: usize) -> anyhow::Result<LogPiece> {
+        let reading = self.shared.cluster.committed(self.group, from, bytes_max);
+        Ok(self.shared.runtime.block_on(reading)?)
+    }
+
+    fn status(&self) -> anyhow::Result<GroupStatus> {
+        let mut all = self.shared.cluster.status().into_iter();
+        let status = all.find(|status| status.group == self.group);
+        status.context("the group has left this node")
+    }
+}
+
+/// Ships the node's newest snapshot of a group, which must reach the index `least`.
+fn put_base(shared: &Shared, group: GroupId, least: u64) -> anyhow::Result<Base> {
+    let _only_one_in_memory = lock(&shared.uploading);
+    let reading = shared.cluster.snapshot_file(group);
+    let newest = shared.runtime.block_on(reading)?;
+    let newest = newest.filter(|(index, _)| *index >= least);
+    let (index, file) = newest.with_context(|| format!("no snapshot reaches entry {least} yet"))?;
+    let (at_ms, length) = (now_ms(), file.len() as u64);
+    let base = Base { index, at_ms };
+    let name = Object::Base(base).name(group);
+    shared.store.put(&name, file.into())?;
+    shared.metrics.written.inc_by(length);
+    Ok(base)
+}
