@@ -43,8 +43,16 @@ fn every_request_and_body_is_fed_to_a_target() {
         .iter()
         .map(|name| name.trim_end_matches("<'a>").to_owned())
         .collect();
-    // Parts of bodies.
-    let parts = ["Channel", "Span", "PricedCategory", "QueueLane"];
+    // Parts of bodies, and what one is turned into.
+    let parts = [
+        "Channel",
+        "Span",
+        "PricedCategory",
+        "QueueLane",
+        "ReinstatedSeats",
+        "ReinstatedPrice",
+        "Lost",
+    ];
     for (told, fed, except) in [
         (
             requests("proto/onsale/channel/v1"),

@@ -67,6 +67,8 @@ type StartSale = Box<
 pub(crate) struct Inner {
     config: Config,
     folder: Folder,
+    /// The folder was made from a backup.
+    is_restored: bool,
     components: Components,
     log: Log,
     snapshots: SnapshotStore,

@@ -23,6 +23,9 @@ use crate::types::{
     StoredMembership, Vote,
 };
 
+/// The file beside the snapshots that tells a restored folder from one that has founded a cluster.
+pub(crate) const NOTE: &str = "restored";
+
 /// Checks a snapshot file. Returns the index of its last entry and the state in it.
 pub fn unpack_snapshot(group: GroupId, file: &[u8]) -> io::Result<(u64, Bytes)> {
     let (meta, state) = format::decode(group, file).map_err(io::Error::other)?;
@@ -94,6 +97,9 @@ pub async fn make_folder(
         level.reach(map.log_level());
         let snapshots = SnapshotStore::open(components, level).await?;
         let folder = found.take(components, false).await;
+        snapshots
+            .write_note(NOTE, format!("at index {index}\n"))
+            .await?;
         let peer = Peer {
             address: node.peer_address.clone(),
             life: folder.map_err(io::Error::other)?.name.life,

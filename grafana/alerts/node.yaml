@@ -97,6 +97,22 @@ groups:
         annotations:
           summary: "The disk of {{ $labels.instance }} has no room for the log: it appends no sale"
           runbook_url: "{{ $externalURL }}/user/disk-full.md"
+      - alert: BackupBehind
+        expr: onsale_backup_lag_seconds > 20
+        for: 30s
+        labels:
+          severity: page
+        annotations:
+          summary: "The backup lacks what {{ $labels.instance }} has sold of late"
+          runbook_url: "{{ $externalURL }}/user/backup-behind.md"
+      - alert: BackupUndrilled
+        expr: max(onsale_backup_drill_age_seconds) > 2 * 86400
+        for: 1m
+        labels:
+          severity: ticket
+        annotations:
+          summary: "No drill has restored the backup for two days"
+          runbook_url: "{{ $externalURL }}/user/backup-undrilled.md"
       - alert: IndexLag
         expr: onsale_index_lag_changes > 100000 or onsale_index_sales_missing > 0
         for: 10m

@@ -8,6 +8,7 @@ import resource
 import signal
 import subprocess
 
+from .backup import backup_fails
 from .expressions import GRAFANA
 
 LET_IN = 'sum(rate(onsale_queue_visitor_events_total{event="released"}[15s]))'
@@ -411,6 +412,7 @@ DRILLS = {
     "partners-silent": (partners_silent, {"seconds": 900}),
     "disk-filling": (disk_filling, SMALL),
     "disk-full": (disk_full, {"load": ["bench", "--concurrency", "64", "--seconds", "900"]}),
+    "backup-fails": (backup_fails, SMALL),
     "index-broken": (index_broken, SMALL),
     "files-few": (files_few, SMALL),
     "node-stopped": (node_stopped, {"seconds": 300}),

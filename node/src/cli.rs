@@ -28,6 +28,12 @@ pub enum Command {
     Demo(tools::demo::Args),
     /// Make and look at the certificates of a cluster's nodes and callers.
     Certs(onsale::certs::Args),
+    /// Make one node's data folder from a backup, as it was at any moment.
+    Restore(onsale::backup::restore::Args),
+    /// Check a backup: no hole, checksums, and a replay that comes to the cluster's digests.
+    VerifyBackup(onsale::backup::verify::Args),
+    /// Restore a backup into a temporary folder: prints the orders, the seconds taken and the seconds lost.
+    BackupDrill(onsale::backup::drill::Args),
     /// Check an export of the audit trails against checkpoints that you kept.
     VerifyAudit(onsale::verify_audit::Args),
     /// Check a lobby's shuffle from its published evidence.
@@ -125,6 +131,9 @@ impl Command {
             Command::Gate(args) => onsale::ctl::gate::run(args),
             Command::Demo(args) => tools::demo::run(args),
             Command::Certs(args) => onsale::certs::run(args),
+            Command::Restore(args) => onsale::backup::restore::run(args),
+            Command::VerifyBackup(args) => onsale::backup::verify::run(args),
+            Command::BackupDrill(args) => onsale::backup::drill::run(args),
             Command::VerifyAudit(args) => onsale::verify_audit::run(args),
             Command::VerifyQueue(args) => onsale::verify_queue::run(args),
             Command::Bench(args) => tools::bench::run(args),

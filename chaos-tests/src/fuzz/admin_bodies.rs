@@ -64,6 +64,7 @@ pub const BODIES: &[&str] = &[
     "ChangePrivacy",
     "SubjectQuery",
     "ErasureQuery",
+    "Reinstate",
 ];
 
 /// The first byte says which body the rest is; one stands for texts that are no bodies.
@@ -229,6 +230,9 @@ pub fn run(data: &[u8]) {
         }),
         49 => told(read::<bodies::ErasureQuery>(&body), |ask| {
             ask.indexes().map(drop)
+        }),
+        50 => told(read::<bodies::Reinstate>(&body), |ask| {
+            ask.checked().map(drop)
         }),
         _ => text(&body),
     }

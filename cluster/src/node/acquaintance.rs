@@ -50,6 +50,10 @@ impl Inner {
             return (miscall.is_some() || known_otherwise)
                 .then_some(Stranger::EmptyFolder { node });
         }
+        // A folder that was restored or has joined began no cluster by mistake: its callers are left from a lost one.
+        if self.is_restored || self.config.founders.is_empty() {
+            return None;
+        }
         let by = miscall?.by?;
         root.listed(by.node)
             .is_none()

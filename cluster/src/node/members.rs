@@ -123,13 +123,15 @@ impl Inner {
             let life = root.surely_listed(node);
             return life.ok_or_else(|| format!("the root group does not list node {node} yet"));
         }
+        // A node of the cluster that this one was restored from knows this node's number, too.
+        let is_this_folder = |life| self.folder.is_meant_by(life);
         match self.peers.meet(address, &self.folder).await {
             Ok(met) if met.node_id != node => {
                 Err(format!("at {address} answers node {}", met.node_id))
             }
-            Ok(met) if met.is_member && met.known_life.is_none() => Err(format!(
-                "node {node} at {address} belongs to another cluster: empty its folder"
-            )),
+            Ok(met) if met.is_member && !met.known_life.is_some_and(is_this_folder) => Err(
+                format!("node {node} at {address} belongs to another cluster: empty its folder"),
+            ),
             Ok(met) => Ok(met.life),
             // Its folder has no life that could be named.
             Err(NotMet::Older) => Ok(0),

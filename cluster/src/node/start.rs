@@ -147,6 +147,8 @@ async fn start_inner<R: AsyncRuntime>(
             "the data folder was empty: this node knows of no earlier event or order"
         );
     }
+    let restored = snapshots.read_note(crate::restore::NOTE).await;
+    let is_restored = !restored.map_err(StartFailure::Snapshots)?.is_empty();
     let erasures = super::erasures::Erasures::open(snapshots.clone()).await;
     let erasures = erasures.map_err(StartFailure::Snapshots)?;
     let gossip = gossip::Gossip::new(metrics.clone());
@@ -185,6 +187,7 @@ async fn start_inner<R: AsyncRuntime>(
     let inner = Arc::new(Inner {
         config,
         folder,
+        is_restored,
         components,
         log,
         snapshots,

@@ -336,6 +336,54 @@ tests:
       - eval_time: 1m
         alertname: DiskFull
         exp_alerts: []
+  - name: "BackupBehind: the store is away"
+    interval: 15s
+    input_series:
+      - series: 'onsale_backup_lag_seconds{instance="n1",job="onsale"}'
+        values: '2+15x20'
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: BackupBehind
+        exp_alerts:
+          - exp_labels:
+              severity: page
+              instance: "n1"
+              job: "onsale"
+            exp_annotations:
+              summary: "The backup lacks what n1 has sold of late"
+              runbook_url: /user/backup-behind.md
+  - name: "BackupBehind: one write was slow"
+    interval: 15s
+    input_series:
+      - series: 'onsale_backup_lag_seconds{instance="n1",job="onsale"}'
+        values: '2 2 25 3x20'
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: BackupBehind
+        exp_alerts: []
+  - name: "BackupUndrilled: two drills have failed"
+    interval: 15s
+    input_series:
+      - series: 'onsale_backup_drill_age_seconds{instance="n1",job="onsale"}'
+        values: '172800+15x20'
+    alert_rule_test:
+      - eval_time: 3m
+        alertname: BackupUndrilled
+        exp_alerts:
+          - exp_labels:
+              severity: ticket
+            exp_annotations:
+              summary: "No drill has restored the backup for two days"
+              runbook_url: /user/backup-undrilled.md
+  - name: "BackupUndrilled: there is no backup"
+    interval: 15s
+    input_series:
+      - series: 'onsale_backup_drill_age_seconds{instance="n1",job="onsale"}'
+        values: '0x20'
+    alert_rule_test:
+      - eval_time: 3m
+        alertname: BackupUndrilled
+        exp_alerts: []
   - name: "IndexLag: a million changes behind"
     interval: 15s
     input_series:

@@ -4,6 +4,8 @@
 //! shipping ─┬─ shipper    one group's log and snapshots, on its leader
 //!           ├─ claim      which cluster a place belongs to
 //!           └─ retention  deletes what no kept moment needs
+//! drill ────┬─ verify     replays everything, through `playback`
+//!           └─ restore ── cut, mend, gap   one moment; what stays of later; what partners were told later
 //! reader ───── history    which moments of a group a backup covers
 //! layout, store           the names and bytes of the objects; a folder or a bucket
 //! ```
@@ -12,14 +14,25 @@
 
 mod claim;
 mod config;
+mod cut;
+pub mod drill;
+pub mod gap;
 mod history;
 mod layout;
+mod mend;
 mod metrics;
+mod playback;
 mod reader;
+pub mod restore;
 mod retention;
 mod shipper;
 mod shipping;
+mod source;
 mod store;
+#[cfg(test)]
+mod tests;
+pub mod verify;
+mod when;
 
 pub use config::BackupConfig;
 pub use history::{History, Span, Start};

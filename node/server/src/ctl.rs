@@ -9,7 +9,7 @@ mod events;
 mod files;
 pub mod gate;
 mod leases;
-mod moment;
+pub(crate) mod moment;
 mod money;
 mod office;
 mod operations;
@@ -18,6 +18,7 @@ mod plans;
 mod prices;
 mod privacy;
 mod queue;
+mod reinstate;
 mod replacement;
 mod report;
 mod rollout;
@@ -86,7 +87,7 @@ pub fn run(args: Args) -> anyhow::Result<()> {
         args::Noun::Money(verb) => money::run(&client, verb, json)?,
         args::Noun::Audit(verb) => audit::run(&client, verb)?,
         args::Noun::Leases(verb) => leases::run(&client, verb)?,
-        args::Noun::Orders { verb } => operations::orders(&client, verb)?,
+        args::Noun::Orders { verb } => operations::orders(&client, verb, json)?,
         args::Noun::Holds { verb } => operations::holds(&client, verb)?,
         args::Noun::Privacy(verb) => privacy::run(&client, verb)?,
         args::Noun::Queue { verb } => queue::run(&client, verb)?,

@@ -3,6 +3,7 @@
 mod after_sale;
 mod ask;
 mod audit;
+mod backup;
 mod calls;
 mod captcha;
 mod catalogue;

@@ -17,7 +17,7 @@ use super::layout::{CLUSTER, NODES};
 const BEGUN: &str = "begun_ms ";
 
 /// A place that was found to be this cluster's.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug)]
 pub struct Claim(Bytes);
 
 impl Claim {
@@ -61,6 +61,12 @@ impl Claim {
 
     /// Returns whether the place is still the one that was claimed: not emptied, unmounted or exchanged.
     pub fn holds(&self, store: &Store) -> anyhow::Result<bool> {
-        Ok(store.get(CLUSTER)?.is_some_and(|claim| claim == self.0))
+        let found = store.get(CLUSTER)?.map(Claim);
+        Ok(found.is_some_and(|found| found.folders().eq(self.folders())))
+    }
+
+    fn folders(&self) -> impl Iterator<Item = &[u8]> {
+        let lines = self.0.split(|byte| *byte == b'\n');
+        lines.filter(|line| !line.starts_with(BEGUN.as_bytes()))
     }
 }

@@ -3,6 +3,7 @@
 
 use std::collections::BTreeMap;
 
+use cluster::types::GroupId;
 use proto::log::v1::BackupMark;
 
 use super::layout::{Base, Chunk, Mark, Object};
@@ -59,9 +60,10 @@ impl Start {
 }
 
 impl History {
-    pub(super) fn new(listed: &[Listed], heads: Vec<BackupMark>) -> History {
+    pub(super) fn new(group: GroupId, listed: &[Listed], heads: &[BackupMark]) -> History {
+        let heads = heads.iter().filter(|mark| mark.group_id == group);
         let mut history = History {
-            heads,
+            heads: heads.copied().collect(),
             ..History::default()
         };
         for (name, bytes) in listed {
@@ -122,6 +124,16 @@ impl History {
         let bases = self.bases.iter().map(|base| base.index);
         let indexes = self.all_marks().map(|mark| mark.index).chain(bases);
         indexes.max().map_or(0, |last| last + 1)
+    }
+
+    /// Says which entries are missing behind the newest start, although the backup has had later ones.
+    pub(super) fn missing(&self, group: GroupId) -> Option<String> {
+        let first = self.starts().last().map_or(0, |start| start.end);
+        (first < self.end()).then(|| {
+            format!(
+                "group {group} has a hole: objects with its entries from {first} on are missing"
+            )
+        })
     }
 
     /// Returns the latest moment before which everything that was acknowledged stands before the index `end`.

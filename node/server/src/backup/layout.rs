@@ -97,6 +97,11 @@ impl Object {
     }
 }
 
+/// Returns a name that sorts before the chunks from an index on, and before all marks and snapshots.
+pub fn before_chunk(first: u64) -> String {
+    format!("log-{first:020}")
+}
+
 pub fn folder(group: GroupId) -> String {
     format!("group-{group}")
 }

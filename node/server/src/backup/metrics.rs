@@ -16,7 +16,7 @@ impl BackupMetrics {
         let metrics = BackupMetrics {
             lag: Gauge::new(
                 "onsale_backup_lag_seconds",
-                "Age of the newest moment that the backup covers, in the worst of the groups that this node leads.",
+                "Age of the newest moment that the backup covers, in the worst group that this node leads. The leader of the root group looks at all groups.",
             )?,
             drill_age: Gauge::new(
                 "onsale_backup_drill_age_seconds",

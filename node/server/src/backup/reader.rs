@@ -10,7 +10,9 @@ use cluster::map::Map;
 use cluster::restore::{LoneRoot, unpack_snapshot};
 use cluster::types::{GroupId, ROOT_GROUP};
 use futures::FutureExt as _;
-use proto::log::v1::{BackupChunk, BackupEntry, BackupHead, BackupMark};
+use prost::Message as _;
+use proto::log::v1::map_change::Change;
+use proto::log::v1::{BackupChunk, BackupEntry, BackupHead, BackupMark, MapEntry};
 
 use super::history::{History, Span, Start};
 use super::layout::{self, Base, Chunk, Object};
@@ -20,6 +22,8 @@ use super::{BackupConfig, Store};
 pub struct Backup {
     pub(super) store: Store,
     pub(super) groups: BTreeMap<GroupId, History>,
+    /// What is wrong with the heads that were left out. They only make recent moments known.
+    pub(super) damaged_heads: Vec<String>,
 }
 
 /// A group's state, as `Machine::restore` takes it.
@@ -52,7 +56,7 @@ impl Backup {
         let claim = store.get(layout::CLUSTER)?;
         ensure!(claim.is_some(), "there is no backup at {store}");
         // Heads first: whatever they name is in the listings that follow.
-        let heads = read_heads(&store)?;
+        let (heads, damaged_heads) = read_heads(&store)?;
         let folders = store.folders()?;
         let named = folders.iter().filter_map(|name| layout::group_of(name));
         let named = named.chain(heads.iter().map(|mark| mark.group_id));
@@ -62,7 +66,11 @@ impl Backup {
                 place.insert(read_history(&store, group, &heads)?);
             }
         }
-        Ok(Backup { store, groups })
+        Ok(Backup {
+            store,
+            groups,
+            damaged_heads,
+        })
     }
 
     /// Returns the groups of which it has anything, the root group first.
@@ -83,6 +91,30 @@ impl Backup {
             all.into_iter().flat_map(with).collect()
         });
         common.unwrap_or_default()
+    }
+
+    /// Works like `spans`, but begins where the cluster had its groups, and fails if there is no such moment.
+    pub(super) fn moments(&self) -> anyhow::Result<Vec<Span>> {
+        let mut spans = self.spans();
+        if let Some(first) = spans.first_mut().filter(|first| first.from_ms == 0) {
+            let root = self.history(ROOT_GROUP)?.starts();
+            let end = root.first().map_or(0, |start| start.end);
+            for item in self.items(ROOT_GROUP, 0..end)? {
+                if let Item::Entry { entry, .. } = item?
+                    && places_a_group(&entry)
+                {
+                    first.from_ms = super::playback::stamp_ms(&entry);
+                    break;
+                }
+            }
+        }
+        spans.retain(|span| (1..=span.until_ms).contains(&span.from_ms));
+        if spans.is_empty() {
+            let mut groups = self.groups.iter();
+            let missing = groups.find_map(|(group, history)| history.missing(*group));
+            bail!(missing.unwrap_or("the backup covers no moment of all groups yet".into()));
+        }
+        Ok(spans)
     }
 
     /// Returns the latest moment to which all groups can be restored.
@@ -249,6 +281,14 @@ impl Entries {
     }
 }
 
+fn places_a_group(entry: &Committed) -> bool {
+    let changes = MapEntry::decode(entry.payload.clone())
+        .unwrap_or_default()
+        .changes;
+    let mut changes = changes.iter();
+    changes.any(|change| matches!(change.change, Some(Change::PutGroup(_))))
+}
+
 pub(super) fn read_chunk(
     store: &Store,
     group: GroupId,
@@ -266,23 +306,35 @@ pub(super) fn read_base(store: &Store, group: GroupId, base: Base) -> anyhow::Re
     Ok(Snapshot { index, state })
 }
 
-pub(super) fn read_heads(store: &Store) -> anyhow::Result<Vec<BackupMark>> {
-    let mut marks = Vec::new();
+/// Returns the marks of all sound heads, and what is wrong with the others.
+pub(super) fn read_heads(store: &Store) -> anyhow::Result<(Vec<BackupMark>, Vec<String>)> {
+    let (mut marks, mut damaged) = (Vec::new(), Vec::new());
     for (node, _) in store.list(layout::HEADS)? {
         let name = format!("{}/{node}", layout::HEADS);
         if node.parse::<u64>().is_ok() {
-            marks.extend(layout::unseal::<BackupHead>(&name, &store.read(&name)?)?.marks);
+            match layout::unseal::<BackupHead>(&name, &store.read(&name)?) {
+                Ok(head) => marks.extend(head.marks),
+                Err(damage) => damaged.push(damage.to_string()),
+            }
         }
     }
-    Ok(marks)
+    Ok((marks, damaged))
 }
 
-pub(super) fn read_history(
-    store: &Store,
-    group: GroupId,
-    heads: &[BackupMark],
-) -> anyhow::Result<History> {
-    let heads = heads.iter().filter(|mark| mark.group_id == group);
-    let listed = store.list(&layout::folder(group))?;
-    Ok(History::new(&listed, heads.copied().collect()))
+fn read_history(store: &Store, group: GroupId, heads: &[BackupMark]) -> anyhow::Result<History> {
+    let list = || {
+        anyhow::Ok(History::new(
+            group,
+            &store.list(&layout::folder(group))?,
+            heads,
+        ))
+    };
+    let first = list()?;
+    if first.missing(group).is_none() {
+        return Ok(first);
+    }
+    // A listing beside a writer may show a chunk without the one before it. The next listing has that one.
+    let (mut again, end) = (list()?, first.end());
+    again.chunks.retain(|(chunk, _)| chunk.first < end);
+    Ok(again)
 }

@@ -15,11 +15,13 @@ use proto::log::v1::{BackupChunk, BackupDigest, BackupEntry, BackupMark};
 
 use super::claim::Claim;
 use super::layout::{self, Base, Chunk, Mark, Object};
-use super::reader::{read_chunk, read_heads, read_history};
+use super::reader::{read_chunk, read_heads};
 use super::shipping::{Shared, lock};
-use super::{moment, now_ms};
+use super::{History, moment, now_ms};
 
 const CHUNK_BYTES: usize = 4 << 20;
+/// A new leader first lists the chunks of so many of the last entries.
+const LISTED_ENTRIES: u64 = 4;
 /// A snapshot that the node has taken anyway is shipped after so many bytes of entries. It shortens a restore.
 const BASE_AFTER_BYTES: u64 = 128 << 20;
 /// A group that has changed gets a new snapshot this often, so that retention can delete what is before it.
@@ -35,7 +37,6 @@ pub struct Shipper {
 
 /// How far the store has the group.
 struct Place {
-    claim: Claim,
     /// The first index that it lacks.
     next: u64,
     as_of_ms: u64,
@@ -59,13 +60,19 @@ impl Shipper {
     /// Ships what is committed now. `may_prove`: it also proves that nothing else was acknowledged, as only a leader can.
     pub fn round(&mut self, may_prove: bool) -> anyhow::Result<()> {
         let claim = self.shared.claim()?;
-        // After a failure the store is asked again: a write may have arrived all the same.
         let mut place = match self.place.take() {
-            Some(place) if place.claim == claim => place,
-            _ => self.find_place(claim)?,
+            Some(place) => place,
+            None => self.find_place(&claim)?,
         };
+        // The place outlasts a failure. A write that has arrived all the same is only repeated.
+        let shipped = self.ship(&claim, &mut place, may_prove);
+        self.place = Some(place);
+        shipped
+    }
+
+    fn ship(&mut self, claim: &Claim, place: &mut Place, may_prove: bool) -> anyhow::Result<()> {
         let proof = may_prove.then(|| self.prove()).flatten();
-        self.ship_log(&mut place, proof)?;
+        self.ship_log(claim, place, proof)?;
         if let Some(index) = place.next.checked_sub(1) {
             let digests = self.shared.cluster.digests_from(self.group, index);
             self.shared.note(BackupMark {
@@ -75,13 +82,10 @@ impl Shipper {
                 digest: digests.get(&index).copied(),
             });
         }
-        let based = if may_prove {
-            self.keep_bases(&mut place)
-        } else {
-            Ok(())
-        };
-        self.place = Some(place);
-        based
+        if may_prove {
+            self.keep_bases(place)?;
+        }
+        Ok(())
     }
 
     fn prove(&self) -> Option<Mark> {
@@ -90,26 +94,46 @@ impl Shipper {
         Some(Mark { index, as_of_ms })
     }
 
-    fn find_place(&self, claim: Claim) -> anyhow::Result<Place> {
+    /// Lists the end of the group's history, and takes the log before it as whole: all of it may be a million objects.
+    fn recent_history(&self) -> anyhow::Result<History> {
         let (store, group) = (&self.shared.store, self.group);
-        // A damaged head must not stop the backup: its node replaces it.
-        let heads = read_heads(store).unwrap_or_default();
-        let history = read_history(store, group, &heads)?;
+        let (heads, _) = read_heads(store)?;
+        let (end, mut window) = (History::new(group, &[], &heads).end(), LISTED_ENTRIES);
+        loop {
+            let from = end.saturating_sub(window);
+            let listed = store.list_after(&layout::folder(group), &layout::before_chunk(from))?;
+            let mut history = History::new(group, &listed, &heads);
+            match history.chunks.first() {
+                _ if from == 0 => return Ok(history),
+                Some((chunk, _)) if chunk.first < end => {
+                    let earlier = Chunk {
+                        first: 0,
+                        last: chunk.first - 1,
+                        as_of_ms: 0,
+                    };
+                    history.chunks.insert(0, (earlier, 0));
+                    return Ok(history);
+                }
+                _ => window = window.saturating_mul(16),
+            }
+        }
+    }
+
+    fn find_place(&self, claim: &Claim) -> anyhow::Result<Place> {
+        let history = self.recent_history()?;
         if let Some((newest, _)) = history.chunks.iter().max_by_key(|(chunk, _)| chunk.last) {
             self.check_same_log(*newest)?;
         }
         let start = history.starts().pop();
         let next = start.map_or(0, |start| start.end);
-        let mut times = history.chunks.iter().map(|(chunk, _)| chunk.as_of_ms);
         let beginning = Base {
             index: 0,
-            at_ms: times.find(|at_ms| *at_ms > 0).unwrap_or_else(now_ms),
+            at_ms: claim.begun_ms(),
         };
         let base = start.and_then(|start| start.base).unwrap_or(beginning);
         let since = history.chunks.iter();
         let since = since.filter(|(chunk, _)| chunk.last > base.index);
         Ok(Place {
-            claim,
             next,
             as_of_ms: history.as_of_ms(next),
             base,
@@ -142,7 +166,12 @@ impl Shipper {
         Ok(())
     }
 
-    fn ship_log(&self, place: &mut Place, proof: Option<Mark>) -> anyhow::Result<()> {
+    fn ship_log(
+        &self,
+        claim: &Claim,
+        place: &mut Place,
+        proof: Option<Mark>,
+    ) -> anyhow::Result<()> {
         let goal = self.status()?.applied.max(proof.map_or(0, |it| it.index));
         let proven_ms = |end: u64| {
             proof
@@ -150,7 +179,7 @@ impl Shipper {
                 .map_or(0, |it| it.as_of_ms)
         };
         while place.next <= goal {
-            self.shared.confirm(&place.claim)?;
+            self.shared.confirm(claim)?;
             match self.read(place.next, CHUNK_BYTES)? {
                 LogPiece::Nothing => break,
                 LogPiece::Purged => self.bridge(place)?,

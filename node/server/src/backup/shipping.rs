@@ -17,6 +17,7 @@ use tokio::runtime::Handle;
 
 use super::claim::Claim;
 use super::metrics::BackupMetrics;
+use super::reader::read_heads;
 use super::shipper::Shipper;
 use super::{Backup, BackupConfig, Store, layout, now_ms, retention};
 
@@ -27,8 +28,8 @@ const CLAIM_EVERY: Duration = Duration::from_secs(60);
 const RETENTION_EVERY: Duration = Duration::from_secs(3_600);
 /// A failure that lasts is logged this often.
 const COMPLAIN_EVERY: Duration = Duration::from_secs(60);
-/// The rounds between two looks at the last drill.
-const DRILL_ROUNDS: u32 = 10;
+/// The rounds between two looks at the last drill and at the heads.
+const LOOK_ROUNDS: u32 = 5;
 
 /// The handle of a node's backup, which may be off.
 pub struct Shipping(Option<(Arc<Shared>, JoinHandle<()>)>);
@@ -50,6 +51,8 @@ pub(super) struct Shared {
     published: Mutex<Vec<BackupMark>>,
     /// When the last good drill was, or the backup began.
     drilled_ms: AtomicU64,
+    /// The worst lag of all groups, when this node led the root group and looked last.
+    others_lag_ms: AtomicU64,
     is_ending: AtomicBool,
 }
 
@@ -77,6 +80,7 @@ impl Shipping {
             shipped: Mutex::default(),
             published: Mutex::default(),
             drilled_ms: AtomicU64::new(now_ms()),
+            others_lag_ms: AtomicU64::new(0),
             is_ending: AtomicBool::new(false),
         });
         let heads = shared.spawn("backup-head", |shared| shared.write_heads())?;
@@ -105,10 +109,11 @@ impl Shared {
     /// Returns the claim to the store, once the place is known to be this cluster's.
     pub fn claim(&self) -> anyhow::Result<Claim> {
         let mut known = lock(&self.claim);
-        if let Some((claim, since)) = &*known
-            && since.elapsed() < CLAIM_EVERY
-        {
-            return Ok(claim.clone());
+        if let Some((claim, since)) = &*known {
+            if since.elapsed() < CLAIM_EVERY {
+                return Ok(claim.clone());
+            }
+            self.confirm(claim)?;
         }
         let folders = self.runtime.block_on(self.cluster.folders());
         let claim = Claim::take(&self.store, &folders)?;
@@ -116,15 +121,15 @@ impl Shared {
         Ok(claim)
     }
 
-    /// Checks, before a write, that the place is still the one that was claimed.
+    /// Checks, before a write, that the place is still the one that was claimed. A process never claims a second one: that
+    /// may be the bare folder under a volume that was unmounted.
     pub fn confirm(&self, claim: &Claim) -> anyhow::Result<()> {
-        if claim.holds(&self.store)? {
-            return Ok(());
-        }
-        // The shippers look for their places again under the next claim.
-        *lock(&self.claim) = None;
-        lock(&self.shipped).clear();
-        anyhow::bail!("{} was emptied or exchanged", self.store)
+        anyhow::ensure!(
+            claim.holds(&self.store)?,
+            "{} was emptied, unmounted or exchanged: bring it back, or restart all nodes to begin a new backup there",
+            self.store
+        );
+        Ok(())
     }
 
     /// Notes how far a group is shipped, for the next head.
@@ -167,7 +172,10 @@ impl Shared {
         }
         let age_s = |at_ms: u64| now_ms.saturating_sub(at_ms) as f64 / 1e3;
         let oldest_ms = covered_ms.into_values().min();
-        self.metrics.lag.set(oldest_ms.map_or(0.0, age_s));
+        let others_s = self.others_lag_ms.load(Ordering::Relaxed) as f64 / 1e3;
+        self.metrics
+            .lag
+            .set(oldest_ms.map_or(0.0, age_s).max(others_s));
         let drilled_ms = self.drilled_ms.load(Ordering::Relaxed);
         self.metrics.drill_age.set(age_s(drilled_ms));
     }
@@ -203,7 +211,19 @@ impl Shared {
         };
         self.confirm(&claim)?;
         let name = format!("{}/{}", layout::HEADS, self.cluster.node_id());
-        let head = BackupHead { marks };
+        if lock(&self.published).is_empty()
+            && let Some(bytes) = self.store.get(&name)?
+        {
+            // The head of this node's last run may be the only proof for a group that is idle.
+            let earlier = layout::unseal::<BackupHead>(&name, &bytes).unwrap_or_default();
+            let mut shipped = lock(&self.shipped);
+            for mark in earlier.marks {
+                shipped.entry(mark.group_id).or_insert(mark);
+            }
+        }
+        let head = BackupHead {
+            marks: lock(&self.shipped).values().copied().collect(),
+        };
         self.store.put(&name, layout::seal(&name, &head))?;
         *lock(&self.published) = head.marks;
         Ok(())
@@ -212,19 +232,37 @@ impl Shared {
     fn keep_house(&self) {
         let mut complaints = Complaints::default();
         let mut shortened: Option<Instant> = None;
+        let begun_ms = now_ms();
         while !self.is_ending() {
             if !self.cluster.ready() {
                 self.pause(self.every);
                 continue;
             }
             complaints.hear(self, self.read_drill());
+            complaints.hear(self, self.read_lag(begun_ms));
             let is_due = shortened.is_none_or(|at| at.elapsed() > RETENTION_EVERY);
             if is_due && self.led().contains(&ROOT_GROUP) {
                 shortened = Some(Instant::now());
                 complaints.hear(self, self.shorten().context("backup.keep_days is not kept"));
             }
-            self.pause(self.every * DRILL_ROUNDS);
+            self.pause(self.every * LOOK_ROUNDS);
         }
+    }
+
+    /// On the root group's leader: finds the lag of all groups in the store. A group may have no leader, or one that writes to
+    /// another place of the same name.
+    fn read_lag(&self, begun_ms: u64) -> anyhow::Result<()> {
+        let mut lag_ms = 0;
+        if self.led().contains(&ROOT_GROUP) {
+            let (now_ms, (heads, _)) = (now_ms(), read_heads(&self.store)?);
+            for group in self.cluster.map().groups.keys() {
+                let marks = heads.iter().filter(|mark| mark.group_id == *group);
+                let as_of_ms = marks.map(|mark| mark.as_of_ms).fold(begun_ms, u64::max);
+                lag_ms = lag_ms.max(now_ms.saturating_sub(as_of_ms));
+            }
+        }
+        self.others_lag_ms.store(lag_ms, Ordering::Relaxed);
+        Ok(())
     }
 
     fn read_drill(&self) -> anyhow::Result<()> {

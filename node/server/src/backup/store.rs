@@ -25,8 +25,8 @@ trait Objects: Send + Sync {
     fn get(&self, name: &str) -> anyhow::Result<Option<Bytes>>;
     /// Returns when the object is durable. With `replace` false, one that is there already stays.
     fn put(&self, name: &str, bytes: Bytes, replace: bool) -> anyhow::Result<()>;
-    /// Lists the objects in a folder, without the folder's name.
-    fn list(&self, folder: &str) -> anyhow::Result<Vec<Listed>>;
+    /// Lists the objects in a folder whose names sort behind `after`, without the folder's name.
+    fn list(&self, folder: &str, after: &str) -> anyhow::Result<Vec<Listed>>;
     /// Lists the folders.
     fn folders(&self) -> anyhow::Result<Vec<String>>;
     /// An object that is not there counts as deleted.
@@ -73,7 +73,11 @@ impl Store {
     }
 
     pub(super) fn list(&self, folder: &str) -> anyhow::Result<Vec<Listed>> {
-        let listed = self.objects.list(folder);
+        self.list_after(folder, "")
+    }
+
+    pub(super) fn list_after(&self, folder: &str, after: &str) -> anyhow::Result<Vec<Listed>> {
+        let listed = self.objects.list(folder, after);
         listed.with_context(|| format!("cannot list {self}/{folder}"))
     }
 

@@ -11,7 +11,7 @@ use crate::http::views::{
     OrderPage, OrderRow, PartnerList, PartnerView, Sampling, Upgrade,
 };
 
-pub fn orders(client: &Client, verb: Orders) -> anyhow::Result<Shown> {
+pub fn orders(client: &Client, verb: Orders, json: bool) -> anyhow::Result<Shown> {
     match verb {
         Orders::List(search) => {
             let page: OrderPage = client.get(&format!("/v1/orders{}", query(&search)))?;
@@ -24,6 +24,9 @@ pub fn orders(client: &Client, verb: Orders) -> anyhow::Result<Shown> {
                 ..OrderPage::default()
             };
             Shown::new(&row, tables::orders(&page) + &tables::which(&row.places))
+        }
+        Orders::Reinstate { gap, at_any_price } => {
+            super::reinstate::run(client, &gap, at_any_price, json)
         }
         Orders::Cancel(InItsPartnersName { id, event }) => {
             let path = format!("/v1/orders/{}", escape(&id));

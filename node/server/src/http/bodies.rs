@@ -12,6 +12,7 @@ mod partner;
 mod payment;
 mod prices;
 mod privacy;
+mod reinstate;
 mod report;
 mod room;
 mod rules;
@@ -33,6 +34,7 @@ pub use partner::{AddKey, AddPartner};
 pub use payment::RefundCharge;
 pub use prices::{DecidePrices, PricedCategory, ProposePrices};
 pub use privacy::{ChangePrivacy, ErasureQuery, SubjectQuery};
+pub use reinstate::{Lost, Reinstate, ReinstatedPrice, ReinstatedSeats, Told};
 pub use report::{FormatQuery, OrderQuery, ReportQuery};
 pub use room::{
     ArmQueue, Beacon, MoveQueue, QueueLane, QueueSettings, RemoveVisitor, Trust, TrustPurpose,

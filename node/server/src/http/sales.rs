@@ -33,6 +33,9 @@ pub fn rows(rows: &mut Rows) {
     rows.post("/v1/events/{event_id}/holds/{hold_id}/release", needs(ManageOrders), release)
         .answers::<Applied>()
         .says("Releases a hold in the name of the partner that placed it.");
+    rows.post("/v1/events/{event_id}/reinstatements", needs(ManageNodes), reinstate)
+        .takes::<bodies::Reinstate>().answers::<views::Reinstated>()
+        .says("Repeats in a partner's name what it was told after the moment of a restore. Repeating the call is safe.");
 }
 
 const ORDER_STATES: [&str; 2] = ["paid", "cancelled"];
@@ -80,4 +83,11 @@ pub async fn release(call: Call) -> Response {
         admin.release_hold(event_id, key, hold).await
     })
     .await
+}
+
+async fn reinstate(call: Call) -> Response {
+    let (event_id, key) = (call.number("event_id")?, call.key);
+    let lost = call.json::<bodies::Reinstate>()?.checked()?;
+    call.answer(move |admin| async move { admin.reinstate(event_id, key, lost).await })
+        .await
 }

@@ -6,6 +6,7 @@ mod counter;
 mod forecast;
 mod office;
 mod privacy;
+mod reinstated;
 mod upgrade;
 
 pub use catalogue::*;
@@ -15,6 +16,7 @@ pub use forecast::{
 };
 pub use office::*;
 pub use privacy::*;
+pub use reinstated::Reinstated;
 pub use upgrade::{Upgrade, UpgradedNode};
 
 use schemars::JsonSchema;

@@ -31,6 +31,7 @@ mod reads;
 mod real_names;
 mod refusals;
 mod rehearsal;
+mod reinstate;
 mod reports;
 mod retention;
 mod search;

@@ -226,6 +226,9 @@ impl Route {
             (_, "/v1/subjects/search" | "/v1/subjects/export" | "/v1/subjects/erase") => {
                 json!({ "phone": "1" })
             }
+            (_, "/reinstatements") => {
+                json!({ "told": "released", "partner_id": 1, "channel": 1, "hold_id": id_text(&id()), "buyer": "1001" })
+            }
             (_, "/rehearsal") => json!({ "visitors": 1 }),
             (_, "/listing") => {
                 json!({ "zone": "Europe/Berlin", "texts": { "en": {} }, "media": [{ "url": "https://example.org/a" }] })

@@ -41,6 +41,8 @@ const PAGES: &[(&str, &str)] = pages![
     "README.md",
     "actor-failed.md",
     "apply-lag.md",
+    "backup-behind.md",
+    "backup-undrilled.md",
     "books-uneven.md",
     "calls-shed.md",
     "certificate-ends.md",

@@ -53,9 +53,9 @@ impl Objects for Folder {
         Ok(sync(folder)?)
     }
 
-    fn list(&self, folder: &str) -> anyhow::Result<Vec<Listed>> {
+    fn list(&self, folder: &str, after: &str) -> anyhow::Result<Vec<Listed>> {
         let mut listed = Vec::new();
-        for (name, about) in items(&self.0.join(folder))? {
+        for (name, about) in items(&self.0.join(folder), after)? {
             if !name.starts_with(DRAFT) {
                 listed.push((name, about.len()));
             } else if about.modified()?.elapsed().unwrap_or_default() > DRAFT_AGE_MAX {
@@ -67,7 +67,7 @@ impl Objects for Folder {
     }
 
     fn folders(&self) -> anyhow::Result<Vec<String>> {
-        let items = items(&self.0)?.into_iter();
+        let items = items(&self.0, "")?.into_iter();
         let folders = items.filter(|(_, about)| about.is_dir());
         Ok(folders.map(|(name, _)| name).collect())
     }
@@ -78,13 +78,16 @@ impl Objects for Folder {
     }
 }
 
-/// Returns what is in a folder; nothing if there is no such folder.
-fn items(folder: &Path) -> io::Result<Vec<(String, fs::Metadata)>> {
+/// Returns what is in a folder behind a name; nothing if there is no such folder.
+fn items(folder: &Path, after: &str) -> io::Result<Vec<(String, fs::Metadata)>> {
     let mut items = Vec::new();
     for item in unless_missing(fs::read_dir(folder))?.into_iter().flatten() {
         let item = item?;
-        if let Some(about) = unless_missing(fs::metadata(item.path()))? {
-            items.push((item.file_name().to_string_lossy().into_owned(), about));
+        let name = item.file_name().to_string_lossy().into_owned();
+        if name.as_str() > after
+            && let Some(about) = unless_missing(fs::metadata(item.path()))?
+        {
+            items.push((name, about));
         }
     }
     Ok(items)

@@ -1,0 +1,42 @@
+"""The drill of the backup's alarms."""
+
+import re
+import subprocess
+import time
+from typing import Any
+
+
+def onsale(drill: Any, *words: str) -> None:
+    """Runs a command that needs no node, and shows what it says."""
+    drill.say("$ onsale " + " ".join(words))
+    done = subprocess.run([drill.onsale, *words], capture_output=True, text=True, check=False)
+    for line in (done.stdout + done.stderr).splitlines():
+        drill.say(f"    {line}")
+
+
+def backup_fails(drill: Any) -> None:
+    """A backup of three days was never drilled, and its store goes away: BackupUndrilled, BackupBehind."""
+    place, away = drill.folder / "backup", drill.folder / "away"
+    claim = place / "cluster"
+    for node in 1, 2, 3:
+        drill.set(node, backup__to=f'"{place}"')
+        drill.again(node)
+    drill.wait(60, "the backup begins", claim.exists)
+    drill.say("the backup is made to look three days old")
+    begun_ms = int((time.time() - 3 * 86400) * 1000)
+    claim.write_text(re.sub(r"begun_ms \d+", f"begun_ms {begun_ms}", claim.read_text()))
+    drill.until("max(onsale_backup_drill_age_seconds)", lambda age: age > 2 * 86400)
+
+    drill.say("a file stands where the backup was")
+    place.rename(away)
+    place.touch()
+    drill.until_burns("BackupBehind", "BackupUndrilled")
+    drill.show("onsale_backup_lag_seconds")
+    drill.show("onsale_backup_failures_total")
+    place.unlink()
+    away.rename(place)
+    drill.until_over("BackupBehind")
+    drill.show("onsale_backup_holes_total")
+    onsale(drill, "verify-backup", "--from", str(place))
+    onsale(drill, "backup-drill", "--from", str(place))
+    drill.until_over("BackupUndrilled")

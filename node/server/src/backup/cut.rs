@@ -1,0 +1,159 @@
+//! The cluster at one moment, and as the backup knows it last.
+//!
+//! Each log is cut before its first entry that was stamped later. What causes an entry in another group was committed
+//! before that one was stamped, so the cut keeps no effect without its cause, as far as the clocks agree.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use actors::codec::command::Scratch;
+use actors::codec::record::{self, Records};
+use anyhow::Context as _;
+use cluster::machine::Committed;
+use cluster::map::{Map, Trail};
+use cluster::types::{GroupId, ROOT_GROUP};
+use domain::command::{Command, CommandKind, Service};
+use domain::ids::HoldId;
+use domain::price::Wishes;
+use prost::Message as _;
+use proto::log::v1 as log;
+use proto::log::v1::map_change::Change;
+
+use super::playback::{Playback, stamp_ms};
+use super::reader::read_chunk;
+use super::{Backup, moment};
+
+#[derive(Default)]
+pub struct Cut {
+    pub map: Map,
+    pub trail: Trail,
+    pub groups: BTreeMap<GroupId, log::GroupSnapshot>,
+    pub later_map: Map,
+    pub later_groups: BTreeMap<GroupId, log::GroupSnapshot>,
+    pub seen: Seen,
+    /// The digests that were compared on the way.
+    pub digests: u64,
+}
+
+/// What entries say and states do not.
+#[derive(Default)]
+pub struct Seen {
+    /// The codes, classes and trips that holds were asked with, by event.
+    pub wishes: BTreeMap<(u64, HoldId), Wishes>,
+    /// By event, the envelopes that entries behind a missing object erase. No state includes those entries.
+    pub erased: BTreeMap<u64, BTreeSet<u32>>,
+    /// The keys that such entries revoke.
+    pub revoked: BTreeSet<String>,
+}
+
+impl Cut {
+    /// Replays all groups. The backup must cover the moment.
+    pub async fn at(backup: &Backup, at_ms: u64) -> anyhow::Result<Cut> {
+        let mut cut = Cut::default();
+        for group in backup.groups() {
+            cut.take_group(backup, group, at_ms).await?;
+            cut.seen.read_unreachable(backup, group)?;
+        }
+        Ok(cut)
+    }
+
+    async fn take_group(
+        &mut self,
+        backup: &Backup,
+        group: GroupId,
+        at_ms: u64,
+    ) -> anyhow::Result<()> {
+        let starts = backup.history(group)?.starts();
+        let mut covering = starts.iter();
+        let start = covering.rfind(|start| start.span.is_some_and(|span| span.contains(at_ms)));
+        let start = start.with_context(|| format!("group {group} lacks {}", moment(at_ms)))?;
+        let mut playback = Playback::begin(backup, group, start).await?;
+        // An entry cannot be younger than its copy, whatever the clock that stamped it said.
+        let is_later =
+            |entry: &Committed, written_ms| written_ms > at_ms && stamp_ms(entry) > at_ms;
+        let seen = &mut self.seen;
+        let mut goes_on = playback.play(is_later, |entry| seen.note(entry)).await?;
+        if group == ROOT_GROUP {
+            (self.map, self.trail) = playback.root.state();
+        } else {
+            self.groups.insert(group, playback.sales().await?);
+        }
+
+        if let Some(newest) = starts.last().filter(|newest| *newest != start) {
+            self.digests += playback.digests;
+            (playback, goes_on) = (Playback::begin(backup, group, newest).await?, true);
+        }
+        playback
+            .play(|_, _| false, |entry| seen.note(entry))
+            .await?;
+        self.digests += playback.digests;
+        if group == ROOT_GROUP {
+            self.later_map = playback.root.state().0;
+        } else if goes_on {
+            self.later_groups.insert(group, playback.sales().await?);
+        } else {
+            self.later_groups.insert(group, self.groups[&group].clone());
+        }
+        Ok(())
+    }
+}
+
+impl Seen {
+    fn note(&mut self, entry: &Committed) {
+        if entry.group == ROOT_GROUP {
+            return;
+        }
+        let mut scratch = Scratch::default();
+        each_record(&entry.payload, |event, bytes| {
+            // Only records that came after the first release can have wishes.
+            if record::split(bytes).is_some_and(|(header, _)| header.says_from > 0)
+                && let Ok(request) = record::decode(bytes, &mut scratch)
+                && let Command::PlaceHold(ask) = request.command
+                && let Some(wishes) = ask.wishes
+                && (!wishes.codes.is_empty() || !wishes.member.is_empty() || wishes.trip.is_some())
+            {
+                self.wishes.insert((event, ask.hold), wishes.clone());
+            }
+        });
+    }
+
+    /// Reads the erasures and revocations in chunks that no replay reaches.
+    fn read_unreachable(&mut self, backup: &Backup, group: GroupId) -> anyhow::Result<()> {
+        let history = backup.history(group)?;
+        let end = history.starts().last().map_or(0, |start| start.end);
+        let mut scratch = Scratch::default();
+        for (chunk, _) in history.chunks.iter().filter(|(chunk, _)| chunk.last >= end) {
+            for entry in read_chunk(&backup.store, group, *chunk)?.entries {
+                if group == ROOT_GROUP {
+                    for change in log::MapEntry::decode(entry.payload)?.changes {
+                        if let Some(Change::RevokeKey(revoke)) = change.change {
+                            self.revoked.insert(revoke.key_id);
+                        }
+                    }
+                    continue;
+                }
+                each_record(&entry.payload, |event, bytes| {
+                    if record::kind_number(bytes) == CommandKind::EraseEnvelopes as u8
+                        && let Ok(request) = record::decode(bytes, &mut scratch)
+                        && let Command::Service(service) = request.command
+                        && let Service::EraseEnvelopes { numbers } = *service
+                    {
+                        self.erased.entry(event).or_default().extend(numbers);
+                    }
+                });
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Shows each command record of an entry, with its event.
+fn each_record(payload: &bytes::Bytes, mut see: impl FnMut(u64, &[u8])) {
+    for part in log::Entry::decode(payload.clone())
+        .unwrap_or_default()
+        .parts
+    {
+        if let Some(log::part::Body::Commands(commands)) = &part.body {
+            Records::new(&commands.records).for_each(|bytes| see(part.sale_id, bytes));
+        }
+    }
+}

@@ -1,0 +1,110 @@
+//! `onsale backup-drill`: restores the latest moment into a temporary folder, starts a cluster of one on it, counts its
+//! orders, and verifies the rest of the backup. A drill that succeeds leaves its time in the store, where the nodes read it.
+//!
+//! It is a process of its own, for a timer: it needs the memory of all events, which a selling node must not risk. The
+//! cluster that it starts has no partners, providers or destinations, and knows no other node.
+
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use actors::SaleMachines;
+use anyhow::{Context as _, ensure};
+use cluster::Cluster;
+use domain::ids::SaleId;
+use prometheus::Registry;
+use proto::log::v1::BackupDrill;
+
+use super::playback::{block_on, idle_sales};
+use super::restore::{Restored, restore};
+use super::source::{Source, print};
+use super::verify::verify;
+use super::{layout, now_ms};
+use crate::access::secret::random;
+
+const READY_WITHIN: Duration = Duration::from_secs(600);
+
+/// Restore a backup into a temporary folder and check it. Prints the orders, the seconds taken and the seconds lost.
+#[derive(clap::Args, Debug)]
+pub struct Args {
+    #[command(flatten)]
+    pub source: Source,
+    /// Where the temporary folder is made [default: TMPDIR]
+    #[arg(long = "in", value_name = "DIR")]
+    pub scratch: Option<PathBuf>,
+}
+
+pub fn run(args: Args) -> anyhow::Result<()> {
+    let (begun, at_ms) = (Instant::now(), now_ms());
+    let (backup, _) = args.source.open()?;
+    let scratch = args.scratch.unwrap_or_else(std::env::temp_dir);
+    let temporary = tempfile::Builder::new()
+        .prefix("onsale-drill-")
+        .tempdir_in(&scratch);
+    let temporary = temporary.with_context(|| format!("--in {}", scratch.display()))?;
+    let folder = temporary.path().join("data");
+    block_on(async {
+        let restored = restore(&backup, None, None, &folder).await?;
+        start_on(&folder, &restored)
+            .await
+            .context("the restored folder")?;
+        let drill = BackupDrill {
+            at_ms,
+            orders: restored.orders() as u64,
+            taken_ms: begun.elapsed().as_millis() as u64,
+            lost_ms: at_ms.saturating_sub(restored.at_ms),
+        };
+        print(format_args!(
+            "{} orders restored in {:.1} s; {:.1} s would have been lost",
+            drill.orders,
+            drill.taken_ms as f64 / 1e3,
+            drill.lost_ms as f64 / 1e3
+        ))?;
+        print(verify(&backup).await?)?;
+        let sealed = layout::seal(layout::DRILL, &drill);
+        backup.store.put(layout::DRILL, sealed)
+    })
+}
+
+/// Starts the replicas of a restored folder, and checks that they have the orders.
+async fn start_on(folder: &Path, restored: &Restored) -> anyhow::Result<()> {
+    let config = cluster::Config {
+        node_id: restored.node.id,
+        listen_address: "127.0.0.1:0".into(),
+        secret: format!("{:032x}", u128::from_le_bytes(random()?)),
+        sale_groups: 0,
+        election_min_ms: 300,
+        election_max_ms: 500,
+        heartbeat_ms: 50,
+        sync_max_ms: 600_000,
+        ..Default::default()
+    };
+    let (components, registry) = (cluster::production::production(folder)?, Registry::new());
+    let sales = idle_sales().await?;
+    let machines = Arc::new(SaleMachines(Arc::clone(&sales)));
+    let cluster =
+        Cluster::start(config, components, machines, Default::default(), &registry).await?;
+    let checked = async {
+        let until = Instant::now() + READY_WITHIN;
+        while !cluster.ready() {
+            ensure!(Instant::now() < until, "its node does not become ready");
+            tokio::time::sleep(Duration::from_millis(20)).await;
+        }
+        for (event, orders) in &restored.mended.orders {
+            let sale = sales.get(SaleId(*event));
+            let summary = sale
+                .with_context(|| format!("event {event} is missing"))?
+                .summary()
+                .await?;
+            let found = summary.counts.orders;
+            ensure!(
+                found == *orders || summary.frozen.is_some(),
+                "event {event} has {found} orders, not {orders}"
+            );
+        }
+        Ok(())
+    };
+    let checked = checked.await;
+    cluster.shutdown().await;
+    checked
+}

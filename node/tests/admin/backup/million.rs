@@ -1,0 +1,136 @@
+//! The goal: a million orders are back within two minutes, and ten seconds are lost at most. Prints both figures.
+//!
+//! `ONSALE=target/release/onsale cargo test --test admin a_million -- --ignored --nocapture`; `ORDERS` sets another number.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Instant;
+
+use cluster::components::{Net, WallClock};
+use tools::load::connect::{Bearer, Tcp};
+use tools::load::keys::Keys;
+use tools::load::{Answer, Call, Client, Line};
+use tools::local::{Profile, Settings};
+
+use super::*;
+
+const BUYERS_AT_ONCE: u64 = 2_000;
+const EVENTS: u64 = 16;
+const LIMIT: Duration = Duration::from_secs(120);
+
+/// Buys single seats until the event is sold out.
+async fn buy(client: Arc<Client>, event: u64, seed: u64, orders: Arc<AtomicU64>) {
+    let wall: Arc<dyn WallClock> = Arc::new(MachineClock);
+    let mut keys = Keys::new(seed, &wall);
+    loop {
+        keys.tick(tokio::time::Instant::now());
+        let (hold, order) = (keys.make(), keys.make());
+        let place = Call::PlaceHold {
+            pass: String::new(),
+            hold,
+            buyer: hold,
+            ttl_s: 0,
+            lines: vec![Line::best(1)],
+        };
+        let payment = "paid".into();
+        for (key, call) in [
+            (hold, place),
+            (
+                order,
+                Call::ConfirmHold {
+                    hold,
+                    order,
+                    payment,
+                },
+            ),
+        ] {
+            let Ok(Answer::Done { .. }) = client.call(event, key, call, LIMIT).await else {
+                return;
+            };
+        }
+        orders.fetch_add(1, Ordering::Relaxed);
+    }
+}
+
+#[test]
+#[ignore = "a measurement, for an optimised program"]
+fn a_million_orders_come_back() {
+    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
+    let program = root.join(std::env::var("ONSALE").unwrap_or(THIS.into()));
+    let wanted: u64 = std::env::var("ORDERS").map_or(1_000_000, |orders| orders.parse().unwrap());
+    let store = tempfile::tempdir().unwrap();
+    let mut base = Config::default();
+    base.backup.to = text(store.path()).into();
+    let settings = Settings {
+        executable: program.clone(),
+        nodes: 3,
+        profile: Profile::Default,
+        data: None,
+        base,
+    };
+    let mut old = Local::start(settings).unwrap();
+    // Twice the seats, so that the cluster is lost in the middle of the rush.
+    let plan = venue::plan("Arena", (2 * wanted).div_ceil(EVENTS * 2_500) as u32, 2_500);
+    let events = (0..EVENTS).map(|_| old.api().open_event(&hall(&plan)).unwrap().event_id);
+    let events: Vec<u64> = events.collect();
+    let key = Bearer::new(&old.api().partner("Shop").unwrap().key).unwrap();
+
+    let (runtime, orders) = (
+        tokio::runtime::Runtime::new().unwrap(),
+        Arc::new(AtomicU64::new(0)),
+    );
+    let buyers: Vec<_> = runtime.block_on(async {
+        let net: Arc<dyn Net> = Arc::new(Tcp);
+        let client = Arc::new(Client::session(net, old.partner_addresses(), key));
+        let buyers = (0..BUYERS_AT_ONCE).zip(events.iter().cycle());
+        let buyers =
+            buyers.map(|(seed, event)| buy(Arc::clone(&client), *event, seed, Arc::clone(&orders)));
+        buyers.map(tokio::spawn).collect()
+    });
+    let selling = Instant::now();
+    while orders.load(Ordering::Relaxed) < wanted {
+        assert!(
+            !buyers.iter().all(|buyer| buyer.is_finished()),
+            "the buyers have given up"
+        );
+        std::thread::sleep(Duration::from_millis(10));
+    }
+    // Selling goes on until the backup has them all.
+    let (sold_s, reached_ms) = (selling.elapsed().as_secs_f64(), MachineClock.now_ms());
+    let covered_ms = || Backup::open(text(store.path())).ok()?.covered_until_ms();
+    until("the backup has them", || {
+        covered_ms().filter(|at_ms| *at_ms > reached_ms)
+    });
+    // Just before the next shipment the most is at stake.
+    std::thread::sleep(Duration::from_millis(
+        Config::default().backup.every_ms * 3 / 4,
+    ));
+    let (lost_ms, begun) = (MachineClock.now_ms(), Instant::now());
+    (0..3).for_each(|node| old.kill(node));
+    drop(runtime);
+
+    let heir = Heir::of(&old);
+    let restore = Command::new(&program)
+        .args([
+            "restore",
+            "--from",
+            text(store.path()),
+            "--config",
+            text(&heir.file),
+        ])
+        .arg(&heir.config.node.data_dir)
+        .status();
+    assert!(restore.unwrap().success());
+    let new = Local::resume(program, std::slice::from_ref(&heir.file)).unwrap();
+    let back: u64 = events.iter().map(|event| sold(&new, *event)).sum();
+    let (taken_s, told) = (
+        begun.elapsed().as_secs_f64(),
+        orders.load(Ordering::Relaxed),
+    );
+    let lost_s = lost_ms.saturating_sub(covered_ms().unwrap()) as f64 / 1e3;
+    println!(
+        "{wanted} orders were sold in {sold_s:.1} s, and {told} by the time that all nodes were killed"
+    );
+    println!("{back} orders are back on a ready node {taken_s:.1} s later; {lost_s:.1} s are lost");
+    assert!(back >= wanted);
+}
