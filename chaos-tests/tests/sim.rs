@@ -59,6 +59,18 @@ fn a_coupon_is_spent_to_its_end_through_five_nodes() {
     assert!(!output.contains("NEVER HAPPENED"), "{output}");
 }
 
+#[test]
+fn nodes_that_are_given_up_and_taken_back_cost_no_order() {
+    let output = passes(&["--repairs", "--seeds", "0..2"]);
+    for deed in [Deed::GiveUp, Deed::TakeBack] {
+        let never = format!("{} was enabled and NEVER HAPPENED", deed.name());
+        assert!(
+            output.contains(deed.name()) && !output.contains(&never),
+            "{output}"
+        );
+    }
+}
+
 /// A node that was drained is sent the log from its start, the time in which it was alone included.
 #[test]
 fn clusters_that_began_with_one_node_keep_their_history() {

@@ -31,6 +31,11 @@ pub struct Config {
     pub sale_groups: u32,
     /// How many nodes carry a group.
     pub replicas: usize,
+    /// Where this node stands; empty: not named. Nodes of one site and zone may fail together.
+    pub site: String,
+    pub zone: String,
+    /// While this node leads the root group, a node that is silent for so long loses its replicas. 0: never.
+    pub repair_after_ms: u64,
     pub heartbeat_ms: u64,
     pub election_min_ms: u64,
     pub election_max_ms: u64,
@@ -66,6 +71,9 @@ impl Default for Config {
             secret: String::new(),
             sale_groups: 8,
             replicas: 3,
+            site: String::new(),
+            zone: String::new(),
+            repair_after_ms: 0,
             heartbeat_ms: 250,
             election_min_ms: 1_000,
             election_max_ms: 1_500,

@@ -224,6 +224,23 @@ impl Log {
         last.map_or(0, |last| last.index)
     }
 
+    /// Returns a group's last entry that is known to be committed, and from there on the last one of each term.
+    pub(crate) fn tail(&self, group: GroupId) -> (Option<LogId>, Vec<LogId>) {
+        let state = self.inner.shared.lock();
+        let Some(known) = state.groups.get(&group) else {
+            return (None, Vec::new());
+        };
+        let marks = known.marks;
+        let committed = marks.committed.max(marks.purged).min(marks.last);
+        let index = |id: Option<LogId>| id.map_or(0, |id| id.index);
+        let mut ends: Vec<LogId> = committed.into_iter().collect();
+        for id in (index(committed)..=index(marks.last)).filter_map(|index| known.id_at(index)) {
+            ends.pop_if(|end| end.leader_id == id.leader_id);
+            ends.push(id);
+        }
+        (committed, ends)
+    }
+
     /// The last entry of a group that was let go because a snapshot stands for it.
     pub(crate) fn purged(&self, group: GroupId) -> Option<LogId> {
         let state = self.inner.shared.lock();

@@ -13,6 +13,7 @@ mod partner;
 mod pass_key;
 mod rejection;
 mod sale;
+mod sites;
 mod snapshot;
 mod stray;
 pub(crate) mod trail;
@@ -35,6 +36,7 @@ pub use partner::Partner;
 pub use pass_key::PassKey;
 pub use rejection::MapRejection;
 pub use sale::{SaleEntry, SaleState};
+pub use sites::{Description, Expelled, Seizure};
 pub use snapshot::BadMapSnapshot;
 pub use stray::{STRAYS_MAX, Stray, StrayId};
 pub use trail::Trail;
@@ -44,6 +46,10 @@ pub use trust::{Trust, TrustPurpose};
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Map {
     pub nodes: BTreeMap<NodeId, NodeEntry>,
+    /// Of the nodes that name a site or a zone, or are absent.
+    pub descriptions: BTreeMap<NodeId, Description>,
+    /// What forced takeovers have left behind.
+    pub seizure: Seizure,
     pub groups: BTreeMap<GroupId, Placement>,
     pub sales: BTreeMap<u64, SaleEntry>,
     pub partners: BTreeMap<u32, Partner>,
@@ -68,6 +74,8 @@ impl Map {
         match change {
             Change::PutNode(put) => self.put_node(put),
             Change::RemoveNode(remove) => self.remove_node(remove),
+            Change::DescribeNode(describe) => self.describe_node(describe),
+            Change::SwitchSite(switch) => self.switch_site(switch),
             Change::PutGroup(put) => self.put_group(put),
             Change::ReserveSale(reserve) => self.reserve_sale(reserve),
             Change::SetSaleState(set) => self.set_sale_state(set),

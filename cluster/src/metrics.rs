@@ -39,6 +39,8 @@ pub struct ClusterMetrics {
     digest_mismatches: IntCounterVec,
     silent_peers: IntGauge,
     strangers: IntGauge,
+    absent_nodes: IntGauge,
+    standby_lag: Gauge,
 }
 
 impl ClusterMetrics {
@@ -70,7 +72,17 @@ impl ClusterMetrics {
             "onsale_cluster_lost_folders",
             "Other nodes whose data folder is not the one the cluster knows: it was lost, or is not mounted.",
         )?;
+        let absent_nodes = IntGauge::new(
+            "onsale_cluster_absent_nodes",
+            "Nodes that were silent for longer than cluster.repair_after_s and are planned without.",
+        )?;
+        let standby_lag = Gauge::new(
+            "onsale_cluster_standby_lag_seconds",
+            "Seconds of sales that this standby may lack, in the group where that is most. 0 on other nodes.",
+        )?;
         Ok(ClusterMetrics {
+            absent_nodes: register(registry, absent_nodes)?,
+            standby_lag: register(registry, standby_lag)?,
             leader: gauge(
                 "onsale_raft_leader",
                 "1 where this node leads the group and a quorum has confirmed it lately.",
@@ -126,6 +138,14 @@ impl ClusterMetrics {
 
     pub(crate) fn set_silent_peers(&self, peers: usize) {
         self.silent_peers.set(gauge(peers as u64));
+    }
+
+    pub(crate) fn set_absent_nodes(&self, nodes: usize) {
+        self.absent_nodes.set(gauge(nodes as u64));
+    }
+
+    pub(crate) fn set_standby_lag(&self, lag: Duration) {
+        self.standby_lag.set(lag.as_secs_f64());
     }
 
     pub(crate) fn set_strangers(&self, peers: usize) {

@@ -7,6 +7,7 @@ pub(crate) mod date;
 pub(crate) mod dialer;
 pub(crate) mod door;
 pub(crate) mod echoes;
+pub(crate) mod fence;
 pub(crate) mod incoming;
 pub(crate) mod introduction;
 pub(crate) mod lane;

@@ -1,11 +1,13 @@
 //! The running cluster part of a node, and the cheap handle to it.
 
+mod absence;
 mod acquaintance;
 mod admin;
 mod clocks;
 mod controller;
 pub(crate) mod cross_check;
 mod erasures;
+mod expulsion;
 mod gossip;
 mod hand_over;
 mod history;
@@ -16,7 +18,10 @@ mod recollection;
 mod reconcile;
 mod replace;
 mod scrub;
+mod seizure;
+mod standby;
 mod start;
+mod takeover;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::AtomicBool;
@@ -35,6 +40,7 @@ use crate::map::Map;
 use crate::map::change::MapChanger;
 use crate::map::machine::Published;
 use crate::network::door::{Callers, Miscalled};
+use crate::network::fence::Fence;
 use crate::network::peers::{PeerChannel, PeerLink, Peers};
 use crate::replica::registry::Replicas;
 use crate::replica::{GroupStatus, Replica, ReplicaStartFailure};
@@ -49,6 +55,7 @@ pub use erasures::{Indexes, ScrubReport};
 pub use history::LogPiece;
 pub use level::{Levels, RaiseFailure};
 pub use start::{StartCluster, StartFailure};
+pub use takeover::{Copy as StandbyCopy, Seized, Survey};
 
 pub use crate::machine::Machines;
 
@@ -82,6 +89,12 @@ pub(crate) struct Inner {
     pub(crate) erasures: erasures::Erasures,
     miscalled: Arc<Miscalled>,
     callers: Arc<Callers>,
+    fence: Arc<Fence>,
+    completeness: standby::Completeness,
+    /// Held while this node takes a step of a forced takeover.
+    seizing: tokio::sync::Mutex<()>,
+    /// Held while this node directs a forced takeover.
+    directing: tokio::sync::Mutex<()>,
     /// Nobody else speaks in the name of this folder: its replicas may stand for election.
     settled: Arc<AtomicBool>,
     /// A founder that belongs to a cluster knows this node by another folder.
@@ -225,7 +238,7 @@ impl Cluster {
         }
         let map = inner.published.map();
         let placed = !map.groups.is_empty() || inner.config.sale_groups == 0;
-        placed && map.carries(inner.config.node_id).all(ready)
+        placed && map.holds(inner.config.node_id).all(ready)
     }
 }
 

@@ -4,14 +4,19 @@
 
 mod leaders;
 mod members;
+mod repair;
 mod replicas;
+mod zones;
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::map::{Map, NodeState};
 use crate::types::{GroupId, NodeId};
 
-pub(crate) use members::{MemberStep, Members, root_members, sale_members, step as member_step};
+pub(crate) use members::{MemberStep, Members, sale_members, step as member_step};
+pub(crate) use repair::may_give_up;
+pub(crate) use replicas::place_on;
+pub(crate) use zones::{exposed_by, spread_root_members};
 
 /// Voters of the root group at most: more would only slow its commits.
 pub(crate) const ROOT_VOTERS_MAX: usize = 5;
@@ -68,10 +73,11 @@ pub(crate) fn plan(map: &Map, observed: &Observed, sale_groups: u32, replicas: u
     leaders::move_one(map, observed).into_iter().collect()
 }
 
+/// Returns the nodes that may carry replicas and vote.
 fn active(map: &Map) -> impl Iterator<Item = NodeId> + '_ {
     let active = map.nodes.values();
     active
-        .filter(|node| node.state == NodeState::Active)
+        .filter(|node| node.state == NodeState::Active && !map.is_absent(node.id))
         .map(|node| node.id)
 }
 

@@ -86,6 +86,8 @@ pub(crate) trait Replica: Send + Sync + 'static {
     fn listed(&self, node: NodeId) -> Option<u64>;
     /// The same of the newest membership that is committed.
     fn surely_listed(&self, node: NodeId) -> Option<u64>;
+    /// The members by the newest membership.
+    fn members(&self) -> BTreeMap<NodeId, Peer>;
     /// Where the newest committed membership stands in the log.
     fn members_at(&self) -> Option<LogId>;
     /// Entries that are known to be committed and not applied, those that wait for their owners among them.

@@ -112,6 +112,7 @@ pub async fn make_folder(
         };
 
         map.nodes = BTreeMap::from([(id, node)]);
+        map.descriptions.clear();
         for placement in map.groups.values_mut() {
             // Under its first epoch a group would be founded anew.
             *placement = Placement {

@@ -49,6 +49,9 @@ struct Args {
     /// Buyers at all of five nodes spend the budget of one coupon at once, without any fault.
     #[arg(long, conflicts_with_all = ["rooms", "grown", "power_cuts"])]
     rush: bool,
+    /// Five nodes in three zones give up whichever is silent for a second, amid kills and partitions.
+    #[arg(long, conflicts_with_all = ["rush", "grown", "power_cuts"])]
+    repairs: bool,
     /// Nobody runs the waiting rooms while faults strike.
     #[arg(long)]
     no_operators: bool,
@@ -273,6 +276,9 @@ fn choices(args: &Args) -> Vec<String> {
     if args.rush {
         choices.push("--rush".to_owned());
     }
+    if args.repairs {
+        choices.push("--repairs".to_owned());
+    }
     if args.no_operators {
         choices.push("--no-operators".to_owned());
     }
@@ -288,6 +294,8 @@ fn plan(args: &Args, seed: u64) -> Plan {
         Plan::power_cuts(seed)
     } else if args.rush {
         Plan::rush(seed)
+    } else if args.repairs {
+        Plan::repairs(seed)
     } else {
         Plan::draw(seed)
     };

@@ -65,6 +65,7 @@ pub const BODIES: &[&str] = &[
     "SubjectQuery",
     "ErasureQuery",
     "Reinstate",
+    "TakeOver",
 ];
 
 /// The first byte says which body the rest is; one stands for texts that are no bodies.
@@ -233,6 +234,9 @@ pub fn run(data: &[u8]) {
         }),
         50 => told(read::<bodies::Reinstate>(&body), |ask| {
             ask.checked().map(drop)
+        }),
+        51 => told(read::<bodies::TakeOver>(&body), |ask| {
+            ask.since_ms().map(drop)
         }),
         _ => text(&body),
     }

@@ -192,6 +192,7 @@ pub fn corpus() -> Vec<Vec<u8>> {
         node_id: 1,
         life: 2 << 60,
         run: 3 << 60,
+        expelled: None,
     };
     let replace = pb::ReplaceNodeRequest {
         node_id: 3,

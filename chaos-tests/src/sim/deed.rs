@@ -57,6 +57,9 @@ kinds! {
     Exchange = "ticket_exchanged",
     // A ticket was refunded because its event was cancelled.
     Sweep = "ticket_swept",
+    // The cluster did without a silent node, and counted on it again.
+    GiveUp = "node_given_up",
+    TakeBack = "node_taken_back",
 }
 
 impl Deed {

@@ -91,6 +91,8 @@ pub struct Plan {
     pub payers: usize,
     /// Nobody does anything but spend one coupon, through all nodes at once.
     pub is_rush: bool,
+    /// Nodes stand in three zones, and one that is silent for a second loses its replicas.
+    pub repairs: bool,
     /// With payments: there is one more sale, whose tickets are scanned, returned and exchanged.
     pub theatre: bool,
     /// With the theatre: its event is cancelled while faults strike.
@@ -214,6 +216,7 @@ impl Plan {
             has_prices: prices_rng.random_range(0..3) == 0,
             payers: prices_rng.random_range(3..=10),
             is_rush: false,
+            repairs: false,
             theatre: theatre_rng.random_bool(0.5),
             cancels_theatre: theatre_rng.random_bool(0.5),
         };
@@ -305,6 +308,34 @@ impl Plan {
             ..Plan::draw(seed)
         }
         .with_prices()
+    }
+
+    /// Five nodes in three zones that repair the cluster by themselves, amid kills and partitions.
+    pub fn repairs(seed: u64) -> Plan {
+        use Kind::*;
+        let faults = [
+            KillNode,
+            KillLeader,
+            PowerCutOne,
+            PartitionHalves,
+            PartitionBridge,
+            LeaderInMinority,
+        ];
+        Plan {
+            nodes: 5,
+            sale_groups: 3,
+            times: Times {
+                heartbeat: 40,
+                election_min: 150,
+                election_max: 250,
+            },
+            latency: (Duration::ZERO, Duration::from_millis(8)),
+            workers: 4,
+            safety: Duration::from_secs(20),
+            between_ms: 4_000,
+            repairs: true,
+            ..Plan::focused(seed, &faults)
+        }
     }
 
     /// Power cuts of all nodes at once under load, again and again, while syncs are slow: the plan
@@ -406,6 +437,9 @@ impl Plan {
         } else if self.has_payments() {
             deeds.extend(Deed::OF_MONEY);
         }
+        if self.repairs {
+            deeds.extend([GiveUp, TakeBack]);
+        }
         if self.has_theatre() {
             deeds.extend(Deed::OF_TICKETS);
             deeds.extend(self.cancels_theatre.then_some(Sweep));
@@ -504,6 +538,12 @@ impl Plan {
                 secret: SECRET.into(),
                 sale_groups: self.sale_groups,
                 replicas: self.replicas,
+                zone: if self.repairs {
+                    (id % 3).to_string()
+                } else {
+                    String::new()
+                },
+                repair_after_ms: if self.repairs { 1_000 } else { 0 },
                 heartbeat_ms: heartbeat,
                 election_min_ms: election_min,
                 election_max_ms: election_max,

@@ -162,7 +162,27 @@ impl Course {
         self.faults.merge(&counts);
         self.violations.extend(found);
         self.deeds.merge(operator.counts());
+        if plan.repairs {
+            self.count_repairs(world);
+        }
         lived
+    }
+
+    /// Counts the repairs by their records in the audit trail.
+    fn count_repairs(&mut self, world: &World) {
+        let Some(hands) = world.up().into_iter().find_map(|id| world.hands(id)) else {
+            return;
+        };
+        let trail = hands.cluster.trail();
+        for (deed, words) in [
+            (deed::Deed::GiveUp, "is absent"),
+            (deed::Deed::TakeBack, "is present"),
+        ] {
+            let records = trail
+                .iter()
+                .filter(|record| record.subject.ends_with(words));
+            self.deeds.add(deed, records.count() as u64);
+        }
     }
 
     /// What everybody has in the end, against what everybody was told.

@@ -13,6 +13,8 @@ pub enum NodeState {
     Active,
     /// Gives its replicas away.
     Draining,
+    /// Receives the log of every group and never votes.
+    Standby,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -43,6 +45,7 @@ impl NodeEntry {
                 NodeState::Learner => pb::NodeState::Learner,
                 NodeState::Active => pb::NodeState::Active,
                 NodeState::Draining => pb::NodeState::Draining,
+                NodeState::Standby => pb::NodeState::Standby,
             } as i32,
         }
     }
@@ -67,6 +70,7 @@ impl NodeEntry {
                 pb::NodeState::Learner => NodeState::Learner,
                 pb::NodeState::Active => NodeState::Active,
                 pb::NodeState::Draining => NodeState::Draining,
+                pb::NodeState::Standby => NodeState::Standby,
                 pb::NodeState::Unspecified => return Err(MapRejection::BadValue),
             },
         })
@@ -88,6 +92,7 @@ impl Map {
         if entry.state == NodeState::Learner && in_use {
             return Err(MapRejection::NodeInUse);
         }
+        self.check_standby(&entry, in_use)?;
         self.nodes.insert(entry.id, entry);
         Ok(())
     }
@@ -100,6 +105,7 @@ impl Map {
             return Err(MapRejection::NodeInUse);
         }
         self.nodes.remove(&remove.node_id);
+        self.descriptions.remove(&remove.node_id);
         Ok(())
     }
 }

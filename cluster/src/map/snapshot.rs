@@ -6,7 +6,7 @@ use proto::log::v1 as pb;
 
 use crate::level;
 
-use super::{ApiKey, Map, NodeEntry, Partner, PassKey, Placement, SaleEntry, SaleState};
+use super::{ApiKey, Map, NodeEntry, Partner, PassKey, Placement, SaleEntry, SaleState, Seizure};
 
 #[derive(Debug, thiserror::Error)]
 #[error("the map's snapshot cannot be read: {0}")]
@@ -16,6 +16,8 @@ impl Map {
     pub fn encode(&self) -> Bytes {
         let Map {
             nodes,
+            descriptions,
+            seizure,
             groups,
             sales,
             partners,
@@ -30,6 +32,10 @@ impl Map {
         } = self;
         let snapshot = pb::MapSnapshot {
             nodes: nodes.values().map(NodeEntry::put).collect(),
+            descriptions: (descriptions.iter())
+                .map(|(node, description)| description.put(*node))
+                .collect(),
+            seizure: (seizure.term > 0).then(|| seizure.put()),
             groups: groups
                 .iter()
                 .map(|(group, placement)| pb::PlacedGroup {
@@ -73,6 +79,8 @@ impl Map {
             pb::MapSnapshot::decode(bytes).map_err(|error| BadMapSnapshot(error.to_string()))?;
         let pb::MapSnapshot {
             nodes,
+            descriptions,
+            seizure,
             groups,
             sales,
             partners,
@@ -94,11 +102,17 @@ impl Map {
         let mut map = Map {
             version,
             raised_to,
+            seizure: (seizure.filter(|seizure| seizure.term > 0).as_ref())
+                .map(Seizure::read)
+                .unwrap_or_default(),
             ..Map::default()
         };
         for put in &nodes {
             let node = NodeEntry::read(put).map_err(rejected)?;
             map.nodes.insert(node.id, node);
+        }
+        for describe in &descriptions {
+            map.describe_node(describe).map_err(rejected)?;
         }
         for placed in groups {
             let placement = Placement {

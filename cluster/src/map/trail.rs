@@ -141,6 +141,10 @@ pub(crate) fn draft(change: &Change, reached: Level) -> Option<AuditRecord> {
     let (subject, sale_id) = match change {
         Change::ExtendTrail(extend) if !extend.seals.is_empty() => return None,
         Change::PutNode(put) => (format!("node {}", put.node_id), 0),
+        Change::DescribeNode(node) if node.is_absent => {
+            (format!("node {} is absent", node.node_id), 0)
+        }
+        Change::DescribeNode(node) => (format!("node {} is present", node.node_id), 0),
         Change::PutPartner(put) => (format!("partner {}", put.partner_id), 0),
         Change::PutKey(put) => (format!("key {}", put.key_id), 0),
         Change::RevokeKey(revoke) => (format!("key {}", revoke.key_id), 0),

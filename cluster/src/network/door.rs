@@ -1,6 +1,6 @@
 //! The door of the peer listener: refuses requests that do not show the secret, whatever service they
-//! are for, those in another node's name than their certificate's, and those that are meant for another
-//! folder than this one.
+//! are for, those in another node's name than their certificate's, those that are meant for another
+//! folder than this one, and those of folders that a takeover has expelled.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -13,6 +13,7 @@ use tonic::body::Body;
 use tonic::codegen::http;
 use tower::{Layer, Service};
 
+use super::fence::{EXPELLED, Fence};
 use super::introduction::{ANOTHER_LIFE, FROM, RUN, TO};
 use super::secret::PeerSecret;
 use crate::bugs::{Bug, planted};
@@ -116,6 +117,7 @@ pub(crate) struct DoorLayer {
     folder: Folder,
     miscalled: Arc<Miscalled>,
     callers: Arc<Callers>,
+    fence: Arc<Fence>,
 }
 
 impl DoorLayer {
@@ -124,12 +126,14 @@ impl DoorLayer {
         folder: Folder,
         miscalled: Arc<Miscalled>,
         callers: Arc<Callers>,
+        fence: Arc<Fence>,
     ) -> Self {
         DoorLayer {
             secret,
             folder,
             miscalled,
             callers,
+            fence,
         }
     }
 
@@ -149,6 +153,9 @@ impl DoorLayer {
         }
         if request.uri().path() == MEET {
             return Ok(());
+        }
+        if name(FROM).is_some_and(|from| self.fence.shuts_out(from)) {
+            return Err(Status::failed_precondition(EXPELLED));
         }
         if let (Some(from), Some(run)) = (name(FROM), text(RUN).and_then(|run| run.parse().ok())) {
             self.callers.note(from, run);

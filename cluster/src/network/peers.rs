@@ -143,6 +143,16 @@ impl Peers {
         address: &str,
         asks: &Folder,
     ) -> Result<pb::MeetResponse, NotMet> {
+        self.meet_telling(address, asks, None).await
+    }
+
+    /// Does the same, and tells whoever is there of a folder that was expelled.
+    pub(crate) async fn meet_telling(
+        &self,
+        address: &str,
+        asks: &Folder,
+        expelled: Option<proto::log::v1::ExpelledFolder>,
+    ) -> Result<pb::MeetResponse, NotMet> {
         let dialing = &self.dialing;
         let meeting = async {
             let channel = dialing.dialer.connect(address).await;
@@ -153,6 +163,7 @@ impl Peers {
                 node_id: asks.name.node,
                 life: asks.name.life,
                 run: asks.run,
+                expelled,
             };
             let met = client.meet(request).await;
             met.map(Response::into_inner)

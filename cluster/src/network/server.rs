@@ -12,7 +12,10 @@ use tokio::sync::mpsc;
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::{Request, Response, Status, Streaming};
 
+use super::fence::Fence;
+use super::introduction::FROM;
 use crate::components::Components;
+use crate::folder::Name;
 use crate::log::Log;
 use crate::map::change::{Changed, MapChanger};
 use crate::node::Inner;
@@ -34,6 +37,7 @@ pub(crate) struct PeerServer {
     pub(crate) log: Log,
     pub(crate) map: Arc<MapChanger>,
     pub(crate) check: Arc<CrossCheck>,
+    pub(crate) fence: Arc<Fence>,
     pub(crate) node: Weak<Inner>,
 }
 
@@ -46,7 +50,10 @@ impl PeerService for PeerServer {
         request: Request<Streaming<pb::LaneRequest>>,
     ) -> Result<Response<Self::LaneStream>, Status> {
         let (answers, answered) = mpsc::channel(ANSWERS);
+        let from = request.metadata().get(FROM);
         let serving = LaneServer {
+            from: from.and_then(|from| Name::read(from.to_str().ok()?)),
+            fence: self.fence.clone(),
             replicas: self.replicas.clone(),
             components: self.components.clone(),
             feeds: feed::Feeds::default(),
@@ -101,6 +108,7 @@ impl PeerService for PeerServer {
         Ok(Response::new(pb::ListLedGroupsResponse {
             groups: groups.collect(),
             erasures: (self.node.upgrade()).map_or_else(Vec::new, |node| node.erasures.tell()),
+            outlook: self.node.upgrade().map(|node| node.outlook()),
             disk_full: self.log.is_full(),
             catching_up: able.len() < self.replicas.all().len(),
             highest_log_level: crate::level::HIGHEST,
@@ -154,7 +162,21 @@ impl PeerService for PeerServer {
         request: Request<pb::MeetRequest>,
     ) -> Result<Response<pb::MeetResponse>, Status> {
         let node = self.node.upgrade().ok_or_else(stops)?;
-        Ok(Response::new(node.introduce(&request.into_inner())))
+        let request = request.into_inner();
+        if let Some(expelled) = &request.expelled {
+            node.hear_of_expulsion(expelled).await;
+        }
+        Ok(Response::new(node.introduce(&request)))
+    }
+
+    async fn take_over(
+        &self,
+        request: Request<pb::TakeOverRequest>,
+    ) -> Result<Response<pb::TakeOverResponse>, Status> {
+        let node = self.node.upgrade().ok_or_else(stops)?;
+        let taking = node.take_step(request.into_inner().step);
+        let taken = self.components.enter(taking).await;
+        taken.map(Response::new).map_err(Status::aborted)
     }
 
     async fn replace_node(
@@ -208,6 +230,8 @@ fn stops() -> Status {
 
 /// One lane of one peer, until its connection ends.
 struct LaneServer {
+    from: Option<Name>,
+    fence: Arc<Fence>,
     replicas: Arc<Replicas>,
     components: Components,
     feeds: feed::Feeds,
@@ -217,6 +241,10 @@ struct LaneServer {
 impl LaneServer {
     async fn run(mut self, mut frames: Streaming<pb::LaneRequest>) {
         while let Ok(Some(frame)) = frames.message().await {
+            // The door sees a lane only when it opens.
+            if self.from.is_some_and(|from| self.fence.shuts_out(from)) {
+                return;
+            }
             let id = FrameId {
                 group: frame.group_id,
                 epoch: frame.stream_epoch,

@@ -92,6 +92,7 @@ impl Inner {
                 heard_ms: other.heard.as_millis() as u64,
                 came_first: other.came_first,
             }),
+            is_expelled: self.fence.shuts_out(asks),
             acknowledged: self.acknowledged_by(to.node_id, to.life),
         }
     }

@@ -97,6 +97,13 @@ impl Cluster {
         if known {
             return Ok(());
         }
+        if self.map().seizure.bars(node.node_id) {
+            let why = format!(
+                "a takeover has expelled node {}: give the new node another id",
+                node.node_id
+            );
+            return Err(AdminFailure::Refused(why));
+        }
         let node = PutNode {
             state: proto::log::v1::NodeState::Learner as i32,
             ..node
@@ -107,6 +114,13 @@ impl Cluster {
 
     /// Lets a node carry replicas and vote.
     pub async fn promote(&self, node: NodeId) -> Result<(), AdminFailure> {
+        if self.map().is_standby(node) {
+            let why = format!(
+                "node {node} is a standby: `onsale ctl standby take-over` makes its whole site sell. To give this \
+                 one node a vote, drain it first"
+            );
+            return Err(AdminFailure::Refused(why));
+        }
         self.set_node_state(node, NodeState::Active).await
     }
 
@@ -119,13 +133,21 @@ impl Cluster {
     /// node may be switched off when this has succeeded.
     pub async fn remove(&self, node: NodeId) -> Result<(), AdminFailure> {
         let inner = &self.inner;
+        if self.map().is_standby(node) {
+            let why = format!("node {node} is a standby: drain it first");
+            return Err(AdminFailure::Refused(why));
+        }
         inner.let_go_everywhere(node).await?;
         let remove = RemoveNode { node_id: node };
         self.change_map(Change::RemoveNode(remove)).await?;
         Ok(())
     }
 
-    async fn set_node_state(&self, node: NodeId, state: NodeState) -> Result<(), AdminFailure> {
+    pub(super) async fn set_node_state(
+        &self,
+        node: NodeId,
+        state: NodeState,
+    ) -> Result<(), AdminFailure> {
         let map = self.map();
         let entry = map.nodes.get(&node);
         let entry = entry.ok_or(MapFailure::Rejected(MapRejection::UnknownNode))?;

@@ -8,6 +8,7 @@ use proto::log::v1::map_change::Change;
 use tokio::time::{Instant, MissedTickBehavior, interval};
 
 use super::Inner;
+use super::absence::Vigil;
 use crate::map::change::Changed;
 use crate::map::{NodeEntry, NodeState};
 use crate::placement::{Step, plan};
@@ -23,6 +24,7 @@ const FOUNDERS_PERIODS: u32 = 40;
 struct Moving {
     what: Option<(GroupId, NodeId, Instant)>,
     beginning: Beginning,
+    vigil: Vigil,
 }
 
 /// What this leader knows of the cluster's first steps.
@@ -43,11 +45,13 @@ impl Inner {
         let mut moving = Moving::default();
         loop {
             tick.tick().await;
-            if !self.leads_root() || self.is_stopping() {
+            let is_seized = self.fence.unfinished(&self.published.map()).is_some();
+            if !self.leads_root() || self.is_stopping() || is_seized {
                 moving = Moving::default();
                 continue;
             }
             if self.begin(&mut moving.beginning).await {
+                self.describe_nodes(&mut moving.vigil).await;
                 self.take_steps(&mut moving).await;
             }
         }

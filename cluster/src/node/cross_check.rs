@@ -337,7 +337,7 @@ impl Inner {
                 .groups
                 .get(&group)
                 .is_none_or(|placement| placement.replicas.contains(&node));
-            let goes = since.is_some() || !placed_here;
+            let goes = since.is_some() || !(placed_here || map.is_standby(node));
             if !goes {
                 continue;
             }

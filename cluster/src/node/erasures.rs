@@ -95,6 +95,13 @@ impl Erasures {
         self.lock().peers.insert(node, scrubbed.collect());
     }
 
+    /// Forgets the erasures that are not scrubbed here, as a restart does: a forced takeover may have lost their entries.
+    /// The replicas report the others again.
+    pub(super) fn forget_hearsay(&self) {
+        let mut known = self.lock();
+        known.erased = known.scrubbed.clone();
+    }
+
     /// Returns the erasures that this node has not scrubbed, and begins to watch for groups that arrive.
     pub(super) fn owed(&self) -> Indexes {
         let mut known = self.lock();

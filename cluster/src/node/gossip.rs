@@ -12,6 +12,7 @@ use tokio::time::{Instant, MissedTickBehavior, interval, timeout};
 use super::Inner;
 use crate::level::{self, Level};
 use crate::metrics::ClusterMetrics;
+use crate::network::fence::EXPELLED;
 use crate::network::introduction::ANOTHER_LIFE;
 use crate::placement::{Observed, ObservedGroup};
 use crate::replica::registry::Led;
@@ -55,6 +56,8 @@ struct Told {
     able: Able,
     /// The highest log level that its version knows.
     knows_level: Level,
+    /// `None` from an older version.
+    outlook: Option<pb::Outlook>,
 }
 
 impl Gossip {
@@ -121,6 +124,19 @@ impl Gossip {
         });
         let newest = claims.max_by_key(|(_, led)| led.term);
         newest.map(|(node, led)| (node, led.clone()))
+    }
+
+    /// Returns what each peer said last of its place and its view, and when it was asked.
+    pub(super) fn outlooks(&self) -> BTreeMap<NodeId, (Instant, pb::Outlook)> {
+        let told = self.lock();
+        told.iter()
+            .filter_map(|(node, told)| Some((*node, (told.asked_at, told.outlook.clone()?))))
+            .collect()
+    }
+
+    /// Returns the peers that did not answer the last request.
+    pub(super) fn silent_peers(&self) -> BTreeSet<NodeId> {
+        self.silent().clone()
     }
 
     pub(super) fn strangers(&self) -> BTreeSet<NodeId> {
@@ -248,6 +264,10 @@ impl Inner {
             join_all(others.iter().map(|node| self.ask_with_digests(*node))).await;
             self.gossip.retain(&others);
             self.check.retain(&others);
+            self.gossip
+                .metrics
+                .set_absent_nodes(self.published.map().absent().count());
+            self.measure_completeness().await;
         }
     }
 
@@ -282,13 +302,16 @@ impl Inner {
                 }
             };
             let at = Instant::now();
-            self.erasures.hear(node, &led.erasures);
+            if self.fence.unfinished(&self.published.map()).is_none() {
+                self.erasures.hear(node, &led.erasures);
+            }
             let told = Told {
                 asked_at,
                 at,
                 wall_ms: super::clocks::shown_ms(clock.wall_ms, at - sent),
                 leads: led.groups.into_iter().map(read_led).collect(),
                 disk_full: led.disk_full,
+                outlook: led.outlook,
                 able: match led.able {
                     Some(able) => Able::Groups(able.groups.into_iter().collect()),
                     None => Able::AllOrNone(!led.catching_up),
@@ -303,6 +326,7 @@ impl Inner {
                 self.gossip.answers(node);
                 return digests;
             }
+            Ok(Err(status)) if status.message() == EXPELLED => self.leave_as_expelled().await,
             Ok(Err(status)) => self.gossip.is_silent(node, status.message()),
             Err(_) => self.gossip.is_silent(node, "not in time"),
         }
@@ -339,6 +363,7 @@ mod tests {
             disk_full: false,
             able: Able::AllOrNone(true),
             knows_level: 1,
+            outlook: None,
         };
         gossip.hear(3, answer(earlier));
         assert!(gossip.levels(later).is_empty());

@@ -10,7 +10,7 @@ use tokio::time::{MissedTickBehavior, interval, timeout};
 use super::Inner;
 use crate::map::{Map, NodeState};
 use crate::network::peers::NotMet;
-use crate::placement::{MemberStep, Members, member_step, root_members, sale_members};
+use crate::placement::{MemberStep, Members, member_step, sale_members, spread_root_members};
 use crate::replica::{GroupStatus, HandOverRefused, Replica, ReplicaState};
 use crate::types::{GroupId, NodeId, Peer, ROOT_GROUP};
 
@@ -52,9 +52,21 @@ impl Inner {
         if status.state != ReplicaState::Leader || self.is_stopping() {
             return None;
         }
+        if self.fence.unfinished(map).is_some() {
+            // The map still places the groups on the lost site.
+            return None;
+        }
         let mut leaving = self.check.rebuilding(status.group);
         leaving.extend(self.replaced(replica, &status).await);
-        let step = next_step(map, self.config.node_id, status, &leaving)?;
+        if status.group != ROOT_GROUP {
+            // A standby that cannot be added must not hold up the voters' changes.
+            let root = self.replicas.get(ROOT_GROUP)?;
+            let new = map
+                .standbys()
+                .filter(|node| replica.listed(*node).is_none());
+            leaving.extend(new.filter(|node| root.surely_listed(*node).is_none()));
+        }
+        let step = next_step(map, self.config.node_id, status, &leaving, &self.alive())?;
         // Refused or unfinished: seen and planned again with the next tick.
         let taken = timeout(self.patience(), self.take(replica, map, &step)).await;
         let taken = taken.unwrap_or_else(|_| Err("not in time".to_owned()));
@@ -192,9 +204,10 @@ fn next_step(
     node: NodeId,
     status: GroupStatus,
     leaving: &BTreeSet<NodeId>,
+    alive: &BTreeSet<NodeId>,
 ) -> Option<MemberStep> {
     let mut wanted = if status.group == ROOT_GROUP {
-        root_members(map, &status.voters)?
+        spread_root_members(map, &status.voters, alive)?
     } else {
         sale_members(map, status.group)?
     };

@@ -9,7 +9,7 @@ use futures::future::join_all;
 use proto::cluster::v1 as pb;
 use tokio::time::Instant;
 
-use super::Inner;
+use super::{Inner, StartFailure};
 use crate::replica::ReplicaState;
 use crate::types::{NodeId, ROOT_GROUP};
 
@@ -39,8 +39,12 @@ impl Inner {
     }
 
     /// Asks the others before this node answers anybody, for as long as a request may take.
-    pub(super) async fn recall(&self) {
+    pub(super) async fn recall(&self) -> Result<(), StartFailure> {
         let met = self.meet_members().await;
+        if met.iter().any(|met| met.is_expelled) {
+            self.note_expulsion().await;
+            return Err(StartFailure::Expelled);
+        }
         for known in met.iter().flat_map(|met| &met.acknowledged) {
             let has = self.log.last_index(known.group_id);
             let Some(replica) = self.replicas.get(known.group_id) else {
@@ -59,6 +63,7 @@ impl Inner {
         }
         let doubtful = heard_within(&met, self.gossip_period() * DOUBT_PERIODS);
         self.settled.store(!doubtful, Ordering::Release);
+        Ok(())
     }
 
     /// Looks whether another process goes on speaking in the name of this folder, for some time after

@@ -57,7 +57,8 @@ impl Inner {
     async fn remove_leftovers(&self, leftovers: &mut BTreeSet<GroupId>) {
         for group in std::mem::take(leftovers) {
             let is_elsewhere = (self.published.map().groups.get(&group))
-                .is_some_and(|placement| !placement.replicas.contains(&self.config.node_id));
+                .is_some_and(|placement| !placement.replicas.contains(&self.config.node_id))
+                && !self.published.map().is_standby(self.config.node_id);
             let is_in_use = self.replicas.get(group).is_some()
                 || self.log.holds(group)
                 || self.check.is_stopped(group);
@@ -79,7 +80,7 @@ impl Inner {
                 continue;
             }
             if !self.log.holds(group)
-                && let Err(error) = self.erasures.withdraw(group).await
+                && let Err(error) = self.withdraw_words(group).await
             {
                 tracing::error!(group, %error, "a replica does not start");
                 continue;
@@ -92,12 +93,22 @@ impl Inner {
         }
     }
 
+    /// Withdraws what this node has said of an earlier copy of a group, before a new one begins.
+    async fn withdraw_words(&self, group: GroupId) -> std::io::Result<()> {
+        self.completeness.withdraw(group, &self.snapshots).await?;
+        self.erasures.withdraw(group).await
+    }
+
     /// What is placed here, and what was and has not been let go: the group may still count on it.
     fn own_groups(&self) -> BTreeSet<GroupId> {
         let map = self.published.map();
         let mut groups = self.log.groups();
         groups.retain(|group| map.groups.contains_key(group) && self.log.holds(*group));
-        groups.extend(map.carries(self.config.node_id));
+        groups.extend(map.holds(self.config.node_id));
+        if self.fence.unfinished(&map).is_some() {
+            // Any node of the site must be able to finish the takeover, for which it compares all groups with the map.
+            groups.extend(map.groups.keys());
+        }
         groups.into_iter().collect()
     }
 
@@ -129,12 +140,13 @@ impl Inner {
     async fn stop_moved(&self) {
         let map = self.published.map();
         let node = self.config.node_id;
+        let holds_all = map.is_standby(node) || self.fence.unfinished(&map).is_some();
         for (group, replica) in self.replicas.all() {
             let placed_here = map
                 .groups
                 .get(&group)
                 .is_some_and(|placement| placement.replicas.contains(&node));
-            if group == ROOT_GROUP || placed_here {
+            if group == ROOT_GROUP || placed_here || holds_all {
                 continue;
             }
             let Some(by) = self.let_go(group, None) else {

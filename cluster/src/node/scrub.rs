@@ -57,7 +57,7 @@ impl Inner {
             return replica.status().applied >= index;
         }
         let map = self.published.map();
-        let is_placed_here = map.carries(self.config.node_id).any(|own| own == group);
+        let is_placed_here = map.holds(self.config.node_id).any(|own| own == group);
         self.knows_the_map() && !is_placed_here && !self.log.holds(group)
     }
 

@@ -26,6 +26,7 @@ use crate::metrics::ClusterMetrics;
 use crate::network::date::DateLayer;
 use crate::network::dialer::{Dialer, MESSAGE_BYTES_MAX};
 use crate::network::door::DoorLayer;
+use crate::network::fence::Fence;
 use crate::network::introduction::Introduction;
 use crate::network::peers::Peers;
 use crate::network::secret::{BadSecret, PeerSecret};
@@ -57,6 +58,8 @@ pub enum StartFailure {
          node in its place, then drain and remove this one"
     )]
     RootStopped,
+    #[error("{}", super::expulsion::WHAT_TO_DO)]
+    Expelled,
     #[error("the cluster cannot be founded: {0}")]
     Found(String),
 }
@@ -139,7 +142,13 @@ async fn start_inner<R: AsyncRuntime>(
     if stopped_replicas.contains(&ROOT_GROUP) {
         return Err(StartFailure::RootStopped);
     }
+    let fence = Fence::open(&snapshots).await;
+    let fence = fence.map_err(StartFailure::Snapshots)?;
     let folder = found.take(&components, !log.groups().is_empty()).await?;
+    if fence.shuts_out(folder.name) {
+        return Err(StartFailure::Expelled);
+    }
+    let completeness = super::standby::Completeness::open(&snapshots, metrics.clone()).await;
     if folder.starts == 1 && !folder.before_lives {
         let node = config.node_id;
         tracing::info!(
@@ -201,6 +210,10 @@ async fn start_inner<R: AsyncRuntime>(
         erasures,
         miscalled: Arc::default(),
         callers: Arc::default(),
+        fence: Arc::new(fence),
+        completeness,
+        seizing: tokio::sync::Mutex::default(),
+        directing: tokio::sync::Mutex::default(),
         settled,
         met_as_another: AtomicBool::new(false),
         replacing: Mutex::default(),
@@ -215,7 +228,7 @@ async fn start_inner<R: AsyncRuntime>(
     inner.replicas.insert(ROOT_GROUP, root);
     // What was placed here before the restart comes back before peers may ask for it.
     inner.start_missing().await;
-    inner.recall().await;
+    inner.recall().await?;
     inner.serve(services, secret, stopped).await?;
     if inner.config.founders.len() == 1 && inner.config.founders[0].id == inner.config.node_id {
         let alone = BTreeMap::from([(inner.config.node_id, folder.name.life)]);
@@ -243,6 +256,7 @@ impl Inner {
             log: self.log.clone(),
             map: self.changer.clone(),
             check: self.check.clone(),
+            fence: self.fence.clone(),
             node: Arc::downgrade(self),
         };
         let service = PeerServiceServer::new(server)
@@ -255,6 +269,7 @@ impl Inner {
                 self.folder,
                 self.miscalled.clone(),
                 self.callers.clone(),
+                self.fence.clone(),
             ))
             .layer(DateLayer::new(self.components.wall.clone()))
             .http2_keepalive_interval(Some(limit))
@@ -286,6 +301,7 @@ impl Inner {
         self.keep(self.components.spawn(self.clone().members_loop()));
         self.keep(self.components.spawn(self.clone().controller_loop()));
         self.keep(self.components.spawn(self.clone().gossip_loop()));
+        self.keep(self.components.spawn(self.clone().expulsion_loop()));
         self.keep(self.components.spawn(self.clone().level_loop()));
         self.keep(self.components.spawn(self.clone().maintenance_loop()));
         self.keep(self.components.spawn(self.clone().scrub_loop()));

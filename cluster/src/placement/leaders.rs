@@ -11,7 +11,9 @@ use crate::types::{GroupId, NodeId};
 /// pushed.
 pub(super) fn move_one(map: &Map, observed: &Observed) -> Option<Step> {
     let all_known = map.groups.keys().all(|id| observed.groups.contains_key(id));
-    if !all_known {
+    // After a takeover each leader hands over by itself, and a second heir would split the vote.
+    let is_switching = (observed.groups.values()).any(|group| map.is_standby(group.leader));
+    if !all_known || is_switching {
         return None;
     }
     let mut leads: BTreeMap<NodeId, usize> = active(map)

@@ -70,7 +70,7 @@ pub(crate) fn sale_members(map: &Map, group: GroupId) -> Option<Wanted> {
     let placement = map.groups.get(&group)?;
     Some(Wanted {
         voters: placement.replicas.iter().copied().collect(),
-        learners: BTreeSet::new(),
+        learners: map.standbys().collect(),
     })
 }
 

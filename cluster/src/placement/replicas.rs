@@ -1,9 +1,10 @@
 //! Which nodes carry a group: new groups spread round robin, one replica at a time moved off nodes
-//! that drain, added where a group has too few, or moved to even the load. A move to a node that was
+//! that drain or are absent, added where a group has too few, or moved to spread zones and even the load. A move to a node that was
 //! lost on the way is turned back: all others wait for it.
 
 use std::collections::BTreeMap;
 
+use super::zones::neighbours;
 use super::{Observed, Step, active};
 use crate::map::{Map, NodeState, Placement};
 use crate::types::{GroupId, NodeId};
@@ -16,19 +17,31 @@ pub(super) fn place_new(map: &Map, sale_groups: u32, replicas: usize) -> Vec<Ste
     }
     let missing = (1..=sale_groups).filter(|group| !map.groups.contains_key(group));
     missing
-        .map(|group| {
-            // The first replica leads first: rotating it spreads the leaders too.
-            let first = (group - 1) as usize;
-            let count = replicas.clamp(1, nodes.len());
-            Step::Place {
-                group,
-                replicas: (0..count)
-                    .map(|k| nodes[(first + k) % nodes.len()])
-                    .collect(),
-                expected_epoch: 0,
-            }
+        .map(|group| Step::Place {
+            group,
+            replicas: place_on(map, &nodes, group, replicas),
+            expected_epoch: 0,
         })
         .collect()
+}
+
+/// Chooses a group's replicas among some nodes: round robin, each in a zone that has the fewest so far.
+pub(crate) fn place_on(
+    map: &Map,
+    nodes: &[NodeId],
+    group: GroupId,
+    replicas: usize,
+) -> Vec<NodeId> {
+    // The first replica leads first: rotating it spreads the leaders too.
+    let first = group.saturating_sub(1) as usize;
+    let in_turn = (0..nodes.len()).map(|k| nodes[(first + k) % nodes.len()]);
+    let mut chosen = Vec::new();
+    for _ in 0..replicas.max(1) {
+        let free = in_turn.clone().filter(|node| !chosen.contains(node));
+        let next = free.min_by_key(|node| neighbours(map, *node, &chosen));
+        chosen.extend(next);
+    }
+    chosen
 }
 
 /// The most urgent change of one group, once every group is as the map says.
@@ -39,13 +52,14 @@ pub(super) fn move_one(map: &Map, observed: &Observed, replicas: usize) -> Optio
     }
     leave_draining(map, observed, &load, replicas)
         .or_else(|| add_missing(map, observed, &load, replicas))
+        .or_else(|| spread(map, observed, &load))
         .or_else(|| even_out(map, observed, &load))
 }
 
 fn all_settled(map: &Map, observed: &Observed) -> bool {
     map.groups.iter().all(|(group, placement)| {
         observed.groups.get(group).is_some_and(|seen| {
-            seen.learners.is_empty()
+            seen.learners.iter().all(|node| map.is_standby(*node))
                 && seen.voters.len() == placement.replicas.len()
                 && placement.replicas.iter().all(|id| seen.voters.contains(id))
         })
@@ -66,7 +80,7 @@ fn turn_back(map: &Map, observed: &Observed, load: &BTreeMap<NodeId, usize>) -> 
         let leaving = leaving.find(|node| !placement.replicas.contains(node));
         let stays = |node: &NodeId| load.contains_key(node) && observed.alive.contains(node);
         let instead = leaving.filter(stays);
-        let instead = instead.or_else(|| candidate(placement, observed, load));
+        let instead = instead.or_else(|| candidate(map, placement, Some(lost), observed, load));
         if !drains(map, lost) {
             return Some(replace(*group, placement, lost, instead?));
         }
@@ -82,7 +96,7 @@ fn turn_back(map: &Map, observed: &Observed, load: &BTreeMap<NodeId, usize>) -> 
 
 fn drains(map: &Map, node: NodeId) -> bool {
     let entry = map.nodes.get(&node);
-    entry.is_none_or(|entry| entry.state == NodeState::Draining)
+    entry.is_none_or(|entry| entry.state == NodeState::Draining) || map.is_absent(node)
 }
 
 /// Replicas on each active node.
@@ -96,15 +110,32 @@ fn load(map: &Map) -> BTreeMap<NodeId, usize> {
     load
 }
 
-/// The least loaded living node that does not carry the group yet.
+/// Returns the replicas of a group without one that leaves.
+fn staying(placement: &Placement, leaving: Option<NodeId>) -> Vec<NodeId> {
+    let replicas = placement.replicas.iter().copied();
+    replicas.filter(|node| Some(*node) != leaving).collect()
+}
+
+/// Returns a living node that does not carry the group yet: one with room, in a zone with the fewest of its replicas,
+/// the least loaded.
 fn candidate(
+    map: &Map,
     placement: &Placement,
+    leaving: Option<NodeId>,
     observed: &Observed,
     load: &BTreeMap<NodeId, usize>,
 ) -> Option<NodeId> {
+    let staying = staying(placement, leaving);
     load.iter()
         .filter(|(node, _)| observed.alive.contains(node) && !placement.replicas.contains(node))
-        .min_by_key(|(node, count)| (**count, **node))
+        .min_by_key(|(node, count)| {
+            (
+                observed.full.contains(node),
+                neighbours(map, **node, &staying),
+                **count,
+                **node,
+            )
+        })
         .map(|(node, _)| *node)
 }
 
@@ -119,7 +150,7 @@ fn leave_draining(
         let Some(leaving) = leaving.find(|node| drains(map, **node)) else {
             continue;
         };
-        if let Some(to) = candidate(placement, observed, load) {
+        if let Some(to) = candidate(map, placement, Some(*leaving), observed, load) {
             return Some(replace(*group, placement, *leaving, to));
         }
         // Nobody to take it over: it goes only if enough stay without it.
@@ -142,27 +173,47 @@ fn add_missing(
         if placement.replicas.len() >= replicas {
             return None;
         }
-        let to = candidate(placement, observed, load)?;
+        let to = candidate(map, placement, None, observed, load)?;
         let mut more = placement.replicas.clone();
         more.push(to);
         Some(place(*group, placement, more))
     })
 }
 
-/// Moves a replica from the fullest to the emptiest node when that makes them more even.
+/// Moves a replica to a zone that has at least two fewer of its group.
+fn spread(map: &Map, observed: &Observed, load: &BTreeMap<NodeId, usize>) -> Option<Step> {
+    map.groups.iter().find_map(|(group, placement)| {
+        let crowding = |node: &NodeId| neighbours(map, *node, &placement.replicas);
+        let replicas = placement.replicas.iter().copied();
+        let from = replicas.max_by_key(|node| (crowding(node), load.get(node), *node))?;
+        let to = candidate(map, placement, Some(from), observed, load)?;
+        let is_better = crowding(&to) + 2 <= crowding(&from) && !observed.full.contains(&to);
+        is_better.then(|| replace(*group, placement, from, to))
+    })
+}
+
+/// Moves a replica from a full to an empty node when that makes them more even and crowds no zone.
 fn even_out(map: &Map, observed: &Observed, load: &BTreeMap<NodeId, usize>) -> Option<Step> {
-    let (fullest, most) = load.iter().max_by_key(|(node, count)| (**count, **node))?;
-    let living = load
-        .iter()
-        .filter(|(node, _)| observed.alive.contains(node));
-    let (emptiest, least) = living.min_by_key(|(node, count)| (**count, **node))?;
-    if *most < *least + 2 {
-        return None;
-    }
-    let movable = map.groups.iter().find(|(_, placement)| {
-        placement.replicas.contains(fullest) && !placement.replicas.contains(emptiest)
-    });
-    movable.map(|(group, placement)| replace(*group, placement, *fullest, *emptiest))
+    let mut by_load: Vec<(usize, NodeId)> =
+        load.iter().map(|(node, count)| (*count, *node)).collect();
+    by_load.sort_unstable();
+    by_load.iter().rev().find_map(|(most, from)| {
+        let emptier = by_load.iter().take_while(|(least, _)| least + 2 <= *most);
+        let mut living = emptier.filter(|(_, to)| observed.alive.contains(to));
+        living.find_map(|(_, to)| {
+            let mut groups = map.groups.iter();
+            let (group, placement) =
+                groups.find(|(_, placed)| may_move(map, placed, *from, *to))?;
+            Some(replace(*group, placement, *from, *to))
+        })
+    })
+}
+
+fn may_move(map: &Map, placement: &Placement, from: NodeId, to: NodeId) -> bool {
+    let staying = staying(placement, Some(from));
+    placement.replicas.contains(&from)
+        && !placement.replicas.contains(&to)
+        && neighbours(map, to, &staying) <= neighbours(map, from, &staying)
 }
 
 fn replace(group: GroupId, placement: &Placement, from: NodeId, to: NodeId) -> Step {

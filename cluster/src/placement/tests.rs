@@ -1,9 +1,12 @@
 //! Plans as tables, and a simulated cluster that follows them until nothing is left to do.
 
+mod sites;
+
 use proptest::prelude::*;
 use proto::log::v1 as pb;
 use proto::log::v1::map_change::Change;
 
+use super::members::root_members;
 use super::*;
 use crate::map::{NodeEntry, Placement};
 

@@ -234,6 +234,13 @@ impl<R: AsyncRuntime> Replica for Running<R> {
         members.get_node(&node).map(|peer| peer.life)
     }
 
+    fn members(&self) -> BTreeMap<NodeId, Peer> {
+        let metrics = self.raft.metrics();
+        let metrics = metrics.borrow_watched();
+        let members = metrics.membership_config.membership().nodes();
+        members.map(|(node, peer)| (*node, peer.clone())).collect()
+    }
+
     fn members_at(&self) -> Option<LogId> {
         let metrics = self.raft.metrics();
         let metrics = metrics.borrow_watched();

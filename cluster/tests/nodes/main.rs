@@ -13,6 +13,7 @@ mod replication;
 mod restart;
 mod returning;
 mod secret;
+mod sites;
 mod snapshots;
 mod stage;
 mod too_large;

@@ -50,6 +50,9 @@ pub struct NodeConfig {
     pub peer_address: String,
     pub partner_address: String,
     pub http_address: String,
+    /// Where the node stands; empty: not named. Nodes of one site and zone may fail together.
+    pub site: String,
+    pub zone: String,
     /// `text` or `json`, to standard error.
     pub log_format: String,
     /// As in tracing's EnvFilter.
@@ -67,6 +70,8 @@ impl Default for NodeConfig {
             peer_address: "127.0.0.1:7300".into(),
             partner_address: "127.0.0.1:7100".into(),
             http_address: "127.0.0.1:7200".into(),
+            site: String::new(),
+            zone: String::new(),
             log_format: "text".into(),
             log_filter: "info,openraft=error,openraft::raft::stream_append=off,actix_server=warn"
                 .into(),
@@ -88,6 +93,8 @@ pub struct ClusterConfig {
     pub sale_groups: u32,
     /// Replicas of each group (the nodes there are, when fewer).
     pub replicas: u32,
+    /// A node that is silent for so many seconds loses its replicas and its vote to others; 0 is never.
+    pub repair_after_s: u32,
     /// Secret all nodes of the cluster share; peers that do not know it are refused.
     pub secret: String,
 }
@@ -111,6 +118,7 @@ impl Default for ClusterConfig {
             join: String::new(),
             sale_groups: 8,
             replicas: 3,
+            repair_after_s: 0,
             secret: String::new(),
         }
     }

@@ -22,6 +22,7 @@ mod reinstate;
 mod replacement;
 mod report;
 mod rollout;
+mod standby;
 mod tables;
 mod tickets;
 mod top;
@@ -94,6 +95,7 @@ pub fn run(args: Args) -> anyhow::Result<()> {
         args::Noun::Partners { verb } => operations::partners(&client, verb)?,
         args::Noun::Keys { verb } => operations::keys(&client, verb)?,
         args::Noun::Nodes { verb } => operations::nodes(&client, verb)?,
+        args::Noun::Standby(verb) => standby::run(&client, verb)?,
         args::Noun::Upgrade { verb } => operations::upgrade(&client, verb)?,
         args::Noun::Rollout(asked) => rollout::run(&client, asked)?,
         args::Noun::Groups { verb } => operations::groups(&client, verb)?,

@@ -39,6 +39,7 @@ mod routes;
 mod rows;
 mod sales;
 mod session;
+mod standby;
 mod tickets;
 pub mod timestamp;
 mod upgrade;

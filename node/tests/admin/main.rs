@@ -18,6 +18,7 @@ mod refusals;
 mod reports;
 mod rollout;
 mod session;
+mod sites;
 mod top;
 
 use std::path::PathBuf;

@@ -86,6 +86,10 @@ fn check(house: &House, row: &dyn Row, credentials: &[Credential]) -> Vec<String
 #[test]
 fn nobody_does_what_their_role_has_not() {
     let mut house = House::start();
+    let standby = house
+        .local
+        .join_with(|config| config.node.site = "east".into());
+    standby.expect("node 2 joins");
     let mut credentials = house.credentials();
     let (mut cells, mut unexpected) = (0, Vec::new());
     for row in rpcs::rows().chain(routes::rows()) {

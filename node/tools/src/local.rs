@@ -215,11 +215,17 @@ impl Local {
     /// Starts one more node that asks to be taken into the cluster; it carries nothing until it is
     /// promoted. Its index.
     pub fn join_one(&mut self) -> anyhow::Result<usize> {
+        self.join_with(|_| {})
+    }
+
+    /// Does the same with a configuration of the node's own.
+    pub fn join_with(&mut self, change: impl FnOnce(&mut Config)) -> anyhow::Result<usize> {
         let through = self.nodes[0].http_address.clone();
         let id = self.nodes.iter().map(|node| node.id).max().unwrap_or(0) + 1;
         self.prepare(id)?;
         let index = self.nodes.len() - 1;
         self.configure(index, &[], through)?;
+        self.reconfigure(index, change)?;
         self.restart(index)?;
         self.wait_ready(index, READY_WITHIN)?;
         Ok(index)

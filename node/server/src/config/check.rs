@@ -190,6 +190,15 @@ impl Config {
             ("node.http_address", &node.http_address),
         ];
         check_addresses(&addresses)?;
+        for (key, name) in [("node.site", &node.site), ("node.zone", &node.zone)] {
+            let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b".-_".contains(&byte);
+            if name.len() > 63 || !name.bytes().all(is_plain) {
+                let why = format!(
+                    "must be at most 63 letters, digits, dots, dashes and underscores, is {name:?}"
+                );
+                return Err(fault(key, why));
+            }
+        }
         if !["text", "json"].contains(&node.log_format.as_str()) {
             return Err(fault(
                 "node.log_format",

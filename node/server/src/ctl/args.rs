@@ -117,6 +117,9 @@ pub enum Noun {
         #[command(subcommand)]
         verb: Nodes,
     },
+    /// A second site that follows every group and can take over.
+    #[command(subcommand)]
+    Standby(super::standby::Verb),
     /// Show how far an upgrade to a new version has come, or finish it.
     Upgrade {
         #[command(subcommand)]

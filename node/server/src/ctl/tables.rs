@@ -17,8 +17,8 @@ use serde_json::Value;
 use super::trouble::{TroubleList, Troubled};
 use crate::http::bodies::Channel;
 use crate::http::views::{
-    EventEntry, EventList, EventSummary, GroupList, HoldPage, KeyList, NodeList, OrderPage,
-    PartnerList, PassKeyList, Queue, Upgrade,
+    EventEntry, EventList, EventSummary, FatalZone, GroupList, HoldPage, KeyList, NodeList,
+    NodeView, OrderPage, PartnerList, PassKeyList, Queue, Upgrade,
 };
 use plan::Report;
 
@@ -269,7 +269,7 @@ pub fn keys(list: &KeyList) -> String {
 }
 
 pub fn nodes(list: &NodeList) -> String {
-    let mut table = with(&[
+    let mut header = vec![
         "node",
         "state",
         "groups",
@@ -278,12 +278,18 @@ pub fn nodes(list: &NodeList) -> String {
         "partners",
         "http",
         "log level",
-    ]);
+    ];
+    let is_placed = |node: &NodeView| !node.site.is_empty() || !node.zone.is_empty();
+    if list.nodes.iter().any(is_placed) {
+        header.extend(["site", "zone"]);
+    }
+    let mut table = with(&header);
     for node in &list.nodes {
-        table.add_row([
+        let row = [
             node.node_id.to_string(),
             match node.lost_folder {
                 true => format!("{}, new folder", node.state),
+                false if node.absent => format!("{}, absent", node.state),
                 false => node.state.clone(),
             },
             node.groups.to_string(),
@@ -298,10 +304,38 @@ pub fn nodes(list: &NodeList) -> String {
                 Some(_) => list.log_level.to_string(),
                 None => String::new(),
             },
-        ]);
+            node.site.clone(),
+            node.zone.clone(),
+        ];
+        table.add_row(row.into_iter().take(header.len()));
     }
     numbers(&mut table, &[0, 2, 3]);
-    table.to_string()
+    table.to_string() + &zones(list)
+}
+
+/// Says what the loss of a zone would do, where nodes name any.
+fn zones(list: &NodeList) -> String {
+    let active = || list.nodes.iter().filter(|node| node.state == "active");
+    if active().all(|node| node.zone.is_empty()) {
+        return String::new();
+    }
+    let mut said = String::new();
+    for FatalZone { site, zone, groups } in &list.fatal_zones {
+        let groups: Vec<String> = groups.iter().map(u32::to_string).collect();
+        let name = format!("{site}/{zone}");
+        let (name, groups) = (name.trim_start_matches('/'), groups.join(", "));
+        said += &format!("\nWithout zone {name} these groups have no majority: {groups}.");
+    }
+    if said.is_empty() {
+        said += "\nEvery group keeps a majority without any one of the named zones.";
+    }
+    for node in active().filter(|node| node.zone.is_empty()) {
+        said += &format!(
+            "\nNode {} names no zone, and is taken for one of its own.",
+            node.node_id
+        );
+    }
+    said
 }
 
 pub fn upgrade(upgrade: &Upgrade) -> String {

@@ -19,7 +19,8 @@ use super::problem::{Problem, Reason};
 use super::rows::{Policy, Rows, methods};
 use super::{
     audit, books, catalogue, console, counter, events, forecast, gate, health, live, log_in, nodes,
-    office, openapi, partners, payments, prices, queue, reports, sales, session, tickets, upgrade,
+    office, openapi, partners, payments, prices, queue, reports, sales, session, standby, tickets,
+    upgrade,
 };
 use crate::trace::{CallSpan, STATE_HEADER, TRACE_HEADER, Value};
 
@@ -45,6 +46,7 @@ pub(super) fn rows() -> Rows {
     rows.part("Access", log_in::rows);
     rows.part("Access", session::rows);
     rows.part("Cluster", nodes::rows);
+    rows.part("Cluster", standby::rows);
     rows.part("Cluster", upgrade::rows);
     rows.part("Description", openapi::rows);
     rows

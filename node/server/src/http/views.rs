@@ -7,6 +7,7 @@ mod forecast;
 mod office;
 mod privacy;
 mod reinstated;
+mod sites;
 mod upgrade;
 
 pub use catalogue::*;
@@ -17,6 +18,7 @@ pub use forecast::{
 pub use office::*;
 pub use privacy::*;
 pub use reinstated::Reinstated;
+pub use sites::{FatalZone, Standby, StandbyGroup, TakenOver};
 pub use upgrade::{Upgrade, UpgradedNode};
 
 use schemars::JsonSchema;
@@ -568,8 +570,16 @@ pub struct NodeView {
     pub peer_address: String,
     pub partner_address: String,
     pub http_address: String,
-    /// learner, active or draining.
+    /// learner, active, draining or standby.
     pub state: String,
+    /// Where it stands, if it has named that.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub site: String,
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub zone: String,
+    /// Whether it was silent for so long that the cluster does without it.
+    #[serde(default)]
+    pub absent: bool,
     /// Sale groups it carries a replica of.
     pub groups: u32,
     /// Groups it leads, as far as the answering node knows.
@@ -587,6 +597,9 @@ pub struct NodeView {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct NodeList {
     pub nodes: Vec<NodeView>,
+    /// The zones whose loss would stop groups.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub fatal_zones: Vec<FatalZone>,
     /// That of the cluster: see `/v1/upgrade`.
     #[serde(default)]
     pub log_level: u32,

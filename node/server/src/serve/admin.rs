@@ -37,6 +37,7 @@ mod retention;
 mod search;
 mod seats;
 mod session;
+mod standby;
 mod strays;
 mod tickets;
 mod upgrade;

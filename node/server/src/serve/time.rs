@@ -19,18 +19,26 @@ pub async fn follow(clock: Arc<DisciplinedClock>, wall: Arc<dyn WallClock>, clus
     loop {
         let is_set = clock.is_set();
         sleep(if is_set { PERIOD } else { PERIOD_UNTIL_SET }).await;
-        let nodes = cluster.map().nodes.len();
+        // The loss of all standbys must not leave a restarted node without the time.
+        let map = cluster.map();
+        let nodes = map
+            .nodes
+            .keys()
+            .filter(|node| map.counts_on(**node))
+            .count();
         if nodes == 0 || !cluster.takes_part() {
             // By a map that is not written yet, or an old one, this clock alone may pass for a majority.
             continue;
         }
         let others = cluster.peer_clocks();
         let others = others
-            .values()
-            .map(|(shown_ms, at)| (*shown_ms, at.elapsed()))
+            .iter()
+            .filter(|(node, _)| map.counts_on(**node))
+            .map(|(_, (shown_ms, at))| (*shown_ms, at.elapsed()))
             .filter(|(_, age)| *age < SHOWN_AGE_MAX)
             .map(|(shown_ms, age)| shown_ms.saturating_add(age.as_millis() as u64));
-        let clocks: Vec<u64> = std::iter::once(wall.now_ms()).chain(others).collect();
+        let own = map.counts_on(cluster.node_id()).then(|| wall.now_ms());
+        let clocks: Vec<u64> = own.into_iter().chain(others).collect();
         let latest_ms = clocks.iter().copied().max().unwrap_or_default();
         if let Some(median_ms) = median_ms(clocks, nodes) {
             clock.hear(latest_ms);

@@ -112,6 +112,7 @@ impl House {
             ..IssuerConfig::default()
         }];
         base.node.log_filter = "info,onsale=trace".into();
+        base.node.site = "west".into();
         let local = start(1, base);
         let runtime = Runtime::new().expect("a runtime");
         let address = format!("http://{}", local.nodes()[0].partner_address);

@@ -167,6 +167,7 @@ impl Route {
                 }
                 node.to_string()
             }
+            "{node_id}" if self.path.ends_with("/standby") => "2".into(),
             "{node_id}" | "{group_id}" | "{place}" => "1".into(),
             "{report}" => "sections".into(),
             word => word.into(),
@@ -264,6 +265,7 @@ impl Route {
             (_, "/v1/partners") => json!({ "name": "Shop" }),
             (_, "/v1/nodes") => absent_node(9),
             (_, "/v1/nodes/{node_id}/replace") => json!({}),
+            (_, "/v1/standby/take-over") => json!({ "site": "west" }),
             (_, "/v1/nodes/{node_id}/log-filter") => json!({ "filter": "info,onsale=trace" }),
             (_, "/v1/nodes/{node_id}/sampling") => json!({ "ratio": 1.0 }),
             (_, "/v1/groups/{group_id}/transfer") => json!({ "to": 1 }),

@@ -214,6 +214,9 @@ mod tests {
             partner_address: String::new(),
             http_address: String::new(),
             state: "active".into(),
+            site: String::new(),
+            zone: String::new(),
+            absent: false,
             groups: 1,
             leads: 0,
             answering: false,
@@ -236,6 +239,7 @@ mod tests {
             url: String::new(),
             nodes: NodeList {
                 nodes: (1..=3).map(node).collect(),
+                fatal_zones: Vec::new(),
                 log_level: 2,
             },
             groups: GroupList {

@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::http::api::NewNode;
 use crate::http::problem::Problem;
+use crate::http::timestamp;
 
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
@@ -72,6 +73,35 @@ pub struct Replace {
     /// `host:port` where it answers its peers, if that is not where the cluster knows it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub peer_address: Option<String>,
+}
+
+/// Makes the standbys' site the one that sells.
+#[derive(Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct TakeOver {
+    pub site: String,
+    /// Forces the takeover, and accepts the loss of what was sold after this moment (RFC 3339).
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub lose_since: Option<String>,
+    /// Dead nodes of the site, which a forced takeover leaves behind too.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub without: Vec<u64>,
+}
+
+impl TakeOver {
+    /// Returns `lose_since` in Unix milliseconds; `None` for a planned takeover.
+    pub fn since_ms(&self) -> Result<Option<u64>, Problem> {
+        let Some(text) = &self.lose_since else {
+            if self.without.is_empty() {
+                return Ok(None);
+            }
+            return Err(Problem::bad_request("without: goes only with lose_since"));
+        };
+        let since_ms = timestamp::read(text).and_then(|ms| u64::try_from(ms).ok());
+        let wrong =
+            || Problem::bad_request("lose_since: must be a moment like 2026-09-01T19:30:00Z");
+        since_ms.map(Some).ok_or_else(wrong)
+    }
 }
 
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]

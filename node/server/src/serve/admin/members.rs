@@ -9,7 +9,7 @@ use super::Admin;
 use crate::http::api::{Answer, NewNode};
 use crate::http::problem::{Problem, Reason};
 use crate::http::views::{
-    GroupList, GroupView, LogFilter, MemberView, NodeList, NodeView, Sampling,
+    FatalZone, GroupList, GroupView, LogFilter, MemberView, NodeList, NodeView, Sampling,
 };
 
 impl Admin {
@@ -72,9 +72,13 @@ impl Admin {
                 NodeState::Learner => "learner",
                 NodeState::Active => "active",
                 NodeState::Draining => "draining",
+                NodeState::Standby => "standby",
             }
             .into(),
-            groups: map.carries(node.id).count() as u32,
+            site: map.site(node.id).into(),
+            zone: map.zone(node.id).into(),
+            absent: map.is_absent(node.id),
+            groups: map.holds(node.id).count() as u32,
             leads: leaders
                 .iter()
                 .filter(|leader| **leader == Some(node.id))
@@ -83,7 +87,11 @@ impl Admin {
             lost_folder: replaceable.contains(&node.id),
             knows_log_level: levels.known.get(&node.id).copied().flatten(),
         });
+        let exposed = cluster.exposed_groups().into_iter();
         NodeList {
+            fatal_zones: exposed
+                .map(|((site, zone), groups)| FatalZone { site, zone, groups })
+                .collect(),
             nodes: nodes.collect(),
             log_level: levels.reached,
         }

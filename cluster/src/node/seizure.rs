@@ -1,0 +1,162 @@
+//! One node's part in a forced takeover, which `takeover.rs` directs.
+//!
+//! Raft knows no way out of a lost majority, so the takeover speaks as the leader of a term of its own. Its empty append
+//! ends all earlier terms on a replica. Its one entry is a membership of the site's nodes, on the copy that has come
+//! furthest. Only that copy can then win an election, and ordinary replication brings the others in line.
+
+use std::collections::BTreeMap;
+
+use futures::future::join_all;
+use proto::cluster::v1 as pb;
+use proto::cluster::v1::take_over_request::Step;
+
+use super::Inner;
+use crate::map::Seizure;
+use crate::replica::Replica;
+use crate::types::{
+    CommittedLeaderId, Entry, EntryPayload, LogId, Membership, NodeId, Peer, ROOT_GROUP, Term, Vote,
+};
+use crate::wire::{self, Append};
+
+/// The leader of a takeover's term. No node may have this id.
+const NOBODY: NodeId = 1 << 32;
+
+/// Calls after which a node counts as gone. A busy one may miss the first.
+const PROBES: usize = 3;
+
+impl Inner {
+    /// Takes a step, which may be repeated, and reports the copies here.
+    pub(crate) async fn take_step(
+        &self,
+        step: Option<Step>,
+    ) -> Result<pb::TakeOverResponse, String> {
+        let mut answering = Vec::new();
+        match step {
+            None => {}
+            Some(Step::Probe(whom)) => answering = self.probe(&Seizure::read(&whom)).await,
+            Some(Step::Fence(seizure)) => self.put_up_fence(&Seizure::read(&seizure)).await?,
+            Some(Step::Force(force)) => self.force_members(force).await?,
+        }
+        let replicas = self.replicas.all().into_iter();
+        let copies = replicas.map(|(group, replica)| {
+            let (committed, term_ends) = self.log.tail(group);
+            pb::GroupCopy {
+                group_id: group,
+                term: replica.status().term,
+                committed: committed.as_ref().map(wire::log_id),
+                term_ends: term_ends.iter().map(wire::log_id).collect(),
+                complete_until_ms: self.completeness.until_ms(group),
+            }
+        });
+        let members = self.replicas.get(ROOT_GROUP).map(|root| root.members());
+        let members = members
+            .into_iter()
+            .flatten()
+            .map(|(node_id, peer)| pb::Member {
+                node_id,
+                peer_address: peer.address,
+                life: peer.life,
+            });
+        let unfinished = self.fence.unfinished(&self.published.map());
+        Ok(pb::TakeOverResponse {
+            copies: copies.filter(|copy| !copy.term_ends.is_empty()).collect(),
+            answering,
+            unfinished: unfinished.map(|seizure| seizure.put()),
+            members: members.collect(),
+        })
+    }
+
+    /// Returns the nodes among some that answer with a folder of this cluster.
+    async fn probe(&self, whom: &Seizure) -> Vec<NodeId> {
+        let mut answering = Vec::new();
+        for _ in 0..PROBES {
+            let met = join_all(whom.expelled.iter().map(|folder| async {
+                let met = self.peers.meet(&folder.peer_address, &self.folder).await;
+                met.ok().filter(|met| whom.expels(met.node_id, met.life))
+            }));
+            answering.extend(met.await.into_iter().flatten().map(|met| met.node_id));
+            if !answering.is_empty() {
+                break;
+            }
+        }
+        answering
+    }
+
+    async fn put_up_fence(&self, seizure: &Seizure) -> Result<(), String> {
+        let _seizing = self.seizing.lock().await;
+        if seizure.term <= self.published.map().seizure.term {
+            return Err("a later takeover has ended meanwhile".into());
+        }
+        let written = self.fence.extend(seizure).await;
+        written.map_err(|error| format!("the fence cannot be written: {error}"))?;
+        self.erasures.forget_hearsay();
+        tracing::warn!(term = seizure.term, "a forced takeover begins");
+        let replicas = self.replicas.all();
+        let ended = (replicas.iter())
+            .map(|(_, replica)| append(replica.as_ref(), seizure.term, None, Vec::new()));
+        join_all(ended).await.into_iter().collect()
+    }
+
+    async fn force_members(&self, force: pb::ForceMembers) -> Result<(), String> {
+        let _seizing = self.seizing.lock().await;
+        if self.fence.seizure().term != force.term {
+            return Err("another takeover is under way".into());
+        }
+        let peers = force.members.into_iter().map(|member| {
+            let (address, life) = (member.peer_address, member.life);
+            (member.node_id, Peer { address, life })
+        });
+        let peers: BTreeMap<NodeId, Peer> = peers.collect();
+        let forced =
+            (force.groups.iter()).map(|group| self.force_group(group, force.term, peers.clone()));
+        join_all(forced).await.into_iter().collect()
+    }
+
+    async fn force_group(
+        &self,
+        forced: &pb::ForcedGroup,
+        term: Term,
+        peers: BTreeMap<NodeId, Peer>,
+    ) -> Result<(), String> {
+        let group = forced.group_id;
+        let members = Membership::new(vec![forced.voters.iter().copied().collect()], peers);
+        let members = members.map_err(|error| error.to_string())?;
+        let replica = self.replicas.get(group);
+        let last = self.log.tail(group).1.pop();
+        let (replica, last) =
+            (replica.zip(last)).ok_or_else(|| format!("there is no copy of group {group}"))?;
+        if last.leader_id.term >= term {
+            return Ok(());
+        }
+        tracing::warn!(
+            group,
+            last = last.index,
+            "this copy goes on without the lost site"
+        );
+        let entry = Entry {
+            log_id: LogId::new(CommittedLeaderId::new(term), last.index + 1),
+            payload: EntryPayload::Membership(members),
+        };
+        append(replica.as_ref(), term, Some(last), vec![entry]).await
+    }
+}
+
+/// Appends as the leader of a takeover's term. Returns once it is on the disk.
+async fn append(
+    replica: &dyn Replica,
+    term: Term,
+    after: Option<LogId>,
+    entries: Vec<Entry>,
+) -> Result<(), String> {
+    let append = Append {
+        vote: Vote::new_committed(term, NOBODY),
+        prev_log_id: after,
+        entries,
+        leader_commit: None,
+    };
+    let group = replica.handle().id();
+    let appended = replica.append(append).await?;
+    appended
+        .map(drop)
+        .map_err(|_| format!("group {group} has gone on to a later term"))
+}

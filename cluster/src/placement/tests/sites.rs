@@ -1,0 +1,168 @@
+//! Zones, absent nodes and standbys in plans.
+
+use super::*;
+use crate::map::Description;
+
+/// Returns a map at log level 2 with an active node in each of these zones.
+fn zoned(zones: &[u8]) -> Map {
+    let mut map = map(&[], &[]);
+    let raise = crate::level::write(Description::LEVEL).expect("is above the first");
+    map.apply(&Change::RaiseLevel(raise)).expect("is known");
+    zones.iter().for_each(|zone| join(&mut map, *zone));
+    map
+}
+
+fn join(to: &mut Map, zone: u8) {
+    let id = to.nodes.len() as NodeId + 1;
+    to.nodes.extend(map(&[(id, A)], &[]).nodes);
+    to.descriptions.entry(id).or_default().zone = zone.to_string();
+}
+
+fn distinct(zones: &[u8]) -> usize {
+    zones.iter().collect::<BTreeSet<_>>().len()
+}
+
+proptest! {
+    #[test]
+    fn with_three_zones_every_group_survives_the_loss_of_one(
+        zones in proptest::collection::vec(0u8..4, 1..9),
+        founders in 1usize..9,
+        groups in 1u32..10,
+    ) {
+        let (first, later) = zones.split_at(founders.min(zones.len()));
+        let (mut map, mut leaders) = (zoned(first), BTreeMap::new());
+        settle(&mut map, &mut leaders, groups);
+        later.iter().for_each(|zone| join(&mut map, *zone));
+        settle(&mut map, &mut leaders, groups);
+        for placed in map.groups.values() {
+            let used: BTreeSet<&str> = placed.replicas.iter().map(|node| map.zone(*node)).collect();
+            prop_assert_eq!(used.len(), distinct(&zones).min(3));
+            prop_assert_eq!(exposed_by(&map, &placed.replicas).is_empty(), distinct(&zones) >= 3);
+        }
+        prop_assert_eq!(Map::decode(map.encode()).expect("is read"), map);
+    }
+
+    #[test]
+    fn the_roots_voters_survive_the_loss_of_a_zone_and_come_to_rest(
+        zones in proptest::collection::vec(0u8..5, 1..10),
+        mut voters in proptest::collection::btree_set(1u64..10, 1..6),
+    ) {
+        let map = zoned(&zones);
+        let alive = map.nodes.keys().copied().collect();
+        voters.retain(|node| map.nodes.contains_key(node));
+        let spread = |voters| spread_root_members(&map, &voters, &alive).expect("a map").voters;
+        let wanted = spread(voters);
+        prop_assert_eq!(exposed_by(&map, &Vec::from_iter(wanted.clone())).is_empty(), distinct(&zones) >= 3);
+        prop_assert_eq!(&spread(wanted.clone()), &wanted);
+    }
+
+    #[test]
+    fn a_zone_for_each_node_plans_like_no_zones(nodes in 1u8..8, later in 0u8..4, groups in 1u32..10) {
+        let mut plans = [false, true].map(|has_zones| {
+            let (mut map, mut leaders) = (zoned(&[]), BTreeMap::new());
+            for joining in [0..nodes, nodes..nodes + later] {
+                joining.for_each(|zone| join(&mut map, zone));
+                map.descriptions.retain(|_, _| has_zones);
+                settle(&mut map, &mut leaders, groups);
+            }
+            (map.groups, leaders)
+        }).into_iter();
+        prop_assert_eq!(plans.next(), plans.next());
+    }
+}
+
+#[test]
+fn a_vote_goes_to_no_silent_node_for_the_sake_of_zones() {
+    let (map, voters) = (zoned(&[1, 1, 2, 3]), BTreeSet::from([1, 2, 3]));
+    let spread = |alive| {
+        spread_root_members(&map, &voters, &alive)
+            .expect("a map")
+            .voters
+    };
+    assert_eq!(spread([1, 2, 3].into()), voters);
+    assert_eq!(spread([1, 2, 3, 4].into()), [1, 3, 4].into());
+}
+
+#[test]
+fn a_dead_node_is_given_up_only_where_that_is_safe_and_of_use() {
+    let verdict = |nodes: usize, dead: &[NodeId], change: fn(&mut Map, &mut Observed)| {
+        let mut map = zoned(&vec![0; nodes]);
+        map.groups = super::map(
+            &[],
+            &[(1, &[1, 2, 3]), (2, &[3, 2, nodes.min(5) as NodeId])],
+        )
+        .groups;
+        let mut observed = observed(&map, &[(1, 2), (2, 2)]);
+        observed.alive.retain(|node| !dead.contains(node));
+        change(&mut map, &mut observed);
+        may_give_up(&map, &observed, 1).err().unwrap_or_default()
+    };
+    assert_eq!(verdict(4, &[1], |_, _| {}), "");
+    assert_eq!(verdict(5, &[1, 5], |_, _| {}), "");
+    for (found, why) in [
+        (verdict(3, &[1], |_, _| {}), "only 2 nodes"),
+        (verdict(6, &[1, 5, 6], |_, _| {}), "partition"),
+        (verdict(5, &[1, 3], |_, _| {}), "group 1 has no majority"),
+        (
+            verdict(4, &[1], |_, seen| drop(seen.groups.remove(&2))),
+            "group 2 has no leader",
+        ),
+        (
+            verdict(4, &[1], |_, seen| seen.full = [4].into()),
+            "no other node",
+        ),
+        (
+            verdict(5, &[1, 5], |map, _| {
+                map.descriptions.entry(5).or_default().is_absent = true
+            }),
+            "node 5 are still",
+        ),
+    ] {
+        assert!(found.contains(why), "{found:?} does not say {why:?}");
+    }
+}
+
+#[test]
+fn an_absent_nodes_replicas_stay_in_its_zone_and_come_back() {
+    let (mut map, mut leaders) = (zoned(&[1, 2, 3, 3, 1]), BTreeMap::new());
+    settle(&mut map, &mut leaders, 6);
+    for (is_absent, carried) in [(true, [0, 6]), (false, [3, 3])] {
+        map.descriptions.entry(3).or_default().is_absent = is_absent;
+        settle(&mut map, &mut leaders, 6);
+        assert_eq!([3, 4].map(|node| map.carries(node).count()), carried);
+    }
+}
+
+#[test]
+fn a_standby_learns_every_group_and_holds_up_no_move() {
+    let map = map(
+        &[(1, D), (2, A), (3, A), (4, A), (5, NodeState::Standby)],
+        &[(1, &[1, 2, 3])],
+    );
+    assert_eq!(sale_members(&map, 1).expect("placed").learners, [5].into());
+    let mut observed = observed(&map, &[(1, 2)]);
+    observed.groups.get_mut(&1).expect("observed").learners = [5].into();
+    assert_eq!(plan(&map, &observed, 1, 3), [placed(1, &[4, 2, 3], 1)]);
+}
+
+#[test]
+fn a_leader_that_has_become_a_standby_chooses_its_heir_alone() {
+    let map = map(
+        &[(1, NodeState::Standby), (4, A), (5, A), (6, A)],
+        &[(1, &[4, 5, 6])],
+    );
+    let mut observed = observed(&map, &[(1, 1)]);
+    observed
+        .groups
+        .get_mut(&1)
+        .expect("observed")
+        .voters
+        .insert(1);
+    assert_eq!(plan(&map, &observed, 1, 3), []);
+}
+
+#[test]
+fn the_root_group_does_not_shrink_to_the_one_node_that_is_heard() {
+    let wanted = spread_root_members(&zoned(&[1, 2, 3]), &[9].into(), &[1, 9].into());
+    assert_eq!(wanted.expect("a map").voters, [1, 2, 3].into());
+}

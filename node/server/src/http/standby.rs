@@ -1,0 +1,58 @@
+//! Handlers of `/v1/standby`: the second site, and its takeover.
+
+use actix_web::HttpResponse;
+use schemars::JsonSchema;
+use serde::Deserialize;
+
+use super::bodies::TakeOver;
+use super::door::Call;
+use super::problem::Problem;
+use super::rows::{Rows, needs};
+use super::views::{Standby, TakenOver};
+use crate::access::role::Right::*;
+
+type Response = Result<HttpResponse, Problem>;
+
+#[rustfmt::skip] // A table.
+pub fn rows(rows: &mut Rows) {
+    rows.post("/v1/nodes/{node_id}/standby", needs(ManageNodes), add)
+        .says("Has a node of another site follow every group without a vote.");
+    rows.get("/v1/standby", needs(ReadNodes), show)
+        .asks::<SiteQuery>().answers::<Standby>()
+        .says("Returns how far the standbys' copies have come.");
+    rows.post("/v1/standby/take-over", needs(ManageNodes), take_over)
+        .takes::<TakeOver>().answers::<TakenOver>()
+        .says("Makes the standbys' site the one that sells: planned, or by force after the other was lost.");
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct SiteQuery {
+    /// The site whose nodes are asked, if not that of the standbys.
+    site: Option<String>,
+}
+
+async fn add(call: Call) -> Response {
+    let node_id = call.number("node_id")?;
+    call.done(move |admin| async move { admin.stand_by(node_id).await })
+        .await
+}
+
+async fn show(call: Call) -> Response {
+    let SiteQuery { site } = call.query()?;
+    call.answer(move |admin| async move { Ok(admin.read_standby(site.as_deref()).await) })
+        .await
+}
+
+/// Repeating it is a success.
+async fn take_over(call: Call) -> Response {
+    let asked: TakeOver = call.json()?;
+    let since_ms = asked.since_ms()?;
+    call.answer(move |admin| async move {
+        match since_ms {
+            None => admin.switch_site(&asked.site).await,
+            Some(since_ms) => admin.seize(&asked.site, since_ms, &asked.without).await,
+        }
+    })
+    .await
+}
