@@ -56,6 +56,21 @@ groups:
         annotations:
           summary: "A node runs on another folder than the cluster counts on: lost, or not mounted"
           runbook_url: "{{ $externalURL }}/user/folder-lost.md"
+      - alert: NodeGivenUp
+        expr: max(onsale_cluster_absent_nodes) > 0
+        labels:
+          severity: ticket
+        annotations:
+          summary: "The cluster does without a node that was silent for too long"
+          runbook_url: "{{ $externalURL }}/user/node-given-up.md"
+      - alert: StandbyBehind
+        expr: onsale_cluster_standby_lag_seconds > 30
+        for: 30s
+        labels:
+          severity: page
+        annotations:
+          summary: "The standby {{ $labels.instance }} is behind: a forced takeover would lose that much"
+          runbook_url: "{{ $externalURL }}/user/standby-behind.md"
       - alert: PeerSilent
         expr: >-
           onsale_cluster_silent_peers

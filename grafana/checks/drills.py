@@ -10,6 +10,7 @@ import subprocess
 
 from .backup import backup_fails
 from .expressions import GRAFANA
+from .site_drills import node_dead, site_lost
 
 LET_IN = 'sum(rate(onsale_queue_visitor_events_total{event="released"}[15s]))'
 SHED = ("sum(rate(onsale_gateway_busy_calls_total[1m])) / (sum(rate(onsale_gateway_calls_total[1m]))"
@@ -402,6 +403,8 @@ def flat_out(drill):
 DRILLS = {
     "majority-lost": (majority_lost, {"seconds": 600}),
     "leader-alone": (leader_alone, {"seconds": 300}),
+    "node-dead": (node_dead, SMALL),
+    "site-lost": (site_lost, SMALL),
     "node-cut-off": (node_cut_off, {"seconds": 300, "own_net": True}),
     "rooms-shut": (rooms_shut, SMALL),
     "alone-after-start": (alone_after_start, SMALL),

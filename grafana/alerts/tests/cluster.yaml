@@ -251,6 +251,44 @@ tests:
             exp_annotations:
               summary: "n1 does not hear other nodes of the cluster that are up"
               runbook_url: /user/peer-silent.md
+  - name: "NodeGivenUp: from when a node is absent until it is back"
+    interval: 15s
+    input_series:
+      - series: 'onsale_cluster_absent_nodes{instance="n1",job="onsale"}'
+        values: '0 1x8 0x8'
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: NodeGivenUp
+        exp_alerts:
+          - exp_labels:
+              severity: ticket
+            exp_annotations:
+              summary: "The cluster does without a node that was silent for too long"
+              runbook_url: /user/node-given-up.md
+      - eval_time: 3m
+        alertname: NodeGivenUp
+        exp_alerts: []
+  - name: "StandbyBehind: one standby hears nothing any more, another was behind for a moment"
+    interval: 15s
+    input_series:
+      - series: 'onsale_cluster_standby_lag_seconds{instance="n4",job="onsale"}'
+        values: '1+15x20'
+      - series: 'onsale_cluster_standby_lag_seconds{instance="n5",job="onsale"}'
+        values: '1 40 1x20'
+    alert_rule_test:
+      - eval_time: 30s
+        alertname: StandbyBehind
+        exp_alerts: []
+      - eval_time: 2m
+        alertname: StandbyBehind
+        exp_alerts:
+          - exp_labels:
+              severity: page
+              instance: "n4"
+              job: "onsale"
+            exp_annotations:
+              summary: "The standby n4 is behind: a forced takeover would lose that much"
+              runbook_url: /user/standby-behind.md
   - name: "PeerSilent: a node is down, which has its own alarm"
     interval: 15s
     input_series:
