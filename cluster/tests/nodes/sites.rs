@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::atomic::Ordering;
 
 use cluster::Config;
+use cluster::group::Proposed;
 use cluster::node::StartFailure;
 use proto::log::v1::PutNode;
 
@@ -89,8 +90,20 @@ fn a_forced_takeover_goes_on_from_the_best_copy_is_repeated_and_stops_a_site_tha
         stage.node(1).halted.load(Ordering::SeqCst)
     });
     let (log, snapshots) = stage.kill(1);
-    stage.commit(1, 4);
-    stage.until_all_have(1, &[1, 2, 4]);
+    // Leaderships may still be moving, and a proposal without an outcome is repeated.
+    stage.until("the new site commits", |stage| {
+        matches!(
+            stage.propose(stage.leader(1), 1, 4),
+            Proposed::Committed { .. }
+        )
+    });
+    stage.until("all have what the best copy had", |stage| {
+        stage.nodes.keys().all(|id| {
+            let mut numbers = stage.numbers(*id, 1);
+            numbers.dedup();
+            numbers == [1, 2, 4]
+        })
+    });
     stage.wires.isolate(&address(1));
     let started = stage.try_start_on(1, log, snapshots);
     assert!(
