@@ -42,6 +42,8 @@ pub enum Command {
     Bench(tools::bench::Args),
     /// Show which share of the tickets touts get under each setting of a waiting room.
     SimulateCrowd(tools::crowd::Args),
+    /// Play a finished on-sale again from a backup, and show what other settings would have changed.
+    Replay(tools::replay::Args),
     /// Be a payment provider for trials: no money moves.
     SandboxPay(tools::sandbox::Args),
     /// Be a CAPTCHA service for trials: a token says whether it passes.
@@ -138,6 +140,7 @@ impl Command {
             Command::VerifyQueue(args) => onsale::verify_queue::run(args),
             Command::Bench(args) => tools::bench::run(args),
             Command::SimulateCrowd(args) => tools::crowd::run(args),
+            Command::Replay(args) => tools::replay::run(args),
             Command::SandboxPay(args) => tools::sandbox::run(args),
             Command::SandboxCaptcha(args) => tools::sandbox_captcha::run(args),
             Command::TryProvider(args) => tools::try_provider::run(args),

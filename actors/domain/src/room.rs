@@ -241,6 +241,11 @@ impl Room {
         self.census
     }
 
+    /// Returns the numbers of all who were let in, in that sequence.
+    pub fn released(&self) -> &[u32] {
+        &self.released
+    }
+
     pub fn phase(&self) -> RoomPhase {
         self.phase
     }

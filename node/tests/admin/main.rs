@@ -15,6 +15,7 @@ mod matrix;
 mod payments;
 mod prices;
 mod refusals;
+mod replay;
 mod reports;
 mod rollout;
 mod session;

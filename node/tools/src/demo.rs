@@ -12,6 +12,7 @@ use plan;
 
 /// Also read by the tests with real faults.
 pub mod audit;
+mod backup;
 mod buyers;
 mod doors;
 mod evening;
@@ -37,6 +38,7 @@ use example::{Example, Files};
 use kills::Plan;
 use kinds::Kinds;
 use report::Report;
+pub(crate) use report::grouped;
 
 /// Arguments of the subcommand.
 #[derive(clap::Args, Clone, Debug)]
@@ -87,6 +89,9 @@ pub struct Args {
     /// Keep the nodes' folders here; it must be empty.
     #[arg(long, value_name = "FOLDER")]
     data: Option<PathBuf>,
+    /// Back the night up into this folder, for `onsale replay`; it must be empty.
+    #[arg(long, value_name = "FOLDER")]
+    backup: Option<PathBuf>,
 }
 
 /// Holds nobody pays for come back after this.
@@ -125,12 +130,16 @@ pub fn run(args: Args) -> anyhow::Result<()> {
             sold = evening(&args, &venue) => sold?,
         };
         tell(&args, &report)?;
+        let backed_up = tokio::select! {
+        _ = tokio::signal::ctrl_c() => bail!("interrupted"),
+        caught_up = backup::catch_up(&args, "--set hold_ttl=600") => caught_up,
+        };
         if args.keep {
             // Here Ctrl-C is how one goes home.
             keep(&kept).await?;
         }
         match report.broken_claims() {
-            broken if broken.is_empty() => Ok(()),
+            broken if broken.is_empty() => backed_up,
             broken => bail!("{} (seed {})", broken.join("; "), args.seed),
         }
     })
@@ -139,6 +148,7 @@ pub fn run(args: Args) -> anyhow::Result<()> {
 async fn evening(args: &Args, venue: &Venue) -> anyhow::Result<(Report, Kept)> {
     let mut settings = Settings::of_this_program(NODES, args.profile)?;
     settings.data.clone_from(&args.data);
+    backup::configure(args, &mut settings)?;
     let evening = Evening::prepare(settings, args, venue).await?;
     evening.sell(args).await
 }

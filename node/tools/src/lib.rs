@@ -4,6 +4,7 @@
 //! demo ─┬─ local   starts nodes as processes, kills and restarts them
 //! bench ┴─ load    buyers and visitors over gRPC
 //! crowd            fans and touts in virtual time, without nodes
+//! replay           a finished on-sale again, from a backup and with other settings
 //! sandbox          a payment provider
 //! sandbox_captcha  a CAPTCHA service
 //! try_provider     one payment and its refund at a real provider; its statements
@@ -14,6 +15,7 @@ pub mod crowd;
 pub mod demo;
 pub mod load;
 pub mod local;
+pub mod replay;
 pub mod sandbox;
 pub mod sandbox_captcha;
 pub mod try_provider;

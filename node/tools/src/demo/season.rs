@@ -59,7 +59,7 @@ pub fn run(args: &Args) -> anyhow::Result<()> {
         .enable_all()
         .build()
         .context("cannot start a runtime")?;
-    let findings = runtime.block_on(async {
+    let (findings, backed_up) = runtime.block_on(async {
         tokio::select! {
             biased;
             _ = tokio::signal::ctrl_c() => bail!("interrupted"),
@@ -73,14 +73,16 @@ pub fn run(args: &Args) -> anyhow::Result<()> {
         print!("{json}");
     }
     match findings.faults.as_slice() {
-        [] => Ok(()),
+        [] => backed_up,
         faults => bail!("{} (seed {})", faults.join("; "), args.seed),
     }
 }
 
-async fn sell_out(args: &Args) -> anyhow::Result<Findings> {
+/// Returns the findings, and whether a backup that was asked for has caught up.
+async fn sell_out(args: &Args) -> anyhow::Result<(Findings, anyhow::Result<()>)> {
     let mut settings = Settings::of_this_program(NODES, args.profile)?;
     settings.data.clone_from(&args.data);
+    super::backup::configure(args, &mut settings)?;
     let program = settings.executable.clone();
     let provider = Provider::new()?;
     provider.configure(&mut settings.base);
@@ -131,7 +133,8 @@ async fn sell_out(args: &Args) -> anyhow::Result<Findings> {
     };
     eprintln!("  Some parts are taken back, and two gates open at each event ...");
     let night = Night::pass(&local, &provider, &crowd, &replicas).await?;
-    Ok(findings.with(&room, night))
+    let backed_up = super::backup::catch_up(args, &format!("--event {}", events[0])).await;
+    Ok((findings.with(&room, night), backed_up))
 }
 
 /// Serves the visitors who are let in until the season is sold out. Returns how many nodes were killed on the way.

@@ -1,0 +1,98 @@
+//! `onsale replay` on the backup of a real node.
+
+use std::process::Command;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use cluster::components::{Net, WallClock};
+use onsale::config::Config;
+use serde_json::Value;
+use tools::load::connect::{Bearer, MachineClock, Tcp};
+use tools::load::keys::Keys;
+use tools::load::{Answer, Call, Client, Line, venue};
+use tools::local::Local;
+use tools::local::api::NewEvent;
+
+const LIMIT: Duration = Duration::from_secs(120);
+const PAIRS: u64 = 20;
+
+/// Opens an event, sells pairs of seats, and returns its id.
+fn sell(local: &Local) -> u64 {
+    let api = local.api();
+    let key = Bearer::new(&api.partner("Shop").unwrap().key).unwrap();
+    let night = NewEvent {
+        name: "Night",
+        venue: "Hall",
+        test_mode: false,
+        hold_ttl_s: 1800,
+        plan: &venue::plan("Hall", 1, 100),
+        dedupe: false,
+    };
+    api.open_event(&night).unwrap();
+    let event = api.open_event(&night).unwrap().event_id;
+    tokio::runtime::Runtime::new().unwrap().block_on(async {
+        let (net, wall): (Arc<dyn Net>, Arc<dyn WallClock>) =
+            (Arc::new(Tcp), Arc::new(MachineClock));
+        let client = Client::unary(&net, &local.partner_addresses(), key).unwrap();
+        let mut keys = Keys::new(1, &wall);
+        for _ in 0..PAIRS {
+            let (hold, order) = (keys.make(), keys.make());
+            let place = Call::PlaceHold {
+                pass: String::new(),
+                hold,
+                buyer: hold,
+                ttl_s: 0,
+                lines: vec![Line::best(2)],
+            };
+            let payment = "cash".to_owned();
+            let confirm = Call::ConfirmHold {
+                hold,
+                order,
+                payment,
+            };
+            for (key, call) in [(hold, place), (order, confirm)] {
+                let answer = client.call(event, key, call, LIMIT).await;
+                assert!(matches!(answer, Ok(Answer::Done { .. })), "{answer:?}");
+            }
+        }
+    });
+    event
+}
+
+#[test]
+fn a_backed_up_sale_is_replayed_to_its_digests_and_with_an_allotment() {
+    let folder = tempfile::tempdir().unwrap();
+    let backup = folder.path().join("backup").display().to_string();
+    let mut base = Config::default();
+    base.cluster.replicas = 1;
+    base.backup.to.clone_from(&backup);
+    base.backup.every_ms = 200;
+    let local = crate::start(1, base);
+    let event = sell(&local).to_string();
+    let replay = |words: &[&str]| {
+        let mut command = Command::new(env!("CARGO_BIN_EXE_onsale"));
+        let output = command.args(["replay", "--from", &backup]).args(words);
+        let output = output.output().unwrap();
+        let report: Value = serde_json::from_slice(&output.stdout).unwrap_or_default();
+        (report, String::from_utf8(output.stderr).unwrap())
+    };
+
+    // The backup and the digest of a group at rest both take a moment.
+    let until = Instant::now() + LIMIT;
+    let (report, said) = loop {
+        let (report, said) = replay(&["--event", &event, "--set", "cap.shop=10", "--json", "-"]);
+        let sold = &report["nights"][0]["figures"]["seats_sold"];
+        if *sold == 2 * PAIRS && report["proof"]["commands_unchecked"] == 0 {
+            break (report, said);
+        }
+        assert!(!said.contains("DIFFER") && Instant::now() < until, "{said}");
+        std::thread::sleep(Duration::from_millis(500));
+    };
+    assert!(said.contains("Digests equal"), "{said}");
+    let capped = &report["nights"][1]["figures"];
+    assert_eq!(capped["seats_sold"], 10);
+    assert_eq!(capped["turned_away_by_allotment"], PAIRS - 5);
+
+    let (_, said) = replay(&[]);
+    assert!(said.contains("--event") && said.contains(&event), "{said}");
+}

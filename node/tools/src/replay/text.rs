@@ -1,0 +1,58 @@
+//! The report for a terminal.
+
+use super::study::Study;
+use super::table::{self, Row, letter};
+
+const WIDTH: usize = 110;
+
+pub fn write(study: &Study) -> String {
+    let mut text = format!("{} (event {})\n", study.event, study.event_id);
+    for (number, night) in study.nights.iter().enumerate() {
+        text += &match number {
+            0 => format!("\n{}\n", night.title),
+            _ => format!("\n{}: {}\n", letter(number), night.title),
+        };
+        text += &wrapped("  ", &night.says.join(" "));
+    }
+    text += "\n";
+    text += &side_by_side(study);
+    for (heading, sentences) in [("Checked", &study.checks), ("Assumed", &study.assumptions)] {
+        text += &format!("\n{heading}\n");
+        text.extend(sentences.iter().map(|sentence| wrapped("  - ", sentence)));
+    }
+    text
+}
+
+fn side_by_side(study: &Study) -> String {
+    let mut rows = vec![Row {
+        label: String::new(),
+        is_part: false,
+        cells: (0..study.nights.len()).map(letter).collect(),
+    }];
+    rows.extend(table::rows(study));
+    let cells = rows.iter().flat_map(|row| &row.cells);
+    let width = cells.map(|cell| cell.chars().count()).max().unwrap_or(0) + 2;
+    let lines = rows.iter().map(|row| {
+        let label = format!("{}{}", if row.is_part { "  " } else { "" }, row.label);
+        let cells = row.cells.iter().map(|cell| format!("{cell:>width$}"));
+        let line = format!("{label:<28}{}", cells.collect::<String>());
+        line.trim_end().to_owned() + "\n"
+    });
+    lines.collect()
+}
+
+/// Breaks a paragraph into lines. Those behind the first are indented as far as its mark.
+fn wrapped(mark: &str, paragraph: &str) -> String {
+    let mut lines: Vec<String> = Vec::new();
+    for word in paragraph.split(' ') {
+        match lines.last_mut() {
+            Some(line) if line.chars().count() + word.chars().count() < WIDTH => {
+                *line += " ";
+                *line += word;
+            }
+            Some(_) => lines.push(" ".repeat(mark.len()) + word),
+            None => lines.push(format!("{mark}{word}")),
+        }
+    }
+    lines.join("\n") + "\n"
+}
