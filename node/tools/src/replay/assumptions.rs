@@ -92,7 +92,7 @@ impl List<'_> {
         );
         self.say("Nobody leaves the queue because it is slower.");
         self.say_counted(
-            "A visitor who never got in on the real night does what one did who got in, with the same shop and size of \
+            "A visitor who never got in, or only after the sell-out, does what one did who got in, with the same shop and size of \
              party. That includes staying away",
             |guesses| guesses.visitors_never_let_in,
         );

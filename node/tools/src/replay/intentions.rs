@@ -26,6 +26,8 @@ pub struct Intentions {
     /// Holds that were open when the log ended.
     pub open_holds: usize,
     pub ended_ms: u64,
+    /// When 99 of 100 seats were sold.
+    pub sold_out_at_ms: Option<u64>,
     /// Why no other night can be played from these intentions.
     pub obstacle: Option<&'static str>,
 }

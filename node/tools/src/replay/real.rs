@@ -328,9 +328,12 @@ impl Reader {
         let median = self.paying_ms.get(self.paying_ms.len() / 2);
         self.meant.paying_ms = median.copied().unwrap_or(0);
         self.meant.peak_per_minute = peak_per_minute(&self.admissions);
+        let night = self.tally.finish(&self.sale);
+        let sold_out = night.opened_ms.zip(night.figures.sold_99_percent_ms);
+        self.meant.sold_out_at_ms = sold_out.map(|(opened_ms, after_ms)| opened_ms + after_ms);
         Real {
             digest,
-            night: self.tally.finish(&self.sale),
+            night,
             intentions: self.meant,
         }
     }

@@ -63,7 +63,7 @@ pub struct Played {
 /// How often a night rests on something that the log does not say.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct Guesses {
-    /// Visitors who were let in here, and never on the real night.
+    /// Visitors who were let in here, and on the real night never, or in vain after the sell-out.
     pub visitors_never_let_in: u64,
     /// Visitors who may have been refused without a log entry.
     pub visitors_without_trace: u64,

@@ -56,7 +56,7 @@ impl<'a> Doorman<'a> {
         self.is_in[person]
     }
 
-    fn steers(&self) -> bool {
+    pub fn steers(&self) -> bool {
         matches!(self.admission, Admission::Steered)
     }
 }

@@ -55,7 +55,15 @@ impl World<'_> {
     pub(super) fn welcome(&mut self, number: usize) {
         let meant = self.script.meant;
         let person = &meant.people[number];
-        if let Some(admitted_ms) = person.admitted_ms {
+        let has_no_trace = person.wants.is_empty() && person.left.is_none();
+        // Staying away after the sell-out does not tell what the visitor would have done before it.
+        let is_unknown = |at_ms: u64| {
+            has_no_trace
+                && self.doorman.steers()
+                && meant.sold_out_at_ms.is_some_and(|over_ms| at_ms > over_ms)
+        };
+        let known_ms = person.admitted_ms.filter(|at_ms| !is_unknown(*at_ms));
+        if let Some(admitted_ms) = known_ms {
             for want in &person.wants {
                 self.plan_tries(*want, admitted_ms);
             }
@@ -71,9 +79,9 @@ impl World<'_> {
         let Some(double) = double.map(|double| &meant.people[double]) else {
             return;
         };
-        match person.admitted_ms {
+        match known_ms {
             None => self.follow(number, double),
-            Some(admitted_ms) if person.wants.is_empty() && person.left.is_none() => {
+            Some(admitted_ms) if has_no_trace => {
                 self.ask_without_trace(number, admitted_ms, double);
             }
             Some(_) => {}
