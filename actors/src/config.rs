@@ -14,6 +14,11 @@ pub struct Config {
     /// Applied bytes a sale keeps beside the image of its last good state at most before it takes
     /// another; a small sale does it at twice its state, 64 KiB at least.
     pub journal_bytes: usize,
+    /// A move whose sale has been fenced for this long is undone.
+    pub move_pause_max_ms: u64,
+    /// A group keeps its copy of a sale that has moved away for this long. Backups of groups that end no further apart
+    /// always have a whole copy.
+    pub move_keep_ms: u64,
 }
 
 impl Default for Config {
@@ -25,6 +30,8 @@ impl Default for Config {
             in_flight: 4,
             changes_kept: 65_536,
             journal_bytes: 64 << 20,
+            move_pause_max_ms: 2_000,
+            move_keep_ms: 15_000,
         }
     }
 }

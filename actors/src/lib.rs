@@ -15,6 +15,8 @@
 //!   cluster ◄──(Group: propose, read barrier)─────────────────────────────┘
 //! ```
 //!
+//! `moves` takes a sale from one group to another, through the logs of both and the cluster map.
+//!
 //! An actor never waits for the cluster; the cluster may wait for an actor's queue.
 
 pub mod admission;
@@ -34,6 +36,7 @@ pub mod faults;
 pub mod feed;
 mod mailbox;
 pub mod metrics;
+pub mod moves;
 pub mod rush;
 pub mod sale;
 pub mod sales;

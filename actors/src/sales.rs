@@ -1,5 +1,7 @@
 //! All sales of a node: who is here, their groups' machines, their supervisor, their ticks.
 
+mod arrival;
+mod here;
 pub(crate) mod level;
 mod machine;
 mod retired;
@@ -7,9 +9,10 @@ mod snapshot;
 mod supervisor;
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, PoisonError, RwLock, Weak};
+use std::sync::{Arc, OnceLock, PoisonError, RwLock, Weak};
 
 use bytes::Bytes;
+use cluster::components::Lanes;
 use cluster::group::{Group, ProposeReply, Proposed};
 use cluster::level::Level;
 use cluster::machine::Machine;
@@ -34,7 +37,9 @@ use crate::feed::{Fed, FeedSender, Missed};
 use crate::metrics::SaleMetrics;
 use crate::rush::{Lookout, Rush};
 use crate::sale::SaleHandle;
+pub(crate) use arrival::encode_head;
 pub use machine::GroupSales;
+pub(crate) use machine::copies::Copy;
 pub use snapshot::encode_sale;
 
 /// How often alarms are looked at.
@@ -48,9 +53,9 @@ const RUSHED_REMIND_TICKS: u32 = 20;
 pub struct Sales {
     around: crate::sale::Surroundings,
     supervisor: ActorCell,
-    /// Only says who is here: the sales' state is in their actors. In sequence, so that ticks come
-    /// in the same one in every run of a simulation.
-    here: RwLock<BTreeMap<SaleId, SaleHandle>>,
+    /// Only says who is here: the sales' state is in their actors.
+    here: RwLock<here::Here>,
+    lanes: OnceLock<Arc<dyn Lanes>>,
     feed: FeedSender,
     /// Creations this node has proposed and somebody waits for; bounded by the API's calls.
     creating: std::sync::Mutex<BTreeMap<u64, oneshot::Sender<Result<(), CreateFailure>>>>,
@@ -115,6 +120,7 @@ impl Sales {
             around,
             supervisor,
             here: RwLock::default(),
+            lanes: OnceLock::new(),
             feed,
             creating: Default::default(),
             next_creation: Default::default(),
@@ -127,14 +133,14 @@ impl Sales {
 
     /// The sale, when a replica of it is on this node.
     pub fn get(&self, sale: SaleId) -> Option<SaleHandle> {
-        self.here.read().ok()?.get(&sale).cloned()
+        self.here.read().ok()?.get(sale).cloned()
     }
 
     /// All sales of this node.
     pub fn all(&self) -> Vec<SaleHandle> {
         self.here
             .read()
-            .map(|here| here.values().cloned().collect())
+            .map(|here| here.sales().cloned().collect())
             .unwrap_or_default()
     }
 
@@ -151,6 +157,51 @@ impl Sales {
     /// Says once how a sale reaches the other events of a season ticket.
     pub fn reach_through(&self, events: Arc<dyn crate::broker::Events>) {
         let _known = self.around.events.set(events);
+    }
+
+    /// Says once where long work is done. Without that it is done in tasks of the runtime.
+    pub fn work_in(&self, lanes: Arc<dyn Lanes>) {
+        let _known = self.lanes.set(lanes);
+    }
+
+    pub(crate) fn run_apart(&self, name: &str, work: impl Future<Output = ()> + Send + 'static) {
+        match self.lanes.get() {
+            Some(lanes) => lanes.run(name, Box::pin(work)),
+            None => drop(tokio::spawn(work)),
+        }
+    }
+
+    pub(crate) fn config(&self) -> &Config {
+        &self.around.config
+    }
+
+    /// Returns the machines of the groups that have a replica here.
+    pub(crate) fn machines(&self) -> Vec<Arc<GroupSales>> {
+        let groups = self.groups.lock().unwrap_or_else(PoisonError::into_inner);
+        groups.iter().filter_map(Weak::upgrade).collect()
+    }
+
+    pub(crate) fn machine(&self, group: GroupId) -> Option<Arc<GroupSales>> {
+        let mut machines = self.machines().into_iter();
+        machines.rfind(|machine| machine.group() == group)
+    }
+
+    /// Returns whether this node's replica of a group has anything of a sale: also a fenced one, or pieces.
+    pub async fn has_copy(&self, group: GroupId, sale: SaleId) -> bool {
+        match self.machine(group) {
+            Some(machine) => machine.copy(sale).await != Copy::None,
+            None => false,
+        }
+    }
+
+    /// Takes a step of a move into the log of a group that this node leads; `None`: it does not, or the outcome is unknown.
+    pub async fn take_step(
+        &self,
+        group: GroupId,
+        sale: SaleId,
+        step: log::MoveStep,
+    ) -> Option<proto::cluster::v1::TakeStepResponse> {
+        self.machine(group)?.take_step(sale, step).await
     }
 
     /// The changes of all sales, for one reader; `None` when there is one already.
@@ -240,11 +291,7 @@ impl Sales {
         scope: TrailScope,
         wanted: impl Fn(SaleId) -> bool,
     ) -> Result<Vec<(SaleId, Arc<domain::trail::Trails>)>, crate::sale::ReadFailure> {
-        let machine = {
-            let groups = self.groups.lock().unwrap_or_else(PoisonError::into_inner);
-            let mut machines = groups.iter().filter_map(|machine| machine.upgrade());
-            machines.rfind(|machine| machine.group() == group)
-        };
+        let machine = self.machine(group);
         let machine = machine.ok_or(crate::sale::ReadFailure::Stopped)?;
         machine.trails(scope, wanted).await
     }
@@ -279,7 +326,7 @@ impl Sales {
     async fn begin_duties(&self) {
         let waiting: Vec<SaleHandle> = match self.here.read() {
             Ok(here) => {
-                let waiting = here.values().filter(|sale| sale.shared.duties.wait());
+                let waiting = here.copies().filter(|sale| sale.shared.duties.wait());
                 waiting.cloned().collect()
             }
             Err(_) => return,
@@ -315,21 +362,22 @@ impl Sales {
         }
     }
 
-    fn arrive(&self, handle: SaleHandle) {
+    fn arrive(&self, handle: SaleHandle, came_by: u32) {
         if let Ok(mut here) = self.here.write() {
-            here.insert(handle.id(), handle);
+            here.add(handle, came_by);
         }
     }
 
-    fn leave(&self, sale: SaleId) {
-        let left = self
-            .here
-            .write()
-            .ok()
-            .and_then(|mut here| here.remove(&sale));
-        if let Some(handle) = left {
-            handle.stop();
+    /// Takes a copy out of what the node finds. Its actor goes on.
+    fn hide(&self, handle: &SaleHandle) {
+        if let Ok(mut here) = self.here.write() {
+            here.remove(handle);
         }
+    }
+
+    fn leave(&self, handle: &SaleHandle) {
+        self.hide(handle);
+        handle.stop();
     }
 }
 
@@ -369,9 +417,9 @@ async fn tick(sales: std::sync::Weak<Sales>, rush: Rush) {
         let Some(sales) = sales.upgrade() else { return };
         let now_ms = sales.around.clock.now_ms();
         if let Ok(here) = sales.here.read() {
-            here.values().for_each(|sale| sale.tick(now_ms));
+            here.copies().for_each(|sale| sale.tick(now_ms));
             if number == 0 || is_due && !sales.around.rush.is_on() {
-                here.values().for_each(SaleHandle::remind);
+                here.copies().for_each(SaleHandle::remind);
             }
         }
         if is_due {

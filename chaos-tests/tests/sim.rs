@@ -91,6 +91,17 @@ fn faults_of_the_logic_stop_what_they_strike_and_nothing_else() {
     assert!(!output.contains("NEVER HAPPENED"), "{output}");
 }
 
+/// An operator moves sales between groups amid what breaks a move off.
+#[test]
+fn sales_that_are_moved_lose_nothing() {
+    let faults = "kill_leader,power_cut_one,partition_halves";
+    let output = passes(&["--moves", "--faults", faults, "--seeds", "0..2"]);
+    assert!(
+        !output.contains("move_sale was enabled and NEVER"),
+        "{output}"
+    );
+}
+
 #[test]
 fn two_processes_of_a_seed_are_compared() {
     let output = passes(&["--seed", "1", "--twice"]);

@@ -15,6 +15,7 @@ mod rejection;
 mod sale;
 mod sites;
 mod snapshot;
+mod stay;
 mod stray;
 pub(crate) mod trail;
 mod trust;
@@ -38,6 +39,7 @@ pub use rejection::MapRejection;
 pub use sale::{SaleEntry, SaleState};
 pub use sites::{Description, Expelled, Seizure};
 pub use snapshot::BadMapSnapshot;
+pub use stay::{MOVES_LEVEL, MOVES_MAX, Move, MoveStage, Stay, sale_index};
 pub use stray::{STRAYS_MAX, Stray, StrayId};
 pub use trail::Trail;
 pub use trust::{Trust, TrustPurpose};
@@ -52,6 +54,8 @@ pub struct Map {
     pub seizure: Seizure,
     pub groups: BTreeMap<GroupId, Placement>,
     pub sales: BTreeMap<u64, SaleEntry>,
+    /// Of the sales that have begun a move.
+    pub stays: BTreeMap<u64, Stay>,
     pub partners: BTreeMap<u32, Partner>,
     pub keys: BTreeMap<String, ApiKey>,
     /// In the sequence of being made.
@@ -87,6 +91,7 @@ impl Map {
             Change::RaiseLevel(raise) => self.raise_level(raise),
             Change::DescribeSale(describe) => self.describe_sale(describe),
             Change::RemoveSale(remove) => self.remove_sale(remove),
+            Change::MoveSale(change) => self.move_sale(change),
             // The trail beside the map takes these.
             Change::ExtendTrail(_) | Change::PutAuditKey(_) => Ok(()),
             Change::PutStray(put) => self.put_stray(put),

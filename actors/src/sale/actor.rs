@@ -6,7 +6,8 @@ use std::sync::atomic::{AtomicU64, AtomicUsize};
 
 use cluster::group::Group;
 use domain::Sale;
-use domain::ids::SaleId;
+use domain::change::Change;
+use domain::ids::{Revision, SaleId};
 use domain::sale::Counts;
 use ractor::{Actor, ActorCell, ActorProcessingErr, ActorRef, SpawnErr};
 use tokio::task::JoinHandle;
@@ -37,6 +38,8 @@ pub(crate) struct Birth {
 pub(crate) enum Origin {
     Created(Box<Sale>),
     Restored(Body),
+    /// From another group, with its last changes there.
+    Moved(Box<Sale>, Vec<Change>),
 }
 
 struct SaleActor;
@@ -90,7 +93,12 @@ pub(crate) async fn spawn(
         level,
         origin,
     } = birth;
+    let mut recent = Vec::new();
     let state = match origin {
+        Origin::Moved(sale, changes) => {
+            recent = changes;
+            State::live(*sale, around.config.journal_bytes)
+        }
         Origin::Created(sale) => State::live(*sale, around.config.journal_bytes),
         Origin::Restored(body) => State::from_body(body, around.config.journal_bytes),
     };
@@ -102,7 +110,9 @@ pub(crate) async fn spawn(
         around.metrics.observe_frozen();
     }
     let kept_max = changes_kept(&state, around.config.changes_kept);
-    let (change_log, moved) = ChangeLog::new(revision, kept_max);
+    let before = |first: &Change| Revision(first.revision.0.saturating_sub(1));
+    let (mut change_log, moved) = ChangeLog::new(recent.first().map_or(revision, before), kept_max);
+    change_log.push(&recent);
     let shared = Arc::new(Shared {
         id,
         group: Arc::clone(&group),
@@ -130,6 +140,9 @@ pub(crate) async fn spawn(
         change_log,
         applied_index,
         term: None,
+        group_term: None,
+        is_fenced: false,
+        tail: None,
         level,
         time: SaleTime::new(now_ms),
         next_proposal: 1,

@@ -45,6 +45,12 @@ const CHANGES_KEPT: usize = 64;
 
 impl Owner {
     pub(super) fn deliver(&mut self, delivery: Delivery) {
+        if self.is_fenced {
+            return self.pass_over(&delivery);
+        }
+        if self.tail.is_some() {
+            self.add_to_tail(&delivery);
+        }
         let Delivery {
             index,
             at_ms,
@@ -474,4 +480,31 @@ fn replay(
         }
     }
     Ok(sale)
+}
+
+/// Applies a part that the sale was given in another group, as it was applied there.
+pub(crate) fn apply_part(
+    sale: &mut Sale,
+    part: &log::Part,
+    changes: &mut Vec<Change>,
+    faults: &Faults,
+) -> Result<(), String> {
+    let mut scratch = Scratch::default();
+    let mut apply = |request: Result<Request<'_>, Malformed>, byline: &[u8]| match apply_read(
+        sale, part.at_ms, &request, byline, changes, faults,
+    ) {
+        Applied::Decided(_) => Ok(()),
+        Applied::Broken(why) => Err(why),
+    };
+    match &part.body {
+        Some(log::part::Body::Commands(commands)) => {
+            Records::new(&commands.records).try_for_each(|bytes| {
+                apply(record::decode(bytes, &mut scratch), record::byline(bytes))
+            })
+        }
+        Some(log::part::Body::Document(it)) => {
+            apply(document::from_proto(it, &mut scratch), &it.byline)
+        }
+        _ => Err("a part has no commands".into()),
+    }
 }

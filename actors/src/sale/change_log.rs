@@ -140,6 +140,11 @@ impl ChangeLog {
         self.tell(at);
     }
 
+    /// Has the watchers ask again.
+    pub fn wake(&self) {
+        self.to.send_modify(|_| ());
+    }
+
     /// Most sales are watched by nobody: then there is nobody to wake.
     fn tell(&self, at: Revision) {
         // One receiver is the handle's, from which watchers clone theirs; who clones it asks for

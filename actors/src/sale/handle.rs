@@ -163,6 +163,10 @@ impl SaleHandle {
         self.send(Message::Lead(term)).await
     }
 
+    pub(crate) async fn fence(&self, is_fenced: bool) -> Result<(), ReadFailure> {
+        self.send(Message::Fence(is_fenced)).await
+    }
+
     /// Queues a barrier; the part comes once everything before it was handled.
     pub(crate) async fn barrier(&self) -> Result<oneshot::Receiver<SalePart>, ReadFailure> {
         self.queue_look(Owner::part).await

@@ -22,6 +22,10 @@ pub(crate) enum Body {
 }
 
 impl Body {
+    pub fn is_frozen(&self) -> bool {
+        matches!(self, Body::Frozen(_))
+    }
+
     /// Returns whether its vault was ever used.
     pub fn has_vault(&self) -> bool {
         match self {

@@ -25,6 +25,8 @@ pub(crate) enum Message {
     /// Leadership was proved (or not) after the refusals that wait had arrived.
     Proved(Result<u64, BarrierFailure>),
     Lead(Option<Term>),
+    /// Puts up the fence of a move, or lifts it.
+    Fence(bool),
     /// Becomes what a snapshot says.
     Restore {
         part: SalePart,

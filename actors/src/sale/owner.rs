@@ -21,6 +21,7 @@ use super::in_flight::{InFlight, InFlights};
 use super::journal::{Body, Frozen, Journal};
 use super::message::{Creation, Message, Note, SalePart};
 use super::refuse::Refusals;
+use super::tail::Tail;
 use super::time::SaleTime;
 use super::turnstile::Turnstile;
 use super::view::Frost;
@@ -68,6 +69,10 @@ pub(crate) struct Owner {
     pub(super) applied_index: u64,
     /// Leading, in this term.
     pub(super) term: Option<Term>,
+    /// The term in which this node leads the group. A fenced sale is not led all the same.
+    pub(super) group_term: Option<Term>,
+    pub(super) is_fenced: bool,
+    pub(super) tail: Option<Box<Tail>>,
     /// Up to which log level commands may be proposed.
     pub(super) level: GroupLevel,
     pub(super) time: SaleTime,
@@ -123,6 +128,7 @@ impl Owner {
             Message::Deliver(delivery) => self.deliver(delivery),
             Message::Proved(proof) => self.on_proved(proof.is_ok()),
             Message::Lead(term) => self.lead(term),
+            Message::Fence(is_fenced) => self.fence(is_fenced),
             Message::Restore { part, done } => {
                 self.restore(part);
                 let _ = done.send(());
@@ -170,7 +176,9 @@ impl Owner {
         self.shared.queued.fetch_sub(commands, Ordering::AcqRel);
     }
 
-    fn lead(&mut self, term: Option<Term>) {
+    pub(super) fn lead(&mut self, group_term: Option<Term>) {
+        self.group_term = group_term;
+        let term = group_term.filter(|_| !self.is_fenced);
         if self.term == term {
             return;
         }
@@ -373,6 +381,7 @@ impl Owner {
         self.forget_proposals();
         self.applied_index = applied_index;
         self.creation = creation;
+        self.tail = None;
         let state = State::from_body(body, self.around.config.journal_bytes);
         self.set_state(state);
         self.time.see(self.state.now_ms());

@@ -51,7 +51,7 @@ impl SaleHandle {
         self.look(look).await?
     }
 
-    async fn look<T: Send + 'static>(
+    pub(super) async fn look<T: Send + 'static>(
         &self,
         look: impl FnOnce(&mut Owner) -> T + Send + 'static,
     ) -> Result<T, ReadFailure> {
@@ -183,7 +183,10 @@ impl SaleHandle {
         &self,
         after: Revision,
     ) -> Result<Arc<[WatchedChange]>, WatchFailure> {
-        let changes = self.look(move |owner| owner.change_log.after(after));
+        let changes = self.look(move |owner| match owner.change_log.after(after) {
+            Ok(changes) if changes.is_empty() && owner.is_fenced => Err(WatchFailure::Stopped),
+            changes => changes,
+        });
         changes.await.map_err(|_| WatchFailure::Stopped)?
     }
 }
@@ -191,6 +194,8 @@ impl SaleHandle {
 impl Owner {
     pub(super) fn live(&self) -> Result<&Sale, ReadFailure> {
         match &self.state {
+            // Another group may have gone on with it.
+            _ if self.is_fenced => Err(ReadFailure::Stopped),
             State::Live { sale, .. } => Ok(sale),
             State::Frozen(_) => Err(ReadFailure::Frozen),
         }

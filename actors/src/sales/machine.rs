@@ -1,5 +1,7 @@
 //! The sales of one group as a replicated machine: hands committed parts to their owners' queues.
 
+pub(super) mod copies;
+
 use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
@@ -10,6 +12,7 @@ use bytes::Bytes;
 use cluster::group::Group;
 use cluster::level::{self, Level};
 use cluster::machine::{Committed, Encode, Machine, MachineFault};
+use cluster::map::sale_index;
 use cluster::types::{GroupId, Term};
 use domain::Sale;
 use domain::command::CommandKind;
@@ -22,6 +25,7 @@ use proto::log::v1 as log;
 use tokio::sync::{Mutex, oneshot};
 use xxhash_rust::xxh3::Xxh3;
 
+use self::copies::{Copies, Moved};
 use super::level::GroupLevel;
 use super::retired::Retired;
 use super::snapshot::{part_from_proto, part_to_proto};
@@ -44,6 +48,8 @@ pub struct GroupSales {
     raising: Arc<AtomicBool>,
     /// See `Machine::erased`.
     erased: AtomicU64,
+    /// A move has reached this group at some time.
+    has_moves: AtomicBool,
     registry: Mutex<Registry>,
 }
 
@@ -54,6 +60,7 @@ struct Registry {
     /// thousands of idle sales are not woken for every digest of their group.
     digests: BTreeMap<SaleId, SaleDigest>,
     retired: Retired,
+    copies: Copies,
     term: Option<Term>,
 }
 
@@ -89,6 +96,7 @@ impl GroupSales {
             leads: AtomicBool::new(false),
             raising: Arc::default(),
             erased: AtomicU64::new(0),
+            has_moves: AtomicBool::new(false),
             registry: Mutex::default(),
         }
     }
@@ -116,7 +124,7 @@ impl GroupSales {
         }
     }
 
-    pub(super) fn group(&self) -> GroupId {
+    pub(crate) fn group(&self) -> GroupId {
         self.group
     }
 
@@ -133,6 +141,7 @@ impl GroupSales {
         let retired = retired.filter(|(id, _)| scope != TrailScope::Undeleted && wanted(*id));
         let mut trails: Vec<_> = retired.cloned().collect();
         let live = registry.sales.values().filter(|sale| wanted(sale.id()));
+        let live = live.filter(|sale| registry.copies.of(sale.id()).fenced_by == 0);
         let live: Vec<SaleHandle> = live.cloned().collect();
         drop(registry);
         for sale in live {
@@ -191,6 +200,9 @@ impl GroupSales {
                     .delete(registry, index, at_ms, sale, byline.to_vec())
                     .await;
             }
+            Some(log::part::Body::MoveStep(step)) => {
+                return self.apply_step(registry, index, sale, step).await;
+            }
             None => {
                 // A kind of part this version does not know: stop rather than skip.
                 let why = LATER_VERSION.to_owned();
@@ -207,7 +219,7 @@ impl GroupSales {
             _ => None,
         };
         let delivery = Delivery {
-            index,
+            index: sale_index(registry.copies.of(sale).came_by, index),
             at_ms,
             proposer,
             proposal,
@@ -230,7 +242,7 @@ impl GroupSales {
         id: SaleId,
         create: log::CreateSale,
     ) -> Result<(), CreateFailure> {
-        if registry.sales.contains_key(&id) {
+        if registry.sales.contains_key(&id) || registry.copies.is_arriving(id) {
             return Ok(());
         }
         let log::CreateSale {
@@ -273,7 +285,8 @@ impl GroupSales {
         id: SaleId,
         byline: Vec<u8>,
     ) -> Result<(), MachineFault> {
-        let Some(handle) = registry.sales.get(&id) else {
+        let is_fenced = registry.copies.of(id).fenced_by > 0;
+        let Some(handle) = registry.sales.get(&id).filter(|_| !is_fenced) else {
             return Ok(());
         };
         let part = handle.barrier().await.map_err(|_| MachineFault::Stopped)?;
@@ -285,11 +298,17 @@ impl GroupSales {
             if part.body.has_vault() {
                 self.erased.store(index, Ordering::Release);
             }
-            registry.sales.remove(&id);
-            registry.digests.remove(&id);
-            self.sales.leave(id);
+            self.forget(registry, id);
         }
         Ok(())
+    }
+
+    fn forget(&self, registry: &mut Registry, id: SaleId) {
+        registry.digests.remove(&id);
+        registry.copies.set(id, Moved::default());
+        if let Some(handle) = registry.sales.remove(&id) {
+            self.sales.leave(&handle);
+        }
     }
 
     async fn settle(&self, registry: &mut Registry, birth: Birth) -> Result<(), MachineFault> {
@@ -305,8 +324,7 @@ impl GroupSales {
                 .map_err(|_| MachineFault::Stopped)?;
         }
         registry.sales.insert(handle.id(), handle.clone());
-        self.sales.arrive(handle);
-        Ok(())
+        self.show(registry, &handle).await
     }
 }
 
@@ -372,6 +390,7 @@ impl Machine for GroupSales {
         let registry = self.registry.lock().await;
         let (level, erased_index) = (self.level.get(), self.erased());
         let retired = registry.retired.clone();
+        let (moved, arrivals) = registry.copies.write();
         let mut parts = Vec::with_capacity(registry.sales.len());
         for sale in registry.sales.values() {
             parts.push(sale.barrier().await.map_err(|_| MachineFault::Stopped)?);
@@ -393,6 +412,8 @@ impl Machine for GroupSales {
                     log_level,
                     retired,
                     erased_index,
+                    moved,
+                    arrivals,
                 }
                 .encode_to_vec()
                 .into()
@@ -408,6 +429,8 @@ impl Machine for GroupSales {
             log_level,
             retired,
             erased_index,
+            moved,
+            arrivals,
         } = log::GroupSnapshot::decode(snapshot).map_err(|why| bad(why.to_string()))?;
         let level = level::read(log_level.as_ref()).map_err(|later| bad(later.to_string()))?;
         let parts = sales
@@ -428,15 +451,18 @@ impl Machine for GroupSales {
             .copied()
             .collect();
         for id in gone {
-            registry.sales.remove(&id);
-            self.sales.leave(id);
+            self.forget(&mut registry, id);
         }
+        registry.copies = Copies::read(&moved, arrivals, &self.sales);
+        let has_moves = !registry.copies.is_empty();
+        self.has_moves.store(has_moves, Ordering::Release);
         for part in parts {
             match registry.sales.get(&part.sale).cloned() {
-                Some(handle) => handle
-                    .restore(part)
-                    .await
-                    .map_err(|_| MachineFault::Stopped)?,
+                Some(handle) => {
+                    let restored = handle.restore(part).await;
+                    restored.map_err(|_| MachineFault::Stopped)?;
+                    self.show(&registry, &handle).await?;
+                }
                 None => {
                     let birth = Birth {
                         id: part.sale,
@@ -455,6 +481,7 @@ impl Machine for GroupSales {
     async fn digest(&self) -> Result<BoxFuture<'static, Result<u64, MachineFault>>, MachineFault> {
         let mut registry = self.registry.lock().await;
         let (digests, retired) = (registry.digests().await?, registry.retired.digest());
+        let copies = registry.copies.digest();
         Ok(Box::pin(async move {
             let mut hasher = Xxh3::new();
             for (sale, digest) in digests {
@@ -462,8 +489,8 @@ impl Machine for GroupSales {
                 hasher.update(&sale.0.to_le_bytes());
                 hasher.update(&digest.to_le_bytes());
             }
-            if let Some(retired) = retired {
-                hasher.update(&retired.to_le_bytes());
+            for more in retired.into_iter().chain(copies) {
+                hasher.update(&more.to_le_bytes());
             }
             Ok(hasher.digest())
         }))
@@ -474,8 +501,10 @@ impl Machine for GroupSales {
     }
 
     fn behind(&self) -> u64 {
-        let here = self.sales.all().into_iter();
-        let ours = here.filter(|sale| sale.group() == self.group);
+        let Ok(here) = self.sales.here.read() else {
+            return 0;
+        };
+        let ours = here.copies().filter(|sale| sale.group() == self.group);
         ours.map(|sale| sale.unapplied_entries()).max().unwrap_or(0)
     }
 
@@ -497,8 +526,8 @@ impl Machine for GroupSales {
 
 impl Drop for GroupSales {
     fn drop(&mut self) {
-        for id in self.registry.get_mut().sales.keys() {
-            self.sales.leave(*id);
+        for handle in self.registry.get_mut().sales.values() {
+            self.sales.leave(handle);
         }
     }
 }

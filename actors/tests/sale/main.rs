@@ -9,6 +9,7 @@ mod keys;
 mod later;
 mod leadership;
 mod levels;
+mod moves;
 mod post;
 mod seasons;
 mod selling;

@@ -146,13 +146,17 @@ pub struct Solo {
 
 impl Solo {
     pub async fn start(config: Config, faults: Faults) -> Solo {
+        Solo::start_in(1, config, faults).await
+    }
+
+    pub async fn start_in(group: GroupId, config: Config, faults: Faults) -> Solo {
         let clock = Arc::new(ManualClock(AtomicU64::new(NOW_MS)));
         let registry = prometheus::Registry::new();
         let metrics = SaleMetrics::new(&registry).expect("registers");
         let sales = Sales::start(config, clock.clone(), metrics, faults, 77)
             .await
             .expect("starts");
-        Solo::lead_group(1, sales, clock, registry).await
+        Solo::lead_group(group, sales, clock, registry).await
     }
 
     /// The same node leads another group.

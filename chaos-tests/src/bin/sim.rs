@@ -52,6 +52,9 @@ struct Args {
     /// Five nodes in three zones give up whichever is silent for a second, amid kills and partitions.
     #[arg(long, conflicts_with_all = ["rush", "grown", "power_cuts"])]
     repairs: bool,
+    /// An operator moves sales between groups again and again, whatever faults strike.
+    #[arg(long)]
+    moves: bool,
     /// Nobody runs the waiting rooms while faults strike.
     #[arg(long)]
     no_operators: bool,
@@ -279,6 +282,9 @@ fn choices(args: &Args) -> Vec<String> {
     if args.repairs {
         choices.push("--repairs".to_owned());
     }
+    if args.moves {
+        choices.push("--moves".to_owned());
+    }
     if args.no_operators {
         choices.push("--no-operators".to_owned());
     }
@@ -313,6 +319,12 @@ fn plan(args: &Args, seed: u64) -> Plan {
     }
     if let Some(faults) = &args.faults {
         plan.faults = faults.clone();
+    }
+    if args.moves {
+        plan.faults.push(Kind::MoveSale);
+    }
+    if plan.faults.contains(&Kind::MoveSale) {
+        plan.sale_groups = plan.sale_groups.max(2);
     }
     plan
 }

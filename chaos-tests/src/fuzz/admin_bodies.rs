@@ -66,6 +66,7 @@ pub const BODIES: &[&str] = &[
     "ErasureQuery",
     "Reinstate",
     "TakeOver",
+    "MoveEvent",
 ];
 
 /// The first byte says which body the rest is; one stands for texts that are no bodies.
@@ -238,6 +239,7 @@ pub fn run(data: &[u8]) {
         51 => told(read::<bodies::TakeOver>(&body), |ask| {
             ask.since_ms().map(drop)
         }),
+        52 => told(read::<bodies::MoveEvent>(&body), |_| Ok(())),
         _ => text(&body),
     }
 }

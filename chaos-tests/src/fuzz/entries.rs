@@ -51,7 +51,8 @@ fn entry(bytes: &[u8]) {
             Some(
                 log::part::Body::ReleaseSale(_)
                 | log::part::Body::RaiseLevel(_)
-                | log::part::Body::DeleteSale(_),
+                | log::part::Body::DeleteSale(_)
+                | log::part::Body::MoveStep(_),
             )
             | None => {}
         }
@@ -199,7 +200,10 @@ fn changes() -> Vec<Change> {
         }),
         node(2, log::NodeState::Draining),
         Change::RemoveNode(log::RemoveNode { node_id: 2 }),
-        Change::RemoveSale(log::RemoveSale { sale_id: 9 }),
+        Change::RemoveSale(log::RemoveSale {
+            sale_id: 9,
+            moves: 0,
+        }),
         Change::PutStray(log::PutStray {
             sale_id: 9,
             order_id: vec![3; 16].into(),

@@ -93,6 +93,8 @@ pub fn corpus() -> Vec<Vec<u8>> {
     let state = log::GroupSnapshot {
         retired: Vec::new(),
         erased_index: 0,
+        moved: Vec::new(),
+        arrivals: Vec::new(),
         sales: vec![log::SaleSnapshot {
             sale_id: 9,
             applied_index: 12,

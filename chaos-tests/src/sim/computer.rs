@@ -35,6 +35,7 @@ pub struct Hands {
     pub cluster: Cluster,
     pub sales: Arc<Sales>,
     pub gateway: Gateway,
+    pub mover: Arc<actors::moves::Mover>,
 }
 
 /// Something to be done inside of the host.

@@ -57,6 +57,7 @@ kinds! {
     NotMounted = "not_mounted",
     CopiedFolder = "copied_folder",
     HalfFolder = "half_folder",
+    MoveSale = "move_sale",
 }
 
 /// Seeds draw from the kinds before this one: one more to draw from would make another run of every

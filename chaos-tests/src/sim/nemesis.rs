@@ -3,6 +3,7 @@
 
 mod disks;
 mod logic;
+mod moves;
 mod network;
 mod nodes;
 mod service;
@@ -55,6 +56,7 @@ pub struct Nemesis {
     /// The cluster is being grown: only what spares few nodes strikes.
     is_growing: bool,
     logic: Logic,
+    moves: moves::Moves,
     /// Who was taken out for good.
     pub gone: BTreeSet<NodeId>,
     violations: Vec<String>,
@@ -114,6 +116,8 @@ impl Nemesis {
         let mut owed = plan.faults.clone();
         // The shop sees to these.
         owed.retain(|kind| *kind != Kind::DuplicateCall);
+        // These have a pace of their own.
+        owed.retain(|kind| *kind != Kind::MoveSale);
         owed.reverse();
         Nemesis {
             plan: plan.clone(),
@@ -135,6 +139,7 @@ impl Nemesis {
             service: None,
             is_growing: plan.alone.is_some(),
             logic: Logic::default(),
+            moves: moves::Moves::default(),
             gone: BTreeSet::new(),
             violations: Vec::new(),
         }
@@ -156,6 +161,7 @@ impl Nemesis {
         if self.logic.wants_quiet() {
             return;
         }
+        self.begin_move(world);
         let is_alone = self.active.is_empty() && self.deposed.is_none();
         if world.elapsed() < self.next || !(is_alone || self.plan.overlaps) {
             return;
@@ -171,7 +177,7 @@ impl Nemesis {
         let Some(kind) = self.owed.pop().or_else(|| self.any(&drawn)) else {
             return;
         };
-        if kind == Kind::DuplicateCall {
+        if matches!(kind, Kind::DuplicateCall | Kind::MoveSale) {
             return;
         }
         let begun = self.begin(world, kind);
@@ -212,6 +218,7 @@ impl Nemesis {
         self.see_leaving(world);
         self.see_damaged(world);
         self.tend_logic(world);
+        self.see_moves(world);
         if let Some(replacement) = &mut self.replacement
             && replacement.operation.advance(world, &mut self.rng)
         {
@@ -254,6 +261,7 @@ impl Nemesis {
             && self.service.is_none()
             && self.leaving.is_empty()
             && self.damaged.is_empty()
+            && self.moves.unfinished().is_none()
             && self.logic.is_over()
     }
 
@@ -264,6 +272,7 @@ impl Nemesis {
         let service = self.service.as_ref().map(|service| &service.operation);
         let operation = replacement.or(service);
         let operation = operation.map(|operation| operation.to_string());
+        let operation = operation.or_else(|| self.moves.unfinished());
         operation.or_else(|| self.logic.unfinished())
     }
 
@@ -329,7 +338,7 @@ impl Nemesis {
             DrainAndPromote | EmptyDisk | NotMounted | CopiedFolder | HalfFolder => {
                 self.begin_service(world, kind)
             }
-            TornWrites | LostWrites | DuplicateCall => None,
+            TornWrites | LostWrites | DuplicateCall | MoveSale => None,
         }
     }
 

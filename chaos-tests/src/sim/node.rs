@@ -88,6 +88,7 @@ impl Software {
                     cluster: engine.cluster.clone(),
                     sales: Arc::clone(&engine.sales),
                     gateway: engine.gateway.clone(),
+                    mover: Arc::clone(&engine.mover),
                 };
                 if has_gates {
                     tokio::spawn(gate::listen(links(), hands.clone()));

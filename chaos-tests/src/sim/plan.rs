@@ -572,6 +572,11 @@ impl Plan {
                 },
                 ..grpc::Config::default()
             },
+            sales: actors::Config {
+                // Runs are short, and a sale is to move several times in one.
+                move_keep_ms: 500,
+                ..actors::Config::default()
+            },
             partner_address: partner_address(id),
             faults: LogicFaults {
                 panic_in_change: Some(PILL),

@@ -5,6 +5,7 @@
 //! behind once there is enough. Called by `run` in the end.
 
 mod money;
+mod moves;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,6 +13,7 @@ use actors::codec::command::Scratch;
 use actors::codec::record::{self, Records};
 use actors::codec::{rules, venue};
 use bytes::Bytes;
+use cluster::types::GroupId;
 use domain::Sale;
 use domain::command::Command;
 use domain::room::VisitorPhase;
@@ -38,8 +40,8 @@ pub struct Retold {
     violations: Vec<String>,
 }
 
-/// Entries with their indices, in the sequence of their log, of each sale as far as these replicas are.
-pub fn retell(entries: &[(u64, Bytes)], replicas: &[Replica]) -> Retold {
+/// Entries with their groups and indices, in the sequence of their log, of each sale as far as these replicas are.
+pub fn retell(entries: &[(GroupId, u64, Bytes)], replicas: &[Replica]) -> Retold {
     let last = replicas
         .iter()
         .map(|replica| (replica.sale, replica.summary.applied_index));
@@ -47,16 +49,21 @@ pub fn retell(entries: &[(u64, Bytes)], replicas: &[Replica]) -> Retold {
         last: last.collect(),
         ..Retold::default()
     };
-    for (index, payload) in entries {
+    let mut stays = moves::Stays::default();
+    for (group, index, payload) in entries {
         match log::Entry::decode(payload.clone()) {
             Ok(entry) => entry
                 .parts
                 .into_iter()
+                .filter_map(|part| stays.sort(*group, *index, part))
                 .for_each(|part| retold.tell(*index, part)),
             Err(why) => retold
                 .violations
                 .push(format!("entry {index} cannot be read: {why}")),
         }
+    }
+    for (index, part) in stays.after_moves() {
+        retold.tell(index, part);
     }
     retold.count_discounts();
     retold
@@ -103,7 +110,10 @@ impl Retold {
                 }
             }
             // Documents and deletions nobody here asks for.
-            Some(Body::CreateSale(_) | Body::Document(_) | Body::DeleteSale(_)) | None => {}
+            Some(
+                Body::CreateSale(_) | Body::Document(_) | Body::DeleteSale(_) | Body::MoveStep(_),
+            )
+            | None => {}
         }
     }
 

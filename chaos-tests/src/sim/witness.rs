@@ -52,11 +52,11 @@ impl Witness {
     }
 
     /// What was delivered anywhere, in the sequence of each group's log.
-    pub fn entries(&self) -> Vec<(u64, Bytes)> {
+    pub fn entries(&self) -> Vec<(GroupId, u64, Bytes)> {
         let seen = self.lock();
         let entries = seen.entries.iter();
         entries
-            .map(|((_, index), entry)| (*index, entry.payload.clone()))
+            .map(|((group, index), entry)| (*group, *index, entry.payload.clone()))
             .collect()
     }
 

@@ -144,8 +144,13 @@ impl Map {
     }
 
     pub(super) fn remove_sale(&mut self, remove: &pb::RemoveSale) -> Result<(), MapRejection> {
-        let removed = self.sales.remove(&remove.sale_id);
-        removed.ok_or(MapRejection::UnknownSale)?;
+        let stay = self.stay(remove.sale_id).ok_or(MapRejection::UnknownSale)?;
+        // The group that has forgotten the sale may not be the one that has it now.
+        if stay.moves != remove.moves || stay.moving.is_some() {
+            return Err(MapRejection::EpochMoved);
+        }
+        self.sales.remove(&remove.sale_id);
+        self.stays.remove(&remove.sale_id);
         self.listings.remove(&remove.sale_id);
         self.trusts
             .retain(|(sale_id, _), _| *sale_id != remove.sale_id);

@@ -20,6 +20,7 @@ impl Map {
             seizure,
             groups,
             sales,
+            stays,
             partners,
             keys,
             pass_keys,
@@ -49,6 +50,14 @@ impl Map {
                 .map(|sale| pb::PlacedSale {
                     sale: Some(sale.reserve()),
                     state: sale.state.write() as i32,
+                })
+                .collect(),
+            stays: stays
+                .iter()
+                .map(|(sale_id, stay)| pb::MoveSale {
+                    sale_id: *sale_id,
+                    expected: None,
+                    next: Some(stay.write()),
                 })
                 .collect(),
             partners: partners.values().map(Partner::put).collect(),
@@ -83,6 +92,7 @@ impl Map {
             seizure,
             groups,
             sales,
+            stays,
             partners,
             keys,
             version,
@@ -127,6 +137,9 @@ impl Map {
             let sale = sale.ok_or_else(|| BadMapSnapshot("a state without a sale".into()))?;
             let sale = SaleEntry::read(sale, state);
             map.sales.insert(sale.sale_id, sale);
+        }
+        for stay in &stays {
+            map.put_stay(stay).map_err(rejected)?;
         }
         for put in &partners {
             let partner = Partner::read(put).map_err(rejected)?;

@@ -153,7 +153,10 @@ fn a_sale_is_described_anew_and_removed() {
     for sale_id in [76, 77] {
         map.apply(&trust(sale_id)).expect("applied");
     }
-    let remove = Change::RemoveSale(pb::RemoveSale { sale_id: 77 });
+    let remove = Change::RemoveSale(pb::RemoveSale {
+        sale_id: 77,
+        moves: 0,
+    });
     assert_eq!(map.apply(&remove), Ok(()));
     assert!(map.sales.is_empty());
     assert!(map.trusts.keys().eq([&(76, 5)]));
@@ -181,7 +184,10 @@ fn a_listing_is_in_the_snapshot_and_ends_with_its_sale() {
         "Köln"
     );
     assert_eq!(
-        map.apply(&Change::RemoveSale(pb::RemoveSale { sale_id: 77 })),
+        map.apply(&Change::RemoveSale(pb::RemoveSale {
+            sale_id: 77,
+            moves: 0
+        })),
         Ok(())
     );
     assert!(map.listings.is_empty());

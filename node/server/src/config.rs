@@ -198,6 +198,10 @@ pub struct SaleConfig {
     pub in_flight: usize,
     /// Changes kept for watchers, fewer by small sales; a reader further behind takes a new snapshot.
     pub changes_kept: usize,
+    /// A move to another group is undone if its pause takes longer.
+    pub move_pause_max_ms: u64,
+    /// A group keeps its copy of an event that has moved away for this long.
+    pub move_keep_s: u32,
 }
 
 impl Default for SaleConfig {
@@ -208,6 +212,8 @@ impl Default for SaleConfig {
             batch_bytes: 64 << 10,
             in_flight: 4,
             changes_kept: 65_536,
+            move_pause_max_ms: 2_000,
+            move_keep_s: 15,
         }
     }
 }

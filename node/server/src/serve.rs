@@ -20,6 +20,7 @@ mod node;
 pub mod other_events;
 pub mod outcomes;
 pub mod place;
+mod road;
 mod time;
 mod welcome;
 

@@ -12,6 +12,7 @@ mod forms;
 mod hop;
 mod kinds;
 mod matrix;
+mod moves;
 mod payments;
 mod prices;
 mod refusals;

@@ -61,8 +61,9 @@ pub fn write(
     copy((CLUSTER, 0, *size), get, out, &mut |text| {
         let (_leaf, json) = text.split_once(' ').context("a line has no hash")?;
         if let Some(seal) = serde_json::from_str::<Line>(json)?.seal {
-            let (_, size) = sealed.entry(seal.trail).or_insert((seal.group, 0));
-            *size = seal.size.max(*size);
+            // The last seal names the group: the event may have moved.
+            let (group, size) = sealed.entry(seal.trail).or_default();
+            (*group, *size) = (seal.group, seal.size.max(*size));
         }
         Ok(())
     })?;

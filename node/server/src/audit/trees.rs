@@ -30,7 +30,8 @@ impl Trees {
         tree.root()
     }
 
-    /// Returns seals for those of a group's trails that have grown since the cluster's trail last sealed them.
+    /// Returns seals for those of a group's trails that have grown since the cluster's trail last sealed them, or
+    /// have come from another group since.
     pub fn seals(
         &mut self,
         group_id: GroupId,
@@ -41,7 +42,11 @@ impl Trees {
         self.grown.retain(|name, _| sealed.contains_key(&**name));
         for seal in cluster.iter().filter_map(|record| record.seal.as_ref()) {
             if let Some(size) = sealed.get_mut(&*seal.trail) {
-                *size = seal.size.max(*size);
+                *size = if seal.group_id == group_id {
+                    seal.size.max(*size)
+                } else {
+                    0
+                };
             }
         }
         let has_grown = |trail: &&Trail| trail.size() as u64 > sealed[&*trail.name];

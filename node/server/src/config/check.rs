@@ -382,6 +382,12 @@ impl Config {
             4_096..=self.raft.entry_bytes_max,
         )?;
         range("sale.in_flight", sale.in_flight, 1..=64)?;
+        range(
+            "sale.move_pause_max_ms",
+            sale.move_pause_max_ms,
+            10..=20_000,
+        )?;
+        range("sale.move_keep_s", sale.move_keep_s, 0..=600)?;
         range("sale.changes_kept", sale.changes_kept, 1_024..=16_777_216)
     }
 

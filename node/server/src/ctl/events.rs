@@ -10,10 +10,10 @@ use serde_json::value::RawValue;
 use super::args::{Change, ChannelChange, Create, Events, RuleChanges, Seats, SetRules};
 use super::{Client, Shown, apply, moment, plans, tables, trouble};
 use crate::http::bodies::{
-    ChangeEvent, Channel, DecidePrices, Note, ProposePrices, Rules, SeatList,
+    ChangeEvent, Channel, DecidePrices, MoveEvent, Note, ProposePrices, Rules, SeatList,
 };
 use crate::http::views::{
-    Applied, Blocked, EventEntry, EventList, EventSummary, Forecast, Layout, PriceDecision,
+    Applied, Blocked, EventEntry, EventList, EventSummary, Forecast, Layout, Moved, PriceDecision,
     PriceProposal, RecommendationList,
 };
 
@@ -46,6 +46,11 @@ pub fn run(client: &Client, verb: Events) -> anyhow::Result<Shown> {
         Events::Release { event } => {
             client.order("POST", &format!("/v1/events/{event}/release"), &json!({}))?;
             Ok(Shown::done(&format!("event {event} is taken up again")))
+        }
+        Events::Move { event, to } => {
+            let path = format!("/v1/events/{event}/move");
+            let moved: Moved = client.post(&path, &MoveEvent { group: to })?;
+            Shown::new(&moved, moved_text(&moved))
         }
         Events::Seats { event } => {
             let layout: Layout = client.get(&format!("/v1/events/{event}/layout"))?;
@@ -99,6 +104,25 @@ pub fn run(client: &Client, verb: Events) -> anyhow::Result<Shown> {
             Shown::new(&decision, tables::price_decision(&decision))
         }
         Events::Rules(SetRules { event, rules }) => set_rules(client, event, rules),
+    }
+}
+
+fn moved_text(moved: &Moved) -> String {
+    let Moved {
+        event_id,
+        from_group,
+        to_group,
+        pause_ms,
+        copied_bytes,
+        paused_bytes,
+    } = moved;
+    let done = format!("event {event_id} has moved from group {from_group} to group {to_group}");
+    match pause_ms {
+        _ if from_group == to_group => format!("event {event_id} is in group {to_group} already"),
+        Some(pause_ms) => {
+            format!("{done}: a pause of {pause_ms} ms, for {paused_bytes} of {copied_bytes} bytes")
+        }
+        None => format!("{done}, which sells as soon as it has a leader"),
     }
 }
 

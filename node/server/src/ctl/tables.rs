@@ -43,6 +43,7 @@ pub fn events(list: &EventList) -> String {
             state,
             group,
             leader,
+            moving: _,
         } = entry;
         let test = if *test_mode { " (test)" } else { "" };
         table.add_row([
@@ -130,6 +131,15 @@ pub fn event(event: &EventSummary) -> String {
         ("applied index", applied_index.to_string()),
         ("digest", digest.clone()),
     ];
+    rows.extend(entry.moving.iter().map(|it| {
+        (
+            "move",
+            format!(
+                "from group {} to {}: {}",
+                it.from_group, it.to_group, it.stage
+            ),
+        )
+    }));
     rows.extend(
         rules
             .channels

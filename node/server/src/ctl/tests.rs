@@ -25,6 +25,7 @@ fn read(line: &str) -> Result<Args, clap::Error> {
 
 fn entry() -> EventEntry {
     EventEntry {
+        moving: None,
         event_id: 42,
         name: "Aida".into(),
         venue: "Arena".into(),

@@ -193,7 +193,7 @@ pub(super) async fn erase(
     for round in asked.findings.erasures(whereabouts) {
         done.extend(asked.send(round).await.map_err(|_| status::unknown())?);
     }
-    let indexes = search::indexes(whereabouts, &done);
+    let indexes = search::indexes(whereabouts, &asked.findings, &done);
     Ok(pb::EraseSubjectResponse {
         erased: asked.findings.entries().len() as u32,
         receipt: receipt::write(&indexes.map_err(|_| status::unknown())?),

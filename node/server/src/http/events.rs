@@ -10,7 +10,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::api::{Answer, NewEvent, Operator};
-use super::bodies::{ChangeEvent, CreateEvent, CreateEventQuery, Note, Rules, SeatList};
+use super::bodies::{ChangeEvent, CreateEvent, CreateEventQuery, MoveEvent, Note, Rules, SeatList};
 use super::door::{Call, Reached};
 use super::problem::{Problem, Reason};
 use super::rows::{Rows, needs};
@@ -72,6 +72,9 @@ pub fn rows(rows: &mut Rows) {
         .says("Frees everything sold and opens the sale again. Only in test mode.");
     rows.post("/v1/events/{event_id}/release", needs(ManageNodes), release)
         .says("Takes a frozen sale up again, without the command that broke it.");
+    rows.post("/v1/events/{event_id}/move", needs(ManageNodes), move_event)
+        .takes::<MoveEvent>().answers::<views::Moved>()
+        .says("Moves an event to another group while it sells.");
     rows.post("/v1/events/{event_id}/block", needs(ManageEvents).with_plan(), block)
         .takes::<SeatList>().answers::<Applied>()
         .says("Takes free seats off sale.");
@@ -290,6 +293,13 @@ pub async fn reopen(call: Call) -> Response {
 pub async fn release(call: Call) -> Response {
     let event_id = call.number("event_id")?;
     call.done(move |admin| async move { admin.release_frozen(event_id).await })
+        .await
+}
+
+pub async fn move_event(call: Call) -> Response {
+    let event_id = call.number("event_id")?;
+    let MoveEvent { group } = call.json()?;
+    call.answer(move |admin| async move { admin.move_event(event_id, group).await })
         .await
 }
 

@@ -4,6 +4,7 @@
 mod catalogue;
 mod counter;
 mod forecast;
+mod moves;
 mod office;
 mod privacy;
 mod reinstated;
@@ -15,6 +16,7 @@ pub use counter::*;
 pub use forecast::{
     Band, Forecast, PriceDecision, PriceProposal, PriceSuggestion, RecommendationList, Recommended,
 };
+pub use moves::{Moved, Moving};
 pub use office::*;
 pub use privacy::*;
 pub use reinstated::Reinstated;
@@ -47,6 +49,9 @@ pub struct EventEntry {
     pub group: u32,
     /// The node that leads the event's group, as far as this node knows.
     pub leader: Option<u64>,
+    /// Absent unless the event is being moved to another group.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub moving: Option<Moving>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]

@@ -435,16 +435,35 @@ fn group_of(whereabouts: &dyn Whereabouts, event_id: u64) -> Option<u32> {
     Some(whereabouts.cluster()?.map().sales.get(&event_id)?.group)
 }
 
-/// Returns the last log index in each group, of commands that were carried out in these events at these indexes.
+/// Returns the last log index in each group, of commands that were carried out in these events at these indexes, and of
+/// the copies that moves of the searched events have left in other groups.
+///
+/// Fails while an event with personal data is being moved: it has a copy that no erasure reaches.
 pub fn indexes(
     whereabouts: &dyn Whereabouts,
+    findings: &Findings,
     done: &[(u64, u64)],
 ) -> Result<Indexes, SearchFailure> {
+    let map = whereabouts.cluster().ok_or(SearchFailure::NotReady)?.map();
     let mut indexes = Indexes::new();
-    for (event_id, index) in done {
-        let group = group_of(whereabouts, *event_id).ok_or(SearchFailure::Unread(*event_id))?;
+    let mut add = |group, index: u64| {
         let last = indexes.entry(group).or_default();
-        *last = (*last).max(*index);
+        *last = index.max(*last);
+    };
+    for (event_id, index) in done {
+        let unread = || SearchFailure::Unread(*event_id);
+        let stay = map.stay(*event_id).ok_or_else(unread)?;
+        add(stay.group, stay.group_index(*index).ok_or_else(unread)?);
+    }
+    for (event_id, stay) in &map.stays {
+        if findings.events.get(event_id) != Some(&true) {
+            continue;
+        } else if stay.moving.is_some() {
+            return Err(SearchFailure::Unread(*event_id));
+        }
+        stay.traces
+            .iter()
+            .for_each(|(group, index)| add(*group, *index));
     }
     Ok(indexes)
 }

@@ -18,6 +18,7 @@ mod invitations;
 mod leases;
 mod log_in;
 mod members;
+mod moves;
 mod office;
 mod order_list;
 mod payments;
@@ -74,6 +75,7 @@ pub struct Parts {
     pub cluster: Cluster,
     pub place: Arc<Place>,
     pub gateway: Gateway,
+    pub mover: Arc<actors::moves::Mover>,
     pub door: Door,
     /// `None`: switched off.
     pub index: Option<Index>,

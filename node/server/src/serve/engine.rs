@@ -7,18 +7,21 @@ use std::sync::{Arc, Weak};
 use actors::clock::DisciplinedClock;
 use actors::faults::Faults;
 use actors::metrics::SaleMetrics;
+use actors::moves::Mover;
 use actors::{SaleMachines, Sales};
 use anyhow::Context as _;
 use cluster::Cluster;
 use cluster::components::Components;
 use cluster::machine::Machines;
 use prometheus::Registry;
+use proto::cluster::v1::move_service_server::MoveServiceServer;
 use tls::{Listener, Tls};
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
 
 use super::other_events::{OtherEvents, Reach};
 use super::place::Place;
+use super::road::{Peers, Steps};
 use super::time;
 use crate::access::Door;
 use crate::access::issuer::Issuers;
@@ -54,6 +57,8 @@ pub struct Engine {
     pub place: Arc<Place>,
     pub cluster: Cluster,
     pub gateway: Gateway,
+    /// Moves of sales are looked after for as long as it is kept.
+    pub mover: Arc<Mover>,
     pub door: Door,
     pub tracer: Tracer,
     /// To be told what becomes of holds.
@@ -107,6 +112,7 @@ impl Engine {
         )
         .await
         .context("the sale actors do not start")?;
+        sales.work_in(Arc::clone(&components.lanes));
         bounds.providers.open()?;
         sales.pay_through(Arc::new(Outside {
             providers: bounds.providers.clone(),
@@ -118,6 +124,7 @@ impl Engine {
         let tracer = Tracer::new(node_id, wall, components.seed, &tracing, registry)?;
         let waits = Arc::new(Waits::new(registry)?);
         let reads = grpc::for_peers(Arc::clone(&place) as _, Arc::clone(&waits));
+        let reads = reads.add_service(MoveServiceServer::new(Steps(Arc::clone(&sales))));
         let peers = reads.add_service(Forwarding::service(
             Arc::clone(&place) as _,
             &gateway_config,
@@ -145,6 +152,11 @@ impl Engine {
             cluster: cluster.clone(),
         });
         sales.reach_through(Arc::new(OtherEvents::through(&reach)));
+        let road = Peers {
+            sales: Arc::clone(&sales),
+            cluster: cluster.clone(),
+        };
+        let mover = Mover::start(Arc::clone(&sales), Arc::new(road));
         let door = Door::new(Arc::clone(&place) as _).vouched_by(issuers);
         let (going_down, goes_down) = watch::channel(false);
         let incoming = components
@@ -173,6 +185,7 @@ impl Engine {
             place,
             cluster,
             gateway,
+            mover,
             door,
             tracer,
             risk: partners.risk(),

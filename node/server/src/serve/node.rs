@@ -150,6 +150,7 @@ impl Running {
             place,
             cluster,
             gateway,
+            mover,
             door,
             tracer,
             risk,
@@ -191,6 +192,7 @@ impl Running {
             cluster: cluster.clone(),
             place,
             gateway,
+            mover,
             door,
             index,
             forecasts,
@@ -534,6 +536,8 @@ fn actors_config(config: &Config) -> actors::Config {
         batch_bytes: sale.batch_bytes,
         in_flight: sale.in_flight,
         changes_kept: sale.changes_kept,
+        move_pause_max_ms: sale.move_pause_max_ms,
+        move_keep_ms: u64::from(sale.move_keep_s) * 1_000,
         ..Default::default()
     }
 }

@@ -71,6 +71,15 @@ impl Place {
         })
     }
 
+    /// Returns this node's replica of a sale, unless the map has the sale in another group: one of the two is behind a move.
+    pub fn placed(&self, sale: SaleId) -> Option<SaleHandle> {
+        let listed = self
+            .map()
+            .and_then(|map| Some(map.sales.get(&sale.0)?.group));
+        let replica = self.sales.get(sale);
+        replica.filter(|replica| listed.is_none_or(|group| group == replica.group()))
+    }
+
     pub fn map(&self) -> Option<Arc<Map>> {
         self.cluster.get().map(Cluster::map)
     }
@@ -90,7 +99,7 @@ impl Directory for Place {
             None => Route::UnknownSale(calls),
             Some(Leader::Nobody) => Route::NoLeader(calls),
             Some(Leader::There(node)) => Route::Node(node, calls),
-            Some(Leader::Here) => match self.sales.get(sale) {
+            Some(Leader::Here) => match self.placed(sale) {
                 Some(handle) => match handle.submit(calls) {
                     Ok(()) => Route::Taken,
                     Err(calls) => Route::Full(calls),
@@ -130,7 +139,7 @@ impl Whereabouts for Place {
     }
 
     fn replica(&self, sale: SaleId) -> Option<SaleHandle> {
-        self.sales.get(sale)
+        self.placed(sale)
     }
 
     fn has_caught_up(&self, replica: &SaleHandle) -> bool {

@@ -250,6 +250,7 @@ impl Route {
             (_, "/books/transfers") => {
                 json!({ "kind": "organiser_paid", "amount": "1", "reference": "r" })
             }
+            (_, "/move") => json!({ "group": 1 }),
             (_, "/note") => json!({ "note": "Doors at seven" }),
             (_, "/rules") => json!({ "buyer_limit": 6 }),
             (_, "/queue") => json!({ "paused": true, "closed": false, "hold_ms": 0 }),

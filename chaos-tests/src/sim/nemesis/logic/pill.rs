@@ -198,7 +198,7 @@ impl Nemesis {
         let rest = Step::Rest(world.elapsed() + AGAIN);
         let leader = self.any_up(world).and_then(|node| {
             let hands = world.hands(node)?;
-            hands.cluster.leader(self.plan.group_of(sale))
+            hands.cluster.leader(hands.cluster.map().stay(sale)?.group)
         });
         let Some(leader) = leader.filter(|leader| world.is_up(*leader)) else {
             return rest;

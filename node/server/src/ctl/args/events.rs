@@ -57,6 +57,14 @@ pub enum Events {
         /// The event's number, as `events list` shows it.
         event: u64,
     },
+    /// Move an event to another group while it sells. Its calls wait for a moment.
+    Move {
+        /// The event's number, as `events list` shows it.
+        event: u64,
+        /// The group's number, as `groups list` shows it.
+        #[arg(long, value_name = "GROUP")]
+        to: u32,
+    },
     /// Free everything sold and forget its orders. Only for events in test mode.
     Reopen {
         /// The event's number, as `events list` shows it.

@@ -164,6 +164,7 @@ mod tests {
     #[test]
     fn the_newest_open_events_are_shown_unless_others_are_named() {
         let entry = |event_id| EventEntry {
+            moving: None,
             event_id,
             name: String::new(),
             venue: String::new(),

@@ -109,3 +109,10 @@ impl TakeOver {
 pub struct Transfer {
     pub to: u64,
 }
+
+/// The group to which an event is moved.
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct MoveEvent {
+    pub group: u32,
+}

@@ -9,6 +9,7 @@ use actors::sale::ReadFailure;
 use actors::sales::TrailScope;
 use bytes::Bytes;
 use cluster::author;
+use cluster::map::Map;
 use cluster::node::MapFailure;
 use cluster::types::{GroupId, ROOT_GROUP};
 use futures::TryStreamExt as _;
@@ -21,7 +22,7 @@ use tokio::time::{Instant, sleep, timeout};
 
 use super::Admin;
 use super::books::apart;
-use super::refusals::map_failed;
+use super::refusals::{map_failed, no_leader};
 use crate::access::secret::random;
 use crate::audit::export::{Lines, Signed};
 use crate::audit::note::Signer;
@@ -65,6 +66,11 @@ fn name_frozen(refusal: Refusal, event_id: u64) -> Refusal {
         }
         other => other,
     }
+}
+
+fn has_moved(event_id: u64) -> Problem {
+    let why = format!("event {event_id} has moved to another group meanwhile: begin again");
+    Problem::new(Reason::Conflict, why).with("event_id", event_id)
 }
 
 impl Admin {
@@ -124,6 +130,7 @@ impl Admin {
             let there = ("GET", format!("/v1/audit?{of_group}"));
             pages.push(self.of_leader(here, there, credentials).await?);
         }
+        self.must_not_have_moved(&map)?;
         Ok(search.merge(pages))
     }
 
@@ -151,6 +158,7 @@ impl Admin {
             let sealed = self.of_leader(|| self.seal_trails(group), there, credentials);
             size = sealed.await?.size.max(size);
         }
+        self.must_not_have_moved(&map)?;
         let trail = self.cluster_trail(size).await?;
         let size = trail.size() as u64;
         let root = self.with_trees(ROOT_GROUP, move |trees| trees.root(&trail));
@@ -189,7 +197,13 @@ impl Admin {
                 let trails = trails
                     .await
                     .map_err(|refusal| name_frozen(refusal, event_id))?;
-                trails.into_iter().find(|trail| trail.name == name)
+                let trail = trails.into_iter().find(|trail| trail.name == name);
+                let stay = self.parts.cluster.map().stay(event_id);
+                if trail.is_none() && stay.is_some_and(|it| it.moves > 0 && it.group != asked.group)
+                {
+                    return Err(has_moved(event_id).into());
+                }
+                trail
             }
             None if name == CLUSTER => {
                 let own = self.parts.cluster.trail();
@@ -236,10 +250,35 @@ impl Admin {
             .trails(group, scope, |id| wanted(id.0))
             .await;
         let sales = sales.map_err(|failure| self.read_failed(failure))?;
+        // A sale in the pause of its move is in neither group.
+        let map = cluster.map();
+        let mut placed = map
+            .stays
+            .iter()
+            .filter(|(id, stay)| stay.group == group && wanted(**id));
+        if placed
+            .any(|(id, stay)| stay.moving.is_some() && sales.iter().all(|(sale, _)| sale.0 != *id))
+        {
+            return Err(no_leader());
+        }
         let trails = sales
             .iter()
             .flat_map(|(id, trails)| Trail::of_event(id.0, trails));
         Ok(trails.collect())
+    }
+
+    /// Fails if an event has changed its group since a map: groups that were asked in turn may both have been without it.
+    fn must_not_have_moved(&self, before: &Map) -> Result<(), Problem> {
+        let now = self.parts.cluster.map();
+        let mut stays = now.stays.iter();
+        match stays.find(|(id, stay)| {
+            before
+                .stay(**id)
+                .is_some_and(|it| it.came_by != stay.came_by)
+        }) {
+            Some((event_id, _)) => Err(has_moved(*event_id)),
+            None => Ok(()),
+        }
     }
 
     /// Returns this node's copy of the cluster's trail, once it has so many records.

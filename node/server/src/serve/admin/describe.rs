@@ -8,6 +8,7 @@ use proto::log::v1::RemoveSale;
 use proto::log::v1::map_change::Change;
 
 use super::Admin;
+use super::moves::moving;
 use super::refusals::map_failed;
 use crate::http::api::{Answer, EventChange};
 use crate::http::problem::{Problem, Reason};
@@ -63,12 +64,17 @@ impl Admin {
     pub async fn delete(&self, event_id: u64) -> Answer<()> {
         self.must_have_reached(LEVEL)?;
         let (cluster, sales) = (&self.parts.cluster, &self.parts.place.sales);
-        let group = self.entry(event_id)?.group;
+        let stay = cluster.map().stay(event_id);
+        let stay = stay.ok_or_else(|| Problem::unknown_event(event_id))?;
+        let group = stay.group;
+        if stay.moving.is_some() {
+            return Err(moving(event_id).into());
+        }
         if cluster.leader(group) != Some(cluster.node_id()) {
             return Err(self.at_leader(group));
         }
         let sale = SaleId(event_id);
-        if let Some(handle) = sales.get(sale) {
+        if let Some(handle) = self.parts.place.placed(sale) {
             match sales.delete(&handle).await {
                 Proposed::Committed { .. } if sales.get(sale).is_none() => {}
                 Proposed::Committed { .. } => return Err(self.in_use(event_id).await?.into()),
@@ -82,7 +88,13 @@ impl Admin {
                 }
             }
         }
-        let remove = Change::RemoveSale(RemoveSale { sale_id: event_id });
+        if sales.has_copy(group, sale).await {
+            return Err(moving(event_id).into());
+        }
+        let remove = Change::RemoveSale(RemoveSale {
+            sale_id: event_id,
+            moves: stay.moves,
+        });
         let removed = cluster.change_map(remove).await;
         removed.map(drop).map_err(map_failed)
     }

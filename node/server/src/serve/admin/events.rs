@@ -50,17 +50,20 @@ impl Admin {
             return Err(self.at_leader(group));
         }
         let sales = &self.parts.place.sales;
-        sales
-            .create(
-                replica.as_ref(),
-                SaleId(sale_id),
-                blueprint.layout,
-                &blueprint.venue,
-                &event.rules,
-                blueprint.hash_seed,
-            )
-            .await
-            .map_err(|failure| self.create_failed(failure, group))?;
+        // A sale that was there once and is not now may have moved on: it must not be made a second time.
+        if entry.state == SaleState::Reserved {
+            sales
+                .create(
+                    replica.as_ref(),
+                    SaleId(sale_id),
+                    blueprint.layout,
+                    &blueprint.venue,
+                    &event.rules,
+                    blueprint.hash_seed,
+                )
+                .await
+                .map_err(|failure| self.create_failed(failure, group))?;
+        }
         // The sale that is there may be from an earlier attempt.
         let handle = sales.get(SaleId(sale_id)).ok_or_else(no_leader)?;
         let exported = handle.export().await;

@@ -145,7 +145,10 @@ impl Admin {
         for round in findings.erasures(place) {
             done.extend(self.serve_all(round).await.map_err(|_| unknown())?);
         }
-        let indexes = search::indexes(place, &done).map_err(|_| unknown())?;
+        let indexes = search::indexes(place, &findings, &done).map_err(|_| {
+            let why = "an event is being moved, and its copy is not erased: repeat this when the move has ended";
+            Problem::unknown_outcome().because(why)
+        })?;
         Ok(views::Erased {
             erased: findings.entries().len() as u32,
             erasure: self.scrub_report(&indexes),

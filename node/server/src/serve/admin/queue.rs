@@ -27,7 +27,7 @@ impl Admin {
     pub(super) fn leading_replica(&self, event_id: u64) -> Answer<SaleHandle> {
         let entry = self.entry(event_id)?;
         let cluster = &self.parts.cluster;
-        match self.parts.place.sales.get(SaleId(event_id)) {
+        match self.parts.place.placed(SaleId(event_id)) {
             Some(handle) if cluster.leader(entry.group) == Some(cluster.node_id()) => Ok(handle),
             _ => Err(self.at_leader(entry.group)),
         }

@@ -37,7 +37,7 @@ impl Admin {
     /// This node's replica, or which node to ask while there is none or it still catches up.
     pub(super) fn replica(&self, event_id: u64) -> Answer<SaleHandle> {
         let place = &self.parts.place;
-        if let Some(handle) = place.sales.get(SaleId(event_id))
+        if let Some(handle) = place.placed(SaleId(event_id))
             && place.has_caught_up(&handle)
         {
             return Ok(handle);
@@ -65,7 +65,15 @@ impl Admin {
     }
 
     pub(super) fn view(&self, sale: &SaleEntry) -> views::EventEntry {
+        let moving = self
+            .parts
+            .cluster
+            .map()
+            .stays
+            .get(&sale.sale_id)
+            .and_then(|it| it.moving);
         views::EventEntry {
+            moving: moving.map(super::moves::view),
             event_id: sale.sale_id,
             name: sale.name.clone(),
             venue: sale.venue.clone(),

@@ -181,3 +181,35 @@ fn retention_erases_by_itself_also_on_a_node_that_gave_the_replica_up() {
     );
     ada.must_be_gone_from(folder);
 }
+
+#[test]
+fn an_erasure_reaches_the_group_that_an_event_has_left() {
+    let night = open(|config| config.sale.move_keep_s = 0);
+    let (api, folder) = (night.local.api(), night.local.folder().to_owned());
+    night.sell(&night.shop, night.event, &ADA);
+    night.sell(&night.shop, night.event, &BOB);
+    let ada = Traces::of(&folder, &[night.event], ADA.name);
+    api.checkpoint().unwrap();
+    let to = 3 - api.event(night.event).unwrap().group;
+    assert_eq!(
+        night.ctl(&format!("events move EVENT --to {to}"))["to_group"],
+        to
+    );
+    for node in 0..3 {
+        until("the move has ended", || {
+            let key = night.local.operator_key();
+            let event = night
+                .ask(node, key, "GET /v1/events/EVENT", json!(null))
+                .json();
+            (event["group"] == to && event["moving"].is_null()).then_some(())
+        });
+    }
+    let erased = night.ctl("privacy erase --document c01x-00t47");
+    assert_eq!(erased["erased"], 2);
+    night.until_scrubbed(&erased["erasure"]);
+    ada.must_be_gone_from(&folder);
+    // The trail was sealed in the old group and is exported from the new one.
+    let export = api.audit_export().unwrap();
+    let verdict = onsale::audit::verify::verify(&export[..], &[], None).expect("is true");
+    assert!(verdict.trails > 2, "{}", verdict.trails);
+}

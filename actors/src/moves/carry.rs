@@ -1,0 +1,249 @@
+//! Takes a move from its beginning to the change that commits it. Nobody else proposes that change, so a move whose
+//! carrier is gone can only be undone.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use cluster::map::{MOVES_LEVEL, MOVES_MAX, MapRejection, Move, MoveStage, SaleState, Stay};
+use cluster::node::MapFailure;
+use cluster::types::GroupId;
+use domain::ids::SaleId;
+use proto::log::v1::move_step::Step;
+use proto::log::v1::{FenceSale, MovePiece, OpenArrival};
+use tokio::sync::oneshot;
+use tokio::time::{Instant, timeout};
+
+use super::{MoveFailure, Moved, Mover, STEP_LIMIT, Turn};
+use crate::SaleHandle;
+use crate::sale::{Head, Stretch};
+use crate::sales::{Copy, encode_head};
+
+/// The most bytes of one entry in the target's log.
+const PIECE_BYTES: usize = 256 << 10;
+/// The rounds in which the target may catch up with the tail.
+const ROUNDS_MAX: usize = 64;
+/// The time for one piece ahead of the fence. An election passes within it.
+const PIECE_LIMIT: Duration = Duration::from_secs(20);
+
+struct Carrier {
+    turn: Turn,
+    handle: SaleHandle,
+    /// As the move's beginning has left it.
+    stay: Stay,
+    to: GroupId,
+    piece_bytes: usize,
+    sent: u64,
+    has_vault: bool,
+}
+
+impl Mover {
+    /// Moves a sale whose group this node leads. Once begun, the move goes on without its caller.
+    pub async fn move_sale(
+        self: &Arc<Self>,
+        sale: SaleId,
+        to: GroupId,
+    ) -> Result<Moved, MoveFailure> {
+        let carrier = self.begin(sale, to).await?;
+        let carried = tokio::spawn(carrier.run()).await;
+        carried.unwrap_or(Err(MoveFailure::Map(MapFailure::Unknown)))
+    }
+
+    async fn begin(self: &Arc<Self>, sale: SaleId, to: GroupId) -> Result<Carrier, MoveFailure> {
+        let refused = |why: &str| MoveFailure::Refused(why.to_owned());
+        let busy = || refused("its last move has not ended yet: try again in some seconds");
+        let map = self.road.map();
+        let stay = map.stay(sale.0).ok_or(MoveFailure::UnknownSale)?;
+        let from = stay.group;
+        if map.log_level() < MOVES_LEVEL {
+            return Err(refused("the cluster's upgrade is not finished"));
+        } else if map
+            .sales
+            .get(&sale.0)
+            .is_some_and(|it| it.state == SaleState::Reserved)
+        {
+            return Err(refused("its creation has not come to its end"));
+        } else if stay.moving.is_some() {
+            return Err(busy());
+        } else if to == from || !map.groups.contains_key(&to) {
+            return Err(refused("the target must be another sale group"));
+        }
+        let machine = self.sales.machine(from).filter(|machine| machine.leads());
+        let machine = machine.ok_or(MoveFailure::NotLeader(from))?;
+        let turn = self.take_turn(from, sale).ok_or_else(busy)?;
+        let (handle, came_by) = match (machine.sale(sale).await, machine.copy(sale).await) {
+            (Some(handle), Copy::Deciding { came_by }) => (handle, came_by),
+            (_, Copy::None) => return Err(refused("its group does not have it")),
+            _ => return Err(busy()),
+        };
+        if handle.summary().await.is_ok_and(|it| it.frozen.is_some()) {
+            return Err(refused(
+                "its sale is frozen: `onsale ctl events release` takes it up again",
+            ));
+        }
+        let moves = stay.moves.max(came_by) + 1;
+        if moves > MOVES_MAX {
+            return Err(refused(&format!(
+                "an event can begin {MOVES_MAX} moves and no more"
+            )));
+        }
+        let stage = MoveStage::Copying;
+        let begun = Stay {
+            came_by,
+            moves,
+            moving: Some(Move { from, to, stage }),
+            ..stay.clone()
+        };
+        match self.road.change_map(stay.replace(sale.0, &begun)).await {
+            Ok(_) => {}
+            Err(MapFailure::Rejected(MapRejection::EpochMoved)) => return Err(busy()),
+            Err(failure) => return Err(MoveFailure::Map(failure)),
+        }
+        Ok(Carrier {
+            turn,
+            handle,
+            stay: begun,
+            to,
+            piece_bytes: PIECE_BYTES.min(self.road.entry_bytes_max() / 2),
+            sent: 0,
+            has_vault: false,
+        })
+    }
+}
+
+impl Carrier {
+    async fn run(mut self) -> Result<Moved, MoveFailure> {
+        let (sale, from, to) = (self.turn.sale.0, self.turn.group, self.to);
+        let carried = self.carry().await;
+        match &carried {
+            Ok(Moved {
+                pause,
+                copied_bytes,
+                ..
+            }) => {
+                tracing::info!(sale, from, to, ?pause, copied_bytes, "sale moved");
+            }
+            Err(why) => {
+                tracing::warn!(sale, from, to, %why, "a move broke off");
+                // Undoes it and lifts the fence without waiting for the next look.
+                if self.turn.tend().await.is_some() {
+                    self.turn.tend_fence().await;
+                }
+            }
+        }
+        carried
+    }
+
+    async fn carry(&mut self) -> Result<Moved, MoveFailure> {
+        let _wanted = self.copy_ahead().await.map_err(MoveFailure::Undone)?;
+        let (paused, ahead) = (Instant::now(), self.sent);
+        let limit_ms = self.turn.mover.sales.config().move_pause_max_ms;
+        let copied = timeout(Duration::from_millis(limit_ms), self.copy_rest()).await;
+        let late = |_| Err(format!("the pause took more than {limit_ms} ms"));
+        copied.unwrap_or_else(late).map_err(MoveFailure::Undone)?;
+        self.commit().await?;
+        let open = self
+            .turn
+            .step_at(self.to, self.stay.moves, Step::Open(OpenArrival {}));
+        let is_open = timeout(STEP_LIMIT, open)
+            .await
+            .is_ok_and(|told| told.is_whole);
+        Ok(Moved {
+            from: self.turn.group,
+            pause: is_open.then(|| paused.elapsed()),
+            copied_bytes: self.sent,
+            paused_bytes: self.sent - ahead,
+        })
+    }
+
+    /// Sends an image and what follows it, until the target is no more than a piece behind. Returns what keeps the tail.
+    async fn copy_ahead(&mut self) -> Result<Arc<()>, String> {
+        let Head {
+            part,
+            level,
+            wanted,
+        } = self.handle.begin_tail().await?;
+        self.has_vault = part.body.has_vault();
+        let (done, encoded) = oneshot::channel();
+        // The carrier may have ended with its node.
+        let encode = async move { drop(done.send(encode_head(&part, level))) };
+        self.turn.mover.sales.run_apart("move", encode);
+        let head = encoded
+            .await
+            .map_err(|_| "the sale could not be written out")?;
+        self.send(head, None).await?;
+        for _ in 0..ROUNDS_MAX {
+            let parts = self.take_tail().await?.parts;
+            let is_short = parts.len() <= self.piece_bytes;
+            self.send(parts, None).await?;
+            if is_short {
+                return Ok(wanted);
+            }
+        }
+        Err("the sale sells faster than it can be copied".into())
+    }
+
+    async fn copy_rest(&mut self) -> Result<(), String> {
+        let fence = Step::Fence(FenceSale {
+            came_by: self.stay.came_by,
+        });
+        let fenced = self.turn.step_here(self.stay.moves, fence).await;
+        fenced.ok_or("this node does not lead its group any more")?;
+        let rest = self.take_tail().await?;
+        let digest = rest.last_digest.ok_or("the sale was not fenced")?;
+        self.send(rest.parts, Some(digest)).await
+    }
+
+    async fn take_tail(&mut self) -> Result<Stretch, String> {
+        let stretch = self.handle.take_tail().await?;
+        self.has_vault |= stretch.has_vault;
+        Ok(stretch)
+    }
+
+    /// Returns once the target's leader has applied the bytes. With a digest they are the last.
+    async fn send(&mut self, bytes: Vec<u8>, mut last: Option<u64>) -> Result<(), String> {
+        let (mut rest, to) = (Bytes::from(bytes), self.to);
+        while !rest.is_empty() || last.is_some() {
+            if self.turn.mover.road.map().stay(self.turn.sale.0).as_ref() != Some(&self.stay) {
+                return Err("its group has had another leader".into());
+            }
+            let bytes = rest.split_to(rest.len().min(self.piece_bytes));
+            let (offset, digest) = (self.sent, last.take_if(|_| rest.is_empty()));
+            self.sent += bytes.len() as u64;
+            let has_vault = self.has_vault;
+            let piece = Step::Piece(MovePiece {
+                offset,
+                bytes,
+                has_vault,
+                digest,
+            });
+            let told = timeout(PIECE_LIMIT, self.turn.step_at(to, self.stay.moves, piece)).await;
+            let told = told.map_err(|_| format!("group {to} has no leader that answers"))?;
+            if !told.fault.is_empty() {
+                return Err(format!("group {to} cannot use the copy: {}", told.fault));
+            } else if told.received != self.sent || told.is_whole != digest.is_some() {
+                return Err(format!("group {to} has not taken the copy"));
+            }
+        }
+        Ok(())
+    }
+
+    async fn commit(&self) -> Result<(), MoveFailure> {
+        let (from, to, stage) = (self.turn.group, self.to, MoveStage::Committed);
+        let committed = Stay {
+            group: to,
+            came_by: self.stay.moves,
+            moving: Some(Move { from, to, stage }),
+            ..self.stay.clone()
+        };
+        let change = self.stay.replace(self.turn.sale.0, &committed);
+        match self.turn.mover.road.change_map(change).await {
+            Ok(_) => Ok(()),
+            Err(MapFailure::Unknown) => Err(MoveFailure::Map(MapFailure::Unknown)),
+            Err(MapFailure::Rejected(_)) => Err(MoveFailure::Undone(
+                "its group has had another leader".into(),
+            )),
+            Err(failure) => Err(MoveFailure::Undone(failure.to_string())),
+        }
+    }
+}

@@ -1,0 +1,311 @@
+//! The steps of moves in a group's log: what the group has of a sale that comes or goes. `moves` decides which step is due.
+
+use std::collections::BTreeMap;
+use std::sync::atomic::Ordering;
+
+use cluster::group::Proposed;
+use cluster::machine::{Machine as _, MachineFault};
+use cluster::map::{MOVES_LEVEL, sale_index};
+use domain::ids::SaleId;
+use proto::cluster::v1::TakeStepResponse;
+use proto::log::v1 as log;
+use proto::log::v1::move_step::Step;
+use xxhash_rust::xxh3::Xxh3;
+
+use super::{GroupSales, LATER_VERSION, Registry};
+use crate::sale::{Birth, Origin, SaleHandle};
+use crate::sales::arrival::Arrival;
+use crate::sales::{Sales, propose};
+
+/// What a group has of a sale. The numbers are those of moves.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Copy {
+    None,
+    Deciding {
+        came_by: u32,
+    },
+    Fenced {
+        came_by: u32,
+        by: u32,
+    },
+    /// Pieces that do not make the sale.
+    Arriving(u32),
+    /// All that the sale was at its fence.
+    Arrived(u32),
+}
+
+/// What moves have left in a group. Empty in one that has seen none.
+#[derive(Default)]
+pub(super) struct Copies {
+    moved: BTreeMap<SaleId, Moved>,
+    arrivals: BTreeMap<SaleId, Arrival>,
+}
+
+/// Numbers of moves; 0 is none.
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+pub(super) struct Moved {
+    pub came_by: u32,
+    pub fenced_by: u32,
+}
+
+impl Copies {
+    pub fn of(&self, sale: SaleId) -> Moved {
+        self.moved.get(&sale).copied().unwrap_or_default()
+    }
+
+    pub fn is_arriving(&self, sale: SaleId) -> bool {
+        self.arrivals.contains_key(&sale)
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.moved.is_empty() && self.arrivals.is_empty()
+    }
+
+    pub fn set(&mut self, sale: SaleId, moved: Moved) {
+        if moved == Moved::default() {
+            self.moved.remove(&sale);
+        } else {
+            self.moved.insert(sale, moved);
+        }
+    }
+
+    /// Returns `None` while there are none, so that the group's digest is that of the first release.
+    pub fn digest(&self) -> Option<u64> {
+        let moved = self.moved.iter();
+        let moved = moved.map(|(id, it)| [id.0, it.came_by.into(), it.fenced_by.into()]);
+        let arrivals = self.arrivals.iter();
+        let arrivals = arrivals.map(|(id, it)| [id.0, it.digest, it.is_whole.into()]);
+        (!self.is_empty()).then(|| {
+            let mut hasher = Xxh3::new();
+            for word in moved.chain(arrivals).flatten() {
+                hasher.update(&word.to_le_bytes());
+            }
+            hasher.digest()
+        })
+    }
+
+    pub fn write(&self) -> (Vec<log::MovedSale>, Vec<log::ArrivingSale>) {
+        let moved = self.moved.iter().map(|(id, moved)| log::MovedSale {
+            sale_id: id.0,
+            came_by: moved.came_by,
+            fenced_by: moved.fenced_by,
+        });
+        let arrivals = self.arrivals.iter().map(|(id, arrival)| log::ArrivingSale {
+            sale_id: id.0,
+            number: arrival.number,
+            pieces: arrival.pieces(),
+        });
+        (moved.collect(), arrivals.collect())
+    }
+
+    pub fn read(
+        moved: &[log::MovedSale],
+        arrivals: Vec<log::ArrivingSale>,
+        sales: &Sales,
+    ) -> Copies {
+        let mut copies = Copies::default();
+        for it in moved {
+            let (came_by, fenced_by) = (it.came_by, it.fenced_by);
+            copies.set(SaleId(it.sale_id), Moved { came_by, fenced_by });
+        }
+        for it in arrivals {
+            let mut arrival = Arrival::begin(it.number, sales);
+            it.pieces.into_iter().for_each(|piece| arrival.add(piece));
+            copies.arrivals.insert(SaleId(it.sale_id), arrival);
+        }
+        copies
+    }
+}
+
+impl GroupSales {
+    /// Applies a step on every replica alike.
+    pub(super) async fn apply_step(
+        &self,
+        registry: &mut Registry,
+        index: u64,
+        id: SaleId,
+        log::MoveStep { number, step }: log::MoveStep,
+    ) -> Result<(), MachineFault> {
+        let unreadable = |why: String| MachineFault::Unreadable { index, why };
+        let (handle, moved) = (registry.sales.get(&id).cloned(), registry.copies.of(id));
+        let arrivals = &mut registry.copies.arrivals;
+        let arrival = arrivals.get_mut(&id).filter(|it| it.number == number);
+        self.has_moves.store(true, Ordering::Release);
+        match (
+            step.ok_or_else(|| unreadable(LATER_VERSION.into()))?,
+            handle,
+            arrival,
+        ) {
+            _ if number == 0 => {}
+            (Step::Piece(piece), None, Some(arrival)) => arrival.add(piece),
+            (Step::Piece(piece), None, None) if piece.offset == 0 => {
+                let begin = || Arrival::begin(number, &self.sales);
+                let arrival = arrivals.entry(id).or_insert_with(begin);
+                if arrival.number == number {
+                    arrival.add(piece);
+                }
+            }
+            (Step::Open(_), None, Some(arrival)) if arrival.is_whole => {
+                self.open(registry, index, id).await?;
+            }
+            (Step::Discard(_), None, Some(arrival)) => {
+                if arrival.has_vault {
+                    self.erased.store(index, Ordering::Release);
+                }
+                arrivals.remove(&id);
+            }
+            (Step::Fence(log::FenceSale { came_by }), Some(handle), _)
+                if moved.fenced_by == 0 && moved.came_by == came_by =>
+            {
+                let fenced_by = number;
+                registry.copies.set(id, Moved { came_by, fenced_by });
+                self.show(registry, &handle).await?;
+            }
+            (Step::Lift(_), Some(handle), _) if moved.fenced_by == number => {
+                registry.copies.set(
+                    id,
+                    Moved {
+                        fenced_by: 0,
+                        ..moved
+                    },
+                );
+                self.show(registry, &handle).await?;
+            }
+            (Step::Discard(_), Some(handle), _) if moved.fenced_by == number => {
+                let part = handle.barrier().await.map_err(|_| MachineFault::Stopped)?;
+                let part = part.await.map_err(|_| MachineFault::Stopped)?;
+                // A frozen sale's last good state says nothing of what its journal has.
+                if part.body.has_vault() || part.body.is_frozen() {
+                    self.erased.store(index, Ordering::Release);
+                }
+                self.forget(registry, id);
+            }
+            _ => {}
+        }
+        Ok(())
+    }
+
+    async fn open(
+        &self,
+        registry: &mut Registry,
+        index: u64,
+        id: SaleId,
+    ) -> Result<(), MachineFault> {
+        let Some(arrival) = registry.copies.arrivals.remove(&id) else {
+            return Ok(());
+        };
+        let came_by = arrival.number;
+        // The leader has built it from the same pieces before the move was committed.
+        let built = arrival.finish().await;
+        let built = built.map_err(|why| MachineFault::Unreadable { index, why })?;
+        if built.has_erased() {
+            self.erased.store(index, Ordering::Release);
+        }
+        registry.copies.set(
+            id,
+            Moved {
+                came_by,
+                fenced_by: 0,
+            },
+        );
+        let birth = Birth {
+            id,
+            creation: built.creation,
+            applied_index: sale_index(came_by, index),
+            level: self.level.clone(),
+            origin: Origin::Moved(built.sale, built.recent.into()),
+        };
+        self.settle(registry, birth).await
+    }
+
+    /// Tells a sale and the node whether the sale is fenced. The node finds only those that are not.
+    pub(super) async fn show(
+        &self,
+        registry: &Registry,
+        handle: &SaleHandle,
+    ) -> Result<(), MachineFault> {
+        let Moved { came_by, fenced_by } = registry.copies.of(handle.id());
+        if fenced_by > 0 {
+            self.sales.hide(handle);
+        }
+        let told = handle.fence(fenced_by > 0).await;
+        told.map_err(|_| MachineFault::Stopped)?;
+        if fenced_by == 0 {
+            self.sales.arrive(handle.clone(), came_by);
+        }
+        Ok(())
+    }
+
+    pub(crate) fn leads(&self) -> bool {
+        self.leads.load(Ordering::Acquire)
+    }
+
+    /// Returns whether this node leads, and has been handed all that was committed before the call.
+    pub(crate) async fn prove(&self) -> bool {
+        self.handle.read_barrier().await.is_ok()
+    }
+
+    /// Returns the sales that have come by a move or are in one.
+    pub(crate) async fn moved_sales(&self) -> Vec<SaleId> {
+        if !self.has_moves.load(Ordering::Acquire) {
+            return Vec::new();
+        }
+        let Copies { moved, arrivals } = &self.registry.lock().await.copies;
+        moved.keys().chain(arrivals.keys()).copied().collect()
+    }
+
+    pub(crate) async fn sale(&self, id: SaleId) -> Option<SaleHandle> {
+        self.registry.lock().await.sales.get(&id).cloned()
+    }
+
+    pub(crate) async fn copy(&self, id: SaleId) -> Copy {
+        let registry = self.registry.lock().await;
+        if let Some(arrival) = registry.copies.arrivals.get(&id) {
+            let (number, is_whole, applied) = (arrival.number, arrival.is_whole, arrival.applied());
+            drop(registry);
+            return if is_whole && applied.await.is_ok() {
+                Copy::Arrived(number)
+            } else {
+                Copy::Arriving(number)
+            };
+        }
+        let Moved { came_by, fenced_by } = registry.copies.of(id);
+        match fenced_by {
+            _ if !registry.sales.contains_key(&id) => Copy::None,
+            0 => Copy::Deciding { came_by },
+            by => Copy::Fenced { came_by, by },
+        }
+    }
+
+    /// See `Sales::take_step`.
+    pub(crate) async fn take_step(
+        &self,
+        id: SaleId,
+        step: log::MoveStep,
+    ) -> Option<TakeStepResponse> {
+        if !self.leads() || self.level.get() < MOVES_LEVEL || step.step.is_none() {
+            return None;
+        }
+        let number = step.number;
+        let entry = self.sales.entry(id, 0, log::part::Body::MoveStep(step));
+        let Proposed::Committed { .. } = propose(self.handle.as_ref(), entry).await else {
+            return None;
+        };
+        let registry = self.registry.lock().await;
+        let mut told = TakeStepResponse {
+            is_whole: registry.sales.contains_key(&id),
+            erased_index: self.erased(),
+            ..TakeStepResponse::default()
+        };
+        if let Some(arrival) = registry.copies.arrivals.get(&id) {
+            let (is_whole, applied) = (arrival.is_whole, arrival.applied());
+            if arrival.number == number {
+                told.received = arrival.received;
+            }
+            drop(registry);
+            told.fault = applied.await.err().unwrap_or_default();
+            told.is_whole = is_whole && told.fault.is_empty();
+        }
+        Some(told)
+    }
+}

@@ -1,0 +1,94 @@
+//! Moving an event to another group, for operators.
+
+use actors::moves::{MoveFailure, Moved};
+use cluster::map::{MOVES_LEVEL, Move, MoveStage};
+use cluster::types::{GroupId, ROOT_GROUP};
+use domain::ids::SaleId;
+
+use super::Admin;
+use super::refusals::map_failed;
+use crate::http::api::Answer;
+use crate::http::problem::{Problem, Reason};
+use crate::http::views;
+
+impl Admin {
+    /// An event that is in the group already stays there, so the call can be repeated.
+    pub async fn move_event(&self, event_id: u64, to: GroupId) -> Answer<views::Moved> {
+        self.must_have_reached(MOVES_LEVEL)?;
+        self.check_group(to)?;
+        if to == ROOT_GROUP {
+            let why = "group: the root group carries no events; `onsale ctl groups list` shows the others";
+            return Err(Problem::bad_request(why).into());
+        }
+        self.must_be_finished(event_id).await?;
+        let from = self.entry(event_id)?.group;
+        let stays = views::Moved {
+            event_id,
+            from_group: from,
+            to_group: to,
+            pause_ms: None,
+            copied_bytes: 0,
+            paused_bytes: 0,
+        };
+        // The replica that proves to lead has the event, whatever this node's map has missed.
+        let replica = self.leading_replica(event_id)?;
+        if from == to {
+            let proved = async { replica.prove().await.and(replica.read(|_| ()).await) };
+            proved.await.map_err(|failure| self.read_failed(failure))?;
+            if self.is_being_copied(event_id) {
+                return Err(moving(event_id).into());
+            }
+            return Ok(stays);
+        }
+        let conflict = |why: String| Problem::new(Reason::Conflict, why).with("event_id", event_id);
+        match self.parts.mover.move_sale(SaleId(event_id), to).await {
+            Ok(Moved {
+                from,
+                pause,
+                copied_bytes,
+                paused_bytes,
+            }) => Ok(views::Moved {
+                from_group: from,
+                pause_ms: pause.map(|pause| pause.as_millis() as u64),
+                copied_bytes,
+                paused_bytes,
+                ..stays
+            }),
+            Err(MoveFailure::UnknownSale) => Err(Problem::unknown_event(event_id).into()),
+            Err(MoveFailure::NotLeader(group)) => Err(self.at_leader(group)),
+            Err(MoveFailure::Map(failure)) => Err(map_failed(failure)),
+            Err(why @ (MoveFailure::Refused(_) | MoveFailure::Undone(_))) => {
+                Err(conflict(why.to_string()).into())
+            }
+        }
+    }
+
+    fn is_being_copied(&self, event_id: u64) -> bool {
+        let moving = self
+            .parts
+            .cluster
+            .map()
+            .stay(event_id)
+            .and_then(|stay| stay.moving);
+        moving.is_some_and(|moving| moving.stage == MoveStage::Copying)
+    }
+}
+
+/// The refusal of what has to wait for the end of a move.
+pub(super) fn moving(event_id: u64) -> Problem {
+    let why = "the event's move to another group has not ended yet: try again in some seconds";
+    Problem::new(Reason::Conflict, why).with("event_id", event_id)
+}
+
+pub(super) fn view(Move { from, to, stage }: Move) -> views::Moving {
+    let stage = match stage {
+        MoveStage::Copying => "copying",
+        MoveStage::Committed => "committed",
+        MoveStage::Undone => "undone",
+    };
+    views::Moving {
+        from_group: from,
+        to_group: to,
+        stage: stage.into(),
+    }
+}

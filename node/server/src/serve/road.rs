@@ -1,0 +1,79 @@
+//! The way of a sale's move to the cluster map and to other groups' leaders, and its end on the peer listener.
+
+use std::sync::Arc;
+
+use actors::Sales;
+use actors::moves::Road;
+use cluster::Cluster;
+use cluster::map::Map;
+use cluster::node::MapFailure;
+use cluster::types::GroupId;
+use domain::ids::SaleId;
+use proto::cluster::v1::move_service_client::MoveServiceClient;
+use proto::cluster::v1::move_service_server::MoveService;
+use proto::cluster::v1::{TakeStepRequest, TakeStepResponse};
+use proto::log::v1::MoveStep;
+use proto::log::v1::map_change::Change;
+use tonic::{Request, Response, Status};
+
+use crate::gateway::boxed;
+
+pub struct Peers {
+    pub sales: Arc<Sales>,
+    pub cluster: Cluster,
+}
+
+#[async_trait::async_trait]
+impl Road for Peers {
+    fn map(&self) -> Arc<Map> {
+        self.cluster.map()
+    }
+
+    async fn change_map(&self, change: Change) -> Result<Arc<Map>, MapFailure> {
+        self.cluster.change_map(change).await
+    }
+
+    async fn take_step(
+        &self,
+        group: GroupId,
+        sale: SaleId,
+        step: MoveStep,
+    ) -> Option<TakeStepResponse> {
+        let leader = self.cluster.leader(group)?;
+        if leader == self.cluster.node_id() {
+            return self.sales.take_step(group, sale, step).await;
+        }
+        let request = TakeStepRequest {
+            group_id: group,
+            sale_id: sale.0,
+            step: Some(step),
+        };
+        let mut client = MoveServiceClient::new(boxed(self.cluster.peer(leader)?));
+        Some(client.take_step(request).await.ok()?.into_inner())
+    }
+
+    fn entry_bytes_max(&self) -> usize {
+        self.cluster.entry_bytes_max()
+    }
+}
+
+/// The service on the peer listener.
+pub struct Steps(pub Arc<Sales>);
+
+#[tonic::async_trait]
+impl MoveService for Steps {
+    async fn take_step(
+        &self,
+        request: Request<TakeStepRequest>,
+    ) -> Result<Response<TakeStepResponse>, Status> {
+        let TakeStepRequest {
+            group_id,
+            sale_id,
+            step,
+        } = request.into_inner();
+        let step = step.ok_or_else(|| Status::invalid_argument("step: is missing"))?;
+        let told = self.0.take_step(group_id, SaleId(sale_id), step).await;
+        let unled = || Status::unavailable(format!("this node does not lead group {group_id}"));
+        told.map(Response::new).ok_or_else(unled)
+    }
+}
