@@ -19,6 +19,8 @@ pub struct Config {
     /// A group keeps its copy of a sale that has moved away for this long. Backups of groups that end no further apart
     /// always have a whole copy.
     pub move_keep_ms: u64,
+    /// A finished sale leaves memory when it has had no command for this long, if the node has a shelf.
+    pub rest_after_ms: u64,
 }
 
 impl Default for Config {
@@ -32,6 +34,7 @@ impl Default for Config {
             journal_bytes: 64 << 20,
             move_pause_max_ms: 2_000,
             move_keep_ms: 15_000,
+            rest_after_ms: 86_400_000,
         }
     }
 }

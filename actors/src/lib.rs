@@ -40,6 +40,7 @@ pub mod moves;
 pub mod rush;
 pub mod sale;
 pub mod sales;
+pub mod shelf;
 pub mod size;
 pub mod trace;
 

@@ -32,6 +32,8 @@ pub struct SaleMetrics {
     round_seconds: Histogram,
     look_seconds: Histogram,
     frozen: IntGauge,
+    resting: IntGauge,
+    loads: IntCounter,
     rush: IntGauge,
     actors_failed: IntCounter,
     /// In the sequence of `Size::ALL`.
@@ -85,6 +87,11 @@ impl SaleMetrics {
             "Sales frozen on this node after a panic of their logic.",
         )?;
         registry.register(Box::new(frozen.clone()))?;
+        let resting = IntGauge::new(
+            "onsale_sale_resting",
+            "Finished sales whose state is in a file of this node and not in its memory.",
+        )?;
+        registry.register(Box::new(resting.clone()))?;
         let rush = IntGauge::new(
             "onsale_sale_rush",
             "1 while this node only sells: its index and what it learns of buyers' habits are behind.",
@@ -115,6 +122,11 @@ impl SaleMetrics {
             round_seconds,
             look_seconds,
             frozen,
+            resting,
+            loads: counter(
+                "onsale_sale_loads_total",
+                "Times that a finished sale was loaded from its file, for a read or a command.",
+            )?,
             rush,
             actors_failed: counter(
                 "onsale_sale_actors_failed_total",
@@ -200,6 +212,14 @@ impl SaleMetrics {
 
     pub(crate) fn observe_released(&self) {
         self.frozen.dec();
+    }
+
+    pub(crate) fn observe_resting(&self, more: i64) {
+        self.resting.add(more);
+    }
+
+    pub(crate) fn observe_load(&self) {
+        self.loads.inc();
     }
 
     pub(crate) fn observe_actor_failed(&self) {

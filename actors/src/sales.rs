@@ -114,6 +114,7 @@ impl Sales {
             providers: Default::default(),
             post: Default::default(),
             events: Default::default(),
+            shelf: Default::default(),
             proposer,
         };
         let sales = Arc::new(Sales {
@@ -164,7 +165,36 @@ impl Sales {
         let _known = self.lanes.set(lanes);
     }
 
-    pub(crate) fn run_apart(&self, name: &str, work: impl Future<Output = ()> + Send + 'static) {
+    /// Says once, before any group starts, where finished sales rest. Without that they stay in memory.
+    pub fn rest_on(&self, shelf: Arc<dyn crate::shelf::Shelf>) {
+        let _known = self.around.shelf.set(shelf);
+    }
+
+    /// Puts those finished sales to rest that nothing has needed since the last call, one after the other. `starts_at_ms`
+    /// returns an event's start as the cluster map has it, or 0.
+    pub async fn put_to_rest(&self, starts_at_ms: impl Fn(SaleId) -> u64) {
+        for sale in self.all() {
+            if let Some(drowsy) = sale.drowse(starts_at_ms(sale.id())).await
+                && let Some(Some(resting)) = self.work_apart("rest", move || drowsy.shelve()).await
+            {
+                sale.rest(resting).await;
+            }
+        }
+    }
+
+    /// Does long work that blocks; `None`: it broke off.
+    pub(crate) async fn work_apart<T: Send + 'static>(
+        &self,
+        name: &str,
+        work: impl FnOnce() -> T + Send + 'static,
+    ) -> Option<T> {
+        let (done, result) = oneshot::channel();
+        // The caller may have gone.
+        self.run_apart(name, async move { drop(done.send(work())) });
+        result.await.ok()
+    }
+
+    fn run_apart(&self, name: &str, work: impl Future<Output = ()> + Send + 'static) {
         match self.lanes.get() {
             Some(lanes) => lanes.run(name, Box::pin(work)),
             None => drop(tokio::spawn(work)),

@@ -11,7 +11,6 @@ use cluster::types::GroupId;
 use domain::ids::SaleId;
 use proto::log::v1::move_step::Step;
 use proto::log::v1::{FenceSale, MovePiece, OpenArrival};
-use tokio::sync::oneshot;
 use tokio::time::{Instant, timeout};
 
 use super::{MoveFailure, Moved, Mover, STEP_LIMIT, Turn};
@@ -164,13 +163,15 @@ impl Carrier {
             wanted,
         } = self.handle.begin_tail().await?;
         self.has_vault = part.body.has_vault();
-        let (done, encoded) = oneshot::channel();
-        // The carrier may have ended with its node.
-        let encode = async move { drop(done.send(encode_head(&part, level))) };
-        self.turn.mover.sales.run_apart("move", encode);
-        let head = encoded
+        let head = self
+            .turn
+            .mover
+            .sales
+            .work_apart("move", move || encode_head(&part, level));
+        let head = head
             .await
-            .map_err(|_| "the sale could not be written out")?;
+            .flatten()
+            .ok_or("the sale could not be written out")?;
         self.send(head, None).await?;
         for _ in 0..ROUNDS_MAX {
             let parts = self.take_tail().await?.parts;

@@ -102,10 +102,8 @@ pub(crate) async fn spawn(
         Origin::Created(sale) => State::live(*sale, around.config.journal_bytes),
         Origin::Restored(body) => State::from_body(body, around.config.journal_bytes),
     };
-    let revision = match &state {
-        State::Live { sale, .. } => sale.revision(),
-        State::Frozen(frozen) => frozen.checkpoint.revision(),
-    };
+    let revision = state.revision();
+    around.metrics.observe_resting(state.is_resting().into());
     if state.is_frozen() {
         around.metrics.observe_frozen();
     }
@@ -143,6 +141,7 @@ pub(crate) async fn spawn(
         group_term: None,
         is_fenced: false,
         tail: None,
+        was_needed: true,
         level,
         time: SaleTime::new(now_ms),
         next_proposal: 1,
@@ -172,6 +171,7 @@ pub(crate) async fn spawn(
 fn changes_kept(state: &State, changes_max: usize) -> usize {
     let counts = match state {
         State::Live { sale, .. } => sale.counts(),
+        State::Resting(resting) => resting.summary.counts,
         State::Frozen(_) => Default::default(),
     };
     let Counts {
@@ -250,6 +250,10 @@ impl Drop for Desk {
                 "not all who wait for a failed actor are told"
             );
         }
+        owner
+            .around
+            .metrics
+            .observe_resting(-i64::from(owner.state.is_resting()));
         if owner.state.is_frozen() {
             owner.around.metrics.observe_released();
         }

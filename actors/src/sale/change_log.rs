@@ -134,7 +134,7 @@ impl ChangeLog {
 
     /// Forgets everything: a snapshot took the sale to `at`. Feeds end with `Compacted`.
     pub fn restart(&mut self, at: Revision) {
-        self.ring.clear();
+        self.ring = VecDeque::new();
         self.asked = None;
         self.from = at;
         self.tell(at);

@@ -264,10 +264,8 @@ impl Owner {
                 Some(FailureReason::NoLeader)
             }
             State::Frozen(_) => Some(FailureReason::SaleFrozen),
-            State::Live { .. } if self.stalled.is_some() || !self.around.clock.is_set() => {
-                Some(FailureReason::Busy)
-            }
-            State::Live { .. } => None,
+            _ if self.stalled.is_some() || !self.around.clock.is_set() => Some(FailureReason::Busy),
+            _ => None,
         };
         let is_sound = document::from_proto(&document, &mut self.scratch).is_ok();
         if let Some(reason) = refused.or((!is_sound).then_some(FailureReason::BadRequest)) {

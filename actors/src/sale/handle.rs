@@ -11,7 +11,7 @@ use tokio::sync::{oneshot, watch};
 use tokio::time::Instant;
 
 use super::answering::{Piece, fail_calls};
-use super::message::{Delivery, Import, Message, Note, SalePart};
+use super::message::{Delivery, Import, Message, Note, Read, SalePart};
 use super::owner::Owner;
 use crate::admission::Flow;
 use crate::calls::{Answers, Calls};
@@ -169,12 +169,17 @@ impl SaleHandle {
 
     /// Queues a barrier; the part comes once everything before it was handled.
     pub(crate) async fn barrier(&self) -> Result<oneshot::Receiver<SalePart>, ReadFailure> {
-        self.queue_look(Owner::part).await
+        self.queue(Message::Glance, Owner::part).await
+    }
+
+    /// As `barrier`, of a sale that is brought back first if it rests.
+    pub(crate) async fn awake_part(&self) -> Result<SalePart, ReadFailure> {
+        self.look(Owner::part).await
     }
 
     /// Queues a digest; it comes once everything before it was handled.
     pub(crate) async fn digest(&self) -> Result<oneshot::Receiver<u64>, ReadFailure> {
-        self.queue_look(|owner| owner.digest()).await
+        self.queue(Message::Glance, |owner| owner.digest()).await
     }
 
     pub(crate) async fn restore(&self, part: SalePart) -> Result<(), ReadFailure> {
@@ -201,12 +206,13 @@ impl SaleHandle {
     }
 
     /// Queues a read, which is done once everything before it was handled.
-    pub(super) async fn queue_look<T: Send + 'static>(
+    pub(super) async fn queue<T: Send + 'static>(
         &self,
+        message: fn(Read) -> Message,
         look: impl FnOnce(&mut Owner) -> T + Send + 'static,
     ) -> Result<oneshot::Receiver<T>, ReadFailure> {
         let (reply, answer) = oneshot::channel();
-        let look = Message::Look(Box::new(move |owner| {
+        let look = message(Box::new(move |owner| {
             // The reader may have given up; nothing depends on it here.
             let _ = reply.send(look(owner));
         }));

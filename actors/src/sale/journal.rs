@@ -13,12 +13,14 @@ use bytes::{Buf as _, Bytes};
 use domain::rejection::Phase;
 use domain::{Payment, Sale, SaleImage};
 
+use super::rest::Resting;
 use super::view::Frost;
 
 /// What a sale is on this replica.
 pub(crate) enum Body {
     Live(Arc<SaleImage>),
     Frozen(Frozen),
+    Resting(Arc<Resting>),
 }
 
 impl Body {
@@ -31,6 +33,7 @@ impl Body {
         match self {
             Body::Live(image) => image.has_vault(),
             Body::Frozen(frozen) => frozen.checkpoint.has_vault(),
+            Body::Resting(resting) => resting.has_vault,
         }
     }
 

@@ -33,8 +33,12 @@ pub(crate) enum Message {
         done: oneshot::Sender<()>,
     },
     /// Reads the sale after everything delivered before it, and answers whoever asked.
-    Look(Box<dyn FnOnce(&mut Owner) + Send>),
+    Look(Read),
+    /// As `Look`, but it leaves a resting sale where it is, and keeps none from resting.
+    Glance(Read),
 }
+
+pub(crate) type Read = Box<dyn FnOnce(&mut Owner) + Send>;
 
 /// One part of a committed entry.
 pub(crate) struct Delivery {

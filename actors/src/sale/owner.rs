@@ -21,6 +21,7 @@ use super::in_flight::{InFlight, InFlights};
 use super::journal::{Body, Frozen, Journal};
 use super::message::{Creation, Message, Note, SalePart};
 use super::refuse::Refusals;
+use super::rest::Resting;
 use super::tail::Tail;
 use super::time::SaleTime;
 use super::turnstile::Turnstile;
@@ -52,6 +53,7 @@ pub(crate) struct Surroundings {
     pub providers: cashier::Known,
     pub post: crate::clerk::Known,
     pub events: crate::broker::Known,
+    pub shelf: crate::shelf::Known,
     /// This node and incarnation, in parts it proposes.
     pub proposer: u64,
 }
@@ -73,6 +75,8 @@ pub(crate) struct Owner {
     pub(super) group_term: Option<Term>,
     pub(super) is_fenced: bool,
     pub(super) tail: Option<Box<Tail>>,
+    /// Something has needed the sale's tables since it was last asked whether it may rest.
+    pub(super) was_needed: bool,
     /// Up to which log level commands may be proposed.
     pub(super) level: GroupLevel,
     pub(super) time: SaleTime,
@@ -108,6 +112,7 @@ pub(super) struct Waiting {
 pub(super) enum State {
     Live { sale: Box<Sale>, journal: Journal },
     Frozen(Box<Frozen>),
+    Resting(Arc<Resting>),
 }
 
 /// How soon a proposal that found the group's queue full is tried again.
@@ -122,6 +127,12 @@ impl Owner {
         if !matches!(message, Message::Calls(_) | Message::Deliver(_)) {
             self.tell_changes();
         }
+        if matches!(
+            message,
+            Message::Calls(_) | Message::Document(_) | Message::Deliver(_) | Message::Look(_)
+        ) {
+            self.wake();
+        }
         match message {
             Message::Calls(calls) => self.take_in(calls),
             Message::Document(import) => self.bring_in(import),
@@ -133,7 +144,7 @@ impl Owner {
                 self.restore(part);
                 let _ = done.send(());
             }
-            Message::Look(look) => look(self),
+            Message::Look(look) | Message::Glance(look) => look(self),
         }
     }
 
@@ -341,6 +352,7 @@ impl Owner {
                 Body::Live(Arc::clone(&frozen.checkpoint))
             }
             State::Frozen(frozen) => Body::Frozen((**frozen).clone()),
+            State::Resting(resting) => Body::Resting(Arc::clone(resting)),
         };
         SalePart {
             sale: self.id,
@@ -355,6 +367,7 @@ impl Owner {
     pub(super) fn digest(&self) -> u64 {
         match &self.state {
             State::Live { sale, .. } => sale.digest(),
+            State::Resting(resting) => resting.summary.digest,
             State::Frozen(frozen) => {
                 let Frost {
                     log_index,
@@ -382,16 +395,19 @@ impl Owner {
         self.applied_index = applied_index;
         self.creation = creation;
         self.tail = None;
+        self.was_needed = true;
         let state = State::from_body(body, self.around.config.journal_bytes);
         self.set_state(state);
         self.time.see(self.state.now_ms());
         self.change_log.restart(self.revision());
     }
 
-    /// The gauge counts the replicas that are frozen here.
+    /// The gauge counts the replicas that are frozen here, another those that rest.
     pub(super) fn set_state(&mut self, state: State) {
         let was_frozen = self.state.is_frozen();
         self.size = state.size().unwrap_or(self.size);
+        let more = i64::from(state.is_resting()) - i64::from(self.state.is_resting());
+        self.around.metrics.observe_resting(more);
         self.state = state;
         match (was_frozen, self.state.is_frozen()) {
             (false, true) => self.around.metrics.observe_frozen(),
@@ -401,14 +417,23 @@ impl Owner {
     }
 
     pub(super) fn revision(&self) -> Revision {
-        match &self.state {
-            State::Live { sale, .. } => sale.revision(),
-            State::Frozen(frozen) => frozen.checkpoint.revision(),
-        }
+        self.state.revision()
     }
 }
 
 impl State {
+    pub fn revision(&self) -> Revision {
+        match self {
+            State::Live { sale, .. } => sale.revision(),
+            State::Frozen(frozen) => frozen.checkpoint.revision(),
+            State::Resting(resting) => resting.summary.revision,
+        }
+    }
+
+    pub fn is_resting(&self) -> bool {
+        matches!(self, State::Resting(_))
+    }
+
     pub fn is_frozen(&self) -> bool {
         matches!(self, State::Frozen(_))
     }
@@ -417,6 +442,7 @@ impl State {
     pub fn size(&self) -> Option<Size> {
         match self {
             State::Live { sale, .. } => Some(Size::of(&sale.counts())),
+            State::Resting(resting) => Some(Size::of(&resting.summary.counts)),
             State::Frozen(_) => None,
         }
     }
@@ -426,6 +452,7 @@ impl State {
         match self {
             State::Live { sale, .. } => sale.now_ms(),
             State::Frozen(frozen) => frozen.checkpoint.now_ms(),
+            State::Resting(resting) => resting.summary.now_ms,
         }
     }
 
@@ -440,6 +467,7 @@ impl State {
     pub fn from_body(body: Body, journal_bytes: usize) -> State {
         match body {
             Body::Frozen(frozen) => State::Frozen(Box::new(frozen)),
+            Body::Resting(resting) => State::Resting(resting),
             Body::Live(image) => {
                 // The part was made from a sale that was restored and checked a moment ago.
                 match Sale::restore(image.state()) {

@@ -12,6 +12,7 @@ use domain::{Earnings, Sale, SaleImage};
 
 use super::change_log::{ChangeFeed, WatchFailure, WatchedChange};
 use super::handle::{ReadFailure, SaleHandle};
+use super::message::Message;
 use super::owner::{Owner, State};
 use super::room::{Places, Proof, Published, RoomLook, RoomReport};
 use super::view::{Bookings, Exported, Figures, Remarks, SeatsView, Summary, seats_view};
@@ -37,7 +38,7 @@ impl SaleHandle {
         self.look(look).await?
     }
 
-    /// As `read_now`, only while this replica leads.
+    /// As `read_now`, only while this replica leads. A sale at rest has no duties, and fails it.
     pub(crate) async fn read_led<T: Send + 'static>(
         &self,
         read: impl FnOnce(&Sale, u64) -> T + Send + 'static,
@@ -48,14 +49,23 @@ impl SaleHandle {
             let sale = owner.live()?;
             Ok(leads.then(|| read(sale, now_ms)))
         };
-        self.look(look).await?
+        self.glance(look).await?
     }
 
     pub(super) async fn look<T: Send + 'static>(
         &self,
         look: impl FnOnce(&mut Owner) -> T + Send + 'static,
     ) -> Result<T, ReadFailure> {
-        let answer = self.queue_look(look).await?;
+        let answer = self.queue(Message::Look, look).await?;
+        answer.await.map_err(|_| ReadFailure::Stopped)
+    }
+
+    /// See `Message::Glance`.
+    pub(super) async fn glance<T: Send + 'static>(
+        &self,
+        look: impl FnOnce(&mut Owner) -> T + Send + 'static,
+    ) -> Result<T, ReadFailure> {
+        let answer = self.queue(Message::Glance, look).await?;
         answer.await.map_err(|_| ReadFailure::Stopped)
     }
 
@@ -80,16 +90,16 @@ impl SaleHandle {
 
     /// What operators have written down for the box office.
     pub async fn remarks(&self) -> Result<Remarks, ReadFailure> {
-        self.look(|owner| owner.remarks()).await
+        self.glance(|owner| owner.remarks()).await
     }
 
     pub async fn summary(&self) -> Result<Summary, ReadFailure> {
-        self.look(|owner| owner.summary()).await
+        self.glance(|owner| owner.summary()).await
     }
 
     /// What the node's gauges add up; `None` where the sale does not lead or is frozen.
     pub async fn figures(&self) -> Result<Option<Figures>, ReadFailure> {
-        self.look(|owner| owner.figures()).await
+        self.glance(|owner| owner.figures()).await
     }
 
     /// The layout, as it was given when the sale was created.
@@ -124,7 +134,7 @@ impl SaleHandle {
 
     /// What takes long of these two is done by who asks.
     async fn image(&self) -> Result<(u64, SaleImage), ReadFailure> {
-        self.look(|owner| Ok((owner.applied_index, owner.live()?.image())))
+        self.glance(|owner| Ok((owner.applied_index, owner.peek(Sale::image)?)))
             .await?
     }
 
@@ -157,7 +167,7 @@ impl SaleHandle {
     }
 
     pub(crate) async fn room_look(&self) -> Result<Option<RoomLook>, ReadFailure> {
-        self.look_at_room(Owner::room_look).await
+        self.glance(Owner::room_look).await
     }
 
     /// What a frozen sale has nobody can tell, not even whether it is a room.
@@ -183,7 +193,7 @@ impl SaleHandle {
         &self,
         after: Revision,
     ) -> Result<Arc<[WatchedChange]>, WatchFailure> {
-        let changes = self.look(move |owner| match owner.change_log.after(after) {
+        let changes = self.glance(move |owner| match owner.change_log.after(after) {
             Ok(changes) if changes.is_empty() && owner.is_fenced => Err(WatchFailure::Stopped),
             changes => changes,
         });
@@ -198,16 +208,15 @@ impl Owner {
             _ if self.is_fenced => Err(ReadFailure::Stopped),
             State::Live { sale, .. } => Ok(sale),
             State::Frozen(_) => Err(ReadFailure::Frozen),
+            // Only a glance finds it so.
+            State::Resting(_) => Err(ReadFailure::Stopped),
         }
     }
 
     fn remarks(&self) -> Remarks {
         match &self.state {
-            State::Live { sale, .. } => Remarks {
-                note: sale.note().to_owned(),
-                purposes: sale.purposes().to_vec(),
-                blocked: sale.counts().blocked,
-            },
+            State::Live { sale, .. } => Remarks::of(sale),
+            State::Resting(resting) => resting.remarks.clone(),
             State::Frozen(_) => Remarks::default(),
         }
     }
@@ -215,59 +224,31 @@ impl Owner {
     /// Only while this replica leads, so that the cluster's nodes together count each sale once.
     fn figures(&self) -> Option<Figures> {
         self.term?;
-        let State::Live { sale, .. } = &self.state else {
-            return None;
-        };
-        Some(Figures {
-            phase: sale.phase(),
-            counts: sale.counts(),
-            oversold_seats: sale.oversold_seats(),
-            orphan_seats: sale.orphan_seats(),
-            channel_seats: sale.channel_seats().to_vec(),
-            payments: sale.payment_counts(),
-            office: sale.office_counts(self.now_ms()),
-            room: self.room_view(),
-        })
+        match &self.state {
+            State::Live { sale, .. } => Some(Figures::of(sale, self.applied_index, self.now_ms())),
+            State::Resting(resting) => {
+                let mut figures = resting.figures.clone();
+                if let Some(room) = &mut figures.room {
+                    room.applied_index = self.applied_index;
+                }
+                Some(figures)
+            }
+            State::Frozen(_) => None,
+        }
     }
 
     fn summary(&self) -> Summary {
-        let (frozen, state) = match &self.state {
-            State::Live { sale, .. } => (None, Ok(sale)),
-            State::Frozen(frozen) => (Some(frozen.frost.clone()), Err(&frozen.checkpoint)),
+        let of_state = match &self.state {
+            State::Live { sale, .. } => Summary::of(sale),
+            State::Resting(resting) => resting.summary.clone(),
+            State::Frozen(frozen) => Summary::of_frozen(&frozen.checkpoint, &frozen.frost),
         };
-        let waiting_commands = self.shared.queued.load(Ordering::Acquire);
-        let in_flight = self.in_flight.len();
-        let (applied_index, leads) = (self.applied_index, self.term);
-        match state {
-            Ok(sale) => Summary {
-                phase: sale.phase(),
-                counts: sale.counts(),
-                revision: sale.revision(),
-                applied_index,
-                digest: sale.digest(),
-                now_ms: sale.now_ms(),
-                next_deadline_ms: sale.next_deadline_ms(),
-                rules: sale.rules().clone(),
-                frozen,
-                leads,
-                waiting_commands,
-                in_flight,
-            },
-            // Of a frozen sale only the last good state is told, and no counts.
-            Err(checkpoint) => Summary {
-                phase: checkpoint.phase(),
-                counts: Default::default(),
-                revision: checkpoint.revision(),
-                applied_index,
-                digest: checkpoint.digest(),
-                now_ms: checkpoint.now_ms(),
-                next_deadline_ms: None,
-                rules: checkpoint.rules().clone(),
-                frozen,
-                leads,
-                waiting_commands,
-                in_flight,
-            },
+        Summary {
+            applied_index: self.applied_index,
+            leads: self.term,
+            waiting_commands: self.shared.queued.load(Ordering::Acquire),
+            in_flight: self.in_flight.len(),
+            ..of_state
         }
     }
 }

@@ -96,26 +96,14 @@ pub struct RoomLook {
     pub passed: Passed,
 }
 
-impl Owner {
-    /// Whether anybody is let in here: only then it is worth counting.
-    pub(super) fn has_room(&self) -> bool {
-        self.room().is_some()
-    }
-
-    fn room(&self) -> Option<(&Sale, &Room)> {
-        match &self.state {
-            State::Live { sale, .. } => Some((sale, sale.room()?)),
-            State::Frozen(_) => None,
-        }
-    }
-
-    pub(super) fn room_view(&self) -> Option<RoomView> {
-        let (sale, room) = self.room()?;
+impl RoomView {
+    pub(super) fn of(sale: &Sale, applied_index: u64, now_ms: u64) -> Option<RoomView> {
+        let room = sale.room()?;
         let (plan, counts) = (room.plan(), sale.counts());
         // Visitors are let in for tickets, and not for places whose batch has yet to begin.
-        let (free, later) = sale.tickets_left(self.now_ms());
+        let (free, later) = sale.tickets_left(now_ms);
         Some(RoomView {
-            applied_index: self.applied_index,
+            applied_index,
             now_ms: sale.now_ms(),
             sale_phase: sale.phase(),
             phase: room.phase(),
@@ -132,6 +120,24 @@ impl Owner {
             later,
             finds_enough: room.may_let_in(free),
         })
+    }
+}
+
+impl Owner {
+    /// Whether anybody is let in here: only then it is worth counting.
+    pub(super) fn has_room(&self) -> bool {
+        self.room().is_some()
+    }
+
+    fn room(&self) -> Option<(&Sale, &Room)> {
+        match &self.state {
+            State::Live { sale, .. } => Some((sale, sale.room()?)),
+            State::Frozen(_) | State::Resting(_) => None,
+        }
+    }
+
+    fn room_view(&self) -> Option<RoomView> {
+        RoomView::of(self.room()?.0, self.applied_index, self.now_ms())
     }
 
     pub(super) fn places(&self, visitors: &[(VisitorId, PartnerId)]) -> Option<Places> {

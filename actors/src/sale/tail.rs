@@ -51,6 +51,13 @@ impl SaleHandle {
 }
 
 impl Owner {
+    /// Returns whether a move is copying the sale.
+    pub(super) fn is_copied(&self) -> bool {
+        self.tail
+            .as_ref()
+            .is_some_and(|tail| tail.wanted.strong_count() > 0)
+    }
+
     fn begin_tail(&mut self) -> Result<Head, &'static str> {
         if self.state.is_frozen() {
             return Err(FROZEN);

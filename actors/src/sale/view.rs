@@ -3,6 +3,7 @@
 use bytes::Bytes;
 use domain::Purpose;
 use domain::Sale;
+use domain::SaleImage;
 use domain::SectionPlanes;
 use domain::hold::Hold;
 use domain::ids::{ChannelId, Revision};
@@ -103,6 +104,69 @@ pub struct Bookings {
     pub revision: Revision,
     pub holds: Vec<Hold>,
     pub orders: Vec<Order>,
+}
+
+impl Summary {
+    /// Leaves out what only the sale's actor knows.
+    pub(super) fn of(sale: &Sale) -> Summary {
+        Summary {
+            phase: sale.phase(),
+            counts: sale.counts(),
+            revision: sale.revision(),
+            applied_index: 0,
+            digest: sale.digest(),
+            now_ms: sale.now_ms(),
+            next_deadline_ms: sale.next_deadline_ms(),
+            rules: sale.rules().clone(),
+            frozen: None,
+            leads: None,
+            waiting_commands: 0,
+            in_flight: 0,
+        }
+    }
+
+    /// As `of`, from the last good state, and without counts.
+    pub(super) fn of_frozen(checkpoint: &SaleImage, frost: &Frost) -> Summary {
+        Summary {
+            phase: checkpoint.phase(),
+            counts: Default::default(),
+            revision: checkpoint.revision(),
+            applied_index: 0,
+            digest: checkpoint.digest(),
+            now_ms: checkpoint.now_ms(),
+            next_deadline_ms: None,
+            rules: checkpoint.rules().clone(),
+            frozen: Some(frost.clone()),
+            leads: None,
+            waiting_commands: 0,
+            in_flight: 0,
+        }
+    }
+}
+
+impl Figures {
+    pub(super) fn of(sale: &Sale, applied_index: u64, now_ms: u64) -> Figures {
+        Figures {
+            phase: sale.phase(),
+            counts: sale.counts(),
+            oversold_seats: sale.oversold_seats(),
+            orphan_seats: sale.orphan_seats(),
+            channel_seats: sale.channel_seats().to_vec(),
+            payments: sale.payment_counts(),
+            office: sale.office_counts(now_ms),
+            room: RoomView::of(sale, applied_index, now_ms),
+        }
+    }
+}
+
+impl Remarks {
+    pub(super) fn of(sale: &Sale) -> Remarks {
+        Remarks {
+            note: sale.note().to_owned(),
+            purposes: sale.purposes().to_vec(),
+            blocked: sale.counts().blocked,
+        }
+    }
 }
 
 pub(crate) fn seats_view(sale: &Sale, applied_index: u64) -> SeatsView {

@@ -52,13 +52,13 @@ pub(super) struct Built {
 }
 
 /// Returns the first message of a move's pieces.
-pub(crate) fn encode_head(part: &SalePart, level: Level) -> Vec<u8> {
+pub(crate) fn encode_head(part: &SalePart, level: Level) -> Option<Vec<u8>> {
     let head = log::GroupSnapshot {
-        sales: vec![part_to_proto(part, level)],
+        sales: vec![part_to_proto(part, level).ok()?],
         log_level: level::write(level),
         ..log::GroupSnapshot::default()
     };
-    head.encode_length_delimited_to_vec()
+    Some(head.encode_length_delimited_to_vec())
 }
 
 impl Arrival {

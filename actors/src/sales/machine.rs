@@ -28,12 +28,12 @@ use xxhash_rust::xxh3::Xxh3;
 use self::copies::{Copies, Moved};
 use super::level::GroupLevel;
 use super::retired::Retired;
-use super::snapshot::{part_from_proto, part_to_proto};
+use super::snapshot::{encode_group, part_from_proto};
 use super::{CreateFailure, Sales, TrailScope};
 use crate::codec::record::{Records, kind_number};
 use crate::codec::{rules, venue};
 use crate::sale::{
-    Birth, Creation, Delivery, DeliveryBody, Origin, ReadFailure, SaleHandle, spawn,
+    Birth, Body, Creation, Delivery, DeliveryBody, Origin, ReadFailure, SaleHandle, spawn,
 };
 
 /// One replica's sales of a group. Its registry is touched in log sequence only.
@@ -145,7 +145,7 @@ impl GroupSales {
         let live: Vec<SaleHandle> = live.cloned().collect();
         drop(registry);
         for sale in live {
-            match sale.read(Sale::trails).await {
+            match sale.peek(Sale::trails).await {
                 Err(ReadFailure::Frozen) if scope == TrailScope::Unfrozen => {}
                 read => trails.push((sale.id(), Arc::new(read?))),
             }
@@ -289,8 +289,10 @@ impl GroupSales {
         let Some(handle) = registry.sales.get(&id).filter(|_| !is_fenced) else {
             return Ok(());
         };
-        let part = handle.barrier().await.map_err(|_| MachineFault::Stopped)?;
-        let part = part.await.map_err(|_| MachineFault::Stopped)?;
+        let part = handle
+            .awake_part()
+            .await
+            .map_err(|_| MachineFault::Stopped)?;
         if part.body.is_unused() {
             let trails = handle.read(move |sale| sale.last_trails(at_ms, byline));
             let trails = trails.await.map_err(|_| MachineFault::Stopped)?;
@@ -391,6 +393,7 @@ impl Machine for GroupSales {
         let (level, erased_index) = (self.level.get(), self.erased());
         let retired = registry.retired.clone();
         let (moved, arrivals) = registry.copies.write();
+        let sales = Arc::clone(&self.sales);
         let mut parts = Vec::with_capacity(registry.sales.len());
         for sale in registry.sales.values() {
             parts.push(sale.barrier().await.map_err(|_| MachineFault::Stopped)?);
@@ -400,25 +403,32 @@ impl Machine for GroupSales {
             for part in parts {
                 taken.push(part.await.map_err(|_| MachineFault::Stopped)?);
             }
-            let encode: Encode = Box::new(move || {
-                let sales = taken
-                    .iter()
-                    .map(|part| part_to_proto(part, level))
-                    .collect();
-                let log_level = level::write(level);
-                let retired = retired.write();
-                log::GroupSnapshot {
-                    sales,
-                    log_level,
-                    retired,
+            let has_resting = taken
+                .iter()
+                .any(|part| matches!(part.body, Body::Resting(_)));
+            let encode = move || {
+                let rest = log::GroupSnapshot {
+                    sales: Vec::new(),
+                    log_level: level::write(level),
+                    retired: retired.write(),
                     erased_index,
                     moved,
                     arrivals,
-                }
-                .encode_to_vec()
-                .into()
-            });
-            Ok(encode)
+                };
+                encode_group(&taken, level, &rest)
+            };
+            if !has_resting {
+                let encode =
+                    || encode().unwrap_or_else(|error| unreachable!("no file is read: {error}"));
+                return Ok(Box::new(encode) as Encode);
+            }
+            // Done here, where a file that cannot be read can stop the replica.
+            let encoded = sales.work_apart("snapshot", encode).await;
+            let bytes = encoded.ok_or(MachineFault::Stopped)?.map_err(|error| {
+                tracing::error!(%error, "a resting sale cannot be read");
+                MachineFault::Stopped
+            })?;
+            Ok(Box::new(move || bytes) as Encode)
         }))
     }
 
@@ -435,7 +445,9 @@ impl Machine for GroupSales {
         let level = level::read(log_level.as_ref()).map_err(|later| bad(later.to_string()))?;
         let parts = sales
             .into_iter()
-            .map(|sale| part_from_proto(sale).map_err(|why| bad(why.to_string())))
+            .map(|sale| {
+                part_from_proto(sale, &self.sales.around).map_err(|why| bad(why.to_string()))
+            })
             .collect::<Result<Vec<_>, _>>()?;
         let retired = Retired::read(&retired);
         let retired = retired.ok_or_else(|| bad("the trails of deleted sales".into()))?;

@@ -1,19 +1,25 @@
 //! A sale's part of its group's snapshot, to and from bytes.
 
+use std::io;
 use std::sync::Arc;
 
+use bytes::Bytes;
 use cluster::level::Level;
 use domain::ids::SaleId;
+use prost::Message as _;
 use proto::log::v1 as log;
 
 use crate::codec::snapshot::chapters::of_prices;
 use crate::codec::snapshot::{Unreadable, read, to_proto, write};
-use crate::sale::{Body, Creation, Frost, Frozen, JournalEntry, SalePart};
+use crate::sale::{Body, Creation, Frost, Frozen, JournalEntry, Resting, SalePart, Surroundings};
+
+/// What stands around a shelved sale in a snapshot: its id, its index and its length.
+const FRAME_BYTES_MAX: usize = 64;
 
 /// One sale as it stands in a snapshot; also what an audit reads.
 pub fn encode_sale(
     sale: SaleId,
-    layout: bytes::Bytes,
+    layout: Bytes,
     exported: &crate::sale::Exported,
 ) -> log::SaleSnapshot {
     log::SaleSnapshot {
@@ -26,8 +32,32 @@ pub fn encode_sale(
     }
 }
 
-/// As the log level of the group has it.
-pub(super) fn part_to_proto(part: &SalePart, level: Level) -> log::SaleSnapshot {
+/// Writes a group's snapshot, one sale after the other, with `rest` behind them. Only a sale that rests can fail it.
+pub(super) fn encode_group(
+    parts: &[SalePart],
+    level: Level,
+    rest: &log::GroupSnapshot,
+) -> io::Result<Bytes> {
+    let shelved = parts.iter().map(|part| match &part.body {
+        Body::Resting(resting) => resting.len + FRAME_BYTES_MAX,
+        Body::Live(_) | Body::Frozen(_) => 0,
+    });
+    let mut bytes = Vec::with_capacity(shelved.sum());
+    for part in parts {
+        // Messages that follow each other are read as their merge.
+        let one = log::GroupSnapshot {
+            sales: vec![part_to_proto(part, level)?],
+            ..log::GroupSnapshot::default()
+        };
+        bytes.reserve(one.encoded_len());
+        one.encode(&mut bytes)?;
+    }
+    rest.encode(&mut bytes)?;
+    Ok(bytes.into())
+}
+
+/// As the log level of the group has it. The bytes of a sale that rests are taken as they are, without building it.
+pub(super) fn part_to_proto(part: &SalePart, level: Level) -> io::Result<log::SaleSnapshot> {
     let SalePart {
         sale,
         applied_index,
@@ -36,6 +66,13 @@ pub(super) fn part_to_proto(part: &SalePart, level: Level) -> log::SaleSnapshot 
     } = part;
     let (state, frozen) = match body {
         Body::Live(image) => (image.state(), None),
+        Body::Resting(resting) => {
+            return Ok(log::SaleSnapshot {
+                sale_id: sale.0,
+                applied_index: *applied_index,
+                ..resting.snapshot()?
+            });
+        }
         Body::Frozen(Frozen {
             frost,
             checkpoint,
@@ -62,29 +99,36 @@ pub(super) fn part_to_proto(part: &SalePart, level: Level) -> log::SaleSnapshot 
             (checkpoint.state(), Some(frozen))
         }
     };
-    log::SaleSnapshot {
+    Ok(log::SaleSnapshot {
         sale_id: sale.0,
         applied_index: *applied_index,
         layout: creation.layout.clone(),
         frozen,
         ..write(&state, level)
-    }
+    })
 }
 
-/// Reads a part and proves it by restoring it once.
-pub(super) fn part_from_proto(snapshot: log::SaleSnapshot) -> Result<SalePart, Unreadable> {
+/// Reads a part and proves it by restoring it once. A finished sale goes to the shelf before the next is read.
+pub(super) fn part_from_proto(
+    snapshot: log::SaleSnapshot,
+    around: &Surroundings,
+) -> Result<SalePart, Unreadable> {
+    let sale = read(snapshot.contents.as_ref(), &snapshot.chapters)?;
+    let may_rest = snapshot.frozen.is_none().then_some(&sale);
+    let resting = may_rest.and_then(|sale| Resting::of_restored(sale, &snapshot, around));
     let log::SaleSnapshot {
         sale_id,
         applied_index,
         layout,
-        contents,
+        contents: _,
         frozen,
-        chapters,
+        chapters: _,
     } = snapshot;
-    let sale = read(contents.as_ref(), &chapters)?;
+    // Copied, or it would keep the whole snapshot in memory.
+    let layout = Bytes::copy_from_slice(if resting.is_some() { &[] } else { &layout });
     let image = Arc::new(sale.image());
     let body = match frozen {
-        None => Body::Live(image),
+        None => resting.map_or(Body::Live(image), Body::Resting),
         Some(log::FrozenSale {
             log_index,
             command,

@@ -11,6 +11,7 @@ mod leadership;
 mod levels;
 mod moves;
 mod post;
+mod resting;
 mod seasons;
 mod selling;
 mod solo;

@@ -22,6 +22,7 @@ pub use self::search::Fault;
 
 use self::search::Search;
 use crate::grpc::{EventEntry, Keeper, Whereabouts, event_at_peer};
+use crate::resting::Noted;
 use crate::zone::Zone;
 
 /// Figures are read again after this, so that searches cost the sales the same however many there are.
@@ -108,7 +109,8 @@ impl Catalogue {
 async fn read(whereabouts: &dyn Whereabouts, sale: SaleId, until: Instant) -> Option<Figures> {
     match (whereabouts.replica(sale), whereabouts.keeper(sale)) {
         (Some(replica), _) if whereabouts.has_caught_up(&replica) => {
-            replica.read_now(Figures::of).await.ok()
+            let noted = |noted: &Noted| Some(noted.figures.clone());
+            replica.read_or_note(Figures::of, noted).await.ok()
         }
         (_, Keeper::There(channel)) => event_at_peer(channel, sale, until).await.map(Figures::from),
         _ => None,

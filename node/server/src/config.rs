@@ -202,6 +202,8 @@ pub struct SaleConfig {
     pub move_pause_max_ms: u64,
     /// A group keeps its copy of an event that has moved away for this long.
     pub move_keep_s: u32,
+    /// A finished event leaves memory when it has had no command for this long; 0: never.
+    pub rest_after_s: u32,
 }
 
 impl Default for SaleConfig {
@@ -214,6 +216,7 @@ impl Default for SaleConfig {
             changes_kept: 65_536,
             move_pause_max_ms: 2_000,
             move_keep_s: 15,
+            rest_after_s: 86_400,
         }
     }
 }

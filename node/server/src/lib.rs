@@ -47,6 +47,7 @@ pub mod providers;
 pub mod recommend;
 mod refusal;
 mod report;
+pub mod resting;
 pub mod serve;
 pub mod trace;
 pub mod verify_audit;

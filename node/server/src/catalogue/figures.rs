@@ -10,7 +10,7 @@ use proto::channel::v1::{Event, EventPhase, PriceRange, SeatCounts, WaitingRoom}
 
 const DAY_MS: u64 = 86_400_000;
 
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, PartialEq)]
 pub struct Figures {
     pub phase: EventPhase,
     pub seats: SeatCounts,

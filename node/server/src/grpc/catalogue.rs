@@ -21,6 +21,7 @@ use super::{Entrance, Lane, Reader, seat_map_page, status};
 use crate::access::Bound;
 use crate::catalogue::{self, Fault, Figures};
 use crate::gateway::PeerChannel;
+use crate::resting::Noted;
 
 const PAGE_DEFAULT: usize = 100;
 const PAGE_MAX: usize = 1000;
@@ -138,8 +139,10 @@ impl CatalogueService for Catalogue {
                 return place::told_in_time(until, client.get_event(request)).await;
             }
         };
-        let read =
-            replica.read_now(|sale, now_ms| (Figures::of(sale, now_ms), sale.rules().test_mode));
+        let read = replica.read_or_note(
+            |sale, now_ms| (Figures::of(sale, now_ms), sale.rules().test_mode),
+            |noted: &Noted| Some((noted.figures.clone(), noted.test_mode)),
+        );
         let (figures, test_mode) = place::in_time(until, read).await?;
         let event = match self.entrance.whereabouts().event(sale) {
             Some(entry) => catalogue::whole(entry, Some(figures)),

@@ -2,7 +2,7 @@
 //! changes of the cluster map, and commands that travel through the gateway like partners' own.
 //! Decides nothing; what only another node can do it names.
 
-mod attention;
+pub(crate) mod attention;
 mod audit;
 mod books;
 mod catalogue;
@@ -34,7 +34,7 @@ mod refusals;
 mod rehearsal;
 mod reinstate;
 mod reports;
-mod retention;
+pub(crate) mod retention;
 mod search;
 mod seats;
 mod session;

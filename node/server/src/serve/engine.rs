@@ -3,6 +3,7 @@
 //! runs many of it in one thread.
 
 use std::sync::{Arc, Weak};
+use std::time::Duration;
 
 use actors::clock::DisciplinedClock;
 use actors::faults::Faults;
@@ -48,6 +49,8 @@ pub struct Settings {
     /// Who vouches for people.
     pub issuers: Arc<Issuers>,
     pub master: Arc<crate::privacy::MasterFile>,
+    /// Where finished sales rest; `None`: they stay in memory.
+    pub shelf: Option<Arc<dyn actors::shelf::Shelf>>,
 }
 
 /// A running engine. It stops in two steps: `going_down` ends the partners' streams, and
@@ -101,7 +104,9 @@ impl Engine {
             tls,
             issuers,
             master,
+            shelf,
         } = settings;
+        let rest_after = Duration::from_millis(sales_config.rest_after_ms);
         let clock = Arc::new(DisciplinedClock::new(components.wall.now_ms()));
         let sales = Sales::start(
             sales_config,
@@ -113,6 +118,9 @@ impl Engine {
         .await
         .context("the sale actors do not start")?;
         sales.work_in(Arc::clone(&components.lanes));
+        if let Some(shelf) = &shelf {
+            sales.rest_on(Arc::clone(shelf));
+        }
         bounds.providers.open()?;
         sales.pay_through(Arc::new(Outside {
             providers: bounds.providers.clone(),
@@ -145,6 +153,14 @@ impl Engine {
             cluster.clone(),
         ));
         tokio::spawn(follow_level(Arc::downgrade(&sales), cluster.clone()));
+        if shelf.is_some() {
+            let sales = Arc::downgrade(&sales);
+            tokio::spawn(crate::resting::go_rounds(
+                sales,
+                cluster.clone(),
+                rest_after,
+            ));
+        }
         let metrics = GatewayMetrics::new(registry)?;
         let gateway = Gateway::new(gateway_config, Arc::clone(&place) as _, metrics);
         let reach = Arc::new(Reach {

@@ -39,6 +39,7 @@ use crate::office::courier::Courier;
 use crate::outside::Trust;
 use crate::privacy::MasterFile;
 use crate::providers::Providers;
+use crate::resting::FolderShelf;
 use crate::trace::{self, Tracer};
 use crate::wallets::Wallets;
 use index::{self, Index, IndexMetrics, SaleActors, SledOpener};
@@ -460,7 +461,10 @@ fn engine_settings(config: &Config, seed: u64) -> anyhow::Result<Settings> {
     let is_alone = config.cluster.founders.len() <= 1 && config.cluster.join.is_empty();
     let is_shared = is_alone || config.is_on_this_machine();
     let master = MasterFile::new(&config.privacy, &config.node.data_dir, is_shared)?;
+    let resting = config.node.data_dir.join("resting");
+    let shelf = FolderShelf::open(&resting).with_context(|| resting.display().to_string())?;
     Ok(Settings {
+        shelf: (config.sale.rest_after_s > 0).then(|| Arc::new(shelf) as _),
         master: Arc::new(master),
         cluster: cluster_config(config, seed),
         sales: actors_config(config),
@@ -538,6 +542,7 @@ fn actors_config(config: &Config) -> actors::Config {
         changes_kept: sale.changes_kept,
         move_pause_max_ms: sale.move_pause_max_ms,
         move_keep_ms: u64::from(sale.move_keep_s) * 1_000,
+        rest_after_ms: u64::from(sale.rest_after_s) * 1_000,
         ..Default::default()
     }
 }

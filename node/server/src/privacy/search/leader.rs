@@ -17,6 +17,7 @@ use tonic::{Request, Response, Status};
 
 use super::SearchFailure;
 use crate::grpc::{Keeper, Whereabouts, status};
+use crate::resting::Noted;
 
 const PAGE: usize = 500;
 const LOOK_AGAIN: Duration = Duration::from_millis(50);
@@ -59,8 +60,13 @@ async fn here(whereabouts: &dyn Whereabouts, request: FindEnvelopesRequest) -> P
     let starts_at_ms = whereabouts.event(id)?.starts_at_ms.try_into().unwrap_or(0);
     let replica = whereabouts.replica(id)?;
     replica.prove().await.ok()?;
+    let noted = |noted: &Noted| {
+        noted
+            .is_impersonal
+            .then(|| Ok(FindEnvelopesResponse::default()))
+    };
     replica
-        .read(move |sale| page(sale, &request, starts_at_ms))
+        .read_or_note(move |sale, _| page(sale, &request, starts_at_ms), noted)
         .await
         .ok()
 }

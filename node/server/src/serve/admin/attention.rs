@@ -8,6 +8,7 @@ use super::Admin;
 use crate::access::role::Right::{self, ReadEvents, ReadMoney, ReadOrders};
 use crate::http::api::Operator;
 use crate::http::views::{Attention, Matter};
+use crate::resting::Noted;
 
 const MATTERS_MAX: usize = 100;
 
@@ -23,8 +24,11 @@ const KINDS: [(&str, Right); 8] = [
     ("paused", ReadEvents),
 ];
 
-/// Counts the matters of a sale that is not frozen, in the sequence of `KINDS`.
-fn counts(sale: &Sale, now_ms: u64) -> [u64; KINDS.len()] {
+/// The matters of a sale, in the sequence of `KINDS`.
+pub type Counts = [u64; KINDS.len()];
+
+/// Counts the matters of a sale that is not frozen.
+pub fn counts(sale: &Sale, now_ms: u64) -> Counts {
     let (payments, office) = (sale.payment_counts(), sale.office_counts(now_ms));
     let shut = sale
         .room()
@@ -46,7 +50,11 @@ impl Admin {
         let (mut matters, mut events_elsewhere) = (Vec::new(), 0);
         for event in self.events_known_to(by) {
             let counted = match self.replica(event.sale_id) {
-                Ok(replica) => replica.read_now(counts).await,
+                Ok(replica) => {
+                    replica
+                        .read_or_note(counts, |noted: &Noted| Some(noted.attention))
+                        .await
+                }
                 Err(_) => Err(ReadFailure::Stopped),
             };
             let counted = match counted {

@@ -213,3 +213,55 @@ fn an_erasure_reaches_the_group_that_an_event_has_left() {
     let verdict = onsale::audit::verify::verify(&export[..], &[], None).expect("is true");
     assert!(verdict.trails > 2, "{}", verdict.trails);
 }
+
+#[test]
+fn a_finished_event_rests_through_the_rounds_of_its_node_until_a_person_is_erased() {
+    let night = open(|config| config.sale.rest_after_s = 1);
+    let folder = night.local.folder().to_owned();
+    night.sell(&night.shop, night.event, &ADA);
+    let bob = night.sell(&night.shop, night.event, &BOB);
+    let ada = Traces::of(&folder, &[night.event], ADA.name);
+    night.ctl("events close EVENT");
+    let metric = |node: usize, name: &str| {
+        let metrics = tools::local::api::metrics(&night.local.nodes()[node].http_address).unwrap();
+        let value = metrics
+            .lines()
+            .find_map(|line| line.strip_prefix(name)?.trim().parse::<u64>().ok());
+        value.expect("is reported")
+    };
+    let rests = || {
+        for node in 0..3 {
+            until("the event rests", || {
+                (metric(node, "onsale_sale_resting") == 1).then_some(())
+            });
+            assert_ne!(
+                std::fs::read_dir(night.data(node).join("resting"))
+                    .unwrap()
+                    .count(),
+                0
+            );
+        }
+    };
+    rests();
+    assert_eq!(night.ctl("events show EVENT")["orders"], 2);
+    for call in ["GET /v1/catalogue", "GET /v1/attention"] {
+        assert_eq!(
+            night
+                .ask(0, night.local.operator_key(), call, json!(null))
+                .status,
+            200
+        );
+    }
+    assert_eq!(night.wait(night.shop.tickets(&bob)).len(), 1);
+    rests();
+    let erased = night.ctl("privacy erase --document c01x-00t47");
+    assert_eq!(erased["erased"], 2);
+    night.until_scrubbed(&erased["erasure"]);
+    rests();
+    ada.must_be_gone_from(&folder);
+    // Retention does not overlook it.
+    night.ctl("privacy set EVENT --purpose contact --keep-days 0");
+    until("the other's contact has expired", || {
+        (night.ctl("privacy show EVENT")["expired"] == 1).then_some(())
+    });
+}
