@@ -20,6 +20,7 @@
 //! An actor never waits for the cluster; the cluster may wait for an actor's queue.
 
 pub mod admission;
+mod apart;
 pub mod broker;
 #[cfg(feature = "bugs")]
 pub mod bugs;

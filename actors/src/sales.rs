@@ -9,7 +9,7 @@ mod snapshot;
 mod supervisor;
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, OnceLock, PoisonError, RwLock, Weak};
+use std::sync::{Arc, PoisonError, RwLock, Weak};
 
 use bytes::Bytes;
 use cluster::components::Lanes;
@@ -27,6 +27,7 @@ use ractor::{ActorCell, SpawnErr};
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::Instant;
 
+use crate::apart::Apart;
 use crate::cashier::Providers;
 use crate::clock::Clock;
 use crate::codec::{rules, venue};
@@ -55,7 +56,6 @@ pub struct Sales {
     supervisor: ActorCell,
     /// Only says who is here: the sales' state is in their actors.
     here: RwLock<here::Here>,
-    lanes: OnceLock<Arc<dyn Lanes>>,
     feed: FeedSender,
     /// Creations this node has proposed and somebody waits for; bounded by the API's calls.
     creating: std::sync::Mutex<BTreeMap<u64, oneshot::Sender<Result<(), CreateFailure>>>>,
@@ -115,13 +115,13 @@ impl Sales {
             post: Default::default(),
             events: Default::default(),
             shelf: Default::default(),
+            apart: Default::default(),
             proposer,
         };
         let sales = Arc::new(Sales {
             around,
             supervisor,
             here: RwLock::default(),
-            lanes: OnceLock::new(),
             feed,
             creating: Default::default(),
             next_creation: Default::default(),
@@ -162,7 +162,7 @@ impl Sales {
 
     /// Says once where long work is done. Without that it is done in tasks of the runtime.
     pub fn work_in(&self, lanes: Arc<dyn Lanes>) {
-        let _known = self.lanes.set(lanes);
+        let _known = self.apart().lanes.set(lanes);
     }
 
     /// Says once, before any group starts, where finished sales rest. Without that they stay in memory.
@@ -175,30 +175,16 @@ impl Sales {
     pub async fn put_to_rest(&self, starts_at_ms: impl Fn(SaleId) -> u64) {
         for sale in self.all() {
             if let Some(drowsy) = sale.drowse(starts_at_ms(sale.id())).await
-                && let Some(Some(resting)) = self.work_apart("rest", move || drowsy.shelve()).await
+                && let Some(Some(resting)) =
+                    self.apart().work("rest", move || drowsy.shelve()).await
             {
                 sale.rest(resting).await;
             }
         }
     }
 
-    /// Does long work that blocks; `None`: it broke off.
-    pub(crate) async fn work_apart<T: Send + 'static>(
-        &self,
-        name: &str,
-        work: impl FnOnce() -> T + Send + 'static,
-    ) -> Option<T> {
-        let (done, result) = oneshot::channel();
-        // The caller may have gone.
-        self.run_apart(name, async move { drop(done.send(work())) });
-        result.await.ok()
-    }
-
-    fn run_apart(&self, name: &str, work: impl Future<Output = ()> + Send + 'static) {
-        match self.lanes.get() {
-            Some(lanes) => lanes.run(name, Box::pin(work)),
-            None => drop(tokio::spawn(work)),
-        }
+    pub(crate) fn apart(&self) -> &Apart {
+        &self.around.apart
     }
 
     pub(crate) fn config(&self) -> &Config {

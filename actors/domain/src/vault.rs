@@ -161,11 +161,21 @@ impl Vault {
         found.map(|(_, number)| *number)
     }
 
+    /// Returns the tags of all envelopes, sorted.
+    pub fn tags(&self) -> impl Iterator<Item = Tag> {
+        self.tagged.iter().map(|(tag, _)| *tag)
+    }
+
+    /// Returns the master key that all present envelopes are sealed under.
+    pub fn master(&self) -> Option<u64> {
+        let any = self.by_purpose.first().map(|(_, number)| *number);
+        Some(self.envelope(any)?.master)
+    }
+
     /// Refuses another master key than the one that all present envelopes are sealed under.
     pub fn check_master(&self, master: u64) -> Result<(), Rejection> {
-        let any = self.by_purpose.first().map(|(_, number)| *number);
-        match self.envelope(any) {
-            Some(known) if known.master != master => Err(Rejection::OtherMasterKey),
+        match self.master() {
+            Some(known) if known != master => Err(Rejection::OtherMasterKey),
             _ => Ok(()),
         }
     }

@@ -86,6 +86,11 @@ impl Mover {
                 "an event can begin {MOVES_MAX} moves and no more"
             )));
         }
+        // A move that was begun ends only with the target's word. No step has effect under number 0.
+        let probe = turn.step_at(to, 0, Step::Open(OpenArrival {}));
+        if timeout(STEP_LIMIT, probe).await.is_err() {
+            return Err(refused(&format!("group {to} has no leader that answers")));
+        }
         let stage = MoveStage::Copying;
         let begun = Stay {
             came_by,
@@ -167,18 +172,25 @@ impl Carrier {
             .turn
             .mover
             .sales
-            .work_apart("move", move || encode_head(&part, level));
+            .apart()
+            .work("move", move || encode_head(&part, level));
         let head = head
             .await
             .flatten()
             .ok_or("the sale could not be written out")?;
         self.send(head, None).await?;
+        let mut may_commit = false;
         for _ in 0..ROUNDS_MAX {
             let parts = self.take_tail().await?.parts;
             let is_short = parts.len() <= self.piece_bytes;
             self.send(parts, None).await?;
-            if is_short {
+            if is_short && may_commit {
                 return Ok(wanted);
+            } else if is_short {
+                // Behind the fence neither way out does without the root group.
+                let map = self.turn.present_map().await;
+                map.map_err(|failure| failure.to_string())?;
+                may_commit = true;
             }
         }
         Err("the sale sells faster than it can be copied".into())

@@ -17,6 +17,8 @@ use super::{Mover, STEP_LIMIT, Turn};
 use crate::sales::Copy;
 
 const LOOK_EVERY: Duration = Duration::from_millis(100);
+/// Sales whose moves have ended are looked at once in so many looks: only a restore leaves anything to do about them.
+const LOOKS_PER_SURVEY: u32 = 50;
 /// The pause after an errand that led nowhere.
 const BACK_OFF: Duration = Duration::from_millis(250);
 /// The time for which an errand asks another group.
@@ -24,14 +26,19 @@ const ASK_LIMIT: Duration = STEP_LIMIT;
 
 /// Begins a task for each sale that seems to need one. Sales that were never moved are not looked at.
 pub(super) async fn look_out(mover: Weak<Mover>) {
-    loop {
+    for look in (0..LOOKS_PER_SURVEY).cycle() {
+        let is_survey = look == 0;
         sleep(LOOK_EVERY).await;
         let Some(mover) = mover.upgrade() else { return };
         let map = mover.road.map();
         for machine in mover.sales.machines().iter().filter(|it| it.leads()) {
             let group = machine.group();
-            let mut sales: BTreeSet<SaleId> = map.stays.keys().copied().map(SaleId).collect();
-            sales.extend(machine.moved_sales().await);
+            let stays = map
+                .stays
+                .iter()
+                .filter(|(_, stay)| is_survey || stay.moving.is_some());
+            let mut sales: BTreeSet<SaleId> = stays.map(|(id, _)| SaleId(*id)).collect();
+            sales.extend(machine.moved_sales(is_survey).await);
             for sale in sales {
                 if due(group, machine.copy(sale).await, map.stay(sale.0).as_ref()).is_some()
                     && let Some(turn) = mover.take_turn(group, sale)

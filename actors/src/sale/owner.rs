@@ -54,6 +54,7 @@ pub(crate) struct Surroundings {
     pub post: crate::clerk::Known,
     pub events: crate::broker::Known,
     pub shelf: crate::shelf::Known,
+    pub apart: Arc<crate::apart::Apart>,
     /// This node and incarnation, in parts it proposes.
     pub proposer: u64,
 }
@@ -131,7 +132,13 @@ impl Owner {
             message,
             Message::Calls(_) | Message::Document(_) | Message::Deliver(_) | Message::Look(_)
         ) {
-            self.wake();
+            self.was_needed = true;
+            if self.state.is_resting() {
+                return self
+                    .wake_for(message)
+                    .into_iter()
+                    .for_each(|it| self.on(it));
+            }
         }
         match message {
             Message::Calls(calls) => self.take_in(calls),

@@ -8,7 +8,7 @@ use bytes::Bytes;
 use domain::ids::{HoldId, OrderId, PartnerId, Revision, VisitorId};
 use domain::order::Order;
 use domain::sale::HoldNow;
-use domain::{Earnings, Sale, SaleImage};
+use domain::{Earnings, Sale};
 
 use super::change_log::{ChangeFeed, WatchFailure, WatchedChange};
 use super::handle::{ReadFailure, SaleHandle};
@@ -130,12 +130,6 @@ impl SaleHandle {
             applied_index,
             state: image.state(),
         })
-    }
-
-    /// What takes long of these two is done by who asks.
-    async fn image(&self) -> Result<(u64, SaleImage), ReadFailure> {
-        self.glance(|owner| Ok((owner.applied_index, owner.peek(Sale::image)?)))
-            .await?
     }
 
     /// Where visitors stand; `None`: the sale has no room.

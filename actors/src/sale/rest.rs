@@ -12,15 +12,22 @@ use domain::{Sale, SaleImage};
 use prost::Message as _;
 use proto::log::v1 as log;
 
+use super::answering::fail_calls;
 use super::handle::{ReadFailure, SaleHandle};
-use super::message::Creation;
+use super::message::{Creation, Message};
 use super::owner::{Owner, State, Surroundings};
 use super::view::{Figures, Remarks, Summary};
+use crate::codec::answer::FailureReason;
 use crate::codec::snapshot::{read, write};
 use crate::shelf::{Note, Shelved};
 
 /// An event that nobody has closed is over when this much time has passed since its start and the end of its entry.
 const OVER_AFTER_MS: u64 = 86_400_000;
+
+/// How often a sale is read from the shelf before an entry of the log fails it.
+const DELIVERY_ATTEMPTS: usize = 3;
+/// The delay that callers are given when their sale cannot be loaded.
+const RETRY_MS: u32 = 1_000;
 
 pub(crate) struct Resting {
     /// A `SaleSnapshot` with its layout and its state.
@@ -121,6 +128,27 @@ impl Resting {
         Outline::of_finished(sale, 0, around)?.shelve(snapshot, around)
     }
 
+    /// Returns the sale and its layout. Blocks.
+    fn load(&self, around: &Surroundings) -> Option<(Box<Sale>, Bytes)> {
+        around.metrics.observe_load();
+        let loaded = self.snapshot().and_then(|it| {
+            let sale = read(it.contents.as_ref(), &it.chapters).map_err(io::Error::other)?;
+            Ok((Box::new(sale), Bytes::copy_from_slice(&it.layout)))
+        });
+        let loaded =
+            loaded.inspect_err(|error| tracing::error!(%error, "a resting sale cannot be loaded"));
+        loaded.ok()
+    }
+
+    fn noted<N: 'static, T>(&self, now_ms: u64, noted: impl FnOnce(&N) -> Option<T>) -> Option<T> {
+        let note = self.note.lock().unwrap_or_else(PoisonError::into_inner);
+        noted(
+            note.content
+                .downcast_ref()
+                .filter(|_| now_ms < note.until_ms)?,
+        )
+    }
+
     /// Returns the sale's part of a snapshot, without its id and index. Blocks.
     pub fn snapshot(&self) -> io::Result<log::SaleSnapshot> {
         Ok(log::SaleSnapshot::decode(Bytes::from(
@@ -152,20 +180,53 @@ impl SaleHandle {
     ) -> Result<T, ReadFailure> {
         let glance = move |owner: &mut Owner| {
             let now_ms = owner.now_ms();
-            match owner.noted(now_ms, noted) {
-                Some(noted) => Ok(noted),
-                None => owner.peek(|sale| read(sale, now_ms)),
-            }
+            Ok::<_, ReadFailure>(match owner.resting() {
+                Some(resting) => Err((Arc::clone(resting), owner.around.clone(), now_ms, read)),
+                None => Ok(read(owner.live()?, now_ms)),
+            })
         };
-        self.glance(glance).await?
+        let (resting, around, now_ms, read) = match self.glance(glance).await?? {
+            Ok(read) => return Ok(read),
+            Err(at_rest) => at_rest,
+        };
+        if let Some(noted) = resting.noted(now_ms, noted) {
+            return Ok(noted);
+        }
+        let apart = Arc::clone(&around.apart);
+        let load = move || {
+            let (sale, _layout) = resting.load(&around)?;
+            let note = around.shelf.get()?.note(&sale, now_ms);
+            *resting.note.lock().unwrap_or_else(PoisonError::into_inner) = note;
+            Some(read(&sale, now_ms))
+        };
+        let read = apart.work_in_turn("load", load).await;
+        read.flatten().ok_or(ReadFailure::Stopped)
     }
 
-    /// As `read`, for callers that ask all sales once: one at rest is loaded for this read alone.
+    /// As `read`, for callers that ask all sales once: one at rest is loaded for this read alone, away from its actor.
     pub async fn peek<T: Send + 'static>(
         &self,
         read: impl FnOnce(&Sale) -> T + Send + 'static,
     ) -> Result<T, ReadFailure> {
-        self.glance(move |owner| owner.peek(read)).await?
+        self.read_or_note(|sale, _| read(sale), |(): &()| None)
+            .await
+    }
+
+    /// Returns the last index that the sale was handed, and its image at that.
+    pub(super) async fn image(&self) -> Result<(u64, SaleImage), ReadFailure> {
+        loop {
+            let glance =
+                |owner: &mut Owner| (owner.applied_index, owner.live().map(Sale::image).ok());
+            let (index, image) = self.glance(glance).await?;
+            if let Some(image) = image {
+                return Ok((index, image));
+            }
+            let image = self.peek(Sale::image).await?;
+            // It may have been brought back and changed in between.
+            if self.glance(|owner| owner.applied_index).await? == index {
+                return Ok((index, image));
+            }
+        }
     }
 }
 
@@ -203,51 +264,42 @@ impl Owner {
         (self.scratch, self.changes, self.waiting, self.turnstile) = Default::default();
     }
 
-    /// Brings the sale back, if it rests. The shelf forgets it, so no erasure leaves a copy there.
-    #[inline]
-    pub(super) fn wake(&mut self) {
-        self.was_needed = true;
-        if let State::Resting(resting) = &self.state {
-            let (sale, layout) = self.load(resting);
+    /// Brings the sale back if it rests and a message needs it. The shelf forgets it then, so no erasure leaves a copy there.
+    ///
+    /// Returns the message, unless the sale cannot be loaded now: then its caller is told so. Only an entry of the log cannot
+    /// be refused. It fails the actor, which stops the replica; a restart has the sale from the group's snapshot and log.
+    #[cold]
+    pub(super) fn wake_for(&mut self, message: Message) -> Option<Message> {
+        let State::Resting(resting) = &self.state else {
+            return Some(message);
+        };
+        let attempts = if matches!(message, Message::Deliver(_)) {
+            DELIVERY_ATTEMPTS
+        } else {
+            1
+        };
+        if let Some((sale, layout)) = (0..attempts).find_map(|_| resting.load(&self.around)) {
             self.creation = Arc::new(Creation { layout });
             self.set_state(State::live(*sale, self.around.config.journal_bytes));
+            return Some(message);
         }
-    }
-
-    /// A shelf that has lost the sale fails its actor, which stops the replica. A restart has the sale from the group's
-    /// snapshot and log.
-    #[cold]
-    fn load(&self, resting: &Resting) -> (Box<Sale>, Bytes) {
-        self.around.metrics.observe_load();
-        let loaded = resting
-            .snapshot()
-            .map_err(|error| error.to_string())
-            .and_then(|it| {
-                let sale =
-                    read(it.contents.as_ref(), &it.chapters).map_err(|why| why.to_string())?;
-                Ok((Box::new(sale), Bytes::copy_from_slice(&it.layout)))
-            });
-        loaded.unwrap_or_else(|why| panic!("resting sale {} cannot be loaded: {why}", self.id.0))
-    }
-
-    pub(super) fn peek<T>(&self, read: impl FnOnce(&Sale) -> T) -> Result<T, ReadFailure> {
-        match self.resting() {
-            Some(resting) => Ok(read(&self.load(resting).0)),
-            None => self.live().map(read),
+        match message {
+            Message::Deliver(_) => panic!("resting sale {} cannot be loaded", self.id.0),
+            Message::Calls(calls) => {
+                self.leave_queue(calls.call_ids.len());
+                fail_calls(calls, FailureReason::Busy, RETRY_MS);
+            }
+            Message::Document(mut import) => {
+                import.caller.answer_failed(FailureReason::Busy, RETRY_MS)
+            }
+            // A reader learns it from the end of its reply.
+            _ => {}
         }
-    }
-
-    fn noted<N: 'static, T>(&self, now_ms: u64, noted: impl FnOnce(&N) -> Option<T>) -> Option<T> {
-        let resting = self.resting()?;
-        let mut note = resting.note.lock().unwrap_or_else(PoisonError::into_inner);
-        if note.until_ms <= now_ms {
-            *note = self.around.shelf.get()?.note(&self.load(resting).0, now_ms);
-        }
-        noted(note.content.downcast_ref()?)
+        None
     }
 
     /// Returns `None` of a fenced sale too, which is not read.
-    fn resting(&self) -> Option<&Resting> {
+    fn resting(&self) -> Option<&Arc<Resting>> {
         match &self.state {
             State::Resting(resting) if !self.is_fenced => Some(resting),
             _ => None,

@@ -3,12 +3,14 @@
 use std::sync::{Arc, Weak};
 
 use cluster::level::Level;
+use domain::command::CommandKind;
 use prost::Message as _;
 use proto::log::v1 as log;
 
 use super::handle::SaleHandle;
 use super::message::{Delivery, DeliveryBody, SalePart};
 use super::owner::{Owner, State};
+use crate::codec::record::{Records, kind_number};
 
 /// The most bytes that wait to be sent.
 const BYTES_MAX: usize = 64 << 20;
@@ -95,7 +97,21 @@ impl Owner {
         {
             tail.parts = Err(why);
         }
+        // No receipt may be given for an erasure that the target's pieces do not have yet. Its callers learn that its outcome
+        // is unknown, and ask again.
+        if self.tail.is_some() && delivery.proposer == self.around.proposer && erases(delivery) {
+            drop(self.in_flight.take(delivery.proposal));
+        }
     }
+}
+
+fn erases(delivery: &Delivery) -> bool {
+    let DeliveryBody::Commands { records, .. } = &delivery.body else {
+        return false;
+    };
+    let mut kinds =
+        Records::new(records).filter_map(|it| CommandKind::from_number(kind_number(it)));
+    kinds.any(CommandKind::erases)
 }
 
 impl Tail {

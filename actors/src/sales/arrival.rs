@@ -67,7 +67,7 @@ impl Arrival {
         let (report, progress) = watch::channel(Ok(Applied::default()));
         let (done, built) = oneshot::channel();
         let faults = sales.around.faults;
-        sales.run_apart("arrival", async move {
+        sales.apart().run("arrival", async move {
             match build(coming, &report, &faults).await {
                 // The arrival may have been discarded.
                 Ok(built) => drop(done.send(built)),

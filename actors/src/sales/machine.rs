@@ -423,7 +423,7 @@ impl Machine for GroupSales {
                 return Ok(Box::new(encode) as Encode);
             }
             // Done here, where a file that cannot be read can stop the replica.
-            let encoded = sales.work_apart("snapshot", encode).await;
+            let encoded = sales.apart().work("snapshot", encode).await;
             let bytes = encoded.ok_or(MachineFault::Stopped)?.map_err(|error| {
                 tracing::error!(%error, "a resting sale cannot be read");
                 MachineFault::Stopped

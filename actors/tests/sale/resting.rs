@@ -2,7 +2,7 @@
 
 use std::io;
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use actors::codec::answer::Answer;
 use actors::faults::Faults;
@@ -20,9 +20,11 @@ const DAY_MS: u64 = 86_400_000;
 
 /// Counts what lies on it by the references to itself.
 #[derive(Debug, Default)]
-struct Counted(Arc<()>);
+struct Counted(Arc<IsBroken>);
 
-struct Kept(Vec<u8>, #[expect(dead_code, reason = "is counted")] Arc<()>);
+type IsBroken = AtomicBool;
+
+struct Kept(Vec<u8>, Arc<IsBroken>);
 
 impl Shelf for Counted {
     fn put(&self, bytes: Vec<u8>) -> io::Result<Box<dyn Shelved>> {
@@ -39,6 +41,9 @@ impl Shelf for Counted {
 
 impl Shelved for Kept {
     fn read(&self) -> io::Result<Vec<u8>> {
+        if self.1.load(Ordering::SeqCst) {
+            return Err(io::Error::other("too many open files"));
+        }
         Ok(self.0.clone())
     }
 }
@@ -147,9 +152,10 @@ async fn a_late_command_brings_the_sale_back_and_clears_the_shelf() {
         (NOW_MS + DAY_MS, 0.0)
     );
     solo.clock.0.fetch_add(DAY_MS, Ordering::SeqCst);
+    let renewed = (noted().await, noted().await);
     assert_eq!(
-        noted().await,
-        NOW_MS + 2 * DAY_MS,
+        renewed,
+        (0, NOW_MS + 2 * DAY_MS),
         "an old note is written again"
     );
     assert_eq!(sale.bookings().await.unwrap().orders.len(), 1);
@@ -167,4 +173,18 @@ async fn a_late_command_brings_the_sale_back_and_clears_the_shelf() {
         (rounds(&solo, 0).await, Arc::strong_count(&shelf.0)),
         (0.0, 1)
     );
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_shelf_that_fails_for_a_while_fails_calls_and_not_the_replica() {
+    let (solo, shelf) = node().await;
+    let sale = sold(&solo, 1, true).await;
+    solo.clock.0.fetch_add(DAY_MS, Ordering::SeqCst);
+    assert_eq!(rounds(&solo, 0).await, 1.0);
+    let cancel = || solo.ask(&sale, Command::CancelOrder { order: OrderId(1) });
+    shelf.0.store(true, Ordering::SeqCst);
+    assert!(sale.order(OrderId(1)).await.is_err() && sale.export().await.is_err());
+    assert!(matches!(cancel().await, Answer::Failed { .. }));
+    shelf.0.store(false, Ordering::SeqCst);
+    assert!(matches!(cancel().await, Answer::Done { .. }));
 }

@@ -14,6 +14,7 @@ use domain::Sale;
 
 use self::files::Folder;
 use crate::catalogue::Figures;
+use crate::privacy::search::VaultNote;
 use crate::serve::admin::attention::{self, Counts};
 use crate::serve::admin::retention::Expiries;
 
@@ -30,8 +31,7 @@ pub struct Noted {
     pub test_mode: bool,
     pub attention: Counts,
     pub expiries: Expiries,
-    /// It has never been given personal data.
-    pub is_impersonal: bool,
+    pub vault: VaultNote,
 }
 
 #[derive(Debug)]
@@ -57,7 +57,7 @@ impl Shelf for FolderShelf {
             test_mode: sale.rules().test_mode,
             attention: attention::counts(sale, now_ms),
             expiries: Expiries::of(sale),
-            is_impersonal: sale.vault().taken() == 0,
+            vault: VaultNote::of(sale.vault()),
         };
         Note {
             content: Box::new(noted),

@@ -245,13 +245,20 @@ impl GroupSales {
         self.handle.read_barrier().await.is_ok()
     }
 
-    /// Returns the sales that have come by a move or are in one.
-    pub(crate) async fn moved_sales(&self) -> Vec<SaleId> {
+    /// Returns the sales that are in a move, and if asked also those that have come by one.
+    pub(crate) async fn moved_sales(&self, with_settled: bool) -> Vec<SaleId> {
         if !self.has_moves.load(Ordering::Acquire) {
             return Vec::new();
         }
         let Copies { moved, arrivals } = &self.registry.lock().await.copies;
-        moved.keys().chain(arrivals.keys()).copied().collect()
+        let moved = moved
+            .iter()
+            .filter(|(_, it)| with_settled || it.fenced_by > 0);
+        moved
+            .map(|(id, _)| id)
+            .chain(arrivals.keys())
+            .copied()
+            .collect()
     }
 
     pub(crate) async fn sale(&self, id: SaleId) -> Option<SaleHandle> {

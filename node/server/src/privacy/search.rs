@@ -4,6 +4,8 @@
 
 mod leader;
 
+pub use leader::VaultNote;
+
 pub(crate) use leader::VaultReads;
 
 use std::collections::{BTreeMap, BTreeSet};

@@ -111,6 +111,7 @@ impl House {
             keys,
             ..IssuerConfig::default()
         }];
+        base.sale.move_pause_max_ms = 20_000;
         base.node.log_filter = "info,onsale=trace".into();
         base.node.site = "west".into();
         let local = start(1, base);

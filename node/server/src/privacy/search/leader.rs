@@ -1,5 +1,6 @@
 //! Reads one page of an event's envelopes at its leader, on this node or over the peer listener.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -7,7 +8,7 @@ use domain::Sale;
 use domain::ids::SaleId;
 use domain::rejection::Rejection;
 use domain::stored::Stored as _;
-use domain::vault::Tag;
+use domain::vault::{Tag, Vault};
 use proto::channel::v1::FailureReason;
 use proto::cluster::v1::vault_service_client::VaultServiceClient;
 use proto::cluster::v1::vault_service_server::VaultService;
@@ -60,15 +61,48 @@ async fn here(whereabouts: &dyn Whereabouts, request: FindEnvelopesRequest) -> P
     let starts_at_ms = whereabouts.event(id)?.starts_at_ms.try_into().unwrap_or(0);
     let replica = whereabouts.replica(id)?;
     replica.prove().await.ok()?;
-    let noted = |noted: &Noted| {
-        noted
-            .is_impersonal
-            .then(|| Ok(FindEnvelopesResponse::default()))
-    };
+    let asked = request.clone();
+    let noted = move |noted: &Noted| noted.vault.answer(&asked);
     replica
         .read_or_note(move |sale, _| page(sale, &request, starts_at_ms), noted)
         .await
         .ok()
+}
+
+/// What answers a search of a resting event in which nothing would be found.
+pub struct VaultNote {
+    master: Option<u64>,
+    has_taken_any: bool,
+    /// The low bits of all tags, sorted. Tags are keyed hashes, so few others share them.
+    tags: Box<[u32]>,
+}
+
+impl VaultNote {
+    pub fn of(vault: &Vault) -> VaultNote {
+        let tags: BTreeSet<u32> = vault.tags().map(|tag| tag as u32).collect();
+        VaultNote {
+            master: vault.master(),
+            has_taken_any: vault.taken() > 0,
+            tags: tags.into_iter().collect(),
+        }
+    }
+
+    /// Returns `None` if the event has to be loaded.
+    fn answer(&self, request: &FindEnvelopesRequest) -> Page {
+        if self.master.is_some_and(|master| master != request.master) {
+            return Some(Err(Rejection::OtherMasterKey));
+        }
+        let may_find = match Tag::from_bytes(&request.tag) {
+            Some(tag) => self.tags.binary_search(&(tag as u32)).is_ok(),
+            None => request.from != u32::MAX && self.master.is_some(),
+        };
+        (!may_find).then(|| {
+            Ok(FindEnvelopesResponse {
+                has_taken_any: self.has_taken_any,
+                ..FindEnvelopesResponse::default()
+            })
+        })
+    }
 }
 
 fn page(

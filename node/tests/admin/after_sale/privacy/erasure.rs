@@ -184,10 +184,10 @@ fn retention_erases_by_itself_also_on_a_node_that_gave_the_replica_up() {
 
 #[test]
 fn an_erasure_reaches_the_group_that_an_event_has_left() {
-    let night = open(|config| config.sale.move_keep_s = 0);
+    let night =
+        open(|config| (config.sale.move_keep_s, config.sale.move_pause_max_ms) = (0, 20_000));
     let (api, folder) = (night.local.api(), night.local.folder().to_owned());
     night.sell(&night.shop, night.event, &ADA);
-    night.sell(&night.shop, night.event, &BOB);
     let ada = Traces::of(&folder, &[night.event], ADA.name);
     api.checkpoint().unwrap();
     let to = 3 - api.event(night.event).unwrap().group;
@@ -215,11 +215,10 @@ fn an_erasure_reaches_the_group_that_an_event_has_left() {
 }
 
 #[test]
-fn a_finished_event_rests_through_the_rounds_of_its_node_until_a_person_is_erased() {
+fn a_finished_event_rests_is_read_and_has_a_person_erased() {
     let night = open(|config| config.sale.rest_after_s = 1);
     let folder = night.local.folder().to_owned();
-    night.sell(&night.shop, night.event, &ADA);
-    let bob = night.sell(&night.shop, night.event, &BOB);
+    let order = night.sell(&night.shop, night.event, &ADA);
     let ada = Traces::of(&folder, &[night.event], ADA.name);
     night.ctl("events close EVENT");
     let metric = |node: usize, name: &str| {
@@ -243,7 +242,7 @@ fn a_finished_event_rests_through_the_rounds_of_its_node_until_a_person_is_erase
         }
     };
     rests();
-    assert_eq!(night.ctl("events show EVENT")["orders"], 2);
+    assert_eq!(night.ctl("events show EVENT")["orders"], 1);
     for call in ["GET /v1/catalogue", "GET /v1/attention"] {
         assert_eq!(
             night
@@ -252,16 +251,42 @@ fn a_finished_event_rests_through_the_rounds_of_its_node_until_a_person_is_erase
             200
         );
     }
-    assert_eq!(night.wait(night.shop.tickets(&bob)).len(), 1);
+    assert_eq!(
+        night.ctl("privacy erase --mail nobody@example.org")["erased"],
+        0
+    );
+    rests();
+    assert_eq!(night.wait(night.shop.tickets(&order)).len(), 1);
     rests();
     let erased = night.ctl("privacy erase --document c01x-00t47");
     assert_eq!(erased["erased"], 2);
     night.until_scrubbed(&erased["erasure"]);
     rests();
     ada.must_be_gone_from(&folder);
-    // Retention does not overlook it.
-    night.ctl("privacy set EVENT --purpose contact --keep-days 0");
-    until("the other's contact has expired", || {
-        (night.ctl("privacy show EVENT")["expired"] == 1).then_some(())
+}
+
+/// Retention counts from the start, which comes some rounds after the last command.
+#[test]
+fn retention_wakes_an_event_that_rests() {
+    let night = open(|config| config.sale.rest_after_s = 1);
+    night.sell(&night.shop, night.event, &ADA);
+    night.ctl("events close EVENT");
+    let start = tools::local::api::moment_in(std::time::Duration::from_secs(8));
+    let key = night.local.operator_key();
+    until("the start is set", || {
+        let changed = night.ask(
+            0,
+            key,
+            "PATCH /v1/events/EVENT",
+            json!({ "starts_at": start }),
+        );
+        (changed.status == 200).then_some(())
     });
+    night.ctl("privacy set EVENT --purpose contact --keep-days 0");
+    // Nothing here reads the event: an erasure shows in a node's log.
+    until("the contact has expired", || {
+        let log = std::fs::read_to_string(&night.local.nodes()[0].log).unwrap();
+        log.contains("erased data is scrubbed").then_some(())
+    });
+    assert_eq!(night.ctl("privacy show EVENT")["expired"], 1);
 }
