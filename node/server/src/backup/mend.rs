@@ -61,6 +61,8 @@ pub fn mend(cut: &mut Cut) -> anyhow::Result<Mended> {
 
     for (group, state) in &mut cut.groups {
         let level = cluster::level::read(state.log_level.as_ref())?;
+        // The pieces of a move cannot be mended. The group that they came from still has the sale, and takes it back.
+        state.arrivals.clear();
         for stored in &mut state.sales {
             let event = stored.sale_id;
             let mut sale = unpack(stored)?;
@@ -236,6 +238,7 @@ fn reconcile(
     for (event, entry) in &mut cut.map.sales {
         if !homes.contains_key(event) {
             entry.state = SaleState::Reserved;
+            cut.map.stays.remove(event);
             notes.push(format!(
                 "event {event} was being created or deleted: repeat that"
             ));
