@@ -1,5 +1,6 @@
 //! Real nodes that are backed up, lost and restored.
 
+mod bucket;
 mod disaster;
 mod million;
 mod money;

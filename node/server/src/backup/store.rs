@@ -1,5 +1,6 @@
 //! The place where a backup lies: named objects, each written whole or not at all. Knows nothing of what they mean.
 
+mod bucket;
 mod folder;
 
 use std::fmt;
@@ -44,7 +45,13 @@ impl Store {
         let objects: Arc<dyn Objects> = match place.split_once("://") {
             None if place.is_empty() => bail!("no backup is named"),
             None => Arc::new(folder::Folder(place.into())),
-            Some((scheme, _)) => bail!("{scheme}:// is not known: name a folder"),
+            Some(("s3", bucket)) => {
+                let variable = |name: &str| std::env::var(name).ok();
+                Arc::new(bucket::Bucket::open(bucket, config, variable)?)
+            }
+            Some((scheme, _)) => {
+                bail!("{scheme}:// is not known: name a folder, or s3://BUCKET/PREFIX")
+            }
         };
         let place = place.into();
         Ok(Store { objects, place })

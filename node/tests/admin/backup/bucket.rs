@@ -1,0 +1,69 @@
+//! A backup in a real server of the S3 protocol: MinIO on loopback, where `minio` is installed.
+
+use std::process::{Child, Stdio};
+
+use tools::local::ports;
+
+use super::*;
+
+struct Server(Child);
+
+impl Drop for Server {
+    fn drop(&mut self) {
+        let _ended = self.0.kill().and_then(|()| self.0.wait());
+    }
+}
+
+#[test]
+fn a_cluster_is_restored_from_a_bucket() {
+    let folder = tempfile::tempdir().unwrap();
+    std::fs::create_dir(folder.path().join("tickets")).unwrap();
+    let [address, console, _] = ports::free(|_| false)
+        .unwrap()
+        .map(|port| format!("127.0.0.1:{port}"));
+    let from = "s3://tickets/on sale/1";
+    let mut config = backed_up_to(from.as_ref());
+    config.backup.endpoint = format!("http://{address}");
+    config.backup.access_key_id = "the-test".into();
+    config.backup.secret_access_key = "the-secret-of-this-test".into();
+    let started = Command::new("minio")
+        .args([
+            "server",
+            "--address",
+            &address,
+            "--console-address",
+            &console,
+        ])
+        .args([
+            "--certs-dir",
+            text(&folder.path().join(".certs")),
+            text(folder.path()),
+        ])
+        .env("MINIO_ROOT_USER", &config.backup.access_key_id)
+        .env("MINIO_ROOT_PASSWORD", &config.backup.secret_access_key)
+        .envs([("MINIO_UPDATE", "off"), ("MINIO_BROWSER", "off")])
+        .stdout(Stdio::null())
+        .spawn();
+    let Ok(_server) = started.map(Server) else {
+        return println!("SKIPPED: minio is not installed");
+    };
+
+    let mut old = crate::start(1, config.clone());
+    let event = open_event(&old);
+    sell(&old, event, 0);
+    until_covered(&config);
+    let file = old.folder().join("node-1.toml");
+    must_say(
+        &onsale(&["backup-drill", "--config", text(&file)]).unwrap(),
+        "1 orders restored",
+    );
+    sell(&old, event, 1);
+    until_covered(&config);
+    old.kill(0);
+
+    let heir = Heir::of(&old);
+    heir.restore(from, None).unwrap();
+    assert_eq!(sold(&heir.start(), event), 2);
+    config.backup.secret_access_key = "another".into();
+    assert!(Backup::of(Store::open(&config.backup).unwrap()).is_err());
+}
