@@ -113,6 +113,7 @@ pub async fn make_folder(
 
         map.nodes = BTreeMap::from([(id, node)]);
         map.descriptions.clear();
+        map.seizure = Default::default();
         for placement in map.groups.values_mut() {
             // Under its first epoch a group would be founded anew.
             *placement = Placement {
