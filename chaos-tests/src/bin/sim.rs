@@ -55,6 +55,9 @@ struct Args {
     /// An operator moves sales between groups again and again, whatever faults strike.
     #[arg(long)]
     moves: bool,
+    /// Twelve nodes with twelve sale groups and as many sales, instead of the drawn cluster.
+    #[arg(long, conflicts_with_all = ["grown", "power_cuts", "rush"])]
+    large: bool,
     /// Nobody runs the waiting rooms while faults strike.
     #[arg(long)]
     no_operators: bool,
@@ -285,6 +288,9 @@ fn choices(args: &Args) -> Vec<String> {
     if args.moves {
         choices.push("--moves".to_owned());
     }
+    if args.large {
+        choices.push("--large".to_owned());
+    }
     if args.no_operators {
         choices.push("--no-operators".to_owned());
     }
@@ -307,6 +313,9 @@ fn plan(args: &Args, seed: u64) -> Plan {
     };
     if args.grown {
         plan = plan.grown();
+    }
+    if args.large {
+        plan = plan.large();
     }
     if args.rooms {
         plan = plan.with_rooms();

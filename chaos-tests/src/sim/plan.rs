@@ -268,6 +268,19 @@ impl Plan {
         }
     }
 
+    /// The same on twelve founders, where most nodes have no replica of a given sale.
+    pub fn large(self) -> Plan {
+        Plan {
+            nodes: 12,
+            alone: None,
+            replicas: 3,
+            sale_groups: 12,
+            sales: 12,
+            workers: self.workers.max(24),
+            ..self
+        }
+    }
+
     /// The same with a waiting room before every sale.
     pub fn with_rooms(self) -> Plan {
         Plan {

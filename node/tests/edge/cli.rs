@@ -84,7 +84,7 @@ fn values_out_of_range_are_refused_and_not_bent() {
         (&["bench", "--concurrency", "0"], &["--concurrency"]),
         (&["bench", "--concurrency", "20000"], &["20000", "10000"]),
         (&["bench", "--seconds", "99999"], &["--seconds"]),
-        (&["bench", "--nodes", "8"], &["--nodes"]),
+        (&["bench", "--nodes", "17"], &["--nodes"]),
         (&["bench", "--overload", "1"], &["--overload"]),
         (
             &["ctl", "orders", "list", "--page-size", "0"],

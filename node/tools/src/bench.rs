@@ -76,8 +76,11 @@ pub struct Args {
     #[arg(long, default_value_t = 2, value_parser = clap::value_parser!(u32).range(0..=600))]
     warmup: u32,
     /// How many nodes to start.
-    #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u32).range(1..=7))]
+    #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u32).range(1..=16))]
     nodes: u32,
+    /// How many sale groups the cluster has.
+    #[arg(long, default_value_t = 8, value_parser = clap::value_parser!(u32).range(1..=128))]
+    groups: u32,
     /// Runtime threads of each node [default: 2, or 1 where the nodes would have more threads than the machine has
     /// processors]
     #[arg(long, value_parser = clap::value_parser!(u32).range(1..=64))]
@@ -171,6 +174,7 @@ impl Args {
     fn settings(&self) -> anyhow::Result<Settings> {
         let mut settings = Settings::of_this_program(self.nodes as usize, self.profile)?;
         settings.base.node.threads = self.threads();
+        settings.base.cluster.sale_groups = self.groups;
         Ok(settings)
     }
 

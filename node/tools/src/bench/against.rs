@@ -7,11 +7,12 @@ use anyhow::{Context as _, bail};
 use serde_json::{Map, Value};
 
 /// Keys that say what was asked for. A difference is named, and gets no ratio.
-const SETTINGS: [&str; 13] = [
+const SETTINGS: [&str; 14] = [
     "mode",
     "pack",
     "concurrency",
     "nodes",
+    "groups",
     "threads",
     "sessions",
     "spread",

@@ -21,6 +21,8 @@ pub struct Figures {
     pub commands: f64,
     pub entries: f64,
     pub fsyncs: f64,
+    pub log_bytes: f64,
+    pub loopback_bytes: f64,
     /// By node.
     pub server_cpu: Vec<Duration>,
     pub resident_bytes: Vec<u64>,
@@ -50,6 +52,9 @@ struct Counters {
     /// Proposed, by leaders.
     entries: f64,
     fsyncs: f64,
+    log_bytes: f64,
+    /// Of all programs that share the network; 0 where the system does not tell.
+    loopback_bytes: f64,
 }
 
 pub struct Watch {
@@ -92,6 +97,8 @@ impl Watch {
         figures.commands += (after.commands - self.counters.commands) / replicas;
         figures.entries += after.entries - self.counters.entries;
         figures.fsyncs += after.fsyncs - self.counters.fsyncs;
+        figures.log_bytes += after.log_bytes - self.counters.log_bytes;
+        figures.loopback_bytes += after.loopback_bytes - self.counters.loopback_bytes;
         Ok(())
     }
 }
@@ -109,8 +116,31 @@ async fn counters(local: &Local) -> anyhow::Result<Counters> {
             counters.commands += metrics::sum(&text, "onsale_sale_commands_total");
             counters.entries += metrics::sum(&text, "onsale_raft_entries_total");
             counters.fsyncs += metrics::sum(&text, "onsale_log_fsyncs_total");
+            counters.log_bytes += metrics::sum(&text, "onsale_log_written_bytes_total");
         }
+        let devices = std::fs::read_to_string("/proc/net/dev").unwrap_or_default();
+        counters.loopback_bytes = loopback_bytes(&devices).unwrap_or_default();
         Ok(counters)
     })
     .await
+}
+
+/// Reads the bytes that loopback has carried from Linux's table of network devices.
+fn loopback_bytes(devices: &str) -> Option<f64> {
+    let counts = devices
+        .lines()
+        .find_map(|line| line.trim_start().strip_prefix("lo:"))?;
+    counts.split_whitespace().next()?.parse().ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn loopback_is_found_among_the_devices() {
+        let devices = " face |bytes packets\n  wlo: 7 1\n    lo:123456789012 40 0\n";
+        assert_eq!(loopback_bytes(devices), Some(123_456_789_012.0));
+        assert_eq!(loopback_bytes(""), None);
+    }
 }

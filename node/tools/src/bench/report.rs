@@ -31,9 +31,14 @@ pub struct Report {
     pub warmup_s: u32,
     pub sessions: u32,
     pub threads: usize,
+    pub groups: u32,
     pub spread: bool,
     pub server_cpu_us_per_op_by_node: Vec<f64>,
     pub server_mib_by_node: Vec<f64>,
+    /// Written by all nodes together.
+    pub log_bytes_per_op: f64,
+    /// Between load and nodes and among the nodes, with headers. Other programs' traffic counts too.
+    pub loopback_bytes_per_op: f64,
     /// Attempts without effect that were repeated.
     pub failed: u64,
     pub unknown: u64,
@@ -65,6 +70,7 @@ impl Report {
         let per_op = |cpu: std::time::Duration| {
             round(cpu.as_secs_f64() * 1e6 / figures.ops.max(1) as f64, 3)
         };
+        let bytes_per_op = |bytes: f64| round(bytes / figures.ops.max(1) as f64, 0);
         let ops_per_s = round(figures.ops as f64 / seconds.max(1e-9), 1);
         Report {
             workload: args.workload.name(),
@@ -86,6 +92,7 @@ impl Report {
             warmup_s: args.warmup,
             sessions: args.sessions() as u32,
             threads: args.threads(),
+            groups: args.groups,
             spread: args.spread,
             server_cpu_us_per_op_by_node: figures.server_cpu.iter().map(|c| per_op(*c)).collect(),
             server_mib_by_node: figures
@@ -93,6 +100,8 @@ impl Report {
                 .iter()
                 .map(|bytes| round(*bytes as f64 / f64::from(1 << 20), 1))
                 .collect(),
+            log_bytes_per_op: bytes_per_op(figures.log_bytes),
+            loopback_bytes_per_op: bytes_per_op(figures.loopback_bytes),
             failed: figures.failed,
             unknown: figures.unknown,
             refusals: figures
