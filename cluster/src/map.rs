@@ -2,6 +2,7 @@
 //! Pure: `apply` is total and the same on every replica. Who changes it is [`change`]; who carries
 //! it in the root group is [`machine`].
 
+mod brake;
 pub(crate) mod change;
 mod group;
 mod invitation;
@@ -12,6 +13,7 @@ mod node;
 mod partner;
 mod pass_key;
 mod rejection;
+mod release;
 mod sale;
 mod sites;
 mod snapshot;
@@ -22,8 +24,8 @@ mod trust;
 
 use std::collections::BTreeMap;
 
-use proto::log::v1::LogLevel;
 use proto::log::v1::map_change::Change;
+use proto::log::v1::{LogLevel, PutBrake, PutRelease};
 
 use crate::level::{self, Level};
 use crate::types::{GroupId, NodeId};
@@ -36,6 +38,7 @@ pub use node::{NodeEntry, NodeState};
 pub use partner::Partner;
 pub use pass_key::PassKey;
 pub use rejection::MapRejection;
+pub use release::{BUCKETS, RELEASES_MAX};
 pub use sale::{SaleEntry, SaleState};
 pub use sites::{Description, Expelled, Seizure};
 pub use snapshot::BadMapSnapshot;
@@ -64,6 +67,9 @@ pub struct Map {
     pub trusts: BTreeMap<(u64, u32), Trust>,
     pub strays: BTreeMap<StrayId, Stray>,
     pub invitations: BTreeMap<String, Invitation>,
+    /// By breaker; the one on partners' calls has no name.
+    pub brakes: BTreeMap<String, PutBrake>,
+    pub releases: BTreeMap<String, PutRelease>,
     /// The catalogue's entries, by sale.
     pub listings: BTreeMap<u64, Listing>,
     /// Rises by one with each change that was not rejected.
@@ -97,6 +103,8 @@ impl Map {
             Change::PutStray(put) => self.put_stray(put),
             Change::PutInvitation(put) => self.put_invitation(put),
             Change::TakeInvitation(take) => self.take_invitation(take),
+            Change::PutBrake(put) => self.put_brake(put),
+            Change::PutRelease(put) => self.put_release(put),
             Change::PutListing(put) => self.put_listing(put),
         }?;
         // A map from a snapshot may say anything; it must not stop the root group.

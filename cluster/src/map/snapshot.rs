@@ -27,6 +27,8 @@ impl Map {
             trusts,
             strays,
             invitations,
+            brakes,
+            releases,
             listings,
             version,
             raised_to,
@@ -74,6 +76,8 @@ impl Map {
                 .iter()
                 .map(|(id, invitation)| invitation.put(id))
                 .collect(),
+            brakes: brakes.values().cloned().collect(),
+            releases: releases.values().cloned().collect(),
             listings: listings
                 .values()
                 .map(|listing| pb::PutListing::clone(&listing.0))
@@ -101,6 +105,8 @@ impl Map {
             log_level,
             strays,
             invitations,
+            brakes,
+            releases,
             listings,
         } = snapshot;
         let raised = level::read(log_level.as_ref());
@@ -160,6 +166,12 @@ impl Map {
         }
         for put in &invitations {
             map.put_invitation(put).map_err(rejected)?;
+        }
+        for put in &brakes {
+            map.keep_brake(put).map_err(rejected)?;
+        }
+        for put in &releases {
+            map.keep_release(put, put.revision).map_err(rejected)?;
         }
         for put in &listings {
             map.put_listing(put).map_err(rejected)?;

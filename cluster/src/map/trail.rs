@@ -152,6 +152,8 @@ pub(crate) fn draft(change: &Change, reached: Level) -> Option<AuditRecord> {
         Change::PutTrust(put) => (format!("partner {}", put.partner_id), put.sale_id),
         Change::ReserveSale(reserve) => (String::new(), reserve.sale_id),
         Change::SetSaleState(set) => (String::new(), set.sale_id),
+        Change::PutBrake(put) => (super::brake::subject(put), 0),
+        Change::PutRelease(put) => (super::release::subject(put), 0),
         // The path of the call names it.
         _ => (String::new(), 0),
     };
