@@ -3,6 +3,8 @@
 //! The layout is written down at `onsale.log.v1.Commands`. A record is made once, at the edge;
 //! queue, log and network copy its bytes.
 
+use std::ops::Range;
+
 use domain::command::{Command, CommandKind, Request};
 use domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId};
 use domain::room::Token;
@@ -18,8 +20,13 @@ pub const HEADER_LEN: usize = 26;
 /// Set beside the level in a header: the record ends in a byline and that one's length.
 const HAS_BYLINE: u8 = 128;
 
-/// The log level from which on a record may have a byline.
-const BYLINE_LEVEL: u8 = 2;
+/// Set beside the level in a header: the hold named no time, and the node has put one in.
+const HAS_GIVEN_TTL: u8 = 64;
+
+const MARKS: u8 = HAS_BYLINE | HAS_GIVEN_TTL;
+
+/// The log level from which on a record may have marks.
+const MARKS_LEVEL: u8 = 2;
 
 /// What stands before a record's body.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -114,9 +121,11 @@ pub fn split(record: &[u8]) -> Option<(Header, &[u8])> {
     let partner = PartnerId(fields.u32()?);
     let channel = ChannelId(fields.u16()?);
     let key = IdempotencyKey(fields.id()?);
-    if says_from & HAS_BYLINE != 0 {
-        says_from = (says_from & !HAS_BYLINE).max(BYLINE_LEVEL);
-        fields.0 = split_byline(fields.0)?.0;
+    if says_from & MARKS != 0 {
+        if says_from & HAS_BYLINE != 0 {
+            fields.0 = split_byline(fields.0)?.0;
+        }
+        says_from = (says_from & !MARKS).max(MARKS_LEVEL);
     }
     Some((
         Header {
@@ -199,6 +208,55 @@ pub fn buyer(body: &[u8]) -> Option<BuyerId> {
     fields.id().map(BuyerId)
 }
 
+/// Returns where the hold id stands in the body of a hold; `None`: the command is no hold.
+fn hold_at(kind: CommandKind) -> Option<usize> {
+    match kind {
+        CommandKind::PlaceHold | CommandKind::PlaceHoldWithPass => Some(0),
+        CommandKind::PlaceHoldWithToken => Some(10),
+        _ => None,
+    }
+}
+
+/// Returns where the time stands in the body of a hold.
+fn ttl_at(kind: CommandKind) -> Option<Range<usize>> {
+    hold_at(kind).map(|at| at + 32..at + 36)
+}
+
+/// Returns the buyer of a hold and the seconds that it names; `None`: the command is no hold.
+pub fn hold_terms(kind: CommandKind, body: &[u8]) -> Option<(BuyerId, u32)> {
+    let mut fields = Fields(body.get(hold_at(kind)?..)?);
+    let _hold = fields.id()?;
+    Some((BuyerId(fields.id()?), fields.u32()?))
+}
+
+/// Puts a time into the whole record of a hold that names none, and leaves any other record as it is. A retry is known by
+/// what the partner asked, so it may come with another given time, or with none.
+pub fn give_ttl(record: &mut [u8], ttl_s: u32) {
+    let at = CommandKind::from_number(kind_number(record)).and_then(ttl_at);
+    let named = at.and_then(|at| record.get_mut(HEADER_LEN..)?.get_mut(at));
+    if let Some(named) = named.filter(|named| **named == [0; 4]) {
+        named.copy_from_slice(&ttl_s.to_le_bytes());
+        record[3] |= HAS_GIVEN_TTL;
+    }
+}
+
+/// Returns the hash of a hold without the time that it was given; `None`: the command is no hold.
+#[cold]
+fn hash_as_asked(kind: CommandKind, body: &[u8]) -> Option<u64> {
+    let mut asked = body.to_vec();
+    asked.get_mut(ttl_at(kind)?)?.fill(0);
+    Some(xxh3_64_with_seed(&asked, hash_seed(kind)))
+}
+
+#[inline(always)]
+fn hash_seed(kind: CommandKind) -> u64 {
+    match kind {
+        // A retry may come with the pass that the first attempt lacked.
+        CommandKind::PlaceHoldWithPass => CommandKind::PlaceHold as u64,
+        kind => kind as u64,
+    }
+}
+
 /// Glances at the ids at the front of a record, for `Sale::warm_for`. Only the commands of a rush are worth it.
 #[inline]
 pub fn upcoming(record: &[u8]) -> Option<Upcoming> {
@@ -222,7 +280,11 @@ pub fn upcoming(record: &[u8]) -> Option<Upcoming> {
 #[inline(always)]
 pub fn decode<'a>(record: &'a [u8], scratch: &'a mut Scratch) -> Result<Request<'a>, Malformed> {
     let (header, body) = split(record).ok_or(Malformed)?;
-    read(header, body, scratch)
+    let mut given = None;
+    if record[3] & HAS_GIVEN_TTL != 0 {
+        given = Some(hash_as_asked(header.kind, body).ok_or(Malformed)?);
+    }
+    read_hashed(header, body, given, scratch)
 }
 
 /// As `decode`, of a record that was split.
@@ -232,6 +294,17 @@ pub fn read<'a>(
     body: &'a [u8],
     scratch: &'a mut Scratch,
 ) -> Result<Request<'a>, Malformed> {
+    read_hashed(header, body, None, scratch)
+}
+
+/// As `read`; `hash` stands in for that of the body.
+#[inline(always)]
+fn read_hashed<'a>(
+    header: Header,
+    body: &'a [u8],
+    hash: Option<u64>,
+    scratch: &'a mut Scratch,
+) -> Result<Request<'a>, Malformed> {
     let Header {
         kind,
         says_from,
@@ -239,17 +312,12 @@ pub fn read<'a>(
         channel,
         key,
     } = header;
-    // A retry may come with the pass that the first attempt lacked.
-    let asked = match kind {
-        CommandKind::PlaceHoldWithPass => CommandKind::PlaceHold,
-        kind => kind,
-    };
-    let mut hash = xxh3_64_with_seed(body, asked as u64);
+    let mut hash = hash.unwrap_or_else(|| xxh3_64_with_seed(body, hash_seed(kind)));
     let command = decode_body(kind, says_from, body, scratch)?;
     if let domain::command::Command::Service(service) = &command
         && let Some(repeated) = service.as_asked()
     {
-        hash = xxh3_64_with_seed(&repeated, asked as u64);
+        hash = xxh3_64_with_seed(&repeated, hash_seed(kind));
     }
     Ok(Request {
         partner,

@@ -33,6 +33,52 @@ fn round_trip(command: Command<'_>) {
 }
 
 #[test]
+fn a_given_time_changes_the_hold_but_not_what_a_retry_is_known_by() {
+    let token = Token {
+        ends_ms: 9,
+        tickets: 2,
+    };
+    for (token, named_ms) in [(None, 0), (Some(token), 0), (None, 60_000)] {
+        let hold = PlaceHold {
+            hold: HoldId(1),
+            buyer: BuyerId(2),
+            ttl_ms: named_ms,
+            lines: &[],
+            seats: &[],
+            sections: &[],
+            token,
+            wishes: None,
+        };
+        let request = Request {
+            partner: PartnerId(7),
+            channel: ChannelId(3),
+            key: IdempotencyKey(1),
+            hash: 0,
+            command: Command::PlaceHold(hold),
+        };
+        let mut plain = Vec::new();
+        encode(&request, &mut plain).expect("encodes");
+        let (header, body) = split(&plain).expect("is whole");
+        let terms = hold_terms(header.kind, body);
+        assert_eq!(terms, Some((BuyerId(2), named_ms / 1_000)));
+        let mut given = plain.clone();
+        give_ttl(&mut given, 120);
+        let (ttl_ms, level) = if named_ms == 0 {
+            (120_000, 2)
+        } else {
+            (named_ms, 1)
+        };
+        let (mut one, mut other) = (Scratch::default(), Scratch::default());
+        let expected = Request {
+            command: Command::PlaceHold(PlaceHold { ttl_ms, ..hold }),
+            ..decode(&plain, &mut one).expect("decodes")
+        };
+        assert_eq!(decode(&given, &mut other), Ok(expected));
+        assert_eq!(split(&given).expect("is whole").0.level(), level);
+    }
+}
+
+#[test]
 fn a_byline_changes_nothing_of_the_request_and_a_wrong_length_is_malformed() {
     let request = Request {
         partner: PartnerId(0),
