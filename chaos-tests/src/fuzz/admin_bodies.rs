@@ -67,6 +67,9 @@ pub const BODIES: &[&str] = &[
     "Reinstate",
     "TakeOver",
     "MoveEvent",
+    "SetShedding",
+    "SetBreaker",
+    "SetRelease",
 ];
 
 /// The first byte says which body the rest is; one stands for texts that are no bodies.
@@ -240,6 +243,16 @@ pub fn run(data: &[u8]) {
             ask.since_ms().map(drop)
         }),
         52 => told(read::<bodies::MoveEvent>(&body), |_| Ok(())),
+        53 => told(read::<bodies::SetShedding>(&body), |ask| {
+            ask.checked().map(drop)
+        }),
+        54 => told(read::<bodies::SetBreaker>(&body), |ask| {
+            ask.checked().map(drop)
+        }),
+        55 => told(read::<bodies::SetRelease>(&body), |ask| {
+            assert!(ask.onto(None, [0; 16])?.buckets <= 10_000);
+            Ok(())
+        }),
         _ => text(&body),
     }
 }

@@ -97,6 +97,7 @@ messages! {
     53 ExportSubjectRequest => query::<pb::ExportSubjectRequest>;
     54 EraseSubjectRequest => query::<pb::EraseSubjectRequest>;
     55 GetErasureRequest => query::<pb::GetErasureRequest>;
+    56 GetFlagsRequest => query::<pb::GetFlagsRequest>;
 }
 
 /// What is decoded is written so that it decodes to the same.

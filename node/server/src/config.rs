@@ -15,6 +15,7 @@ use serde::{Deserialize, Serialize};
 use crate::access::captcha::CaptchaConfig;
 use crate::backup::BackupConfig;
 use crate::privacy::PrivacyConfig;
+use crate::shed::SheddingConfig;
 use crate::wallets::WalletConfig;
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -27,6 +28,7 @@ pub struct Config {
     pub backup: BackupConfig,
     pub sale: SaleConfig,
     pub partner: PartnerConfig,
+    pub shedding: SheddingConfig,
     pub http: HttpConfig,
     pub index: IndexConfig,
     pub trace: TraceConfig,

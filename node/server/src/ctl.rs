@@ -4,6 +4,7 @@
 mod apply;
 mod args;
 mod audit;
+mod brakes;
 mod client;
 mod events;
 mod files;
@@ -19,6 +20,7 @@ mod prices;
 mod privacy;
 mod queue;
 mod reinstate;
+mod release;
 mod replacement;
 mod report;
 mod rollout;
@@ -98,6 +100,9 @@ pub fn run(args: Args) -> anyhow::Result<()> {
         args::Noun::Standby(verb) => standby::run(&client, verb)?,
         args::Noun::Upgrade { verb } => operations::upgrade(&client, verb)?,
         args::Noun::Rollout(asked) => rollout::run(&client, asked)?,
+        args::Noun::Release(verb) => release::run(&client, verb)?,
+        args::Noun::Shed(asked) => brakes::shed(&client, asked)?,
+        args::Noun::Breakers(verb) => brakes::breakers(&client, verb)?,
         args::Noun::Groups { verb } => operations::groups(&client, verb)?,
         args::Noun::Top(top) => top::run(&client, top, json)?,
         args::Noun::Observe { sale } => operations::observe(&client, sale)?,

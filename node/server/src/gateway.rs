@@ -11,6 +11,7 @@
 //! leadership change costs a partner some delay and no failed call, within its deadline.
 
 mod channels;
+mod checkouts;
 mod commands;
 mod directory;
 mod flight;
@@ -26,12 +27,15 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use actors::calls::{Answers as _, CallIds, Calls};
+use domain::command::Load;
 use domain::ids::{ChannelId, SaleId};
 use proto::channel::v1::FailureReason;
 
+use crate::release::Releases;
 use crate::trace::CallSpan;
 
-use commands::Tally;
+pub use checkouts::Checkouts;
+use commands::{Commands, Tally};
 pub use directory::{Directory, PeerChannel, Route, boxed};
 use flight::Flight;
 pub use forwarding::Forwarding;
@@ -56,6 +60,8 @@ pub struct Config {
     pub busy_retry_ms: u32,
     /// A session's batch that is answered later is logged; zero is never.
     pub slow_call: Duration,
+    /// A checkout that is answered later counts as slow in [`Checkouts`].
+    pub slow_checkout: Duration,
 }
 
 impl Default for Config {
@@ -67,6 +73,7 @@ impl Default for Config {
             link_batches_max: 4096,
             busy_retry_ms: 50,
             slow_call: Duration::ZERO,
+            slow_checkout: Duration::MAX,
         }
     }
 }
@@ -86,6 +93,8 @@ struct Inner {
     bytes_under_way: AtomicUsize,
     metrics: GatewayMetrics,
     slow: SlowBatches,
+    checkouts: checkouts::Counts,
+    releases: Releases,
 }
 
 impl Gateway {
@@ -102,6 +111,8 @@ impl Gateway {
                 bytes_under_way: AtomicUsize::new(0),
                 metrics,
                 slow,
+                checkouts: checkouts::Counts::default(),
+                releases: Releases::default(),
             }),
             entry: Entry::Operator,
         }
@@ -122,7 +133,10 @@ impl Gateway {
     }
 
     /// The same for calls that may be traced: `traced` is the span they are part of.
-    pub fn submit_traced(&self, sale: SaleId, calls: Calls, traced: Option<Arc<CallSpan>>) {
+    pub fn submit_traced(&self, sale: SaleId, mut calls: Calls, traced: Option<Arc<CallSpan>>) {
+        if self.inner.releases.is_any() && self.entry != Entry::Operator {
+            self.inner.releases.apply_to_holds(sale, &mut calls);
+        }
         let (count, bytes) = (calls.call_ids.len(), calls.records.len());
         let config = &self.inner.config;
         let before = self.inner.under_way.fetch_add(count, Ordering::Relaxed);
@@ -136,6 +150,9 @@ impl Gateway {
         if let Some(full) = full {
             self.inner.under_way.fetch_sub(count, Ordering::Relaxed);
             self.inner.metrics.observe_busy(full, count);
+            let checkouts = Commands::of(&calls.records, count).counts()[Load::Checkout as usize];
+            self.inner.checkouts.observe_answers(checkouts, false);
+            self.inner.checkouts.observe_refusals(checkouts);
             let (packed, count) = self.busy(&calls.call_ids);
             calls.answers.answer(packed, count);
             return;
@@ -147,6 +164,16 @@ impl Gateway {
     /// Calls that were submitted and are not yet answered.
     pub fn calls_under_way(&self) -> usize {
         self.inner.under_way.load(Ordering::Relaxed)
+    }
+
+    /// Returns how checkouts have fared since the last call.
+    pub fn take_checkouts(&self) -> Checkouts {
+        self.inner.checkouts.take()
+    }
+
+    /// Returns the behaviours that this node gives to a share of the buyers.
+    pub fn releases(&self) -> &Releases {
+        &self.inner.releases
     }
 
     fn bytes_under_way(&self) -> usize {

@@ -9,6 +9,7 @@ mod buying;
 mod catalogue;
 mod deadline;
 mod ending;
+mod flags;
 mod guard;
 mod input;
 mod inventory;
@@ -53,6 +54,7 @@ use crate::access::risk::{RiskLimits, RiskScorer, Rules};
 use crate::access::{Bound, Caller, Door, JoinLimits, Joins, RateLimit};
 use crate::gateway::{Entry, Gateway};
 use crate::providers::Providers;
+use crate::shed::Shedder;
 use crate::trace::{CallSpan, Tracer};
 use crate::wallets::Wallets;
 /// Partners' bytes on their way to command records, without a node behind them: for whoever feeds
@@ -173,6 +175,7 @@ pub struct Partners {
     /// How fast calls in sessions are refused.
     refusals: Arc<RateLimit<PartnerId>>,
     joins: Arc<Joins>,
+    shedder: Arc<Shedder>,
     pass_keys: Arc<dyn PassKeys>,
     risk: Arc<dyn RiskScorer>,
     challenge: Arc<dyn Challenge>,
@@ -205,6 +208,7 @@ impl Partners {
             reports: Arc::new(RateLimit::per_second(config.reports_per_s)),
             refusals: Arc::new(RateLimit::per_second(config.refusals_per_s)),
             joins: Arc::new(Joins::new(config.joins)),
+            shedder: Arc::new(Shedder::new(gateway.clone())),
             risk: Arc::new(Rules::new(config.risk)),
             challenge: Arc::new(ProofOfWork),
             pass_keys,
@@ -223,6 +227,10 @@ impl Partners {
     /// Who judges those that join, to be told what became of holds.
     pub fn risk(&self) -> Arc<dyn RiskScorer> {
         Arc::clone(&self.risk)
+    }
+
+    pub fn shedder(&self) -> Arc<Shedder> {
+        Arc::clone(&self.shedder)
     }
 
     /// Returns the partner that the guard has let in.

@@ -11,6 +11,7 @@ mod catalogue;
 mod changes;
 mod checkout;
 mod console;
+mod controls;
 mod counter;
 mod door;
 mod events;

@@ -11,6 +11,8 @@
 //!      │        ├─ forecast         │   operators, Prometheus
 //!      │        ├─ observe          │   Prometheus
 //!      │        ├─ providers        │   payment providers
+//!      │        ├─ shed, breaker    │   what is refused under load; services that fail
+//!      │        ├─ release          │   behaviours for a share of the buyers
 //!      │        ├─ office           │   webhooks, notices, reports
 //!      │        ├─ privacy          │   seals, opens and finds personal data
 //!      │        ├─ wallets          │   keys and images of passes for phones
@@ -25,6 +27,7 @@
 pub mod access;
 pub mod audit;
 pub mod backup;
+pub mod breaker;
 #[cfg(feature = "bugs")]
 pub mod bugs;
 #[cfg(not(feature = "bugs"))]
@@ -46,9 +49,11 @@ pub mod privacy;
 pub mod providers;
 pub mod recommend;
 mod refusal;
+pub mod release;
 mod report;
 pub mod resting;
 pub mod serve;
+pub mod shed;
 pub mod trace;
 pub mod verify_audit;
 pub mod verify_queue;

@@ -28,6 +28,7 @@ use payments::units::Units;
 use payments::{NoPaymentId, PaymentId};
 use tokio::time::timeout;
 
+use crate::breaker::{Breaker, Breakers, Kind, Standing as BreakerStanding};
 use crate::config::PaymentConfig;
 use crate::http::forward::{Forward, Hop};
 pub use real::Real;
@@ -49,6 +50,7 @@ pub struct Provider {
     answer_limit: Duration,
     /// `None`: it is a sandbox.
     real: Option<Arc<Real>>,
+    breaker: Breaker,
 }
 
 impl std::fmt::Debug for Provider {
@@ -71,8 +73,21 @@ pub struct Wishes {
 pub struct Providers(Vec<Arc<Provider>>);
 
 impl From<&PaymentConfig> for Providers {
+    /// Makes them without breakers.
     fn from(config: &PaymentConfig) -> Providers {
+        Providers::new(config, |_| Breaker::default())
+    }
+}
+
+impl Providers {
+    /// Makes them with the node's breakers.
+    pub fn behind(config: &PaymentConfig, breakers: &Breakers) -> Providers {
+        Providers::new(config, |name| breakers.of(Kind::Payment, name))
+    }
+
+    fn new(config: &PaymentConfig, breaker_of: impl Fn(&str) -> Breaker) -> Providers {
         let provider = |config: &crate::config::ProviderConfig| {
+            let breaker = breaker_of(&config.name);
             Arc::new(Provider {
                 name: Word::new(&config.name).unwrap_or_default(),
                 page: config.page.trim_end_matches('/').to_owned(),
@@ -81,14 +96,13 @@ impl From<&PaymentConfig> for Providers {
                 secret: config.secret.clone(),
                 units: Units(config.decimals.clone()),
                 answer_limit: config.timeout(),
-                real: Real::of(config).map(Arc::new),
+                real: Real::of(config, &breaker).map(Arc::new),
+                breaker,
             })
         };
         Providers(config.providers.iter().map(provider).collect())
     }
-}
 
-impl Providers {
     /// Finds a provider by its name; without one the first.
     pub fn find(&self, name: &str) -> Option<&Arc<Provider>> {
         let is_meant = |provider: &&Arc<Provider>| name.is_empty() || provider.name.is(name);
@@ -120,6 +134,11 @@ pub enum NotTaken {
 impl Provider {
     pub fn real(&self) -> Option<&Arc<Real>> {
         self.real.as_ref()
+    }
+
+    /// Returns whether an operator has opened its breaker: no payment is to begin there.
+    pub fn is_held_off(&self) -> bool {
+        self.breaker.standing() == BreakerStanding::HeldOpen
     }
 
     /// Reads the keys of its account, if it has one.
@@ -270,6 +289,8 @@ impl Outside {
             ],
             body,
         };
+        let permit = provider.breaker.admit_behind_probe().await.ok()?;
+        let mut has_answered = false;
         let whole = async {
             let mut passed = self.forward.send(&provider.address, hop).await.ok()?;
             let mut text = Vec::new();
@@ -279,6 +300,7 @@ impl Outside {
                     return None;
                 }
             }
+            has_answered = passed.status < 500 && passed.status != 429;
             if passed.status != 200 {
                 let (provider, status) = (provider.name.as_str(), passed.status);
                 tracing::warn!(provider, status, asked, "a payment provider refuses");
@@ -286,7 +308,9 @@ impl Outside {
             }
             serde_json::from_slice(&text).ok()
         };
-        timeout(provider.answer_limit, whole).await.ok().flatten()
+        let standing = timeout(provider.answer_limit, whole).await.ok().flatten();
+        permit.settle(has_answered);
+        standing
     }
 }
 
@@ -305,6 +329,8 @@ impl cashier::Providers for Outside {
             order,
         };
         if let Some(real) = &provider.real {
+            // Gives the permit back: the step takes its own.
+            drop(provider.breaker.admit_behind_probe().await.ok()?);
             return match settle_at(real, payment, due, told).await {
                 Ok(standing) => Some(provider.commands(&standing).ok()?.1),
                 Err(why) => {

@@ -8,6 +8,7 @@ mod calls;
 mod captcha;
 mod catalogue;
 mod certificates;
+mod controls;
 mod forms;
 mod hop;
 mod kinds;

@@ -21,6 +21,7 @@ mod page;
 mod queue;
 mod report;
 mod setup;
+mod shedding;
 mod stock;
 mod stream;
 mod tally;
@@ -100,6 +101,10 @@ pub struct Args {
     /// Offer this many times as much afterwards, more than the sales' queues hold, and compare.
     #[arg(long, value_name = "TIMES", value_parser = clap::value_parser!(u32).range(2..=100))]
     overload: Option<u32>,
+    /// Let the nodes shed calls under --overload, and print when each class was first refused. Without it only their
+    /// queues refuse.
+    #[arg(long, requires = "overload", conflicts_with = "repeat")]
+    shed: bool,
     /// How many visitors the workload queue has.
     #[arg(long, default_value_t = 1_000_000, value_parser = clap::value_parser!(u64).range(1_000..=10_000_000))]
     visitors: u64,
@@ -204,6 +209,17 @@ impl Args {
         {
             bail!("--tls: the workload {} has none", self.workload.name());
         }
+        if self.shed
+            && matches!(
+                self.workload,
+                Workload::Queue | Workload::Page | Workload::Gate
+            )
+        {
+            bail!(
+                "--shed: the workload {} has no overload",
+                self.workload.name()
+            );
+        }
         if self.cancel_at.is_some() && self.workload != Workload::Page {
             bail!("--cancel-at is for the workload page");
         }
@@ -301,6 +317,7 @@ async fn measured(args: &Args) -> anyhow::Result<Report> {
         let sale = &mut settings.base.sale;
         sale.queue_commands = QUEUE_COMMANDS_MIN.max(2 * args.concurrency() as usize);
         sale.batch_commands = sale.batch_commands.min(sale.queue_commands);
+        settings.base.shedding.automatic = args.shed;
     }
     let certificates = tempfile::tempdir().context("cannot make a folder for certificates")?;
     if args.tls {
@@ -324,7 +341,14 @@ async fn measured(args: &Args) -> anyhow::Result<Report> {
         let mut report = Report::new(args, figures);
         if let Some(overloaded) = args.overloaded() {
             scene.offer(&overloaded);
-            let figures = loadgen::run(&local, &overloaded, &scene).await?;
+            let mut probes = shedding::Probes::default();
+            let figures = tokio::select! {
+                figures = loadgen::run(&local, &overloaded, &scene) => figures?,
+                Err(failure) = probes.run(&scene), if args.shed => return Err(failure),
+            };
+            if args.shed {
+                eprint!("{}", probes.text());
+            }
             report.compare(Report::new(&overloaded, figures));
             scene.offer(args);
         }

@@ -13,6 +13,7 @@ use sha2::{Digest as _, Sha256};
 use tokio::sync::Semaphore;
 
 use super::risk::Generations;
+use crate::breaker::{Breaker, Breakers, Kind};
 use crate::outside::Trust;
 pub use config::{Asks, CaptchaConfig, Service, WhenDown};
 pub use siteverify::Finding;
@@ -31,10 +32,15 @@ pub struct Captchas(Vec<Arc<Captcha>>);
 
 impl Captchas {
     /// Prepares the clients, and connects to nothing.
-    pub fn open(configs: &[CaptchaConfig]) -> anyhow::Result<Captchas> {
-        let captchas = configs
-            .iter()
-            .map(|config| Captcha::open(config).map(Arc::new));
+    pub fn open(configs: &[CaptchaConfig], breakers: &Breakers) -> anyhow::Result<Captchas> {
+        let captchas = configs.iter().enumerate().map(|(at, config)| {
+            let before = configs[..at].iter();
+            let name = match before.filter(|it| it.service == config.service).count() {
+                0 => config.service.name().to_owned(),
+                others => format!("{}-{}", config.service.name(), others + 1),
+            };
+            Captcha::open(config, breakers.of(Kind::Captcha, &name)).map(Arc::new)
+        });
         Ok(Captchas(captchas.collect::<anyhow::Result<_>>()?))
     }
 
@@ -55,6 +61,7 @@ pub struct Captcha {
     pub config: CaptchaConfig,
     agent: ureq::Agent,
     checks: Arc<Semaphore>,
+    breaker: Breaker,
     passed: Mutex<Generations<[u8; 16], Instant>>,
 }
 
@@ -67,7 +74,7 @@ pub struct Shown {
 }
 
 impl Captcha {
-    fn open(config: &CaptchaConfig) -> anyhow::Result<Captcha> {
+    fn open(config: &CaptchaConfig, breaker: Breaker) -> anyhow::Result<Captcha> {
         let settings = ureq::Agent::config_builder()
             .tls_config(Trust::default().config()?)
             .proxy(None)
@@ -80,6 +87,7 @@ impl Captcha {
             config: config.clone(),
             agent: settings.build().into(),
             checks: Arc::new(Semaphore::new(CHECKS_MAX)),
+            breaker,
             passed: Mutex::new(Generations::new(PASSED_MAX)),
         })
     }
@@ -92,10 +100,18 @@ impl Captcha {
         if self.has_passed(&mark) {
             return Some(Finding::Passed);
         }
+        if !siteverify::may_be_token(&self.config, &shown.token) {
+            return Some(Finding::Refused("invalid"));
+        }
+        let permit = match self.breaker.admit() {
+            Ok(permit) => permit,
+            Err(deferred) => return Some(Finding::Down(deferred.to_string())),
+        };
         let turn = Arc::clone(&self.checks).try_acquire_owned().ok()?;
         let ask = move || {
             let _turn = turn;
             let finding = siteverify::ask(&self.agent, &self.config, &shown.token, mark);
+            permit.settle(!matches!(finding, Finding::Down(_)));
             match &finding {
                 Finding::Passed => {
                     let mut passed = self.passed.lock().unwrap_or_else(PoisonError::into_inner);

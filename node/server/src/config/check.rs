@@ -59,6 +59,7 @@ impl Config {
         let backup = self.backup.check(&self.node.data_dir);
         backup.map_err(|(key, why)| fault(key, why))?;
         self.check_sale()?;
+        self.check_shedding()?;
         self.check_payment()?;
         self.post.check().map_err(|why| fault("post", why))?;
         let wallet = self.wallet.check();
@@ -389,6 +390,14 @@ impl Config {
         )?;
         range("sale.move_keep_s", sale.move_keep_s, 0..=600)?;
         range("sale.changes_kept", sale.changes_kept, 1_024..=16_777_216)
+    }
+
+    fn check_shedding(&self) -> Result<(), Fault> {
+        let shedding = &self.shedding;
+        range("shedding.slow_ms", shedding.slow_ms, 1..=60_000)?;
+        range("shedding.calls_least", shedding.calls_least, 1..=1 << 18)?;
+        let reads = shedding.reads_per_s_least;
+        range("shedding.reads_per_s_least", reads, 1..=10_000_000)
     }
 
     fn check_doors(&self) -> Result<(), Fault> {

@@ -127,6 +127,14 @@ pub enum Noun {
     },
     /// Restart or upgrade one node after the other by a command of yours, and stop at the first trouble.
     Rollout(super::rollout::Rollout),
+    /// Behaviours for a share of the buyers, from 1 %, with automatic return.
+    #[command(subcommand)]
+    Release(super::release::Release),
+    /// Have all nodes refuse classes of partners' calls for a time, or show what is shed.
+    Shed(super::brakes::Shed),
+    /// Breakers of payment providers, CAPTCHA services and the destinations of letters.
+    #[command(subcommand)]
+    Breakers(super::brakes::Breakers),
     /// Raft groups: the root group (0) and the sale groups.
     Groups {
         #[command(subcommand)]

@@ -310,6 +310,9 @@ impl Flight {
                 false => Full::Owner,
             };
             metrics.observe_busy(full, calls as usize);
+            if command == Load::Checkout && self.attempt == 0 {
+                self.gateway.inner.checkouts.observe_refusals(calls);
+            }
         }
     }
 
@@ -319,6 +322,11 @@ impl Flight {
         }
         let took = self.taken.elapsed();
         self.gateway.landed(self.channel, count, tally, took);
+        let (inner, checkouts) = (&self.gateway.inner, tally.of(Load::Checkout));
+        if checkouts > 0 && self.attempt == 0 {
+            let is_slow = took > inner.config.slow_checkout;
+            inner.checkouts.observe_answers(checkouts, is_slow);
+        }
         if self.gateway.entry == Entry::Session && self.gateway.inner.slow.is_slow(took) {
             let leg = self.leg.as_ref();
             self.gateway.inner.slow.tell(Answered {

@@ -151,7 +151,7 @@ impl AdmissionService for Admission {
         let mut message = request.into_inner();
         partners.must_know(&caller, SaleId(message.event_id))?;
         let stamp = Stamp::of(&caller);
-        if let Some(check) = partners.let_join(caller.partner, &mut message)? {
+        if let Some(check) = partners.let_join(stamp, &mut message)? {
             // A malformed join must not spend its token.
             let sound = message.to_record(stamp, &mut Vec::new());
             sound.map_err(status::bad_request)?;
@@ -277,7 +277,7 @@ impl AdmissionService for Admission {
         let known = places.into_iter().next().unwrap_or_default();
         let mut told = self.boards.watch(&self.rooms, reader, sale, visitor, known);
         told.mark_changed();
-        let ending = Box::pin(ending(partners, caller, ends_after));
+        let ending = Box::pin(ending(partners, Method::WATCH_PLACE, caller, ends_after));
         let counted = Counted::begin(&partners.metrics, Method::WATCH_PLACE);
         let watching = Watching {
             told,

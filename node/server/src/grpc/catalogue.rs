@@ -6,8 +6,9 @@ use domain::ids::{ChannelId, PartnerId, SaleId};
 use proto::channel::v1::catalogue_service_client::CatalogueServiceClient;
 use proto::channel::v1::catalogue_service_server::CatalogueService;
 use proto::channel::v1::{
-    Event, GetEventRequest, GetEventResponse, GetSeatMapRequest, GetSeatMapResponse,
-    ListEventsRequest, ListEventsResponse, SearchEventsRequest, SearchEventsResponse,
+    Event, GetEventRequest, GetEventResponse, GetFlagsRequest, GetFlagsResponse, GetSeatMapRequest,
+    GetSeatMapResponse, ListEventsRequest, ListEventsResponse, SearchEventsRequest,
+    SearchEventsResponse,
 };
 use tokio::time::Instant;
 use tonic::{Request, Response, Status};
@@ -49,6 +50,13 @@ impl Catalogue {
 
 #[tonic::async_trait]
 impl CatalogueService for Catalogue {
+    async fn get_flags(
+        &self,
+        request: Request<GetFlagsRequest>,
+    ) -> Result<Response<GetFlagsResponse>, Status> {
+        super::flags::get(&self.entrance, &request).map(Response::new)
+    }
+
     async fn list_events(
         &self,
         request: Request<ListEventsRequest>,

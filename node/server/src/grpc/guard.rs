@@ -1,7 +1,8 @@
 //! Checks who calls an rpc against its policy, before a byte of the message is read: a caller without a key can
-//! make the node neither wait nor buffer. Services find the [`Caller`] among the request's extensions.
+//! make the node neither wait nor buffer, and a call that is shed costs no more. Services find the [`Caller`] among the request's extensions.
 
 use std::future::{Ready, ready};
+use std::sync::Arc;
 use std::task::{Context, Poll};
 
 use cluster::components::Certified;
@@ -14,6 +15,7 @@ use super::metrics::Method;
 use super::policy::{Policy, Scope};
 use super::status;
 use crate::access::{Caller, Door, Refused};
+use crate::shed::Shedder;
 
 /// Identifies a caller by key or token, or else by the certificate of the connection.
 pub fn identify<B>(door: &Door, request: &http::Request<B>) -> Result<Caller, Refused> {
@@ -24,7 +26,8 @@ pub fn identify<B>(door: &Door, request: &http::Request<B>) -> Result<Caller, Re
     }
 }
 
-fn admit<B>(door: &Door, request: &http::Request<B>, policy: Policy) -> Result<Caller, Status> {
+fn admit<B>(guard: &Guard, request: &http::Request<B>, policy: Policy) -> Result<Caller, Status> {
+    let Guard { door, shedder } = guard;
     let caller = identify(door, request).map_err(status::unauthenticated)?;
     if !caller.role.may(policy.right) {
         let (right, role) = (policy.right, caller.role);
@@ -37,11 +40,15 @@ fn admit<B>(door: &Door, request: &http::Request<B>, policy: Policy) -> Result<C
             "this rpc serves events of all organisers, and this key is for one: use the unary calls",
         ));
     }
+    shedder.admit(policy.class).map_err(status::shed)?;
     Ok(caller)
 }
 
 #[derive(Clone)]
-pub struct Guard(pub Door);
+pub struct Guard {
+    pub door: Door,
+    pub shedder: Arc<Shedder>,
+}
 
 impl<S> Layer<S> for Guard {
     type Service = Guarded<S>;
@@ -49,7 +56,7 @@ impl<S> Layer<S> for Guard {
     fn layer(&self, inner: S) -> Guarded<S> {
         Guarded {
             inner,
-            door: self.0.clone(),
+            guard: self.clone(),
         }
     }
 }
@@ -57,7 +64,7 @@ impl<S> Layer<S> for Guard {
 #[derive(Clone)]
 pub struct Guarded<S> {
     inner: S,
-    door: Door,
+    guard: Guard,
 }
 
 impl<S, Q, B> Service<http::Request<Q>> for Guarded<S>
@@ -75,7 +82,7 @@ where
 
     fn call(&mut self, mut request: http::Request<Q>) -> Self::Future {
         if let Some(policy) = Method::of(request.uri().path()).policy() {
-            match admit(&self.door, &request, policy) {
+            match admit(&self.guard, &request, policy) {
                 Ok(caller) => request.extensions_mut().insert(caller),
                 Err(refused) => return Either::Right(ready(Ok(refused.into_http()))),
             };

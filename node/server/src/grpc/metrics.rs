@@ -46,8 +46,9 @@ const SECONDS: [f64; 12] = [
     0.000_5, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1.0, 5.0,
 ];
 
-/// Services that many nodes never serve. Their durations, 15 series a method, appear with the first call.
-const RARE_SERVICES: [&str; 2] = [
+/// Services and rpcs that many nodes never serve. Their durations, 15 series a method, appear with the first call.
+const RARE_SERVICES: [&str; 3] = [
+    "/onsale.channel.v1.CatalogueService/GetFlags",
     "/onsale.channel.v1.AfterSaleService/",
     "/onsale.channel.v1.SeasonService/",
 ];

@@ -38,7 +38,7 @@ pub async fn watch(
     let ending = match entrance {
         Entrance::Partners(partners) => {
             let caller = partners.caller(&request)?;
-            futures::FutureExt::boxed(ending(partners, caller, ends_after))
+            futures::FutureExt::boxed(ending(partners, Method::WATCH_ORDERS, caller, ends_after))
         }
         Entrance::Peers(_) => futures::FutureExt::boxed(timed_out(ends_after)),
     };

@@ -6,9 +6,11 @@ use std::sync::Arc;
 use domain::Money;
 use payments::PaymentId;
 use proto::channel::v1::{Payment, PaymentState, StartPaymentRequest};
+use tonic::Status;
 use tonic_types::FieldViolation;
 
 use super::input::Violations;
+use super::status;
 use crate::providers::{self, Provider, Providers, Wishes};
 
 const URL_BYTES_MAX: usize = 1_000;
@@ -47,6 +49,14 @@ impl Page {
             event_id: request.event_id,
             wishes,
         })
+    }
+
+    /// Refuses a payment at a provider whose breaker an operator holds open.
+    pub fn must_be_offered(&self) -> Result<(), Status> {
+        if self.provider.is_held_off() {
+            return Err(status::provider_held_off(self.provider.name.as_str()));
+        }
+        Ok(())
     }
 
     /// Puts the page's address into a payment that is awaited.

@@ -71,6 +71,7 @@ impl PaymentsService for Payments {
         let mut request = request;
         let page = Page::of(request.get_mut(), &partners.config.providers);
         let page = page.map_err(status::bad_request)?;
+        page.must_be_offered()?;
         let decided = self.sales.decide_for(request).await?;
         match decided.told {
             Some(Told::Payment(payment)) => Ok(Response::new(StartPaymentResponse {

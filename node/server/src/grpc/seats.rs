@@ -86,7 +86,7 @@ impl SeatsService for Seats {
         let ending = match &self.0 {
             Entrance::Partners(partners) => {
                 let caller = partners.caller(&request)?;
-                ending(partners, caller, ends_after).boxed()
+                ending(partners, Method::WATCH_SEATS, caller, ends_after).boxed()
             }
             Entrance::Peers(_) => timed_out(ends_after).boxed(),
         };

@@ -139,7 +139,10 @@ pub async fn serve(
             SlowCalls::new(config.slow_call),
         ))
         .layer(DateLayer::new(partners.wall.clone()))
-        .layer(Guard(partners.door.clone()))
+        .layer(Guard {
+            door: partners.door.clone(),
+            shedder: partners.shedder(),
+        })
         .layer(Reasons { bytes_max })
         .service(routes);
     let drained = async {

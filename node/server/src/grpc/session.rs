@@ -38,7 +38,7 @@ use super::input::{self, NotTaken, Stamp, ToRecord};
 use super::meter::Counted;
 use super::metrics::{Form, Method};
 use super::payment_page::Page;
-use super::{Partners, Reader, deadline, status, unary};
+use super::{Partners, Reader, deadline, policy, status, unary};
 use crate::access::{Bound, Caller};
 use crate::gateway::{Entry, Gateway};
 use crate::trace::{CallSpan, STATE_HEADER, TRACE_HEADER};
@@ -63,7 +63,7 @@ impl SessionService for Sessions {
         let partners = self.partners.clone();
         let caller = partners.caller(&request)?;
         let ends_after = deadline::timeout(request.metadata())?;
-        let ending = ending(&partners, caller.clone(), ends_after);
+        let ending = ending(&partners, Method::SESSION, caller.clone(), ends_after);
         let stamp = Stamp::of(&caller);
         let header = |name| request.metadata().get(name)?.to_str().ok();
         let asked = partners
@@ -138,6 +138,7 @@ impl Session {
         let SessionRequest { calls, packed } = request;
         let level = self.partners.whereabouts.log_level();
         self.splitter.follow_level(level);
+        self.splitter.follow_shedder(&self.partners.shedder);
         let tracer = &self.partners.tracer;
         self.traced = tracer.message("session_message", self.asked.as_ref());
         let mut response = SessionResponse::default();
@@ -190,8 +191,19 @@ impl Session {
         }
         let mut pages = Pages::new();
         for SessionCall { call_id, mut call } in calls {
+            let class = call.as_ref().and_then(policy::class_of_nested);
+            if let Err(shed) = self.partners.shedder.admit(class) {
+                self.splitter
+                    .refuse(call_id, FailureReason::Busy, shed.retry_after_ms);
+                continue;
+            }
             if let Some(Call::StartPayment(start)) = &mut call {
                 match Page::of(start, &self.partners.config.providers) {
+                    Ok(page) if page.must_be_offered().is_err() => {
+                        let wait_ms = status::HELD_OFF_RETRY_MS;
+                        self.splitter.refuse(call_id, FailureReason::Busy, wait_ms);
+                        continue;
+                    }
                     Ok(page) => _ = pages.insert(call_id, page),
                     Err(_) if room == 0 => {}
                     Err(violations) => {
@@ -204,7 +216,7 @@ impl Session {
             if room > 0
                 && let Some(Call::Join(join)) = &mut call
             {
-                match self.partners.let_join(self.stamp.partner, join) {
+                match self.partners.let_join(self.stamp, join) {
                     Ok(due) => check = due,
                     Err(obstacle) => {
                         room -= self.keep_out(call_id, obstacle);

@@ -18,6 +18,7 @@ use tonic_types::{ErrorDetails, FieldViolation, StatusExt as _};
 use super::input::NotTaken;
 use crate::access::{OverLimit, Refused};
 use crate::refusal;
+use crate::shed::{self, Shed};
 
 const DOMAIN: &str = "onsale.dev";
 
@@ -31,6 +32,13 @@ const ELECTION: Duration = Duration::from_millis(500);
 
 /// A disk does not become empty sooner.
 const DISK_FULL_WAIT: Duration = Duration::from_secs(1);
+
+/// The delay for a payment whose provider's breaker is held open.
+pub const HELD_OFF_RETRY_MS: u32 = 5_000;
+
+const UNTRIED: &str =
+    ": this attempt was not tried, but an earlier one with the same key may stand";
+const EARLIER_ATTEMPTS: (&str, &str) = ("earlier_attempts", "may_stand");
 
 /// What is in the way, by name.
 pub type Metadata = Vec<(&'static str, String)>;
@@ -121,6 +129,40 @@ pub fn failed(reason: FailureReason, retry_after_ms: u32) -> Status {
         FailureReason::Forbidden => (Code::PermissionDenied, "partners may not call this", None),
     };
     status(code, failure_name(reason), message, retry)
+}
+
+/// The call is shed. Its key is not looked at, so the answer to a command speaks of this attempt alone, and says so.
+pub fn shed(shed: Shed) -> Status {
+    let class = shed.class.name();
+    let mut message = format!("calls of the class {class} are shed for now");
+    let mut metadata = vec![("shed", class)];
+    if shed.class >= shed::Class::Holds {
+        message += UNTRIED;
+        metadata.push(EARLIER_ATTEMPTS);
+    }
+    put_off(message, &metadata, shed.retry_after_ms)
+}
+
+/// An operator has opened the breaker of the provider at which a payment was to begin.
+pub fn provider_held_off(provider: &str) -> Status {
+    let message = format!("payments at {provider} are stopped for now{UNTRIED}");
+    let metadata = [("breaker", provider), EARLIER_ATTEMPTS];
+    put_off(message, &metadata, HELD_OFF_RETRY_MS)
+}
+
+/// Says BUSY, with the delay also in the header that the retry policies of gRPC's libraries obey.
+fn put_off(message: String, metadata: &[(&str, &str)], retry_after_ms: u32) -> Status {
+    let metadata = metadata
+        .iter()
+        .map(|(name, value)| (name.to_string(), value.to_string()));
+    let metadata: HashMap<String, String> = metadata.collect();
+    let reason = failure_name(FailureReason::Busy);
+    let mut details = ErrorDetails::with_error_info(reason, DOMAIN, metadata);
+    details.set_retry_info(Some(Duration::from_millis(retry_after_ms.into())));
+    let mut status = Status::with_error_details(Code::ResourceExhausted, message, details);
+    let headers = status.metadata_mut();
+    headers.insert("grpc-retry-pushback-ms", retry_after_ms.into());
+    status
 }
 
 /// The command may still happen.

@@ -2,6 +2,7 @@
 //! `api`. Unknown fields are refused, so that a misspelt limit is not silently no limit.
 
 mod books;
+mod brakes;
 mod catalogue;
 mod counter;
 mod event;
@@ -13,6 +14,7 @@ mod payment;
 mod prices;
 mod privacy;
 mod reinstate;
+mod release;
 mod report;
 mod room;
 mod rules;
@@ -21,6 +23,7 @@ mod seats;
 mod ticket;
 
 pub use books::{BookTransfer, Collected, Period};
+pub use brakes::{SetBreaker, SetShedding};
 pub use catalogue::{CatalogueQuery, listing};
 pub use counter::{CounterHold, CounterOrder, Holder, Rehearsal};
 pub use event::{ChangeEvent, CreateEvent, CreateEventQuery};
@@ -35,6 +38,7 @@ pub use payment::RefundCharge;
 pub use prices::{DecidePrices, PricedCategory, ProposePrices};
 pub use privacy::{ChangePrivacy, ErasureQuery, SubjectQuery};
 pub use reinstate::{Lost, Reinstate, ReinstatedPrice, ReinstatedSeats, Told};
+pub use release::SetRelease;
 pub use report::{FormatQuery, OrderQuery, ReportQuery};
 pub use room::{
     ArmQueue, Beacon, MoveQueue, QueueLane, QueueSettings, RemoveVisitor, Trust, TrustPurpose,

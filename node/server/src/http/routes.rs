@@ -48,6 +48,7 @@ pub(super) fn rows() -> Rows {
     rows.part("Cluster", nodes::rows);
     rows.part("Cluster", standby::rows);
     rows.part("Cluster", upgrade::rows);
+    rows.part("Cluster", super::controls::rows);
     rows.part("Description", openapi::rows);
     rows
 }

@@ -2,6 +2,7 @@
 //! a field has one name in both. No behaviour beyond the formats of ids and moments.
 
 mod catalogue;
+mod controls;
 mod counter;
 mod forecast;
 mod moves;
@@ -12,6 +13,7 @@ mod sites;
 mod upgrade;
 
 pub use catalogue::*;
+pub use controls::*;
 pub use counter::*;
 pub use forecast::{
     Band, Forecast, PriceDecision, PriceProposal, PriceSuggestion, RecommendationList, Recommended,

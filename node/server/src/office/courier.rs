@@ -16,6 +16,7 @@ use tickets::EventKey;
 use tokio::sync::Semaphore;
 
 use super::letters::{Draft, Letterhead};
+use crate::breaker::{Breaker, Breakers, Kind};
 use crate::grpc::{SeatNames, Whereabouts as _};
 use crate::privacy::Sight;
 use crate::serve::place::Place;
@@ -26,6 +27,8 @@ const LETTERS_MAX: usize = 100;
 const ROUND_LIMIT: Duration = Duration::from_secs(2);
 /// The sales that write to one destination at once.
 const SALES_MAX: usize = 4;
+/// A sale looks this often whether a breaker lets its letters pass again.
+const BREAKER_POLL: Duration = Duration::from_millis(500);
 
 pub struct Courier {
     /// Weak, because the sales keep the courier.
@@ -38,6 +41,7 @@ struct Lane {
     config: DestinationConfig,
     adapter: Arc<dyn Adapter>,
     turns: Arc<Semaphore>,
+    breaker: Breaker,
     next_letter: Mutex<Instant>,
     /// The cause of the last failure or refusal.
     trouble: Mutex<String>,
@@ -49,7 +53,11 @@ pub(crate) fn serves(config: &DestinationConfig, organiser: &str) -> bool {
 }
 
 impl Courier {
-    pub fn new(config: &post::Config, place: &Arc<Place>) -> anyhow::Result<Courier> {
+    pub fn new(
+        config: &post::Config,
+        place: &Arc<Place>,
+        breakers: &Breakers,
+    ) -> anyhow::Result<Courier> {
         let lanes =
             config
                 .open()
@@ -57,6 +65,7 @@ impl Courier {
                 .into_iter()
                 .map(|(config, adapter)| {
                     let lane = Lane {
+                        breaker: breakers.of(Kind::Post, &config.name),
                         config,
                         adapter,
                         turns: Arc::new(Semaphore::new(SALES_MAX)),
@@ -159,6 +168,11 @@ impl Courier {
 impl Post for Courier {
     async fn deliver(&self, sale: &SaleHandle, from: Position) -> Round {
         if let Some(lane) = self.lanes.get(&from.destination) {
+            if lane.breaker.is_shut() {
+                // No failure, so the clerk's back-off does not outlast the breaker.
+                tokio::time::sleep(BREAKER_POLL).await;
+                return Round::default();
+            }
             match self.round(Arc::clone(lane), sale, from).await {
                 Ok(round) => return round,
                 Err(why) => lane.note(sale.id().0, why.to_string()),
@@ -190,11 +204,15 @@ impl Lane {
         let (mut round, begun) = (Round::default(), Instant::now());
         let keeps_receipts = matches!(self.config.carries, Carries::Paper | Carries::Invoices);
         for draft in drafts {
+            let Ok(permit) = self.breaker.admit() else {
+                delivery.next = draft.sequence - 1;
+                break;
+            };
             self.keep_pace();
-            match self
-                .adapter
-                .deliver(&draft.write(head, &self.config, delivery.previous))
-            {
+            let letter = draft.write(head, &self.config, delivery.previous);
+            let delivered = self.adapter.deliver(&letter);
+            permit.settle(!matches!(delivered, Err(Undelivered::Later { .. })));
+            match delivered {
                 Ok(receipt) => {
                     if let Some(order) = draft
                         .order()

@@ -14,6 +14,7 @@ use tokio::sync::Semaphore;
 use tokio::time::timeout;
 
 use super::wire::Https;
+use crate::breaker::Breaker;
 use crate::config::ProviderConfig;
 
 /// Steps under way at once. Callbacks have turns of their own, for anybody can send one.
@@ -28,6 +29,8 @@ pub struct Real {
     account: OnceLock<Result<Arc<dyn Account>, String>>,
     steps: Arc<Semaphore>,
     callbacks: Arc<Semaphore>,
+    /// For steps. Callbacks are always heard.
+    breaker: Breaker,
 }
 
 impl PartialEq for Real {
@@ -40,13 +43,14 @@ impl Eq for Real {}
 
 impl Real {
     /// Returns `None` for a sandbox.
-    pub(super) fn of(config: &ProviderConfig) -> Option<Real> {
+    pub(super) fn of(config: &ProviderConfig, breaker: &Breaker) -> Option<Real> {
         Some(Real {
             settings: config.account.clone()?,
             config: config.clone(),
             account: OnceLock::new(),
             steps: Arc::new(Semaphore::new(STEPS_MAX)),
             callbacks: Arc::new(Semaphore::new(CALLBACKS_MAX)),
+            breaker: breaker.clone(),
         })
     }
 
@@ -128,7 +132,11 @@ impl Real {
         &self,
         step: impl FnOnce(&dyn Account) -> Result<T, Failure> + Send + 'static,
     ) -> Result<T, Failure> {
-        self.run(&self.steps, step).await
+        let permit = self.breaker.admit();
+        let permit = permit.map_err(|deferred| Failure::Unknown(deferred.to_string()))?;
+        let done = self.run(&self.steps, step).await;
+        permit.settle(!matches!(done, Err(Failure::Unknown(_))));
+        done
     }
 
     async fn run<T: Send + 'static>(

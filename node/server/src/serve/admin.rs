@@ -5,6 +5,7 @@
 pub(crate) mod attention;
 mod audit;
 mod books;
+mod brakes;
 mod catalogue;
 mod checkout;
 mod commands;
@@ -33,6 +34,7 @@ mod real_names;
 mod refusals;
 mod rehearsal;
 mod reinstate;
+mod releases;
 mod reports;
 pub(crate) mod retention;
 mod search;
@@ -76,6 +78,8 @@ pub struct Parts {
     pub place: Arc<Place>,
     pub gateway: Gateway,
     pub mover: Arc<actors::moves::Mover>,
+    pub shedder: Arc<crate::shed::Shedder>,
+    pub breakers: crate::breaker::Breakers,
     pub door: Door,
     /// `None`: switched off.
     pub index: Option<Index>,
@@ -133,7 +137,7 @@ impl Admin {
     pub fn new(parts: Parts) -> Admin {
         Admin {
             outside: Outside {
-                providers: Providers::from(&parts.config.payment),
+                providers: Providers::behind(&parts.config.payment, &parts.breakers),
                 forward: Forward::new(Arc::clone(&parts.components.net)),
             },
             parts,

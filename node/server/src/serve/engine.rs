@@ -31,6 +31,7 @@ use crate::gateway::{self, Forwarding, Gateway, GatewayMetrics};
 use crate::grpc::{self, Partners, RpcMetrics, Waits};
 use crate::http::forward::Forward;
 use crate::providers::Outside;
+use crate::shed::Shedder;
 use crate::trace::{self, Tracer};
 
 /// The values an engine is started with.
@@ -68,6 +69,8 @@ pub struct Engine {
     pub risk: Arc<dyn RiskScorer>,
     /// What visitors are told of their wait; somebody has to look whether it was true.
     pub waits: Arc<Waits>,
+    /// Sheds nothing until it is told to.
+    pub shedder: Arc<Shedder>,
     /// Ends when the partners' listener does.
     pub partners: JoinHandle<Result<(), grpc::ServeFailure>>,
     /// True ends the partners' streams.
@@ -205,6 +208,7 @@ impl Engine {
             door,
             tracer,
             risk: partners.risk(),
+            shedder: partners.shedder(),
             waits,
             partners: tokio::spawn(async move {
                 // The node takes season tickets to other events for as long as it serves partners.

@@ -28,6 +28,7 @@ use crate::access::captcha::Captchas;
 use crate::access::issuer::Issuers;
 use crate::access::risk::RiskScorer;
 use crate::backup::{Shipping, Store};
+use crate::breaker::Breakers;
 use crate::config::{Config, Founder, TlsConfig};
 use crate::forecast;
 use crate::gateway;
@@ -39,7 +40,9 @@ use crate::office::courier::Courier;
 use crate::outside::Trust;
 use crate::privacy::MasterFile;
 use crate::providers::Providers;
+use crate::release;
 use crate::resting::FolderShelf;
+use crate::shed::{self, ShedMetrics};
 use crate::trace::{self, Tracer};
 use crate::wallets::Wallets;
 use index::{self, Index, IndexMetrics, SaleActors, SledOpener};
@@ -146,6 +149,7 @@ impl Running {
         let tls = certificates(&config, &components, &registry)?;
         let issuers = Issuers::new(&config.access.issuers);
         issuers.follow(fetch);
+        let breakers = Breakers::default();
         let Engine {
             sales,
             place,
@@ -156,13 +160,14 @@ impl Running {
             tracer,
             risk,
             waits,
+            shedder,
             partners,
             going_down,
         } = Engine::start(
             Settings {
                 tls: tls.clone(),
                 issuers,
-                ..engine_settings(&config, components.seed)?
+                ..engine_settings(&config, components.seed, &breakers)?
             },
             &components,
             &registry,
@@ -170,7 +175,17 @@ impl Running {
         .await?;
         export(&config, &tracer)?;
         let shipping = Shipping::start(&config.backup, store, &cluster, &registry)?;
-        let courier = Arc::new(Courier::new(&config.post, &place)?);
+        let courier = Arc::new(Courier::new(&config.post, &place, &breakers)?);
+        let shedding = shed::Watch {
+            config: config.shedding.clone(),
+            shedder: Arc::clone(&shedder),
+            breakers: breakers.clone(),
+            cluster: cluster.clone(),
+            wall: Arc::clone(&components.wall),
+            metrics: ShedMetrics::new(&registry)?,
+        };
+        tokio::spawn(shedding.run());
+        tokio::spawn(release::Watch::new(gateway.clone(), cluster.clone(), &registry)?.run());
         sales.post_through(Arc::clone(&courier) as _);
         let (leaving, leaves) = watch::channel(false);
         let feed = feed(&config, &sales, risk)?;
@@ -194,6 +209,8 @@ impl Running {
             place,
             gateway,
             mover,
+            shedder,
+            breakers,
             door,
             index,
             forecasts,
@@ -457,7 +474,7 @@ fn founders(config: &Config) -> Vec<Founder> {
     }]
 }
 
-fn engine_settings(config: &Config, seed: u64) -> anyhow::Result<Settings> {
+fn engine_settings(config: &Config, seed: u64, breakers: &Breakers) -> anyhow::Result<Settings> {
     let is_alone = config.cluster.founders.len() <= 1 && config.cluster.join.is_empty();
     let is_shared = is_alone || config.is_on_this_machine();
     let master = MasterFile::new(&config.privacy, &config.node.data_dir, is_shared)?;
@@ -470,8 +487,8 @@ fn engine_settings(config: &Config, seed: u64) -> anyhow::Result<Settings> {
         sales: actors_config(config),
         partners: grpc::Config {
             drain: DRAIN,
-            providers: Providers::from(&config.payment),
-            captchas: Captchas::open(&config.access.captchas)?,
+            providers: Providers::behind(&config.payment, breakers),
+            captchas: Captchas::open(&config.access.captchas, breakers)?,
             wallets: Arc::new(Wallets::open(&config.wallet)?),
             ..grpc::Config::from(&config.partner)
         },
@@ -480,6 +497,7 @@ fn engine_settings(config: &Config, seed: u64) -> anyhow::Result<Settings> {
         faults: Faults::default(),
         gateway: gateway::Config {
             slow_call: Duration::from_millis(config.partner.slow_call_ms),
+            slow_checkout: Duration::from_millis(config.shedding.slow_ms),
             ..gateway::Config::default()
         },
         ..Settings::default()

@@ -269,6 +269,9 @@ impl Route {
             (_, "/v1/standby/take-over") => json!({ "site": "west" }),
             (_, "/v1/nodes/{node_id}/log-filter") => json!({ "filter": "info,onsale=trace" }),
             (_, "/v1/nodes/{node_id}/sampling") => json!({ "ratio": 1.0 }),
+            (_, "/v1/shedding") => json!({}),
+            (_, "/v1/breakers") => json!({ "name": "post:mail" }),
+            (_, "/v1/releases") => json!({ "name": "shop-cart", "tolerance": 100 }),
             (_, "/v1/groups/{group_id}/transfer") => json!({ "to": 1 }),
             (_, "/v1/invitations") => {
                 json!({ "id": format!("{:032x}", fresh()), "sealed": "AAAA" })

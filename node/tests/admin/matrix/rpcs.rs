@@ -101,6 +101,7 @@ impl Row for Rpc {
             "proof" => of_event!(ProofRequest, visitor: VISITOR),
             "get_event" => of_event!(GetEventRequest),
             "get_seat_map" => of_event!(GetSeatMapRequest),
+            "get_flags" => of_event!(GetFlagsRequest, buyer: VISITOR),
             "get_seats" => of_event!(GetSeatsRequest),
             "get_inventory" => of_event!(GetInventoryRequest),
             "watch_seats" => of_event!(WatchSeatsRequest),

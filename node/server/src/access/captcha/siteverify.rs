@@ -45,6 +45,14 @@ struct Answer {
     score: Option<f64>,
 }
 
+/// Returns whether a text is worth asking about. A firewall before the service may block any other, which would look like an
+/// outage.
+pub(super) fn may_be_token(config: &CaptchaConfig, token: &str) -> bool {
+    let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"-_.:+/=".contains(&byte);
+    let is_long = config.service == Service::Turnstile && token.len() > TURNSTILE_TOKEN_MAX;
+    !is_long && token.bytes().all(is_plain)
+}
+
 /// Asks about a token. Turnstile repeats its answer to a later call with the same `mark`.
 pub(super) fn ask(
     agent: &ureq::Agent,
@@ -57,19 +65,9 @@ pub(super) fn ask(
         .to_string();
     let mut form = vec![("secret", &*config.secret), ("response", token)];
     match config.service {
-        Service::Turnstile if token.len() > TURNSTILE_TOKEN_MAX => {
-            return Finding::Refused("invalid");
-        }
         Service::Turnstile => form.push(("idempotency_key", &key)),
         Service::Hcaptcha => form.push(("sitekey", &config.site_key)),
         Service::RecaptchaV2 | Service::RecaptchaV3 => {}
-    }
-    // A firewall before the service may block other text, which would look like an outage.
-    if !token
-        .bytes()
-        .all(|byte| byte.is_ascii_alphanumeric() || b"-_.:+/=".contains(&byte))
-    {
-        return Finding::Refused("invalid");
     }
     let mut response = match agent.post(config.address()).send_form(form) {
         Ok(response) => response,

@@ -4,7 +4,9 @@ use serde::{Serialize, Serializer};
 
 use super::lookout::{Event, Look};
 use super::scrape::{Interval, Scrape};
+use crate::ctl::brakes::classes;
 use crate::http::views::{GroupList, NodeView, SeatCounts};
+use crate::shed::Class;
 
 const ANSWERED: &str = "onsale_gateway_answered_calls_total";
 
@@ -74,6 +76,7 @@ impl Board {
     pub fn new(before: Option<&Look>, now: &Look) -> Board {
         let nodes = now.nodes.nodes.iter();
         let mut attention = cluster_faults(now);
+        attention.extend(controls(now));
         for Event { entry, trouble, .. } in &now.events {
             let id = entry.event_id;
             attention.extend(trouble.iter().map(|why| format!("event {id}: {why}")));
@@ -143,6 +146,37 @@ pub fn cluster_faults(look: &Look) -> Vec<String> {
     let nodes = look.nodes.nodes.iter();
     let of_nodes = nodes.flat_map(|node| faults(node, look));
     of_nodes.chain(group_faults(&look.groups)).collect()
+}
+
+/// Names what is shed, open or returned. None of it stops a rollout, which may be the remedy.
+fn controls(look: &Look) -> Vec<String> {
+    let (mut found, mut by_hand, mut returned) = (Vec::new(), 0, 0);
+    for id in look.metrics.keys() {
+        let Some(scrape) = scrape(look, *id) else {
+            continue;
+        };
+        let count = |name, label| scrape.sum_with(name, label) as u32;
+        by_hand = by_hand.max(count("onsale_shed_classes", "hand"));
+        returned = returned.max(count("onsale_releases", "returned"));
+        if let last @ Some(_) = Class::at(count("onsale_shed_classes", "pressure")) {
+            found.push(format!("node {id} sheds by pressure: {}", classes(last)));
+        }
+        if count("onsale_breakers_open", "") > 0 {
+            found.push(format!(
+                "node {id} has an open breaker: `onsale ctl breakers list`"
+            ));
+        }
+    }
+    if let last @ Some(_) = Class::at(by_hand) {
+        found.push(format!(
+            "shed by hand: {}; `onsale ctl shed` shows the end",
+            classes(last)
+        ));
+    }
+    if returned > 0 {
+        found.push("a release was returned: `onsale ctl release list`".into());
+    }
+    found
 }
 
 fn faults(node: &NodeView, look: &Look) -> Vec<String> {

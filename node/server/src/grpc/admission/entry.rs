@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use domain::ids::{PartnerId, SaleId, VisitorId};
+use domain::ids::{SaleId, VisitorId};
 use domain::rejection::PassFault;
 use proto::channel::v1::{JoinRequest, SessionChallenge};
 use tokio::time::Instant;
@@ -16,7 +16,8 @@ use crate::access::challenge::Asked;
 use crate::access::risk::{Comer, HARDNESS_FIRST, Verdict};
 use crate::bugs::{Bug, planted};
 use crate::grpc::Partners;
-use crate::grpc::input::{self, Violations};
+use crate::grpc::input::{self, Stamp, Violations};
+use crate::release::{Behaviour, Buyer};
 
 /// The class of those who come like bots: a lane of its own if the room has one, else everybody's.
 const SLOW_CLASS: u32 = 255;
@@ -49,7 +50,7 @@ impl Partners {
     /// Lets a visitor go on to the sale, in the class that is theirs. A returned check must pass first.
     pub fn let_join(
         &self,
-        partner: PartnerId,
+        Stamp { partner, channel }: Stamp,
         message: &mut JoinRequest,
     ) -> Result<Option<Check>, Obstacle> {
         let visitor = one(&message.visitor).map_err(Obstacle::Malformed)?;
@@ -72,11 +73,42 @@ impl Partners {
             device: mark(&message.device_hash),
             now: Instant::now(),
         };
+        let buyer = Buyer {
+            event,
+            partner,
+            channel,
+            key: visitor.0,
+        };
+        let releases = self.gateway.releases();
+        let Some((release, is_on)) = releases.find(Behaviour::JoinChallenge, &buyer) else {
+            return self.challenge_due(&comer, None, message);
+        };
+        let released = u8::try_from(release.put.value).ok().filter(|_| is_on);
+        let due = self.challenge_due(&comer, released, message);
+        if due.is_err() && is_on {
+            release.observe_challenge();
+        } else {
+            release.observe_join(is_on);
+        }
+        due
+    }
+
+    /// Asks for the challenge that a visitor has to meet. `released` is its hardness for one who would be welcome.
+    fn challenge_due(
+        &self,
+        comer: &Comer,
+        released: Option<u8>,
+        message: &mut JoinRequest,
+    ) -> Result<Option<Check>, Obstacle> {
+        let (event, partner, visitor) = (comer.event, comer.partner, comer.visitor);
         let captcha = self.config.captchas.find(event, partner);
         let asks_all = captcha.is_some_and(|captcha| captcha.config.asks == Asks::Everybody);
-        let hardness = match self.risk.judge(&comer) {
+        let hardness = match self.risk.judge(comer) {
             Verdict::Welcome if asks_all => HARDNESS_FIRST,
-            Verdict::Welcome => return Ok(None),
+            Verdict::Welcome => match released {
+                Some(hardness) => hardness,
+                None => return Ok(None),
+            },
             Verdict::Prove { hardness } => hardness,
             Verdict::Slow { hardness } => {
                 if !planted(Bug::SlowIsWelcome) {
@@ -85,7 +117,7 @@ impl Partners {
                 hardness
             }
         };
-        let work = self.work_due(&comer, hardness, message);
+        let work = self.work_due(comer, hardness, message);
         let Some(captcha) = captcha else {
             return work.map_or(Ok(None), |work| Err(Obstacle::Challenge(work)));
         };

@@ -33,6 +33,7 @@ impl Seasons {
         let parts = check.none(parts).map_err(status::bad_request)?;
         let payment = request.get_mut().payment.get_or_insert_default();
         let page = Page::of(payment, &partners.config.providers).map_err(status::bad_request)?;
+        page.must_be_offered()?;
         let (first, payment) = (payment.event_id, payment.clone());
         let until = self.admit(&request, first, &request.get_ref().other_event_ids)?;
         // Reopening a trial would refund the payment and cancel the parts of real events.

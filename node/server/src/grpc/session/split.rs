@@ -22,6 +22,8 @@ use proto::channel::v1::FailureReason;
 use crate::access::enqueue::JoinPolicy;
 use crate::access::pass::PassKeys;
 use crate::grpc::input::{self, Stamp};
+use crate::grpc::policy;
+use crate::shed::Shedder;
 
 /// Bytes of a packed call before its body.
 pub const CALL_HEADER_LEN: usize = 32;
@@ -63,6 +65,8 @@ pub struct Splitter {
     keys: Arc<dyn PassKeys>,
     /// The log level that the cluster has reached: what calls may say.
     level: Level,
+    /// Set while the node sheds calls.
+    shedder: Option<Arc<Shedder>>,
     /// Whether this message's last join was to an event that asks for a token.
     gated: Option<(SaleId, bool)>,
     slots: Vec<Slot>,
@@ -83,6 +87,7 @@ impl Splitter {
             stamp,
             keys,
             level: level::FIRST,
+            shedder: None,
             gated: None,
             slots: Vec::new(),
             items: Vec::new(),
@@ -97,6 +102,11 @@ impl Splitter {
     /// From now on calls may say what came with this log level.
     pub fn follow_level(&mut self, level: Level) {
         self.level = level;
+    }
+
+    /// Has the calls of the next message shed, if the node sheds any.
+    pub fn follow_shedder(&mut self, shedder: &Arc<Shedder>) {
+        self.shedder = shedder.is_shedding().then(|| Arc::clone(shedder));
     }
 
     /// Takes the packed calls of a message; `room` is how many more may be outstanding, a call
@@ -122,7 +132,14 @@ impl Splitter {
                 break;
             };
             rest = after;
-            match sound_kind(call) {
+            let kind = sound_kind(call);
+            if let (Some(shedder), Some(kind)) = (&self.shedder, kind)
+                && let Err(shed) = shedder.admit(policy::class_of_packed(kind))
+            {
+                self.refuse(call_id, FailureReason::Busy, shed.retry_after_ms);
+                continue;
+            }
+            match kind {
                 None => self.refuse(call_id, FailureReason::BadRequest, 0),
                 Some(_) if taken == room => self.refuse(call_id, FailureReason::Busy, busy_ms),
                 Some(kind) => taken += usize::from(self.put(call_id, kind, call)),

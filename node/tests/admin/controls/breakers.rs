@@ -1,0 +1,101 @@
+//! Breakers put money and letters off without losing them, and spare visitors the wait for a dead service.
+
+use std::path::Path;
+
+use tools::local::ports;
+use tools::local::provider::{Provider, press};
+
+use super::*;
+
+const PRICES: &str = "currency = \"EUR\"\ntype = { id = \"adult\" }\nprices = { Any = 50 }\n";
+
+impl Shop {
+    fn breaker(&self, node: usize, name: &str) -> Value {
+        let list = self.get(node, "/v1/breakers");
+        let mut breakers = list["breakers"].as_array().unwrap().iter();
+        breakers.find(|it| it["name"] == name).unwrap().clone()
+    }
+
+    fn switch(&self, words: &str, state: &str) {
+        self.ctl(&format!("breakers {words}")).unwrap();
+        let name = words.split(' ').nth(1).unwrap();
+        until(words, || {
+            (self.breaker(1, name)["state"] == state).then_some(())
+        });
+    }
+
+    fn start_payment(&self) -> Result<pb::Payment, Status> {
+        let start = pb::StartPaymentRequest {
+            event_id: self.event,
+            idempotency_key: id(),
+            hold_id: self.hold(&best(self.event, 1))?.hold_id,
+            ..Default::default()
+        };
+        let begun: pb::StartPaymentResponse = self.call("start_payment", &start)?;
+        Ok(begun.payment.unwrap())
+    }
+}
+
+#[test]
+fn open_breakers_defer_and_lose_nothing() {
+    let (folder, provider) = (tempfile::tempdir().unwrap(), Provider::new().unwrap());
+    let [nobody, ..] = ports::free(|_| false).unwrap();
+    let config = format!(
+        "[[post.destinations]]\nname = 'orders'\ncarries = 'orders'\nto = 'file:{}'\n\
+         [[access.captchas]]\nservice = 'turnstile'\nsite_key = 'site'\nsecret = 'secret'\nasks = 'everybody'\n\
+         address = 'http://127.0.0.1:{nobody}/'\n",
+        folder.path().display()
+    );
+    let mut base: Config = toml::from_str(&config).unwrap();
+    provider.configure(&mut base);
+    let shop = Shop::open(base);
+    let _provider = provider
+        .start(Path::new(PROGRAM), &shop.local, 0.0)
+        .unwrap();
+    let api = shop.local.api();
+    api.set_prices(shop.event, PRICES).unwrap();
+    api.set_policy(shop.event, "post = 'orders'").unwrap();
+    let unknown = shop.ctl("breakers close stripe").unwrap_err();
+    assert!(
+        unknown.contains("payment:sandbox, post:orders"),
+        "{unknown}"
+    );
+
+    let payment = shop.start_payment().unwrap();
+    shop.switch("open post:orders --for 10m", "held-open");
+    shop.switch("open payment:sandbox --for 10m", "held-open");
+    let refused = shop.start_payment().unwrap_err();
+    assert_eq!(said(&refused, "breaker").as_deref(), Some("sandbox"));
+    press(&payment.url).unwrap();
+    let order = pb::GetOrderRequest {
+        event_id: shop.event,
+        order_id: payment.order_id,
+        name_seats: false,
+    };
+    until("the provider's callback is heard all the same", || {
+        shop.call::<_, ()>("get_order", &order).ok()
+    });
+    shop.must_show_on_top("node 2 has an open breaker");
+    let letters = || std::fs::read_dir(folder.path()).unwrap().count();
+    assert_eq!(letters(), 0);
+    shop.switch("close post:orders", "closed");
+    until("the letter arrives", || (letters() > 0).then_some(()));
+    shop.switch("open payment:sandbox --for 1s", "closed");
+    shop.start_payment().unwrap();
+    shop.must_have_audited("breaker post:orders open for 600 s");
+
+    let lobby = shop.lobby();
+    until("joins are spared the dead service", || {
+        let join = pb::JoinRequest {
+            event_id: lobby,
+            visitor: id(),
+            captcha_token: "token".into(),
+            ..Default::default()
+        };
+        let before = shop.breaker(1, "captcha:turnstile")["deferred"].as_u64();
+        let work = said(&shop.call::<_, ()>("join", &join).err()?, "hardness");
+        work.filter(|_| shop.breaker(1, "captcha:turnstile")["deferred"].as_u64() > before)
+    });
+    assert_eq!(shop.breaker(0, "captcha:turnstile")["state"], "closed");
+    shop.switch("close captcha:turnstile", "closed");
+}
