@@ -70,6 +70,37 @@ groups:
         annotations:
           summary: More than 5 of 100 calls are told that the node is busy
           runbook_url: "{{ $externalURL }}/user/calls-shed.md"
+      - alert: ShedByPressure
+        expr: max_over_time(onsale_shed_classes{by="pressure"}[30s]) > 0
+        for: 1m
+        labels:
+          severity: page
+        annotations:
+          summary: "{{ $labels.instance }} sheds calls, because its checkouts suffer"
+          runbook_url: "{{ $externalURL }}/user/shedding.md"
+      - alert: ShedByHand
+        expr: max(onsale_shed_classes{by="hand"}) > 0
+        for: 1m
+        labels:
+          severity: ticket
+        annotations:
+          summary: "An operator has the cluster shed calls"
+          runbook_url: "{{ $externalURL }}/user/shedding.md"
+      - alert: BreakerOpen
+        expr: max by (kind) (onsale_breakers_open) > 0
+        for: 1m
+        labels:
+          severity: ticket
+        annotations:
+          summary: "Calls to a {{ $labels.kind }} service are put off"
+          runbook_url: "{{ $externalURL }}/user/breaker-open.md"
+      - alert: ReleaseReturned
+        expr: max(onsale_releases{state="returned"}) > 0
+        labels:
+          severity: ticket
+        annotations:
+          summary: "A released behaviour was switched off, because its buyers fared worse"
+          runbook_url: "{{ $externalURL }}/user/release-returned.md"
       - alert: BooksUneven
         expr: sum(onsale_office_ledger_imbalance) > 0
         for: 1m

@@ -9,6 +9,7 @@ import signal
 import subprocess
 
 from .backup import backup_fails
+from .control_drills import CONTROL_DRILLS
 from .expressions import GRAFANA
 from .site_drills import node_dead, site_lost
 
@@ -421,6 +422,7 @@ DRILLS = {
     "node-stopped": (node_stopped, {"seconds": 300}),
     "queue-small": (queue_small, {"load": ["bench", "--workload", "uniform", "--mode", "unary", "--concurrency", "1100",
                                            "--sessions", "8", "--seconds", "1200"]}),
+    **CONTROL_DRILLS,
     "releases-slow": (releases_slow, {"load": ["bench", "--workload", "queue", "--visitors", "5000", "--watchers", "10",
                                                "--concurrency", "1", "--sessions", "1", "--seconds", "900"]}),
     "follower-behind": (follower_behind, {"load": ["bench", "--workload", "uniform", "--mode", "unary", "--concurrency",

@@ -211,6 +211,78 @@ tests:
       - eval_time: 5m
         alertname: CallsShed
         exp_alerts: []
+  - name: "ShedByPressure: one moment of it, then shedding that comes and goes"
+    interval: 15s
+    input_series:
+      - series: 'onsale_shed_classes{by="pressure",instance="n1",job="onsale"}'
+        values: '0x13 3 0x12 1 0 1 0 1 0 1 0 1 0 1 0'
+    alert_rule_test:
+      - eval_time: 4m
+        alertname: ShedByPressure
+        exp_alerts: []
+      - eval_time: 9m
+        alertname: ShedByPressure
+        exp_alerts:
+          - exp_labels:
+              severity: page
+              by: pressure
+              instance: n1
+              job: onsale
+            exp_annotations:
+              summary: "n1 sheds calls, because its checkouts suffer"
+              runbook_url: /user/shedding.md
+  - name: "ShedByHand: for half a minute, then for good"
+    interval: 15s
+    input_series:
+      - series: 'onsale_shed_classes{by="hand",instance="n1",job="onsale"}'
+        values: '0x14 2 2 0x10 2x20'
+    alert_rule_test:
+      - eval_time: 4m
+        alertname: ShedByHand
+        exp_alerts: []
+      - eval_time: 9m
+        alertname: ShedByHand
+        exp_alerts:
+          - exp_labels:
+              severity: ticket
+            exp_annotations:
+              summary: "An operator has the cluster shed calls"
+              runbook_url: /user/shedding.md
+  - name: "BreakerOpen: a hiccup, then an outage"
+    interval: 15s
+    input_series:
+      - series: 'onsale_breakers_open{kind="payment",instance="n1",job="onsale"}'
+        values: '0x14 1 1 0x10 1x20'
+    alert_rule_test:
+      - eval_time: 4m
+        alertname: BreakerOpen
+        exp_alerts: []
+      - eval_time: 9m
+        alertname: BreakerOpen
+        exp_alerts:
+          - exp_labels:
+              severity: ticket
+              kind: payment
+            exp_annotations:
+              summary: "Calls to a payment service are put off"
+              runbook_url: /user/breaker-open.md
+  - name: "ReleaseReturned: none, then one"
+    interval: 15s
+    input_series:
+      - series: 'onsale_releases{state="returned",instance="n1",job="onsale"}'
+        values: '0x30 1x20'
+    alert_rule_test:
+      - eval_time: 4m
+        alertname: ReleaseReturned
+        exp_alerts: []
+      - eval_time: 9m
+        alertname: ReleaseReturned
+        exp_alerts:
+          - exp_labels:
+              severity: ticket
+            exp_annotations:
+              summary: "A released behaviour was switched off, because its buyers fared worse"
+              runbook_url: /user/release-returned.md
   - name: "MoneyUnmatched: a cent was missing"
     interval: 15s
     input_series:

@@ -44,6 +44,7 @@ const PAGES: &[(&str, &str)] = pages![
     "backup-behind.md",
     "backup-undrilled.md",
     "books-uneven.md",
+    "breaker-open.md",
     "calls-shed.md",
     "certificate-ends.md",
     "disk-filling.md",
@@ -65,6 +66,7 @@ const PAGES: &[(&str, &str)] = pages![
     "outflow-below-target.md",
     "peer-silent.md",
     "queue-stalled.md",
+    "release-returned.md",
     "replica-behind.md",
     "replicas-differ.md",
     "room-held-up.md",
@@ -73,6 +75,7 @@ const PAGES: &[(&str, &str)] = pages![
     "scrapes-rare.md",
     "seats-oversold.md",
     "sell-errors-burn.md",
+    "shedding.md",
     "slow-answers-burn.md",
     "watchdog.md",
 ];

@@ -1,0 +1,87 @@
+"""The drills of shedding, breakers and releases."""
+
+import threading
+from http.server import BaseHTTPRequestHandler, HTTPServer
+
+from .drill import Drill
+
+LOAD = {"load": ["bench", "--mode", "unary", "--concurrency", "8", "--sessions", "1", "--seconds", "900"]}
+SOLD = 'sum(onsale_gateway_answered_calls_total{command="confirm",outcome="done"})'
+
+
+def checkouts_slow(drill: Drill) -> None:
+    """Syncs take 100 ms on nodes that allow a checkout 80 ms and take one call for many, then an operator sheds:
+    ShedByPressure, ShedByHand."""
+    drill.until(SOLD, lambda orders: orders > 0)
+    drill.hush()
+    for node in 1, 2, 3:
+        drill.set(node, shedding__automatic="true", shedding__slow_ms=80, shedding__calls_least=1)
+        drill.again(node)
+    for node in 1, 2, 3:
+        drill.slow_sync(node, 100)
+    drill.resume()
+    drill.until('max(onsale_shed_classes{by="pressure"})', lambda classes: classes > 0)
+    drill.ctl("shed", "browsing", "--for", "30m")
+    drill.until_burns("ShedByPressure", "ShedByHand")
+    drill.ctl("top")
+    drill.hush()
+    for node in 1, 2, 3:
+        drill.slow_sync(node, 0)
+    drill.ctl("shed", "--off")
+    drill.until_over("ShedByHand", "ShedByPressure")
+
+
+class Receiver(BaseHTTPRequestHandler):
+    """Takes every webhook."""
+
+    def do_POST(self) -> None:
+        self.rfile.read(int(self.headers["content-length"]))
+        self.send_response(204)
+        self.end_headers()
+
+    def log_message(self, *_: object) -> None:
+        pass
+
+
+def receiver_down(drill: Drill) -> None:
+    """The receiver of a shop's webhooks refuses connections, and comes back: BreakerOpen."""
+    with HTTPServer(("127.0.0.1", 0), Receiver, bind_and_activate=False) as receiver:
+        receiver.server_bind()
+        to = f"http://127.0.0.1:{receiver.server_port}"
+        destinations = f"[{{ name = 'shop', carries = 'orders', to = '{to}', secret = 'whsec_{'A' * 44}' }}]"
+        drill.until(SOLD, lambda orders: orders > 0)
+        drill.hush()
+        for node in 1, 2, 3:
+            drill.set(node, post__destinations=destinations, post__inside="['127.0.0.1']")
+            drill.again(node)
+        policy = drill.folder / "policy.toml"
+        policy.write_text('post = "shop"\n')
+        drill.wait(60, "the policy is set", lambda: drill.ctl("policy", "set", drill.event, str(policy)) is not None)
+        drill.resume()
+        drill.until(SOLD, lambda orders: orders > 0)
+        drill.hush()
+        drill.until_burns("BreakerOpen")
+        drill.ctl("breakers", "list", node=drill.group()[1])
+        drill.say("the receiver is back")
+        receiver.server_activate()
+        threading.Thread(target=receiver.serve_forever, daemon=True).start()
+        drill.ctl("breakers", "close", "post:shop")
+        drill.until_over("BreakerOpen")
+        receiver.shutdown()
+
+
+def release_bad(drill: Drill) -> None:
+    """Half of the buyers get a hold time that is longer than their event allows: ReleaseReturned."""
+    drill.ctl("release", "set", "hold-time", "--value", "80000", "--percent", "50")
+    drill.until_burns("ReleaseReturned")
+    drill.hush()
+    drill.ctl("release", "list")
+    drill.ctl("release", "set", "hold-time", "--percent", "1", "--value", "300", "--again")
+    drill.until_over("ReleaseReturned")
+
+
+CONTROL_DRILLS = {
+    "checkouts-slow": (checkouts_slow, LOAD),
+    "receiver-down": (receiver_down, LOAD),
+    "release-bad": (release_bad, LOAD),
+}
