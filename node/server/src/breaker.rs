@@ -114,11 +114,6 @@ impl Breaker {
         self.admit()
     }
 
-    /// Returns whether `admit` would defer a call now.
-    pub fn is_shut(&self) -> bool {
-        self.read(State::is_shut)
-    }
-
     pub fn standing(&self) -> Standing {
         let standing = self.read(|state| Some(state.standing()));
         standing.unwrap_or(Standing::Closed)

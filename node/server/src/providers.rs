@@ -300,7 +300,7 @@ impl Outside {
                     return None;
                 }
             }
-            has_answered = passed.status < 500 && passed.status != 429;
+            has_answered = wire::is_up(passed.status);
             if passed.status != 200 {
                 let (provider, status) = (provider.name.as_str(), passed.status);
                 tracing::warn!(provider, status, asked, "a payment provider refuses");

@@ -180,6 +180,7 @@ impl Args {
         let mut settings = Settings::of_this_program(self.nodes as usize, self.profile)?;
         settings.base.node.threads = self.threads();
         settings.base.cluster.sale_groups = self.groups;
+        settings.base.shedding.automatic = self.shed;
         Ok(settings)
     }
 
@@ -317,7 +318,6 @@ async fn measured(args: &Args) -> anyhow::Result<Report> {
         let sale = &mut settings.base.sale;
         sale.queue_commands = QUEUE_COMMANDS_MIN.max(2 * args.concurrency() as usize);
         sale.batch_commands = sale.batch_commands.min(sale.queue_commands);
-        settings.base.shedding.automatic = args.shed;
     }
     let certificates = tempfile::tempdir().context("cannot make a folder for certificates")?;
     if args.tls {

@@ -168,7 +168,8 @@ impl Courier {
 impl Post for Courier {
     async fn deliver(&self, sale: &SaleHandle, from: Position) -> Round {
         if let Some(lane) = self.lanes.get(&from.destination) {
-            if lane.breaker.is_shut() {
+            if lane.breaker.admit().is_err() {
+                lane.note_breaker();
                 // No failure, so the clerk's back-off does not outlast the breaker.
                 tokio::time::sleep(BREAKER_POLL).await;
                 return Round::default();
@@ -259,6 +260,14 @@ impl Lane {
         *next = turn + Duration::from_secs(1) / self.config.per_s.max(1);
         drop(next);
         std::thread::sleep(turn - now);
+    }
+
+    /// Names the breaker as the cause, unless a failure has opened it.
+    fn note_breaker(&self) {
+        if self.breaker.failures() == 0 {
+            let mut trouble = self.trouble.lock().unwrap_or_else(PoisonError::into_inner);
+            *trouble = "an operator holds its breaker open".into();
+        }
     }
 
     fn note(&self, event_id: u64, why: String) {

@@ -13,7 +13,7 @@ use payments::sandbox::Standing;
 use tokio::sync::Semaphore;
 use tokio::time::timeout;
 
-use super::wire::Https;
+use super::wire::{Https, watched};
 use crate::breaker::Breaker;
 use crate::config::ProviderConfig;
 
@@ -109,6 +109,12 @@ impl Real {
         self.step(move |account| account.ask(&terms)).await
     }
 
+    /// Asks whatever the breaker says: the buyer has just been at the provider, and asking may capture the money.
+    pub async fn ask_after_buyer(&self, terms: Terms) -> Result<Standing, Failure> {
+        let ask = move |account: &dyn Account| account.ask(&terms);
+        self.run(&self.steps, ask).await
+    }
+
     pub async fn close(&self, terms: Terms) -> Result<Standing, Failure> {
         self.step(move |account| account.close(&terms)).await
     }
@@ -134,9 +140,15 @@ impl Real {
     ) -> Result<T, Failure> {
         let permit = self.breaker.admit();
         let permit = permit.map_err(|deferred| Failure::Unknown(deferred.to_string()))?;
-        let done = self.run(&self.steps, step).await;
-        permit.settle(!matches!(done, Err(Failure::Unknown(_))));
-        done
+        // A step that gets no turn, or makes no request, says nothing of the provider.
+        let judged = move |account: &dyn Account| {
+            let (done, was_up) = watched(|| step(account));
+            if let Some(was_up) = was_up {
+                permit.settle(was_up);
+            }
+            done
+        };
+        self.run(&self.steps, judged).await
     }
 
     async fn run<T: Send + 'static>(

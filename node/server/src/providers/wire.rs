@@ -1,5 +1,6 @@
 //! The connections to a real provider: HTTPS by the authorities of this machine, with a deadline and a limit on each answer.
 
+use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
@@ -14,6 +15,22 @@ use crate::outside::Trust;
 const FILE_LIMIT: Duration = Duration::from_secs(300);
 /// `Retry-After` is obeyed up to this.
 const PAUSE_MAX_S: u64 = 60;
+
+thread_local! {
+    /// Whether the provider was up for this thread's last request.
+    static WAS_UP: Cell<Option<bool>> = const { Cell::new(None) };
+}
+
+/// Returns whether an HTTP status says that the provider is up. A 500 may be the fault of one payment.
+pub fn is_up(status: u16) -> bool {
+    !matches!(status, 429 | 502..=504)
+}
+
+/// Does blocking work, and returns whether the provider was up for its last request; `None`: it made none.
+pub fn watched<T>(work: impl FnOnce() -> T) -> (T, Option<bool>) {
+    WAS_UP.set(None);
+    (work(), WAS_UP.take())
+}
 
 pub struct Https {
     agent: Agent,
@@ -91,7 +108,9 @@ impl Wire for Https {
                 "the provider has asked for a pause".into(),
             ));
         }
-        let answer = self.exchange(request).map_err(|error| {
+        let answer = self.exchange(request);
+        WAS_UP.set(Some(answer.as_ref().is_ok_and(|it| is_up(it.status))));
+        let answer = answer.map_err(|error| {
             Failure::Unknown(match error {
                 // It would quote the address, which may carry a signature.
                 ureq::Error::BadUri(_) => "the address cannot be used".into(),

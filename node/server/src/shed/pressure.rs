@@ -76,13 +76,13 @@ impl Pressure {
         self.calm = self.calm.saturating_add(1);
         if self.is_loaded(look) {
             self.judge(look);
-        } else {
+        } else if look.checkouts.answered > 0 {
             (self.strikes, self.unjudged) = (0, Checkouts::default());
         }
         if self.strikes >= STRIKES {
             self.strikes = 0;
             self.tighten(look);
-        } else if self.calm >= CALM_LOOKS && self.depth > 0 {
+        } else if self.calm >= CALM_LOOKS {
             (self.calm, self.strikes, self.unjudged) = (0, 0, Checkouts::default());
             self.loosen(look);
         }
@@ -124,7 +124,20 @@ impl Pressure {
         };
     }
 
+    /// Returns whether commands are the load, so that fewer of them would help.
+    fn is_crowded(&self, look: &Look) -> bool {
+        let least = if self.is_rationing() {
+            self.room / 2
+        } else {
+            self.config.calls_least
+        };
+        look.checkouts.refused > 0 || look.under_way >= least
+    }
+
     fn tighten(&mut self, look: &Look) {
+        if self.depth >= Class::Polls.depth() && !self.is_crowded(look) {
+            return;
+        }
         if self.is_rationing() && self.room > ROOM_LEAST {
             self.room = ROOM_LEAST.max(self.room / 2);
         } else if self.depth < Class::Payments.depth() {
@@ -141,7 +154,7 @@ impl Pressure {
         if self.depth == Class::Holds.depth() && is_short {
             self.room += self.room / 2;
         } else {
-            self.depth -= 1;
+            self.depth = self.depth.saturating_sub(1);
         }
     }
 }
@@ -201,6 +214,12 @@ mod tests {
         ] {
             assert_eq!(after(&mut fresh(), 2, look), 1, "{look:?}");
         }
+        let slow_disk = look(5, 5_000, [100, 100, 0]);
+        assert_eq!(after(&mut fresh(), 100, slow_disk), 3, "holds go on");
+        let mut pressure = fresh();
+        after(&mut pressure, 1, look(1_000, 0, [100, 0, 100]));
+        after(&mut pressure, 3, look(0, 0, [0, 0, 0]));
+        assert_eq!(after(&mut pressure, 1, look(1_000, 0, [100, 0, 100])), 1);
         let few_checkouts = look(5, 5_000, [2, 2, 0]);
         assert_eq!(after(&mut fresh(), 10, few_checkouts), 1);
     }

@@ -9,6 +9,7 @@ use tonic::Status;
 
 use crate::access::captcha::{Captcha, Finding, Shown, WhenDown};
 use crate::grpc::status;
+use crate::release::Release;
 
 /// The delay that a join is given when its token was not checked.
 const RETRY_MS: u32 = 1000;
@@ -20,6 +21,8 @@ pub struct Check {
     pub(super) shown: Shown,
     /// The proof of work that the join lacks, should the service be down.
     pub(super) work: Option<SessionChallenge>,
+    /// The release that gives this visitor a challenge, and counts how it ends.
+    pub(super) release: Option<Arc<Release>>,
 }
 
 /// The reason why a join does not go on after its check.
@@ -41,11 +44,23 @@ pub(super) fn widget(captcha: &Captcha, refused: &str) -> SessionChallenge {
 }
 
 impl Check {
-    pub async fn finish(self, until: Instant) -> Result<(), Unmet> {
+    pub async fn finish(mut self, until: Instant) -> Result<(), Unmet> {
+        let release = self.release.take();
+        let checked = self.ask(until).await;
+        match (release, &checked) {
+            (Some(release), Ok(())) => release.observe_join(true),
+            (Some(release), Err(_)) => release.observe_challenge(),
+            (None, _) => {}
+        }
+        checked
+    }
+
+    async fn ask(self, until: Instant) -> Result<(), Unmet> {
         let Check {
             captcha,
             shown,
             work,
+            release: _,
         } = self;
         let finding = timeout_at(until, Arc::clone(&captcha).check(shown)).await;
         match finding.map_err(|_| Unmet::Failed(FailureReason::DeadlinePassed, 0))? {

@@ -84,11 +84,11 @@ impl Partners {
             return self.challenge_due(&comer, None, message);
         };
         let released = u8::try_from(release.put.value).ok().filter(|_| is_on);
-        let due = self.challenge_due(&comer, released, message);
-        if due.is_err() && is_on {
-            release.observe_challenge();
-        } else {
-            release.observe_join(is_on);
+        let mut due = self.challenge_due(&comer, released, message);
+        match &mut due {
+            Err(_) if is_on => release.observe_challenge(),
+            Ok(Some(check)) if is_on => check.release = Some(release),
+            _ => release.observe_join(is_on),
         }
         due
     }
@@ -133,6 +133,7 @@ impl Partners {
                 token: message.captcha_token.clone(),
             },
             work,
+            release: None,
         }))
     }
 

@@ -63,7 +63,8 @@ impl Admin {
         if !matches!(self.see(terms.id).await, Seen::Awaited(_)) {
             return Ok(());
         }
-        let standing = at.real.ask(terms).await.map_err(|why| at.failed(&why))?;
+        let standing = at.real.ask_after_buyer(terms).await;
+        let standing = standing.map_err(|why| at.failed(&why))?;
         self.record_standing(at, &standing).await
     }
 
