@@ -356,7 +356,8 @@ impl Evening {
     }
 
     fn welcome(&mut self, first: usize) {
-        for number in self.sale.room().unwrap().released()[first..].to_vec() {
+        let released = self.sale.room().unwrap().released()[first..].to_vec();
+        for number in released {
             let fan = self.joined[number as usize];
             self.admitted_ms.insert(fan, self.now_ms);
             if let Some(choosing_ms) = self.fans[fan].choosing_ms {
