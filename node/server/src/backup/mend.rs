@@ -49,14 +49,13 @@ pub struct Mended {
 pub fn mend(cut: &mut Cut) -> anyhow::Result<Mended> {
     let mut mended = Mended::default();
     let homes = homes(&cut.map, &cut.groups);
-    let mut later = BTreeMap::new();
-    for (event, group) in self::homes(&cut.later_map, &cut.later_groups) {
-        let mut sales = cut.later_groups[&group].sales.iter();
-        later.extend(
-            sales
-                .find(|sale| sale.sale_id == event)
-                .map(|sale| (event, sale)),
-        );
+    // The logs end at different times, so the map may still name the group that a sale has left. A move raises its index.
+    let mut later = BTreeMap::<u64, &log::SaleSnapshot>::new();
+    for sale in cut.later_groups.values().flat_map(|state| &state.sales) {
+        let newest = later.entry(sale.sale_id).or_insert(sale);
+        if sale.applied_index > newest.applied_index {
+            *newest = sale;
+        }
     }
 
     for (group, state) in &mut cut.groups {
