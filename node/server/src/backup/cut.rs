@@ -9,7 +9,7 @@ use actors::codec::command::Scratch;
 use actors::codec::record::{self, Records};
 use anyhow::Context as _;
 use cluster::machine::Committed;
-use cluster::map::{Map, Trail};
+use cluster::map::{Map, SaleState, Trail};
 use cluster::types::{GroupId, ROOT_GROUP};
 use domain::command::{Command, CommandKind, Service};
 use domain::ids::HoldId;
@@ -54,6 +54,29 @@ impl Cut {
             cut.seen.read_unreachable(backup, group)?;
         }
         Ok(cut)
+    }
+
+    /// Finds the sales that have left one group's log before the other's shows them arriving. They would count as deleted.
+    /// Their last state is that of `complete_ms`, a moment that all groups have.
+    pub async fn find_moved(&mut self, backup: &Backup, complete_ms: u64) -> anyhow::Result<()> {
+        let listed = self.later_map.sales.values();
+        let listed = listed.filter(|entry| entry.state != SaleState::Reserved);
+        let mut missing: BTreeSet<u64> = listed.map(|entry| entry.sale_id).collect();
+        for state in self.later_groups.values() {
+            let deleted = state.retired.iter().map(|sale| sale.sale_id);
+            for event in state.sales.iter().map(|sale| sale.sale_id).chain(deleted) {
+                missing.remove(&event);
+            }
+        }
+        if missing.is_empty() {
+            return Ok(());
+        }
+        for (group, mut state) in Cut::at(backup, complete_ms).await?.groups {
+            state.sales.retain(|sale| missing.contains(&sale.sale_id));
+            let later = self.later_groups.entry(group).or_default();
+            later.sales.extend(state.sales);
+        }
+        Ok(())
     }
 
     async fn take_group(

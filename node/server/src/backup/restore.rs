@@ -72,6 +72,7 @@ pub async fn restore(
     must_be_empty(folder)?;
     let (at_ms, complete_ms) = choose(backup, at_ms)?;
     let mut cut = Cut::at(backup, at_ms).await?;
+    cut.find_moved(backup, complete_ms).await?;
     let node = match config.map(|config| &config.node) {
         Some(node) => NodeEntry {
             id: node.id,
