@@ -210,6 +210,16 @@ impl Sales {
         }
     }
 
+    /// Returns whether any replica here has all of a sale: also a fenced one, or one that is not opened yet.
+    pub async fn has_whole_copy(&self, sale: SaleId) -> bool {
+        for machine in self.machines() {
+            if !matches!(machine.copy(sale).await, Copy::None | Copy::Arriving(_)) {
+                return true;
+            }
+        }
+        false
+    }
+
     /// Takes a step of a move into the log of a group that this node leads; `None`: it does not, or the outcome is unknown.
     pub async fn take_step(
         &self,

@@ -44,7 +44,7 @@ impl Admin {
                 ..self.standby_view(&seized.survey)
             }),
             relisted_events: self.relist().await?,
-            lost_events: self.lost_events(),
+            lost_events: self.lost_events().await,
         };
         // The answer may get lost, and a repetition has nothing to report.
         tracing::warn!(?taken, "this site takes over by force");
@@ -94,18 +94,17 @@ impl Admin {
         Ok(relisted)
     }
 
-    fn lost_events(&self) -> Vec<String> {
+    /// An event that is fenced, or whole in another group than the map names, is not lost: the groups' leaders mend that.
+    async fn lost_events(&self) -> Vec<String> {
         let (map, sales) = (self.parts.cluster.map(), &self.parts.place.sales);
-        let opened = map
-            .sales
-            .values()
-            .filter(|entry| entry.state == SaleState::Opened);
-        let lost = opened.filter(|entry| {
-            sales
-                .get(SaleId(entry.sale_id))
-                .is_none_or(|sale| sale.group() != entry.group)
-        });
-        lost.map(|entry| entry.sale_id.to_string()).collect()
+        let mut lost = Vec::new();
+        for entry in map.sales.values() {
+            let sale = SaleId(entry.sale_id);
+            if entry.state == SaleState::Opened && !sales.has_whole_copy(sale).await {
+                lost.push(entry.sale_id.to_string());
+            }
+        }
+        lost
     }
 
     fn standby_view(&self, survey: &Survey) -> Standby {
