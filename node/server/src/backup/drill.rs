@@ -92,6 +92,10 @@ async fn start_on(folder: &Path, restored: &Restored) -> anyhow::Result<()> {
         }
         for (event, orders) in &restored.mended.orders {
             let sale = sales.get(SaleId(*event));
+            // The moment fell into the pause of a move. A node lifts the fence; nothing here does.
+            if sale.is_none() && sales.has_whole_copy(SaleId(*event)).await {
+                continue;
+            }
             let summary = sale
                 .with_context(|| format!("event {event} is missing"))?
                 .summary()
