@@ -59,6 +59,7 @@ const PAGES: &[(&str, &str)] = pages![
     "leadership-restless.md",
     "money-unmatched.md",
     "node-down.md",
+    "node-given-up.md",
     "node-not-ready.md",
     "nodes-unknown.md",
     "nothing-sold.md",
@@ -77,6 +78,7 @@ const PAGES: &[(&str, &str)] = pages![
     "sell-errors-burn.md",
     "shedding.md",
     "slow-answers-burn.md",
+    "standby-behind.md",
     "watchdog.md",
 ];
 
