@@ -213,7 +213,7 @@ fn bash_completes_commands_and_flags() {
         _onsale onsale "${COMP_WORDS[$#]}" "${COMP_WORDS[$# - 1]}"
         echo "${COMPREPLY[@]}""#;
     for (typed, offered) in [
-        ("verify", "verify-audit verify-queue\n"),
+        ("verify", "verify-backup verify-audit verify-queue\n"),
         ("ctl events forec", "forecast\n"),
         ("ctl top --ev", "--every\n"),
     ] {
