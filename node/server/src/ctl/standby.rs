@@ -63,10 +63,11 @@ pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Shown> {
                 );
             }
             let since = &standby.complete_until;
+            // An error is told on one line.
+            eprintln!("{}", table(&standby));
             bail!(
-                "nothing was changed yet\n{}\nWhatever was sold after {since} may be lost. To accept that, repeat \
-                 the command with --lose-since {since}",
-                table(&standby)
+                "nothing was changed yet. Whatever was sold after {since} may be lost. To accept that, repeat \
+                 the command with --lose-since {since}"
             )
         }
         Verb::TakeOver {
