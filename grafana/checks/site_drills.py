@@ -27,6 +27,8 @@ def node_dead(drill: Drill) -> None:
 
 def site_lost(drill: Drill) -> None:
     """All nodes but a standby are killed, and it takes over by force: StandbyBehind."""
+    # A demo that comes to its audit stops its nodes.
+    drill.hush()
     add_fourth(drill)
     drill.ctl("nodes", "drain", "3")
     until_node(drill, 3, "carries nothing", lambda node: node["groups"] == 0)
