@@ -32,7 +32,7 @@ impl Apart {
         result.await.ok()
     }
 
-    /// As `work`, one at a time on this node. Work whose caller gives up before its turn is not done.
+    /// Does what `work` does, one at a time on this node. Work whose caller gives up before its turn is not done.
     pub async fn work_in_turn<T: Send + 'static>(
         &self,
         name: &str,

@@ -297,7 +297,7 @@ pub fn read<'a>(
     read_hashed(header, body, None, scratch)
 }
 
-/// As `read`; `hash` stands in for that of the body.
+/// Reads like `read`, with `hash` in place of the body's.
 #[inline(always)]
 fn read_hashed<'a>(
     header: Header,

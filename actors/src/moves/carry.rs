@@ -28,7 +28,7 @@ const PIECE_LIMIT: Duration = Duration::from_secs(20);
 struct Carrier {
     turn: Turn,
     handle: SaleHandle,
-    /// As the move's beginning has left it.
+    /// The state in which the move's beginning has left it.
     stay: Stay,
     to: GroupId,
     piece_bytes: usize,

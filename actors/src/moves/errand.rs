@@ -1,4 +1,4 @@
-//! What a group's leader has to do about a sale, given what the group has and what the map says. Pure.
+//! Decides a leader's next step for a sale, from what its group has and what the map says. Pure.
 //!
 //! One rule covers crashes and restores alike: the group that the map names has the sale if it has a whole copy. Only if
 //! it has none, which takes a restore from logs that end at different times, another group's copy is written into the map.

@@ -172,7 +172,7 @@ impl SaleHandle {
         self.queue(Message::Glance, Owner::part).await
     }
 
-    /// As `barrier`, of a sale that is brought back first if it rests.
+    /// Works like `barrier`, but first brings back a sale that rests.
     pub(crate) async fn awake_part(&self) -> Result<SalePart, ReadFailure> {
         self.look(Owner::part).await
     }

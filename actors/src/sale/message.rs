@@ -34,7 +34,7 @@ pub(crate) enum Message {
     },
     /// Reads the sale after everything delivered before it, and answers whoever asked.
     Look(Read),
-    /// As `Look`, but it leaves a resting sale where it is, and keeps none from resting.
+    /// A `Look` that leaves a resting sale where it is, and keeps none from resting.
     Glance(Read),
 }
 

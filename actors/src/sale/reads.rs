@@ -38,7 +38,7 @@ impl SaleHandle {
         self.look(look).await?
     }
 
-    /// As `read_now`, only while this replica leads. A sale at rest has no duties, and fails it.
+    /// Reads like `read_now`, only while this replica leads. A sale at rest has no duties, and fails it.
     pub(crate) async fn read_led<T: Send + 'static>(
         &self,
         read: impl FnOnce(&Sale, u64) -> T + Send + 'static,

@@ -40,7 +40,7 @@ pub(crate) struct Resting {
     note: Mutex<Note>,
 }
 
-/// What stays in memory of a sale, taken while it is there.
+/// The figures of a sale that stay in memory, taken while it is there.
 struct Outline {
     has_vault: bool,
     summary: Summary,
