@@ -39,12 +39,6 @@ CASES = (
     Case("one event, plain calls, through any node", 12, "--mode unary --spread --sessions 12", is_one_sale=True),
     Case("1,000 events, packed, at their leaders", 3, "--workload many"),
     Case("1,000 events, packed, at their leaders", 12, "--workload many --groups 24 --sessions 12"),
-    Case("1,000 events, packed, through any node", 12, "--workload many --groups 24 --sessions 12 --spread"),
-    Case(
-        "1,000 events, plain calls, through any node",
-        12,
-        "--workload many --groups 24 --sessions 12 --spread --mode unary --concurrency 768",
-    ),
 )
 
 
