@@ -27,6 +27,8 @@ pub const MESSAGES: &[&str] = &[
     "MeetRequest",
     "ReplaceNodeRequest",
     "FindEnvelopesRequest",
+    "TakeOverRequest",
+    "TakeStepRequest",
 ];
 
 /// The first byte says which message the rest is.
@@ -53,7 +55,9 @@ pub fn run(data: &[u8]) {
         8 => message::<pb::ListLedGroupsRequest>(bytes),
         9 => message::<pb::MeetRequest>(bytes),
         10 => message::<pb::ReplaceNodeRequest>(bytes),
-        _ => message::<pb::FindEnvelopesRequest>(bytes),
+        11 => message::<pb::FindEnvelopesRequest>(bytes),
+        12 => message::<pb::TakeOverRequest>(bytes),
+        _ => message::<pb::TakeStepRequest>(bytes),
     }
 }
 
