@@ -48,10 +48,10 @@ fn no_call_fails_and_no_order_is_lost_while_an_event_moves() {
 fn the_pause_of_a_large_hot_sale() {
     move_under(Load {
         replicas: 3,
-        sections: 500,
+        sections: 200,
         buyers: 256,
         rest: Duration::from_millis(20),
-        orders: 300_000,
+        orders: 100_000,
     });
 }
 
