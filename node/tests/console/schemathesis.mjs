@@ -26,6 +26,8 @@ writeFileSync(join(node.folder, "schemathesis.toml"), `[parameters]\n"path.event
 const options = [
   "--checks", CHECKS, "--exclude-name-regex", `^(${LEFT_OUT.join("|")})$`, "--phases", "fuzzing", "--warnings", "off",
   "--max-examples", process.env.EXAMPLES ?? "12", "--seed", "1",
+  // As long as the node allows a call: an erasure waits for a move that an earlier call has begun.
+  "--request-timeout", "30",
 ];
 const run = spawn("python3", ["-m", "schemathesis.cli", "run", `${node.url}/v1/openapi.json`, "--header", `authorization: Bearer ${node.key}`, ...options], {
   cwd: node.folder,

@@ -1,6 +1,7 @@
 //! Personal data for operators and box offices: an event's terms, and finding, exporting and erasing a person.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use actors::SaleHandle;
 use cluster::node::Indexes;
@@ -8,7 +9,7 @@ use domain::command::Service;
 use domain::ids::{IdempotencyKey, PartnerId};
 use domain::vault::{Envelope, Purpose, Reading};
 use futures::{StreamExt as _, TryStreamExt as _, stream};
-use tokio::time::Instant;
+use tokio::time::{Instant, sleep};
 
 use super::Admin;
 use super::commands::TRY_LIMIT;
@@ -19,6 +20,10 @@ use crate::http::problem::{Problem, Reason};
 use crate::http::views::{self, id_text, moment_text};
 use crate::privacy::search::{self, Findings, Search, SearchFailure, TOGETHER};
 use crate::privacy::{Master, Person, Sight, receipt};
+
+/// The longest wait of an erasure for a move: more than the default of `sale.move_keep_s`, less than a call may take.
+const MOVE_LIMIT: Duration = Duration::from_secs(20);
+const MOVE_LOOK: Duration = Duration::from_millis(100);
 
 /// Older versions know no personal data.
 const LEVEL: cluster::level::Level = 2;
@@ -137,7 +142,16 @@ impl Admin {
     }
 
     pub async fn erase_subject(&self, by: &Operator, query: SubjectQuery) -> Answer<views::Erased> {
-        let (findings, place) = (self.one_person(by, &query).await?, &*self.parts.place);
+        let (mut findings, place) = (self.one_person(by, &query).await?, &*self.parts.place);
+        // An event that is being moved has a copy that no erasure reaches.
+        let is_moving = |findings: &Findings| search::indexes(place, findings, &[]).is_err();
+        if is_moving(&findings) {
+            let until = Instant::now() + MOVE_LIMIT;
+            while is_moving(&findings) && Instant::now() < until {
+                sleep(MOVE_LOOK).await;
+            }
+            findings = self.one_person(by, &query).await?;
+        }
         // Some events may have erased their part, so no failure from here on is certain.
         let unknown =
             || Problem::unknown_outcome().because("the erasure may be incomplete: repeat it");
