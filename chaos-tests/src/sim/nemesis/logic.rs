@@ -42,6 +42,8 @@ pub(super) struct Logic {
     passed_over: BTreeSet<NodeId>,
     /// What was asked for a release may still come of it, at any time.
     is_uncertain: bool,
+    /// By sale, the log index of the last freezing whose release was asked for. A replica that lags may still show it.
+    released: BTreeMap<u64, u64>,
     probes: u64,
     is_healing: bool,
 }

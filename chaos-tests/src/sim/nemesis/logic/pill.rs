@@ -160,6 +160,9 @@ impl Nemesis {
         let now = world.elapsed();
         let is_healing = self.logic.is_healing;
         let frozen = seen.iter().any(|(_, seen)| seen.frost.is_some());
+        let frosts = seen.iter().filter_map(|(_, seen)| seen.frost.as_ref());
+        let last = frosts.map(|frost| frost.log_index).max().unwrap_or(0);
+        let released = self.logic.released.get(&sale).copied().unwrap_or(0);
         pill.step = Step::Rest(now + LOOK_EVERY);
         match pill.stage {
             Stage::Given if frozen => {
@@ -174,17 +177,22 @@ impl Nemesis {
             Stage::Given if is_healing => pill.stage = Stage::Released,
             Stage::Given => pill.step = Step::Rest(now + AGAIN),
             Stage::Frozen { until } => {
-                if let Some(unlike) = unlike(seen).filter(|_| !self.logic.is_uncertain) {
+                let must_be_alike = !self.logic.is_uncertain && last > released;
+                if let Some(unlike) = unlike(seen).filter(|_| must_be_alike) {
                     self.violations
                         .push(format!("sale {sale} is not frozen alike: {unlike}"));
                 }
                 if is_healing || until <= now && pill.probe.is_none() {
                     pill.is_alone = false;
                     pill.stage = Stage::Released;
+                    self.logic.released.insert(sale, last.max(released));
                     pill.step = self.release(world, sale);
                 }
             }
-            Stage::Released if frozen => pill.step = self.release(world, sale),
+            Stage::Released if frozen => {
+                self.logic.released.insert(sale, last.max(released));
+                pill.step = self.release(world, sale);
+            }
             // Who comes back, or comes to lead, may bring one that nobody had heard of.
             Stage::Released if is_healing && !self.are_all_well(world) => pill.last_given = now,
             Stage::Released if pill.last_given + PATIENCE <= now => return None,
