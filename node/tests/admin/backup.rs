@@ -2,6 +2,7 @@
 
 mod bucket;
 mod disaster;
+mod kept;
 mod million;
 mod money;
 mod outage;

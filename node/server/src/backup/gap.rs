@@ -106,11 +106,9 @@ pub(super) fn between(event_id: u64, then: Option<&Sale>, last: &Sale, seen: &Se
             .wishes
             .get(&(event_id, order.hold))
             .and_then(|wishes| wishes.trip);
-        what.trip = trip
-            .iter()
-            .flat_map(|(from, to)| [from, to])
-            .map(|stop| stop.as_str().into())
-            .collect();
+        if let Some((from, to)) = trip {
+            what.trip = vec![from.as_str().into(), to.as_str().into()];
+        }
         confirmed.insert(order.hold);
         lines.push(Line {
             event_id,
@@ -201,6 +199,9 @@ fn of_order(told: Told, sale: &Sale, order: &Order) -> Reinstate {
     if reissues.iter().all(|count| *count == 0) {
         reissues.clear();
     }
+    let trip = tickets.iter().find_map(|ticket| ticket.trip);
+    let stops = trip.into_iter().flat_map(|trip| [trip.from, trip.to]);
+    let name = |stop| sale.inventory().line.as_ref()?.stops.get(usize::from(stop));
     Reinstate {
         reissues,
         told,
@@ -213,8 +214,9 @@ fn of_order(told: Told, sale: &Sale, order: &Order) -> Reinstate {
         buyer: id_text(order.buyer.0),
         payment_reference: String::from_utf8_lossy(order.payment.as_bytes()).into_owned(),
         seats: seats(sale, &order.seats),
-        trip: Vec::new(),
+        trip: stops.filter_map(name).cloned().collect(),
         price,
+        only_keep_seats: false,
     }
 }
 
@@ -233,6 +235,7 @@ fn of_hold(sale: &Sale, hold: &Hold) -> Reinstate {
         seats: seats(sale, &hold.seats),
         trip: Vec::new(),
         price: None,
+        only_keep_seats: false,
     }
 }
 

@@ -302,7 +302,7 @@ pub enum Orders {
     },
     /// Cancel an order for the partner that sold it. Its seats are free at once; the partner refunds the money.
     Cancel(InItsPartnersName),
-    /// Take back in what partners were told after the moment of a restore. Can be repeated; lists what no longer fits.
+    /// Take back in what partners were told after the moment of a restore. Can be repeated; lists what no longer fits, and blocks its seats.
     Reinstate {
         /// The file gap.json in the restored folder.
         gap: std::path::PathBuf,

@@ -1,4 +1,5 @@
-//! `onsale ctl orders reinstate`: takes the gap of a restore back in, line by line, and lists what no longer fits.
+//! `onsale ctl orders reinstate`: takes the gap of a restore back in, line by line, lists what no longer fits, and
+//! keeps the seats of such orders from sale.
 
 use std::path::Path;
 use std::time::Duration;
@@ -8,7 +9,7 @@ use serde::Serialize;
 
 use super::{Client, Shown, files};
 use crate::backup::gap::{Gap, Line};
-use crate::http::bodies::{ReinstatedSeats, Told};
+use crate::http::bodies::{Reinstate, ReinstatedSeats, Told};
 use crate::http::problem::Problem;
 use crate::http::views::Reinstated;
 
@@ -34,6 +35,12 @@ struct Remark {
     /// Those of an order that was confirmed, each as SECTION:FIRST-LAST.
     seats: Vec<String>,
     why: String,
+    /// The seats that are blocked for it.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    kept: Vec<String>,
+    /// Its other places, each with the reason.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    not_kept: Vec<String>,
 }
 
 pub fn run(client: &Client, file: &Path, at_any_price: bool, json: bool) -> anyhow::Result<Shown> {
@@ -74,8 +81,9 @@ pub fn run(client: &Client, file: &Path, at_any_price: bool, json: bool) -> anyh
         }
     );
     bail!(
-        "{} lines do not fit. Their buyers have tickets: before partners call, block the seats that are named and still free \
-         (`onsale ctl events block`), and tell the partners",
+        "{} lines do not fit. Seats that are KEPT stay blocked until this command takes their order in; to give one up: \
+         `onsale ctl events unblock EVENT --for \"lost order ID\"`. Places that are NOT KEPT are or may come on sale, though \
+         their buyers have tickets: tell the partners",
         report.unfit.len()
     )
 }
@@ -103,27 +111,23 @@ fn take(client: &Client, line: &Line, report: &mut Report) -> anyhow::Result<()>
             .clone(),
         seats: seats.clone(),
         why,
+        kept: Vec::new(),
+        not_kept: Vec::new(),
     };
-    if let Some(why) = &line.by_hand {
-        report.unfit.push(remark(format!("by hand: {why}")));
-        return Ok(());
-    }
-    let path = format!("/v1/events/{}/reinstatements", line.event_id);
-    let mut attempts = 1..ATTEMPTS;
-    let done: Reinstated = loop {
-        let error = match client.post(&path, &line.what) {
-            Ok(done) => break done,
-            Err(error) => error,
-        };
-        match error.downcast_ref::<Problem>() {
-            Some(problem) if problem.is_passing() && attempts.next().is_some() => {
-                std::thread::sleep(Duration::from_millis(500));
-            }
-            Some(problem) if is_about_the_line(problem) => {
-                report.unfit.push(remark(problem.to_string()));
-                return Ok(());
-            }
-            _ => return Err(error),
+    let taken = match &line.by_hand {
+        Some(why) => Err(format!("by hand: {why}")),
+        None => post(client, line.event_id, &line.what)?,
+    };
+    let done = match taken {
+        Ok(done) => done,
+        Err(why) => {
+            let Reinstated { kept, not_kept, .. } = keep_seats(client, line)?;
+            report.unfit.push(Remark {
+                kept,
+                not_kept,
+                ..remark(why)
+            });
+            return Ok(());
         }
     };
     if done.changed {
@@ -136,6 +140,53 @@ fn take(client: &Client, line: &Line, report: &mut Report) -> anyhow::Result<()>
         report.new_codes.push(remark(why.into()));
     }
     Ok(())
+}
+
+/// Has the seats of a line blocked, if somebody has tickets for them.
+fn keep_seats(client: &Client, line: &Line) -> anyhow::Result<Reinstated> {
+    if line.what.told != Told::Confirmed {
+        return Ok(Reinstated::default());
+    }
+    // A fault in what has no bearing on the seats must not leave them on sale.
+    let seats = Reinstate {
+        only_keep_seats: true,
+        payment_reference: String::new(),
+        reissues: Vec::new(),
+        price: None,
+        ..line.what.clone()
+    };
+    let mut kept = post(client, line.event_id, &seats)?;
+    // Blocking is refused as a whole when a buyer takes one of the seats at that moment.
+    if kept.as_ref().is_ok_and(|it| !it.not_kept.is_empty()) {
+        kept = post(client, line.event_id, &seats)?;
+    }
+    Ok(kept.unwrap_or_else(|why| Reinstated {
+        not_kept: vec![format!("all its places ({why})")],
+        ..Reinstated::default()
+    }))
+}
+
+/// Sends one line. The inner error says why this line is refused; the outer one ends the command.
+fn post(
+    client: &Client,
+    event_id: u64,
+    what: &Reinstate,
+) -> anyhow::Result<Result<Reinstated, String>> {
+    let path = format!("/v1/events/{event_id}/reinstatements");
+    let mut attempts = 1..ATTEMPTS;
+    loop {
+        let error = match client.post(&path, what) {
+            Ok(done) => return Ok(Ok(done)),
+            Err(error) => error,
+        };
+        match error.downcast_ref::<Problem>() {
+            Some(problem) if problem.is_passing() && attempts.next().is_some() => {
+                std::thread::sleep(Duration::from_millis(500));
+            }
+            Some(problem) if is_about_the_line(problem) => return Ok(Err(problem.to_string())),
+            _ => return Err(error),
+        }
+    }
 }
 
 /// Returns whether the next line may succeed where this one was refused.
@@ -156,14 +207,21 @@ impl Report {
                 id,
                 seats,
                 why,
+                kept,
+                not_kept,
             } = remark;
+            let listed = |title: &str, places: &[String]| match places {
+                [] => String::new(),
+                _ => format!("; {title}: {}", places.join(", ")),
+            };
+            let (kept, not_kept) = (listed("KEPT", kept), listed("NOT KEPT", not_kept));
             let seats = if seats.is_empty() {
                 String::new()
             } else {
                 format!(" [seats {}]", seats.join(" "))
             };
             format!(
-                "partner {partner_id}, channel {channel}, event {event_id}, {id}: {why}{seats}\n"
+                "partner {partner_id}, channel {channel}, event {event_id}, {id}: {why}{seats}{kept}{not_kept}\n"
             )
         });
         format!(

@@ -146,7 +146,10 @@ fn reinstated_orders_have_their_prices_and_their_money() {
         &said,
         "it cost 4000 EUR in minor units, and would cost 3000 EUR now",
     );
-    must_say(&said, "[seats 0:9-9]");
+    must_say(&said, "[seats 0:9-9]; KEPT: 0:9-9");
+    // The price shows only once the kept seat is held, so it has to be blocked again.
+    let again = ctl(&new, &["orders", "reinstate", text(&gap)]).unwrap_err();
+    must_say(&again, "EUR now [seats 0:9-9]; KEPT: 0:9-9");
     assert_eq!(sold(&new, awaited), 1);
     let back = call(
         &new,

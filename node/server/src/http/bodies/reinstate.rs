@@ -42,6 +42,9 @@ pub struct Reinstate {
     pub trip: Vec<String>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub price: Option<ReinstatedPrice>,
+    /// Blocks the free seats of a confirmed order instead of making the order. A later call without this takes them.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub only_keep_seats: bool,
 }
 
 #[derive(
@@ -103,6 +106,7 @@ pub struct Lost {
     /// The total and currency that it must come to; `None`: any will do.
     pub price: Option<(i64, String)>,
     pub provider: Option<Word>,
+    pub only_keeps_seats: bool,
 }
 
 impl Reinstate {
@@ -116,6 +120,11 @@ impl Reinstate {
             (None, Told::Released) => 0,
             (None, _) => return Err(bad("order_id: is missing")),
         };
+        if self.only_keep_seats && self.told != Told::Confirmed {
+            return Err(bad(
+                "only_keep_seats: only a confirmed order has seats to keep",
+            ));
+        }
         let tickets: usize = self.seats.iter().map(|run| usize::from(run.count)).sum();
         let is_sound = |run: &ReinstatedSeats| {
             run.count > 0 && run.first.checked_add(run.count.into()).is_some()
@@ -145,6 +154,7 @@ impl Reinstate {
         let price = price.filter(|price| !price.may_differ || provider.is_some());
         Ok(Lost {
             told: self.told,
+            only_keeps_seats: self.only_keep_seats,
             seller: (PartnerId(self.partner_id), ChannelId(self.channel)),
             hold: HoldId(id("hold_id", &self.hold_id)?),
             order: OrderId(order),

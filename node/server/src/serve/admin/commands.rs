@@ -1,10 +1,11 @@
 //! Operators' commands: one record each, through the gateway to the sale's owner, like partners'. One that is
 //! longer than a record may be goes into the log as a document (`documents`).
 
+use std::sync::Arc;
 use std::time::Duration;
 
-use actors::calls::Calls;
-use actors::codec::answer::Answer as Decided;
+use actors::calls::{Answers, Calls};
+use actors::codec::answer::{self, Answer as Decided};
 use actors::codec::record;
 use bytes::Bytes;
 use domain::command::{Command, Request};
@@ -13,7 +14,8 @@ use domain::outcome::SeatRuns;
 use domain::rejection::Rejection;
 use domain::rules::SaleRules;
 use domain::sale::HoldNow;
-use tokio::time::Instant;
+use tokio::sync::mpsc;
+use tokio::time::{Instant, timeout_at};
 
 use super::Admin;
 use super::refusals::floors_beyond;
@@ -160,9 +162,40 @@ impl Admin {
         key: IdempotencyKey,
         record: Bytes,
     ) -> Result<Carried, Problem> {
-        let too_long = || Problem::new(Reason::TooLarge, "the command names too much at once");
         let record = self.with_byline(record).ok_or_else(too_long)?;
         self.submit(event_id, key, record).await
+    }
+
+    /// Has several records decided in a row, each by itself, and returns their answers. No other call comes between
+    /// them, unless they fall into two entries and the leader changes between those.
+    pub(super) async fn decide_in_a_row(
+        &self,
+        event_id: u64,
+        records: Vec<Bytes>,
+    ) -> Result<Vec<Decided>, Problem> {
+        let (count, mut all) = (records.len(), Vec::new());
+        for record in records {
+            all.extend_from_slice(&self.with_byline(record).ok_or_else(too_long)?);
+        }
+        let deadline = Instant::now() + TRY_LIMIT;
+        let (sender, mut answers) = mpsc::channel(count.max(1));
+        let calls = Calls {
+            records: all.into(),
+            call_ids: (0..count as u32).collect(),
+            deadline,
+            answers: Arc::new(EachAnswer(sender)),
+            trace: None,
+        };
+        let (gateway, traced) = (&self.parts.gateway, trace::current());
+        gateway.submit_traced(SaleId(event_id), calls, traced);
+        let mut decided: Vec<Decided> = (0..count).map(|_| Decided::Unknown).collect();
+        for _ in 0..count {
+            match timeout_at(deadline + ANSWER_GRACE, answers.recv()).await {
+                Ok(Some((call, answer))) => decided[call as usize] = answer,
+                Ok(None) | Err(_) => break,
+            }
+        }
+        Ok(decided)
     }
 
     /// Adds the byline of the person who asks, if one does; `None`: the record has no room for it.
@@ -186,6 +219,22 @@ impl Admin {
         let decided = reply.by(deadline + ANSWER_GRACE).await;
         carried(event_id, key, decided)
     }
+}
+
+/// Passes answers on with their calls' ids. Its channel has room for all of them.
+struct EachAnswer(mpsc::Sender<(u32, Decided)>);
+
+impl Answers for EachAnswer {
+    fn answer(&self, packed: Bytes, _count: u32) {
+        for answer in answer::decode(&packed) {
+            // The caller may have given up.
+            let _ = self.0.try_send(answer);
+        }
+    }
+}
+
+pub(super) fn too_long() -> Problem {
+    Problem::new(Reason::TooLarge, "the command names too much at once")
 }
 
 /// What the sale decided, in the words of the API.

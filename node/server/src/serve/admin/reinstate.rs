@@ -1,10 +1,12 @@
 //! Makes true again what a partner was told and a restore has lost, by the commands that the partner sent.
 //!
 //! Each step looks first at what is there, so a call can be repeated under any key. The event's rules hold as for anybody,
-//! except that the buyer needs no pass.
+//! except that the buyer needs no pass. `keep` blocks the seats of an order that cannot come in yet, and hands them over later.
+
+mod keep;
 
 use actors::codec::record;
-use domain::command::{Command, HoldLine, PlaceHold, Request};
+use domain::command::{Command, HoldLine, PlaceHold};
 use domain::ids::{IdempotencyKey, SeatRef};
 use domain::order::{Order, OrderState};
 use domain::rejection::Rejection;
@@ -12,6 +14,7 @@ use domain::room::Token;
 use domain::venue::SectionPlan;
 use domain::{ChargeName, Money};
 
+use self::keep::{Kept, record_of};
 use super::Admin;
 use super::office::step;
 use super::seats::with_name;
@@ -30,6 +33,9 @@ impl Admin {
         key: IdempotencyKey,
         lost: Lost,
     ) -> Answer<Reinstated> {
+        if lost.only_keeps_seats {
+            return self.keep_seats(event_id, key, &lost).await;
+        }
         let (partner, order) = (lost.seller.0, lost.order);
         let known = self
             .report(event_id, move |sale, _| sale.order(order))
@@ -46,11 +52,13 @@ impl Admin {
         if known.as_ref().is_some_and(is_another) {
             return Err(Problem::new(Reason::AlreadyExists, "another order has its id").into());
         }
+        let kept = self.kept_seats(event_id, &lost).await?;
         if known.is_none() && lost.told != Told::Cancelled {
-            self.sell_lost(event_id, key, &lost).await?;
+            self.sell_lost(event_id, key, &lost, &kept).await?;
             done.changed = true;
         }
         if lost.told == Told::Confirmed {
+            self.free_the_rest(event_id, key, order).await?;
             let tickets = self.report(event_id, move |sale, _| sale.tickets(order));
             let tickets = tickets.await?.unwrap_or_default();
             // A code that was replaced must not be good again.
@@ -71,7 +79,7 @@ impl Admin {
                 .is_some_and(|(now, then)| now != then);
         } else if known.is_none_or(|known| known.state == OrderState::Paid) {
             let cancel = Command::CancelOrder { order };
-            self.command_as(lost.seller, event_id, step(key, 1), cancel)
+            self.give_back(event_id, step(key, 1), lost.seller, cancel, &kept)
                 .await?;
             done.changed = true;
         }
@@ -97,7 +105,13 @@ impl Admin {
         .await
     }
 
-    async fn sell_lost(&self, event_id: u64, key: IdempotencyKey, lost: &Lost) -> Answer<()> {
+    async fn sell_lost(
+        &self,
+        event_id: u64,
+        key: IdempotencyKey,
+        lost: &Lost,
+        kept: &[Kept],
+    ) -> Answer<()> {
         let (hold, order) = (lost.hold, lost.order);
         if lost.wishes.is_some() || lost.payment.is_long() {
             self.must_have_reached(2)?;
@@ -108,11 +122,13 @@ impl Admin {
         if !is_awaited {
             let was_held = self.is_held(event_id, lost).await?;
             if !was_held {
-                self.hold_lost(event_id, key, lost).await?;
+                self.hold_lost(event_id, key, lost, kept).await?;
             }
             if let Some(why) = self.differs(event_id, lost).await? {
                 if !was_held {
-                    self.release_lost(event_id, key, lost).await?;
+                    let release = Command::ReleaseHold { hold };
+                    self.give_back(event_id, step(key, 2), lost.seller, release, kept)
+                        .await?;
                 }
                 return Err(Problem::new(Reason::Conflict, why).into());
             }
@@ -177,7 +193,13 @@ impl Admin {
         .await
     }
 
-    async fn hold_lost(&self, event_id: u64, key: IdempotencyKey, lost: &Lost) -> Answer<()> {
+    async fn hold_lost(
+        &self,
+        event_id: u64,
+        key: IdempotencyKey,
+        lost: &Lost,
+        kept: &[Kept],
+    ) -> Answer<()> {
         let runs = lost.seats.clone();
         let asked = self.report(event_id, move |sale, now_ms| {
             let (mut lines, mut seats) = (Vec::new(), Vec::new());
@@ -215,11 +237,15 @@ impl Admin {
         };
         let fault = domain::rejection::PassFault::AnotherPassUsed;
         let has_pass = Problem::rejected(Rejection::PassInvalid { fault }).reason;
-        match self.place_lost(event_id, step(key, 6), lost, ask).await {
+        match self
+            .place_lost(event_id, step(key, 6), lost, ask, kept)
+            .await
+        {
             // A buyer whose own pass still lives has to take the seats on that.
             Err(Refusal::Problem(problem)) if problem.reason == has_pass => {
                 let on_pass = PlaceHold { token: None, ..ask };
-                self.place_lost(event_id, step(key, 7), lost, on_pass).await
+                self.place_lost(event_id, step(key, 7), lost, on_pass, kept)
+                    .await
             }
             placed => placed,
         }
@@ -231,22 +257,13 @@ impl Admin {
         key: IdempotencyKey,
         lost: &Lost,
         ask: PlaceHold<'_>,
+        kept: &[Kept],
     ) -> Answer<()> {
-        let request = Request {
-            partner: lost.seller.0,
-            channel: lost.seller.1,
-            key,
-            hash: 0,
-            command: Command::PlaceHold(ask),
-        };
-        let mut record = Vec::new();
-        record::encode(&request, &mut record)
+        let mut record = record_of(lost.seller, key, Command::PlaceHold(ask))
             .map_err(|_| Problem::bad_request("seats and price: more than a hold can ask for"))?;
         record::note_pass(&mut record);
         let names = self.seat_names(&self.leading_replica(event_id)?).await?;
-        let placed = self.decide(event_id, key, record.into()).await;
-        Ok(placed
-            .map(drop)
-            .map_err(|problem| with_name(problem, &names))?)
+        let placed = self.take_over(event_id, key, record, kept).await;
+        Ok(placed.map_err(|problem| with_name(problem, &names))?)
     }
 }
