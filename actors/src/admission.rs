@@ -3,7 +3,7 @@
 //! Every quarter of a second it looks at the sale, asks `domain::room::pace` how many more are to come
 //! in, lets the operator's ceiling bound them (`governor`, on the injected clock) and proposes
 //! `ReleaseVisitors`. It keeps nothing that must survive: after a failover the next one goes on at the
-//! rate that the room itself shows, with an empty burst.
+//! rate that the room itself shows, with an empty burst. While the node has set its [`Halt`], it proposes nothing.
 
 use std::num::NonZeroU32;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -31,11 +31,27 @@ const LOOK_EVERY: Duration = Duration::from_millis(250);
 /// A release that was not decided in this time is given up; the next look says anew how many.
 const RELEASE_LIMIT: Duration = Duration::from_secs(2);
 
+/// Stops all admission on a node, for a time in which visitors could not use their passes. No part of any sale's state.
+/// Cheap to clone.
+#[derive(Clone, Debug, Default)]
+pub struct Halt(Arc<AtomicBool>);
+
+impl Halt {
+    pub fn set(&self, is_on: bool) {
+        self.0.store(is_on, Ordering::Relaxed);
+    }
+
+    fn is_on(&self) -> bool {
+        self.0.load(Ordering::Relaxed)
+    }
+}
+
 /// What an admission actor has told about its pace, for whoever reports it.
 #[derive(Debug, Default)]
 pub struct Flow {
     /// An admission actor has looked at the sale, and has not ended.
     is_steered: AtomicBool,
+    is_halted: AtomicBool,
     /// Visitors a second, in thousandths: what it aims at; 0 while nobody is let in here, or nobody on
     /// purpose.
     target: AtomicU64,
@@ -53,6 +69,11 @@ impl Flow {
     /// Whether somebody lets visitors in here.
     pub fn is_steered(&self) -> bool {
         self.is_steered.load(Ordering::Relaxed)
+    }
+
+    /// Returns whether the last look let nobody in because of the node's [`Halt`].
+    pub fn is_halted(&self) -> bool {
+        self.is_halted.load(Ordering::Relaxed)
     }
 
     pub fn target_per_1000_s(&self) -> u64 {
@@ -94,7 +115,8 @@ impl Flow {
             .unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn tell(&self, pace: &Pace) {
+    fn tell(&self, pace: &Pace, is_halted: bool) {
+        self.is_halted.store(is_halted, Ordering::Relaxed);
         self.is_steered.store(true, Ordering::Relaxed);
         self.target.store(pace.aim(), Ordering::Relaxed);
         self.capacity
@@ -112,6 +134,7 @@ impl Flow {
 
     fn end(&self) {
         self.is_steered.store(false, Ordering::Relaxed);
+        self.is_halted.store(false, Ordering::Relaxed);
         for told in [
             &self.target,
             &self.capacity,
@@ -156,6 +179,7 @@ struct State {
     sale: SaleHandle,
     clock: Arc<dyn Clock>,
     metrics: Arc<SaleMetrics>,
+    halt: Halt,
     pace: Option<Pace>,
     throttle: Throttle,
     rates: Rates,
@@ -172,6 +196,7 @@ pub(crate) async fn spawn(
     sale: SaleHandle,
     clock: Arc<dyn Clock>,
     metrics: Arc<SaleMetrics>,
+    halt: Halt,
     supervisor: ActorCell,
 ) -> Result<(), SpawnErr> {
     let state = State {
@@ -180,6 +205,7 @@ pub(crate) async fn spawn(
         sale,
         clock,
         metrics,
+        halt,
         pace: None,
         rates: Rates::default(),
         looked: Instant::now(),
@@ -270,7 +296,7 @@ impl State {
         let census = room.census;
         let since = self.looked.elapsed();
         self.looked = Instant::now();
-        let up_to = pace.look(&Look {
+        let seen = Look {
             at_ms: room.now_ms.max(self.clock.now_ms()),
             waiting: census.waiting,
             released: census.released,
@@ -289,8 +315,15 @@ impl State {
             pass_life_ms: plan.pass_life_ms,
             pass_tickets: plan.pass_tickets,
             let_in_lately,
-        });
-        self.sale.flow().tell(pace);
+        };
+        let is_halted = self.halt.is_on();
+        let up_to = if is_halted {
+            pace.stand_still(&seen);
+            census.released
+        } else {
+            pace.look(&seen)
+        };
+        self.sale.flow().tell(pace, is_halted);
         let counts = [census.joined, census.released, room.sold.into()];
         self.rates.look(counts, since);
         self.sale.flow().tell_rates(&self.rates);

@@ -48,7 +48,9 @@ impl Duty {
     ) -> Result<(), SpawnErr> {
         let (clock, metrics) = (Arc::clone(&around.clock), Arc::clone(&around.metrics));
         match self {
-            Duty::Admission => admission::spawn(sale, clock, metrics, supervisor).await,
+            Duty::Admission => {
+                admission::spawn(sale, clock, metrics, around.halt.clone(), supervisor).await
+            }
             Duty::Errands => {
                 tokio::spawn(clerk::run(sale, Arc::clone(&around.post)));
                 Ok(())

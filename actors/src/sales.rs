@@ -110,6 +110,7 @@ impl Sales {
             metrics,
             feed: feed.clone(),
             rush: Rush::default(),
+            halt: Default::default(),
             faults,
             providers: Default::default(),
             post: Default::default(),
@@ -238,6 +239,11 @@ impl Sales {
     /// Returns the place of the ends of holds for which the feed had no room.
     pub fn missed(&self) -> Missed {
         self.feed.missed.clone()
+    }
+
+    /// Returns the switch that stops admission to all waiting rooms that this node leads.
+    pub fn halt(&self) -> crate::admission::Halt {
+        self.around.halt.clone()
     }
 
     /// Returns the signal for work that waits while this node is in a rush.

@@ -49,6 +49,7 @@ pub(crate) struct Surroundings {
     pub metrics: Arc<SaleMetrics>,
     pub feed: FeedSender,
     pub rush: Rush,
+    pub halt: crate::admission::Halt,
     pub faults: Faults,
     pub providers: cashier::Known,
     pub post: crate::clerk::Known,

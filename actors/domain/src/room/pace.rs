@@ -13,6 +13,8 @@
 //! 3. **How it goes.** The flow grows by half a second at most. When holds take longer than they
 //!    may, it falls by a fifth a second until they do not.
 //!
+//! While visitors cannot use their passes, the law's time stands still (`Pace::stand_still`).
+//!
 //! Nothing is decided here by a float or by chance. Called by the admission actor of the leader, about
 //! every quarter of a second; after a failover it learns anew, goes on at the rate that the room shows, and
 //! its burst is empty.
@@ -128,6 +130,7 @@ pub struct Pace {
     began_ms: u64,
     /// When this pace first saw a visitor let in.
     first_release_ms: Option<u64>,
+    has_stood_still: bool,
 }
 
 impl Pace {
@@ -142,6 +145,7 @@ impl Pace {
             last: None,
             began_ms: 0,
             first_release_ms: None,
+            has_stood_still: false,
         }
     }
 
@@ -176,6 +180,9 @@ impl Pace {
     pub fn look(&mut self, look: &Look<'_>) -> u64 {
         self.presence.allow_for_choosing(look.choosing_ms());
         self.presence.pass_time(look.at_ms);
+        if self.has_stood_still {
+            self.presence.forget_cut_short(look.pass_life_ms);
+        }
         look.used
             .iter()
             .for_each(|released_ms| self.presence.use_pass(*released_ms));
@@ -206,6 +213,31 @@ impl Pace {
         let may = ratio(self.credit, 1, WHOLE).min(most);
         self.credit = self.credit.saturating_sub(may.saturating_mul(WHOLE));
         look.released.saturating_add(may)
+    }
+
+    /// Takes the place of `look` while visitors cannot learn of their turn or use their passes. Nobody is to be let in,
+    /// nothing is saved up, the rate stays, and the time counts as nobody's staying away.
+    pub fn stand_still(&mut self, look: &Look<'_>) {
+        let now = (look.at_ms, look.released);
+        if self.last.is_none() {
+            self.began_ms = look.at_ms;
+        }
+        let (last_ms, released) = self.last.replace(now).unwrap_or(now);
+        // The release of the last look shows only now.
+        if look.released > released {
+            self.presence
+                .release(look.released.saturating_sub(released));
+            self.first_release_ms.get_or_insert(last_ms);
+        }
+        look.used
+            .iter()
+            .for_each(|released_ms| self.presence.use_pass(*released_ms));
+        self.presence.skip_time(look.at_ms);
+        self.presence.forget_cut_short(look.pass_life_ms);
+        let halted_ms = look.at_ms.saturating_sub(last_ms);
+        self.began_ms = self.began_ms.saturating_add(halted_ms);
+        self.first_release_ms = self.first_release_ms.map(|ms| ms.saturating_add(halted_ms));
+        (self.credit, self.aim, self.has_stood_still) = (0, 0, true);
     }
 
     /// What the sale can serve, from what it served and how busy that kept it.
@@ -289,10 +321,13 @@ impl Pace {
 
     /// Returns how many visitors at the desk may still be within their time to choose.
     fn still_choosing(&self, look: &Look<'_>) -> u64 {
-        if look.at_ms < self.began_ms.saturating_add(look.choosing_ms()) {
-            look.at_the_desk.min(look.let_in_lately)
-        } else {
+        if look.at_ms >= self.began_ms.saturating_add(look.choosing_ms()) {
             self.presence.choosing().min(look.at_the_desk)
+        } else if self.has_stood_still {
+            // The room's own count goes by log time, which has not stood still.
+            look.at_the_desk
+        } else {
+            look.at_the_desk.min(look.let_in_lately)
         }
     }
 

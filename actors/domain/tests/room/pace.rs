@@ -475,3 +475,90 @@ fn nobody_is_aimed_at_who_is_kept_out_on_purpose() {
     pace.look(&look);
     assert_eq!(pace.aim(), 20_000, "five in a quarter of a second");
 }
+
+/// Returns how many are let in during the minute after a halt. Every other visitor buys ten seconds after being let in,
+/// halts not counted, unless the pass has ended. The sale serves 100 a second.
+fn let_in_after(halt_ms: u64, is_told: bool) -> u64 {
+    const LIFE_MS: u64 = 60_000;
+    let mut pace = Pace::new(Ceilings {
+        at_the_desk: Some(100_000),
+        ..Ceilings::default()
+    });
+    let mut look = Look {
+        waiting: 10_000_000,
+        free: 10_000_000,
+        pass_life_ms: LIFE_MS as u32,
+        pass_tickets: 1,
+        ..Look::default()
+    };
+    let halt = 120_000..120_000 + halt_ms;
+    let (mut choosing, mut before) = (VecDeque::new(), 0);
+    while look.at_ms < halt.end + 60_000 {
+        look.at_ms += LOOK_MS;
+        let is_halted = halt.contains(&look.at_ms);
+        if is_halted && is_told {
+            pace.stand_still(&look);
+            assert_eq!(pace.aim(), 0);
+            continue;
+        }
+        let mut used = Vec::new();
+        if !is_halted
+            && choosing.len() == 40
+            && let Some((since_ms, buyers)) = choosing.pop_front()
+            && look.at_ms < since_ms + LIFE_MS
+        {
+            used = vec![since_ms; buyers];
+        }
+        look.uses += used.len() as u64;
+        look.tickets = look.uses;
+        let up_to = pace.look(&Look {
+            used: &used,
+            busy: used.len() as u64 * 40,
+            ..look
+        });
+        if !is_halted {
+            choosing.push_back((look.at_ms, (up_to / 2 - look.released / 2) as usize));
+        }
+        if look.at_ms == halt.end {
+            before = look.released;
+            assert!(!is_told || up_to - before <= pace.rate() / 4_000 + 1);
+        }
+        look.released = up_to;
+    }
+    look.released - before
+}
+
+#[test]
+fn a_halt_is_neither_saved_up_nor_taken_for_staying_away() {
+    let usual = let_in_after(0, true);
+    for halt_ms in [5_000, 55_000, 900_000] {
+        let after = let_in_after(halt_ms, true);
+        assert!(after.abs_diff(usual) * 50 < usual, "{after}, not {usual}");
+    }
+    let untold = let_in_after(900_000, false);
+    assert!(untold > 2 * usual, "{untold} against {usual}");
+}
+
+#[test]
+fn a_leader_that_began_in_a_halt_keeps_the_seats_of_those_at_the_desk() {
+    let mut pace = Pace::new(Ceilings::default());
+    let mut look = Look {
+        at_ms: 5_000_000,
+        waiting: 1_000_000,
+        released: 9_000,
+        at_the_desk: 300,
+        free: 1_000,
+        pass_life_ms: 600_000,
+        pass_tickets: 4,
+        ..Look::default()
+    };
+    for _ in 0..1_000 {
+        look.at_ms += LOOK_MS;
+        pace.stand_still(&look);
+    }
+    let looks = (1..1_000).find(|_| {
+        look.at_ms += LOOK_MS;
+        pace.look(&look) > 9_000
+    });
+    assert_eq!(looks, Some(120_000 / LOOK_MS), "their time to choose");
+}

@@ -142,12 +142,16 @@ async fn round(source: &Source, last: &mut Last) -> (Totals, usize, BTreeSet<(Sa
         if let Some(room) = &figures.room {
             let steering = Steering {
                 is_on: flow.is_steered(),
+                is_halted: flow.is_halted(),
                 target: flow.target_per_1000_s(),
             };
             let standing = Standing::of(room, steering, last.rooms.get(&id), now);
             if standing.is_stalled(now) {
                 totals.stalled += 1;
                 troubles.insert((id, Trouble::Stalled));
+            }
+            if standing.is_halted {
+                troubles.insert((id, Trouble::Halted));
             }
             if let Some(why) = standing.held_up {
                 totals.held_up[why as usize] += 1;

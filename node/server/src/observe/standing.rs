@@ -18,6 +18,8 @@ const VISITORS_MISSED: u32 = 3;
 pub struct Steering {
     /// Somebody lets visitors in here.
     pub is_on: bool,
+    /// The node sheds calls that visitors need, and lets nobody in on purpose.
+    pub is_halted: bool,
     /// Visitors a second, in thousandths.
     pub target: u64,
 }
@@ -64,6 +66,8 @@ pub struct Standing {
     since: Option<Instant>,
     patience: Duration,
     pub held_up: Option<HeldUp>,
+    /// Visitors would be let in, if the node did not shed.
+    pub is_halted: bool,
 }
 
 impl Standing {
@@ -77,9 +81,11 @@ impl Standing {
         let since = before
             .filter(|before| before.released == released)
             .and_then(|before| before.since);
+        let is_due = should_let_in(room, steering);
         Standing {
             released,
-            since: should_let_in(room, steering).then_some(since.unwrap_or(now)),
+            since: (is_due && !steering.is_halted).then_some(since.unwrap_or(now)),
+            is_halted: is_due && steering.is_halted,
             patience: patience(steering.target),
             held_up: HeldUp::of(room),
         }
@@ -116,6 +122,7 @@ mod tests {
 
     const ON: Steering = Steering {
         is_on: true,
+        is_halted: false,
         target: 1_000,
     };
 
@@ -150,7 +157,7 @@ mod tests {
         let idle = Steering { target: 0, ..ON };
         let dead = Steering {
             is_on: false,
-            target: 0,
+            ..idle
         };
         assert_eq!(
             stalls_after(&room(9, 0, 5), idle),
@@ -185,13 +192,19 @@ mod tests {
         let mut paused = room(9, 1, 5);
         paused.is_paused = true;
         assert_eq!(stalls_after(&paused, ON), None, "on purpose");
+        let halted = Steering {
+            is_halted: true,
+            ..idle
+        };
+        assert_eq!(stalls_after(&room(9, 0, 5), halted), None, "polls are shed");
+        assert!(Standing::of(&room(9, 0, 5), halted, None, Instant::now()).is_halted);
     }
 
     #[test]
     fn a_slow_room_has_the_time_of_three_visitors() {
         let a_minute = |visitors: u64| Steering {
-            is_on: true,
             target: visitors * 1_000 / 60,
+            ..ON
         };
         assert_eq!(stalls_after(&room(9, 1, 5), a_minute(10)), Some(60));
         // 16 thousandths a second: one visitor in 62.5 s.
@@ -202,10 +215,7 @@ mod tests {
     #[test]
     fn rooms_that_let_in_now_and_then_are_never_stalled() {
         let begun = Instant::now();
-        let slow = Steering {
-            is_on: true,
-            target: 166,
-        };
+        let slow = Steering { target: 166, ..ON };
         let mut rooms: Vec<(RoomView, Option<Standing>)> = vec![(room(9, 1, 5), None); 5];
         for seconds in (0..600).step_by(2) {
             let now = begun + Duration::from_secs(seconds);

@@ -25,6 +25,8 @@ pub enum Trouble {
     /// Its room lets nobody in who should come in.
     Stalled,
     HeldUp(HeldUp),
+    /// Its room lets nobody in while the node sheds polls.
+    Halted,
 }
 
 impl Trouble {
@@ -34,6 +36,7 @@ impl Trouble {
             Trouble::Frozen => "frozen",
             Trouble::Silent => "silent",
             Trouble::Stalled => "room_stalled",
+            Trouble::Halted => "room_halted_by_shedding",
             Trouble::HeldUp(HeldUp::AwaitsBeacon) => "room_awaits_beacon",
             Trouble::HeldUp(HeldUp::Paused) => "room_paused",
             Trouble::HeldUp(HeldUp::SaleNotOpen) => "sale_not_open",

@@ -180,6 +180,7 @@ impl Running {
             config: config.shedding.clone(),
             shedder: Arc::clone(&shedder),
             breakers: breakers.clone(),
+            admission: sales.halt(),
             cluster: cluster.clone(),
             wall: Arc::clone(&components.wall),
             metrics: ShedMetrics::new(&registry)?,

@@ -1,9 +1,10 @@
-//! Keeps a node's shedder and breakers up to date: with the brakes in the cluster map, their ends, and the node's load.
+//! Keeps a node's shedder, breakers and admission up to date: with the brakes in the cluster map, their ends, and the node's load.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
+use actors::admission::Halt;
 use cluster::Cluster;
 use cluster::components::WallClock;
 use tokio::time::{Instant, timeout_at};
@@ -18,6 +19,7 @@ pub struct Watch {
     pub config: SheddingConfig,
     pub shedder: Arc<Shedder>,
     pub breakers: Breakers,
+    pub admission: Halt,
     pub cluster: Cluster,
     pub wall: Arc<dyn WallClock>,
     pub metrics: ShedMetrics,
@@ -37,6 +39,9 @@ impl Watch {
             }
             let by_hand = self.follow_brakes();
             self.shedder.set(by_hand, &pressure);
+            // From this class on, visitors do not learn of their turn, and their passes would run out unused.
+            self.admission
+                .set(by_hand.max(pressure.depth()) >= Class::Polls.depth());
             let depths = (by_hand, pressure.depth());
             if std::mem::replace(&mut told, depths) != depths {
                 let name = |depth: u8| Class::at(depth.into()).map_or("nothing", Class::name);

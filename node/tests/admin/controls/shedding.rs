@@ -147,3 +147,38 @@ fn a_node_whose_checkouts_find_the_queue_full_sheds_by_itself_and_recovers() {
         shop.sheds("get_seats").is_none().then_some(())
     });
 }
+
+#[test]
+fn a_room_lets_nobody_in_while_polls_are_shed_and_goes_on_afterwards() {
+    let shop = Shop::open(Config::default());
+    let (api, event_id) = (shop.local.api(), shop.lobby());
+    for _ in 0..3 {
+        let join = pb::JoinRequest {
+            event_id,
+            visitor: id(),
+            ..Default::default()
+        };
+        until("a visitor joins", || shop.call::<_, ()>("join", &join).ok());
+    }
+    shop.ctl("shed polls --for 10m").unwrap();
+    for node in shop.local.nodes() {
+        until("each node sheds", || {
+            let metrics = tools::local::api::metrics(&node.http_address).ok()?;
+            (metrics.contains("onsale_shed_classes{by=\"hand\"} 3")).then_some(())
+        });
+    }
+    let room = || until("the room answers", || api.queue(event_id).ok());
+    until("the opening is moved", || {
+        let times =
+            json!({ "lobby_at": room().lobby_at, "opens_at": moment_in(Duration::from_secs(1)) });
+        let moved = api.move_queue(event_id, &serde_json::from_value(times).unwrap());
+        let is_open = || api.queue(event_id).is_ok_and(|room| room.phase == "open");
+        (moved.is_ok() || is_open()).then_some(())
+    });
+    until("the room opens", || (room().phase == "open").then_some(()));
+    // Several looks of the admission.
+    std::thread::sleep(Duration::from_secs(1));
+    assert_eq!((room().waiting, room().released), (3, 0));
+    shop.ctl("shed watching --for 10m").unwrap();
+    until("all are let in", || (room().released == 3).then_some(()));
+}

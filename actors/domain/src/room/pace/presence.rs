@@ -40,9 +40,18 @@ struct Cohort {
     /// Before this second, and in it.
     used: u64,
     used_now: u64,
+    /// Seconds of its passes' life in which they could not be used.
+    halted_s: u64,
 }
 
 impl Cohort {
+    /// Returns the seconds that its visitors have had to use their passes.
+    fn waited(&self, now_second: u64) -> u64 {
+        now_second
+            .saturating_sub(self.second)
+            .saturating_sub(self.halted_s)
+    }
+
     fn unused(&self) -> u64 {
         self.released
             .saturating_sub(self.used)
@@ -77,10 +86,11 @@ impl Presence {
 
     /// Returns how many unused passes are younger than the time to choose.
     pub(super) fn choosing(&self) -> u64 {
-        let young =
-            self.cohorts.iter().rev().take_while(|cohort| {
-                self.now_second.saturating_sub(cohort.second) <= self.choosing_s
-            });
+        let young = self
+            .cohorts
+            .iter()
+            .rev()
+            .take_while(|cohort| cohort.waited(self.now_second) <= self.choosing_s);
         young.map(Cohort::unused).sum()
     }
 
@@ -100,10 +110,26 @@ impl Presence {
         self.estimate();
     }
 
+    /// Lets time pass that counts as nobody's wait.
+    pub(super) fn skip_time(&mut self, now_ms: u64) {
+        let behind = second(now_ms).saturating_sub(self.now_second);
+        self.now_second = self.now_second.saturating_add(behind);
+        for cohort in &mut self.cohorts {
+            cohort.halted_s = cohort.halted_s.saturating_add(behind);
+        }
+    }
+
+    /// Stops following visitors whose passes have ended without their full time: nobody knows whether they would have come.
+    pub(super) fn forget_cut_short(&mut self, pass_life_ms: u32) {
+        let ended = self.now_second.saturating_sub(second(pass_life_ms.into()));
+        self.cohorts
+            .retain(|cohort| cohort.halted_s == 0 || cohort.second > ended);
+    }
+
     /// What happened in it counts once it is over: then all of it is known.
     fn end_second(&mut self) {
         for cohort in &mut self.cohorts {
-            let waited = self.now_second.saturating_sub(cohort.second);
+            let waited = cohort.waited(self.now_second);
             let unused = cohort.released.saturating_sub(cohort.used);
             add(&mut self.reached, waited, unused);
             add(&mut self.used, waited, cohort.used_now);
@@ -128,6 +154,7 @@ impl Presence {
                 released: visitors,
                 used: 0,
                 used_now: 0,
+                halted_s: 0,
             }),
         }
     }
@@ -211,7 +238,7 @@ impl Presence {
             .iter()
             .map(|cohort| {
                 let unused = cohort.unused();
-                let waited = self.now_second.saturating_sub(cohort.second) as usize;
+                let waited = cohort.waited(self.now_second) as usize;
                 let remaining = self.remaining.get(waited).copied().unwrap_or(away).max(1);
                 match self.uses >= USES_LEAST {
                     true => unused.saturating_mul(ONE.saturating_sub(ratio(away, ONE, remaining))),
