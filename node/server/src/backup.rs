@@ -36,6 +36,7 @@ mod when;
 
 pub use config::BackupConfig;
 pub use history::{History, Span, Start};
+pub use playback::{Leaderless, idle_sales};
 pub use reader::{Backup, Entries, Item, Snapshot};
 pub use shipping::Shipping;
 pub use store::Store;

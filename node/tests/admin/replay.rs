@@ -6,17 +6,19 @@ use std::time::{Duration, Instant};
 
 use cluster::components::{Net, WallClock};
 use onsale::config::Config;
-use serde_json::Value;
+use serde_json::{Value, json};
 use tools::load::connect::{Bearer, MachineClock, Tcp};
 use tools::load::keys::Keys;
 use tools::load::{Answer, Call, Client, Line, venue};
 use tools::local::Local;
 use tools::local::api::NewEvent;
 
+use crate::ask::{Asked, until};
+
 const LIMIT: Duration = Duration::from_secs(120);
 const PAIRS: u64 = 20;
 
-/// Opens an event, sells pairs of seats, and returns its id.
+/// Opens an event, sells pairs of seats, moves it to another group halfway, and returns its id.
 fn sell(local: &Local) -> u64 {
     let api = local.api();
     let key = Bearer::new(&api.partner("Shop").unwrap().key).unwrap();
@@ -35,7 +37,15 @@ fn sell(local: &Local) -> u64 {
             (Arc::new(Tcp), Arc::new(MachineClock));
         let client = Client::unary(&net, &local.partner_addresses(), key).unwrap();
         let mut keys = Keys::new(1, &wall);
-        for _ in 0..PAIRS {
+        for pair in 0..PAIRS {
+            if pair == PAIRS / 2 {
+                let to = json!({ "group": api.event(event).unwrap().group % 2 + 1 });
+                let path = format!("/v1/events/{event}/move");
+                until("the event is moved", || {
+                    let asked = Asked::by(local, "POST", &path).body(&to.to_string());
+                    (asked.send_to(&local.nodes()[0].http_address).status < 300).then_some(())
+                });
+            }
             let (hold, order) = (keys.make(), keys.make());
             let place = Call::PlaceHold {
                 pass: String::new(),
@@ -64,7 +74,7 @@ fn a_backed_up_sale_is_replayed_to_its_digests_and_with_an_allotment() {
     let folder = tempfile::tempdir().unwrap();
     let backup = folder.path().join("backup").display().to_string();
     let mut base = Config::default();
-    base.cluster.replicas = 1;
+    (base.cluster.replicas, base.cluster.sale_groups) = (1, 2);
     base.backup.to.clone_from(&backup);
     base.backup.every_ms = 200;
     let local = crate::start(1, base);
@@ -78,14 +88,17 @@ fn a_backed_up_sale_is_replayed_to_its_digests_and_with_an_allotment() {
     };
 
     // The backup and the digest of a group at rest both take a moment.
-    let until = Instant::now() + LIMIT;
+    let latest = Instant::now() + LIMIT;
     let (report, said) = loop {
         let (report, said) = replay(&["--event", &event, "--set", "cap.shop=10", "--json", "-"]);
         let sold = &report["nights"][0]["figures"]["seats_sold"];
         if *sold == 2 * PAIRS && report["proof"]["commands_unchecked"] == 0 {
             break (report, said);
         }
-        assert!(!said.contains("DIFFER") && Instant::now() < until, "{said}");
+        assert!(
+            !said.contains("DIFFER") && Instant::now() < latest,
+            "{said}"
+        );
         std::thread::sleep(Duration::from_millis(500));
     };
     assert!(said.contains("Digests equal"), "{said}");

@@ -136,7 +136,8 @@ pub fn stamp_ms(entry: &Committed) -> u64 {
     latest.unwrap_or(0)
 }
 
-struct Leaderless(GroupId);
+/// A group that nobody leads.
+pub struct Leaderless(pub GroupId);
 
 #[async_trait]
 impl Group for Leaderless {

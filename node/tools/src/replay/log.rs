@@ -1,4 +1,4 @@
-//! One sale's share of its group's log: the sale as it began, and its commands in log order.
+//! One sale's share of its groups' logs: the sale as it began, and its commands in log order.
 
 use actors::codec::command::Scratch;
 use actors::codec::record::{self, Records};
@@ -51,12 +51,37 @@ impl Line {
     }
 }
 
-/// Collects a `SaleLog` from the entries of a group.
+/// A sale's time in one group, from its creation or arrival until it leaves.
+pub struct Stay {
+    pub origin: Origin,
+    /// The move that brought it; 0: none did.
+    pub came_by: u32,
+    /// The move that has ended it; 0: none has.
+    pub fenced_by: u32,
+    pub lines: Vec<Line>,
+    pub commands: usize,
+    /// The digests of its group that were recorded meanwhile, and the commands before the last of them.
+    pub digests: u64,
+    pub commands_checked: usize,
+}
+
+pub enum Origin {
+    /// The sale before anybody came, and its packed seat map.
+    Unsold(Box<Sale>, Bytes),
+    Move,
+    /// A snapshot of a sale that was under way.
+    Midway,
+}
+
+/// Collects a sale's stays from the entries of a group. It takes the steps of moves as a replica does.
 pub struct Sieve {
     sale: u64,
     level: Level,
-    log: Option<SaleLog>,
-    commands: usize,
+    stays: Vec<Stay>,
+    /// The group has the sale, which is that of the last stay.
+    is_here: bool,
+    /// The move whose pieces are all there.
+    arrived: Option<u32>,
 }
 
 impl Sieve {
@@ -64,8 +89,9 @@ impl Sieve {
         Sieve {
             sale,
             level: level::FIRST,
-            log: None,
-            commands: 0,
+            stays: Vec::new(),
+            is_here: false,
+            arrived: None,
         }
     }
 
@@ -73,6 +99,9 @@ impl Sieve {
     pub fn restore(&mut self, state: Bytes) -> anyhow::Result<()> {
         let group = pb::GroupSnapshot::decode(state).context("the snapshot is unreadable")?;
         self.level = level::read(group.log_level.as_ref())?;
+        let arriving = group.arrivals.iter().find(|it| it.sale_id == self.sale);
+        let whole = arriving.filter(|it| it.pieces.iter().any(|piece| piece.digest.is_some()));
+        self.arrived = whole.map(|it| it.number);
         let mut sales = group.sales.into_iter();
         let Some(part) = sales.find(|part| part.sale_id == self.sale) else {
             return Ok(());
@@ -82,11 +111,14 @@ impl Sieve {
         start.raise_level(self.level);
         let (counts, room) = (start.counts(), start.room());
         let visitors = room.map_or(0, |room| room.census().joined);
-        ensure!(
-            start.phase() == Phase::Announced && counts.orders == 0 && visitors == 0,
-            "its on-sale had begun when the backup began, and a snapshot does not tell what people did"
-        );
-        self.begin(start, part.layout);
+        let origin = if start.phase() == Phase::Announced && counts.orders == 0 && visitors == 0 {
+            Origin::Unsold(Box::new(start), part.layout)
+        } else {
+            Origin::Midway
+        };
+        let moved = group.moved.iter().find(|it| it.sale_id == self.sale);
+        let (came_by, fenced_by) = moved.map_or((0, 0), |it| (it.came_by, it.fenced_by));
+        self.begin(origin, came_by, fenced_by);
         Ok(())
     }
 
@@ -113,46 +145,91 @@ impl Sieve {
                 }
                 // A sale that is not frozen ignores the first, and one that has sold anything the second.
                 Some(Said::ReleaseSale(_) | Said::DeleteSale(_)) => {}
-                _ => bail!("it was moved between groups, or its log is of a later version"),
+                Some(Said::MoveStep(pb::MoveStep {
+                    number,
+                    step: Some(step),
+                })) => self.take_step(number, step),
+                Some(Said::MoveStep(_)) | None => bail!("its log is of a later version"),
             }
         }
         Ok(())
     }
 
-    /// Returns the sale's commands so far; `None` before its creation.
-    pub fn commands(&self) -> Option<usize> {
-        self.log.as_ref().map(|_| self.commands)
+    /// Notes that a digest of the group was reached. Returns whether it covers the sale.
+    pub fn note_digest(&mut self) -> bool {
+        if let Some(stay) = self.stay() {
+            stay.digests += 1;
+            stay.commands_checked = stay.commands;
+        }
+        self.is_here
     }
 
-    pub fn finish(self) -> anyhow::Result<SaleLog> {
-        self.log.context("the backup of its group does not have it")
+    /// Returns the stays in their sequence.
+    pub fn finish(self) -> Vec<Stay> {
+        self.stays
+    }
+
+    fn take_step(&mut self, number: u32, step: pb::move_step::Step) {
+        use pb::move_step::Step;
+        let has_arrived = self.arrived == Some(number);
+        match (step, self.stay()) {
+            _ if number == 0 => {}
+            (Step::Piece(piece), None) if piece.digest.is_some() => self.arrived = Some(number),
+            (Step::Open(_), None) if has_arrived => {
+                self.arrived = None;
+                self.begin(Origin::Move, number, 0);
+                self.push(0, Body::Level(self.level));
+            }
+            (Step::Discard(_), None) if has_arrived => self.arrived = None,
+            (Step::Fence(fence), Some(stay))
+                if stay.fenced_by == 0 && stay.came_by == fence.came_by =>
+            {
+                stay.fenced_by = number;
+            }
+            (Step::Lift(_), Some(stay)) if stay.fenced_by == number => {
+                stay.fenced_by = 0;
+                self.push(0, Body::Level(self.level));
+            }
+            (Step::Discard(_), Some(stay)) if stay.fenced_by == number => self.is_here = false,
+            _ => {}
+        }
     }
 
     /// A creation that replicas refuse, or one that comes twice, changes nothing.
     fn create(&mut self, create: pb::CreateSale) {
         let plan = create.venue.as_ref().and_then(venue::from_proto);
         let terms = create.rules.as_ref().and_then(rules::from_proto);
-        if self.log.is_none()
+        if !self.is_here
             && let Some((plan, terms)) = plan.zip(terms)
             && let Ok(mut start) = Sale::new(&plan, terms, create.hash_seed)
         {
             start.raise_level(self.level);
-            self.begin(start, create.layout);
+            self.begin(Origin::Unsold(Box::new(start), create.layout), 0, 0);
         }
     }
 
-    fn begin(&mut self, start: Sale, layout: Bytes) {
-        self.log = Some(SaleLog {
-            start,
-            layout,
+    fn begin(&mut self, origin: Origin, came_by: u32, fenced_by: u32) {
+        self.is_here = true;
+        self.stays.push(Stay {
+            origin,
+            came_by,
+            fenced_by,
             lines: Vec::new(),
+            commands: 0,
+            digests: 0,
+            commands_checked: 0,
         });
     }
 
+    fn stay(&mut self) -> Option<&mut Stay> {
+        self.stays.last_mut().filter(|_| self.is_here)
+    }
+
+    /// Behind a fence nothing has effect.
     fn push(&mut self, at_ms: u64, body: Body) {
-        if let Some(log) = &mut self.log {
-            self.commands += usize::from(!matches!(body, Body::Level(_)));
-            log.lines.push(Line { at_ms, body });
+        if let Some(stay) = self.stay().filter(|stay| stay.fenced_by == 0) {
+            stay.commands += usize::from(!matches!(body, Body::Level(_)));
+            stay.lines.push(Line { at_ms, body });
         }
     }
 }

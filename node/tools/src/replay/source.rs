@@ -1,14 +1,15 @@
-//! Finds an event in a backup and reads its log, under the eyes of a witness.
+//! Finds an event in a backup and reads its log, under the eyes of a witness. A moved event is followed back from group to group.
 
 use std::collections::BTreeMap;
 
 use anyhow::{Context as _, bail, ensure};
 use bytes::Bytes;
 use cluster::map::{Map, SaleEntry};
+use cluster::types::{GroupId, ROOT_GROUP};
 use onsale::backup::{Backup, Item};
 use serde::Serialize;
 
-use super::log::{SaleLog, Sieve};
+use super::log::{Origin, SaleLog, Sieve, Stay};
 use super::witness::Witness;
 use super::words::{listed, printable};
 
@@ -41,15 +42,19 @@ pub fn read(from: &str, event: Option<u64>) -> anyhow::Result<Source> {
     let map = backup.map()?;
     let event = choose(&map, event)?.clone();
     let id = event.sale_id;
-    let read = || {
-        let history = backup.history(event.group)?;
-        let start = history.starts().first().copied();
-        let start = start.context("the backup has no beginning of its group")?;
-        let snapshot = backup.snapshot(event.group, &start)?;
-        let items = backup.items(event.group, start.first()..history.end())?;
-        follow(&event, snapshot.map(|snapshot| snapshot.state), items)
-    };
-    let (log, proof) = read().with_context(|| format!("event {id} cannot be replayed"))?;
+    let followed = follow(&event, backup.groups(), |group| {
+        let history = backup.history(group)?;
+        let starts = history.starts();
+        // The oldest that no hole parts from the newest.
+        let end = starts.last().map(|start| start.end);
+        let start = starts.iter().find(|start| Some(start.end) == end);
+        let start =
+            start.with_context(|| format!("the backup has no beginning of group {group}"))?;
+        let snapshot = backup.snapshot(group, start)?;
+        let items = backup.items(group, start.first()..history.end())?;
+        Ok((snapshot.map(|snapshot| snapshot.state), items))
+    });
+    let (log, proof) = followed.with_context(|| format!("event {id} cannot be replayed"))?;
     let mut channels = BTreeMap::<u16, Vec<String>>::new();
     for partner in map.partners.values() {
         let names = channels.entry(partner.channel).or_default();
@@ -77,19 +82,81 @@ fn choose(map: &Map, wanted: Option<u64>) -> anyhow::Result<&SaleEntry> {
     }
 }
 
-/// Reads a group's log once, and fails at the first recorded digest that a replica does not reach.
-pub fn follow(
+/// Puts an event's log together. `open` returns the snapshot with which a group's log begins, if any, and that log.
+pub fn follow<Items: Iterator<Item = anyhow::Result<Item>>>(
     event: &SaleEntry,
-    snapshot: Option<Bytes>,
-    items: impl Iterator<Item = anyhow::Result<Item>>,
+    groups: Vec<GroupId>,
+    open: impl Fn(GroupId) -> anyhow::Result<(Option<Bytes>, Items)>,
 ) -> anyhow::Result<(SaleLog, Proof)> {
-    let witness = Witness::start(event.group)?;
-    let mut sieve = Sieve::new(event.sale_id);
+    let read = |group| read_group(event.sale_id, group, open(group)?);
+    let (mut stays, mut proof, witness) = read(event.group)?;
+    let mut stay = stays
+        .pop()
+        .context("the backup of its group does not have it yet")?;
+    ensure!(
+        stay.fenced_by == 0,
+        "the backup ends while it is being moved: try again when the move has ended"
+    );
+    ensure!(
+        stay.digests > 0,
+        "the backup has no digest yet to compare with: try again when the sale is at rest"
+    );
+    // A sale's digest runs on through its moves, so the last group's digests cover the earlier stays.
+    proof.commands_unchecked = stay.commands - stay.commands_checked;
+    proof.sale_digest = witness.sale_digest(event.sale_id)?;
+    drop(witness);
+    let mut unread = groups
+        .into_iter()
+        .filter(|it| ![ROOT_GROUP, event.group].contains(it));
+    let mut lines = Vec::new();
+    loop {
+        proof.commands += stay.commands;
+        proof.digests_equal += stay.digests;
+        stay.lines.append(&mut lines);
+        lines = stay.lines;
+        match stay.origin {
+            Origin::Unsold(start, layout) => {
+                let start = *start;
+                return Ok((
+                    SaleLog {
+                        start,
+                        layout,
+                        lines,
+                    },
+                    proof,
+                ));
+            }
+            Origin::Midway => bail!(
+                "its on-sale had begun when the backup began, or went on after a hole, and a snapshot does not tell what \
+                 people did"
+            ),
+            Origin::Move => {}
+        }
+        let by = stay.came_by;
+        stay = loop {
+            if let Some(at) = stays.iter().position(|earlier| earlier.fenced_by == by) {
+                break stays.swap_remove(at);
+            }
+            let gone = "it was moved, and the backup does not have its time in the group that it came from";
+            stays.extend(read(unread.next().context(gone)?)?.0);
+        };
+    }
+}
+
+/// Reads a group's log once, and fails at the first recorded digest that a replica does not reach. The proof has only the last
+/// digest.
+fn read_group(
+    event: u64,
+    group: GroupId,
+    (snapshot, items): (Option<Bytes>, impl Iterator<Item = anyhow::Result<Item>>),
+) -> anyhow::Result<(Vec<Stay>, Proof, Witness)> {
+    let witness = Witness::start(group)?;
+    let mut sieve = Sieve::new(event);
     if let Some(state) = snapshot {
         sieve.restore(state.clone())?;
         witness.restore(state)?;
     }
-    let (mut proof, mut checked) = (Proof::default(), 0);
+    let mut proof = Proof::default();
     for item in items {
         match item? {
             Item::Entry { entry, .. } => {
@@ -100,26 +167,15 @@ pub fn follow(
                 let reached = witness.digest()?;
                 ensure!(
                     reached == digest,
-                    "the digests DIFFER behind entry {index} of group {}: the cluster recorded {digest:016x}, the replay \
-                     reached {reached:016x}",
-                    event.group
+                    "the digests DIFFER behind entry {index} of group {group}: the cluster recorded {digest:016x}, the replay \
+                     reached {reached:016x}"
                 );
-                if let Some(commands) = sieve.commands() {
-                    proof.digests_equal += 1;
+                if sieve.note_digest() {
                     (proof.last_digest, proof.last_digest_index) =
                         (format!("{digest:016x}"), index);
-                    checked = commands;
                 }
             }
         }
     }
-    proof.commands = sieve.commands().unwrap_or(0);
-    let log = sieve.finish()?;
-    ensure!(
-        proof.digests_equal > 0,
-        "the backup has no digest yet to compare with: try again when the sale is at rest"
-    );
-    proof.commands_unchecked = proof.commands - checked;
-    proof.sale_digest = witness.sale_digest(event.sale_id)?;
-    Ok((log, proof))
+    Ok((sieve.finish(), proof, witness))
 }

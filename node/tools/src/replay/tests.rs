@@ -1,6 +1,7 @@
 //! Replays of seeded nights: unchanged they are the real night, and changed they are near the one that would have been.
 
 mod evening;
+mod pieces;
 
 use std::time::Instant;
 

@@ -2,18 +2,14 @@
 
 use std::sync::Arc;
 
-use actors::clock::Clock;
-use actors::faults::Faults;
-use actors::metrics::SaleMetrics;
 use actors::{SaleMachines, Sales};
 use anyhow::{Context as _, anyhow};
-use async_trait::async_trait;
 use bytes::Bytes;
-use cluster::group::{BarrierFailure, Group, Leadership, ProposeReply};
 use cluster::machine::{Committed, Machine, Machines as _};
-use cluster::types::{GroupId, Term};
+use cluster::types::GroupId;
 use domain::Sale;
 use domain::ids::SaleId;
+use onsale::backup::{Leaderless, idle_sales};
 use tokio::runtime::Runtime;
 
 use super::log::FROZEN;
@@ -30,13 +26,9 @@ impl Witness {
             .enable_time()
             .build()
             .context("cannot start a runtime")?;
-        let apart = Arc::new(Apart(group));
-        let metrics = SaleMetrics::new(&Default::default())?;
-        let (config, faults) = (actors::Config::default(), Faults::default());
-        let started = Sales::start(config, apart.clone(), metrics, faults, u64::MAX);
-        let sales = runtime.block_on(started).map_err(|why| anyhow!("{why}"))?;
+        let sales = runtime.block_on(idle_sales())?;
         Ok(Witness {
-            machine: SaleMachines(Arc::clone(&sales)).machine(group, apart),
+            machine: SaleMachines(Arc::clone(&sales)).machine(group, Arc::new(Leaderless(group))),
             sales,
             runtime,
         })
@@ -62,32 +54,10 @@ impl Witness {
         let digest = self.runtime.block_on(sale.read(Sale::digest));
         digest.map_err(|_| anyhow!(FROZEN))
     }
-}
 
-/// A group that nobody leads, with a clock that stands still. A replica that follows takes its time from the log.
-struct Apart(GroupId);
-
-impl Clock for Apart {
-    fn now_ms(&self) -> u64 {
-        0
-    }
-}
-
-#[async_trait]
-impl Group for Apart {
-    fn id(&self) -> GroupId {
-        self.0
-    }
-
-    fn propose(&self, _: Term, _: Bytes, reply: ProposeReply) -> Result<(), ProposeReply> {
-        Err(reply)
-    }
-
-    async fn read_barrier(&self) -> Result<u64, BarrierFailure> {
-        Err(BarrierFailure::NotLeader { leader: None })
-    }
-
-    fn leadership(&self) -> Leadership {
-        Leadership::default()
+    #[cfg(test)]
+    pub fn snapshot(&self) -> anyhow::Result<Bytes> {
+        let snapshot = async { self.machine.snapshot().await?.await };
+        Ok(self.runtime.block_on(snapshot)?())
     }
 }

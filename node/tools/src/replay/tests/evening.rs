@@ -8,6 +8,7 @@ use std::sync::Arc;
 
 use actors::codec::command::Scratch;
 use actors::codec::{record, rules, venue};
+use bytes::Bytes;
 use cluster::machine::Committed;
 use cluster::map::{SaleEntry, SaleState};
 use domain::command::{CategoryChoice, Command, HoldLine, PaymentReference, PlaceHold, Request};
@@ -33,7 +34,7 @@ const LOBBY_AT_MS: u64 = 1_800_000_000_000;
 const OPEN_AT_MS: u64 = LOBBY_AT_MS + 60_000;
 const PASS_LIFE_MS: u32 = 300_000;
 const PASS_TICKETS: u16 = 4;
-const EVENT: u64 = 7;
+pub const EVENT: u64 = 7;
 const GROUP: u32 = 1;
 pub const NAME: &str = "<script>alert(1)</script> \u{1b}[2J& friends";
 pub const SHOP: &str = "Corner \"<b>\" shop";
@@ -438,10 +439,18 @@ impl Evening {
     }
 }
 
+/// A group's backup: the snapshot with which it begins, if any, and what follows.
+pub type Shipped = (Option<Bytes>, Vec<Item>);
+
 pub fn source_of(items: Vec<Item>) -> anyhow::Result<Source> {
+    source_in(GROUP, &[(None, items)])
+}
+
+/// Reads the event from the backups of the groups from 1 on, of which the map names one.
+pub fn source_in(group: u32, backup: &[Shipped]) -> anyhow::Result<Source> {
     let event = SaleEntry {
         sale_id: EVENT,
-        group: GROUP,
+        group,
         name: NAME.to_owned(),
         venue: "Hall".to_owned(),
         organiser: String::new(),
@@ -449,7 +458,10 @@ pub fn source_of(items: Vec<Item>) -> anyhow::Result<Source> {
         test_mode: false,
         state: SaleState::Opened,
     };
-    let (log, proof) = source::follow(&event, None, items.into_iter().map(Ok))?;
+    let (log, proof) = source::follow(&event, (0..=backup.len() as u32).collect(), |group| {
+        let (snapshot, items) = backup[group as usize - 1].clone();
+        Ok((snapshot, items.into_iter().map(Ok)))
+    })?;
     let channels = [(1, "Web"), (2, SHOP)].map(|(id, name)| (id, vec![name.to_owned()]));
     Ok(Source {
         event,
