@@ -3,31 +3,28 @@
 //! `sale.rest_after_s` and once without. The figures are resident memory above the empty node's, as JSON on the standard
 //! output: when all are closed, and after snapshots and a restart.
 
+#[path = "measured/node.rs"]
+mod node;
+
 use std::process::ExitCode;
-use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use anyhow::{Context as _, bail};
-use cluster::components::WallClock;
-use futures::stream::{FuturesUnordered, StreamExt as _};
+use anyhow::{Context as _, ensure};
 use serde_json::{Value, json};
-use tools::load::connect::{Bearer, MachineClock, Tcp};
-use tools::load::keys::Keys;
-use tools::load::{Answer, Call, Client, Line, venue};
+use tools::load::venue;
 use tools::local::api::{self, NewEvent};
-use tools::local::{Local, Profile, Settings};
+use tools::local::{Local, metrics};
 
-/// For two rounds of resting, snapshots, the index, and freed memory to go back.
+use self::node::PATIENCE;
+
+/// Memory is read when it has stayed within a megabyte for this long.
 const SETTLE: Duration = Duration::from_secs(10);
-/// Buyers under way at once.
-const BUYERS: usize = 512;
-const PATIENCE: Duration = Duration::from_secs(120);
 
 fn main() -> anyhow::Result<ExitCode> {
-    // The node that `Local` starts is this program again.
-    if std::env::args().nth(1).as_deref() == Some("serve") {
-        return Ok(cli::Cli::run(std::env::args_os()));
-    }
+    node::run(compare)
+}
+
+fn compare() -> anyhow::Result<Value> {
     let number = |at, default| {
         std::env::args()
             .nth(at)
@@ -37,38 +34,27 @@ fn main() -> anyhow::Result<ExitCode> {
     let sections = number(2, 20_000)
         .context("how many seats has each?")?
         .div_ceil(1_000);
-    let figures = json!({
+    Ok(json!({
         "events": events,
         "seats_each": sections * 1_000,
         "resting": measure(events, sections, 1)?,
         "kept_in_memory": measure(events, sections, 0)?,
-    });
-    println!("{figures:#}");
-    Ok(ExitCode::SUCCESS)
+    }))
 }
 
 fn measure(events: u32, sections: u32, rest_after_s: u32) -> anyhow::Result<Value> {
-    let mut settings = Settings::of_this_program(1, Profile::Default)?;
-    (
-        settings.base.cluster.replicas,
-        settings.base.sale.rest_after_s,
-    ) = (1, rest_after_s);
+    let mut settings = node::settings()?;
+    settings.base.sale.rest_after_s = rest_after_s;
     // Caches fill up to their size whatever rests, and a restart is to begin from snapshots.
     (settings.base.log.cache_mib, settings.base.index.cache_mib) = (4, 16);
     settings.base.raft.snapshot_after_mib = 1;
     let mut local = Local::start(settings)?;
-    let resident_mb = |local: &Local| {
-        std::thread::sleep(SETTLE);
-        local.usage()[0].resident_bytes as f64 / 1e6
-    };
-    let (api, empty_mb) = (local.api(), resident_mb(&local));
+    let at_rest = if rest_after_s > 0 { events } else { 0 };
+    let (api, empty_mb) = (local.api(), settled_mb(&local, 0)?);
     let (plan, key) = (
         venue::plan("Arena", sections, 1_000),
         api.partner("finished")?.key,
     );
-    let runtime = tokio::runtime::Builder::new_current_thread()
-        .enable_all()
-        .build()?;
     let mut last = 0;
     for number in 0..events {
         let event = NewEvent {
@@ -80,69 +66,42 @@ fn measure(events: u32, sections: u32, rest_after_s: u32) -> anyhow::Result<Valu
             dedupe: false,
         };
         last = api.open_event(&event)?.event_id;
-        runtime.block_on(sell_out(&local, &key, last, sections * 1_000))?;
+        node::sell_out(&local, &key, last, sections * 1_000)?;
         api.command(last, "close")?;
     }
-    let closed_mb = resident_mb(&local) - empty_mb;
+    let closed_mb = settled_mb(&local, at_rest)? - empty_mb;
     local.kill(0);
     local.restart(0)?;
     local.wait_ready(0, PATIENCE)?;
-    let restarted_mb = resident_mb(&local) - empty_mb;
-    let metrics = api::metrics(&local.nodes()[0].http_address)?;
-    let resting = metrics
-        .lines()
-        .find_map(|line| line.strip_prefix("onsale_sale_resting "));
+    let restarted_mb = settled_mb(&local, at_rest)? - empty_mb;
     let begun = Instant::now();
     api.read(last, "seats")?;
     Ok(json!({
         "empty_node_mb": empty_mb,
         "all_closed_mb": closed_mb,
         "restarted_mb": restarted_mb,
-        "events_at_rest": resting.context("the node reports no resting events")?.parse::<u32>()?,
+        "events_at_rest": at_rest,
         "first_read_ms": begun.elapsed().as_millis() as u64,
     }))
 }
 
-/// Every seat becomes an order of its own.
-async fn sell_out(local: &Local, key: &str, event: u64, seats: u32) -> anyhow::Result<()> {
-    let wall: Arc<dyn WallClock> = Arc::new(MachineClock);
-    let client = Client::session(Arc::new(Tcp), local.partner_addresses(), Bearer::new(key)?);
-    let (mut keys, mut buying) = (Keys::new(event, &wall), FuturesUnordered::new());
-    for _ in 0..seats {
-        keys.tick(tokio::time::Instant::now());
-        buying.push(buy(&client, event, std::array::from_fn(|_| keys.make())));
-        if buying.len() == BUYERS {
-            buying.next().await.transpose()?;
+/// Returns resident memory once so many events rest and it has stopped changing, or after `PATIENCE`.
+///
+/// The allocator gives freed pages back only when it frees another one, a second or more later. Reading the metrics makes it do so.
+fn settled_mb(local: &Local, at_rest: u32) -> anyhow::Result<f64> {
+    let latest = Instant::now() + PATIENCE;
+    let mut steady = (Instant::now(), 0.0);
+    loop {
+        std::thread::sleep(Duration::from_secs(1));
+        let text = api::metrics(&local.nodes()[0].http_address)?;
+        let resting = metrics::sum(&text, "onsale_sale_resting") as u32;
+        let (now, mb) = (Instant::now(), node::resident_mb(local));
+        if resting != at_rest || (mb - steady.1).abs() > 1.0 {
+            steady = (now, mb);
+        }
+        if now > latest || now >= steady.0 + SETTLE {
+            ensure!(resting == at_rest, "{resting} events rest, not {at_rest}");
+            return Ok(mb);
         }
     }
-    while buying.next().await.transpose()?.is_some() {}
-    Ok(())
-}
-
-async fn buy(client: &Client, event: u64, ids: [[u8; 16]; 5]) -> anyhow::Result<()> {
-    let [hold, buyer, order, first, second] = ids;
-    let (pass, lines, payment) = (String::new(), vec![Line::best(1)], "paid".into());
-    let place = Call::PlaceHold {
-        pass,
-        hold,
-        buyer,
-        ttl_s: 0,
-        lines,
-    };
-    for (key, call) in [
-        (first, place),
-        (
-            second,
-            Call::ConfirmHold {
-                hold,
-                order,
-                payment,
-            },
-        ),
-    ] {
-        if let Answer::Rejected { why, .. } = client.call(event, key, call, PATIENCE).await? {
-            bail!("refused: {why:?}");
-        }
-    }
-    Ok(())
 }
