@@ -13,6 +13,7 @@
 
 mod carry;
 mod errand;
+mod relist;
 mod tend;
 
 use std::collections::BTreeSet;
@@ -31,6 +32,7 @@ use proto::log::v1::{ExtendTrail, MoveStep};
 use tokio::time::{sleep, timeout};
 
 use crate::Sales;
+pub use relist::RelistFailure;
 
 /// The way to the cluster map and to the leader of any group.
 #[async_trait]

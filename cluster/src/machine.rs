@@ -3,6 +3,7 @@
 use async_trait::async_trait;
 use bytes::Bytes;
 use futures::future::BoxFuture;
+use proto::cluster::v1::Inventory;
 
 use crate::types::{GroupId, Term};
 
@@ -62,6 +63,12 @@ pub trait Machine: Send + Sync + 'static {
     /// Entries that were handed over and wait for their owners.
     fn behind(&self) -> u64 {
         0
+    }
+
+    /// Returns the sales that it would have after some more entries, and changes nothing. The first of these entries may
+    /// have been delivered already.
+    async fn inventory(&self, _coming: Vec<Bytes>) -> Inventory {
+        Inventory::default()
     }
 
     /// Leadership of this replica changed. `Some(term)`: it leads in that term and has applied

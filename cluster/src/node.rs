@@ -55,7 +55,7 @@ pub use erasures::{Indexes, ScrubReport};
 pub use history::LogPiece;
 pub use level::{Levels, RaiseFailure};
 pub use start::{StartCluster, StartFailure};
-pub use takeover::{Copy as StandbyCopy, Seized, Survey};
+pub use takeover::{Copy as StandbyCopy, Loss, Seized, Survey, endangered};
 
 pub use crate::machine::Machines;
 

@@ -24,6 +24,7 @@ use async_trait::async_trait;
 use futures::stream::BoxStream;
 
 use crate::group::Group;
+use crate::machine::Machine;
 use crate::snapshot::SnapshotFile;
 use crate::types::{GroupId, LogId, NodeId, Peer, SnapshotMeta, Vote};
 use crate::wire::{Append, Appended, Ballot, BallotAnswer};
@@ -94,6 +95,8 @@ pub(crate) trait Replica: Send + Sync + 'static {
     fn behind(&self) -> u64;
     /// See `Machine::erased`.
     fn erased(&self) -> u64;
+    /// Returns its machine, unless it has stopped.
+    fn machine(&self) -> Option<Arc<dyn Machine>>;
     /// Bytes of entries applied since the newest snapshot.
     fn bytes_since_snapshot(&self) -> u64;
 

@@ -27,6 +27,8 @@ pub(super) struct Arrival {
     pub received: u64,
     pub has_vault: bool,
     pub is_whole: bool,
+    /// The time of its last piece; 0 after a snapshot, which does not keep it.
+    pub at_ms: u64,
     /// Over all pieces.
     pub digest: u64,
     pieces: watch::Sender<Vec<log::MovePiece>>,
@@ -79,6 +81,7 @@ impl Arrival {
             received: 0,
             has_vault: false,
             is_whole: false,
+            at_ms: 0,
             digest: number.into(),
             pieces,
             progress,
@@ -87,11 +90,12 @@ impl Arrival {
     }
 
     /// Takes the piece that comes next, and no other.
-    pub fn add(&mut self, piece: log::MovePiece) {
+    pub fn add(&mut self, piece: log::MovePiece, at_ms: u64) {
         if self.is_whole || piece.offset != self.received {
             return;
         }
         self.received += piece.bytes.len() as u64;
+        self.at_ms = at_ms;
         self.has_vault |= piece.has_vault;
         self.is_whole = piece.digest.is_some();
         self.digest = xxh3_64_with_seed(&piece.bytes, self.digest);
@@ -159,6 +163,16 @@ async fn build(
         report.send_modify(|progress| *progress = applied);
         return Ok(whole);
     }
+}
+
+/// Returns the sale that some pieces begin with.
+pub(super) fn read_head(pieces: &[log::MovePiece]) -> Option<Box<Sale>> {
+    let mut unread = BytesMut::new();
+    let head = pieces.iter().find_map(|piece| {
+        unread.extend_from_slice(&piece.bytes);
+        take_message(&mut unread)
+    });
+    Some(Built::read(head?).ok()?.sale)
 }
 
 /// Splits off the next message, if all of it is there.

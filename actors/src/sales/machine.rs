@@ -1,6 +1,7 @@
 //! The sales of one group as a replicated machine: hands committed parts to their owners' queues.
 
 pub(super) mod copies;
+mod stock;
 
 use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -21,11 +22,13 @@ use domain::trail::Trails;
 use futures::FutureExt as _;
 use futures::future::{BoxFuture, Shared};
 use prost::Message as _;
+use proto::cluster::v1::Inventory;
 use proto::log::v1 as log;
 use tokio::sync::{Mutex, oneshot};
 use xxhash_rust::xxh3::Xxh3;
 
 use self::copies::{Copies, Moved};
+use self::stock::Stock;
 use super::level::GroupLevel;
 use super::retired::Retired;
 use super::snapshot::{encode_group, part_from_proto};
@@ -201,7 +204,7 @@ impl GroupSales {
                     .await;
             }
             Some(log::part::Body::MoveStep(step)) => {
-                return self.apply_step(registry, index, sale, step).await;
+                return self.apply_step(registry, index, at_ms, sale, step).await;
             }
             None => {
                 // A kind of part this version does not know: stop rather than skip.
@@ -518,6 +521,15 @@ impl Machine for GroupSales {
         };
         let ours = here.copies().filter(|sale| sale.group() == self.group);
         ours.map(|sale| sale.unapplied_entries()).max().unwrap_or(0)
+    }
+
+    async fn inventory(&self, coming: Vec<Bytes>) -> Inventory {
+        let mut stock = Stock::of(&*self.registry.lock().await);
+        let entries = coming.into_iter().flat_map(log::Entry::decode);
+        for part in entries.flat_map(|entry| entry.parts) {
+            stock.foresee(part);
+        }
+        stock.inventory()
     }
 
     async fn lead(&self, term: Option<Term>) {

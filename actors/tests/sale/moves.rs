@@ -1,6 +1,7 @@
 //! A sale goes to another group while it sells: whole, once, and whatever breaks off on the way.
 
 mod stage;
+mod takeover;
 
 use std::collections::BTreeMap;
 use std::sync::atomic::Ordering;

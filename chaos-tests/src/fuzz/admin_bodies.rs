@@ -239,9 +239,7 @@ pub fn run(data: &[u8]) {
         50 => told(read::<bodies::Reinstate>(&body), |ask| {
             ask.checked().map(drop)
         }),
-        51 => told(read::<bodies::TakeOver>(&body), |ask| {
-            ask.since_ms().map(drop)
-        }),
+        51 => told(read::<bodies::TakeOver>(&body), |ask| ask.loss().map(drop)),
         52 => told(read::<bodies::MoveEvent>(&body), |_| Ok(())),
         53 => told(read::<bodies::SetShedding>(&body), |ask| {
             ask.checked().map(drop)

@@ -9,6 +9,7 @@ use async_trait::async_trait;
 use bytes::Bytes;
 use futures::future::BoxFuture;
 use prost::Message;
+use proto::cluster::v1::Inventory;
 use proto::log::v1::MapEntry;
 use proto::log::v1::map_change::Change;
 use tokio::sync::{oneshot, watch};
@@ -157,6 +158,16 @@ impl Machine for RootMachine {
         let digest = xxhash_rust::xxh3::xxh3_64(&self.published.map().encode());
         let digest = self.published.trail().digest(digest);
         Ok(Box::pin(std::future::ready(Ok(digest))))
+    }
+
+    async fn inventory(&self, coming: Vec<Bytes>) -> Inventory {
+        let mut map = Map::clone(&self.published.map());
+        let entries = coming.into_iter().flat_map(MapEntry::decode);
+        for change in entries.flat_map(|entry| entry.changes) {
+            // It will be rejected alike when it is delivered.
+            let _outcome = change.change.map(|change| map.apply(&change));
+        }
+        map.inventory()
     }
 
     /// The map has no leader's part: who changes it asks the group.

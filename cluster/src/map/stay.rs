@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use proto::cluster::v1::{Inventory, ListedSale};
 use proto::log::v1 as pb;
 
 use super::{Map, MapRejection, SaleState};
@@ -147,6 +148,26 @@ impl Map {
             ..Stay::default()
         };
         Some(self.stays.get(&sale_id).cloned().unwrap_or_else(created))
+    }
+
+    /// Returns the sales whose creation was finished, and where their moves stand.
+    pub fn inventory(&self) -> Inventory {
+        let sales = self.sales.values();
+        let finished = sales.filter(|sale| sale.state != SaleState::Reserved);
+        let listed = finished.filter_map(|sale| {
+            let stay = self.stay(sale.sale_id)?;
+            let is_open = stay.moving.is_some_and(|it| it.stage == MoveStage::Copying);
+            Some(ListedSale {
+                sale_id: sale.sale_id,
+                group_id: stay.group,
+                came_by: stay.came_by,
+                decided: stay.moves - u32::from(is_open),
+            })
+        });
+        Inventory {
+            sales: Vec::new(),
+            listed: listed.collect(),
+        }
     }
 
     pub(super) fn move_sale(&mut self, change: &pb::MoveSale) -> Result<(), MapRejection> {

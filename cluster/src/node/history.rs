@@ -83,6 +83,12 @@ impl Cluster {
         Ok(meta.last_log_id.map(|last| (last.index, bytes)))
     }
 
+    /// Returns the term of the last forced takeover that has begun, or 0: each begins another history of the logs. A node
+    /// knows it before it leads a group or applies an entry of that history. The map has it once the takeover is finished.
+    pub fn seizure_term(&self) -> Term {
+        self.inner.fence.seizure().term.max(self.map().seizure.term)
+    }
+
     /// Returns the folders of the cluster's nodes, each as its node and its life. No other cluster has one of them.
     pub async fn folders(&self) -> BTreeSet<(NodeId, u64)> {
         let inner = &self.inner;

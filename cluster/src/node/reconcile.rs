@@ -80,7 +80,7 @@ impl Inner {
                 continue;
             }
             if !self.log.holds(group)
-                && let Err(error) = self.withdraw_words(group).await
+                && let Err(error) = self.prepare_copy(group).await
             {
                 tracing::error!(group, %error, "a replica does not start");
                 continue;
@@ -93,8 +93,10 @@ impl Inner {
         }
     }
 
-    /// Withdraws what this node has said of an earlier copy of a group, before a new one begins.
-    async fn withdraw_words(&self, group: GroupId) -> std::io::Result<()> {
+    /// Withdraws what this node has said of an earlier copy of a group, before a new one begins. Writes the last forced
+    /// takeover down too: after a restart the copy may lead while the map is still an older one.
+    async fn prepare_copy(&self, group: GroupId) -> std::io::Result<()> {
+        self.fence.extend(&self.published.map().seizure).await?;
         self.completeness.withdraw(group, &self.snapshots).await?;
         self.erasures.withdraw(group).await
     }

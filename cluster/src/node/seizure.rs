@@ -9,12 +9,14 @@ use std::collections::BTreeMap;
 use futures::future::join_all;
 use proto::cluster::v1 as pb;
 use proto::cluster::v1::take_over_request::Step;
+use tokio::time::timeout;
 
 use super::Inner;
 use crate::map::Seizure;
 use crate::replica::Replica;
 use crate::types::{
-    CommittedLeaderId, Entry, EntryPayload, LogId, Membership, NodeId, Peer, ROOT_GROUP, Term, Vote,
+    CommittedLeaderId, Entry, EntryPayload, GroupId, LogId, Membership, NodeId, Payload, Peer,
+    ROOT_GROUP, Term, Vote,
 };
 use crate::wire::{self, Append};
 
@@ -24,6 +26,9 @@ const NOBODY: NodeId = 1 << 32;
 /// Calls after which a node counts as gone. A busy one may miss the first.
 const PROBES: usize = 3;
 
+/// A replica with more committed entries to apply takes no inventory, for which it would read them all at once.
+const UNAPPLIED_MAX: u64 = 1_024;
+
 impl Inner {
     /// Takes a step, which may be repeated, and reports the copies here.
     pub(crate) async fn take_step(
@@ -31,6 +36,7 @@ impl Inner {
         step: Option<Step>,
     ) -> Result<pb::TakeOverResponse, String> {
         let mut answering = Vec::new();
+        let takes_stock = matches!(step, None | Some(Step::Fence(_)));
         match step {
             None => {}
             Some(Step::Probe(whom)) => answering = self.probe(&Seizure::read(&whom)).await,
@@ -38,16 +44,23 @@ impl Inner {
             Some(Step::Force(force)) => self.force_members(force).await?,
         }
         let replicas = self.replicas.all().into_iter();
-        let copies = replicas.map(|(group, replica)| {
+        let copies = replicas.map(|(group, replica)| async move {
             let (committed, term_ends) = self.log.tail(group);
+            let mut inventory = None;
+            if takes_stock && let Some(last) = term_ends.last() {
+                let taking = self.inventory(group, replica.as_ref(), last.index);
+                inventory = timeout(self.patience() / 2, taking).await.ok().flatten();
+            }
             pb::GroupCopy {
                 group_id: group,
                 term: replica.status().term,
                 committed: committed.as_ref().map(wire::log_id),
                 term_ends: term_ends.iter().map(wire::log_id).collect(),
                 complete_until_ms: self.completeness.until_ms(group),
+                inventory,
             }
         });
+        let copies = join_all(copies).await.into_iter();
         let members = self.replicas.get(ROOT_GROUP).map(|root| root.members());
         let members = members
             .into_iter()
@@ -64,6 +77,33 @@ impl Inner {
             unfinished: unfinished.map(|seizure| seizure.put()),
             members: members.collect(),
         })
+    }
+
+    /// Returns the sales that a replica has with its log up to the index `last`. A forced takeover commits all of that.
+    async fn inventory(
+        &self,
+        group: GroupId,
+        replica: &dyn Replica,
+        last: u64,
+    ) -> Option<pb::Inventory> {
+        let status = replica.status();
+        if status.committed.saturating_sub(status.applied) > UNAPPLIED_MAX {
+            return None;
+        }
+        let mut coming = Vec::new();
+        if last > status.applied {
+            let range = status.applied + 1..last + 1;
+            coming = self.log.read(group, range, usize::MAX).await.ok()?;
+        }
+        // A snapshot that is being installed has taken the place of some.
+        if coming.len() as u64 != last.saturating_sub(status.applied) {
+            return None;
+        }
+        let payloads = coming.into_iter().filter_map(|entry| match entry.payload {
+            EntryPayload::Normal(Payload(payload)) => Some(payload),
+            EntryPayload::Blank | EntryPayload::Membership(_) => None,
+        });
+        Some(replica.machine()?.inventory(payloads.collect()).await)
     }
 
     /// Returns the nodes among some that answer with a folder of this cluster.

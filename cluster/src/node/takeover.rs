@@ -4,6 +4,7 @@
 //! four steps: probe the lost site, fence it off on every node, force each group's members on its best copy, change
 //! the map. It keeps no state but the fence: repeated after any interruption, it takes all steps again in a later term.
 
+mod stock;
 mod survey;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -19,6 +20,7 @@ use super::{AdminFailure, Cluster, Inner};
 use crate::map::{Map, NodeState, Seizure};
 use crate::placement::place_on;
 use crate::types::{GroupId, NodeId, ROOT_GROUP, Term};
+pub use stock::endangered;
 use survey::Answers;
 pub use survey::{Copy, Survey};
 
@@ -28,6 +30,15 @@ const PLANNED_LAG_MAX_MS: u64 = 10_000;
 const TERM_STEP: Term = 1_000;
 /// Multiples of `patience` for which a forced takeover waits for the groups' leaders.
 const LEADERS_PATIENCES: u32 = 8;
+
+/// The loss that an operator accepts in a forced takeover.
+#[derive(Clone, Debug, Default)]
+pub struct Loss {
+    /// Whatever was committed from this moment on, Unix milliseconds.
+    pub since_ms: u64,
+    /// These sales, with what they sold before that moment too.
+    pub sales: BTreeSet<u64>,
+}
 
 /// A forced takeover whose groups have leaders again. `Cluster::finish_seizure` ends it.
 pub struct Seized {
@@ -77,16 +88,16 @@ impl Cluster {
         Ok(())
     }
 
-    /// Takes the groups by force, after the other site was lost. Refuses if anything committed before `since_ms` may
-    /// be missing. `without` names dead nodes of this site. Returns `None` if the site sells already.
+    /// Takes the groups by force, after the other site was lost. Refuses if more may be missing than the `loss`
+    /// that is accepted. `without` names dead nodes of this site. Returns `None` if the site sells already.
     pub async fn seize(
         &self,
         site: &str,
-        since_ms: u64,
+        loss: &Loss,
         without: &BTreeSet<NodeId>,
     ) -> Result<Option<Seized>, AdminFailure> {
         let inner = &self.inner;
-        let seized = inner.components.enter(inner.seize(site, since_ms, without));
+        let seized = inner.components.enter(inner.seize(site, loss, without));
         seized.await.map_err(AdminFailure::Refused)
     }
 
@@ -103,7 +114,7 @@ impl Inner {
     async fn seize(
         &self,
         site: &str,
-        since_ms: u64,
+        loss: &Loss,
         without: &BTreeSet<NodeId>,
     ) -> Result<Option<Seized>, String> {
         let directing = self.directing.try_lock();
@@ -129,15 +140,21 @@ impl Inner {
         let answers = self.all_take(&nodes, |_| None).await.map_err(|why| {
             format!("{why}. If that node is dead for good, name it with --without")
         })?;
-        Survey::of(&map, site, &nodes, &answers).must_reach(since_ms)?;
+        let survey = Survey::of(&map, site, &nodes, &answers);
+        survey.must_reach(loss.since_ms)?;
         let (members, mut seizure) = survey::divide(&answers, &nodes)?;
         self.must_be_gone(&nodes, &seizure, &answers).await?;
+        survey
+            .must_keep_sales(loss)
+            .map_err(|why| format!("{why}. Nothing was changed"))?;
 
         let seen = survey::highest_term(&answers).max(map.seizure.term);
         seizure.term = next_term(seen, place, nodes.len());
         let fence = |_| Some(Step::Fence(seizure.put()));
         let answers = self.all_take(&nodes, fence).await.map_err(interrupted)?;
         let survey = Survey::of(&map, site, &nodes, &answers);
+        // Entries may have arrived until the fence was up.
+        survey.must_keep_sales(loss).map_err(interrupted)?;
         let force = |node| {
             let best = survey.copies.iter().filter(|(_, copy)| copy.node == node);
             Some(Step::Force(pb::ForceMembers {

@@ -257,6 +257,10 @@ impl<R: AsyncRuntime> Replica for Running<R> {
         self.machine.upgrade().map_or(0, |machine| machine.erased())
     }
 
+    fn machine(&self) -> Option<Arc<dyn Machine>> {
+        self.machine.upgrade()
+    }
+
     fn bytes_since_snapshot(&self) -> u64 {
         self.progress.bytes_since_snapshot.load(Ordering::Relaxed)
     }

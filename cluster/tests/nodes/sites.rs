@@ -5,8 +5,11 @@ use std::sync::atomic::Ordering;
 
 use cluster::Config;
 use cluster::group::Proposed;
-use cluster::node::StartFailure;
-use proto::log::v1::PutNode;
+use cluster::node::{Loss, StartFailure};
+use cluster::restore::LoneRoot;
+use prost::Message as _;
+use proto::log::v1::map_change::Change;
+use proto::log::v1::{MapChange, MapEntry, PutNode, ReserveSale, SaleState, SetSaleState};
 
 use crate::stage::{Stage, address};
 
@@ -46,7 +49,11 @@ fn a_forced_takeover_goes_on_from_the_best_copy_is_repeated_and_stops_a_site_tha
     let mut stage = with_standbys(&[2, 3, 4]);
     let (seizing, nobody) = (stage.node(2).cluster.clone(), BTreeSet::new());
     let refusal = |stage: &Stage, since_ms, without: &BTreeSet<u64>| {
-        let refused = stage.on(2, seizing.seize("east", since_ms, without));
+        let loss = Loss {
+            since_ms,
+            ..Loss::default()
+        };
+        let refused = stage.on(2, seizing.seize("east", &loss, without));
         refused.err().expect("is refused").to_string()
     };
     stage.until("the first site is seen to answer", |stage| {
@@ -71,14 +78,16 @@ fn a_forced_takeover_goes_on_from_the_best_copy_is_repeated_and_stops_a_site_tha
 
     // The node that directs it dies before the last step, and another begins again.
     stage.until("the groups are taken", |stage| {
-        stage.on(2, seizing.seize("east", 0, &nobody)).is_ok()
+        stage
+            .on(2, seizing.seize("east", &Loss::default(), &nobody))
+            .is_ok()
     });
     let (log, snapshots) = stage.kill(2);
     stage.start_on(2, log, snapshots);
     let again = stage.node(4).cluster.clone();
     assert!(stage.on(4, again.survey(Some("east"))).is_unfinished);
     stage.until("the takeover is finished", |stage| {
-        match stage.on(4, again.seize("east", 0, &nobody)) {
+        match stage.on(4, again.seize("east", &Loss::default(), &nobody)) {
             Ok(Some(seized)) => stage.on(4, again.finish_seizure(&seized)).is_ok(),
             other => other.is_ok(),
         }
@@ -113,6 +122,77 @@ fn a_forced_takeover_goes_on_from_the_best_copy_is_repeated_and_stops_a_site_tha
 }
 
 #[test]
+fn a_sale_that_no_group_has_stops_a_forced_takeover_until_its_loss_is_accepted() {
+    let mut stage = with_standbys(&[2]);
+    let (west, east) = (stage.node(1).cluster.clone(), stage.node(2).cluster.clone());
+    let reserve = |sale_id| {
+        Change::ReserveSale(ReserveSale {
+            sale_id,
+            group_id: 1,
+            ..ReserveSale::default()
+        })
+    };
+    let set = |sale_id, state: SaleState| {
+        Change::SetSaleState(SetSaleState {
+            sale_id,
+            state: state.into(),
+        })
+    };
+    // The groups of this stage have no sales. The creation of sale 9 is not finished.
+    for change in [
+        reserve(7),
+        set(7, SaleState::Opened),
+        reserve(8),
+        set(8, SaleState::Closed),
+        reserve(9),
+    ] {
+        stage.until("the map changes", |stage| {
+            stage.on(1, west.change_map(change.clone())).is_ok()
+        });
+    }
+    stage.until("the standby has the map", |_| east.map().sales.len() == 3);
+    stage.kill(1);
+    stage.until("the survey names them", |stage| {
+        stage.on(2, east.survey(Some("east"))).endangered_sales(0) == Ok(vec![7, 8])
+    });
+    let seize = |sales: &[u64]| {
+        let loss = Loss {
+            since_ms: 0,
+            sales: sales.iter().copied().collect(),
+        };
+        stage.on(2, east.seize("east", &loss, &BTreeSet::new()))
+    };
+    for (accepted, named) in [(&[][..], "too: 7, 8."), (&[7, 9], "too: 8.")] {
+        stage.until("it is refused", |_| {
+            let why = seize(accepted).err().expect("is refused").to_string();
+            why.contains(named) && why.ends_with("Nothing was changed")
+        });
+        assert_eq!(east.seizure_term(), 0);
+    }
+
+    // An entry that is only in the log counts too.
+    let root = LoneRoot::default().machine();
+    let change = Some(set(9, SaleState::Opened));
+    let entry = MapEntry {
+        changes: vec![MapChange {
+            change,
+            ..MapChange::default()
+        }],
+    };
+    stage
+        .on(2, root.restore(east.map().encode()))
+        .expect("is read");
+    let foreseen = stage.on(2, root.inventory(vec![entry.encode_to_vec().into()]));
+    assert_eq!(foreseen.listed.len(), 3);
+
+    stage.until("the groups are taken", |_| seize(&[7, 8]).is_ok());
+    assert!(
+        east.seizure_term() > east.map().seizure.term,
+        "it is known before the map has it"
+    );
+}
+
+#[test]
 fn a_site_whose_nodes_lack_groups_is_taken_by_force() {
     let mut stage = with_standbys(&[2, 3, 4, 5]);
     let east = stage.node(2).cluster.clone();
@@ -126,7 +206,7 @@ fn a_site_whose_nodes_lack_groups_is_taken_by_force() {
     }
     let without = [3, 4].into();
     stage.until("the takeover is finished", |stage| {
-        match stage.on(2, east.seize("east", 0, &without)) {
+        match stage.on(2, east.seize("east", &Loss::default(), &without)) {
             Ok(Some(seized)) => stage.on(2, east.finish_seizure(&seized)).is_ok(),
             _ => !east.map().nodes.contains_key(&1),
         }

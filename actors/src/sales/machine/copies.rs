@@ -14,7 +14,7 @@ use xxhash_rust::xxh3::Xxh3;
 
 use super::{GroupSales, LATER_VERSION, Registry};
 use crate::sale::{Birth, Origin, SaleHandle};
-use crate::sales::arrival::Arrival;
+use crate::sales::arrival::{Arrival, read_head};
 use crate::sales::{Sales, propose};
 
 /// What a group has of a sale. The numbers are those of moves.
@@ -38,7 +38,7 @@ pub(crate) enum Copy {
 #[derive(Default)]
 pub(super) struct Copies {
     moved: BTreeMap<SaleId, Moved>,
-    arrivals: BTreeMap<SaleId, Arrival>,
+    pub arrivals: BTreeMap<SaleId, Arrival>,
 }
 
 /// Numbers of moves; 0 is none.
@@ -46,6 +46,17 @@ pub(super) struct Copies {
 pub(super) struct Moved {
     pub came_by: u32,
     pub fenced_by: u32,
+    /// The time of the fence; 0 after a snapshot, which does not keep it.
+    pub fenced_at_ms: u64,
+}
+
+impl Moved {
+    fn unfenced(came_by: u32) -> Moved {
+        Moved {
+            came_by,
+            ..Moved::default()
+        }
+    }
 }
 
 impl Copies {
@@ -105,12 +116,18 @@ impl Copies {
     ) -> Copies {
         let mut copies = Copies::default();
         for it in moved {
-            let (came_by, fenced_by) = (it.came_by, it.fenced_by);
-            copies.set(SaleId(it.sale_id), Moved { came_by, fenced_by });
+            let moved = Moved {
+                came_by: it.came_by,
+                fenced_by: it.fenced_by,
+                fenced_at_ms: 0,
+            };
+            copies.set(SaleId(it.sale_id), moved);
         }
         for it in arrivals {
             let mut arrival = Arrival::begin(it.number, sales);
-            it.pieces.into_iter().for_each(|piece| arrival.add(piece));
+            it.pieces
+                .into_iter()
+                .for_each(|piece| arrival.add(piece, 0));
             copies.arrivals.insert(SaleId(it.sale_id), arrival);
         }
         copies
@@ -123,6 +140,7 @@ impl GroupSales {
         &self,
         registry: &mut Registry,
         index: u64,
+        at_ms: u64,
         id: SaleId,
         log::MoveStep { number, step }: log::MoveStep,
     ) -> Result<(), MachineFault> {
@@ -137,12 +155,12 @@ impl GroupSales {
             arrival,
         ) {
             _ if number == 0 => {}
-            (Step::Piece(piece), None, Some(arrival)) => arrival.add(piece),
+            (Step::Piece(piece), None, Some(arrival)) => arrival.add(piece, at_ms),
             (Step::Piece(piece), None, None) if piece.offset == 0 => {
                 let begin = || Arrival::begin(number, &self.sales);
                 let arrival = arrivals.entry(id).or_insert_with(begin);
                 if arrival.number == number {
-                    arrival.add(piece);
+                    arrival.add(piece, at_ms);
                 }
             }
             (Step::Open(_), None, Some(arrival)) if arrival.is_whole => {
@@ -157,18 +175,16 @@ impl GroupSales {
             (Step::Fence(log::FenceSale { came_by }), Some(handle), _)
                 if moved.fenced_by == 0 && moved.came_by == came_by =>
             {
-                let fenced_by = number;
-                registry.copies.set(id, Moved { came_by, fenced_by });
+                let fenced = Moved {
+                    came_by,
+                    fenced_by: number,
+                    fenced_at_ms: at_ms,
+                };
+                registry.copies.set(id, fenced);
                 self.show(registry, &handle).await?;
             }
             (Step::Lift(_), Some(handle), _) if moved.fenced_by == number => {
-                registry.copies.set(
-                    id,
-                    Moved {
-                        fenced_by: 0,
-                        ..moved
-                    },
-                );
+                registry.copies.set(id, Moved::unfenced(moved.came_by));
                 self.show(registry, &handle).await?;
             }
             (Step::Discard(_), Some(handle), _) if moved.fenced_by == number => {
@@ -201,13 +217,7 @@ impl GroupSales {
         if built.has_erased() {
             self.erased.store(index, Ordering::Release);
         }
-        registry.copies.set(
-            id,
-            Moved {
-                came_by,
-                fenced_by: 0,
-            },
-        );
+        registry.copies.set(id, Moved::unfenced(came_by));
         let birth = Birth {
             id,
             creation: built.creation,
@@ -224,7 +234,9 @@ impl GroupSales {
         registry: &Registry,
         handle: &SaleHandle,
     ) -> Result<(), MachineFault> {
-        let Moved { came_by, fenced_by } = registry.copies.of(handle.id());
+        let Moved {
+            came_by, fenced_by, ..
+        } = registry.copies.of(handle.id());
         if fenced_by > 0 {
             self.sales.hide(handle);
         }
@@ -265,6 +277,23 @@ impl GroupSales {
         self.registry.lock().await.sales.get(&id).cloned()
     }
 
+    /// Returns whether a sale is in test mode: also a frozen or fenced one, or one that is not opened yet.
+    pub(crate) async fn is_in_test_mode(&self, id: SaleId) -> Option<bool> {
+        if let Some(handle) = self.sale(id).await {
+            return Some(handle.summary().await.ok()?.rules.test_mode);
+        }
+        let pieces = self
+            .registry
+            .lock()
+            .await
+            .copies
+            .arrivals
+            .get(&id)?
+            .pieces();
+        let read = move || Some(read_head(&pieces)?.rules().test_mode);
+        self.sales.apart().work("arrival", read).await?
+    }
+
     pub(crate) async fn copy(&self, id: SaleId) -> Copy {
         let registry = self.registry.lock().await;
         if let Some(arrival) = registry.copies.arrivals.get(&id) {
@@ -276,7 +305,9 @@ impl GroupSales {
                 Copy::Arriving(number)
             };
         }
-        let Moved { came_by, fenced_by } = registry.copies.of(id);
+        let Moved {
+            came_by, fenced_by, ..
+        } = registry.copies.of(id);
         match fenced_by {
             _ if !registry.sales.contains_key(&id) => Copy::None,
             0 => Copy::Deciding { came_by },

@@ -70,12 +70,14 @@ impl Stage {
 
     /// The sale is open in group 1, and has a hold.
     pub async fn selling(is_one_node: bool) -> Arc<Stage> {
+        Stage::selling_by(is_one_node, &SaleRules::default()).await
+    }
+
+    pub async fn selling_by(is_one_node: bool, rules: &SaleRules) -> Arc<Stage> {
         let stage = Stage::empty(is_one_node, Arc::new(first_map())).await;
         stage.groups.iter().for_each(|it| it.sales.follow_level(2));
         sleep(Duration::from_secs(1)).await;
-        stage.groups[0]
-            .open_sale(SALE.0, 10, &SaleRules::default())
-            .await;
+        stage.groups[0].open_sale(SALE.0, 10, rules).await;
         assert!(stage.buy().await);
         stage.is_buying.store(true, Ordering::SeqCst);
         stage

@@ -4,13 +4,14 @@ use std::collections::BTreeMap;
 
 use proto::cluster::v1 as pb;
 
+use super::{Loss, endangered};
 use crate::map::{Expelled, Map, Seizure};
 use crate::types::{GroupId, NodeId, ROOT_GROUP, Term};
 
 pub(super) type Answers = BTreeMap<NodeId, pb::TakeOverResponse>;
 
 /// How far a site has come.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq)]
 pub struct Survey {
     pub site: String,
     pub nodes: Vec<NodeId>,
@@ -27,12 +28,13 @@ pub struct Survey {
 }
 
 /// The most advanced copy of a group.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq)]
 pub struct Copy {
     pub node: NodeId,
     pub last_index: u64,
     /// It has all that was committed before this moment, Unix milliseconds; 0: not known.
     pub complete_until_ms: u64,
+    inventory: Option<pb::Inventory>,
 }
 
 impl Survey {
@@ -73,6 +75,34 @@ impl Survey {
             }
         }
         survey
+    }
+
+    /// Returns the sales that the best copies lack, or may have without all that was sold before a moment. The error is a
+    /// group whose best copy cannot tell yet.
+    pub fn endangered_sales(&self, since_ms: u64) -> Result<Vec<u64>, GroupId> {
+        let mut inventories = BTreeMap::new();
+        for (group, copy) in &self.copies {
+            inventories.insert(*group, copy.inventory.as_ref().ok_or(*group)?);
+        }
+        Ok(endangered(&inventories, since_ms))
+    }
+
+    /// Checks that no sale is endangered but those whose loss is accepted.
+    pub(super) fn must_keep_sales(&self, loss: &Loss) -> Result<(), String> {
+        let mut sales = self.endangered_sales(loss.since_ms).map_err(|group| {
+            format!("the best copy of group {group} is still applying its log, and cannot tell its events yet")
+        })?;
+        sales.retain(|sale| !loss.sales.contains(sale));
+        if sales.is_empty() {
+            return Ok(());
+        }
+        let ids: Vec<String> = sales.iter().map(u64::to_string).collect();
+        Err(format!(
+            "these events may be lost, with orders from before the moment too: {}. They were being moved, created or \
+             deleted, and no group here is known to have all of them. To keep their orders, bring the other site back or \
+             restore a backup instead. To accept the loss, add --lose-event for each",
+            ids.join(", ")
+        ))
     }
 
     /// Checks that every node answers and has all that was committed before a moment.
@@ -128,11 +158,14 @@ fn best(copies: &[(NodeId, &pb::GroupCopy)]) -> Option<Copy> {
                 .is_some_and(|end| end.term == id.term)
         })
     });
-    let ends = whole.filter_map(|(node, copy)| Some((*node, copy.term_ends.last()?)));
-    let (node, last) = ends.max_by_key(|(_, last)| (last.term, last.index))?;
+    let ends = whole.filter_map(|(node, copy)| Some((*node, copy.term_ends.last()?, copy)));
+    // Logs that end alike are equal, so any of their inventories will do.
+    let (node, last, copy) =
+        ends.max_by_key(|(_, last, copy)| (last.term, last.index, copy.inventory.is_some()))?;
     Some(Copy {
         node,
         last_index: last.index,
+        inventory: copy.inventory.clone(),
         // What is complete on any copy was committed, so the best one has it too.
         complete_until_ms: copies
             .iter()

@@ -33,6 +33,9 @@ pub enum Verb {
         /// Do it, and accept the loss of what was sold after this moment, like 2026-09-01T19:30:00Z.
         #[arg(long, requires = "force", value_name = "MOMENT")]
         lose_since: Option<String>,
+        /// Accept the loss of an event that the command has named, with its earlier orders too; may be repeated.
+        #[arg(long, requires = "lose_since", value_name = "EVENT")]
+        lose_event: Vec<u64>,
         /// A standby that is dead for good; may be repeated.
         #[arg(long, requires = "force", value_name = "NODE")]
         without: Vec<u64>,
@@ -65,6 +68,18 @@ pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Shown> {
             let since = &standby.complete_until;
             // An error is told on one line.
             eprintln!("{}", table(&standby));
+            if standby.endangered_events.is_none() {
+                eprintln!(
+                    "A copy is still applying its log, so it is not known yet whether an event would be lost."
+                );
+            }
+            for event in standby.endangered_events.iter().flatten() {
+                eprintln!(
+                    "Event {event} may be lost, with its orders from before that moment too: it was being moved, created or \
+                     deleted. To keep them, bring the other site back or restore a backup instead. To accept the loss, add \
+                     --lose-event {event}"
+                );
+            }
             bail!(
                 "nothing was changed yet. Whatever was sold after {since} may be lost. To accept that, repeat \
                  the command with --lose-since {since}"
@@ -73,6 +88,7 @@ pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Shown> {
         Verb::TakeOver {
             site,
             lose_since,
+            lose_event,
             without,
             force: _,
         } => take_over(
@@ -80,6 +96,7 @@ pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Shown> {
             &TakeOver {
                 site,
                 lose_since,
+                lose_events: lose_event,
                 without,
             },
         ),
@@ -97,6 +114,13 @@ fn take_over(client: &Client, asked: &TakeOver) -> anyhow::Result<Shown> {
             "Whatever was sold after {} may be lost.",
             standby.complete_until
         ));
+        let endangered = standby.endangered_events.iter().flatten();
+        for event in endangered.filter(|event| !taken.lost_events.contains(event)) {
+            said.push(format!(
+                "Event {event} goes on from a copy that may lack earlier orders too."
+            ));
+        }
+        said.push("This site writes nothing into the backup of the lost one. If backup.to names that, give every node an empty place and restart them one by one.".into());
     }
     for event in &taken.relisted_events {
         said.push(format!(
@@ -105,7 +129,7 @@ fn take_over(client: &Client, asked: &TakeOver) -> anyhow::Result<Shown> {
     }
     for event in &taken.lost_events {
         said.push(format!(
-            "Event {event} is not in its group. If it was just created, delete it and create it again. If it was being moved, restore it."
+            "Event {event} is in no group. If it was just created, delete it and create it again. If it was being moved, only the old folders and the backup have its orders."
         ));
     }
     let replicas = watch(client, &asked.site).inspect_err(|_| eprintln!("{}", said.join("\n")))?;

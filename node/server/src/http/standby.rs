@@ -47,11 +47,11 @@ async fn show(call: Call) -> Response {
 /// Repeating it is a success.
 async fn take_over(call: Call) -> Response {
     let asked: TakeOver = call.json()?;
-    let since_ms = asked.since_ms()?;
+    let loss = asked.loss()?;
     call.answer(move |admin| async move {
-        match since_ms {
+        match loss {
             None => admin.switch_site(&asked.site).await,
-            Some(since_ms) => admin.seize(&asked.site, since_ms, &asked.without).await,
+            Some(loss) => admin.seize(&asked.site, &loss, &asked.without).await,
         }
     })
     .await

@@ -2,6 +2,7 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use cluster::node::Loss;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -83,24 +84,32 @@ pub struct TakeOver {
     /// Forces the takeover, and accepts the loss of what was sold after this moment (RFC 3339).
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub lose_since: Option<String>,
+    /// Events whose loss is accepted, with their orders from before that moment too.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub lose_events: Vec<u64>,
     /// Dead nodes of the site, which a forced takeover leaves behind too.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub without: Vec<u64>,
 }
 
 impl TakeOver {
-    /// Returns `lose_since` in Unix milliseconds; `None` for a planned takeover.
-    pub fn since_ms(&self) -> Result<Option<u64>, Problem> {
+    /// Returns the loss that is accepted; `None` for a planned takeover.
+    pub fn loss(&self) -> Result<Option<Loss>, Problem> {
         let Some(text) = &self.lose_since else {
-            if self.without.is_empty() {
+            if self.without.is_empty() && self.lose_events.is_empty() {
                 return Ok(None);
             }
-            return Err(Problem::bad_request("without: goes only with lose_since"));
+            return Err(Problem::bad_request(
+                "without and lose_events: go only with lose_since",
+            ));
         };
         let since_ms = timestamp::read(text).and_then(|ms| u64::try_from(ms).ok());
         let wrong =
             || Problem::bad_request("lose_since: must be a moment like 2026-09-01T19:30:00Z");
-        since_ms.map(Some).ok_or_else(wrong)
+        Ok(Some(Loss {
+            since_ms: since_ms.ok_or_else(wrong)?,
+            sales: self.lose_events.iter().copied().collect(),
+        }))
     }
 }
 

@@ -22,8 +22,13 @@ pub struct Standby {
     pub groups: Vec<StandbyGroup>,
     /// The groups of which no node has a copy.
     pub missing_groups: Vec<u32>,
-    /// A forced takeover loses nothing that was sold before this moment. 1970 where that is not known.
+    /// A forced takeover loses nothing that was sold before this moment, except in `endangered_events`. 1970 where that is
+    /// not known.
     pub complete_until: String,
+    /// Events that the map lists and no group is known to have with all orders from before that moment. Absent while a
+    /// copy is still applying its log.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub endangered_events: Option<Vec<String>>,
     /// Whether a forced takeover has begun and must be repeated.
     pub unfinished: bool,
 }
@@ -51,6 +56,6 @@ pub struct TakenOver {
     pub forced_from: Option<Standby>,
     /// Events that their group has and the map had lost. They are listed again, under a name made of their id.
     pub relisted_events: Vec<String>,
-    /// Events that the map lists and their group lacks.
+    /// Events that the map lists and no group has.
     pub lost_events: Vec<String>,
 }
