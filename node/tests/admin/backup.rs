@@ -79,7 +79,7 @@ fn moment_between() -> u64 {
 }
 
 /// Waits until the backup has everything that was acknowledged so far.
-fn until_covered(config: &Config) {
+pub fn until_covered(config: &Config) {
     let now_ms = MachineClock.now_ms();
     let store = Store::open(&config.backup).unwrap();
     until("the backup covers the present", || {
@@ -89,7 +89,7 @@ fn until_covered(config: &Config) {
     });
 }
 
-fn metric(local: &Local, node: usize, name: &str) -> f64 {
+pub fn metric(local: &Local, node: usize, name: &str) -> f64 {
     metrics::sum(
         &api::metrics(&local.nodes()[node].http_address).unwrap(),
         name,
@@ -107,7 +107,7 @@ fn hall(plan: &[u8]) -> NewEvent<'_> {
     }
 }
 
-fn open_event(local: &Local) -> u64 {
+pub fn open_event(local: &Local) -> u64 {
     let plan = venue::plan("Hall", 1, 100);
     local.api().open_event(&hall(&plan)).unwrap().event_id
 }
@@ -132,7 +132,7 @@ fn call(local: &Local, method: &'static str, path: &str, body: Value) -> Value {
 }
 
 /// Holds one seat at the counter. Returns the hold's id.
-fn hold(local: &Local, event: u64, seat: u32) -> Value {
+pub fn hold(local: &Local, event: u64, seat: u32) -> Value {
     let cart = json!({ "lines": [{ "seats": [{ "section": 0, "seat": seat }] }] });
     call(
         local,
@@ -144,7 +144,7 @@ fn hold(local: &Local, event: u64, seat: u32) -> Value {
 }
 
 /// Returns the order with its tickets.
-fn confirm(local: &Local, event: u64, hold: Value, mail: &str) -> Value {
+pub fn confirm(local: &Local, event: u64, hold: Value, mail: &str) -> Value {
     let order = json!({ "hold_id": hold, "payment_reference": "cash", "mail": mail });
     call(
         local,

@@ -2,12 +2,15 @@
 
 mod shop;
 
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::{Duration, Instant};
 
 use onsale::config::Config;
 use tools::local::{Local, Profile};
 
+use crate::backup::{metric, until_covered};
 use shop::Shop;
 
 const LIMIT: Duration = Duration::from_secs(120);
@@ -63,6 +66,22 @@ fn start(nodes: usize, change: impl FnOnce(&mut Config)) -> Local {
     base.raft.heartbeat_ms = 100;
     change(&mut base);
     super::start_as(Profile::Default, nodes, base)
+}
+
+/// Returns all files under a folder, with their bytes.
+fn files(folder: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
+    let mut found = BTreeMap::new();
+    for path in std::fs::read_dir(folder)
+        .unwrap()
+        .map(|item| item.unwrap().path())
+    {
+        if path.is_dir() {
+            found.extend(files(&path));
+        } else {
+            found.insert(path.clone(), std::fs::read(path).unwrap());
+        }
+    }
+    found
 }
 
 #[test]
@@ -151,7 +170,13 @@ fn a_dead_nodes_replicas_move_within_its_zone_and_it_is_taken_back() {
 
 #[test]
 fn a_second_site_takes_over_as_planned_and_the_first_takes_back_by_force() {
-    let mut local = start(3, |base| base.node.site = "west".into());
+    let (places, mut backed_up) = (tempfile::tempdir().unwrap(), Config::default());
+    let [first_place, second_place] = ["first", "second"].map(|name| places.path().join(name));
+    let mut local = start(3, |base| {
+        base.node.site = "west".into();
+        (base.backup.to, base.backup.every_ms) = (first_place.display().to_string(), 500);
+        backed_up = base.clone();
+    });
     for _ in 0..3 {
         let index = local
             .join_with(|config| config.node.site = "east".into())
@@ -184,6 +209,7 @@ fn a_second_site_takes_over_as_planned_and_the_first_takes_back_by_force() {
         shop.longest_pause(before)
     );
     until_says(&local, 0, "standby take-over east", "Site east sells");
+    until_covered(&backed_up);
     let before = shop.sells_on();
     let sold = local.api().event_proved(shop.event).unwrap().seats.sold;
     assert!(sold >= before as u64, "{sold} of {before}");
@@ -204,6 +230,8 @@ fn a_second_site_takes_over_as_planned_and_the_first_takes_back_by_force() {
         "standby take-over west --force --lose-since 2999-01-01",
         "may lack",
     );
+    assert!(!shown.contains("--lose-event"), "{shown}");
+    let lost_backup = files(&first_place);
     let force = format!("standby take-over west --force --lose-since {since}");
     println!(
         "{}",
@@ -228,4 +256,28 @@ fn a_second_site_takes_over_as_planned_and_the_first_takes_back_by_force() {
         told.saturating_sub(kept)
     );
     assert!((sold..=told).contains(&kept), "{sold} <= {kept} <= {told}");
+
+    until(
+        "the new site refuses the old backup, and falls behind",
+        || {
+            (0..3).any(|index| {
+                let log = std::fs::read_to_string(&local.nodes()[index].log).unwrap();
+                log.contains("from before the forced takeover")
+                    && metric(&local, index, "onsale_backup_lag_seconds") > 2.0
+            })
+        },
+    );
+    backed_up.backup.to = second_place.display().to_string();
+    for index in 0..3 {
+        local.kill(index);
+        local
+            .reconfigure(index, |config| config.backup = backed_up.backup.clone())
+            .unwrap();
+        local.restart(index).unwrap();
+    }
+    until_covered(&backed_up);
+    assert!(
+        files(&first_place) == lost_backup,
+        "the old backup has changed"
+    );
 }

@@ -43,6 +43,8 @@ pub struct Seen {
     pub erased: BTreeMap<u64, BTreeSet<u32>>,
     /// The keys that such entries revoke.
     pub revoked: BTreeSet<String>,
+    /// The changes of releases in such entries.
+    pub releases: Vec<log::PutRelease>,
 }
 
 impl Cut {
@@ -139,7 +141,7 @@ impl Seen {
         });
     }
 
-    /// Reads the erasures and revocations in chunks that no replay reaches.
+    /// Reads the erasures, revocations and releases in chunks that no replay reaches.
     fn read_unreachable(&mut self, backup: &Backup, group: GroupId) -> anyhow::Result<()> {
         let history = backup.history(group)?;
         let end = history.starts().last().map_or(0, |start| start.end);
@@ -148,8 +150,12 @@ impl Seen {
             for entry in read_chunk(&backup.store, group, *chunk)?.entries {
                 if group == ROOT_GROUP {
                     for change in log::MapEntry::decode(entry.payload)?.changes {
-                        if let Some(Change::RevokeKey(revoke)) = change.change {
-                            self.revoked.insert(revoke.key_id);
+                        match change.change {
+                            Some(Change::RevokeKey(revoke)) => {
+                                self.revoked.insert(revoke.key_id);
+                            }
+                            Some(Change::PutRelease(put)) => self.releases.push(put),
+                            _ => {}
                         }
                     }
                     continue;

@@ -1,7 +1,7 @@
 //! The names and bytes of a backup's objects.
 //!
 //! ```text
-//! cluster                         when the backup began, and the folders of the nodes of that time
+//! cluster                         when the backup began, the folders of the nodes of that time, the last forced takeover
 //! nodes/NODE-LIFE                 those that came later
 //! heads/NODE                      a BackupHead; replaced with every round
 //! drill                           a BackupDrill: the last one that succeeded

@@ -1,7 +1,8 @@
 //! Turns a cut into the state that a restored cluster begins with.
 //!
-//! Some of what came later must not be undone: erasures, revoked keys, replaced codes of tickets. And what the world has
-//! seen since must not come again with another meaning: revisions, positions in feeds, numbers of partners.
+//! Some of what came later must not be undone: erasures, revoked keys, replaced codes of tickets, releases that were
+//! switched off. And what the world has seen since must not come again with another meaning: revisions, positions in feeds,
+//! numbers of partners.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -110,6 +111,7 @@ pub fn mend(cut: &mut Cut) -> anyhow::Result<Mended> {
         }
     }
     mended.revoked = mend_access(cut)?;
+    mend_releases(cut, &mut mended.notes);
     Ok(mended)
 }
 
@@ -260,6 +262,33 @@ fn reconcile(
         notes.push(format!("event {event} was being created: repeat that"));
     }
     Ok(())
+}
+
+/// Repeats what took a release back later: its removal, its return, or a smaller share. Nothing is switched on or widened.
+fn mend_releases(cut: &mut Cut, notes: &mut Vec<String>) {
+    cut.map.releases.retain(|name, release| {
+        let (last, before) = (cut.later_map.releases.get(name), release.clone());
+        let unreached = cut.seen.releases.iter().filter(|put| put.name == *name);
+        let later: Vec<_> = last.into_iter().chain(unreached).collect();
+        if last.is_none() || later.iter().any(|put| put.is_removed) {
+            notes.push(format!(
+                "release {name} was removed later, and is removed again"
+            ));
+            return false;
+        }
+        for put in later {
+            release.buckets = release.buckets.min(put.buckets);
+            if !put.returned.is_empty() {
+                release.returned.clone_from(&put.returned);
+            }
+        }
+        if *release != before {
+            notes.push(format!(
+                "release {name} was switched off, lowered or returned later, and stays so"
+            ));
+        }
+        true
+    });
 }
 
 /// Repeats revocations, keeps later partners without their keys, and replaces the keys that sign passes. Returns the

@@ -83,7 +83,7 @@ impl Shipper {
             });
         }
         if may_prove {
-            self.keep_bases(place)?;
+            self.keep_bases(claim, place)?;
         }
         Ok(())
     }
@@ -142,7 +142,8 @@ impl Shipper {
         })
     }
 
-    /// Refuses to continue a log that went another way: that of a cluster on copies of these folders.
+    /// Refuses to continue a log that went another way: that of a cluster on copies of these folders. The claim keeps
+    /// out a site that has taken over by force.
     fn check_same_log(&self, newest: Chunk) -> anyhow::Result<()> {
         let (store, group) = (&self.shared.store, self.group);
         let is_same = match self.read(newest.last, 1)? {
@@ -179,10 +180,9 @@ impl Shipper {
                 .map_or(0, |it| it.as_of_ms)
         };
         while place.next <= goal {
-            self.shared.confirm(claim)?;
             match self.read(place.next, CHUNK_BYTES)? {
                 LogPiece::Nothing => break,
-                LogPiece::Purged => self.bridge(place)?,
+                LogPiece::Purged => self.bridge(claim, place)?,
                 LogPiece::Entries {
                     entries,
                     last_index,
@@ -193,7 +193,7 @@ impl Shipper {
                         last: last_index,
                         as_of_ms: place.as_of_ms.max(proven_ms(last_index + 1)),
                     };
-                    place.bytes_since_base += self.put_chunk(chunk, last_term, entries)?;
+                    place.bytes_since_base += self.put_chunk(claim, chunk, last_term, entries)?;
                     place.next = last_index + 1;
                 }
             }
@@ -204,6 +204,7 @@ impl Shipper {
 
     fn put_chunk(
         &self,
+        claim: &Claim,
         chunk: Chunk,
         last_term: u64,
         entries: Vec<Committed>,
@@ -230,21 +231,21 @@ impl Shipper {
         let name = Object::Chunk(chunk).name(self.group);
         let bytes = layout::seal(&name, &message);
         let length = bytes.len() as u64;
-        self.shared.store.put(&name, bytes)?;
+        self.shared.put(claim, &name, bytes)?;
         self.shared.metrics.written.inc_by(length);
         Ok(length)
     }
 
     /// Goes on from a snapshot, because the log no longer has what the store lacks.
-    fn bridge(&self, place: &mut Place) -> anyhow::Result<()> {
+    fn bridge(&self, claim: &Claim, place: &mut Place) -> anyhow::Result<()> {
         let (group, as_of_ms) = (self.group, place.as_of_ms);
         let last = place.next.checked_sub(1);
         if let Some(index) = last {
             // The heads that say so now will be replaced.
             let name = Object::Mark(Mark { index, as_of_ms }).name(group);
-            self.shared.store.put(&name, bytes::Bytes::new())?;
+            self.shared.put(claim, &name, bytes::Bytes::new())?;
         }
-        let base = put_base(&self.shared, group, place.next)?;
+        let base = put_base(&self.shared, claim, group, place.next)?;
         if last.is_some() {
             self.shared.metrics.holes.inc();
             let (from, until) = (moment(as_of_ms), moment(base.at_ms));
@@ -260,7 +261,7 @@ impl Shipper {
     }
 
     /// Has a snapshot shipped when one is due.
-    fn keep_bases(&mut self, place: &mut Place) -> anyhow::Result<()> {
+    fn keep_bases(&mut self, claim: &Claim, place: &mut Place) -> anyhow::Result<()> {
         if let Some(upload) = self.upload.take_if(|upload| upload.is_finished()) {
             let Ok(base) = upload.join() else {
                 bail!("the upload of a snapshot panicked");
@@ -279,9 +280,9 @@ impl Shipper {
             return Ok(());
         };
         if status.snapshot >= least {
-            let shared = Arc::clone(&self.shared);
+            let (shared, claim) = (Arc::clone(&self.shared), claim.clone());
             let thread = std::thread::Builder::new().name("backup-snapshot".into());
-            self.upload = Some(thread.spawn(move || put_base(&shared, group, least))?);
+            self.upload = Some(thread.spawn(move || put_base(&shared, &claim, group, least))?);
         } else if place.asked.is_some() {
             let taking = self.shared.cluster.snapshot(group);
             self.shared.runtime.block_on(taking)?;
@@ -302,7 +303,7 @@ impl Shipper {
 }
 
 /// Ships the node's newest snapshot of a group, which must reach the index `least`.
-fn put_base(shared: &Shared, group: GroupId, least: u64) -> anyhow::Result<Base> {
+fn put_base(shared: &Shared, claim: &Claim, group: GroupId, least: u64) -> anyhow::Result<Base> {
     let _only_one_in_memory = lock(&shared.uploading);
     let reading = shared.cluster.snapshot_file(group);
     let newest = shared.runtime.block_on(reading)?;
@@ -311,7 +312,7 @@ fn put_base(shared: &Shared, group: GroupId, least: u64) -> anyhow::Result<Base>
     let (at_ms, length) = (now_ms(), file.len() as u64);
     let base = Base { index, at_ms };
     let name = Object::Base(base).name(group);
-    shared.store.put(&name, file.into())?;
+    shared.put(claim, &name, file.into())?;
     shared.metrics.written.inc_by(length);
     Ok(base)
 }

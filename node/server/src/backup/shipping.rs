@@ -9,13 +9,14 @@ use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
 
 use anyhow::Context as _;
+use bytes::Bytes;
 use cluster::types::{GroupId, ROOT_GROUP};
 use cluster::{Cluster, ReplicaState};
 use prometheus::Registry;
 use proto::log::v1::{BackupDrill, BackupHead, BackupMark};
 use tokio::runtime::Handle;
 
-use super::claim::Claim;
+use super::claim::{Claim, Takeover};
 use super::metrics::BackupMetrics;
 use super::reader::read_heads;
 use super::shipper::Shipper;
@@ -109,27 +110,53 @@ impl Shared {
     /// Returns the claim to the store, once the place is known to be this cluster's.
     pub fn claim(&self) -> anyhow::Result<Claim> {
         let mut known = lock(&self.claim);
+        let term = self.cluster.seizure_term();
         if let Some((claim, since)) = &*known {
-            if since.elapsed() < CLAIM_EVERY {
+            if since.elapsed() < CLAIM_EVERY && claim.term() == term {
                 return Ok(claim.clone());
             }
-            self.confirm(claim)?;
+            self.find(claim)?;
         }
         let folders = self.runtime.block_on(self.cluster.folders());
-        let claim = Claim::take(&self.store, &folders)?;
+        let is_unfinished = self.cluster.map().seizure.term < term;
+        let claim = Claim::take(
+            &self.store,
+            &folders,
+            Takeover {
+                term,
+                is_unfinished,
+            },
+        )?;
         *known = Some((claim.clone(), Instant::now()));
         Ok(claim)
     }
 
-    /// Checks, before a write, that the place is still the one that was claimed. A process never claims a second one: that
-    /// may be the bare folder under a volume that was unmounted.
-    pub fn confirm(&self, claim: &Claim) -> anyhow::Result<()> {
+    /// Writes an object, if the claim still holds.
+    pub fn put(&self, claim: &Claim, name: &str, bytes: Bytes) -> anyhow::Result<()> {
+        self.confirm(claim)?;
+        self.store.put(name, bytes)
+    }
+
+    /// Checks that the place is still the one that was claimed, and that no forced takeover has begun since. Whatever the
+    /// node has read from its logs before this call then belongs to the history that the place holds.
+    fn confirm(&self, claim: &Claim) -> anyhow::Result<()> {
+        let terms = [self.find(claim)?.term(), self.cluster.seizure_term()];
         anyhow::ensure!(
-            claim.holds(&self.store)?,
-            "{} was emptied, unmounted or exchanged: bring it back, or restart all nodes to begin a new backup there",
+            terms == [claim.term(); 2],
+            "a site has taken over by force, and {} is left as it is: after that, name an empty place as backup.to",
             self.store
         );
         Ok(())
+    }
+
+    /// A process never claims a second place: that may be the bare folder under a volume that was unmounted.
+    fn find(&self, claim: &Claim) -> anyhow::Result<Claim> {
+        claim.find(&self.store)?.with_context(|| {
+            format!(
+                "{} was emptied, unmounted or exchanged: bring it back, or restart all nodes to begin a new backup there",
+                self.store
+            )
+        })
     }
 
     /// Notes how far a group is shipped, for the next head.
@@ -209,7 +236,6 @@ impl Shared {
         let Some((claim, _)) = known.filter(|_| *lock(&self.published) != marks) else {
             return Ok(());
         };
-        self.confirm(&claim)?;
         let name = format!("{}/{}", layout::HEADS, self.cluster.node_id());
         if lock(&self.published).is_empty()
             && let Some(bytes) = self.store.get(&name)?
@@ -224,7 +250,7 @@ impl Shared {
         let head = BackupHead {
             marks: lock(&self.shipped).values().copied().collect(),
         };
-        self.store.put(&name, layout::seal(&name, &head))?;
+        self.put(&claim, &name, layout::seal(&name, &head))?;
         *lock(&self.published) = head.marks;
         Ok(())
     }

@@ -1,5 +1,7 @@
 //! Backups in a folder, written object by object.
 
+mod mending;
+
 use std::collections::BTreeSet;
 use std::os::unix::fs::PermissionsExt as _;
 
@@ -9,7 +11,7 @@ use cluster::restore::{Contents, make_folder};
 use proto::log::v1::{BackupChunk, BackupEntry};
 use tempfile::TempDir;
 
-use super::claim::Claim;
+use super::claim::{Claim, Takeover};
 use super::layout::{self, Base, Chunk, Object};
 use super::*;
 
@@ -27,7 +29,7 @@ impl Place {
             ..BackupConfig::default()
         };
         let store = Store::open(&config).unwrap();
-        Claim::take(&store, &[(1, 11), (2, 22)].into()).unwrap();
+        Claim::take(&store, &[(1, 11), (2, 22)].into(), Takeover::default()).unwrap();
         Place { folder, store }
     }
 
@@ -185,7 +187,11 @@ async fn retention_keeps_every_moment_from_its_horizon_on_and_the_newest() {
 fn a_place_follows_its_cluster_through_new_nodes_and_refuses_another() {
     let place = Place::new();
     let take = |folders: &[(u64, u64)]| {
-        Claim::take(&place.store, &BTreeSet::from_iter(folders.iter().copied()))
+        Claim::take(
+            &place.store,
+            &BTreeSet::from_iter(folders.iter().copied()),
+            Takeover::default(),
+        )
     };
     let refused = take(&[(1, 12), (3, 33)]).unwrap_err();
     assert!(refused.to_string().contains("another cluster"));
@@ -194,13 +200,54 @@ fn a_place_follows_its_cluster_through_new_nodes_and_refuses_another() {
 
     place.chunk(0, 1, 1, "a");
     place.store.delete(layout::CLUSTER).unwrap();
-    assert!(!claim.holds(&place.store).unwrap());
+    assert!(claim.find(&place.store).unwrap().is_none());
     assert!(
         take(&[(5, 55)])
             .unwrap_err()
             .to_string()
             .contains("parts of a backup")
     );
+}
+
+#[test]
+fn a_place_follows_a_forced_takeover_only_while_it_holds_nothing() {
+    let place = Place::new();
+    let take = |term, is_unfinished| {
+        let takeover = Takeover {
+            term,
+            is_unfinished,
+        };
+        Claim::take(&place.store, &[(2, 22), (term, 33)].into(), takeover)
+            .map_err(|why| why.to_string())
+    };
+    let first = take(0, false).unwrap();
+    assert!(take(1_000, true).unwrap_err().contains("is finished"));
+    let renewed = take(2_000, false).unwrap();
+    assert_eq!(
+        (renewed.term(), renewed.begun_ms()),
+        (2_000, first.begun_ms())
+    );
+    assert_eq!(first.find(&place.store).unwrap().unwrap().term(), 2_000);
+
+    place.chunk(0, 1, 1, "a");
+    let written = || {
+        (
+            place.store.read(layout::CLUSTER).unwrap(),
+            place.store.list(layout::NODES).unwrap().len(),
+        )
+    };
+    let before = written();
+    // After a restart the map may be older than the fence.
+    take(2_000, true).unwrap();
+    assert!(take(0, false).unwrap_err().contains("does not know"));
+    for is_unfinished in [true, false] {
+        assert!(
+            take(3_000, is_unfinished)
+                .unwrap_err()
+                .contains("Name an empty place")
+        );
+    }
+    assert_eq!(written(), before);
 }
 
 #[test]
