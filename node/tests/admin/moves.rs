@@ -16,6 +16,7 @@ use tools::local::api::NewEvent;
 use tools::local::{Local, Profile};
 
 use crate::ask::{Asked, until};
+use crate::backup::{confirm, hold, open_event};
 use crate::start_as;
 
 const PATIENCE: Duration = Duration::from_secs(60);
@@ -53,6 +54,35 @@ fn the_pause_of_a_large_hot_sale() {
         rest: Duration::from_millis(20),
         orders: 100_000,
     });
+}
+
+#[test]
+fn an_operators_erasure_waits_until_the_old_copy_of_a_moved_event_is_gone() {
+    let mut base = Config::default();
+    (base.cluster.sale_groups, base.log.segment_mib) = (2, 4);
+    (base.sale.move_keep_s, base.sale.move_pause_max_ms) = (3, 20_000);
+    let local = start_as(Profile::Default, 1, base);
+    let (event, mail) = (open_event(&local), "ada@example.org");
+    confirm(&local, event, hold(&local, event, 0), mail);
+    let group = local.api().event(event).unwrap().group;
+    move_to(&local, 0, event, 3 - group);
+
+    let (address, body) = (
+        &local.nodes()[0].http_address,
+        json!({ "mail": mail }).to_string(),
+    );
+    let erased = Asked::by(&local, "POST", "/v1/subjects/erase")
+        .body(&body)
+        .send_to(address);
+    assert_eq!(erased.status, 200, "{}", erased.text());
+    assert_eq!(erased.json()["erased"], 1);
+    let shown = Asked::by(&local, "GET", &format!("/v1/events/{event}"))
+        .send_to(address)
+        .json();
+    assert!(
+        shown["group"] == 3 - group && shown["moving"].is_null(),
+        "{shown}"
+    );
 }
 
 #[derive(Default)]
