@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use cluster::Cluster;
 use cluster::components::Components;
-use cluster::seeded::{SeededRuntime, SeededScope};
+use cluster::seeded::SeededScope;
 use onsale::serve::engine::{Engine, Settings};
 use onsale::serve::outcomes::follow;
 use prometheus::Registry;
@@ -76,7 +76,7 @@ impl Software {
         let provider = settings.partners.providers.find("").cloned();
         let machines = |sales| witness.machines(sales, &host, &trace);
         let registry = Registry::new();
-        let start = Cluster::start_on::<SeededRuntime>;
+        let start = Cluster::start_seeded;
         let starting = Engine::start_with(start, settings, &components, &registry, machines);
         match starting.await {
             Ok(engine) => {

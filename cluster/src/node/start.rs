@@ -67,7 +67,7 @@ pub enum StartFailure {
 /// A start under way. It is boxed here, or consensus would be compiled anew with whoever awaits it.
 pub type ClusterStart<'a> = BoxFuture<'a, Result<Cluster, StartFailure>>;
 
-/// `Cluster::start`, or `Cluster::start_on` with a runtime.
+/// `Cluster::start`, or `Cluster::start_seeded`.
 pub type StartCluster =
     fn(Config, Components, Arc<dyn Machines>, Routes, &Registry) -> ClusterStart<'_>;
 
@@ -84,8 +84,21 @@ impl Cluster {
         Self::start_on::<openraft::TokioRuntime>(config, components, machines, services, registry)
     }
 
-    /// Starts on any runtime of openraft's: the simulation brings its own.
-    pub fn start_on<R: AsyncRuntime>(
+    /// Starts on the runtime of the simulation, whose randomness comes from a seed.
+    #[cfg(feature = "seeded")]
+    pub fn start_seeded(
+        config: Config,
+        components: Components,
+        machines: Arc<dyn Machines>,
+        services: Routes,
+        registry: &Registry,
+    ) -> ClusterStart<'_> {
+        let start = Self::start_on::<crate::seeded::SeededRuntime>;
+        start(config, components, machines, services, registry)
+    }
+
+    /// Starts on any runtime of openraft's. Private, because each crate that called it would compile all of consensus.
+    fn start_on<R: AsyncRuntime>(
         config: Config,
         components: Components,
         machines: Arc<dyn Machines>,

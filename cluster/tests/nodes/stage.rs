@@ -10,7 +10,7 @@ use cluster::components::{Components, Halt, Lanes, Scope, WallClock};
 use cluster::disk::memory::MemoryDisk;
 use cluster::group::{Group, Proposed};
 use cluster::node::StartFailure;
-use cluster::seeded::{SeededRuntime, SeededScope};
+use cluster::seeded::SeededScope;
 use cluster::types::{GroupId, NodeId};
 use cluster::{Cluster, Config, Founder};
 use futures::future::BoxFuture;
@@ -152,10 +152,7 @@ impl Stage {
                     Cluster::start(config, components, machines, services, &registry).await
                 }
                 Seam::Seeded => {
-                    Cluster::start_on::<SeededRuntime>(
-                        config, components, machines, services, &registry,
-                    )
-                    .await
+                    Cluster::start_seeded(config, components, machines, services, &registry).await
                 }
             }
         };
