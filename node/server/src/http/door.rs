@@ -2,6 +2,7 @@
 //! workers to the main runtime, and to another node when only that one can answer. Decides nothing
 //! about events.
 
+use std::any::Any;
 use std::future::Future;
 use std::pin::Pin;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -15,7 +16,7 @@ use cluster::author;
 use cluster::components::Certified;
 use domain::ids::IdempotencyKey;
 use futures::StreamExt as _;
-use futures::future::BoxFuture;
+use futures::future::{BoxFuture, LocalBoxFuture};
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
 use serde::Serialize;
@@ -125,6 +126,11 @@ pub enum Reached<T> {
     Here(T),
     There(HttpResponse),
 }
+
+/// A call's answer to come. Boxed, so that the way to it is compiled once and not for each of the routes.
+type Pending<'a, T> = LocalBoxFuture<'a, Result<T, Problem>>;
+
+type AnyResult = Box<dyn Any + Send>;
 
 impl FromRequest for Call {
     type Error = Problem;
@@ -307,25 +313,27 @@ impl Call {
     }
 
     /// Does the work on the main runtime and answers with its JSON.
-    pub async fn answer<T, W, F>(&self, work: W) -> Result<HttpResponse, Problem>
+    pub fn answer<T, W, F>(&self, work: W) -> Pending<'_, HttpResponse>
     where
         T: Serialize + Send + 'static,
         W: FnOnce(Arc<Admin>) -> F,
         F: Future<Output = Answer<T>> + Send + 'static,
     {
         let work = work(Arc::clone(&self.door.admin));
-        let told = async move {
-            let value = work.await?;
-            let json = serde_json::to_vec(&value);
+        self.answer_json(Box::pin(async move {
+            let json = serde_json::to_vec(&work.await?);
             Ok(json.map_err(|error| Problem::new(Reason::Internal, error.to_string()))?)
-        };
-        // Of one type for all routes: each further one would be compiled as a task of its own.
-        let told: BoxFuture<'static, Answer<Vec<u8>>> = Box::pin(told);
-        Ok(match self.run(|_| told).await? {
-            Reached::Here(json) => HttpResponse::Ok()
-                .content_type(ContentType::json())
-                .body(json),
-            Reached::There(response) => response,
+        }))
+    }
+
+    fn answer_json(&self, work: BoxFuture<'static, Answer<Vec<u8>>>) -> Pending<'_, HttpResponse> {
+        Box::pin(async move {
+            Ok(match self.run_boxed(work).await? {
+                Reached::Here(json) => HttpResponse::Ok()
+                    .content_type(ContentType::json())
+                    .body(json),
+                Reached::There(response) => response,
+            })
         })
     }
 
@@ -335,8 +343,7 @@ impl Call {
         W: FnOnce(Arc<Admin>) -> F,
         F: Future<Output = Answer<()>> + Send + 'static,
     {
-        let done: BoxFuture<'static, Answer<()>> = Box::pin(work(Arc::clone(&self.door.admin)));
-        Ok(match self.run(|_| done).await? {
+        Ok(match self.run(work).await? {
             Reached::Here(()) => HttpResponse::NoContent().finish(),
             Reached::There(response) => response,
         })
@@ -344,13 +351,35 @@ impl Call {
 
     /// Does the work on the main runtime: workers have runtimes of their own, where connections
     /// made for everybody must not live.
-    pub async fn run<T, W, F>(&self, work: W) -> Result<Reached<T>, Problem>
+    pub fn run<T, W, F>(&self, work: W) -> Pending<'_, Reached<T>>
     where
         T: Send + 'static,
         W: FnOnce(Arc<Admin>) -> F,
         F: Future<Output = Answer<T>> + Send + 'static,
     {
-        let work = within(self.traced(), work(Arc::clone(&self.door.admin)));
+        self.run_boxed(Box::pin(work(Arc::clone(&self.door.admin))))
+    }
+
+    /// Hides the type of the result, because each type would be compiled as a task of its own.
+    fn run_boxed<T: Send + 'static>(
+        &self,
+        work: BoxFuture<'static, Answer<T>>,
+    ) -> Pending<'_, Reached<T>> {
+        let work = async move { Ok(Box::new(work.await?) as AnyResult) };
+        let reached: Pending<'_, _> = Box::pin(self.run_any(Box::pin(work)));
+        Box::pin(async move {
+            Ok(match reached.await? {
+                Reached::Here(any) => Reached::Here(*any.downcast().expect("it was boxed as a T")),
+                Reached::There(response) => Reached::There(response),
+            })
+        })
+    }
+
+    async fn run_any(
+        &self,
+        work: BoxFuture<'static, Answer<AnyResult>>,
+    ) -> Result<Reached<AnyResult>, Problem> {
+        let work = within(self.traced(), work);
         let work = author::within(recording::author(&self.request), work);
         let recorder = Recorder::of(&self.request);
         let task = self.door.runtime.spawn(async move {
