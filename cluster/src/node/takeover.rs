@@ -144,9 +144,11 @@ impl Inner {
         survey.must_reach(loss.since_ms)?;
         let (members, mut seizure) = survey::divide(&answers, &nodes)?;
         self.must_be_gone(&nodes, &seizure, &answers).await?;
-        survey
-            .must_keep_sales(loss)
-            .map_err(|why| format!("{why}. Nothing was changed"))?;
+        match survey.must_keep_sales(loss, survey.is_unfinished) {
+            Err(why) if survey.is_unfinished => return Err(interrupted(why)),
+            Err(why) => return Err(format!("{why}. Nothing was changed")),
+            Ok(()) => {}
+        }
 
         let seen = survey::highest_term(&answers).max(map.seizure.term);
         seizure.term = next_term(seen, place, nodes.len());
@@ -154,7 +156,7 @@ impl Inner {
         let answers = self.all_take(&nodes, fence).await.map_err(interrupted)?;
         let survey = Survey::of(&map, site, &nodes, &answers);
         // Entries may have arrived until the fence was up.
-        survey.must_keep_sales(loss).map_err(interrupted)?;
+        survey.must_keep_sales(loss, true).map_err(interrupted)?;
         let force = |node| {
             let best = survey.copies.iter().filter(|(_, copy)| copy.node == node);
             Some(Step::Force(pb::ForceMembers {

@@ -87,8 +87,8 @@ impl Survey {
         Ok(endangered(&inventories, since_ms))
     }
 
-    /// Checks that no sale is endangered but those whose loss is accepted.
-    pub(super) fn must_keep_sales(&self, loss: &Loss) -> Result<(), String> {
+    /// Checks that no sale is endangered but those whose loss is accepted. A site that is fenced off cannot come back.
+    pub(super) fn must_keep_sales(&self, loss: &Loss, is_fenced: bool) -> Result<(), String> {
         let mut sales = self.endangered_sales(loss.since_ms).map_err(|group| {
             format!("the best copy of group {group} is still applying its log, and cannot tell its events yet")
         })?;
@@ -97,10 +97,14 @@ impl Survey {
             return Ok(());
         }
         let ids: Vec<String> = sales.iter().map(u64::to_string).collect();
+        let way_out = match is_fenced {
+            true => "restore a backup",
+            false => "bring the other site back or restore a backup",
+        };
         Err(format!(
             "these events may be lost, with orders from before the moment too: {}. They were being moved, created or \
-             deleted, and no group here is known to have all of them. To keep their orders, bring the other site back or \
-             restore a backup instead. To accept the loss, add --lose-event for each",
+             deleted, and no group here is known to have all of them. To keep their orders, {way_out} instead. \
+             To accept the loss, add --lose-event for each",
             ids.join(", ")
         ))
     }

@@ -73,11 +73,14 @@ pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Shown> {
                     "A copy is still applying its log, so it is not known yet whether an event would be lost."
                 );
             }
+            let way_out = match standby.unfinished {
+                true => "restore a backup",
+                false => "bring the other site back or restore a backup",
+            };
             for event in standby.endangered_events.iter().flatten() {
                 eprintln!(
                     "Event {event} may be lost, with its orders from before that moment too: it was being moved, created or \
-                     deleted. To keep them, bring the other site back or restore a backup instead. To accept the loss, add \
-                     --lose-event {event}"
+                     deleted. To keep them, {way_out} instead. To accept the loss, add --lose-event {event}"
                 );
             }
             bail!(
