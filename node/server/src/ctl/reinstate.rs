@@ -66,7 +66,11 @@ pub fn run(client: &Client, file: &Path, at_any_price: bool, json: bool) -> anyh
             price.may_differ |= at_any_price;
         }
         let taken = take(client, &line, &mut report);
-        taken.with_context(|| format!("stopped after {done} lines; it is safe to run it again"))?;
+        taken.with_context(|| {
+            format!(
+                "stopped after {done} lines, and seats of the others may be on sale: run it again"
+            )
+        })?;
     }
     let shown = Shown::new(&report, report.text())?;
     if report.unfit.is_empty() {

@@ -166,8 +166,8 @@ impl Admin {
         self.submit(event_id, key, record).await
     }
 
-    /// Has several records decided in a row, each by itself, and returns their answers. No other call comes between
-    /// them, unless they fall into two entries and the leader changes between those.
+    /// Has several records decided in a row, each by itself, and returns their answers. Another call can come between
+    /// them only where they fall into two entries.
     pub(super) async fn decide_in_a_row(
         &self,
         event_id: u64,
