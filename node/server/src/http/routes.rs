@@ -128,6 +128,9 @@ async fn observe(
     request: ServiceRequest,
     next: Next<impl MessageBody + 'static>,
 ) -> Result<ServiceResponse<impl MessageBody>, Error> {
+    // Most refusals wait for nothing. Without this, a connection that sends thousands of requests at once keeps the worker
+    // from other connections and from its clock, by which it then takes them for overdue.
+    tokio::task::yield_now().await;
     let begun = Instant::now();
     let traced = trace(&request);
     let mut response = super::recording::close(next.call(request).await?).await;
@@ -215,5 +218,38 @@ pub(super) fn method_label(method: &str, status: u16) -> &'static str {
         "PATCH" => "PATCH",
         "DELETE" => "DELETE",
         _ => "other",
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::cell::Cell;
+    use std::rc::Rc;
+
+    use actix_web::App;
+    use actix_web::test::{TestRequest, call_service, init_service};
+
+    use super::*;
+
+    #[test]
+    fn other_work_has_a_turn_between_requests_that_are_refused_at_once() {
+        const REQUESTS: u32 = 100;
+        actix_web::rt::System::new().block_on(async {
+            let service = init_service(App::new().configure(configure)).await;
+            let turns = Rc::new(Cell::new(0));
+            let counted = Rc::clone(&turns);
+            actix_web::rt::spawn(async move {
+                loop {
+                    counted.set(counted.get() + 1);
+                    tokio::task::yield_now().await;
+                }
+            });
+            for _ in 0..REQUESTS {
+                let request = TestRequest::with_uri("/nowhere").to_request();
+                let response = call_service(&service, request).await;
+                assert_eq!(response.status(), StatusCode::NOT_FOUND);
+            }
+            assert!(turns.get() >= REQUESTS, "{} turns", turns.get());
+        });
     }
 }
