@@ -21,9 +21,9 @@ pub enum Command {
     /// Run a node.
     Serve(onsale::serve::Args),
     /// Manage a cluster from a shell.
-    Ctl(Box<onsale::ctl::Args>),
+    Ctl(Box<ctl::Args>),
     /// Scan tickets at a door, with or without a network: one code a line.
-    Gate(onsale::ctl::gate::Args),
+    Gate(ctl::gate::Args),
     /// Watch three real nodes sell out a venue while their leader is killed.
     Demo(tools::demo::Args),
     /// Make and look at the certificates of a cluster's nodes and callers.
@@ -37,7 +37,7 @@ pub enum Command {
     /// Check an export of the audit trails against checkpoints that you kept.
     VerifyAudit(onsale::verify_audit::Args),
     /// Check a lobby's shuffle from its published evidence.
-    VerifyQueue(onsale::verify_queue::Args),
+    VerifyQueue(ctl::verify_queue::Args),
     /// Measure the speed of three real nodes.
     Bench(tools::bench::Args),
     /// Show which share of the tickets touts get under each setting of a waiting room.
@@ -129,15 +129,15 @@ impl Command {
     fn run(self) -> anyhow::Result<()> {
         match self {
             Command::Serve(args) => onsale::serve::run(args),
-            Command::Ctl(args) => onsale::ctl::run(*args),
-            Command::Gate(args) => onsale::ctl::gate::run(args),
+            Command::Ctl(args) => ctl::run(*args),
+            Command::Gate(args) => ctl::gate::run(args),
             Command::Demo(args) => tools::demo::run(args),
             Command::Certs(args) => onsale::certs::run(args),
             Command::Restore(args) => onsale::backup::restore::run(args),
             Command::VerifyBackup(args) => onsale::backup::verify::run(args),
             Command::BackupDrill(args) => onsale::backup::drill::run(args),
             Command::VerifyAudit(args) => onsale::verify_audit::run(args),
-            Command::VerifyQueue(args) => onsale::verify_queue::run(args),
+            Command::VerifyQueue(args) => ctl::verify_queue::run(args),
             Command::Bench(args) => tools::bench::run(args),
             Command::SimulateCrowd(args) => tools::crowd::run(args),
             Command::Replay(args) => tools::replay::run(args),

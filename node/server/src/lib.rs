@@ -17,9 +17,9 @@
 //!      │        ├─ privacy          │   seals, opens and finds personal data
 //!      │        ├─ wallets          │   keys and images of passes for phones
 //!      │        └─ trace            │   spans of single calls
-//!      ├─ ctl ───── http            ┘   operators
+//!      ├─ ctl ───── http            ┘   operators; a package of its own
 //!      ├─ certs ─── tls                 whoever sets a cluster up
-//!      ├─ verify_queue ── evidence      anybody
+//!      ├─ verify_queue ── evidence      anybody; in the package ctl
 //!      ├─ verify_audit ── audit         auditors
 //!      └─ tools: local, load, demo, bench       start this product from outside; nothing here knows them
 //! ```
@@ -35,16 +35,16 @@ mod bugs;
 mod catalogue;
 pub mod certs;
 pub mod config;
-pub mod ctl;
 pub mod evidence;
 pub mod forecast;
 pub mod gateway;
 pub mod grpc;
 pub mod http;
+pub mod moment;
 pub mod observe;
 pub mod office;
 pub mod outside;
-mod price_trial;
+pub mod price_trial;
 pub mod privacy;
 pub mod providers;
 pub mod recommend;
@@ -56,7 +56,6 @@ pub mod serve;
 pub mod shed;
 pub mod trace;
 pub mod verify_audit;
-pub mod verify_queue;
 pub mod wallets;
 mod zone;
 

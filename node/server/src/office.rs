@@ -2,6 +2,6 @@
 
 pub mod courier;
 mod letters;
-pub(crate) mod money;
+pub mod money;
 pub(crate) mod movements;
 pub(crate) mod order;

@@ -201,7 +201,7 @@ impl Restored {
 impl fmt::Display for Restored {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (mended, node, folder) = (&self.mended, &self.node, self.folder.display());
-        let at = crate::ctl::moment::repeated(&moment(self.at_ms));
+        let at = crate::moment::repeated(&moment(self.at_ms));
         let (events, orders) = (mended.orders.len(), self.orders());
         writeln!(
             f,

@@ -1,0 +1,198 @@
+//! `onsale ctl events apply`: a whole event from one file. Compares the file with the event of its name and time, says
+//! what it would change, and does that. What is the same already is left alone, so it may be repeated.
+
+mod file;
+mod season;
+mod steps;
+
+use std::io::{IsTerminal as _, Write as _};
+
+use anyhow::{Context as _, bail};
+use serde::Serialize;
+use serde_json::json;
+
+use self::file::{EventFile, Wanted};
+use self::steps::{Plan, Step};
+use super::args::Apply;
+use super::{Client, Shown, events, moment};
+use onsale::http::bodies::{Note, Rules};
+use onsale::http::timestamp;
+use onsale::http::views::{Applied, EventEntry, EventList, EventSummary};
+
+#[derive(Debug, Serialize)]
+struct Report {
+    event_id: Option<u64>,
+    changes: Vec<String>,
+    /// What the file says otherwise and cannot be changed.
+    stays: Vec<String>,
+    applied: bool,
+}
+
+pub fn run(client: &Client, apply: Apply) -> anyhow::Result<Shown> {
+    let Apply { file, yes } = apply;
+    if client.has_idempotency_key() {
+        bail!(
+            "one key is for one change, and this makes several: leave out --idempotency-key. It may be repeated"
+        );
+    }
+    let wanted = file::read(&file)?;
+    if !wanted.said.season.is_empty() {
+        return season::run(client, &file, &wanted.said, yes);
+    }
+    apply_one(client, &wanted, yes)
+}
+
+fn apply_one(client: &Client, wanted: &Wanted, yes: bool) -> anyhow::Result<Shown> {
+    let name = &wanted.said.name;
+    let (known, others) = find(client, &wanted.said)?;
+    let Plan { steps, mut stays } = match &known {
+        None => steps::all(wanted)?,
+        Some(event) => steps::differences(client, wanted, event)?,
+    };
+    if !others.is_empty() {
+        let what =
+            format!("{others}. To move one of them, say `event = NUMBER` in place of `another`");
+        stays.push(what);
+    }
+    let mut report = Report {
+        event_id: known.map(|event| event.entry.event_id),
+        changes: steps.iter().map(Step::to_string).collect(),
+        stays,
+        applied: true,
+    };
+    let stays = (report.stays.iter()).map(|what| format!("\n  as it is: {what}"));
+    let stays: String = stays.collect();
+    if steps.is_empty() {
+        let said = format!("{name}: nothing is to be changed{stays}");
+        return Shown::new(&report, said);
+    }
+    let plan = format!("{name}:\n  {}{stays}", report.changes.join("\n  "));
+    if !yes && !is_wanted(&plan)? {
+        report.applied = false;
+        let said = format!("{plan}\nNothing was changed; --yes does it.");
+        return Shown::new(&report, said);
+    }
+    for (at, step) in steps.into_iter().enumerate() {
+        let done = carry_out(client, wanted, report.event_id, step);
+        let done = done.with_context(|| {
+            let (before, what) = (&report.changes[..at], &report.changes[at]);
+            match report.event_id {
+                Some(event) if at > 0 => {
+                    let before = before.join("; ");
+                    format!("event {event}: this is done: {before}. But it cannot {what}")
+                }
+                _ => format!("cannot {what}"),
+            }
+        });
+        report.event_id = Some(done?);
+    }
+    let event = report.event_id.unwrap_or_default();
+    Shown::new(&report, format!("{plan}\nDone.\nevent {event}"))
+}
+
+/// Asks whoever sits at a terminal.
+fn is_wanted(plan: &str) -> anyhow::Result<bool> {
+    if !std::io::stdin().is_terminal() || !std::io::stderr().is_terminal() {
+        return Ok(false);
+    }
+    eprint!("{plan}\nDo it? [y/N] ");
+    std::io::stderr().flush()?;
+    let mut answer = String::new();
+    std::io::stdin().read_line(&mut answer)?;
+    Ok(matches!(answer.trim(), "y" | "Y" | "yes"))
+}
+
+/// The event that the file is about, or none and the others of its name: it is to be created. Nobody guesses which of several is meant, or whether
+/// another time is another evening.
+fn find(client: &Client, wanted: &EventFile) -> anyhow::Result<(Option<EventSummary>, String)> {
+    let get = |event: u64| {
+        let event = client.get(&format!("/v1/events/{event}"))?;
+        Ok((Some(event), String::new()))
+    };
+    if let Some(event) = wanted.event {
+        return get(event);
+    }
+    let EventList { events } = client.get("/v1/events")?;
+    let is_named = |event: &&EventEntry| event.name.trim() == wanted.name.trim();
+    let named: Vec<&EventEntry> = events.iter().filter(is_named).collect();
+    let at = |text: &Option<String>| timestamp::read(text.as_deref()?);
+    let same = named.iter().filter(|event| {
+        wanted.starts_at.is_none() || at(&event.starts_at) == at(&wanted.starts_at)
+    });
+    let same: Vec<&EventEntry> = same.copied().collect();
+    let told = |events: &[&EventEntry]| {
+        let told = events.iter().map(|event| match &event.starts_at {
+            Some(starts_at) => format!(
+                "event {} at {}",
+                event.event_id,
+                moment::repeated(starts_at)
+            ),
+            None => format!("event {} at no known time", event.event_id),
+        });
+        told.collect::<Vec<_>>().join(", ")
+    };
+    let name = &wanted.name;
+    match same[..] {
+        [event] => get(event.event_id),
+        [] if named.is_empty() || wanted.another => Ok((None, told(&named))),
+        [] => bail!(
+            "{name:?} is there at another time: {}. To move it say `event = NUMBER` in the file; for another \
+             evening, `another = true`",
+            told(&named)
+        ),
+        _ => bail!(
+            "several events are called {name:?}: {}. Say which with `event = NUMBER` in the file",
+            told(&same)
+        ),
+    }
+}
+
+/// Does one step. Returns the event's number.
+fn carry_out(
+    client: &Client,
+    wanted: &Wanted,
+    event: Option<u64>,
+    step: Step,
+) -> anyhow::Result<u64> {
+    let said = &wanted.said;
+    let Some(id) = event else {
+        let created = events::create(
+            client,
+            &events::New {
+                name: &said.name,
+                venue: said.venue.as_deref().unwrap_or_default(),
+                organiser: said.organiser.as_deref().unwrap_or_default(),
+                starts_at: said.starts_at.as_deref(),
+                test_mode: said.test_mode,
+                dedupe: said.dedupe,
+                stage: said.stage.as_deref(),
+                rules: said.rules.over(&Rules::default()),
+                plan: &wanted.plan,
+            },
+        )?;
+        return Ok(created.entry.event_id);
+    };
+    let path = format!("/v1/events/{id}");
+    match step {
+        Step::Create { .. } => {}
+        Step::Describe(change) => _ = client.patch::<EventEntry>(&path, &change)?,
+        Step::Rules { to, .. } => _ = client.put::<Applied>(&format!("{path}/rules"), &to)?,
+        Step::Prices { text, .. } => {
+            client.put_text::<Applied>(&format!("{path}/prices"), text.into_bytes())?;
+        }
+        Step::Policy(text) => {
+            client.put_text::<Applied>(&format!("{path}/policy"), text.into_bytes())?;
+        }
+        Step::Note(note) => {
+            client.put::<Applied>(&format!("{path}/note"), &Note { note })?;
+        }
+        Step::Arm(queue) => {
+            _ = client.post::<serde_json::Value>(&format!("{path}/queue"), &queue)?
+        }
+        Step::Move(times) => {
+            client.put::<serde_json::Value>(&format!("{path}/queue/times"), &times)?;
+        }
+        Step::Open => _ = client.post::<Applied>(&format!("{path}/open"), &json!({}))?,
+    }
+    Ok(id)
+}

@@ -1,0 +1,244 @@
+//! The file of `events apply`, and the files that it names: read as a whole, and checked before anything is done.
+
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context as _, anyhow, bail};
+use prices::PriceList;
+use proto::channel::v1::SeatMap;
+use serde::Deserialize;
+use toml::de::{DeTable, DeValue};
+
+use super::super::plans;
+use onsale::http::bodies::{ArmQueue, Channel, Note, Rules};
+use onsale::http::{price_list, timestamp};
+
+/// An event as its organiser writes it. What is left out stays as it is, or has its default.
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct EventFile {
+    /// Finds the event again, with the time at which it starts.
+    pub name: String,
+    /// Finds it by its number instead.
+    pub event: Option<u64>,
+    /// Beside others of its name.
+    #[serde(default)]
+    pub another: bool,
+    pub venue: Option<String>,
+    pub organiser: Option<String>,
+    pub starts_at: Option<String>,
+    #[serde(default)]
+    pub test_mode: bool,
+    /// Files are named from where this one is.
+    pub plan: PathBuf,
+    /// Gives new ids to seats that share one.
+    #[serde(default)]
+    pub dedupe: bool,
+    /// What best seats are close to, if it is not the plan's stage.
+    pub stage: Option<String>,
+    pub prices: Option<PathBuf>,
+    pub policy: Option<PathBuf>,
+    pub note: Option<String>,
+    #[serde(default)]
+    pub rules: SomeRules,
+    pub queue: Option<ArmQueue>,
+    #[serde(default)]
+    pub open: bool,
+    /// Makes several events of the file.
+    #[serde(default)]
+    pub season: Vec<super::season::Fixture>,
+}
+
+/// The rules that the file names.
+#[derive(Clone, Debug, Default, Deserialize)]
+#[serde(deny_unknown_fields, default)]
+pub struct SomeRules {
+    hold_ttl_s: Option<u32>,
+    hold_life_max_s: Option<u32>,
+    buyer_limit: Option<u32>,
+    hold_seats_max: Option<u32>,
+    shared_buyers: Option<bool>,
+    channels: Option<Vec<Channel>>,
+}
+
+impl SomeRules {
+    pub fn over(&self, known: &Rules) -> Rules {
+        let SomeRules {
+            hold_ttl_s,
+            hold_life_max_s,
+            buyer_limit,
+            hold_seats_max,
+            shared_buyers,
+            channels,
+        } = self.clone();
+        let mut rules = Rules {
+            hold_ttl_s: hold_ttl_s.unwrap_or(known.hold_ttl_s),
+            hold_life_max_s: hold_life_max_s.unwrap_or(known.hold_life_max_s),
+            buyer_limit: buyer_limit.unwrap_or(known.buyer_limit),
+            hold_seats_max: hold_seats_max.unwrap_or(known.hold_seats_max),
+            shared_buyers: shared_buyers.unwrap_or(known.shared_buyers),
+            channels: channels.unwrap_or_else(|| known.channels.clone()),
+        };
+        rules.channels.sort_by_key(|channel| channel.channel);
+        rules
+    }
+}
+
+/// The file with what the files that it names say.
+pub struct Wanted {
+    pub said: EventFile,
+    pub plan: PathBuf,
+    /// Seats and standing places of the plan.
+    pub places: u32,
+    pub map: SeatMap,
+    pub prices: Option<Prices>,
+    /// Its text. Only the cluster can check it, because it names partners and destinations.
+    pub policy: Option<String>,
+}
+
+pub struct Prices {
+    pub text: String,
+    pub list: PriceList,
+}
+
+pub fn read(file: &Path) -> anyhow::Result<Wanted> {
+    read_as(file, |_| {})
+}
+
+/// Reads the file as if it said what `change` makes of it.
+pub fn read_as(file: &Path, change: impl FnOnce(&mut EventFile)) -> anyhow::Result<Wanted> {
+    let mut said: EventFile = {
+        let text = text(file)?;
+        toml::from_str(&quoted(&text)).map_err(|fault| anyhow!("{}: {fault}", file.display()))?
+    };
+    change(&mut said);
+    check(&said).with_context(|| file.display().to_string())?;
+    let folder = file.parent().unwrap_or(Path::new("."));
+    let plan = folder.join(&said.plan);
+    let options = plan::Options {
+        dedupe: said.dedupe,
+        ..plan::Options::default()
+    };
+    let read = plan::read(&plans::read(&plan)?, &options);
+    let read = read.map_err(|fault| anyhow!("{}: {fault}", plan.display()))?;
+    let policy = said
+        .policy
+        .as_ref()
+        .map(|file| read_policy(&folder.join(file)));
+    let prices = said.prices.as_ref();
+    let prices = prices.map(|prices| read_prices(&folder.join(prices), &read.seat_map));
+    let places = read.report.seats + read.report.standing;
+    let channels = said.rules.over(&Rules::default()).channels;
+    let floors: u64 = channels
+        .iter()
+        .map(|channel| u64::from(channel.floor))
+        .sum();
+    if floors > places.into() {
+        bail!(
+            "{}: floors of {floors} places in all, and {} has {places}",
+            file.display(),
+            plan.display()
+        );
+    }
+    Ok(Wanted {
+        places,
+        map: read.seat_map,
+        prices: prices.transpose()?,
+        policy: policy.transpose()?,
+        plan,
+        said,
+    })
+}
+
+/// Finds what contradicts itself, or is no time.
+fn check(said: &EventFile) -> anyhow::Result<()> {
+    let starts_at = said.starts_at.as_deref();
+    let starts_at = starts_at
+        .map(|text| moment("starts_at", text))
+        .transpose()?;
+    if said.another && said.starts_at.is_none() {
+        bail!("`another` evening needs `starts_at`, which tells it from the others");
+    }
+    if said.queue.is_some() && said.open {
+        bail!("a waiting room opens the sale: leave out `open`");
+    }
+    if let Some(note) = said.note.clone() {
+        Note { note }.into_text()?;
+    }
+    if let Some(queue) = &said.queue {
+        queue.clone().into_domain()?;
+        moment("lobby_at", &queue.lobby_at)?;
+        let opens_at = moment("opens_at", &queue.opens_at)?;
+        if starts_at.is_some_and(|starts_at| opens_at > starts_at) {
+            bail!("the sale would open when the event has begun: opens_at is after starts_at");
+        }
+    }
+    Ok(())
+}
+
+/// Without its offset nobody could tell by whose clock a moment was meant.
+fn moment(field: &str, text: &str) -> anyhow::Result<i64> {
+    let time = text
+        .split_once(['T', 't', ' '])
+        .map_or("", |(_, time)| time);
+    let has_offset = time.contains(['Z', 'z', '+', '-']);
+    let moment = timestamp::read(text).filter(|_| has_offset);
+    moment.with_context(|| {
+        format!("{field}: {text:?} is no moment with its offset, like 2027-02-01T19:30:00+01:00")
+    })
+}
+
+fn read_prices(file: &Path, map: &SeatMap) -> anyhow::Result<Prices> {
+    let text = text(file)?;
+    let list = price_list::read(&text).and_then(|list| {
+        // When it starts is nothing that could be wrong.
+        price_list::for_event(&list, map, 0)?;
+        Ok(list)
+    });
+    let list = list.map_err(|problem| anyhow!("{}: {}", file.display(), problem.detail))?;
+    Ok(Prices { text, list })
+}
+
+fn read_policy(file: &Path) -> anyhow::Result<String> {
+    let read = || {
+        anyhow::Ok(String::from_utf8(
+            plan::encoding::utf8(&std::fs::read(file)?).into_owned(),
+        )?)
+    };
+    read().with_context(|| file.display().to_string())
+}
+
+fn text(file: &Path) -> anyhow::Result<String> {
+    let name = file.display();
+    let bytes = std::fs::read(file).with_context(|| format!("cannot read {name}"))?;
+    let text = plan::encoding::utf8(&bytes).into_owned();
+    String::from_utf8(text)
+        .map_err(|_| anyhow!("{name} is neither UTF-8 nor UTF-16: save it as UTF-8"))
+}
+
+/// Puts quotes around moments, which TOML has without them. Every fault stays in its line.
+fn quoted(text: &str) -> String {
+    let Ok(table) = DeTable::parse(text) else {
+        return text.to_owned();
+    };
+    let mut moments = Vec::new();
+    let mut tables = vec![table.get_ref()];
+    while let Some(table) = tables.pop() {
+        for (_, value) in table {
+            match value.get_ref() {
+                DeValue::Datetime(_) => moments.push(value.span()),
+                DeValue::Table(inner) => tables.push(inner),
+                DeValue::Array(list) => {
+                    tables.extend(list.iter().filter_map(|item| item.get_ref().as_table()))
+                }
+                _ => {}
+            }
+        }
+    }
+    moments.sort_by_key(|at| std::cmp::Reverse(at.start));
+    let mut quoted = text.to_owned();
+    for at in moments {
+        quoted.insert(at.end, '"');
+        quoted.insert(at.start, '"');
+    }
+    quoted
+}

@@ -1,0 +1,378 @@
+//! What differs between an event and its file: steps that can be done, and notes of what stays as it is.
+
+use std::collections::HashSet;
+use std::fmt;
+use std::time::{SystemTime, UNIX_EPOCH};
+
+use anyhow::bail;
+use prices::PriceList;
+use proto::channel::v1::SeatMap;
+
+use super::super::{Client, moment};
+use super::file::{EventFile, Prices, Wanted};
+use onsale::http::bodies::{ArmQueue, ChangeEvent, MoveQueue, Rules};
+use onsale::http::views::{self, EventEntry, EventSummary, Queue};
+use onsale::http::{price_list, timestamp};
+
+/// One thing that differs.
+#[derive(Debug)]
+pub enum Step {
+    Create {
+        places: u32,
+        starts_at: Option<String>,
+        test_mode: bool,
+    },
+    Describe(ChangeEvent),
+    Rules {
+        from: Rules,
+        to: Rules,
+    },
+    Prices {
+        text: String,
+        /// Amounts that change, in words.
+        changes: Vec<String>,
+    },
+    Policy(String),
+    Note(String),
+    Arm(ArmQueue),
+    Move(MoveQueue),
+    Open,
+}
+
+#[derive(Debug, Default)]
+pub struct Plan {
+    pub steps: Vec<Step>,
+    /// What the file says and cannot be had any more.
+    pub stays: Vec<String>,
+}
+
+impl fmt::Display for Step {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Step::Create {
+                places,
+                starts_at,
+                test_mode,
+            } => {
+                write!(f, "create the event with {places} places")?;
+                if let Some(starts_at) = starts_at {
+                    write!(f, ", starting at {}", moment::repeated(starts_at))?;
+                }
+                f.write_str(if *test_mode { ", in test mode" } else { "" })
+            }
+            Step::Describe(ChangeEvent {
+                name,
+                venue,
+                organiser,
+                starts_at,
+            }) => {
+                let said = [("name", name), ("venue", venue), ("organiser", organiser)];
+                let said = said
+                    .iter()
+                    .filter_map(|(what, to)| Some(format!("{what}: {}", to.as_ref()?)));
+                let time = starts_at.as_deref().map(moment::repeated);
+                let said = said.chain(time.map(|time| format!("starts at {time}")));
+                write!(f, "{}", said.collect::<Vec<_>>().join(", "))
+            }
+            Step::Rules { from, to } => write!(f, "set rules: {}", differing(from, to)),
+            Step::Prices { changes, .. } if changes.is_empty() => {
+                write!(f, "sell by the price list")
+            }
+            Step::Prices { changes, .. } => {
+                let told: Vec<&str> = changes.iter().take(TOLD_MAX).map(String::as_str).collect();
+                write!(f, "sell by another price list: {}", told.join(", "))?;
+                match changes.len().saturating_sub(TOLD_MAX) {
+                    0 => Ok(()),
+                    more => write!(f, " and {more} more"),
+                }
+            }
+            Step::Policy(_) => write!(f, "set the policy for orders from now on"),
+            Step::Note(note) if note.is_empty() => write!(f, "take the box office's note away"),
+            Step::Note(_) => write!(f, "leave the note for the box office"),
+            Step::Arm(queue) => {
+                let (lobby, opens) = (&queue.lobby_at, &queue.opens_at);
+                let (lobby, opens) = (moment::repeated(lobby), moment::repeated(opens));
+                write!(f, "open a waiting room at {lobby}, and the sale at {opens}")
+            }
+            Step::Move(times) => {
+                let (lobby, opens) = (&times.lobby_at, &times.opens_at);
+                let (lobby, opens) = (moment::repeated(lobby), moment::repeated(opens));
+                write!(
+                    f,
+                    "move the waiting room to {lobby}, and the sale to {opens}"
+                )
+            }
+            Step::Open => write!(f, "open the sale"),
+        }
+    }
+}
+
+/// Changed prices that are told one by one.
+const TOLD_MAX: usize = 12;
+
+/// The rules that are not the same, as the file calls them.
+fn differing(from: &Rules, to: &Rules) -> String {
+    let fields = |rules: &Rules| serde_json::to_value(rules).unwrap_or_default();
+    let (from, to) = (fields(from), fields(to));
+    let to = to.as_object().into_iter().flatten();
+    let other = to.filter(|(name, value)| from.get(name) != Some(value));
+    let said = other.map(|(name, value)| match from.get(name) {
+        Some(known) => format!("{name} from {known} to {value}"),
+        None => format!("{name} {value}"),
+    });
+    said.collect::<Vec<_>>().join(", ")
+}
+
+/// Everything that the file says, of an event that is not there yet.
+pub fn all(wanted: &Wanted) -> anyhow::Result<Plan> {
+    let Wanted { said, prices, .. } = wanted;
+    let rules = said.rules.over(&Rules::default());
+    rules.into_domain(said.test_mode)?;
+    if let Some(starts_at) = &said.starts_at
+        && !is_to_come(starts_at)?
+    {
+        bail!("the event would have begun already: starts_at is {starts_at}");
+    }
+    let mut steps = vec![Step::Create {
+        places: wanted.places,
+        starts_at: said.starts_at.clone(),
+        test_mode: said.test_mode,
+    }];
+    steps.extend(prices.as_ref().map(|prices| Step::Prices {
+        text: prices.text.clone(),
+        changes: Vec::new(),
+    }));
+    steps.extend(wanted.policy.clone().map(Step::Policy));
+    steps.extend(said.note.clone().map(Step::Note));
+    steps.extend(said.queue.as_ref().map(armed).transpose()?);
+    steps.extend(said.open.then_some(Step::Open));
+    let stays = Vec::new();
+    Ok(Plan { steps, stays })
+}
+
+fn is_to_come(moment: &str) -> anyhow::Result<bool> {
+    let now_ms = SystemTime::now().duration_since(UNIX_EPOCH)?.as_millis() as i64;
+    Ok(timestamp::read(moment).is_some_and(|at| at > now_ms))
+}
+
+/// A waiting room takes visitors before its sale opens, so that must be to come.
+fn armed(queue: &ArmQueue) -> anyhow::Result<Step> {
+    match is_to_come(&queue.opens_at)? {
+        true => Ok(Step::Arm(queue.clone())),
+        false => bail!(
+            "the waiting room would open the sale in the past: opens_at is {}",
+            queue.opens_at
+        ),
+    }
+}
+
+/// What differs from an event that is there.
+pub fn differences(client: &Client, wanted: &Wanted, event: &EventSummary) -> anyhow::Result<Plan> {
+    let Wanted { said, .. } = wanted;
+    let id = event.entry.event_id;
+    if u64::from(wanted.places) != event.seats.total {
+        bail!(
+            "event {id} has {} places and {} has {}: an event keeps its plan. Give the new one another name or time",
+            event.seats.total,
+            wanted.plan.display(),
+            wanted.places
+        );
+    }
+    let mut plan = Plan::default();
+    if said.test_mode != event.entry.test_mode {
+        let is = if event.entry.test_mode { "on" } else { "off" };
+        let what = format!("test mode is {is}: it is chosen when an event is created");
+        plan.stays.push(what);
+    }
+    let layout: views::Layout = client.get(&format!("/v1/events/{id}/layout"))?;
+    if !is_same_plan(&wanted.map, &layout) {
+        let what = "the plan, which has other categories, sections, rows or numbers than the file";
+        plan.stays.push(what.to_owned());
+    }
+    let steps = &mut plan.steps;
+    steps.extend(description(said, &event.entry).map(Step::Describe));
+    let to = said.rules.over(&event.rules);
+    let mut from = event.rules.clone();
+    from.channels.sort_by_key(|channel| channel.channel);
+    if to != from {
+        to.clone().into_domain(said.test_mode)?;
+        steps.push(Step::Rules { from, to });
+    }
+    if let Some(prices) = &wanted.prices {
+        let path = format!("/v1/events/{id}/prices");
+        let known: Option<views::Prices> = client.get_unless("NO_PRICES", &path)?;
+        steps.extend(other_prices(prices, known.as_ref()));
+    }
+    if let Some(text) = &wanted.policy {
+        let known: serde_json::Value = client.get(&format!("/v1/events/{id}/policy"))?;
+        steps.extend((known["source"] != **text).then(|| Step::Policy(text.clone())));
+    }
+    let note = said.note.clone().filter(|note| *note != event.note);
+    steps.extend(note.map(Step::Note));
+    if let Some(queue) = &said.queue {
+        let path = format!("/v1/events/{id}/queue");
+        let known: Option<Queue> = client.get_unless("NO_ROOM", &path)?;
+        match known {
+            Some(known) => {
+                steps.extend(other_times(queue, &known).map(Step::Move));
+                plan.stays.extend(other_limits(queue, &known));
+            }
+            None if event.phase == "announced" => steps.push(armed(queue)?),
+            None => {
+                let what = format!("the sale is {}: it gets no waiting room", event.phase);
+                plan.stays.push(what);
+            }
+        }
+    }
+    if said.open && event.phase == "announced" {
+        plan.steps.push(Step::Open);
+    }
+    Ok(plan)
+}
+
+fn is_same_plan(map: &SeatMap, layout: &views::Layout) -> bool {
+    let categories = map.categories.iter().map(|category| &category.name);
+    let mut sections = map.sections.iter().zip(&layout.sections);
+    categories.eq(layout.categories.iter().map(|category| &category.name))
+        && map.sections.len() == layout.sections.len()
+        && sections.all(|(section, known)| {
+            let mut rows = section.rows.iter().zip(&known.rows);
+            section.name == known.name
+                && section.rows.len() == known.rows.len()
+                && rows.all(|(row, known)| {
+                    let seats = row.seats.iter().map(|seat| (&seat.number, seat.category));
+                    let known_seats = known.seats.iter().map(|seat| (&seat.number, seat.category));
+                    row.label == known.label && seats.eq(known_seats)
+                })
+        })
+}
+
+fn description(wanted: &EventFile, known: &EventEntry) -> Option<ChangeEvent> {
+    let other = |wanted: &Option<String>, known: &str| wanted.clone().filter(|to| to != known);
+    let at = |text: &Option<String>| timestamp::read(text.as_deref()?);
+    let starts_at = match at(&wanted.starts_at) == at(&known.starts_at) {
+        true => None,
+        false => wanted.starts_at.clone(),
+    };
+    let name = (wanted.name.trim() != known.name.trim()).then(|| wanted.name.clone());
+    let change = ChangeEvent {
+        name,
+        venue: other(&wanted.venue, &known.venue),
+        organiser: other(&wanted.organiser, &known.organiser),
+        starts_at,
+    };
+    let ChangeEvent {
+        name,
+        venue,
+        organiser,
+        starts_at,
+    } = &change;
+    let changes = [name, venue, organiser, starts_at]
+        .iter()
+        .any(|text| text.is_some());
+    changes.then_some(change)
+}
+
+fn other_prices(wanted: &Prices, known: Option<&views::Prices>) -> Option<Step> {
+    let text = wanted.text.clone();
+    let Some(known) = known else {
+        let changes = Vec::new();
+        return Some(Step::Prices { text, changes });
+    };
+    let known = match known.file == text {
+        true => return None,
+        false => price_list::read(&known.file).ok(),
+    };
+    let changes = known.map_or(Vec::new(), |known| {
+        let mut changes = changes(&known, &wanted.list);
+        changes.extend(other_parts(&known, &wanted.list));
+        changes
+    });
+    Some(Step::Prices { text, changes })
+}
+
+/// What is not the same beside amounts.
+fn other_parts(
+    PriceList { list: from, .. }: &PriceList,
+    PriceList { list: to, .. }: &PriceList,
+) -> Vec<String> {
+    let parts = [
+        (from.currency == to.currency, "another currency"),
+        (
+            from.taxes == to.taxes && from.types == to.types,
+            "other taxes or types of tickets",
+        ),
+        (from.fees == to.fees, "other fees"),
+        (
+            from.limits == to.limits && from.terms == to.terms,
+            "other rules",
+        ),
+    ];
+    let other = parts.into_iter().filter(|(is_same, _)| !is_same);
+    other.map(|(_, what)| what.to_owned()).collect()
+}
+
+/// What costs something else, in words.
+fn changes(from: &PriceList, to: &PriceList) -> Vec<String> {
+    let price = |list: &PriceList, category: &str, kind: &str| {
+        let category = usize::from(list.category(category)?);
+        let mut types = list.list.types.iter();
+        let kind = types.position(|known| known.id.eq_ignore_ascii_case(kind))?;
+        let price = list.list.prices.get(category)?.get(kind).copied().flatten();
+        price.map(|price| list.currency().show(price))
+    };
+    let mut changes = Vec::new();
+    let all = |list: &PriceList| {
+        let types = list.list.types.iter().map(|kind| kind.id.to_lowercase());
+        (list.categories.clone(), types.collect::<Vec<_>>())
+    };
+    let ((mut categories, mut types), (others, other_types)) = (all(to), all(from));
+    categories.extend(
+        others
+            .into_iter()
+            .filter(|name| to.category(name).is_none()),
+    );
+    types.extend(other_types);
+    let mut seen = HashSet::new();
+    types.retain(|kind| seen.insert(kind.clone()));
+    for category in &categories {
+        for kind in &types {
+            let prices = [from, to].map(|list| price(list, category, kind));
+            let [from, to] = prices.map(|price| price.unwrap_or_else(|| "not sold".into()));
+            if from != to {
+                changes.push(format!("{category} {kind} from {from} to {to}"));
+            }
+        }
+    }
+    changes
+}
+
+/// Says which limits of the waiting room are not those of the file.
+fn other_limits(wanted: &ArmQueue, known: &Queue) -> Vec<String> {
+    let lanes: Vec<_> = known.lanes.iter().map(|lane| lane.rules).collect();
+    let paces = wanted.per_minute == known.per_minute
+        && wanted.at_the_desk == known.at_the_desk_max
+        && wanted.hold_ms == known.hold_ms;
+    let passes = (wanted.pass_life_s, wanted.pass_tickets, wanted.beacon)
+        == (known.pass_life_s, known.pass_tickets, known.beacon)
+        && (wanted.lanes.is_empty() || wanted.lanes == lanes);
+    let told = [
+        (
+            paces,
+            "the pace of the waiting room: `onsale ctl queue set` changes it",
+        ),
+        (
+            passes,
+            "passes, lanes and the outside value of the waiting room: they are chosen when it is opened",
+        ),
+    ];
+    let told = told.into_iter().filter(|(is_same, _)| !is_same);
+    told.map(|(_, what)| what.to_owned()).collect()
+}
+
+fn other_times(wanted: &ArmQueue, known: &Queue) -> Option<MoveQueue> {
+    let (lobby_at, opens_at) = (wanted.lobby_at.clone(), wanted.opens_at.clone());
+    let same = |a: &str, b: &str| timestamp::read(a) == timestamp::read(b);
+    let is_same = same(&lobby_at, &known.lobby_at) && same(&opens_at, &known.opens_at);
+    (!is_same).then_some(MoveQueue { lobby_at, opens_at })
+}

@@ -1,0 +1,241 @@
+//! One blocking HTTP client. What goes wrong becomes one line: who did not answer, or the problem
+//! as the cluster put it.
+
+use std::time::Duration;
+
+use anyhow::{anyhow, bail};
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use ureq::http::{Request, Response};
+use ureq::{Agent, Body};
+
+use onsale::http::problem::Problem;
+use onsale::outside::Trust;
+
+/// Above the server's own limit, so that its answer is heard.
+const CALL_LIMIT: Duration = Duration::from_secs(40);
+const CONNECT_LIMIT: Duration = Duration::from_secs(3);
+const ANSWER_BYTES_MAX: u64 = 256 << 20;
+
+#[derive(Clone)]
+pub struct Client {
+    limit: Duration,
+    agent: Agent,
+    url: String,
+    key: String,
+    /// A certificate says who calls: a key is not needed.
+    shows_certificate: bool,
+    idempotency_key: Option<String>,
+}
+
+impl Client {
+    pub fn new(
+        url: &str,
+        key: &str,
+        trust: Trust<'_>,
+        idempotency_key: Option<&str>,
+    ) -> anyhow::Result<Client> {
+        let url = url.trim_end_matches('/');
+        let is_sealed = url.starts_with("https://");
+        if !is_sealed && !url.starts_with("http://") {
+            bail!("--url must be like https://127.0.0.1:7200, is {url:?}");
+        }
+        if !key.bytes().all(|byte| byte.is_ascii_graphic()) {
+            bail!("--key has characters that no key has");
+        }
+        let agent = Agent::config_builder()
+            .timeout_connect(Some(CONNECT_LIMIT))
+            .http_status_as_error(false);
+        let agent = match is_sealed {
+            true => agent.tls_config(trust.config()?),
+            false => agent,
+        };
+        let agent = agent.build().new_agent();
+        Ok(Client {
+            limit: CALL_LIMIT,
+            agent,
+            url: url.to_owned(),
+            key: key.to_owned(),
+            shows_certificate: is_sealed && trust.shows.is_some(),
+            idempotency_key: idempotency_key.map(str::to_owned),
+        })
+    }
+
+    /// Returns a client on the same connections whose calls may take so long.
+    pub fn within(&self, limit: Duration) -> Client {
+        Client {
+            limit,
+            ..self.clone()
+        }
+    }
+
+    /// Returns a client for the node at `host:port`, with the same scheme, key and trust.
+    pub fn at(&self, address: &str) -> Client {
+        let (scheme, _) = self.url.split_once("://").unwrap_or_default();
+        Client {
+            url: format!("{scheme}://{address}"),
+            ..self.clone()
+        }
+    }
+
+    /// Returns the node's metrics. They need no key, so none is sent.
+    pub fn metrics(&self) -> anyhow::Result<String> {
+        let request = Request::get(format!("{}/metrics", self.url)).body(())?;
+        let response = self.run(request).map_err(|error| self.silence(&error))?;
+        Ok(String::from_utf8(self.good(response)?)?)
+    }
+
+    fn silence(&self, error: &ureq::Error) -> anyhow::Error {
+        let hint = hint(&error.to_string());
+        anyhow!("{} does not answer: {error}{hint}", self.url)
+    }
+
+    fn run(&self, request: Request<impl ureq::AsSendBody>) -> Result<Response<Body>, ureq::Error> {
+        let request = self.agent.configure_request(request);
+        self.agent
+            .run(request.timeout_global(Some(self.limit)).build())
+    }
+
+    pub fn url(&self) -> &str {
+        &self.url
+    }
+
+    pub fn has_idempotency_key(&self) -> bool {
+        self.idempotency_key.is_some()
+    }
+
+    pub fn get<T: DeserializeOwned>(&self, path: &str) -> anyhow::Result<T> {
+        self.read(self.send("GET", path, Vec::new())?)
+    }
+
+    /// `None` where the cluster says no for this reason.
+    pub fn get_unless<T: DeserializeOwned>(
+        &self,
+        reason: &str,
+        path: &str,
+    ) -> anyhow::Result<Option<T>> {
+        match self.read(self.send("GET", path, Vec::new())?) {
+            Ok(read) => Ok(Some(read)),
+            Err(error) => match error.downcast_ref::<Problem>() {
+                Some(problem) if problem.reason == reason => Ok(None),
+                _ => Err(error),
+            },
+        }
+    }
+
+    /// What is to be kept as it comes.
+    pub fn get_bytes(&self, path: &str) -> anyhow::Result<Vec<u8>> {
+        self.good(self.send("GET", path, Vec::new())?)
+    }
+
+    pub fn post<T: DeserializeOwned>(
+        &self,
+        path: &str,
+        body: &impl Serialize,
+    ) -> anyhow::Result<T> {
+        self.read(self.send("POST", path, serde_json::to_vec(body)?)?)
+    }
+
+    /// With a body that is already text.
+    pub fn post_text<T: DeserializeOwned>(&self, path: &str, body: Vec<u8>) -> anyhow::Result<T> {
+        self.read(self.send("POST", path, body)?)
+    }
+
+    pub fn put<T: DeserializeOwned>(&self, path: &str, body: &impl Serialize) -> anyhow::Result<T> {
+        self.read(self.send("PUT", path, serde_json::to_vec(body)?)?)
+    }
+
+    /// With a body that is already text.
+    pub fn put_text<T: DeserializeOwned>(&self, path: &str, body: Vec<u8>) -> anyhow::Result<T> {
+        self.read(self.send("PUT", path, body)?)
+    }
+
+    pub fn patch<T: DeserializeOwned>(
+        &self,
+        path: &str,
+        body: &impl Serialize,
+    ) -> anyhow::Result<T> {
+        self.read(self.send("PATCH", path, serde_json::to_vec(body)?)?)
+    }
+
+    /// A call that answers nothing.
+    pub fn order(&self, method: &str, path: &str, body: &impl Serialize) -> anyhow::Result<()> {
+        let response = self.send(method, path, serde_json::to_vec(body)?)?;
+        self.good(response).map(|_| ())
+    }
+
+    fn send(&self, method: &str, path: &str, body: Vec<u8>) -> anyhow::Result<Response<Body>> {
+        if self.key.is_empty() && !self.shows_certificate {
+            bail!("an operator's key is needed: --key or ONSALE_KEY");
+        }
+        let mut request = Request::builder()
+            .method(method)
+            .uri(format!("{}{path}", self.url));
+        if !self.key.is_empty() {
+            request = request.header("authorization", format!("Bearer {}", self.key));
+        }
+        if !body.is_empty() {
+            request = request.header("content-type", "application/json");
+        }
+        if let Some(key) = &self.idempotency_key {
+            request = request.header("idempotency-key", key);
+        }
+        let sent = if body.is_empty() || method == "GET" {
+            self.run(request.body(())?)
+        } else {
+            self.run(request.body(body)?)
+        };
+        sent.map_err(|error| self.silence(&error))
+    }
+
+    fn read<T: DeserializeOwned>(&self, response: Response<Body>) -> anyhow::Result<T> {
+        let text = self.good(response)?;
+        serde_json::from_slice(&text)
+            .map_err(|error| anyhow!("{} answered something else: {error}", self.url))
+    }
+
+    /// The body of a success; a problem as one line.
+    fn good(&self, mut response: Response<Body>) -> anyhow::Result<Vec<u8>> {
+        let status = response.status();
+        let text = response
+            .body_mut()
+            .with_config()
+            .limit(ANSWER_BYTES_MAX)
+            .read_to_vec()
+            .map_err(|error| anyhow!("{} broke off: {error}", self.url))?;
+        if status.is_success() {
+            return Ok(text);
+        }
+        match serde_json::from_slice::<Problem>(&text) {
+            Ok(problem) => Err(problem.into()),
+            Err(_) => bail!(
+                "{} answered with status {status}: {}",
+                self.url,
+                String::from_utf8_lossy(&text)
+                    .lines()
+                    .next()
+                    .unwrap_or_default()
+            ),
+        }
+    }
+}
+
+/// Names the cause of a failed handshake, and what helps.
+fn hint(error: &str) -> &'static str {
+    let says = |words: &[&str]| words.iter().any(|word| error.contains(word));
+    if says(&["UnknownIssuer", "BadSignature"]) {
+        "; another authority has signed its certificate: --authority names that one's file, like certs/nodes.pem"
+    } else if says(&["InvalidContentType"]) {
+        "; it speaks without TLS: --url http://…"
+    } else if says(&["CertificateExpired"]) {
+        "; your certificate has ended or has not begun: `onsale certs caller KEY_ID` makes a new one"
+    } else if says(&["UnknownCA", "DecryptError"]) {
+        "; your certificate is of another cluster: `onsale certs caller KEY_ID` makes one for this one"
+    } else if says(&["not valid for name"]) {
+        "; `onsale certs node ID --host NAME` adds the name"
+    } else if says(&["certificate expired"]) {
+        "; `onsale certs node ID` makes a new one"
+    } else {
+        ""
+    }
+}

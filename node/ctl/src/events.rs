@@ -1,0 +1,302 @@
+//! `onsale ctl events …`.
+
+use std::path::Path;
+
+use anyhow::{Context as _, bail};
+use serde::Serialize;
+use serde_json::json;
+use serde_json::value::RawValue;
+
+use super::args::{Change, ChannelChange, Create, Events, RuleChanges, Seats, SetRules};
+use super::{Client, Shown, apply, moment, plans, tables, trouble};
+use onsale::http::bodies::{
+    ChangeEvent, Channel, DecidePrices, MoveEvent, Note, ProposePrices, Rules, SeatList,
+};
+use onsale::http::views::{
+    Applied, Blocked, EventEntry, EventList, EventSummary, Forecast, Layout, Moved, PriceDecision,
+    PriceProposal, RecommendationList,
+};
+
+pub fn run(client: &Client, verb: Events) -> anyhow::Result<Shown> {
+    match verb {
+        Events::List { trouble: true } => {
+            let list = trouble::look(client)?;
+            Shown::new(&list, tables::trouble(&list))
+        }
+        Events::List { trouble: false } => {
+            let list: EventList = client.get("/v1/events")?;
+            Shown::new(&list, tables::events(&list))
+        }
+        Events::Create(create) => created(client, create),
+        Events::Apply(apply) => apply::run(client, apply),
+        Events::Show { event } => {
+            let summary: EventSummary = client.get(&format!("/v1/events/{event}"))?;
+            Shown::new(&summary, tables::event(&summary))
+        }
+        Events::Change(change) => described(client, change),
+        Events::Delete { event } => {
+            client.order("DELETE", &format!("/v1/events/{event}"), &json!({}))?;
+            Ok(Shown::done(&format!("event {event} is deleted")))
+        }
+        Events::Open { event } => command(client, event, "open"),
+        Events::Pause { event } => command(client, event, "pause"),
+        Events::Resume { event } => command(client, event, "resume"),
+        Events::Close { event } => command(client, event, "close"),
+        Events::Reopen { event } => command(client, event, "reopen"),
+        Events::Release { event } => {
+            client.order("POST", &format!("/v1/events/{event}/release"), &json!({}))?;
+            Ok(Shown::done(&format!("event {event} is taken up again")))
+        }
+        Events::Move { event, to } => {
+            let path = format!("/v1/events/{event}/move");
+            let moved: Moved = client.post(&path, &MoveEvent { group: to })?;
+            Shown::new(&moved, moved_text(&moved))
+        }
+        Events::Seats { event } => {
+            let layout: Layout = client.get(&format!("/v1/events/{event}/layout"))?;
+            Shown::new(&layout, tables::layout(&layout))
+        }
+        Events::Block {
+            event,
+            seats,
+            purpose,
+        } => on_seats(client, event, "block", list(seats, purpose)),
+        Events::Unblock {
+            event,
+            seats,
+            purpose,
+        } => on_seats(client, event, "unblock", list(seats, purpose)),
+        Events::Blocked { event } => {
+            let blocked: Blocked = client.get(&format!("/v1/events/{event}/blocked"))?;
+            Shown::new(&blocked, tables::blocked(&blocked))
+        }
+        Events::Note { event, note } => {
+            let path = format!("/v1/events/{event}/note");
+            let applied: Applied = client.put(&path, &Note { note })?;
+            Shown::new(&applied, tables::applied(&applied))
+        }
+        Events::Forecast { event } => {
+            let forecast: Forecast = client.get(&format!("/v1/events/{event}/forecast"))?;
+            Shown::new(&forecast, tables::forecast(&forecast))
+        }
+        Events::Recommendations { event } => {
+            let path = format!("/v1/events/{event}/recommendations");
+            let list: RecommendationList = client.get(&path)?;
+            Shown::new(&list, tables::recommendations(&list))
+        }
+        Events::ProposePrices { event, categories } => {
+            let path = format!("/v1/events/{event}/price-proposals");
+            let proposal: PriceProposal = client.post(&path, &ProposePrices { categories })?;
+            Shown::new(&proposal, tables::price_proposal(&proposal))
+        }
+        Events::DecidePrices {
+            event,
+            proposal,
+            approve,
+            refuse: _,
+        } => {
+            let body = DecidePrices {
+                proposal_id: proposal,
+                approve,
+            };
+            let path = format!("/v1/events/{event}/price-decisions");
+            let decision: PriceDecision = client.post(&path, &body)?;
+            Shown::new(&decision, tables::price_decision(&decision))
+        }
+        Events::Rules(SetRules { event, rules }) => set_rules(client, event, rules),
+    }
+}
+
+fn moved_text(moved: &Moved) -> String {
+    let Moved {
+        event_id,
+        from_group,
+        to_group,
+        pause_ms,
+        copied_bytes,
+        paused_bytes,
+    } = moved;
+    let done = format!("event {event_id} has moved from group {from_group} to group {to_group}");
+    match pause_ms {
+        _ if from_group == to_group => format!("event {event_id} is in group {to_group} already"),
+        Some(pause_ms) => {
+            format!("{done}: a pause of {pause_ms} ms, for {paused_bytes} of {copied_bytes} bytes")
+        }
+        None => format!("{done}, which sells as soon as it has a leader"),
+    }
+}
+
+/// The body as the API reads it; the plan goes in as the text it is.
+#[derive(Serialize)]
+struct Body<'a> {
+    name: &'a str,
+    venue: &'a str,
+    organiser: &'a str,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    starts_at: Option<&'a str>,
+    test_mode: bool,
+    dedupe: bool,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    stage: Option<&'a str>,
+    rules: Rules,
+    plan: &'a RawValue,
+}
+
+/// An event to be created.
+pub(super) struct New<'a> {
+    pub name: &'a str,
+    pub venue: &'a str,
+    pub organiser: &'a str,
+    pub starts_at: Option<&'a str>,
+    pub test_mode: bool,
+    pub dedupe: bool,
+    pub stage: Option<&'a str>,
+    pub rules: Rules,
+    pub plan: &'a Path,
+}
+
+/// Creates an event from a plan's file.
+pub(super) fn create(client: &Client, new: &New<'_>) -> anyhow::Result<EventSummary> {
+    let file = new.plan.display();
+    let text = plans::read(new.plan)?;
+    let text = plan::encoding::utf8(&text);
+    let plan: &RawValue =
+        serde_json::from_slice(&text).with_context(|| format!("{file} is not JSON"))?;
+    let body = serde_json::to_vec(&Body {
+        name: new.name,
+        venue: new.venue,
+        organiser: new.organiser,
+        starts_at: new.starts_at,
+        test_mode: new.test_mode,
+        dedupe: new.dedupe,
+        stage: new.stage,
+        rules: new.rules.clone(),
+        plan,
+    })?;
+    client.post_text("/v1/events", body)
+}
+
+fn created(client: &Client, new: Create) -> anyhow::Result<Shown> {
+    let summary = create(
+        client,
+        &New {
+            name: &new.name,
+            venue: &new.venue,
+            organiser: &new.organiser,
+            starts_at: new.starts_at.as_deref(),
+            test_mode: new.test_mode,
+            dedupe: new.dedupe,
+            stage: new.stage.as_deref(),
+            rules: changed(Rules::default(), new.rules),
+            plan: &new.plan,
+        },
+    )?;
+    let mut table = tables::event(&summary);
+    if let Some(starts_at) = &new.starts_at {
+        table += &format!("\nstarts at {}", moment::repeated(starts_at));
+    }
+    Shown::new(&summary, table)
+}
+
+fn described(client: &Client, change: Change) -> anyhow::Result<Shown> {
+    let Change {
+        event,
+        name,
+        venue,
+        organiser,
+        starts_at,
+    } = change;
+    let body = ChangeEvent {
+        name,
+        venue,
+        organiser,
+        starts_at,
+    };
+    let entry: EventEntry = client.patch(&format!("/v1/events/{event}"), &body)?;
+    let starts_at = entry.starts_at.as_deref();
+    let starts_at = starts_at.map_or("no time is known".into(), |at| {
+        format!("starts at {}", moment::repeated(at))
+    });
+    let said = format!("event {event}: {}, {starts_at}", entry.name);
+    Shown::new(&entry, said)
+}
+
+pub(super) fn changed(rules: Rules, changes: RuleChanges) -> Rules {
+    let RuleChanges {
+        hold_ttl_s,
+        hold_life_max_s,
+        buyer_limit,
+        shared_buyers,
+        hold_seats_max,
+        channels,
+    } = changes;
+    Rules {
+        hold_ttl_s: hold_ttl_s.unwrap_or(rules.hold_ttl_s),
+        hold_life_max_s: hold_life_max_s.unwrap_or(rules.hold_life_max_s),
+        buyer_limit: buyer_limit.unwrap_or(rules.buyer_limit),
+        hold_seats_max: hold_seats_max.unwrap_or(rules.hold_seats_max),
+        shared_buyers: shared_buyers.unwrap_or(rules.shared_buyers),
+        channels: match channels.is_empty() {
+            true => rules.channels,
+            false => channels
+                .into_iter()
+                .map(|change| changed_channel(&rules.channels, change))
+                .collect(),
+        },
+    }
+}
+
+fn changed_channel(known: &[Channel], change: ChannelChange) -> Channel {
+    let ChannelChange {
+        channel,
+        floor,
+        cap,
+        hold_ttl_s,
+    } = change;
+    let before = known.iter().find(|known| known.channel == channel);
+    Channel {
+        channel,
+        floor,
+        cap,
+        hold_ttl_s: hold_ttl_s.unwrap_or(before.map_or(0, |known| known.hold_ttl_s)),
+    }
+}
+
+fn command(client: &Client, event: u64, verb: &str) -> anyhow::Result<Shown> {
+    let applied: Applied = client.post(&format!("/v1/events/{event}/{verb}"), &json!({}))?;
+    Shown::new(&applied, tables::applied(&applied))
+}
+
+fn list(seats: Vec<Seats>, purpose: Option<String>) -> SeatList {
+    let mut list = SeatList {
+        purpose,
+        ..SeatList::default()
+    };
+    for seats in seats {
+        match seats {
+            Seats::Named(name) => list.names.push(name),
+            Seats::Numbered(span) => list.seats.push(span),
+        }
+    }
+    list
+}
+
+fn on_seats(client: &Client, event: u64, verb: &str, list: SeatList) -> anyhow::Result<Shown> {
+    let path = format!("/v1/events/{event}/{verb}");
+    let applied: Applied = client.post(&path, &list)?;
+    let nothing = match (&list.purpose, applied.seats) {
+        (Some(purpose), 0) if verb == "unblock" => format!(": no seat is kept for {purpose:?}"),
+        _ => String::new(),
+    };
+    Shown::new(&applied, tables::applied(&applied) + &nothing)
+}
+
+fn set_rules(client: &Client, event: u64, changes: RuleChanges) -> anyhow::Result<Shown> {
+    if changes == RuleChanges::default() {
+        bail!("nothing is to be changed: give a rule (--help tells which there are)");
+    }
+    let summary: EventSummary = client.get(&format!("/v1/events/{event}"))?;
+    let rules = changed(summary.rules, changes);
+    let applied: Applied = client.put(&format!("/v1/events/{event}/rules"), &rules)?;
+    Shown::new(&applied, tables::applied(&applied))
+}

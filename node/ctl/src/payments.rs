@@ -1,0 +1,29 @@
+//! `onsale ctl payments …`: money that came through payment providers and is not at rest.
+
+use serde_json::json;
+
+use super::args::Payments;
+use super::{Client, Shown, tables};
+use onsale::http::views;
+
+pub fn run(client: &Client, verb: Payments) -> anyhow::Result<Shown> {
+    match verb {
+        Payments::List { event } => {
+            let path = match event {
+                Some(event) => format!("/v1/events/{event}/payments"),
+                None => "/v1/payments".to_owned(),
+            };
+            let payments: views::Payments = client.get(&path)?;
+            Shown::new(&payments, tables::payments::payments(&payments))
+        }
+        Payments::Refund {
+            event,
+            order,
+            charge,
+        } => {
+            let path = format!("/v1/events/{event}/payments/{order}/refund");
+            let applied: views::Applied = client.post(&path, &json!({ "charge": charge }))?;
+            Shown::new(&applied, format!("{charge} goes back"))
+        }
+    }
+}

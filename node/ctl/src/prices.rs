@@ -1,0 +1,116 @@
+//! `onsale ctl prices …`: what a price list says, and what tickets cost by it.
+
+use std::io::Read as _;
+use std::path::Path;
+use std::time::{SystemTime, UNIX_EPOCH};
+
+use anyhow::{Context as _, anyhow};
+use proto::channel::v1::SeatMap;
+
+use super::args::{Explain, Prices};
+use super::{Client, Shown, plans, tables};
+use onsale::http::timestamp;
+use onsale::http::views::{self, Applied, Earnings};
+use onsale::price_trial::{self, Question};
+use plan::Options;
+use prices::{BYTES_MAX, PriceList};
+
+pub fn run(client: &Client, verb: Prices) -> anyhow::Result<Shown> {
+    match verb {
+        Prices::Put { event, file } => put(client, event, &file),
+        Prices::Earned { event } => {
+            let earnings: Earnings = client.get(&format!("/v1/events/{event}/earnings"))?;
+            Shown::new(&earnings, tables::earnings(&earnings))
+        }
+        Prices::Show { event, version } => {
+            let prices = get_prices(client, event, version)?;
+            Shown::new(&prices, prices.file.trim_end().to_owned())
+        }
+        Prices::Check { file, plan } => check(&file, plan.as_deref()),
+        Prices::Explain(explain) => explained(explain),
+    }
+}
+
+/// Sells an event by a list, and says what was made of it.
+fn put(client: &Client, event: u64, file: &Path) -> anyhow::Result<Shown> {
+    read(file)?;
+    let path = format!("/v1/events/{event}/prices");
+    let applied: Applied = client.put_text(&path, bytes(file)?)?;
+    let prices = get_prices(client, event, None)?;
+    let mut table = format!("event {event} is sold by price list {}", prices.version);
+    if !prices.not_in_plan.is_empty() {
+        let names = prices.not_in_plan.join(", ");
+        table += &format!("\nwith prices, but not in the plan: {names}");
+    }
+    Shown::new(&applied, table)
+}
+
+fn get_prices(client: &Client, event: u64, version: Option<u32>) -> anyhow::Result<views::Prices> {
+    let query = version.map_or(String::new(), |version| format!("?version={version}"));
+    client.get(&format!("/v1/events/{event}/prices{query}"))
+}
+
+fn bytes(file: &Path) -> anyhow::Result<Vec<u8>> {
+    let mut bytes = Vec::new();
+    std::fs::File::open(file)
+        .and_then(|file| file.take(BYTES_MAX as u64 + 1).read_to_end(&mut bytes))
+        .with_context(|| format!("cannot read {}", file.display()))?;
+    Ok(bytes)
+}
+
+fn read(file: &Path) -> anyhow::Result<PriceList> {
+    let name = file.display();
+    let bytes = bytes(file)?;
+    let text = plan::encoding::utf8(&bytes);
+    let text = std::str::from_utf8(&text)
+        .map_err(|_| anyhow!("{name} is neither UTF-8 nor UTF-16: save it as UTF-8"))?;
+    PriceList::read(text, timestamp::read).map_err(|faults| {
+        let faults = faults.to_string().replace('\n', "; ");
+        anyhow!("{name} is no price list: {faults}")
+    })
+}
+
+fn check(file: &Path, plan: Option<&Path>) -> anyhow::Result<Shown> {
+    let list = read(file)?;
+    let map = plan.map(seat_map).transpose()?;
+    let report = price_trial::report(list, map.as_ref());
+    Shown::new(&report, tables::prices(&report))
+}
+
+fn seat_map(plan: &Path) -> anyhow::Result<SeatMap> {
+    let options = Options {
+        dedupe: true,
+        ..Options::default()
+    };
+    let read = plan::read(&plans::read(plan)?, &options);
+    let map = read.map_err(|fault| anyhow!("{}: {fault}", plan.display()))?;
+    Ok(map.seat_map)
+}
+
+fn explained(explain: Explain) -> anyhow::Result<Shown> {
+    let Explain {
+        file,
+        tickets,
+        at,
+        starts_at,
+        channel,
+        member,
+        codes,
+        sold,
+        used,
+    } = explain;
+    let list = read(&file)?;
+    let question = Question {
+        tickets,
+        at,
+        starts_at,
+        channel,
+        member,
+        codes,
+        sold,
+        used,
+    };
+    let now_ms = SystemTime::now().duration_since(UNIX_EPOCH)?.as_millis() as i64;
+    let quote = price_trial::explain(&list, question, now_ms)?;
+    Shown::new(&quote, tables::quote(&quote, &list.currency()))
+}

@@ -1,0 +1,95 @@
+//! `onsale ctl nodes replace`: has the cluster take a node back, and shows how each group follows.
+
+use std::collections::BTreeSet;
+use std::time::{Duration, Instant};
+
+use super::{Client, Shown};
+use onsale::http::bodies::Replace;
+use onsale::http::views::{GroupList, GroupView};
+
+const LOOK_AGAIN: Duration = Duration::from_millis(500);
+/// Large sales come as snapshots; after this it goes on without anybody watching.
+const WATCHED: Duration = Duration::from_secs(600);
+
+pub fn replace(client: &Client, node: u64, at: Option<String>) -> anyhow::Result<Shown> {
+    let path = format!("/v1/nodes/{node}/replace");
+    let body = Replace { peer_address: at };
+    if let Err(refused) = client.order("POST", &path, &body) {
+        // Typed again while the groups still follow: nothing is left to ask for, but much to see.
+        let under_way = !behind(&client.get("/v1/groups")?, node).is_empty();
+        if !under_way || !refused.to_string().contains("nothing to replace") {
+            return Err(refused);
+        }
+    }
+    eprintln!("the cluster counts on the folder that node {node} has now; its groups follow:");
+    let begun = Instant::now();
+    let mut waited: BTreeSet<u32> = BTreeSet::new();
+    loop {
+        let groups: GroupList = client.get("/v1/groups")?;
+        let behind = behind(&groups, node);
+        for group in waited.difference(&behind) {
+            eprintln!("  group {group}: node {node} votes");
+        }
+        if behind.is_empty() {
+            return Ok(Shown::done(&format!(
+                "node {node} is back in all its groups"
+            )));
+        }
+        if begun.elapsed() > WATCHED {
+            let behind: Vec<String> = behind.iter().map(u32::to_string).collect();
+            anyhow::bail!(
+                "groups {} still bring node {node} in; type it again to see how far they are",
+                behind.join(", ")
+            );
+        }
+        waited = behind;
+        std::thread::sleep(LOOK_AGAIN);
+    }
+}
+
+/// The groups that the node belongs to and does not vote in yet.
+fn behind(groups: &GroupList, node: u64) -> BTreeSet<u32> {
+    let votes = |group: &GroupView| {
+        let mut members = group.members.iter();
+        members.any(|member| {
+            let counts = ["leader", "follower", "candidate"].contains(&member.state.as_str());
+            member.node_id == node && counts
+        })
+    };
+    let groups = groups.groups.iter();
+    groups
+        .filter(|group| group.replicas.contains(&node) && !votes(group))
+        .map(|group| group.group_id)
+        .collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use onsale::http::views::MemberView;
+
+    #[test]
+    fn a_node_is_behind_until_its_replica_votes() {
+        let group = |group_id, replicas: &[u64], state: &str| GroupView {
+            group_id,
+            replicas: replicas.to_vec(),
+            voters: replicas.to_vec(),
+            members: vec![MemberView {
+                node_id: 3,
+                state: state.into(),
+                ..MemberView::default()
+            }],
+            ..GroupView::default()
+        };
+        let groups = GroupList {
+            groups: vec![
+                group(0, &[1, 2, 3], "follower"),
+                group(1, &[1, 2, 3], "learner"),
+                group(2, &[1, 2, 3], ""),
+                group(3, &[1, 2, 4], ""),
+            ],
+            silent_nodes: Vec::new(),
+        };
+        assert_eq!(behind(&groups, 3), [1, 2].into());
+    }
+}

@@ -1,0 +1,68 @@
+//! Payments that are not at rest.
+
+use comfy_table::CellAlignment;
+
+use super::with;
+use onsale::http::views::{Charge, Payment, Payments};
+
+pub fn payments(list: &Payments) -> String {
+    let Payments {
+        open,
+        owing,
+        unmatched,
+        payments,
+    } = list;
+    let counts = format!(
+        "{open} open at their provider, {owing} with a refund due, {unmatched} with money that fits no order"
+    );
+    if payments.is_empty() {
+        return counts;
+    }
+    let mut table = with(&[
+        "event",
+        "order",
+        "state",
+        "provider",
+        "minor units",
+        "",
+        "charge",
+        "is",
+    ]);
+    for payment in payments {
+        let Payment {
+            event_id,
+            order_id,
+            state,
+            provider,
+            amount,
+            currency,
+            is_open: _,
+            charges,
+        } = payment;
+        let row = |amount: i64, currency: &str, charge: &str, is: &str| {
+            let event = event_id.map_or(String::new(), |event_id| event_id.to_string());
+            let amount = amount.to_string();
+            [
+                &event, order_id, state, provider, &amount, currency, charge, is,
+            ]
+            .map(str::to_owned)
+        };
+        if charges.is_empty() {
+            table.add_row(row(*amount, currency, "", "awaited"));
+        }
+        for Charge {
+            charge,
+            amount,
+            currency,
+            state,
+            failed_refunds: _,
+        } in charges
+        {
+            table.add_row(row(*amount, currency, charge, state));
+        }
+    }
+    if let Some(column) = table.column_mut(4) {
+        column.set_cell_alignment(CellAlignment::Right);
+    }
+    format!("{table}\n{counts}")
+}

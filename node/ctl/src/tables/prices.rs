@@ -1,0 +1,127 @@
+//! Price lists and quotes.
+
+use comfy_table::CellAlignment;
+use prices::{Currency, Quote};
+
+use super::with;
+use onsale::http::views::Earnings;
+use onsale::price_trial::Report;
+
+/// Categories against types.
+pub fn prices(report: &Report) -> String {
+    let Report {
+        currency,
+        types,
+        taxes,
+        categories,
+        fees,
+        rules,
+        without_price,
+        not_in_plan,
+        unknown_sections,
+    } = report;
+    let mut head = vec![currency.as_str()];
+    head.extend(types.iter().map(String::as_str));
+    let mut table = with(&head);
+    for (name, prices) in categories {
+        let prices = prices
+            .iter()
+            .map(|price| price.clone().unwrap_or("-".into()));
+        table.add_row(std::iter::once(name.clone()).chain(prices));
+    }
+    for column in table.column_iter_mut().skip(1) {
+        column.set_cell_alignment(CellAlignment::Right);
+    }
+    let listed = |what: &str, names: &[String]| match names.is_empty() {
+        true => format!("no {what}"),
+        false => format!("{what}: {}", names.join(", ")),
+    };
+    let (fees, rules) = (listed("fees", fees), listed("rules", rules));
+    let taxes = types.iter().zip(taxes);
+    let taxes: Vec<String> = taxes.map(|(kind, tax)| format!("{kind} {tax} %")).collect();
+    let taxes = taxes.join(", ");
+    let mut text = format!("{table}\ntax: {taxes}\n{fees}\n{rules}");
+    for (names, what) in [
+        (without_price, "in the plan, but without a price"),
+        (not_in_plan, "with prices, but not in the plan"),
+    ] {
+        if !names.is_empty() {
+            text += &format!("\n{what}: {}", names.join(", "));
+        }
+    }
+    for unknown in unknown_sections {
+        text += &format!("\n{unknown}");
+    }
+    text
+}
+
+/// What was earned where, and in all.
+pub fn earnings(earnings: &Earnings) -> String {
+    let money = |amount: i64| {
+        let currency = Currency {
+            code: earnings.currency.clone(),
+            exponent: earnings.decimals.into(),
+            step: 1,
+        };
+        currency.show(amount)
+    };
+    let mut table = with(&["category", "type", "channel", "tickets", &earnings.currency]);
+    for row in &earnings.earned {
+        table.add_row([
+            row.category.clone(),
+            row.ticket_type.clone(),
+            row.channel.to_string(),
+            row.tickets.to_string(),
+            money(row.amount),
+        ]);
+    }
+    for column in table.column_iter_mut().skip(2) {
+        column.set_cell_alignment(CellAlignment::Right);
+    }
+    let tickets: i64 = earnings.earned.iter().map(|row| row.amount).sum();
+    let beside = earnings.total - tickets;
+    let mut text = format!(
+        "{table}\n{} orders with a price paid {} {}: tickets {}, fees and taxes on top {}; tax in all {}",
+        earnings.orders - earnings.orders_without_price,
+        money(earnings.total),
+        earnings.currency,
+        money(tickets),
+        money(beside),
+        money(earnings.tax),
+    );
+    if earnings.orders_without_price > 0 {
+        let many = earnings.orders_without_price;
+        text += &format!("\n{many} orders were placed before there was a price list");
+    }
+    text
+}
+
+/// What each ticket costs, and what changed it.
+pub fn quote(quote: &Quote, currency: &Currency) -> String {
+    let mut table = with(&["", &quote.currency]);
+    let mut row = |what: String, amount: i64| {
+        table.add_row([what, currency.show(amount)]);
+    };
+    for ticket in &quote.tickets {
+        row(format!("{}, {}", ticket.category, ticket.kind), ticket.list);
+        for (rule, off) in &ticket.off {
+            row(format!("  {rule}"), -off);
+        }
+        for (fee, amount) in &ticket.fees {
+            row(format!("  {fee}"), *amount);
+        }
+    }
+    for (fee, amount) in &quote.fees {
+        row(fee.clone(), *amount);
+    }
+    row("total".into(), quote.total);
+    row("tax in it".into(), quote.tax);
+    if let Some(column) = table.column_mut(1) {
+        column.set_cell_alignment(CellAlignment::Right);
+    }
+    let mut text = table.to_string();
+    for skipped in &quote.skipped {
+        text += &format!("\n{}: {}", skipped.rule, skipped.why);
+    }
+    text
+}

@@ -1,0 +1,39 @@
+//! `onsale ctl tickets …`: whether a code opens the gate, and the key for scanners.
+
+use serde_json::json;
+
+use super::args::Tickets;
+use super::{Client, Shown};
+use onsale::http::views::{ScannerKey, TicketCheck};
+
+pub fn run(client: &Client, verb: Tickets) -> anyhow::Result<Shown> {
+    match verb {
+        Tickets::Check { event, code } => {
+            let path = format!("/v1/events/{event}/tickets/check");
+            let check: TicketCheck = client.post(&path, &json!({ "code": code }))?;
+            Shown::new(&check, told(&check))
+        }
+        Tickets::Key { event } => {
+            let key: ScannerKey = client.get(&format!("/v1/events/{event}/tickets/key"))?;
+            Shown::new(&key, key.public_key.clone())
+        }
+    }
+}
+
+fn told(check: &TicketCheck) -> String {
+    let TicketCheck {
+        is_good,
+        why,
+        number,
+        ticket_type,
+        place,
+        is_rotating: _,
+    } = check;
+    if !is_good {
+        return format!("not good: {why}");
+    }
+    let place = place.as_deref().unwrap_or_default();
+    let parts = [number.as_str(), ticket_type, place];
+    let known: Vec<&str> = parts.into_iter().filter(|part| !part.is_empty()).collect();
+    format!("good: {}", known.join(", "))
+}

@@ -1,0 +1,198 @@
+//! Draws a board as plain text: what needs attention, then nodes, then events.
+
+use std::time::UNIX_EPOCH;
+
+use super::board::{Board, EventRow, NodeRow};
+use crate::tables::{number, numbers, with};
+use onsale::http::views::{SeatCounts, moment_text};
+
+const BAR_CELLS: u64 = 12;
+const NAME_CHARACTERS: usize = 24;
+const MESSAGE_CHARACTERS: usize = 76;
+
+pub fn draw(board: &Board) -> String {
+    let now_s = UNIX_EPOCH.elapsed().unwrap_or_default().as_secs();
+    let mut text = format!(
+        " {} at {}\n\n",
+        plain(&board.url),
+        moment_text(now_s * 1000)
+    );
+    if board.attention.is_empty() {
+        text += " Nothing needs attention.\n";
+    }
+    for line in &board.attention {
+        text += &format!(" ! {}\n", folded(&plain(line)));
+    }
+    text += &format!("\n{}\n\n", nodes(&board.nodes));
+    if board.events.is_empty() {
+        text += " No event is open.";
+    } else {
+        text += &events(&board.events);
+    }
+    if board.other_events > 0 {
+        let others = board.other_events;
+        text += &format!("\n {others} more, not looked at: `onsale ctl top EVENT…` shows others");
+    }
+    text
+}
+
+/// Replaces control characters: an event's name must not steer the terminal.
+pub fn plain(text: &str) -> String {
+    text.replace(char::is_control, " ")
+}
+
+/// Breaks a long message between words: the screen cuts what is wider than it.
+fn folded(message: &str) -> String {
+    let (mut text, mut column) = (String::new(), 0);
+    for word in message.split_inclusive(' ') {
+        let characters = word.chars().count();
+        if column > 0 && column + characters > MESSAGE_CHARACTERS {
+            text += "\n   ";
+            column = 0;
+        }
+        text += word;
+        column += characters;
+    }
+    text
+}
+
+fn nodes(rows: &[NodeRow]) -> String {
+    let mut table = with(&[
+        "node",
+        "state",
+        "leads",
+        "lag",
+        "calls/s",
+        "rejected",
+        "undecided",
+        "p99 ms",
+        "sync ms",
+        "cpu",
+        "memory",
+        "disk free",
+    ]);
+    for row in rows {
+        table.add_row([
+            row.node_id.to_string(),
+            row.state.clone(),
+            row.leads.to_string(),
+            number(row.lag),
+            figure(row.calls_per_s, rate),
+            figure(row.rejected_per_s, rate),
+            figure(row.undecided_per_s, rate),
+            figure(row.answer_p99_s, bound_ms),
+            figure(row.sync_p99_s, bound_ms),
+            figure(row.cpus, |cpus| format!("{:.0}%", cpus * 100.0)),
+            figure(row.resident_bytes, size),
+            figure(row.disk_free_bytes, size),
+        ]);
+    }
+    numbers(&mut table, &[0, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11]);
+    table.trim_fmt()
+}
+
+fn events(rows: &[EventRow]) -> String {
+    let mut table = with(&[
+        "event", "name", "phase", "seats", "sold", "held", "free", "orders/s", "waiting",
+    ]);
+    for row in rows {
+        table.add_row([
+            row.event_id.to_string(),
+            plain(&row.name).chars().take(NAME_CHARACTERS).collect(),
+            row.phase.clone().unwrap_or_else(|| "-".to_owned()),
+            row.seats.map(bar).unwrap_or_default(),
+            number(row.seats.map(|seats| seats.sold)),
+            number(row.seats.map(|seats| seats.held)),
+            number(row.seats.map(|seats| seats.free)),
+            figure(row.orders_per_s, rate),
+            number(row.waiting),
+        ]);
+    }
+    numbers(&mut table, &[0, 4, 5, 6, 7, 8]);
+    table.trim_fmt()
+}
+
+/// Shows the sold, held and free parts of what is for sale. Only a sold-out event has a full bar.
+fn bar(seats: SeatCounts) -> String {
+    let cells = |part: u64| {
+        let for_sale = seats.sold + seats.held + seats.free;
+        (part * BAR_CELLS).checked_div(for_sale).unwrap_or(0) as usize
+    };
+    let (sold, taken) = (cells(seats.sold), cells(seats.sold + seats.held));
+    let free = BAR_CELLS as usize - taken;
+    "#".repeat(sold) + &"+".repeat(taken - sold) + &".".repeat(free)
+}
+
+fn figure(value: Option<f64>, show: fn(f64) -> String) -> String {
+    value.map_or_else(|| "-".to_owned(), show)
+}
+
+fn rate(per_s: f64) -> String {
+    let decimals = usize::from(per_s > 0.0 && per_s < 10.0);
+    format!("{per_s:.decimals$}")
+}
+
+fn bound_ms(seconds: f64) -> String {
+    if seconds.is_infinite() {
+        return "off scale".to_owned();
+    }
+    format!("<{}", (seconds * 100_000.0).round() / 100.0)
+}
+
+fn size(bytes: f64) -> String {
+    let mib = bytes / f64::from(1 << 20);
+    if mib < 1024.0 {
+        format!("{mib:.0} MiB")
+    } else {
+        format!("{:.1} GiB", mib / 1024.0)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_name_cannot_steer_the_terminal() {
+        let name = "Aïda\x1b[2J\u{9b}H\r\n";
+        let text = draw(&Board {
+            url: String::new(),
+            attention: vec![name.into()],
+            nodes: Vec::new(),
+            events: vec![EventRow {
+                event_id: 1,
+                name: name.into(),
+                phase: None,
+                seats: None,
+                orders_per_s: None,
+                waiting: None,
+            }],
+            other_events: 0,
+        });
+        assert_eq!(text.matches("Aïda [2J H").count(), 2, "{text}");
+        assert!(!text.contains(['\x1b', '\u{9b}', '\r']));
+    }
+
+    #[test]
+    fn a_long_message_is_folded_between_words() {
+        let text = folded(&"seven77 ".repeat(20));
+        let words = text.lines().map(|line| line.split_whitespace().count());
+        assert_eq!(words.collect::<Vec<_>>(), [9, 9, 2]);
+    }
+
+    #[test]
+    fn a_bar_is_full_only_when_all_is_sold() {
+        let bar_of = |sold, held, free| {
+            bar(SeatCounts {
+                sold,
+                held,
+                free,
+                ..SeatCounts::default()
+            })
+        };
+        assert_eq!(bar_of(50, 25, 25), "######+++...");
+        assert_eq!(bar_of(9_999, 0, 1), "###########.");
+        assert_eq!(bar_of(7, 0, 0), "############");
+        assert_eq!(bar_of(0, 0, 0), "............");
+    }
+}

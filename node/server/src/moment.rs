@@ -1,0 +1,48 @@
+//! Moments as commands repeat them: in UTC and by the clock of whoever typed them.
+
+use std::mem::MaybeUninit;
+
+use crate::http::timestamp;
+
+/// `2027-06-01T10:00:00Z (2027-06-01 12:00 here)`. What is no moment is repeated as it is.
+pub fn repeated(text: &str) -> String {
+    let Some(unix_ms) = timestamp::read(text) else {
+        return text.to_owned();
+    };
+    let utc = timestamp::show(unix_ms);
+    match here(unix_ms.div_euclid(1000)) {
+        Some(here) => format!("{utc} ({here} here)"),
+        None => utc,
+    }
+}
+
+/// By the time zone of this computer, or of `TZ`.
+fn here(unix_s: i64) -> Option<String> {
+    let unix_s = unix_s as libc::time_t;
+    let mut local = MaybeUninit::<libc::tm>::zeroed();
+    // SAFETY: localtime_r fills the struct it is given, or returns null.
+    let local = unsafe {
+        if libc::localtime_r(&unix_s, local.as_mut_ptr()).is_null() {
+            return None;
+        }
+        local.assume_init()
+    };
+    let (year, month) = (local.tm_year + 1900, local.tm_mon + 1);
+    let (day, hour, minute) = (local.tm_mday, local.tm_hour, local.tm_min);
+    Some(format!(
+        "{year:04}-{month:02}-{day:02} {hour:02}:{minute:02}"
+    ))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::repeated;
+
+    #[test]
+    fn a_moment_is_repeated_in_utc_first() {
+        let said = repeated("2027-06-01T12:00+0200");
+        assert!(said.starts_with("2027-06-01T10:00:00Z ("), "{said}");
+        assert!(said.ends_with(" here)"), "{said}");
+        assert_eq!(repeated("soon"), "soon");
+    }
+}
