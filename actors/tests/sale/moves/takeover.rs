@@ -63,7 +63,7 @@ async fn entries_that_are_not_applied_yet_are_foreseen() {
         let log = old.group.log().clone();
         let (mut foreseen, machine) = (Vec::new(), &new.machine);
         for applied in 0..=log.len() {
-            // What a replica reports as applied may be behind its machine.
+            // A replica's machine may have applied more entries than the replica reports.
             for (from, end) in
                 (applied..=log.len()).flat_map(|end| [(applied, end), (applied / 2, end)])
             {

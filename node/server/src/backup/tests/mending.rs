@@ -1,4 +1,4 @@
-//! What a restore makes of moves and releases, on logs that are written entry by entry.
+//! Tests how a restore handles moves and releases, on logs that are written entry by entry.
 
 use actors::codec::{record, rules, venue};
 use cluster::map::sale_index;
