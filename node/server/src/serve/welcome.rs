@@ -71,31 +71,10 @@ pub async fn join(config: &Config, forward: &Forward, cluster: &Cluster) -> anyh
 /// Makes the first operator's key of a new cluster and prints it, this once, with a link into the console at `page`. For the
 /// founding node.
 pub async fn first_operator(cluster: &Cluster, admin: &Admin, page: &str) {
-    loop {
-        if cluster.ready() {
-            if cluster.map().keys.values().any(|key| key.operator) {
-                return;
-            }
-            match make_operator_key(cluster).await {
-                Ok((key_id, text)) => {
-                    let link = admin.offer_link(key_id);
-                    println!("onsale: operator key (shown once): {text}");
-                    match link {
-                        Ok(secret) => println!("onsale: open {page}/#enter={secret}"),
-                        Err(error) => tracing::warn!(%error, "no link into the console"),
-                    }
-                    return;
-                }
-                Err(error) => tracing::warn!(%error, "no operator key yet"),
-            }
-        }
-        sleep(LOOK_AGAIN).await;
-    }
-}
-
-/// Returns its id and its text.
-async fn make_operator_key(cluster: &Cluster) -> anyhow::Result<(String, String)> {
-    let made = key::make(random()?);
+    let made = match random() {
+        Ok(random) => key::make(random),
+        Err(error) => return tracing::error!(%error, "no operator key can be made"),
+    };
     let put = PutKey {
         key_id: made.key_id.clone(),
         partner_id: 0,
@@ -104,6 +83,64 @@ async fn make_operator_key(cluster: &Cluster) -> anyhow::Result<(String, String)
         operator: true,
         access: None,
     };
-    cluster.change_map(Change::PutKey(put)).await?;
-    Ok((made.key_id, made.text))
+    let operators = || {
+        cluster.ready().then(|| {
+            let map = cluster.map();
+            let keys = map.keys.values().filter(|key| key.operator);
+            keys.map(|key| key.key_id.clone()).collect()
+        })
+    };
+    let store = || async {
+        cluster.change_map(Change::PutKey(put.clone())).await?;
+        Ok(())
+    };
+    if store_if_first(&made.key_id, operators, store).await {
+        let link = admin.offer_link(made.key_id);
+        println!("onsale: operator key (shown once): {}", made.text);
+        match link {
+            Ok(secret) => println!("onsale: open {page}/#enter={secret}"),
+            Err(error) => tracing::warn!(%error, "no link into the console"),
+        }
+    }
+}
+
+/// Stores a key unless another operator has one, and returns whether it is stored. `operators` lists the ids of operators'
+/// keys once the node is ready.
+async fn store_if_first<Stored: Future<Output = anyhow::Result<()>>>(
+    key_id: &str,
+    operators: impl Fn() -> Option<Vec<String>>,
+    store: impl Fn() -> Stored,
+) -> bool {
+    loop {
+        match operators() {
+            None => {}
+            Some(ids) if ids.is_empty() => match store().await {
+                Ok(()) => return true,
+                Err(error) => tracing::warn!(%error, "no operator key yet"),
+            },
+            // An attempt of unknown outcome may have stored it.
+            Some(ids) => return ids.iter().any(|id| id == key_id),
+        }
+        sleep(LOOK_AGAIN).await;
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::cell::RefCell;
+
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn a_key_whose_answer_was_lost_is_shown_and_no_second_one_is_made() {
+        let stored = RefCell::new(Vec::new());
+        let operators = || Some(stored.borrow().clone());
+        let store = || async {
+            stored.borrow_mut().push("first".to_owned());
+            bail!("the outcome is unknown")
+        };
+        assert!(store_if_first("first", operators, store).await);
+        assert!(!store_if_first("second", operators, store).await);
+        assert_eq!(*stored.borrow(), ["first"]);
+    }
 }
