@@ -423,10 +423,14 @@ pub fn groups(list: &GroupList) -> String {
     }
     numbers(&mut table, &[0, 1, 2, 3, 4, 6, 7, 8, 9]);
     let silent: Vec<String> = list.silent_nodes.iter().map(u64::to_string).collect();
-    match silent.is_empty() {
-        true => table.to_string(),
-        false => format!("{table}\nno answer from node {}", silent.join(", ")),
+    let mut text = table.to_string();
+    for group in list.groups.iter().filter(|group| group.members_changing) {
+        text += &format!("\ngroup {}: its members are changing", group.group_id);
     }
+    if !silent.is_empty() {
+        text += &format!("\nno answer from node {}", silent.join(", "));
+    }
+    text
 }
 
 /// Whatever an actor says of itself, one line each.

@@ -343,12 +343,14 @@ fn groups_name_each_member_and_who_did_not_answer() {
             GroupView {
                 group_id: 2,
                 replicas: vec![3, 4],
+                members_changing: true,
                 ..GroupView::default()
             },
         ],
         silent_nodes: vec![3, 4],
     };
     let text = tables::groups(&list);
+    assert!(text.contains("group 2: its members are changing") && !text.contains("group 1:"));
     assert!(text.contains("follower"));
     assert!(text.contains("differs"));
     assert!(text.contains("3,4"));

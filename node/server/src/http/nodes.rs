@@ -247,6 +247,7 @@ fn merge_group(group: &mut GroupView, view: GroupView) {
         group.term = view.term;
         group.voters = view.voters;
         group.learners = view.learners;
+        group.members_changing = view.members_changing;
     }
     for member in view.members {
         match group

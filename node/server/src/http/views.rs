@@ -622,6 +622,9 @@ pub struct GroupView {
     pub term: u64,
     pub voters: Vec<u64>,
     pub learners: Vec<u64>,
+    /// Whether a change of members is under way. `voters` then lists the old and the new, and may need both majorities.
+    #[serde(default)]
+    pub members_changing: bool,
     pub sales: u64,
     /// One per replica that answered.
     pub members: Vec<MemberView>,

@@ -104,7 +104,7 @@ fn a_lost_cluster_comes_back_at_a_moment_and_takes_in_what_it_told_later() {
         let log = std::fs::read_to_string(&new.nodes()[0].log).unwrap();
         log.contains("belongs to another cluster").then_some(())
     });
-    assert!(new.is_ready(0).unwrap());
+    new.wait_ready(0, Duration::from_secs(30)).unwrap();
     (1..3).for_each(|node| old.kill(node));
     for node in ["node-2", "node-3"] {
         std::fs::remove_dir_all(old.folder().join(node)).unwrap();
@@ -151,7 +151,7 @@ fn a_lost_cluster_comes_back_at_a_moment_and_takes_in_what_it_told_later() {
         let groups = new.api().groups().ok()?;
         groups
             .iter()
-            .all(|group| group.voters.len() == 3)
+            .all(|group| group.voters.len() == 3 && !group.members_changing)
             .then_some(())
     });
     new.kill(0);

@@ -70,6 +70,8 @@ pub struct Group {
     pub leader: Option<u64>,
     pub voters: Vec<u64>,
     pub learners: Vec<u64>,
+    #[serde(default)]
+    pub members_changing: bool,
     pub members: Vec<Member>,
 }
 

@@ -285,7 +285,7 @@ fn with_replica(
         learners,
         lag,
         pending_voters: _,
-        settled: _,
+        settled,
         members_index: _,
     } = status;
     let (digest, digest_index) = standing.map_or(("", None), |standing| told(*standing));
@@ -317,6 +317,7 @@ fn with_replica(
         term: *term,
         voters: voters.iter().copied().collect(),
         learners: learners.iter().copied().collect(),
+        members_changing: !settled,
         members: std::iter::once(own).chain(others).collect(),
         ..view
     }
