@@ -105,7 +105,13 @@ impl Course {
 
     /// Returns the nodes to restart, or why the rollout cannot work.
     fn plan(&mut self) -> anyhow::Result<BTreeSet<u64>> {
-        let condition = self.look()?;
+        // A node that answers late once would be restarted although it runs the version already.
+        let until = Instant::now() + PASSING;
+        let mut condition = self.look()?;
+        while condition.nodes.iter().any(|node| node.version.is_none()) && Instant::now() < until {
+            sleep(LOOK_EVERY);
+            condition = self.look()?;
+        }
         let Rollout { to, nodes, .. } = &self.asked;
         if let Some(unknown) = nodes.iter().find(|id| condition.node(**id).is_none()) {
             bail!("there is no node {unknown}: `onsale ctl nodes list` shows them");
