@@ -18,7 +18,7 @@ from typing import Any
 
 from containers import DEPLOY, Compose, Deployment, Kubernetes, Probe
 from machines import Machines
-from sandbox import Failure, Host, Network, expect, run, wait_for
+from sandbox import PATIENCE_S, Failure, Host, Network, expect, run, wait_for
 
 NAMESPACES = ["unshare", "--net", "--mount", "--pid", "--fork", "--mount-proc", "--kill-child"]
 
@@ -26,6 +26,18 @@ NAMESPACES = ["unshare", "--net", "--mount", "--pid", "--fork", "--mount-proc", 
 def uuid7() -> str:
     random = int.from_bytes(os.urandom(8)) >> 2
     return str(uuid.UUID(int=time.time_ns() // 1_000_000 << 80 | 7 << 76 | 2 << 62 | random))
+
+
+def persist(ctl: list[str], *words: str) -> str:
+    """Runs a command of `onsale ctl`, and again with the same key while leadership moves."""
+    command = [*ctl, f"--idempotency-key={uuid7()}", *words]
+    deadline = time.monotonic() + PATIENCE_S
+    while time.monotonic() < deadline:
+        try:
+            return run(*command)
+        except Failure:
+            time.sleep(0.5)
+    return run(*command)
 
 
 def request(
@@ -69,6 +81,13 @@ class Trial:
     def is_alive(self, node: Host) -> bool:
         return all(status(node, probe) == 200 for probe in self.deployment.alive)
 
+    def answer(self, node: Host, probe: Probe) -> int:
+        """Returns the first status that the node answers with: on a busy machine single probes time out."""
+        deadline = time.monotonic() + PATIENCE_S
+        while (code := status(node, probe)) == 0 and time.monotonic() < deadline:
+            time.sleep(0.2)
+        return code
+
     def await_ready(self) -> None:
         wait_for("all are ready", lambda: all(status(node, self.deployment.ready) == 200 for node in self.nodes))
 
@@ -83,7 +102,7 @@ class Trial:
     def call(self, node: Host, path: str, body: object = None) -> Any:
         """Calls like a partner: again with the same key while leadership moves."""
         key = uuid7()
-        deadline = time.monotonic() + 10
+        deadline = time.monotonic() + PATIENCE_S
         code, text = self.ask(node, path, body, key)
         while code in (503, 504) and time.monotonic() < deadline:
             time.sleep(0.5)
@@ -108,7 +127,7 @@ class Trial:
         self.deployment.deliver()
         self.start(first)
         wait_for("node 1 is alive before the others have names", lambda: self.is_alive(first))
-        expect(status(first, self.deployment.ready) == 503, "node 1 alone is not ready")
+        expect(self.answer(first, self.deployment.ready) == 503, "node 1 alone is not ready")
         for node in others:
             self.start(node)
         self.await_ready()
@@ -121,8 +140,8 @@ class Trial:
         ctl = ["onsale", "ctl", "--json", f"--url=https://{self.nodes[0].name}:7200", f"--authority={certificate}"]
         ctl.append(f"--key={self.key}")
         plan = DEPLOY / "../plans/theatre.json"
-        self.event = str(json.loads(run(*ctl, "events", "create", "--name=Trial", f"--plan={plan}"))["event_id"])
-        run(*ctl, "events", "open", self.event)
+        self.event = str(json.loads(persist(ctl, "events", "create", "--name=Trial", f"--plan={plan}"))["event_id"])
+        persist(ctl, "events", "open", self.event)
         event = f"/v1/events/{self.event}"
         wait_for("all know the event", lambda: all(self.ask(node, event)[0] == 200 for node in self.nodes))
         for number, node in enumerate(self.nodes, 1):
@@ -170,7 +189,8 @@ class Trial:
             node.stop(signal.SIGKILL, 10)
         read = f"/v1/events/{self.event}?linearizable=true"
         wait_for("node 1 misses its majority", lambda: self.ask(survivor, read)[0] >= 500)
-        expect(self.is_alive(survivor), "a node without a majority is alive")
+        answers = [self.answer(survivor, probe) for probe in self.deployment.alive]
+        expect(all(code == 200 for code in answers), "a node without a majority is alive")
         began = time.monotonic()
         for node in lost:
             self.start(node)

@@ -152,4 +152,8 @@ class Network:
         names = "127.0.0.1 localhost\n" + "".join(f"{host.address} {name}\n" for name, host in self.hosts.items())
         for root in [Path("/"), *(host.root for host in self.hosts.values())]:
             # Each root has this file mounted, so that it can change below a read-only root.
-            (root / "etc/hosts").write_text(names)
+            # It is overwritten in place, or a node that starts might find it empty.
+            (root / "etc/hosts").touch()
+            with (root / "etc/hosts").open("r+") as file:
+                file.write(names.ljust(1024, "\n"))
+                file.truncate()
