@@ -236,10 +236,12 @@ impl Stage {
 
     /// A node that is established as leader, among those that run.
     pub fn leader(&self, group: GroupId) -> NodeId {
+        let seen = std::cell::Cell::new(None);
         self.until(&format!("group {group} has a leader"), |stage| {
-            stage.leader_now(group).is_some()
+            seen.set(stage.leader_now(group));
+            seen.get().is_some()
         });
-        self.leader_now(group).expect("just seen")
+        seen.get().expect("just seen")
     }
 
     fn leader_now(&self, group: GroupId) -> Option<NodeId> {

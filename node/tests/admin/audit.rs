@@ -9,7 +9,7 @@ use tools::local::Local;
 
 use crate::ask::{Asked, until};
 use crate::matrix::house::{House, OTHERS, OURS, PRICES, best, id, id_text};
-use crate::{HALL, start};
+use crate::{HALL, start_patient};
 
 /// Returns of each record that a search finds, the oldest first, its command or cause.
 fn commands(page: &Value) -> Vec<&str> {
@@ -58,7 +58,7 @@ fn three_nodes(replicas: u32) -> Local {
     let mut base = Config::default();
     base.cluster.replicas = replicas;
     base.cluster.sale_groups = 2;
-    let cluster = start(3, base);
+    let cluster = start_patient(3, base);
     for node in 0..3 {
         done(&cluster, node, "POST", "/v1/upgrade/finish", "");
     }
@@ -293,10 +293,10 @@ fn a_kept_checkpoint_holds_through_a_new_leader_and_a_restart_from_snapshots() {
     assert!(again.contains("cannot make the new file"), "{again}");
     delete(&cluster, 0, &gone);
 
-    let leader = done(&cluster, 0, "GET", &path, "")["leader"].as_u64();
-    let leader = cluster
-        .index_of(leader.expect("has one"))
-        .expect("is a node");
+    let leader = until("somebody leads", || {
+        done(&cluster, 0, "GET", &path, "")["leader"].as_u64()
+    });
+    let leader = cluster.index_of(leader).expect("is a node");
     cluster.kill(leader);
     done(
         &cluster,

@@ -90,10 +90,8 @@ pub fn until_covered(config: &Config) {
 }
 
 pub fn metric(local: &Local, node: usize, name: &str) -> f64 {
-    metrics::sum(
-        &api::metrics(&local.nodes()[node].http_address).unwrap(),
-        name,
-    )
+    let scrape = || api::metrics(&local.nodes()[node].http_address).ok();
+    metrics::sum(&until("the node shows its metrics", scrape), name)
 }
 
 fn hall(plan: &[u8]) -> NewEvent<'_> {

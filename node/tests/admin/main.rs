@@ -42,7 +42,16 @@ static CLUSTER: LazyLock<Local> = LazyLock::new(|| {
 });
 
 fn start(nodes: usize, base: Config) -> Local {
-    start_as(Profile::Fast, nodes, base)
+    match nodes {
+        1 => start_patient(nodes, base),
+        _ => start_as(Profile::Fast, nodes, base),
+    }
+}
+
+/// Starts nodes that sit out a pause of the machine. Fast elections also give a change up after one second.
+fn start_patient(nodes: usize, mut base: Config) -> Local {
+    base.raft.heartbeat_ms = 40;
+    start_as(Profile::Default, nodes, base)
 }
 
 fn start_as(profile: Profile, nodes: usize, base: Config) -> Local {

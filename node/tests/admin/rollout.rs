@@ -47,7 +47,7 @@ impl Site {
             let data = folder.path().join(id.to_string());
             let text = format!(
                 "[node]\n{}data_dir = {data:?}\n[http]\noperator_key = \"the-operator-key-of-this-test\"\n\
-                 [cluster]\nsecret = \"the-cluster-secret-of-this-test\"\n{}",
+                 [log]\nsync_max_ms = 20000\n[cluster]\nsecret = \"the-cluster-secret-of-this-test\"\n{}",
                 node(id),
                 founders.concat()
             );
@@ -229,7 +229,8 @@ fn a_rollout_upgrades_a_released_cluster_and_takes_it_back() {
         let done = site.roll(Some(program), &["--to", version]).unwrap();
         assert_eq!(done.split(',').count(), 3, "{done}");
     }
-    assert!(site.local.api().finish_upgrade().unwrap().finished);
+    let finish = || site.local.api().finish_upgrade().ok();
+    assert!(crate::ask::until("the upgrade is finished", finish).finished);
     crate::ask::until("the first node knows the new level", || {
         let nodes = crate::ask::Asked::by(&site.local, "GET", "/v1/nodes");
         (nodes.send_to(&site.local.nodes()[0].http_address).json()["log_level"] == 2).then_some(())

@@ -222,7 +222,8 @@ fn a_finished_event_rests_is_read_and_has_a_person_erased() {
     let ada = Traces::of(&folder, &[night.event], ADA.name);
     night.ctl("events close EVENT");
     let metric = |node: usize, name: &str| {
-        let metrics = tools::local::api::metrics(&night.local.nodes()[node].http_address).unwrap();
+        let scrape = || tools::local::api::metrics(&night.local.nodes()[node].http_address).ok();
+        let metrics = until("the node shows its metrics", scrape);
         let value = metrics
             .lines()
             .find_map(|line| line.strip_prefix(name)?.trim().parse::<u64>().ok());
@@ -230,15 +231,12 @@ fn a_finished_event_rests_is_read_and_has_a_person_erased() {
     };
     let rests = || {
         for node in 0..3 {
-            until("the event rests", || {
+            until("the event rests in a file", || {
+                let _file = std::fs::read_dir(night.data(node).join("resting"))
+                    .ok()?
+                    .next()?;
                 (metric(node, "onsale_sale_resting") == 1).then_some(())
             });
-            assert_ne!(
-                std::fs::read_dir(night.data(node).join("resting"))
-                    .unwrap()
-                    .count(),
-                0
-            );
         }
     };
     rests();
