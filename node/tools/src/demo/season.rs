@@ -35,9 +35,9 @@ use crate::local::api::{self, Api};
 use crate::local::provider::Provider;
 use crate::local::{Local, Settings};
 
-const SEASON: &str = include_str!("../../../../config/events/season.toml");
-const PRICES: &str = include_str!("../../../../config/prices/season.toml");
-const PLAN: &str = include_str!("../../../../config/plans/theatre.json");
+const SEASON: &str = include_str!("../../assets/config/events/season.toml");
+const PRICES: &str = include_str!("../../assets/config/prices/season.toml");
+const PLAN: &str = include_str!("../../assets/config/plans/theatre.json");
 
 const STEP: Duration = Duration::from_millis(100);
 /// The demo gives up when nothing has been sold for so long, or the replicas do not come to rest.
