@@ -276,6 +276,9 @@ impl Evening {
             bail!("some desks never closed");
         }
         let duration = ended.unwrap_or_default();
+        // Otherwise the room offers each returned ticket to the next visitors, and the log never stands still for the audit.
+        let (api, event) = (self.api.clone(), self.sale.event);
+        api::off(move || api.pause_queue(event)).await?;
         eprintln!("  Waiting for the last payments ...");
         settle(&self.api, self.sale.event).await?;
         eprintln!("  Checking the books of three replicas and of the payment provider ...");

@@ -10,7 +10,9 @@ use ureq::Agent;
 
 use onsale::audit::export::{self, Signed};
 use onsale::evidence::hex;
-use onsale::http::bodies::{ArmQueue, MoveQueue, Note, SeatList, Span, Trust, TrustPurpose};
+use onsale::http::bodies::{
+    ArmQueue, MoveQueue, Note, QueueSettings, SeatList, Span, Trust, TrustPurpose,
+};
 use onsale::http::timestamp;
 use onsale::http::views::{Applied, Blocked, Earnings, Payments, Queue, Upgrade};
 
@@ -239,6 +241,22 @@ impl Api {
         let path = format!("/v1/events/{event}/queue");
         self.persist_raw(Method::Post, &path, &serde_json::to_vec(queue)?)
             .context("cannot arm the waiting room")?;
+        Ok(())
+    }
+
+    /// Stops a waiting room from admitting visitors.
+    pub fn pause_queue(&self, event: u64) -> anyhow::Result<()> {
+        let queue = self.queue(event)?;
+        let settings = QueueSettings {
+            paused: true,
+            closed: queue.closed,
+            per_minute: queue.per_minute,
+            at_the_desk: queue.at_the_desk_max,
+            hold_ms: queue.hold_ms,
+            weights: Vec::new(),
+        };
+        let path = format!("/v1/events/{event}/queue");
+        self.persist_raw(Method::Put, &path, &serde_json::to_vec(&settings)?)?;
         Ok(())
     }
 

@@ -21,21 +21,20 @@ impl Evening {
             .iter()
             .map(|node| (node.http_address.clone(), node.id))
             .collect();
-        let mut replicas = Vec::new();
         // The last expiries and leader changes may still be on their way.
         for _ in 0..60 {
             let (api, nodes, event) = (self.api.clone(), nodes.clone(), self.sale.event);
-            replicas = api::off(move || read_all(&api, &nodes, event)).await?;
+            let replicas = api::off(move || read_all(&api, &nodes, event)).await?;
             let first = replicas.first().map(|replica| replica.applied_index);
             if replicas
                 .iter()
                 .all(|replica| Some(replica.applied_index) == first)
             {
-                break;
+                return Ok(replicas);
             }
             tokio::time::sleep(Duration::from_millis(250)).await;
         }
-        Ok(replicas)
+        anyhow::bail!("cannot compare the replicas: they were never read at the same log index")
     }
 
     /// Audits the sale, opens the doors, and audits the money again.
