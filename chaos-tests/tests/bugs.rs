@@ -1,6 +1,5 @@
 //! Deliberate bugs are found: those of sales in the domain, and those of waiting rooms and payments by whole clusters.
-//! The rest takes longer: `bin/bugs`. Only with `--features bugs`.
-#![cfg(feature = "bugs")]
+//! The rest takes longer: `bin/bugs`.
 
 use std::path::Path;
 
@@ -21,11 +20,13 @@ fn every_bug_of_the_domain_is_found_within_200_seeds() {
 }
 
 #[test]
+#[ignore = "slow: simulates clusters until each bug is found"]
 fn every_bug_of_waiting_rooms_is_found_within_60_seeds() {
     clusters_find(ROOMS);
 }
 
 #[test]
+#[ignore = "slow: simulates clusters until each bug is found"]
 fn every_bug_of_payments_is_found_within_60_seeds() {
     clusters_find(PAYMENTS);
 }

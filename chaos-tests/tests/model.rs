@@ -16,7 +16,6 @@ use domain::outcome::Outcome;
 use domain::rejection::Rejection;
 use domain::rules::SaleRules;
 use domain::venue::{RowPlan, SeatPlan, SectionPlan, Venue};
-#[cfg(feature = "bugs")]
 use stateright::DiscoveryClassification;
 use stateright::{Checker, Model, Property};
 
@@ -96,21 +95,16 @@ enum Move {
 }
 
 struct Selling {
-    #[cfg(feature = "bugs")]
     bug: Option<domain::bugs::Bug>,
 }
 
 impl Selling {
     fn sound() -> Selling {
-        Selling {
-            #[cfg(feature = "bugs")]
-            bug: None,
-        }
+        Selling { bug: None }
     }
 
     /// The sale after these entries, and the answer to the last.
     fn replay(&self, entries: impl Iterator<Item = Entry>) -> (View, Answer) {
-        #[cfg(feature = "bugs")]
         domain::bugs::plant(self.bug);
         let venue = Venue {
             sections: vec![SectionPlan::Seated {
@@ -412,7 +406,6 @@ fn every_interleaving_is_safe() {
 }
 
 /// The model would show what it is for.
-#[cfg(feature = "bugs")]
 #[test]
 fn the_model_finds_what_is_planted() {
     use domain::bugs::Bug;

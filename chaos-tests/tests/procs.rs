@@ -1,6 +1,5 @@
 //! Real processes, in short: the leader is killed, all nodes lose their power at once, one node
-//! after the other is restarted, the harness itself is killed. What this machine cannot do is said
-//! to be SKIPPED.
+//! after the other is restarted, the harness itself is killed.
 
 use std::fs::Permissions;
 use std::io::Write as _;
@@ -27,7 +26,7 @@ fn wishes(work: &Path) -> Wishes {
         plan: Plan {
             nodes: 3,
             binary: PathBuf::from(PROCS),
-            second_binary: released::built(),
+            second_binary: None,
             work: work.to_owned(),
             disk_mib: 96,
             wrong_clocks: false,
@@ -46,8 +45,16 @@ fn wishes(work: &Path) -> Wishes {
 }
 
 fn play(name: &str) {
+    play_beside(None, name);
+}
+
+/// Plays a scenario in which some nodes run the program of a release.
+fn play_beside(release: Option<&str>, name: &str) {
     let work = tempfile::tempdir_in(cluster::work()).expect("a folder");
-    let wishes = wishes(work.path());
+    let mut wishes = wishes(work.path());
+    wishes.plan.second_binary = release.map(|commit| {
+        released::built_of(commit).expect("chaos-tests/released has built the release")
+    });
     let other = wishes.plan.second_binary.is_some();
     let facilities = Facilities::find(&wishes.plan.work, other).expect("the machine is looked at");
     let scenario = scenario::by_name(name).expect("a scenario");
@@ -65,7 +72,7 @@ fn play(name: &str) {
                 "{report}"
             );
         }
-        Outcome::Skipped(_) => {}
+        Outcome::Skipped(lack) => panic!("{name} cannot run here: {lack}"),
         Outcome::Failed(why) => panic!("{why:#?}"),
     }
     assert_eq!((report.lost, report.oversold), (0, 0), "{report}");
@@ -95,20 +102,25 @@ fn a_killed_leader_takes_nothing_acknowledged_with_it() {
 }
 
 #[test]
+#[ignore = "privileged: needs root and loop mounts"]
 fn a_power_cut_of_all_nodes_loses_nothing_acknowledged() {
     play("power_cut_all");
 }
 
 /// What one writes the other reads, and the other way round.
 #[test]
+#[ignore = "upgrade: needs the programs of the releases"]
 fn the_released_version_serves_beside_this_one() {
-    play("two_versions");
+    for release in ["de4af26", "f52b6d6e"] {
+        play_beside(Some(release), "two_versions");
+    }
 }
 
 /// Checks that what came with this version waits for the end of the upgrade, and from then on the other one stays out.
 #[test]
+#[ignore = "upgrade: needs the programs of the releases"]
 fn a_released_cluster_is_upgraded_while_it_sells() {
-    play("upgrade");
+    play_beside(Some("de4af26"), "upgrade");
 }
 
 /// Only in good order: a call that meets a node on its way out needs one retry and no more.

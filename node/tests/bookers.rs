@@ -3,7 +3,6 @@
 //! revision of the refusal.
 
 use std::collections::BTreeMap;
-use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -21,7 +20,6 @@ use tools::load::connect::{self, Bearer, MachineClock, Tcp};
 use tools::load::keys::Keys;
 use tools::load::{Answer, Call, Client, Line, Run, venue};
 use tools::local::api::NewEvent;
-use tools::local::{Local, Profile, Settings};
 
 const BOOKERS: u64 = 160;
 const SEATS: u64 = 8_000;
@@ -40,15 +38,8 @@ struct Refusal {
 
 #[test]
 fn everybody_gets_a_seat_while_there_is_one() {
-    eprintln!("seed {SEED}; repeat with: cargo test -p onsale --test bookers");
-    let local = Local::start(Settings {
-        executable: PathBuf::from(env!("CARGO_BIN_EXE_onsale")),
-        nodes: 3,
-        profile: Profile::Fast,
-        data: None,
-        base: Config::default(),
-    })
-    .expect("three nodes start");
+    eprintln!("seed {SEED}; repeat with: cargo test -p onsale bookers::");
+    let local = crate::nodes::start(3, Config::default());
     let api = local.api();
     let partner = api.partner("Bookers").expect("a partner is made");
     let plan = venue::plan("Eight thousand", 8, 1000);

@@ -3,7 +3,7 @@
 //! and loses nothing.
 
 use std::collections::BTreeSet;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
@@ -20,7 +20,7 @@ use tools::load::connect::{self, Bearer, MachineClock, Tcp};
 use tools::load::keys::Keys;
 use tools::load::{Answer, Call, Client, Line, venue};
 use tools::local::api::{Api, NewEvent};
-use tools::local::{Local, Profile, Settings, certificates};
+use tools::local::{Local, certificates};
 
 const BUYERS: u64 = 8;
 const CALL_LIMIT: Duration = Duration::from_secs(60);
@@ -200,14 +200,7 @@ impl Net for Either {
 }
 
 fn three_nodes() -> Local {
-    Local::start(Settings {
-        executable: PathBuf::from(env!("CARGO_BIN_EXE_onsale")),
-        nodes: 3,
-        profile: Profile::Fast,
-        data: None,
-        base: Config::default(),
-    })
-    .expect("three nodes start")
+    crate::nodes::start(3, Config::default())
 }
 
 fn open_event(api: &Api) -> u64 {

@@ -1,7 +1,5 @@
 //! Spans as a collector gets them: a real receiver of OTLP over gRPC, and none.
 
-#![cfg(feature = "otlp")]
-
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
@@ -208,19 +206,16 @@ async fn a_collector_that_does_not_answer_keeps_no_node() {
 async fn a_node_that_leaves_tells_what_it_traced_last() {
     let (address, mut requests) = receiver().await;
     let folder = tempfile::tempdir().expect("a folder");
-    let port = || {
-        let free = std::net::TcpListener::bind("127.0.0.1:0").expect("a port");
-        free.local_addr().expect("has one").port()
-    };
-    let http = format!("127.0.0.1:{}", port());
+    let [peer, partner, http] = tools::local::ports::free(|_| false).expect("ports are free");
+    let http = format!("127.0.0.1:{http}");
     let config = format!(
         "[node]\nid = 1\ndata_dir = {:?}\npeer_address = \"127.0.0.1:{}\"\n\
          partner_address = \"127.0.0.1:{}\"\nhttp_address = {http:?}\n\
          [http]\noperator_key = \"0123456789abcdef0123456789abcdef\"\n\
          [trace]\notlp_endpoint = \"http://{address}\"\n",
         folder.path().join("data"),
-        port(),
-        port(),
+        peer,
+        partner,
     );
     let file = folder.path().join("node.toml");
     std::fs::write(&file, config).expect("is written");

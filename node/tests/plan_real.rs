@@ -1,9 +1,5 @@
 //! Plans as they are found outside: `seat_guid` repeated in every block, `uuid` unique. Small ones of
-//! our own with the same defect, and a real stadium for who has it:
-//!
-//! ```text
-//! ONSALE_TRIAL_PLANS=FOLDER cargo test -p onsale --test plan_real -- --ignored
-//! ```
+//! our own with the same defect, and a real stadium from `../shared/data/plans`.
 
 use plan::{self, Options, PlanFault};
 
@@ -105,11 +101,13 @@ fn a_hall_with_slanted_blocks() {
 }
 
 #[test]
-#[ignore = "SKIPPED: needs ONSALE_TRIAL_PLANS, a folder with stadium.json"]
+#[ignore = "external-data: needs ../shared/data/plans"]
 fn the_real_stadium() {
-    let folder = std::env::var_os("ONSALE_TRIAL_PLANS").expect("ONSALE_TRIAL_PLANS is set");
-    let path = std::path::Path::new(&folder).join("stadium.json");
-    let bytes = std::fs::read(path).expect("stadium.json in the folder");
+    let path = concat!(
+        env!("CARGO_MANIFEST_DIR"),
+        "/../../shared/data/plans/stadium.json"
+    );
+    let bytes = std::fs::read(path).expect("the published plan");
     let imported = told_apart(&bytes, (126, 546));
     let report = &imported.report;
     assert_eq!((report.sections, report.rows, report.seats), (2, 90, 738));

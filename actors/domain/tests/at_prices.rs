@@ -18,11 +18,8 @@ use domain::sale::Enquiry;
 use domain::venue::{RowPlan, SeatPlan, SectionPlan, Venue};
 use domain::{PriceList, Sale, invariants};
 
-#[path = "at_prices/buyers.rs"]
 mod buyers;
-#[path = "at_prices/conditions.rs"]
 mod conditions;
-#[path = "at_prices/parting.rs"]
 mod parting;
 
 const ADULT: u16 = 0;

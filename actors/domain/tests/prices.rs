@@ -1,8 +1,4 @@
-//! Prices against 25 orders whose right price was worked out by hand, in `../shared/data/prices`; SKIPPED where that
-//! folder is missing.
-
-// The rules of purity are for the sale: this test reads a file.
-#![allow(clippy::disallowed_macros, clippy::disallowed_methods)]
+//! Prices against the 25 orders in `prices/cases.json`, whose expected results are model-labelled.
 
 use std::collections::BTreeMap;
 
@@ -265,16 +261,9 @@ impl Case<'_> {
 }
 
 #[test]
-fn orders_cost_what_was_worked_out_by_hand() {
-    let cases = concat!(
-        env!("CARGO_MANIFEST_DIR"),
-        "/../../../shared/data/prices/cases.json"
-    );
-    let Ok(cases) = std::fs::read(cases) else {
-        println!("SKIPPED: {cases} is missing");
-        return;
-    };
-    let cases: Vec<Value> = serde_json::from_slice(&cases).expect("is JSON");
+fn orders_cost_what_the_cases_expect() {
+    let cases: Vec<Value> =
+        serde_json::from_str(include_str!("prices/cases.json")).expect("is JSON");
     for case in &cases {
         let mut want = case["expect"].clone();
         // What a provider is sent is not the price's concern.

@@ -165,12 +165,10 @@ mod tests {
     use super::*;
 
     #[test]
+    #[ignore = "privileged: needs two cores"]
     fn nodes_and_load_have_cores_of_their_own_however_often_they_are_told_apart() {
         let all = allowed();
-        if all.len() < 2 {
-            println!("SKIPPED: one core");
-            return;
-        }
+        assert!(all.len() >= 2, "this test needs two cores");
         for _ in 0..2 {
             pin(Cores::First);
             let nodes = allowed();

@@ -9,6 +9,11 @@ pub fn built() -> Option<PathBuf> {
     ask(&["--if-built"])
 }
 
+/// The program of the release with this commit ID, if it was built here before.
+pub fn built_of(commit: &str) -> Option<PathBuf> {
+    ask(&["--if-built", commit])
+}
+
 /// Builds it where it is missing, which takes some minutes and is told on standard error.
 pub fn build() -> Option<PathBuf> {
     ask(&[])

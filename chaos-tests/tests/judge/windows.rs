@@ -14,7 +14,7 @@ use chaos_tests::layer1::Draw;
 use rand::SeedableRng as _;
 use stateright::semantics::{ConsistencyTester, LinearizabilityTester};
 
-use crate::spec::Spec;
+use crate::judge::spec::Spec;
 
 const MUTATED: usize = 12_000;
 

@@ -9,7 +9,7 @@ use cluster::log::Log;
 use cluster::types::{GroupId, Vote};
 use openraft::storage::RaftLogStorage;
 
-use crate::ground::{
+use crate::log::ground::{
     Content, Store, append, begin_append, contents, entries, entry, log_id, open, tiny, unmarked,
 };
 

@@ -11,7 +11,7 @@ use cluster::types::{GroupId, Vote};
 use openraft::storage::RaftLogStorage;
 use tokio::time::timeout;
 
-use crate::ground::{
+use crate::log::ground::{
     Halts, Store, append, begin_append, contents, entries, log_id, open, open_halting, tiny,
 };
 

@@ -9,7 +9,7 @@ use futures::FutureExt;
 use openraft::Membership;
 use openraft::storage::RaftLogStorage;
 
-use crate::ground::{Store, append, contents, entries, entry, log_id, open, unmarked};
+use crate::log::ground::{Store, append, contents, entries, entry, log_id, open, unmarked};
 
 const SEGMENT: u64 = 4096;
 /// A log of data format 1: segments, and the mark in one file.

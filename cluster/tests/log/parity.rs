@@ -8,7 +8,7 @@ use cluster::disk::folder::FolderDisk;
 use cluster::disk::memory::MemoryDisk;
 use openraft::storage::RaftLogStorage;
 
-use crate::ground::{Content, Store, append, content, entries, log_id, open, tiny};
+use crate::log::ground::{Content, Store, append, content, entries, log_id, open, tiny};
 
 /// Everything a disk can be asked, with what it answers.
 async fn script(disk: Arc<dyn Disk>) -> Vec<String> {

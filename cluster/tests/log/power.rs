@@ -12,7 +12,7 @@ use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};
 use tokio::task::JoinHandle;
 
-use crate::ground::{
+use crate::log::ground::{
     Content, Store, append, begin_append, content, contents, entries, entry, log_id, open, tiny,
 };
 

@@ -6,7 +6,7 @@ use cluster::disk::memory::{Faults, MemoryDisk};
 use cluster::types::Vote;
 use openraft::storage::RaftLogStorage;
 
-use crate::ground::{Store, append, content, contents, entries, log_id, open, tiny};
+use crate::log::ground::{Store, append, content, contents, entries, log_id, open, tiny};
 
 const TINY: u64 = 4 * 1024;
 

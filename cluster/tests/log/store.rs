@@ -6,7 +6,9 @@ use cluster::types::{Entry, EntryPayload, Payload, Peer, Vote};
 use openraft::Membership;
 use openraft::storage::{RaftLogReader, RaftLogStorage};
 
-use crate::ground::{Store, append, begin_append, content, entries, entry, log_id, open, tiny};
+use crate::log::ground::{
+    Store, append, begin_append, content, entries, entry, log_id, open, tiny,
+};
 
 const ROOMY: u64 = 1 << 20;
 

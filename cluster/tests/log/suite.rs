@@ -15,7 +15,7 @@ use openraft::type_config::alias::{SnapshotMetaOf, SnapshotOf};
 use openraft::{EntryPayload, StorageError};
 use tokio::sync::Mutex;
 
-use crate::ground::{Store, append, entries, log_id, open, tiny};
+use crate::log::ground::{Store, append, entries, log_id, open, tiny};
 
 type Raft = Types<TokioRuntime>;
 

@@ -9,7 +9,7 @@ use prost::Message as _;
 use proto::log::v1::map_change::Change;
 use proto::log::v1::{MapSnapshot, PutPartner};
 
-use crate::stage::{Stage, propose};
+use crate::nodes::stage::{Stage, propose};
 
 const GROUP: GroupId = 1;
 

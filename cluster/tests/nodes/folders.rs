@@ -8,7 +8,7 @@ use cluster::node::Stranger;
 use cluster::types::{GroupId, NodeId, ROOT_GROUP};
 use proto::log::v1::PutNode;
 
-use crate::stage::{Stage, address};
+use crate::nodes::stage::{Stage, address};
 
 const GROUP: GroupId = 1;
 /// Several elections.

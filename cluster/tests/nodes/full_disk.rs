@@ -8,7 +8,7 @@ use cluster::group::Proposed;
 use proto::log::v1::PutPartner;
 use proto::log::v1::map_change::Change;
 
-use crate::stage::Stage;
+use crate::nodes::stage::Stage;
 
 fn full() -> Faults {
     Faults {

@@ -4,7 +4,7 @@ use cluster::Config;
 use cluster::node::AdminFailure;
 use cluster::types::{GroupId, NodeId, Term};
 
-use crate::stage::Stage;
+use crate::nodes::stage::Stage;
 
 /// Elections take so long that nobody mistakes one for a leadership that was handed over. With one group
 /// there is nothing to even out.

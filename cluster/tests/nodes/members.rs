@@ -5,7 +5,7 @@ use cluster::types::ROOT_GROUP;
 use cluster::{Cluster, ReplicaState};
 use proto::log::v1::PutNode;
 
-use crate::stage::{Stage, address};
+use crate::nodes::stage::{Stage, address};
 
 #[test]
 fn a_node_joins_takes_over_and_another_leaves() {

@@ -2,7 +2,7 @@
 
 use cluster::group::{BarrierFailure, Proposed};
 
-use crate::stage::{Stage, address, propose};
+use crate::nodes::stage::{Stage, address, propose};
 
 #[test]
 fn an_isolated_leader_resolves_its_proposals_and_proves_nothing() {

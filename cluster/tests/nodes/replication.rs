@@ -7,7 +7,7 @@ use cluster::types::ROOT_GROUP;
 use proto::log::v1::map_change::Change;
 use proto::log::v1::{PutPartner, ReserveSale};
 
-use crate::stage::{Seam, Stage, propose};
+use crate::nodes::stage::{Seam, Stage, propose};
 
 #[test]
 fn three_nodes_elect_replicate_and_deliver() {

@@ -1,6 +1,6 @@
 //! Nodes that end and come back on their disks.
 
-use crate::stage::Stage;
+use crate::nodes::stage::Stage;
 
 #[test]
 fn a_killed_node_comes_back_and_catches_up_from_the_log() {

@@ -7,7 +7,7 @@ use cluster::types::{GroupId, NodeId};
 use cluster::{GroupStatus, ReplicaState};
 use proto::log::v1::PutNode;
 
-use crate::stage::{Stage, address};
+use crate::nodes::stage::{Stage, address};
 
 const GROUP: GroupId = 1;
 const NUMBERS: u64 = 5_000;

@@ -8,7 +8,7 @@ use tonic::transport::Endpoint;
 use tonic::{Code, Request};
 use tower::service_fn;
 
-use crate::stage::{SECRET, Stage, address};
+use crate::nodes::stage::{SECRET, Stage, address};
 
 #[test]
 fn a_stranger_is_refused_and_a_peer_is_not() {

@@ -11,7 +11,7 @@ use prost::Message as _;
 use proto::log::v1::map_change::Change;
 use proto::log::v1::{MapChange, MapEntry, PutNode, ReserveSale, SaleState, SetSaleState};
 
-use crate::stage::{Stage, address};
+use crate::nodes::stage::{Stage, address};
 
 /// Node 1 sells alone at one site, and the others are at the second.
 fn two_sites(config: &mut Config) {

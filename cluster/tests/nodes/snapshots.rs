@@ -4,7 +4,7 @@ use std::sync::atomic::Ordering;
 
 use cluster::disk::memory::{Call, Faults};
 
-use crate::stage::{Stage, address};
+use crate::nodes::stage::{Stage, address};
 
 fn next_fails(call: Call) -> Faults {
     Faults {

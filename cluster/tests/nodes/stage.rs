@@ -18,8 +18,8 @@ use tokio::runtime::Runtime;
 use tokio::sync::oneshot;
 use tonic::service::Routes;
 
-use crate::network::Wires;
-use crate::toy::Toys;
+use crate::nodes::network::Wires;
+use crate::nodes::toy::Toys;
 
 pub const SECRET: &str = "between peers";
 /// Nothing in these tests takes long; a machine under load may.

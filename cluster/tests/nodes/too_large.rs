@@ -5,7 +5,7 @@ use cluster::group::Proposed;
 use cluster::types::NodeId;
 use tokio::sync::oneshot;
 
-use crate::stage::Stage;
+use crate::nodes::stage::Stage;
 
 const SEGMENT_BYTES: u64 = 64 << 10;
 const ENTRY_BYTES_MAX: usize = SEGMENT_BYTES as usize / 2;

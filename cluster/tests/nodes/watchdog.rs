@@ -4,7 +4,7 @@ use std::sync::atomic::Ordering;
 
 use cluster::disk::memory::Faults;
 
-use crate::stage::Stage;
+use crate::nodes::stage::Stage;
 
 #[test]
 fn a_leader_whose_sync_hangs_loses_its_leaderships_and_then_its_life() {
@@ -18,7 +18,7 @@ fn a_leader_whose_sync_hangs_loses_its_leaderships_and_then_its_life() {
     stage.node(sick).log_disk.set_faults(hangs);
     // Something to sync: it never commits by this leader's disk, but by the others'.
     let handle = stage.node(sick).cluster.group(1).expect("a replica");
-    drop(crate::stage::propose(handle.as_ref(), 2));
+    drop(crate::nodes::stage::propose(handle.as_ref(), 2));
     stage.until("another leads", |stage| {
         let mut others = (1..=3).filter(|id| *id != sick);
         others.any(|id| {
@@ -58,7 +58,7 @@ fn a_disk_that_all_share_may_pause_for_longer_than_an_election() {
     }
     for (id, node) in &stage.nodes {
         let handle = node.cluster.group(1).expect("a replica");
-        drop(crate::stage::propose(handle.as_ref(), 10 + id));
+        drop(crate::nodes::stage::propose(handle.as_ref(), 10 + id));
     }
     // Nobody has a disk that is better, so handing over helps nobody.
     stage.until("every disk hangs for longer than an election", |stage| {

@@ -91,12 +91,10 @@ fn checked(vector: &Value) -> Result<(), Fault> {
 }
 
 #[test]
+#[ignore = "external-data: needs ../shared/data/payments"]
 fn published_signatures_are_told_from_wrong_ones() {
     let shared = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../shared/data/payments");
-    let Ok(vectors) = std::fs::read(shared.join("vectors.json")) else {
-        eprintln!("SKIPPED: {} is not there", shared.display());
-        return;
-    };
+    let vectors = std::fs::read(shared.join("vectors.json")).expect("the published vectors");
     let vectors: Value = serde_json::from_slice(&vectors).expect("JSON");
     let vectors = vectors["vectors"].as_array().expect("a list");
     let mut tried = 0;

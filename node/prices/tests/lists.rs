@@ -258,18 +258,11 @@ fn a_slot_goes_by_the_clocks_of_the_event() {
     );
 }
 
-/// The case that was worked out by hand, in `../shared/data/prices`; SKIPPED where that folder is missing.
+/// The expected total is model-labelled.
 #[test]
-fn a_matinee_on_the_day_the_clocks_change_costs_what_was_worked_out_by_hand() {
-    let cases = concat!(
-        env!("CARGO_MANIFEST_DIR"),
-        "/../../../shared/data/prices/cases.json"
-    );
-    let Ok(cases) = std::fs::read(cases) else {
-        println!("SKIPPED: {cases} is missing");
-        return;
-    };
-    let cases: Vec<serde_json::Value> = serde_json::from_slice(&cases).expect("is JSON");
+fn a_matinee_on_the_day_the_clocks_change_costs_what_the_case_expects() {
+    let cases = include_str!("../../../actors/domain/tests/prices/cases.json");
+    let cases: Vec<serde_json::Value> = serde_json::from_str(cases).expect("is JSON");
     let with_slots = cases
         .iter()
         .filter(|case| !case["rules"][0]["slot"].is_null());

@@ -15,13 +15,8 @@ const SAMPLES: [(&str, &str); 5] = [
     ("camt", "bank_camt053.xml"),
 ];
 
-fn samples() -> Option<PathBuf> {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../shared/data/statements");
-    if !folder.exists() {
-        eprintln!("SKIPPED: {} is not there", folder.display());
-        return None;
-    }
-    Some(folder)
+fn samples() -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/samples")
 }
 
 fn text(path: &Path) -> String {
@@ -84,7 +79,7 @@ fn check_saved_again(text: &str) {
 
 #[test]
 fn the_samples_give_the_expected_rows_in_every_form() {
-    let Some(folder) = samples() else { return };
+    let folder = samples();
     let expected: Value = serde_json::from_str(&text(&folder.join("rows.json"))).unwrap();
     for (name, file) in SAMPLES {
         let (rows, faults) = read(std::fs::read(folder.join(file)).unwrap()).unwrap();
@@ -120,7 +115,7 @@ fn the_samples_give_the_expected_rows_in_every_form() {
 
 #[test]
 fn damage_to_a_sample_is_one_fault() {
-    let Some(folder) = samples() else { return };
+    let folder = samples();
     for ((name, file), amount) in SAMPLES[1..].iter().zip(["256.00", "99.90", "133", "95.83"]) {
         let text = text(&folder.join(file));
         let (all, faults) = read(text.replace(amount, "7")).unwrap();
@@ -148,7 +143,7 @@ fn damage_to_a_sample_is_one_fault() {
 
 #[test]
 fn a_wechat_bill_survives_a_spreadsheet_that_quotes_every_cell() {
-    let Some(folder) = samples() else { return };
+    let folder = samples();
     let text = text(&folder.join("wechatpay_trade.csv"));
     let quoted = text.replace(',', "\",\"").replace('\n', "\"\n\"");
     assert_eq!(read(format!("\"{quoted}\"")).unwrap(), read(text).unwrap());
@@ -156,7 +151,7 @@ fn a_wechat_bill_survives_a_spreadsheet_that_quotes_every_cell() {
 
 #[test]
 fn fees_and_payouts_of_the_samples_add_up() {
-    let Some(folder) = samples() else { return };
+    let folder = samples();
     let files = SAMPLES.map(|(_, file)| folder.join(file));
     let summary =
         statements::reconcile(&files, std::iter::empty(), &Options::default(), drop).unwrap();

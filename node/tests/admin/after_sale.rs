@@ -16,11 +16,11 @@ use proto::channel::v1 as pb;
 use serde_json::Value;
 use tokio::runtime::Runtime;
 use tools::load::{Counter, venue};
+use tools::local::Local;
 use tools::local::api::NewEvent;
 use tools::local::provider::{Provider, Running, press};
-use tools::local::{Local, Profile};
 
-use crate::ask::until;
+use crate::admin::ask::until;
 
 const PROGRAM: &str = env!("CARGO_BIN_EXE_onsale");
 const PRICES: &str = "currency = \"EUR\"\ntype = { id = \"adult\" }\nprices = { Any = 50 }\n";
@@ -45,14 +45,10 @@ struct Night {
 }
 
 impl Night {
-    fn open(base: Config, policy: &str) -> Night {
-        Night::open_as(Profile::Fast, base, policy)
-    }
-
-    fn open_as(profile: Profile, mut base: Config, policy: &str) -> Night {
+    fn open(mut base: Config, policy: &str) -> Night {
         let provider = Provider::new().unwrap();
         provider.configure(&mut base);
-        let local = crate::start_as(profile, 3, base);
+        let local = crate::nodes::start(3, base);
         let provider = provider.start(Path::new(PROGRAM), &local, 0.0).unwrap();
         let (api, runtime, plan) = (
             local.api(),

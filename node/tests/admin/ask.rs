@@ -7,7 +7,7 @@ use tools::local::Local;
 use ureq::http::{HeaderMap, Request, Response};
 use ureq::{Agent, Body};
 
-use crate::{CLUSTER, HALL};
+use crate::admin::{CLUSTER, HALL};
 
 const PATIENCE: Duration = Duration::from_secs(30);
 

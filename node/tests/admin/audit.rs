@@ -7,9 +7,9 @@ use onsale::config::Config;
 use serde_json::{Value, json};
 use tools::local::Local;
 
-use crate::ask::{Asked, until};
-use crate::matrix::house::{House, OTHERS, OURS, PRICES, best, id, id_text};
-use crate::{HALL, start_patient};
+use crate::admin::HALL;
+use crate::admin::ask::{Asked, until};
+use crate::admin::matrix::house::{House, OTHERS, OURS, PRICES, best, id, id_text};
 
 /// Returns of each record that a search finds, the oldest first, its command or cause.
 fn commands(page: &Value) -> Vec<&str> {
@@ -58,7 +58,7 @@ fn three_nodes(replicas: u32) -> Local {
     let mut base = Config::default();
     base.cluster.replicas = replicas;
     base.cluster.sale_groups = 2;
-    let cluster = start_patient(3, base);
+    let cluster = crate::nodes::start(3, base);
     for node in 0..3 {
         done(&cluster, node, "POST", "/v1/upgrade/finish", "");
     }

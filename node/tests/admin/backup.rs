@@ -21,7 +21,7 @@ use tools::load::venue;
 use tools::local::api::{self, NewEvent};
 use tools::local::{Local, metrics};
 
-use crate::ask::{Asked, until};
+use crate::admin::ask::{Asked, until};
 
 const THIS: &str = env!("CARGO_BIN_EXE_onsale");
 

@@ -4,8 +4,8 @@ use std::time::{SystemTime, UNIX_EPOCH};
 
 use serde_json::{Value, json};
 
-use crate::ask::{Asked, delete, event, get, patch, post, put, until};
-use crate::{CLUSTER, HALL};
+use crate::admin::ask::{Asked, delete, event, get, patch, post, put, until};
+use crate::admin::{CLUSTER, HALL};
 
 /// A key made now; the last digits tell several apart.
 fn key(digits: u16) -> String {

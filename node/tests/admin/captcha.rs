@@ -21,7 +21,7 @@ use tools::load::venue;
 use tools::local::Local;
 use tools::local::api::{NewEvent, moment_in};
 
-use crate::ask::until;
+use crate::admin::ask::until;
 use stand_in::{SECRET, StandIn};
 
 /// The services of the partners 1 and following, with their further settings. The next partner has none.
@@ -84,7 +84,7 @@ impl Room {
                 config += &format!("secret = '{SECRET}'\n");
             }
         }
-        let local = crate::start(2, toml::from_str(&config).unwrap());
+        let local = crate::admin::start(2, toml::from_str(&config).unwrap());
         let api = local.api();
         let keys = (0..=SHOPS.len())
             .map(|at| api.partner(&format!("Shop {at}")).unwrap().key)

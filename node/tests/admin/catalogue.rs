@@ -3,8 +3,8 @@
 use proto::channel::v1 as pb;
 use serde_json::json;
 
-use crate::ask::{event, get, post, put, until};
-use crate::matrix::house::{House, OURS, POLICY, PRICES, best};
+use crate::admin::ask::{event, get, post, put, until};
+use crate::admin::matrix::house::{House, OURS, POLICY, PRICES, best};
 
 #[test]
 fn a_partner_finds_what_is_published_hot_or_upcoming() {

@@ -14,8 +14,8 @@ use tools::load::connect::{MachineClock, Tcp};
 use tools::local::{Local, ports};
 use tools::sandbox;
 
-use crate::ask::until;
-use crate::start;
+use crate::admin::ask::until;
+use crate::admin::start;
 
 struct Secured {
     local: Local,

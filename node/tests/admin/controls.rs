@@ -23,11 +23,11 @@ use tools::load::connect::{Bearer, Tcp, connect};
 use tools::load::packed::{Answers, Head, Outcome, Writer};
 use tools::load::session::Stream;
 use tools::load::venue;
+use tools::local::Local;
 use tools::local::api::{NewEvent, moment_in};
-use tools::local::{Local, Profile};
 
-use crate::ask::{Asked, until};
-use crate::matrix::house::{best, id};
+use crate::admin::ask::{Asked, until};
+use crate::admin::matrix::house::{best, id};
 
 const PROGRAM: &str = env!("CARGO_BIN_EXE_onsale");
 
@@ -53,7 +53,7 @@ impl Shop {
     fn open(mut base: Config) -> Shop {
         base.cluster.sale_groups = 1;
         base.partner.timeout_ms = 20_000;
-        let local = crate::start_as(Profile::default(), 2, base);
+        let local = crate::nodes::start(2, base);
         let (api, runtime) = (local.api(), Runtime::new().unwrap());
         let event = api.open_event(&hall(&venue::plan("Hall", 1, 5_000)));
         let net: Arc<dyn Net> = Arc::new(Tcp);

@@ -5,8 +5,8 @@ use std::time::Duration;
 use onsale::config::Config;
 use tools::local::Local;
 
-use crate::ask::{Asked, event, get, post, until};
-use crate::{CLUSTER, HALL, start};
+use crate::admin::ask::{Asked, event, get, post, until};
+use crate::admin::{CLUSTER, HALL, start};
 
 /// The nodes that answer with what another knows, beside the one that knows it.
 fn leader_and_another(cluster: &Local, event: u64) -> (usize, usize) {

@@ -18,7 +18,7 @@ use tools::load::Counter;
 use tools::local::Local;
 use tools::local::api::moment_in;
 
-use crate::ask::until;
+use crate::admin::ask::until;
 
 const PROGRAM: &str = env!("CARGO_BIN_EXE_onsale");
 
@@ -152,7 +152,7 @@ fn standing(section: u32) -> pb::hold_line::Line {
 
 #[test]
 fn each_example_is_applied_and_sells_its_kinds_of_tickets() {
-    let local = crate::start(1, Config::default());
+    let local = crate::admin::start(1, Config::default());
     railway(&local);
     museum(&local);
     festival(&local);

@@ -12,12 +12,12 @@ use serde_json::{Value, json};
 use tools::load::connect::{Bearer, MachineClock, Tcp};
 use tools::load::keys::Keys;
 use tools::load::{Answer, Call, Client, Line, venue};
+use tools::local::Local;
 use tools::local::api::NewEvent;
-use tools::local::{Local, Profile};
 
-use crate::ask::{Asked, until};
-use crate::backup::{confirm, hold, open_event};
-use crate::start_as;
+use crate::admin::ask::{Asked, until};
+use crate::admin::backup::{confirm, hold, open_event};
+use crate::nodes::start;
 
 const PATIENCE: Duration = Duration::from_secs(60);
 
@@ -45,7 +45,7 @@ fn no_call_fails_and_no_order_is_lost_while_an_event_moves() {
 }
 
 #[test]
-#[ignore = "prints the pauses of a large sale on three replicas; for an optimised build"]
+#[ignore = "slow: moves a sale of 100,000 orders"]
 fn the_pause_of_a_large_hot_sale() {
     move_under(Load {
         replicas: 3,
@@ -61,7 +61,7 @@ fn an_operators_erasure_waits_until_the_old_copy_of_a_moved_event_is_gone() {
     let mut base = Config::default();
     (base.cluster.sale_groups, base.log.segment_mib) = (2, 4);
     (base.sale.move_keep_s, base.sale.move_pause_max_ms) = (3, 20_000);
-    let local = start_as(Profile::Default, 1, base);
+    let local = start(1, base);
     let (event, mail) = (open_event(&local), "ada@example.org");
     confirm(&local, event, hold(&local, event, 0), mail);
     let group = local.api().event(event).unwrap().group;
@@ -98,7 +98,7 @@ fn move_under(load: Load) {
     (base.cluster.replicas, base.cluster.sale_groups) = (load.replicas, 3);
     (base.sale.move_keep_s, base.sale.move_pause_max_ms) = (0, 20_000);
     base.http.body_mib = 256;
-    let local = start_as(Profile::Default, 3, base);
+    let local = start(3, base);
     let (api, plan) = (local.api(), venue::plan("Stadium", load.sections, 1_000));
     let event = NewEvent {
         name: "Aida",
@@ -170,7 +170,7 @@ fn move_under(load: Load) {
     }
 }
 
-fn ask(local: &Local, node: usize, event: u64, group: u32) -> crate::ask::Replied {
+fn ask(local: &Local, node: usize, event: u64, group: u32) -> crate::admin::ask::Replied {
     let asked = Asked::by(local, "POST", &format!("/v1/events/{event}/move"));
     let asked = asked.body(&json!({ "group": group }).to_string());
     asked.send_to(&local.nodes()[node].http_address)

@@ -19,8 +19,8 @@ use tools::local::api::NewEvent;
 use tools::local::{Local, ports};
 use tools::sandbox;
 
-use crate::ask::Asked;
-use crate::{HALL, start};
+use crate::admin::ask::Asked;
+use crate::admin::{HALL, start};
 
 const SECRET: &str = "a secret of some length";
 /// A provider that was away is asked within this.

@@ -5,8 +5,8 @@ use proto::channel::v1::{QuoteLine, QuoteTicketsRequest, SkipReason, TicketCount
 use tonic::Request;
 use tonic::transport::Endpoint;
 
-use crate::CLUSTER;
-use crate::ask::{event, get, patch, post, put, until};
+use crate::admin::CLUSTER;
+use crate::admin::ask::{event, get, patch, post, put, until};
 
 const LIST: &str = "zone = \"Europe/Berlin\"\ncurrency = \"EUR\"\ntype = { id = \"adult\" }\n\
                     prices = { Front = 30, Middle = 25, Back = 20 }\n\

@@ -2,8 +2,8 @@
 
 use tools::local::api::Partner;
 
-use crate::CLUSTER;
-use crate::ask::{Asked, get, post};
+use crate::admin::CLUSTER;
+use crate::admin::ask::{Asked, get, post};
 
 #[test]
 fn without_an_operators_key_nothing_is_answered() {

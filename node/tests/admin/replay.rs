@@ -13,7 +13,7 @@ use tools::load::{Answer, Call, Client, Line, venue};
 use tools::local::Local;
 use tools::local::api::NewEvent;
 
-use crate::ask::{Asked, until};
+use crate::admin::ask::{Asked, until};
 
 const LIMIT: Duration = Duration::from_secs(120);
 const PAIRS: u64 = 20;
@@ -77,7 +77,7 @@ fn a_backed_up_sale_is_replayed_to_its_digests_and_with_an_allotment() {
     (base.cluster.replicas, base.cluster.sale_groups) = (1, 2);
     base.backup.to.clone_from(&backup);
     base.backup.every_ms = 200;
-    let local = crate::start(1, base);
+    let local = crate::admin::start(1, base);
     let event = sell(&local).to_string();
     let replay = |words: &[&str]| {
         let mut command = Command::new(env!("CARGO_BIN_EXE_onsale"));

@@ -3,8 +3,8 @@
 use proto::channel::v1 as pb;
 use serde_json::{Value, json};
 
-use crate::ask::{Asked, until};
-use crate::matrix::house::{House, OURS, best, id_text};
+use crate::admin::ask::{Asked, until};
+use crate::admin::matrix::house::{House, OURS, best, id_text};
 
 const PRICES: &str = r#"currency = "EUR"
 type = [{ id = "adult" }, { id = "child" }]

@@ -210,15 +210,33 @@ fn a_rollout_stops_at_a_node_that_stays_away_and_goes_on_with_it() {
     shop.close(&site.local);
 }
 
-#[test]
-fn a_rollout_upgrades_a_released_cluster_and_takes_it_back() {
+fn program_of(release: &str) -> PathBuf {
     let script = concat!(env!("CARGO_MANIFEST_DIR"), "/../chaos-tests/released");
-    let found = Command::new(script).arg("--if-built").output();
-    let Some(found) = found.ok().filter(|found| found.status.success()) else {
-        println!("SKIPPED: the released program is not built; chaos-tests/released builds it");
-        return;
-    };
-    let released = PathBuf::from(String::from_utf8(found.stdout).unwrap().trim());
+    let found = Command::new(script)
+        .args(["--if-built", release])
+        .output()
+        .unwrap();
+    assert!(found.status.success(), "run chaos-tests/released {release}");
+    PathBuf::from(String::from_utf8(found.stdout).unwrap().trim())
+}
+
+#[test]
+#[ignore = "upgrade: needs the programs of the releases"]
+fn a_rollout_upgrades_the_second_release_and_takes_it_back() {
+    let released = program_of("f52b6d6e");
+    let mut site = Site::start(&released);
+    let shop = Shop::open(&site.local);
+    for program in [Path::new(THIS), &released, Path::new(THIS)] {
+        let done = site.roll(Some(program), &[]).unwrap();
+        assert_eq!(done.split(',').count(), 3, "{done}");
+    }
+    shop.close(&site.local);
+}
+
+#[test]
+#[ignore = "upgrade: needs the programs of the releases"]
+fn a_rollout_upgrades_a_released_cluster_and_takes_it_back() {
+    let released = program_of("de4af26");
     let mut site = Site::start(&released);
     let shop = Shop::open(&site.local);
     for (program, version) in [
@@ -230,9 +248,9 @@ fn a_rollout_upgrades_a_released_cluster_and_takes_it_back() {
         assert_eq!(done.split(',').count(), 3, "{done}");
     }
     let finish = || site.local.api().finish_upgrade().ok();
-    assert!(crate::ask::until("the upgrade is finished", finish).finished);
-    crate::ask::until("the first node knows the new level", || {
-        let nodes = crate::ask::Asked::by(&site.local, "GET", "/v1/nodes");
+    assert!(crate::admin::ask::until("the upgrade is finished", finish).finished);
+    crate::admin::ask::until("the first node knows the new level", || {
+        let nodes = crate::admin::ask::Asked::by(&site.local, "GET", "/v1/nodes");
         (nodes.send_to(&site.local.nodes()[0].http_address).json()["log_level"] == 2).then_some(())
     });
     let refused = site.roll(Some(&released), &["--to", "0.1.0"]).unwrap_err();

@@ -4,8 +4,8 @@ use std::io::{BufRead as _, BufReader};
 
 use serde_json::json;
 
-use crate::CLUSTER;
-use crate::ask::{Asked, event, post, until};
+use crate::admin::CLUSTER;
+use crate::admin::ask::{Asked, event, post, until};
 
 const OURS: (&str, &str) = ("x-onsale-console", "1");
 

@@ -8,9 +8,9 @@ use std::process::Command;
 use std::time::{Duration, Instant};
 
 use onsale::config::Config;
-use tools::local::{Local, Profile};
+use tools::local::Local;
 
-use crate::backup::{metric, until_covered};
+use crate::admin::backup::{metric, until_covered};
 use shop::Shop;
 
 const LIMIT: Duration = Duration::from_secs(120);
@@ -62,10 +62,8 @@ fn start(nodes: usize, change: impl FnOnce(&mut Config)) -> Local {
     base.cluster.sale_groups = 2;
     base.index.enabled = false;
     base.log.segment_mib = 4;
-    // Placement takes a step for every four heartbeats.
-    base.raft.heartbeat_ms = 100;
     change(&mut base);
-    super::start_as(Profile::Default, nodes, base)
+    crate::nodes::start(nodes, base)
 }
 
 /// Returns all files under a folder, with their bytes.

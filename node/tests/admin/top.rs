@@ -6,8 +6,8 @@ use onsale::config::Config;
 use serde_json::Value;
 use tools::local::Local;
 
-use crate::ask::{Asked, until};
-use crate::{HALL, start};
+use crate::admin::ask::{Asked, until};
+use crate::admin::{HALL, start};
 
 fn top(cluster: &Local, words: &[&str]) -> Result<String, String> {
     let url = format!("http://{}", cluster.nodes()[0].http_address);

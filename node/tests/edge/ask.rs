@@ -17,7 +17,7 @@ use tools::load::call::{Call, Id};
 use tools::load::packed::{Answers, Head, Outcome, Writer};
 use tools::load::unary::{self, Sales};
 
-use crate::node::Node;
+use crate::edge::node::Node;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Form {

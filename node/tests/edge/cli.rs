@@ -207,6 +207,7 @@ fn help_and_version_are_no_errors() {
 }
 
 #[test]
+#[ignore = "external-tools: needs bash"]
 fn bash_completes_commands_and_flags() {
     let script = r#"source <("$0" completion BASH)
         COMP_WORDS=(onsale "$@") COMP_CWORD=$#

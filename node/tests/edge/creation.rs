@@ -8,7 +8,7 @@ use serde_json::Value;
 use tools::load::call::Id;
 use tools::load::connect::MachineClock;
 
-use crate::node::{Node, id_at};
+use crate::edge::node::{Node, id_at};
 
 struct Creation<'a> {
     key: Id,

@@ -8,7 +8,7 @@ use tools::load::keys::Keys;
 use tools::load::{Answer, Call, Client, Line};
 use tools::local::api::moment_in;
 
-use crate::node::Node;
+use crate::edge::node::Node;
 
 const LIMIT: Duration = Duration::from_secs(30);
 /// They buy both of two events; others buy a third.

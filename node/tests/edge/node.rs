@@ -20,7 +20,7 @@ use tools::load::keys::Keys;
 use tools::load::unary::{self, Sales};
 use tools::local::api::{self, Api, NewEvent};
 use tools::local::provider::{Provider, Running};
-use tools::local::{Local, Profile, Settings, metrics};
+use tools::local::{Local, metrics};
 
 /// More than buyers are at any time.
 const PLACES: u32 = 10_000;
@@ -40,14 +40,7 @@ impl Node {
     pub fn start(configure: impl FnOnce(&mut Config)) -> Node {
         let mut base = Config::default();
         configure(&mut base);
-        let local = Local::start(Settings {
-            executable: PathBuf::from(env!("CARGO_BIN_EXE_onsale")),
-            nodes: 1,
-            profile: Profile::Fast,
-            data: None,
-            base,
-        })
-        .expect("a node starts");
+        let local = crate::nodes::start(1, base);
         let api = local.api();
         let partner = api.partner("Edge").expect("a partner is made");
         let event = api.open_event(&NewEvent {

@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use tools::load::call::Id;
 use tools::load::{Answer, Call, Client, Line};
 
-use crate::node::Node;
+use crate::edge::node::Node;
 
 const LIMIT: Duration = Duration::from_secs(30);
 

@@ -9,8 +9,8 @@ use tools::load::call::{Call, Id, Line};
 use tools::load::keys::Keys;
 use tools::load::packed::{Head, Writer};
 
-use crate::ask::{Ending, Session, nested};
-use crate::node::Node;
+use crate::edge::ask::{Ending, Session, nested};
+use crate::edge::node::Node;
 
 const SEED: u64 = 10;
 /// The smallest a sale's queue may be.

@@ -15,8 +15,8 @@ use tonic_types::StatusExt as _;
 use tools::load::call::{Call, Id, Line};
 use tools::load::connect::MachineClock;
 
-use crate::ask::{Ending, FORMS, Form, Partner, Session};
-use crate::node::{Node, id_at};
+use crate::edge::ask::{Ending, FORMS, Form, Partner, Session};
+use crate::edge::node::{Node, id_at};
 
 const SEED: u64 = 7;
 
@@ -326,7 +326,7 @@ fn a_deadline_already_past_is_not_tried() {
             request.metadata_mut().insert("grpc-timeout", timeout);
             request
         };
-        let nested = crate::ask::nested(1, node.event, key, &call).call;
+        let nested = crate::edge::ask::nested(1, node.event, key, &call).call;
         let Some(session_call::Call::PlaceHold(message)) = nested else {
             panic!("a hold");
         };

@@ -17,9 +17,9 @@ use tools::load::packed::{Head, Writer};
 use tools::load::venue;
 use tools::local::api::{self, NewEvent};
 
-use crate::ask::Session;
-use crate::metrics::{SERIES_MAX, lint, read};
-use crate::node::Node;
+use crate::edge::ask::Session;
+use crate::edge::metrics::{SERIES_MAX, lint, read};
+use crate::edge::node::Node;
 
 /// Methods, paths, names of browsers and keys nobody has.
 const HTTP_CALLS: usize = 60_000;

@@ -9,7 +9,7 @@ use serde_json::Value;
 use tools::load::venue;
 use tools::local::api::{NewEvent, moment_in};
 
-use crate::node::Node;
+use crate::edge::node::Node;
 
 const LIMIT: Duration = Duration::from_secs(30);
 const VISITORS: u128 = 50;
@@ -44,7 +44,10 @@ async fn a_room_that_waits_for_its_beacon_is_told_of_and_named() {
     };
     let event_id = node.api().create_event(&new).expect("is made").event_id;
     let event = event_id.to_string();
-    let (lobby, opening) = (moment_in(Duration::ZERO), moment_in(Duration::from_secs(2)));
+    let (lobby, opening) = (
+        moment_in(Duration::ZERO),
+        moment_in(crate::nodes::FAR_AHEAD),
+    );
     let armed = node.ctl(&[
         "queue",
         "arm",
@@ -67,6 +70,7 @@ async fn a_room_that_waits_for_its_beacon_is_told_of_and_named() {
         ..JoinManyRequest::default()
     });
     admission.join_many(asked).await.expect("they come");
+    crate::nodes::close_lobby(&node.api(), event_id);
 
     until("it is told of", || {
         node.metric("onsale_queue_held_up_rooms") == 1.0

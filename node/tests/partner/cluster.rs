@@ -72,9 +72,7 @@ impl Node {
             secret: "the nodes of this test".into(),
             sale_groups: 1,
             replicas,
-            heartbeat_ms: 40,
-            election_min_ms: 200,
-            election_max_ms: 300,
+            heartbeat_ms: 100,
             ..Config::default()
         };
         let bounds = gateway::Config::default();
@@ -157,19 +155,17 @@ pub struct Town {
 impl Town {
     /// A cluster with one event open for sale.
     pub async fn open(nodes: u64, replicas: usize) -> Town {
-        // Ports that were free a moment ago: founders must be known before any of them starts.
-        let listeners: Vec<_> = (0..nodes)
-            .map(|_| std::net::TcpListener::bind("127.0.0.1:0").expect("binds"))
-            .collect();
-        let founders: Vec<_> = (1..)
-            .zip(&listeners)
-            .map(|(id, listener)| Founder {
-                id,
-                peer_address: listener.local_addr().expect("has one").to_string(),
-                ..Founder::default()
+        // Founders must be known before any of them starts.
+        let founders: Vec<_> = (1..=nodes)
+            .map(|id| {
+                let [port, ..] = tools::local::ports::free(|_| false).expect("a port is free");
+                Founder {
+                    id,
+                    peer_address: format!("127.0.0.1:{port}"),
+                    ..Founder::default()
+                }
             })
             .collect();
-        drop(listeners);
         let mut started = Vec::new();
         for id in 1..=nodes {
             started.push(Node::start(id, &founders, replicas).await);

@@ -116,24 +116,29 @@ const CALLS: u32 = 10_000;
 /// Some 40 bytes for each join behind the first tenth.
 const GROWTH_KIB_MAX: u64 = 32 << 10;
 
-/// Runs a test of this file again in a process of its own, whose memory no other test takes; `true`: this is it.
-fn is_alone(test: &str) -> bool {
+/// Runs the current test again in a process of its own, whose memory no other test takes; `true`: this is it.
+fn is_alone() -> bool {
     const ALONE: &str = "ONSALE_TEST_ALONE";
     if std::env::var_os(ALONE).is_some() {
         return true;
     }
     let program = std::env::current_exe().expect("the tests' own program");
     let mut again = std::process::Command::new(program);
-    again.args([&format!("room::{test}"), "--exact", "--nocapture"]);
-    let ended = again.env(ALONE, "1").status().expect("starts");
-    assert!(ended.success(), "{test}: {ended}");
+    let thread = std::thread::current();
+    let test = thread.name().expect("the thread has the test's name");
+    again.args([test, "--exact", "--include-ignored", "--nocapture"]);
+    let output = again.env(ALONE, "1").output().expect("starts");
+    let report = String::from_utf8_lossy(&output.stdout);
+    let errors = String::from_utf8_lossy(&output.stderr);
+    // A name that matches no test would also end with success.
+    assert!(report.contains("ok. 1 passed"), "{report}{errors}");
     false
 }
 
 /// A million joins for events that are none: to one, and to each another.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_million_joins_for_no_event_leave_nothing_behind() {
-    if !is_alone("a_million_joins_for_no_event_leave_nothing_behind") {
+    if !is_alone() {
         return;
     }
     let house = House::open(1, 1).await;

@@ -3,8 +3,8 @@
 use payments::account::Begun;
 use payments::account::wire::Message;
 
-use crate::server::{BUYER, Reply};
-use crate::stage::PATIENCE;
+use crate::providers::server::{BUYER, Reply};
+use crate::providers::stage::PATIENCE;
 
 /// Sends one request and follows no redirect.
 pub fn send(method: &str, url: &str, message: &Message) -> Reply {

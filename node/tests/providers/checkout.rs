@@ -18,13 +18,13 @@ use tools::load::call::Id;
 use tools::load::connect::{Bearer, MachineClock, Tcp};
 use tools::load::keys::Keys;
 use tools::load::{Answer, Call, Client, Line, Payments};
+use tools::local::Local;
 use tools::local::api::NewEvent;
-use tools::local::{Local, Profile, Settings};
 
-use crate::browser::{self, next};
-use crate::server::{Fault, Reply};
-use crate::stage::{PATIENCE, Stage, until};
-use crate::twins::{FRONT, SECRET, State};
+use crate::providers::browser::{self, next};
+use crate::providers::server::{Fault, Reply};
+use crate::providers::stage::{PATIENCE, Stage, until};
+use crate::providers::twins::{FRONT, SECRET, State};
 
 const PROGRAM: &str = env!("CARGO_BIN_EXE_onsale");
 const NAMES: [&str; 6] = [
@@ -55,14 +55,7 @@ impl House {
         let stages: BTreeMap<_, _> = NAMES.map(|name| (name, Stage::new(name))).into();
         let mut base = Config::default();
         base.payment.providers = stages.values().map(|stage| stage.config.clone()).collect();
-        let settings = Settings {
-            executable: PROGRAM.into(),
-            nodes: 1,
-            profile: Profile::Fast,
-            data: None,
-            base,
-        };
-        let local = Local::start(settings).unwrap();
+        let local = crate::nodes::start(1, base);
         let api = local.api();
         let event = api.create_event(&NewEvent {
             name: "Paid everywhere",

@@ -9,10 +9,10 @@ use payments::account::{Account, Failure, Heard, Refunding, Shop, Terms};
 use payments::sandbox::{DisputeState, RefundState};
 use serde_json::json;
 
-use crate::browser;
-use crate::server::{Fault, Reply};
-use crate::stage::{Stage, Told, charge_of, ending, until};
-use crate::twins::{now_s, paypal, stripe, unionpay};
+use crate::providers::browser;
+use crate::providers::server::{Fault, Reply};
+use crate::providers::stage::{Stage, Told, charge_of, ending, until};
+use crate::providers::twins::{now_s, paypal, stripe, unionpay};
 
 fn aged(terms: Terms, hours: u64) -> Terms {
     Terms {

@@ -8,7 +8,7 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use payments::account::wire::Message;
 use serde_json::Value;
 
-use crate::twins::{Books, Twin};
+use crate::providers::twins::{Books, Twin};
 
 /// The header by which a buyer passes the faults.
 pub const BUYER: &str = "x-buyer";

@@ -18,9 +18,9 @@ use payments::account::{Begun, Failure, Heard, Terms};
 use payments::signature::standard::Headers;
 use tools::load::connect::Tcp;
 
-use crate::browser;
-use crate::server::Server;
-use crate::twins::{self, Tally, now_s};
+use crate::providers::browser;
+use crate::providers::server::Server;
+use crate::providers::twins::{self, Tally, now_s};
 
 pub const PATIENCE: Duration = Duration::from_secs(60);
 

@@ -5,9 +5,9 @@ use payments::account::Terms;
 use payments::account::wire::Message;
 use payments::sandbox::RefundState;
 
-use crate::server::Fault;
-use crate::stage::{Stage, Told, charge_of, ending, money, until};
-use crate::twins::Tally;
+use crate::providers::server::Fault;
+use crate::providers::stage::{Stage, Told, charge_of, ending, money, until};
+use crate::providers::twins::Tally;
 
 fn once(charge: i64, refunds: &[i64]) -> Tally {
     Tally {

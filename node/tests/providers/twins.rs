@@ -19,8 +19,8 @@ use payments::account::AccountConfig;
 use payments::account::wire::Message;
 use payments::sandbox::RefundState;
 
-use crate::keys::{Key, MERCHANT, PROVIDER};
-use crate::server::{Fault, Reply, Request};
+use crate::providers::keys::{Key, MERCHANT, PROVIDER};
+use crate::providers::server::{Fault, Reply, Request};
 
 pub const SECRET: &str = "a secret of some length";
 /// The public address of the nodes. The tests' browser goes to the node instead, as a proxy would.

@@ -1,4 +1,4 @@
-//! Codes against those that others have published, in `../shared/data/tickets`; SKIPPED where that folder is missing.
+//! Codes against those that others have published, in `../shared/data/tickets`.
 
 use std::path::Path;
 
@@ -10,15 +10,10 @@ use tickets::{EventKey, Fault, TicketId, signed, svg};
 const EVENT: u64 = 3_682_503_296_758_743;
 const NOW_MS: u64 = 1_800_000_000_000;
 
-fn vectors(file: &str) -> Option<Value> {
+fn vectors(file: &str) -> Value {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../shared/data/tickets");
-    match std::fs::read(folder.join(file)) {
-        Ok(bytes) => Some(serde_json::from_slice(&bytes).expect("JSON")),
-        Err(_) => {
-            println!("SKIPPED: there is no {file}");
-            None
-        }
-    }
+    let bytes = std::fs::read(folder.join(file)).expect("the published vectors");
+    serde_json::from_slice(&bytes).expect("JSON")
 }
 
 fn hex(text: &Value) -> Vec<u8> {
@@ -34,10 +29,9 @@ fn key(text: &Value) -> [u8; 32] {
 }
 
 #[test]
+#[ignore = "external-data: needs ../shared/data/tickets"]
 fn codes_that_scanners_read_are_read() {
-    let Some(file) = vectors("pretix_sig1.json") else {
-        return;
-    };
+    let file = vectors("pretix_sig1.json");
     let event: Vec<[u8; 32]> = file["event_keys"]
         .as_array()
         .unwrap()
@@ -67,10 +61,9 @@ fn codes_that_scanners_read_are_read() {
 }
 
 #[test]
+#[ignore = "external-data: needs ../shared/data/tickets"]
 fn one_time_passwords_are_those_of_the_standard_and_of_wallets() {
-    let Some(file) = vectors("totp.json") else {
-        return;
-    };
+    let file = vectors("totp.json");
     let of_sha1 = |case: &&Value| case["hash"] == "sha1";
     let cases = file["rfc6238"].as_array().unwrap().iter().filter(of_sha1);
     for case in cases {

@@ -9,9 +9,9 @@ use domain::rules::SaleRules;
 use domain::venue::{RowPlan, SeatPlan, SectionPlan, Venue};
 use proptest::prelude::*;
 
-use crate::draw::{Draw, long_row, row};
-use crate::seating::{self, Section, State, Wish};
-use crate::steps::{Asker, best_line};
+use crate::model::draw::{Draw, long_row, row};
+use crate::model::seating::{self, Section, State, Wish};
+use crate::model::steps::{Asker, best_line};
 
 /// Rows small enough to try everything, some seats gone.
 fn hall(draw: &mut Draw, seats_max: u64) -> (Venue, Vec<SeatRef>) {

@@ -7,7 +7,7 @@ use domain::rejection::{Phase, Rejection};
 use domain::rules::SaleRules;
 use domain::venue::{SectionPlan, Venue};
 
-use crate::steps::{Action, Step, key};
+use crate::model::steps::{Action, Step, key};
 
 const HOUR_MS: u64 = 60 * 60 * 1000;
 

@@ -6,7 +6,7 @@ use domain::rules::SaleRules;
 use domain::venue::{SectionPlan, Venue};
 use domain::{Sale, invariants};
 
-use crate::steps::{Action, Step, key};
+use crate::model::steps::{Action, Step, key};
 
 /// More than a few of the pieces that an image shares with its sale.
 const HOLDS: u32 = 6_000;

@@ -12,8 +12,8 @@ use domain::rejection::{Phase, Rejection};
 use domain::rules::{ChannelRules, SaleRules};
 use domain::venue::Venue;
 
-use crate::seating::{self, Section, State, Wish};
-use crate::steps::{Action, Step};
+use crate::model::seating::{self, Section, State, Wish};
+use crate::model::steps::{Action, Step};
 
 #[derive(Clone, Debug)]
 pub struct Held {

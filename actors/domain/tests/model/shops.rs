@@ -7,7 +7,7 @@ use domain::rejection::Rejection;
 use domain::rules::SaleRules;
 use domain::venue::{SectionPlan, Venue};
 
-use crate::steps::{Action, Step, key};
+use crate::model::steps::{Action, Step, key};
 
 struct Shops {
     sale: Sale,

@@ -10,8 +10,8 @@ use domain::rules::{ChannelRules, SaleRules};
 use domain::venue::{Attributes, RowPlan, SeatPlan, SectionPlan, Venue};
 use proptest::prelude::*;
 
-use crate::draw::{self, Draw};
-use crate::steps::{Action, Step};
+use crate::model::draw::{self, Draw};
+use crate::model::steps::{Action, Step};
 
 /// Mostly small numbers, sometimes the extremes.
 fn odd(draw: &mut Draw) -> u64 {
@@ -208,7 +208,8 @@ fn restores_no_nonsense(seed: u64) {
     let venue = draw::venue(&mut draw);
     let mut sale = Sale::new(&venue, SaleRules::default(), seed).unwrap();
     for number in 0..40_u64 {
-        let best = |n: u64| crate::steps::best_line(n as u16, CategoryChoice::Any, 0, false, true);
+        let best =
+            |n: u64| crate::model::steps::best_line(n as u16, CategoryChoice::Any, 0, false, true);
         let action = match (number, draw.below(3)) {
             (0, _) => Action::Open,
             (_, 0) => Action::Confirm {
@@ -227,7 +228,7 @@ fn restores_no_nonsense(seed: u64) {
         let step = Step {
             partner: 1,
             channel: 1,
-            key: crate::steps::key(number, number + 1),
+            key: crate::model::steps::key(number, number + 1),
             hash: number,
             action,
         };

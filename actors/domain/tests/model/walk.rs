@@ -11,10 +11,10 @@ use domain::outcome::Outcome;
 use domain::venue::{SectionPlan, Venue};
 use proptest::prelude::*;
 
-use crate::draw::{self, Draw};
-use crate::reference::Reference;
-use crate::seating::{Section, State};
-use crate::steps::{Action, Step, best_line, key};
+use crate::model::draw::{self, Draw};
+use crate::model::reference::Reference;
+use crate::model::seating::{Section, State};
+use crate::model::steps::{Action, Step, best_line, key};
 
 fn seat_ref(draw: &mut Draw, venue: &Venue) -> SeatRef {
     let section = section_of(draw, venue, true);

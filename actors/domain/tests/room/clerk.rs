@@ -7,7 +7,7 @@ use domain::room::shuffle::verify;
 use domain::room::{Arrival, Joined, Room, Turn};
 use proptest::prelude::*;
 
-use crate::sequence::{
+use crate::room::sequence::{
     LOBBY_MS, OPEN_MS, arrival, everybodys, of_class, released, room, spend, turn,
 };
 

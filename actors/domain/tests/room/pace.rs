@@ -1,6 +1,6 @@
 //! The law against a simulated sale: visitors who dawdle, stay away, take one to four tickets, and a
 //! sale that serves so many a second, slower the longer its queue. Chance is seeded; the table is
-//! printed (`cargo test -p domain --test room pace -- --nocapture`).
+//! printed (`cargo test -p domain room::pace -- --nocapture`).
 
 // The table is for people.
 #![allow(clippy::disallowed_macros)]

@@ -5,7 +5,7 @@ use domain::ids::{PartnerId, VisitorId};
 use domain::room::shuffle::{Misfit, verify};
 use domain::room::{Arrival, Refusal, Room, Turn};
 
-use crate::sequence::{LOBBY_MS, OPEN_MS, arrival, everybodys, of_class, room, turn};
+use crate::room::sequence::{LOBBY_MS, OPEN_MS, arrival, everybodys, of_class, room, turn};
 
 /// Who come after the lobby, so that visitor `n` stands at place `n`: a party each.
 fn line_of(parties: &[u8]) -> Room {
@@ -56,7 +56,7 @@ fn parties_are_let_in_whole_and_whoever_is_passed_over_keeps_the_place() {
     assert_eq!(let_in(&mut room, 1, 4), [0]);
     assert_eq!(let_in(&mut room, 9, 3), [2, 5]);
     assert_eq!(waiting(&room, 4), (0, Some(3)));
-    assert_eq!(let_in(&mut room, 9, 0), [], "nothing is left for anybody");
+    assert_eq!(let_in(&mut room, 9, 0), [0_u32; 0], "nothing is left for anybody");
     assert!(!room.may_let_in(0) && !room.may_let_in(3) && room.may_let_in(4));
     assert_eq!(let_in(&mut room, 9, 4), [4]);
     assert!(!room.may_let_in(100));
@@ -126,11 +126,11 @@ fn evidence_that_passes_over_whom_enough_was_left_for_is_false() {
 fn a_long_line_of_large_parties_is_passed_over_in_pieces() {
     let mut room = line_of(&vec![4; 10_000]);
     join(&mut room, 20_000, 0, 1).unwrap();
-    assert_eq!(let_in(&mut room, 1, 1), []);
+    assert_eq!(let_in(&mut room, 1, 1), [0_u32; 0]);
     assert_eq!(waiting(&room, 4_095), (4_095, Some(1)));
     assert_eq!(waiting(&room, 4_096), (4_096, None));
     assert!(room.may_let_in(1));
-    assert_eq!(let_in(&mut room, 1, 1), []);
+    assert_eq!(let_in(&mut room, 1, 1), [0_u32; 0]);
     assert_eq!(let_in(&mut room, 1, 1), [10_000]);
     assert!(!room.may_let_in(3));
     assert_eq!(let_in(&mut room, 2, 4), [0, 1]);

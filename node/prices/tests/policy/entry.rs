@@ -5,7 +5,7 @@ use domain::command::Service;
 use domain::entry::{Bearer, Obstacle, Scan};
 use serde_json::Value;
 
-use crate::shop::{DAY_MS, START_MS, Shop, moment, read};
+use crate::policy::shop::{DAY_MS, START_MS, Shop, moment, read};
 
 const HOUR_MS: u64 = 3_600_000;
 
@@ -36,14 +36,13 @@ fn judge(ways: &str, kind: &str, scans: &[Scan]) -> Result<(), Obstacle> {
 
 /// Each rule of the file, which is pretix's JSON logic, is written here as a policy says it.
 #[test]
+#[ignore = "external-data: needs ../shared/data/tickets"]
 fn the_twelve_situations_of_pretix_rules() {
     let file = concat!(
         env!("CARGO_MANIFEST_DIR"),
         "/../../../shared/data/tickets/checkin_rules.json"
     );
-    let Ok(text) = std::fs::read_to_string(file) else {
-        return println!("SKIPPED: checkin_rules.json is not there");
-    };
+    let text = std::fs::read_to_string(file).expect("the rules and their cases");
     let cases = serde_json::from_str::<Value>(&text).unwrap()["cases"].take();
     assert_eq!(cases.as_array().unwrap().len(), 12);
     for case in cases.as_array().unwrap() {

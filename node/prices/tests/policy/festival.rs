@@ -8,8 +8,8 @@ use domain::rejection::Rejection::*;
 use domain::rules::{ChannelRules, SaleRules};
 use domain::stored::Stored as _;
 
-use crate::house::{House, Want, at, file};
-use crate::shop::DAY_MS;
+use crate::policy::house::{House, Want, at, file};
+use crate::policy::shop::DAY_MS;
 
 const SPRING: &str = "2027-03-02T10:00Z";
 const WEEKEND: [(&str, u16); 4] = [
@@ -131,7 +131,7 @@ fn a_limit_counts_tickets_and_a_quota_the_places_that_admit() {
 #[test]
 fn a_waiting_room_s_pass_is_spent_by_tickets_and_gets_them_back() {
     let mut house = House::example("festival", SaleRules::default(), SPRING);
-    let plan = crate::walk::room(house.now_ms, 2);
+    let plan = crate::policy::walk::room(house.now_ms, 2);
     house.ask(Command::OpenRoom(Box::new(plan))).unwrap();
     house
         .ask(Command::JoinRoom {

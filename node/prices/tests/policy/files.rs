@@ -1,6 +1,6 @@
 //! Files as people save them, and their faults.
 
-use crate::shop::read;
+use crate::policy::shop::read;
 
 #[test]
 fn the_example_is_read_however_it_was_saved() {

@@ -6,9 +6,9 @@ use domain::office::{Deal, GroupStage};
 use domain::rejection::Rejection::{self, *};
 use domain::rules::SaleRules;
 
-use crate::festival::festival;
-use crate::house::House;
-use crate::shop::{DAY_MS, PARTNER};
+use crate::policy::festival::festival;
+use crate::policy::house::House;
+use crate::policy::shop::{DAY_MS, PARTNER};
 
 fn buy(house: &mut House, buyer: u128) -> OrderId {
     (house.buyer, house.kind) = (buyer, "crew");
@@ -81,7 +81,7 @@ fn the_fourth_buyer_makes_the_tickets_of_all_good() {
 fn a_group_that_stays_small_is_refunded_with_its_fees_when_its_founder_s_time_is_over() {
     let mut house = festival(SaleRules::default());
     // The ladder gives nothing back any more.
-    house.now_ms = crate::house::at("2027-07-05T10:00Z");
+    house.now_ms = crate::policy::house::at("2027-07-05T10:00Z");
     let early = buy(&mut house, 1);
     house.now_ms += DAY_MS;
     let orders = [
@@ -117,7 +117,7 @@ fn a_group_that_stays_small_is_refunded_with_its_fees_when_its_founder_s_time_is
 #[test]
 fn a_ticket_for_groups_is_no_way_round_the_ladder_or_the_group() {
     let mut house = festival(SaleRules::default());
-    let policy = crate::house::file("policies", "festival");
+    let policy = crate::policy::house::file("policies", "festival");
     house.set_policy(&policy.replace("never = ", "# ")).unwrap();
     let old = house.buy(&[house.standing("Weekend", 1)]).unwrap();
     assert_eq!(join(&mut house, old, "g"), Err(NotForGroups));

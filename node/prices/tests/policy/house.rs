@@ -18,7 +18,7 @@ use domain::rules::SaleRules;
 use domain::{Sale, invariants};
 use prices::policy::Known;
 
-use crate::shop::{PARTNER, moment};
+use crate::policy::shop::{PARTNER, moment};
 
 pub fn file(folder: &str, example: &str) -> String {
     let path = format!(

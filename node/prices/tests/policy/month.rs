@@ -1,13 +1,13 @@
 //! Best fit against first fit over a month of trains, both sold by the real sale to the same travellers.
 //!
-//! `cargo test -p prices --test policy month -- --nocapture` prints the comparison.
+//! `cargo test -p prices policy::month -- --nocapture` prints the comparison.
 
 use domain::rejection::Rejection;
 use domain::rules::SaleRules;
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
 
-use crate::house::{House, Want};
+use crate::policy::house::{House, Want};
 
 const STOPS: [&str; 16] = [
     "A", "B", "C", "D", "E", "F", "G", "H", "I", "J", "K", "L", "M", "N", "O", "P",

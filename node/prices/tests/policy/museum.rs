@@ -3,7 +3,7 @@
 use domain::rejection::Rejection::SectionNotOnSale;
 use domain::rules::SaleRules;
 
-use crate::house::{House, at, file};
+use crate::policy::house::{House, at, file};
 
 const SLOT: &str = "Entry 2027-03-02 11:00";
 

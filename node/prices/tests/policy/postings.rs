@@ -9,7 +9,7 @@ use domain::office::Deal;
 use domain::rejection::Rejection;
 use domain::{Dispute, DisputeStage, Money};
 
-use crate::shop::{DAY_MS, PARTNER, Shop, charge};
+use crate::policy::shop::{DAY_MS, PARTNER, Shop, charge};
 
 const POLICY: &str = r#"sellers = { partner = "Shop", percent = 5 }
 returns = { ladder = { before = 0, percent = 80 }, exchange = { before = 0 } }

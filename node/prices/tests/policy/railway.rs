@@ -6,7 +6,7 @@ use domain::outcome::{SeatRun, SeatRuns};
 use domain::rejection::Rejection::*;
 use domain::rules::SaleRules;
 
-use crate::house::{House, Want, file};
+use crate::policy::house::{House, Want, file};
 
 pub const STOPS: [&str; 7] = [
     "Hamburg",

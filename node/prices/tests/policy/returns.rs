@@ -7,8 +7,8 @@ use domain::office::{Deal, Oddity, What};
 use domain::outcome::SeatRun;
 use domain::rejection::Rejection::*;
 
-use crate::shop::{DAY_MS, START_MS, Shop, charge};
-use crate::vault::{named, sealed};
+use crate::policy::shop::{DAY_MS, START_MS, Shop, charge};
+use crate::policy::vault::{named, sealed};
 
 const LADDER: &str = r#"returns.ladder = [{ before = "48h", percent = 50, fee = "1,50 €" }, { before = "30 Days" }]"#;
 const FIRST: TicketNumber = TicketNumber { order: 0, place: 0 };

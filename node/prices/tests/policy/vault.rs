@@ -10,7 +10,7 @@ use domain::office::key_of;
 use domain::rejection::Rejection::*;
 use domain::vault::{Envelope, Tag, Tags, Terms};
 
-use crate::shop::{DAY_MS, START_MS, Shop};
+use crate::policy::shop::{DAY_MS, START_MS, Shop};
 
 /// Returns an envelope with the tag of one text. A sale never looks at the sealed bytes.
 pub fn sealed(text: &str, put: fn(&mut Tags, Tag)) -> Arc<Envelope> {

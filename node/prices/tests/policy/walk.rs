@@ -16,9 +16,9 @@ use rand::rngs::StdRng;
 use rand::seq::IndexedRandom as _;
 use rand::{RngExt as _, SeedableRng as _};
 
-use crate::house::{House, Want, file};
-use crate::railway::{STOPS, train};
-use crate::shop::charge;
+use crate::policy::house::{House, Want, file};
+use crate::policy::railway::{STOPS, train};
+use crate::policy::shop::charge;
 
 /// Returns a waiting room that opens in a second.
 pub fn room(now_ms: u64, pass_tickets: u16) -> Plan {

@@ -564,7 +564,7 @@ fn a_search_keeps_to_its_filters_and_to_the_role() {
 }
 
 #[test]
-#[ignore = "measures: cargo test --release -p server --lib a_year -- --ignored --nocapture"]
+#[ignore = "slow: searches a million records"]
 fn a_year_of_records_is_searched() {
     const EVENTS: u64 = 1_000;
     const EACH: u64 = 1_000;

@@ -165,7 +165,7 @@ mod tests {
     fn the_ratio_is_that_of_the_book() {
         // Independent: 20 of 100 in both rows.
         assert!(ratio(200, 100, 40, 20).abs() < 1e-9);
-        // A table worked by hand: 10 both, 10 and 10 of one, 70 of neither.
+        // A table with a known result: 10 both, 10 and 10 of one, 70 of neither.
         let by_hand = 2.0
             * (10.0 * f64::ln(10.0 * 100.0 / 400.0)
                 + 20.0 * f64::ln(10.0 * 100.0 / 1_600.0)

@@ -11,7 +11,7 @@ use serde_json::json;
 use traces::Traces;
 
 use super::*;
-use crate::ask::{Asked, Replied};
+use crate::admin::ask::{Asked, Replied};
 
 struct Customer {
     subject: &'static str,
@@ -46,16 +46,12 @@ fn open(change: fn(&mut Config)) -> Night {
         config.privacy.scrub_pause_s,
         config.privacy.retention_every_s,
     ) = (0, 1);
-    // Scrubs go at the pace of heartbeats. Elections stay slow, so that a busy machine causes none.
+    // Scrubs go at the pace of heartbeats.
     config.raft.heartbeat_ms = 60;
     config.trace.ratio = 1.0;
     config.node.log_filter += ",onsale=trace";
     change(&mut config);
-    Night::open_as(
-        Profile::Default,
-        config,
-        "unusual = { orders_per_address = 5 }",
-    )
+    Night::open(config, "unusual = { orders_per_address = 5 }")
 }
 
 impl Night {

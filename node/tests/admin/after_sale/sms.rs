@@ -9,7 +9,7 @@ use super::*;
 #[test]
 fn a_throttled_sms_is_sent_again_and_a_refused_one_holds_up_nobody() {
     let (mut is_first, (sent, arrived)) = (true, mpsc::channel());
-    let address = crate::forms::serve(move |path, form| {
+    let address = crate::admin::forms::serve(move |path, form| {
         let (status, body) = if std::mem::take(&mut is_first) {
             (429, json!({ "code": 20429 }))
         } else if form["To"] == "+447700900001" {

@@ -10,7 +10,7 @@ use tickets::rotating;
 use tonic_types::StatusExt as _;
 
 use super::*;
-use crate::ask::Asked;
+use crate::admin::ask::Asked;
 
 /// Runs a script in a folder and returns its output; `None` if it fails.
 fn shell(folder: &Path, script: &str) -> Option<String> {
@@ -55,13 +55,11 @@ fn accounts(folder: &Path) -> WalletConfig {
 }
 
 #[test]
+#[ignore = "external-tools: needs openssl and unzip"]
 fn passes_are_signed_and_open_the_gate() {
     let folder = tempfile::tempdir().unwrap();
     let folder = folder.path();
-    if shell(folder, "openssl version; unzip -v").is_none() {
-        println!("SKIPPED: there is no openssl or no unzip");
-        return;
-    }
+    shell(folder, "openssl version; unzip -v").expect("openssl and unzip are installed");
     let mut base = Config {
         wallet: accounts(folder),
         ..Config::default()

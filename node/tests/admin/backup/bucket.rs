@@ -1,4 +1,4 @@
-//! A backup in a real server of the S3 protocol: MinIO on loopback, where `minio` is installed.
+//! A backup in a real server of the S3 protocol: MinIO on loopback.
 
 use std::process::{Child, Stdio};
 
@@ -15,6 +15,7 @@ impl Drop for Server {
 }
 
 #[test]
+#[ignore = "s3: needs MinIO"]
 fn a_cluster_is_restored_from_a_bucket() {
     let folder = tempfile::tempdir().unwrap();
     std::fs::create_dir(folder.path().join("tickets")).unwrap();
@@ -44,11 +45,9 @@ fn a_cluster_is_restored_from_a_bucket() {
         .envs([("MINIO_UPDATE", "off"), ("MINIO_BROWSER", "off")])
         .stdout(Stdio::null())
         .spawn();
-    let Ok(_server) = started.map(Server) else {
-        return println!("SKIPPED: minio is not installed");
-    };
+    let _server = Server(started.expect("minio is installed"));
 
-    let mut old = crate::start(1, config.clone());
+    let mut old = crate::admin::start(1, config.clone());
     let event = open_event(&old);
     sell(&old, event, 0);
     until_covered(&config);

@@ -30,7 +30,7 @@ fn taken(local: &Local, event: u64) -> [u64; 3] {
 
 #[test]
 fn seats_of_orders_that_do_not_fit_stay_off_sale_until_they_do() {
-    let local = crate::start(1, Config::default());
+    let local = crate::admin::start(1, Config::default());
     let event = open_event(&local);
     let operate = |verb: &str, words: &[&str]| {
         ctl(
@@ -110,7 +110,7 @@ fn apply(local: &Local, name: &str) -> u64 {
 
 #[test]
 fn a_trip_is_kept_in_all_its_legs_and_standing_places_are_reported() {
-    let local = crate::start(1, Config::default());
+    let local = crate::admin::start(1, Config::default());
     let (train, festival) = (apply(&local, "railway"), apply(&local, "festival"));
     let mut lines = [train, festival].map(|event| line(event, 1, "confirmed", 0, 2));
     lines[0]["what"]["seats"][0]["section"] = 1.into();

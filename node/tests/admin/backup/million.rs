@@ -1,6 +1,6 @@
 //! The goal: a million orders are back within two minutes, and ten seconds are lost at most. Prints both figures.
 //!
-//! `ONSALE=target/release/onsale cargo test --test admin a_million -- --ignored --nocapture`; `ORDERS` sets another number.
+//! `ONSALE=target/release/onsale cargo test --test integration a_million -- --ignored --nocapture`; `ORDERS` sets another number.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -53,7 +53,7 @@ async fn buy(client: Arc<Client>, event: u64, seed: u64, orders: Arc<AtomicU64>)
 }
 
 #[test]
-#[ignore = "a measurement, for an optimised program"]
+#[ignore = "slow: sells a million seats"]
 fn a_million_orders_come_back() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
     let program = root.join(std::env::var("ONSALE").unwrap_or(THIS.into()));

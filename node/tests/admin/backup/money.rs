@@ -76,7 +76,7 @@ fn reinstated_orders_have_their_prices_and_their_money() {
     let store = tempfile::tempdir().unwrap();
     let (mut config, from) = (backed_up_to(store.path()), text(store.path()));
     config.payment.providers = vec![provider()];
-    let mut old = crate::start(1, config.clone());
+    let mut old = crate::admin::start(1, config.clone());
     let sandbox = sandbox::Args {
         listen: config.payment.providers[0].address.clone(),
         secret: SECRET.into(),

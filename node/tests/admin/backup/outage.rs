@@ -32,13 +32,13 @@ fn selling_goes_on_while_the_store_is_away_and_the_hole_is_told() {
     point_at(&real);
     let (mut config, from) = (backed_up_to(&place), text(&place));
     config.backup.patience_s = 1;
-    let mut old = crate::start(1, config.clone());
+    let mut old = crate::admin::start(1, config.clone());
     let event = open_event(&old);
     confirm(&old, event, hold(&old, event, 0), "ada@example.org");
     let before_ms = moment_between();
     until_covered(&config);
 
-    let other = crate::start(1, config.clone());
+    let other = crate::admin::start(1, config.clone());
     until("the second cluster is refused", || {
         let log = std::fs::read_to_string(&other.nodes()[0].log).unwrap();
         log.contains("the backup of another cluster").then_some(())

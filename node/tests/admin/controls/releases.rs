@@ -6,7 +6,7 @@ use domain::ids::VisitorId;
 use onsale::access::challenge::ProofOfWork;
 
 use super::*;
-use crate::matrix::house::now_ms;
+use crate::admin::matrix::house::now_ms;
 
 /// Between the event's hold time and the released one.
 const BORDER_MS: u64 = 360_000;

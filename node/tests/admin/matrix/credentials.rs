@@ -10,7 +10,7 @@ use ed25519_dalek::{Signer as _, SigningKey};
 use serde_json::json;
 
 use super::house::{House, OTHERS, OURS, moment, now_ms};
-use crate::ask::{Asked, until};
+use crate::admin::ask::{Asked, until};
 
 /// A credential, and what its holder is known as.
 pub struct Credential {

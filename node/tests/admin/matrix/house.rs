@@ -16,8 +16,8 @@ use tools::load::connect::MachineClock;
 use tools::local::Local;
 
 use super::credentials::issuer;
-use crate::ask::{Asked, Replied, until};
-use crate::{HALL, start};
+use crate::admin::ask::{Asked, Replied, until};
+use crate::admin::{HALL, start};
 
 /// The organiser whose events are asked for, and another one.
 pub const OURS: &str = "Opera";

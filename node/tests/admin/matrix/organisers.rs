@@ -4,7 +4,7 @@ use proto::channel::v1 as pb;
 use serde_json::{Value, json};
 
 use super::house::{House, OTHERS, OURS, best, id, id_text};
-use crate::ask::until;
+use crate::admin::ask::until;
 
 #[test]
 fn lists_searches_and_recommendations_name_nothing_of_another_organiser() {

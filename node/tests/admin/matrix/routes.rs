@@ -7,8 +7,8 @@ use super::credentials::Credential;
 use super::described::must_be_described;
 use super::house::{House, OTHERS, OURS, POLICY, PRICES, ROOM, best, fresh, id, id_text};
 use super::{DONE, Row, Sample};
-use crate::HALL;
-use crate::ask::Asked;
+use crate::admin::HALL;
+use crate::admin::ask::Asked;
 
 /// Replaces the keys that sign the cluster's tokens.
 pub const ENDS_TOKENS: &str = "POST /v1/pass-keys";

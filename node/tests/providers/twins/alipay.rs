@@ -12,8 +12,8 @@ use serde_json::{Value, json};
 use super::{
     Books, FRONT, State, Trade, Twin, beijing, fen, file, is_order_number, place, yuan, zipped,
 };
-use crate::keys::{MERCHANT, PROVIDER};
-use crate::server::{Reply, Request};
+use crate::providers::keys::{MERCHANT, PROVIDER};
+use crate::providers::server::{Reply, Request};
 
 const TIME: &str = "%Y-%m-%d %H:%M:%S";
 

@@ -8,8 +8,8 @@ use payments::sandbox::RefundState;
 use serde_json::{Value, json};
 
 use super::{Books, State, Trade, Twin, fen, place, yuan};
-use crate::keys::{AUTHORITY, PROVIDER};
-use crate::server::{Reply, Request};
+use crate::providers::keys::{AUTHORITY, PROVIDER};
+use crate::providers::server::{Reply, Request};
 
 pub struct Paypal;
 

@@ -11,9 +11,9 @@ use serde_json::json;
 use tools::local::ports;
 
 use super::{Books, SECRET, Tally, Twin};
-use crate::browser::send;
-use crate::server::{Reply, Request};
-use crate::stage::until;
+use crate::providers::browser::send;
+use crate::providers::server::{Reply, Request};
+use crate::providers::stage::until;
 
 pub struct Sandbox(String);
 

@@ -9,8 +9,8 @@ use ring::hmac;
 use serde_json::{Value, json};
 
 use super::{Books, State, Trade, Twin, now_s, place};
-use crate::keys::hex;
-use crate::server::{Reply, Request};
+use crate::providers::keys::hex;
+use crate::providers::server::{Reply, Request};
 
 pub struct Stripe;
 

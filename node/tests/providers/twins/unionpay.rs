@@ -14,8 +14,8 @@ use payments::sandbox::RefundState;
 use ring::digest::{SHA256, digest};
 
 use super::{Books, FRONT, State, Trade, Twin, beijing, file, is_order_number, place, zipped};
-use crate::keys::{AUTHORITY, MERCHANT, PROVIDER, hex};
-use crate::server::{Reply, Request};
+use crate::providers::keys::{AUTHORITY, MERCHANT, PROVIDER, hex};
+use crate::providers::server::{Reply, Request};
 
 type Fields = BTreeMap<String, String>;
 

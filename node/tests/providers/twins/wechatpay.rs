@@ -13,8 +13,8 @@ use ring::digest::{SHA1_FOR_LEGACY_USE_ONLY, digest};
 use serde_json::{Value, json};
 
 use super::{Books, FRONT, State, Trade, Twin, beijing, file, is_order_number, now_s, place, yuan};
-use crate::keys::{MERCHANT, PROVIDER, hex};
-use crate::server::{Reply, Request};
+use crate::providers::keys::{MERCHANT, PROVIDER, hex};
+use crate::providers::server::{Reply, Request};
 
 const KEY: &str = "0123456789abcdef0123456789abcdef";
 const KEY_ID: &str = "PUB_KEY_ID_01";

@@ -292,7 +292,7 @@ fn reports_are_the_same_each_time_name_no_buyer_and_keep_names_as_text() {
 
 /// `cargo test --release -p tools --lib cost_grows -- --ignored --nocapture`
 #[test]
-#[ignore = "prints figures"]
+#[ignore = "slow: replays a sale of 50,000 seats"]
 fn cost_grows_with_the_log() {
     for seats in [5_000, 50_000] {
         let per_minute = Some(seats / 5);

@@ -1,4 +1,4 @@
-//! Golden bytes of the packed layouts, written out by hand from `session.proto`.
+//! Golden bytes of the packed layouts, written out from `session.proto`.
 
 use super::*;
 

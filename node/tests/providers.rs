@@ -19,7 +19,7 @@ macro_rules! for_providers {
     ($($provider:ident)+: $tests:tt) => { $(for_providers!(@one $provider $tests);)+ };
     (@one $provider:ident [$($file:ident::$test:ident),+ $(,)?]) => {
         mod $provider {
-            $(#[test] fn $test() { crate::$file::$test(stringify!($provider)); })+
+            $(#[test] fn $test() { crate::providers::$file::$test(stringify!($provider)); })+
         }
     };
 }

@@ -11,7 +11,6 @@ mod floods;
 mod session;
 mod tokens;
 
-use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -28,12 +27,10 @@ use tools::load::call::Id;
 use tools::load::connect::{self, Bearer, MachineClock, Tcp};
 use tools::load::keys::Keys;
 use tools::load::{Answer, Call, Client, Line, Visitors, venue};
+use tools::local::Local;
 use tools::local::api::{Api, NewEvent, moment_in};
-use tools::local::{Local, Profile, Settings};
 
 const LIMIT: Duration = Duration::from_secs(60);
-/// Long enough for all to come while the leader is killed.
-const GATHERING: Duration = Duration::from_secs(12);
 const CROWD: usize = 3_000;
 const MEMBERS: usize = 500;
 const PASS_TICKETS: u16 = 4;
@@ -95,14 +92,7 @@ type Held = Result<(), RejectionReason>;
 
 #[test]
 fn a_room_on_three_nodes() {
-    let mut local = Local::start(Settings {
-        executable: PathBuf::from(env!("CARGO_BIN_EXE_onsale")),
-        nodes: 3,
-        profile: Profile::Fast,
-        data: None,
-        base: Config::default(),
-    })
-    .expect("three nodes start");
+    let mut local = crate::nodes::start(3, Config::default());
     let api = local.api();
     let crowd_key = api.partner("Crowd").expect("a partner is made").key;
     let club_made = api.partner("Club").expect("a partner is made");
@@ -118,7 +108,6 @@ fn a_room_on_three_nodes() {
         })
         .expect("an event is created")
         .event_id;
-    let opens = Instant::now() + GATHERING;
     api.arm_queue(event, &queue()).expect("the room is armed");
 
     let runtime = tokio::runtime::Runtime::new().expect("a runtime");
@@ -128,10 +117,6 @@ fn a_room_on_three_nodes() {
         let crowd = Partner::new(&local, &crowd_key, &mut keys, CROWD);
         let club = Partner::new(&local, &club_made.key, &mut keys, MEMBERS);
         crowd::gather(&mut local, &api, event, &crowd, &club).await;
-        assert!(
-            Instant::now() < opens,
-            "the lobby closed before all had come"
-        );
         crowd::strangers_are_told_nothing(event, &crowd, &club).await;
         floods::a_flood_is_challenged(event, &crowd, &mut keys).await;
         session::by_session(event, &crowd, &mut keys).await;
@@ -139,6 +124,7 @@ fn a_room_on_three_nodes() {
         let without = crowd.hold(event, keys.make(), crowd.ids[0], "", 1).await;
         assert_eq!(without, Err(RejectionReason::NotOnSale));
 
+        crate::nodes::close_lobby(&api, event);
         let before = crowd::shuffled(event, &crowd).await;
         let leader = leader(&local, &api, event);
         local.kill(leader);
@@ -178,7 +164,7 @@ fn queue() -> ArmQueue {
     };
     ArmQueue {
         lobby_at: moment_in(Duration::ZERO),
-        opens_at: moment_in(GATHERING),
+        opens_at: moment_in(crate::nodes::FAR_AHEAD),
         beacon: false,
         pass_life_s: 600,
         pass_tickets: PASS_TICKETS,

@@ -1,0 +1,6 @@
+//! The log on its own, and several nodes in one process.
+//!
+//! All modules share one binary, because Cargo links each test binary separately and runs them one at a time.
+
+mod log;
+mod nodes;

@@ -1,0 +1,6 @@
+//! Price lists and policies as organisers write them.
+//!
+//! All modules share one binary, because Cargo links each test binary separately and runs them one at a time.
+
+mod lists;
+mod policy;

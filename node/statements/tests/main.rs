@@ -1,0 +1,6 @@
+//! Providers' statements and their reconciliation.
+//!
+//! All modules share one binary, because Cargo links each test binary separately and runs them one at a time.
+
+mod differences;
+mod formats;

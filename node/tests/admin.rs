@@ -1,0 +1,43 @@
+//! The operators' API as somebody else's program meets it: a real cluster, asked at any of its nodes.
+
+mod after_sale;
+mod ask;
+mod audit;
+mod backup;
+mod calls;
+mod captcha;
+mod catalogue;
+mod certificates;
+mod controls;
+mod forms;
+mod hop;
+mod kinds;
+mod matrix;
+mod moves;
+mod payments;
+mod prices;
+mod refusals;
+mod replay;
+mod reports;
+mod rollout;
+mod session;
+mod sites;
+mod top;
+
+use std::sync::LazyLock;
+
+use onsale::config::Config;
+use tools::local::Local;
+
+use crate::nodes::start;
+
+/// A hall of seats with rows, in the format of seats.pretix.eu.
+const HALL: &str = include_str!("plans/hall.json");
+
+/// Groups have one replica each: what a node does not carry it passes on. The nodes end with this process.
+static CLUSTER: LazyLock<Local> = LazyLock::new(|| {
+    let mut base = Config::default();
+    base.cluster.replicas = 1;
+    base.http.body_mib = 2;
+    start(3, base)
+});

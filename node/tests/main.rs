@@ -1,0 +1,16 @@
+//! Whole nodes, as partners, operators and released programs use them.
+//!
+//! All modules share one binary, because Cargo links each test binary separately and runs them one at a time.
+
+mod admin;
+mod boards;
+mod bookers;
+mod edge;
+mod membership;
+mod nodes;
+mod otlp;
+mod partner;
+mod plan_real;
+mod plan_round_trip;
+mod providers;
+mod queue;

@@ -1,0 +1,49 @@
+//! Real nodes for tests, set up so that a slow or busy machine changes no result.
+
+use std::time::{Duration, Instant};
+
+use onsale::config::Config;
+use onsale::http::bodies::MoveQueue;
+use tools::local::api::moment_in;
+use tools::local::{Api, Local, Profile, Settings};
+
+/// Placement and scrubbing advance with the heartbeat. Election timeouts keep their defaults, because a busy machine
+/// exceeds shorter ones.
+const HEARTBEAT_MS_MAX: u64 = 100;
+
+/// An opening time that no test reaches. See [`close_lobby`].
+pub const FAR_AHEAD: Duration = Duration::from_secs(3_600);
+
+/// Starts a cluster and waits until all of its nodes are ready.
+pub fn start(nodes: usize, mut base: Config) -> Local {
+    base.raft.heartbeat_ms = base.raft.heartbeat_ms.min(HEARTBEAT_MS_MAX);
+    let started = Local::start(Settings {
+        executable: env!("CARGO_BIN_EXE_onsale").into(),
+        nodes,
+        profile: Profile::Default,
+        data: None,
+        base,
+    });
+    started.expect("the nodes start")
+}
+
+/// Moves the opening of a waiting room to the next second. A test calls it when everybody has joined the lobby, instead
+/// of guessing how long joining takes.
+pub fn close_lobby(api: &Api, event: u64) {
+    let deadline = Instant::now() + Duration::from_secs(60);
+    loop {
+        let room = api.queue(event).expect("the event has a waiting room");
+        if room.phase != "gathering" {
+            return;
+        }
+        let times = MoveQueue {
+            lobby_at: room.lobby_at,
+            opens_at: moment_in(Duration::from_secs(1)),
+        };
+        // The time may have passed when the request arrives.
+        match api.move_queue(event, &times) {
+            Ok(()) => return,
+            Err(error) => assert!(Instant::now() < deadline, "{error:#}"),
+        }
+    }
+}
