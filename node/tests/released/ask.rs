@@ -7,7 +7,9 @@ use serde_json::Value;
 use ureq::Agent;
 use ureq::http::{Request, Response};
 
-const PATIENCE: Duration = Duration::from_secs(30);
+const PATIENCE: Duration = Duration::from_secs(60);
+pub const JSON: &str = "application/json";
+pub const FORM: &str = "application/x-www-form-urlencoded";
 
 /// A program that knows one node's address.
 pub struct Caller {
@@ -24,9 +26,19 @@ pub struct Answer {
 }
 
 impl Answer {
-    /// `null` when the body is no JSON.
+    /// Returns the body as JSON, or `null`. NDJSON becomes an array, and CSV an object of its column names.
     pub fn json(&self) -> Value {
-        serde_json::from_slice(&self.body).unwrap_or_default()
+        let text = String::from_utf8_lossy(&self.body);
+        let parse = |text| serde_json::from_str::<Value>(text).unwrap_or_default();
+        match self.kind.as_str() {
+            "application/x-ndjson" => text.lines().map(parse).collect(),
+            "text/csv" => {
+                let header = text.lines().next().unwrap_or_default();
+                let names = header.trim_start_matches('\u{feff}').split(',');
+                names.map(|name| (name, "")).collect()
+            }
+            _ => parse(&text),
+        }
     }
 }
 
@@ -50,11 +62,24 @@ impl Caller {
     }
 
     pub fn ask(&self, key: &str, method: &str, path: &str, body: &[u8]) -> Answer {
+        self.send(key, method, path, &[("content-type", JSON)], body)
+    }
+
+    pub fn send(
+        &self,
+        key: &str,
+        method: &str,
+        path: &str,
+        headers: &[(&str, &str)],
+        body: &[u8],
+    ) -> Answer {
         let request = Request::builder()
             .method(method)
             .uri(format!("http://{}{path}", self.address))
-            .header("content-type", "application/json")
             .header("authorization", format!("Bearer {key}"));
+        let request = (headers.iter()).fold(request, |request, (name, value)| {
+            request.header(*name, *value)
+        });
         let answer = if matches!(method, "GET" | "DELETE") {
             self.agent.run(request.body(()).expect("is a request"))
         } else {

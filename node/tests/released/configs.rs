@@ -1,67 +1,86 @@
 //! Configuration files that were released, and one that names every key there was: a node starts with each.
 
 use std::collections::BTreeMap;
-use std::net::TcpListener;
-use std::path::Path;
+use std::path::{Path, PathBuf};
+use std::process::Command;
 
 use onsale::config::Config;
 use toml::Value;
-use tools::local::Local;
+use tools::local::{Local, ports};
 
-use super::{ONSALE, RELEASED};
+use super::ONSALE;
+use super::release::{DE4AF26, F52B6D6E, Release};
 
 #[test]
-fn every_configuration_starts() {
+fn configurations_of_de4af26_start() {
+    start_all(DE4AF26, Path::new(ONSALE));
+}
+
+#[test]
+fn configurations_of_f52b6d6e_start() {
+    start_all(F52B6D6E, Path::new(ONSALE));
+}
+
+pub fn start_all(release: Release, program: &Path) {
     for files in [
         &["default.toml"][..],
         &["fast.toml"],
         &["every_key.toml"],
         &["three/1.toml", "three/2.toml", "three/3.toml"],
     ] {
-        let folder = tempfile::tempdir().expect("a folder");
+        let directory = tempfile::tempdir().expect("a directory");
         let mut ports = Ports::default();
         let written = files.iter().map(|name| {
-            let text = std::fs::read_to_string(super::folder().join("config").join(name));
-            let text = ports.replace(&text.expect("is there"));
-            let file = folder
-                .path()
-                .join(Path::new(name).file_name().expect("has a name"));
-            let data = format!("data_dir = \"{}/", folder.path().display());
+            let text = ports.replace(&release.text(&format!("config/{name}")));
             let text = if text.contains("data_dir = ") {
-                text.replace("data_dir = \"", &data)
+                text
             } else {
-                format!("{text}\n[node]\n{data}data\"\n{}", ports.addresses())
+                format!("{text}\n[node]\ndata_dir = \"data\"\n{}", ports.addresses())
             };
-            std::fs::write(&file, text).expect("can be written");
+            let file = Path::new(name).file_name().expect("has a name");
+            let file = directory.path().join(file);
+            std::fs::write(&file, anchored(&text, directory.path())).expect("can be written");
             file
         });
-        let written: Vec<_> = written.collect();
-        drop(ports);
-        let started = Local::resume(ONSALE.into(), &written);
-        started.unwrap_or_else(|error| {
-            panic!(
-                "released in {RELEASED} and for ever: a node starts with {files:?}. Now: {error:#}"
-            )
-        });
+        let written: Vec<PathBuf> = written.collect();
+        // Certificates expire, so they are made now, by the command that the files name.
+        let mut init = Command::new(program);
+        let made = init.args(["certs", "init"]).current_dir(&directory);
+        let made = made.output().expect("the program starts");
+        assert!(made.status.success(), "release {release}: {made:?}");
+        if let Err(error) = Local::resume(program.to_owned(), &written) {
+            release.assert_kept(&[format!("no node starts with {files:?}: {error:#}")]);
+        }
     }
+}
+
+/// Moves the relative paths of a configuration into a directory.
+fn anchored(text: &str, directory: &Path) -> String {
+    ["data", "certs"].iter().fold(text.to_owned(), |text, top| {
+        let inside = format!("= \"{}/{top}", directory.display());
+        text.replace(&format!("= \"{top}"), &inside)
+    })
 }
 
 /// A key that is read and forgotten would start a node too.
 #[test]
-fn every_key_is_heeded() {
-    let file = super::folder().join("config/every_key.toml");
-    let released: Value =
-        toml::from_str(&std::fs::read_to_string(&file).expect("is there")).expect("is TOML");
-    let read = Config::read(&file)
-        .unwrap_or_else(|error| panic!("released in {RELEASED} and for ever: {error}"));
-    let today = Value::try_from(read).expect("can be written");
-    let mut lost = Vec::new();
-    compare(&released, &today, "", &mut lost);
-    assert!(
-        lost.is_empty(),
-        "released in {RELEASED} and for ever:\n{}",
-        lost.join("\n")
-    );
+fn configuration_keys_keep_their_values() {
+    for (release, name) in [
+        (DE4AF26, "config/every_key.toml"),
+        (F52B6D6E, "config/every_key.toml"),
+        (F52B6D6E, "config/every_service.toml"),
+    ] {
+        let released: Value = toml::from_str(&release.text(name)).expect("is TOML");
+        let mut lost = Vec::new();
+        match Config::read(&release.path(name)) {
+            Ok(read) => {
+                let today = Value::try_from(read).expect("can be written");
+                compare(&released, &today, "", &mut lost);
+            }
+            Err(error) => lost.push(error.to_string()),
+        }
+        release.assert_kept(&lost);
+    }
 }
 
 fn compare(released: &Value, today: &Value, at: &str, lost: &mut Vec<String>) {
@@ -87,7 +106,7 @@ fn compare(released: &Value, today: &Value, at: &str, lost: &mut Vec<String>) {
 
 /// Free ports in place of those that the files name.
 #[derive(Default)]
-struct Ports(BTreeMap<String, TcpListener>);
+struct Ports(BTreeMap<String, u16>);
 
 impl Ports {
     fn replace(&mut self, text: &str) -> String {
@@ -104,9 +123,9 @@ impl Ports {
 
     /// The same for the same port.
     fn address(&mut self, port: &str) -> String {
-        let free = || TcpListener::bind("127.0.0.1:0").expect("a port is free");
-        let listener = self.0.entry(port.to_owned()).or_insert_with(free);
-        listener.local_addr().expect("is bound").to_string()
+        let free = || ports::free(|_| false).expect("a port is free")[0];
+        let port = self.0.entry(port.to_owned()).or_insert_with(free);
+        format!("127.0.0.1:{port}")
     }
 
     /// Of a file that leaves them out.

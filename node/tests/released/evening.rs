@@ -30,13 +30,7 @@ struct Evening<'a> {
 }
 
 /// Plays it and returns its figures. Between its halves the nodes may write snapshots.
-/// With a key the released program was started so that its sale fails by the call of that key.
-pub async fn play(
-    local: &Local,
-    plan: Value,
-    between: impl Fn(&Local),
-    fails_by: Option<Id>,
-) -> Value {
+pub async fn play(local: &Local, plan: Value, between: impl Fn(&Local)) -> Value {
     let caller = Caller::new(&local.nodes()[0].http_address);
     let key = local.operator_key();
     let partner = |body: Value| post(&caller, key, "/v1/partners", &body)["partner_id"].clone();
@@ -76,10 +70,6 @@ pub async fn play(
     evening.tomorrow().await;
     evening.paused().await;
     evening.create("Announced", json!({}));
-    if let Some(key) = fails_by {
-        evening.frozen(key).await;
-        between(local);
-    }
     json!({
         "keys": {"box office": sells, "web shop": sells_too, "operator": operates, "revoked": revoked["key"]},
         "visitors": evening.visitors,
@@ -94,7 +84,7 @@ impl Evening<'_> {
 
     fn create(&self, name: &str, rules: Value) -> u64 {
         let event = json!({
-            "name": name, "venue": "Hall", "organiser": "Onsale", "starts_at": "2030-05-01T19:30:00+02:00",
+            "name": name, "venue": "Hall", "organiser": "Onsale", "starts_at": "2099-05-01T19:30:00+02:00",
             "rules": rules, "plan": self.plan,
         });
         let event = self.post("/v1/events", &event);
@@ -208,19 +198,6 @@ impl Evening<'_> {
         });
         self.post(&format!("/v1/events/{event}/queue"), &room);
         self.come(event, 12).await;
-    }
-
-    /// Two hold seats one after the other; the logic of the sale fails by the second.
-    async fn frozen(&mut self, key: Id) {
-        let event = self.create("Frozen", json!({}));
-        self.sell_some(event).await;
-        let buyer = self.box_office.id();
-        self.box_office.fail(event, key, buyer).await;
-        let until = Instant::now() + LIMIT;
-        let path = format!("/v1/events/{event}");
-        while self.caller.read(self.local.operator_key(), &path)["frozen"].is_null() {
-            assert!(Instant::now() < until, "the sale goes on");
-        }
     }
 
     async fn paused(&mut self) {

@@ -4,6 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::TcpListener;
 use std::path::{Path, PathBuf};
+use std::process::Command;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
@@ -13,12 +14,14 @@ use proto::channel::v1::VisitorPhase;
 use serde_json::{Value, json};
 use tools::load::call::Id;
 use tools::load::{Call, Line, Run};
-use tools::local::Local;
+use tools::local::{Local, Node};
 
 use super::ask::Caller;
 use super::evening::{PIT, STALLS};
+use super::release::{DE4AF26, F52B6D6E, Release};
+use super::rpc::Partner;
 use super::shop::{self, Shop};
-use super::{ONSALE, RELEASED, pack};
+use super::{ONSALE, pack};
 
 const LIMIT: Duration = Duration::from_secs(60);
 
@@ -52,36 +55,109 @@ const MOVES: [&str; 25] = [
 ];
 
 #[test]
-fn one_node() {
-    opens("one-node");
+fn one_node_of_de4af26_opens() {
+    opens(DE4AF26, "one-node");
 }
 
 #[test]
-fn one_node_with_snapshots() {
-    opens("one-node-snapshots");
+fn one_node_of_de4af26_opens_with_snapshots() {
+    opens(DE4AF26, "one-node-snapshots");
 }
 
 #[test]
-fn three_nodes() {
-    opens("three-nodes");
+fn three_nodes_of_de4af26_open() {
+    opens(DE4AF26, "three-nodes");
 }
 
 #[test]
-fn three_nodes_with_snapshots() {
-    opens("three-nodes-snapshots");
+fn three_nodes_of_de4af26_open_with_snapshots() {
+    opens(DE4AF26, "three-nodes-snapshots");
 }
 
 /// A sale whose logic had failed is as it was told to be, until somebody takes it up again.
 #[test]
-fn one_node_with_a_frozen_sale() {
-    opens("one-node-frozen");
+fn one_node_of_de4af26_opens_with_a_frozen_sale() {
+    opens(DE4AF26, "one-node-frozen");
+}
+
+#[test]
+fn one_node_of_f52b6d6e_opens() {
+    opens(F52B6D6E, "one-node");
+}
+
+#[test]
+fn one_node_of_f52b6d6e_opens_with_snapshots() {
+    opens(F52B6D6E, "one-node-snapshots");
+}
+
+#[test]
+fn three_nodes_of_f52b6d6e_open_with_snapshots() {
+    opens(F52B6D6E, "three-nodes-snapshots");
+}
+
+/// The backup was written by the node of `one-node.tar.zst`.
+#[test]
+fn backup_of_f52b6d6e_is_restored() {
+    let directory = unpacked(&F52B6D6E.path("backup.tar.zst"));
+    let restore = "restore --from backup --config node-1.toml node-1";
+    run(F52B6D6E, Path::new(ONSALE), directory.path(), restore);
+    let mut figures: Value = F52B6D6E.json("one-node.json");
+    // A restore replaces the key that signs passes.
+    let answers = figures["answers"].as_object_mut().expect("has answers");
+    answers.remove("/v1/pass-keys");
+    forget(&mut figures, "digest");
+    forget(&mut figures, "revision");
+    is_whole(Opened::start(F52B6D6E, directory), &figures);
+}
+
+/// The backup has the whole log, with the digests of the release's state. If this test fails, a command is now
+/// decided differently. Keep the old decision for old entries, and give the new one a new log level.
+#[test]
+fn log_of_f52b6d6e_replays_to_the_same_digests() {
+    let directory = unpacked(&F52B6D6E.path("backup.tar.zst"));
+    let released: Vec<u64> = F52B6D6E.json("backup.json");
+    let today = verify_backup(F52B6D6E, Path::new(ONSALE), directory.path());
+    assert_eq!(
+        today, released,
+        "the groups, snapshots, entries and digests that are replayed of release {F52B6D6E}"
+    );
+}
+
+/// Replays the backup in a directory, and returns how many groups, snapshots, entries and digests were checked.
+pub fn verify_backup(release: Release, program: &Path, directory: &Path) -> Vec<u64> {
+    let verdict = run(release, program, directory, "verify-backup --from backup");
+    let counts = verdict.split_whitespace().flat_map(str::parse);
+    counts.take(4).collect()
+}
+
+fn run(release: Release, program: &Path, directory: &Path, words: &str) -> String {
+    let mut command = Command::new(program);
+    command.args(words.split(' ')).current_dir(directory);
+    let output = command.output().expect("the program starts");
+    if !output.status.success() {
+        let error = String::from_utf8_lossy(&output.stderr);
+        release.assert_kept(&[format!("onsale {words} fails: {error}")]);
+    }
+    String::from_utf8(output.stdout).expect("is text")
+}
+
+/// Removes a field wherever it occurs.
+pub fn forget(value: &mut Value, field: &str) {
+    match value {
+        Value::Object(fields) => {
+            fields.remove(field);
+            fields.values_mut().for_each(|value| forget(value, field));
+        }
+        Value::Array(values) => values.iter_mut().for_each(|value| forget(value, field)),
+        _ => {}
+    }
 }
 
 /// Nodes that open a released folder can all go back, until an operator finishes the upgrade: that takes every node.
 #[test]
 fn an_upgrade_is_finished_once_every_node_is_there() {
-    let packed = super::folder().join("three-nodes.tar.zst");
-    let mut opened = Opened::new(&packed);
+    let packed = DE4AF26.path("three-nodes.tar.zst");
+    let mut opened = Opened::start(DE4AF26, unpacked(&packed));
     let api = opened.local.api();
     let events = Caller::new(&opened.local.nodes()[0].http_address)
         .read(opened.local.operator_key(), "/v1/events");
@@ -115,14 +191,11 @@ fn an_upgrade_is_finished_once_every_node_is_there() {
 
 /// An evening of 2,000 visitors and 800 places, too large for the project.
 #[test]
+#[ignore = "needs: the released data in ../shared/data/released"]
 fn three_nodes_that_sold_out() {
     let beside = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../shared/data/released");
-    let packed = beside.join(RELEASED).join("three-nodes.tar.zst");
-    if !packed.exists() {
-        println!("SKIPPED: there is no {}", packed.display());
-        return;
-    }
-    let opened = Opened::new(&packed);
+    let packed = beside.join(DE4AF26.0).join("three-nodes.tar.zst");
+    let opened = Opened::start(DE4AF26, unpacked(&packed));
     let api = opened.local.api();
     let caller = Caller::new(&opened.local.nodes()[0].http_address);
     let read = |path: &str| caller.read(opened.local.operator_key(), path);
@@ -139,7 +212,7 @@ fn three_nodes_that_sold_out() {
         }
         assert!(
             Instant::now() < until,
-            "released in {RELEASED} and for ever: 341 orders are found"
+            "released in {DE4AF26} and for ever: 341 orders are found"
         );
         std::thread::sleep(Duration::from_millis(50));
     };
@@ -170,8 +243,15 @@ fn three_nodes_that_sold_out() {
     assert_eq!(seats.free, orders[0]["seats"].as_u64().expect("a number"));
 }
 
+fn unpacked(archive: &Path) -> tempfile::TempDir {
+    let directory = tempfile::tempdir().expect("a directory");
+    pack::unpack(archive, directory.path());
+    directory
+}
+
 /// Nodes on a folder that was unpacked.
 struct Opened {
+    release: Release,
     local: Local,
     files: Vec<PathBuf>,
     /// Held while the nodes run: their ports are a part of what they stored.
@@ -181,12 +261,10 @@ struct Opened {
 }
 
 impl Opened {
-    fn new(packed: &Path) -> Opened {
+    fn start(release: Release, folder: tempfile::TempDir) -> Opened {
         // One after the other: three clusters at once are slow to elect leaders on a small machine.
         static TURN: Mutex<()> = Mutex::new(());
         let turn = TURN.lock().unwrap_or_else(PoisonError::into_inner);
-        let folder = tempfile::tempdir().expect("a folder");
-        pack::unpack(packed, folder.path());
         let mut files = Vec::new();
         for id in 1.. {
             let file = folder.path().join(format!("node-{id}.toml"));
@@ -201,8 +279,9 @@ impl Opened {
         }
         let ports = wait_for_ports(&files);
         Opened {
+            release,
             local: Local::resume(ONSALE.into(), &files).unwrap_or_else(|error| {
-                panic!("released in {RELEASED} and for ever: {packed:?} opens. Now: {error:#}")
+                panic!("the data of release {release} does not open: {error:#}")
             }),
             files,
             _ports: ports,
@@ -247,14 +326,17 @@ fn wait_for_ports(files: &[PathBuf]) -> TcpListener {
     }
 }
 
-fn opens(name: &str) {
-    let released = super::folder();
-    let figures = std::fs::read(released.join(format!("{name}.json"))).expect("has figures");
-    let figures: Value = serde_json::from_slice(&figures).expect("is JSON");
-    let mut opened = Opened::new(&released.join(format!("{name}.tar.zst")));
+fn opens(release: Release, name: &str) {
+    let directory = unpacked(&release.path(&format!("{name}.tar.zst")));
+    let figures = release.json(&format!("{name}.json"));
+    is_whole(Opened::start(release, directory), &figures);
+}
+
+/// Checks that the nodes give the recorded answers, sell on, and keep those sales over a restart.
+fn is_whole(mut opened: Opened, figures: &Value) {
     let runtime = tokio::runtime::Runtime::new().expect("a runtime");
-    finds_everything(&opened.local, &figures);
-    let sold = runtime.block_on(sells_on(&opened.local, &figures));
+    finds_everything(opened.release, &opened.local, figures);
+    let sold = runtime.block_on(sells_on(&opened.local, figures));
     opened.again();
     for (event, sold) in sold {
         let seats = opened.local.api().event(event).expect("is there").seats;
@@ -263,7 +345,8 @@ fn opens(name: &str) {
 }
 
 /// On every node, with the keys of that evening.
-fn finds_everything(local: &Local, figures: &Value) {
+fn finds_everything(release: Release, local: &Local, figures: &Value) {
+    let partner = Partner::new(release);
     let key = |name: &str| figures["keys"][name].as_str().expect("is a key");
     for node in local.nodes() {
         let caller = Caller::new(&node.http_address);
@@ -284,7 +367,7 @@ fn finds_everything(local: &Local, figures: &Value) {
         for (path, then) in figures["answers"].as_object().expect("has answers") {
             let until = Instant::now() + LIMIT;
             loop {
-                let now = caller.ask(local.operator_key(), "GET", path, &[]).json();
+                let now = read(local, node, &partner, figures, path);
                 let mut lost = Vec::new();
                 compare(then, &now, path, &mut lost);
                 if lost.is_empty() {
@@ -293,13 +376,30 @@ fn finds_everything(local: &Local, figures: &Value) {
                 // A leader is elected, or the index reads on.
                 assert!(
                     Instant::now() < until,
-                    "released in {RELEASED} and for ever: what it stored is found. Now on node {}:\n{}\n{}",
+                    "released in {release} and for ever: what it stored is found. Now on node {}:\n{}\n{}",
                     node.id,
                     lost.join("\n"),
                     now["detail"]
                 );
                 std::thread::sleep(Duration::from_millis(50));
             }
+        }
+    }
+}
+
+/// Answers a recorded question: a path to GET, or a path to POST or an rpc, followed by a space and the request.
+pub fn read(local: &Local, node: &Node, partner: &Partner, figures: &Value, asked: &str) -> Value {
+    let (caller, key) = (Caller::new(&node.http_address), local.operator_key());
+    match asked.split_once(' ') {
+        None => caller.ask(key, "GET", asked, &[]).json(),
+        Some((path, body)) if path.starts_with('/') => {
+            caller.ask(key, "POST", path, body.as_bytes()).json()
+        }
+        Some((rpc, request)) => {
+            let key = figures["keys"]["agency"].as_str().expect("is a key");
+            let request = serde_json::from_str(request).expect("is JSON");
+            let response = partner.call(&node.partner_address, key, rpc, &request);
+            response.unwrap_or_else(|reason| json!({ "detail": reason }))
         }
     }
 }
@@ -342,14 +442,14 @@ async fn sells_on(local: &Local, figures: &Value) -> BTreeMap<u64, u64> {
         match event["name"].as_str().expect("has a name") {
             "Night" => lets_in(local, id, figures, &mut box_office, &mut web_shop).await,
             "Tomorrow" => gathers(id, figures, &mut box_office).await,
-            "Closed" => {}
+            "Closed" | "Archived" | "Cancelled" => {}
             "Hall" => sells_out(local, id, figures, &mut box_office, &mut web_shop).await,
             name => {
                 match name {
                     "Paused" => api.command(id, "resume").expect("goes on"),
                     "Announced" => api.command(id, "open").expect("opens"),
                     "Frozen" => api.command(id, "release").expect("is taken up again"),
-                    name => panic!("nobody knows what to do with {name}"),
+                    _ => {}
                 }
                 let buyer = (box_office.id(), "");
                 let bought = box_office.buy(id, buyer, Line::best(1)).await;

@@ -2,6 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::release::Release;
+
 /// Name to type and labels.
 type Metrics = BTreeMap<String, (String, BTreeSet<String>)>;
 
@@ -18,9 +20,9 @@ pub fn write(text: &str) -> String {
 }
 
 /// What was told by the released program and is not today.
-pub fn missing(text: &str) -> Vec<String> {
+pub fn missing(release: Release, text: &str) -> Vec<String> {
     let today = told(text);
-    let released = std::fs::read_to_string(super::folder().join("metrics.txt")).expect("is there");
+    let released = release.text("metrics.txt");
     let mut missing = Vec::new();
     for line in released.lines() {
         let mut words = line.split(' ');

@@ -1,29 +1,56 @@
-//! Records a release, from its own program:
-//!
-//!     ONSALE_RELEASED=/path/to/its/onsale cargo test -p onsale --test released record -- --ignored
-//!
-//! What is there already is written over; a release is recorded once.
+//! Records a release from its own program, as `README.md` describes. Existing files are overwritten.
 
 use std::collections::BTreeSet;
-use std::fmt::Write as _;
 use std::net::TcpListener;
 use std::path::{Path, PathBuf};
 use std::process::Command;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
-use onsale::evidence::unhex;
+use clap::CommandFactory as _;
+use onsale::config::Config;
+use serde::Serialize;
 use serde_json::{Value, json};
-use tools::load::call::Id;
 use tools::local::Local;
 
 use super::ask::Caller;
-use super::calls::{self, Answered, Player, Step};
-use super::{evening, metrics, pack, shape};
+use super::player::{Answered, Player, Step};
+use super::release::{F52B6D6E, Release};
+use super::services::Services;
+use super::{command_lines, configs, evening, folders, metrics, openapi, pack, shape};
 
-/// Neither the kernel nor a local cluster of another test takes ports from here by itself.
-const FIRST_PORT: u16 = 32_001;
+/// The release that is recorded.
+const RELEASE: Release = F52B6D6E;
+/// Neither the kernel nor a local cluster of another test takes ports from here by itself. Each release has a hundred.
+const FIRST_PORT: u16 = 32_101;
 const PORTS_EACH: u16 = 20;
 const SALE_GROUPS: u32 = 2;
+/// The calls are played several times, to see which parts of the answers vary.
+const ROUNDS: usize = 3;
+
+/// What is read of each event in `history.jsonl`.
+const EVENT_READS: [&str; 12] = [
+    "books",
+    "books/postings",
+    "blocked",
+    "gate/entries",
+    "gate/kit",
+    "leases",
+    "listing",
+    "payments",
+    "policy",
+    "prices",
+    "privacy",
+    "returns",
+];
+const CHANGED_BY_READING: [&str; 3] = ["made_at", "made_at_ms", "readings"];
+/// What a partner reads of each of its orders.
+const ORDER_READS: [&str; 5] = [
+    "SeasonService/GetSeason",
+    "SalesService/GetOrder",
+    "TicketsService/GetTickets",
+    "AfterSaleService/GetCase",
+    "PaymentsService/GetPayment",
+];
 
 fn program() -> PathBuf {
     let path = std::env::var_os("ONSALE_RELEASED");
@@ -32,139 +59,215 @@ fn program() -> PathBuf {
 }
 
 #[test]
-#[ignore = "records a release, see the head of record.rs"]
-fn record_folders() {
-    record_folder(0, "one-node", 1, false, None);
-    record_folder(1, "one-node-snapshots", 1, true, None);
-    record_folder(2, "three-nodes", 3, false, None);
-    record_folder(3, "three-nodes-snapshots", 3, true, None);
+#[ignore = "manual: records a release"]
+fn record_interfaces() {
+    write_compressed("openapi.json", &openapi::served(&program()));
+
+    // The description is this build's, so its flags must be those that the released program lists.
+    let commands = command_lines::describe(cli::Cli::command());
+    for command in &commands {
+        let help = |program: &Path| {
+            let mut help = Command::new(program);
+            let help = help.args(&command.words).arg("--help").output();
+            let help = String::from_utf8(help.expect("it starts").stdout).expect("is text");
+            let (_, usage) = help.split_once("Usage: ").expect("is help");
+            usage.split_once(' ').expect("has words").1.to_owned()
+        };
+        assert_eq!(help(&program()), help(Path::new(super::ONSALE)));
+    }
+    write_lines("commands.jsonl", &commands);
+    configs::start_all(RELEASE, &program());
 }
 
-/// No released program fails when it is told to. This one is made from the released sources, with
-/// `actors::faults::Faults::panic_in_change` set (`node/server/src/serve/node.rs`) to the key in `ONSALE_PANIC_KEY`: 32
-/// hexadecimal digits, a UUIDv7 of the hour.
+/// Fills in the answers of `calls.jsonl`, and writes `metrics.txt`.
 #[test]
-#[ignore = "records a release, see the head of record.rs"]
-fn record_frozen() {
-    let key = std::env::var("ONSALE_PANIC_KEY").expect("ONSALE_PANIC_KEY is set");
-    let key = unhex("key", &key).expect("is a key");
-    record_folder(4, "one-node-frozen", 1, true, Some(key));
+#[ignore = "manual: records a release"]
+fn record_calls() {
+    let mut steps: Vec<Step> = RELEASE.lines("calls.jsonl");
+    check_coverage(&steps);
+    let mut rounds_metrics = Vec::new();
+    for round in 0..ROUNDS {
+        let mut player = Player::start(RELEASE, &program());
+        for step in &mut steps {
+            let Some(mut answer) = player.play(step) else {
+                continue;
+            };
+            if round == 0 && !answer.is_success() {
+                eprintln!("refused: {}: {}", step.name(), answer.body);
+            }
+            for field in &step.varies {
+                folders::forget(&mut answer.body, field);
+            }
+            let mut body = shape::of(&answer.body);
+            // A shape that was set to `any` in the file stays so.
+            let counts = |before: &&Answered| round > 0 || before.body == shape::ANY;
+            if let Some(before) = step.answer.as_ref().filter(counts) {
+                let heads = [before, &answer].map(|one| (one.status, &one.kind));
+                assert_eq!(heads[0], heads[1], "{}: {}", step.name(), answer.body);
+                body = shape::merge(&before.body, &body);
+            }
+            step.answer = Some(Answered { body, ..answer });
+        }
+        let lines = metrics::write(&player.metrics());
+        rounds_metrics.push(BTreeSet::from_iter(lines.lines().map(str::to_owned)));
+    }
+    write_lines("calls.jsonl", &steps);
+    let always = rounds_metrics.into_iter().reduce(|one, other| {
+        for line in one.symmetric_difference(&other) {
+            eprintln!("not recorded, because it is not always there: {line}");
+        }
+        &one & &other
+    });
+    let lines = always.expect("there are rounds").into_iter();
+    write(
+        "metrics.txt",
+        String::from_iter(lines.map(|one| one + "\n")),
+    );
 }
 
-fn record_folder(number: u16, name: &str, nodes: u16, snapshots: bool, fails_by: Option<Id>) {
-    let plan = std::fs::read(super::folder().join("plan.json")).expect("is there");
-    let plan: Value = serde_json::from_slice(&plan).expect("is JSON");
-    let runtime = tokio::runtime::Runtime::new().expect("a runtime");
-    let folder = tempfile::tempdir().expect("a folder");
+/// Checks that the steps call every operation of the OpenAPI document and every verb of `onsale ctl`.
+fn check_coverage(steps: &[Step]) {
+    let mut missing = Vec::new();
+    for (path, method, _) in openapi::operations(&RELEASE.json("openapi.json")) {
+        let operation = format!("{} {path}", method.to_uppercase());
+        let calls = |step: &Step| {
+            let called = step.call.split('?').next().unwrap_or_default().split('/');
+            let mut pairs = operation.split('/').zip(called.clone());
+            called.count() == operation.split('/').count()
+                && pairs.all(|(part, called)| part == called || part.starts_with('{'))
+        };
+        if !steps.iter().any(calls) {
+            missing.push(operation);
+        }
+    }
+    for command in RELEASE.lines::<command_lines::Subcommand>("commands.jsonl") {
+        let verb = format!("{} ", command.words.join(" "));
+        let calls = |step: &Step| format!("ctl {} ", step.ctl).starts_with(&verb);
+        if verb.starts_with("ctl ") && !steps.iter().any(calls) {
+            missing.push(verb);
+        }
+    }
+    assert!(missing.is_empty(), "calls.jsonl lacks {missing:#?}");
+}
+
+#[test]
+#[ignore = "manual: records a release"]
+fn record_data() {
+    record_nodes(0, "one-node", 1, false);
+    record_nodes(1, "one-node-snapshots", 1, true);
+    record_nodes(2, "three-nodes-snapshots", 3, true);
+}
+
+/// Plays `history.jsonl` and the evening, and packs the result. Nodes without snapshots are killed, and their backup
+/// is packed too.
+fn record_nodes(number: u16, name: &str, nodes: u16, snapshots: bool) {
+    let directory = tempfile::tempdir().expect("a directory");
+    let directory = directory.path();
     let first_port = FIRST_PORT + number * PORTS_EACH;
-    let files = configure(folder.path(), folder.path(), nodes, first_port);
-    let mut local = Local::resume(program(), &files).expect("the released program starts");
+    let files = configure(directory, directory, nodes, first_port);
+    let services = Services::new();
+    for file in &files {
+        let mut config = Config::read(file).expect("is valid");
+        services.configure(&mut config, &directory.join("backup"));
+        std::fs::write(file, toml::to_string(&config).expect("is TOML")).expect("can be written");
+    }
+    let local = Local::resume(program(), &files).expect("the released program starts");
+    let work = tempfile::tempdir().expect("a directory");
+    let mut player = Player::new(RELEASE, &program(), local, services, work);
+
+    for step in RELEASE.lines::<Step>("history.jsonl") {
+        if let Some(answer) = player.play(&step) {
+            let is_expected = answer.is_success() || step.until.contains_key("/reason");
+            assert!(is_expected, "{}: {}", step.name(), answer.body);
+        }
+    }
+    let events = Caller::new(&player.local.nodes()[0].http_address);
+    let events = events.read(player.local.operator_key(), "/v1/events");
     let between = |local: &Local| {
         if snapshots {
+            wait_for_archive(local);
             take_snapshots(local);
         }
     };
-    let figures = runtime.block_on(evening::play(&local, plan, between, fails_by));
+    let evening = evening::play(&player.local, RELEASE.json("plan.json"), between);
+    let runtime = tokio::runtime::Runtime::new().expect("a runtime");
+    let mut figures = runtime.block_on(evening);
+    figures["keys"]["agency"] = player.known["partner_key"].clone();
+    read_history(&player, &events, &mut figures);
+    wait_for_archive(&player.local);
+
     for index in 0..files.len() {
-        if snapshots && fails_by.is_none() {
-            let ended = local.terminate(index, Duration::from_secs(30));
+        if snapshots {
+            let ended = player.local.terminate(index, Duration::from_secs(30));
             ended.expect("ends in good order");
         } else {
-            local.kill(index);
+            // The backup is written every two seconds.
+            std::thread::sleep(Duration::from_secs(5));
+            player.local.kill(index);
         }
     }
     // Their folders are beside the files wherever they are unpacked.
-    configure(folder.path(), Path::new(""), nodes, first_port);
-    pack::pack(
-        folder.path(),
-        &super::folder().join(format!("{name}.tar.zst")),
-    );
-    write(&format!("{name}.json"), &figures);
-}
-
-/// Fills in the answers of `calls.jsonl`, whose questions are written by hand, and `metrics.txt`.
-#[test]
-#[ignore = "records a release, see the head of record.rs"]
-fn record_calls() {
-    let mut steps = calls::steps();
-    covers_every_verb_and_flag(&steps);
-    let mut told: Option<BTreeSet<String>> = None;
-    // Twice: what is not always so is seen.
-    for round in 0..2 {
-        let mut player = Player::new(&program());
-        for step in &mut steps {
-            let Some(answer) = player.play(step) else {
-                continue;
-            };
-            let before = step.answer.take().filter(|_| round > 0);
-            step.answer = Some(match before {
-                None => answer,
-                Some(before) => {
-                    assert_eq!(
-                        (before.status, &before.kind),
-                        (answer.status, &answer.kind),
-                        "{step:?}"
-                    );
-                    let body = shape::merge(&before.body, &answer.body);
-                    Answered { body, ..answer }
-                }
-            });
-        }
-        let lines = metrics::write(&player.metrics());
-        let lines: BTreeSet<String> = lines.lines().map(str::to_owned).collect();
-        told = Some(match told {
-            None => lines,
-            Some(told) => {
-                for line in told.symmetric_difference(&lines) {
-                    eprintln!("not recorded, for it is not always told: {line}");
-                }
-                &told & &lines
-            }
-        });
+    configure(directory, Path::new(""), nodes, first_port);
+    let pack_without = |left_out: &str, name: &str| {
+        let is_log =
+            |path: &Path| path.iter().count() == 1 && path.extension() == Some("log".as_ref());
+        let wanted = |path: &Path| !path.starts_with(left_out) && !is_log(path);
+        pack::pack(directory, wanted, &RELEASE.path(&format!("{name}.tar.zst")));
+    };
+    pack_without("backup", name);
+    write_compressed(&format!("{name}.json"), &figures);
+    if !snapshots {
+        pack_without("node-1", "backup");
+        let counts = folders::verify_backup(RELEASE, &program(), directory);
+        write_lines("backup.json", &[counts]);
     }
-    let line = |step| serde_json::to_string(step).expect("is JSON") + "\n";
-    let text: String = steps.iter().map(line).collect();
-    std::fs::write(super::folder().join("calls.jsonl"), text).expect("can be written");
-    let told = told.expect("two rounds").into_iter();
-    let text: String = told.map(|line| line + "\n").collect();
-    std::fs::write(super::folder().join("metrics.txt"), text).expect("can be written");
 }
 
-/// By the help of the released program itself.
-fn covers_every_verb_and_flag(steps: &[Step]) {
-    let lines: Vec<&str> = steps.iter().map(|step| step.ctl.as_str()).collect();
-    let mut verbs = vec![Vec::new()];
-    while let Some(words) = verbs.pop() {
-        let help = Command::new(program())
-            .arg("ctl")
-            .args(&words)
-            .arg("--help")
-            .output();
-        let help = String::from_utf8(help.expect("it starts").stdout).expect("is text");
-        if let Some((_, commands)) = help.split_once("\nCommands:\n") {
-            let names = commands.lines().take_while(|line| !line.is_empty());
-            let names = names.filter_map(|line| line.strip_prefix("  ")?.split(' ').next());
-            let names = names.filter(|name| !matches!(*name, "" | "help"));
-            verbs.extend(names.map(|name| [&words[..], &[name.to_owned()]].concat()));
-            continue;
-        }
-        let verb = words.join(" ");
-        let mut calls = lines
+/// Adds what operators and the partner can read of the events that `history.jsonl` has made.
+fn read_history(player: &Player, events: &Value, figures: &mut Value) {
+    let mut questions = Vec::new();
+    let orders = figures["answers"]["/v1/orders?page_size=1000"]["orders"].as_array();
+    let orders = orders.expect("is a list");
+    for event in events["events"].as_array().expect("is a list") {
+        let id = &event["event_id"];
+        // Reading the kit is logged, which would change the digest of an archived event.
+        let is_closed = figures["answers"][format!("/v1/events/{id}")]["phase"] == "closed";
+        let parts = EVENT_READS
             .iter()
-            .filter(|line| line.starts_with(&format!("{verb} ")) || **line == verb)
-            .peekable();
-        assert!(calls.peek().is_some(), "no line of calls.jsonl has: {verb}");
-        let said: BTreeSet<&str> = calls.flat_map(|line| line.split(' ')).collect();
-        let flags = help
-            .split_whitespace()
-            .filter(|word| word.starts_with("--"));
-        for flag in flags.map(|flag| flag.trim_end_matches(|c: char| !c.is_ascii_alphanumeric())) {
-            let everywhere =
-                ["--url", "--key", "--json", "--help", "--idempotency-key"].contains(&flag);
-            assert!(
-                everywhere || said.contains(flag),
-                "no line of calls.jsonl has: {verb} {flag}"
-            );
+            .filter(|part| !is_closed || **part != "gate/kit");
+        questions.extend(parts.map(|part| format!("/v1/events/{id}/{part}")));
+        for order in orders.iter().filter(|order| order["event_id"] == *id) {
+            let order_id = order["order_id"].as_str().expect("is text");
+            questions.push(format!("/v1/events/{id}/orders/{order_id}"));
+            let request = json!({"event_id": id, "order_id": order_id});
+            questions.extend(ORDER_READS.map(|rpc| format!("{rpc} {request}")));
+        }
+    }
+    for person in ["ada", "bob", "erased"] {
+        let person = json!({ "mail": format!("{person}@example.org") });
+        questions.push(format!("/v1/subjects/export {person}"));
+    }
+    let (local, partner) = (&player.local, &player.partner);
+    for question in questions {
+        let mut answer = folders::read(local, &local.nodes()[0], partner, figures, &question);
+        for field in CHANGED_BY_READING {
+            folders::forget(&mut answer, field);
+        }
+        // Not every event has a policy, and not every order has a payment.
+        if answer.get("detail").is_none() {
+            figures["answers"][question] = answer;
+        }
+    }
+}
+
+/// Waits until every node has moved a finished event from memory to a file.
+fn wait_for_archive(local: &Local) {
+    let until = Instant::now() + Duration::from_secs(180);
+    for node in local.nodes() {
+        let files = local.folder().join(format!("node-{}/resting", node.id));
+        while !files.read_dir().is_ok_and(|files| files.count() > 0) {
+            assert!(Instant::now() < until, "no event is archived");
+            std::thread::sleep(Duration::from_millis(100));
         }
     }
 }
@@ -181,26 +284,19 @@ fn take_snapshots(local: &Local) {
     }
 }
 
-fn write(name: &str, figures: &Value) {
-    let mut text = String::from("{\n");
-    // One answer a line: a difference can be read.
-    let object = figures.as_object().expect("is an object");
-    for (number, (part, value)) in object.iter().enumerate() {
-        let comma = if number + 1 < object.len() { "," } else { "" };
-        let lines = match value {
-            Value::Object(fields) => {
-                let lines: Vec<String> = fields
-                    .iter()
-                    .map(|(name, value)| format!("{}: {value}", json!(name)))
-                    .collect();
-                format!("{{\n{}\n}}", lines.join(",\n"))
-            }
-            other => other.to_string(),
-        };
-        writeln!(text, "{}: {lines}{comma}", json!(part)).expect("is text");
-    }
-    text.push_str("}\n");
-    std::fs::write(super::folder().join(name), text).expect("can be written");
+fn write(name: &str, content: impl AsRef<[u8]>) {
+    std::fs::write(RELEASE.path(name), content).expect("can be written");
+}
+
+fn write_lines(name: &str, values: &[impl Serialize]) {
+    let line = |value| serde_json::to_string(value).expect("is JSON") + "\n";
+    write(name, String::from_iter(values.iter().map(line)));
+}
+
+fn write_compressed(name: &str, value: &Value) {
+    let text = serde_json::to_vec_pretty(value).expect("is JSON");
+    let packed = zstd::encode_all(&text[..], pack::LEVEL).expect("is compressed");
+    write(&format!("{name}.zst"), packed);
 }
 
 /// Writes the nodes' files, with keys that the release has. Small segments: a packed folder is some kilobytes.
@@ -227,7 +323,8 @@ fn configure(folder: &Path, data: &Path, nodes: u16, first_port: u16) -> Vec<Pat
         let text = format!(
             "[node]\nid = {id}\ndata_dir = {data:?}\n{}\n[cluster]\nsecret = \"recorded\"\nsale_groups = {SALE_GROUPS}\n{founders}\n\
              [raft]\nheartbeat_ms = 200\nelection_min_ms = 1000\nelection_max_ms = 1500\nkeep_entries = 1\n\
-             entry_bytes_max = 524288\n\n[log]\nsegment_mib = 1\nsync_max_ms = 20000\n\n[http]\noperator_key = \"recorded-operator\"\n",
+             entry_bytes_max = 524288\ndigest_entries = 1\n\n[sale]\nmove_keep_s = 1\nrest_after_s = 1\n\n\
+             [log]\nsegment_mib = 1\nsync_max_ms = 20000\n\n[http]\noperator_key = \"recorded-operator\"\n",
             addresses(id)
         );
         let file = folder.join(format!("node-{id}.toml"));

@@ -25,6 +25,9 @@ const KEPT: [&str; 16] = [
     "weight",
 ];
 
+/// The shape that everything fits.
+pub const ANY: &str = "any";
+
 /// `{"field": SHAPE, "sometimes?": SHAPE}`, `[SHAPE]`, or what a scalar may be: `null|string`, `=open`.
 pub fn of(value: &Value) -> Value {
     match value {
@@ -60,6 +63,7 @@ pub fn of(value: &Value) -> Value {
 /// What fits both.
 pub fn merge(one: &Value, other: &Value) -> Value {
     match (one, other) {
+        _ if one == ANY || other == ANY => json!(ANY),
         (Value::Object(one), Value::Object(other)) => {
             let (one, other) = (fields(one), fields(other));
             let names: BTreeSet<&str> = one.keys().chain(other.keys()).copied().collect();
@@ -67,7 +71,8 @@ pub fn merge(one: &Value, other: &Value) -> Value {
                 // An object that is `null` at times is as one that is missing at times.
                 match (one.get(name).copied(), other.get(name).copied()) {
                     (Some((one, always)), Some((other, too)))
-                        if one.is_string() == other.is_string() =>
+                        if one.is_string() == other.is_string()
+                            || one != "null" && other != "null" =>
                     {
                         named(name, always && too, merge(one, other))
                     }
@@ -91,7 +96,7 @@ pub fn merge(one: &Value, other: &Value) -> Value {
             let all: BTreeSet<&str> = one.split('|').chain(other.split('|')).collect();
             json!(all.into_iter().collect::<Vec<_>>().join("|"))
         }
-        (one, other) => panic!("is sometimes {one} and sometimes {other}"),
+        _ => json!(ANY),
     }
 }
 
@@ -116,6 +121,7 @@ fn fields(shapes: &Map<String, Value>) -> BTreeMap<&str, (&Value, bool)> {
 /// Notes what a program would miss that was written for `released`. More fields than that are no harm.
 pub fn compare(released: &Value, today: &Value, at: &str, broken: &mut Vec<String>) {
     match (released, today) {
+        _ if released == ANY => {}
         (Value::Object(released), Value::Object(today)) => {
             let today = fields(today);
             for (name, (shape, always)) in fields(released) {

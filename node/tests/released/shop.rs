@@ -60,19 +60,6 @@ impl Shop {
         }
     }
 
-    /// Asks for a seat under a key by which the sale fails: there is no answer to wait for.
-    pub async fn fail(&mut self, event: u64, key: Id, buyer: Id) {
-        let place = Call::PlaceHold {
-            pass: String::new(),
-            hold: buyer,
-            buyer,
-            ttl_s: 0,
-            lines: vec![Line::best(1)],
-        };
-        let asked = self.client.call(event, key, place, Duration::from_secs(1));
-        assert!(asked.await.is_err(), "the sale has not failed");
-    }
-
     pub async fn hold(
         &mut self,
         event: u64,

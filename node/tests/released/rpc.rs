@@ -1,0 +1,245 @@
+//! A partner that was built from a release's protocol files. It takes requests and returns responses as JSON.
+//!
+//! Bytes are hexadecimal, and enum values are numbers.
+
+use std::collections::BTreeMap;
+use std::io::Read as _;
+use std::path::Path;
+
+use bytes::{Buf as _, BufMut as _};
+use onsale::evidence::hex;
+use prost::Message;
+use prost::encoding::{decode_varint, encode_varint};
+use serde_json::{Value, json};
+use tonic::Status;
+use tonic::codec::{Codec, DecodeBuf, Decoder, EncodeBuf, Encoder};
+use tools::load::Counter;
+
+use super::release::Release;
+
+const PACKAGE: &str = "onsale.channel.v1";
+
+// The parts of `descriptor.proto` that are needed here.
+#[derive(Message)]
+struct Image {
+    #[prost(message, repeated, tag = "1")]
+    files: Vec<ProtoFile>,
+}
+
+#[derive(Message)]
+struct ProtoFile {
+    #[prost(string, tag = "2")]
+    package: String,
+    #[prost(message, repeated, tag = "4")]
+    messages: Vec<MessageType>,
+}
+
+#[derive(Message)]
+struct MessageType {
+    #[prost(string, tag = "1")]
+    name: String,
+    #[prost(message, repeated, tag = "2")]
+    fields: Vec<Field>,
+    #[prost(message, repeated, tag = "3")]
+    nested: Vec<MessageType>,
+}
+
+#[derive(Message)]
+struct Field {
+    #[prost(string, tag = "1")]
+    name: String,
+    #[prost(uint64, tag = "3")]
+    number: u64,
+    #[prost(int32, tag = "4")]
+    label: i32,
+    #[prost(int32, tag = "5")]
+    kind: i32,
+    #[prost(string, tag = "6")]
+    type_name: String,
+}
+
+const REPEATED: i32 = 3;
+const INT64: i32 = 3;
+const BOOL: i32 = 8;
+const STRING: i32 = 9;
+const MESSAGE: i32 = 11;
+const BYTES: i32 = 12;
+
+const VARINT: u64 = 0;
+const FIXED64: u64 = 1;
+const DELIMITED: u64 = 2;
+
+pub struct Partner {
+    /// The fields of each message, by its full name.
+    messages: BTreeMap<String, Vec<Field>>,
+    runtime: tokio::runtime::Runtime,
+}
+
+impl Partner {
+    pub fn new(release: Release) -> Partner {
+        let images = Path::new(env!("CARGO_MANIFEST_DIR")).join("../proto/released");
+        let file = std::fs::File::open(images.join(format!("{release}.binpb.gz")));
+        let mut image = Vec::new();
+        let mut unpacked = flate2::read::GzDecoder::new(file.expect("the release has an image"));
+        unpacked.read_to_end(&mut image).expect("is gzip");
+        let files = Image::decode(&image[..]).expect("is an image").files;
+        let mut messages = BTreeMap::new();
+        for file in files {
+            for message in file.messages {
+                let name = format!(".{}.{}", file.package, message.name);
+                for map_entry in message.nested {
+                    messages.insert(format!("{name}.{}", map_entry.name), map_entry.fields);
+                }
+                messages.insert(name, message.fields);
+            }
+        }
+        let runtime = tokio::runtime::Builder::new_current_thread()
+            .enable_all()
+            .build();
+        Partner {
+            messages,
+            runtime: runtime.expect("a runtime"),
+        }
+    }
+
+    /// Calls a unary rpc such as `SalesService/GetOrder` until it is decided. The error is the reason of the refusal.
+    pub fn call(&self, node: &str, key: &str, rpc: &str, request: &Value) -> Result<Value, String> {
+        let (_, method) = rpc.split_once('/').expect("SERVICE/METHOD");
+        let request = self.encode(&format!(".{PACKAGE}.{method}Request"), request);
+        let response = self.runtime.block_on(async {
+            let counter = Counter::new(&[node.to_owned()], key, 0, 0)?;
+            let call = (format!("/{PACKAGE}.{rpc}"), request);
+            let called = counter.call(call, |node, (path, request)| async move {
+                let mut client = tonic::client::Grpc::new(node);
+                let ready = client.ready().await;
+                ready.map_err(|error| Status::unavailable(error.to_string()))?;
+                let path = path.try_into().expect("is a path");
+                client.unary(tonic::Request::new(request), path, Raw).await
+            });
+            called.await
+        });
+        let response = response.map_err(|error| error.to_string())?;
+        Ok(self.decode(&format!(".{PACKAGE}.{method}Response"), &response))
+    }
+
+    fn encode(&self, message: &str, value: &Value) -> Vec<u8> {
+        let mut out = Vec::new();
+        for (name, value) in value.as_object().expect("a message is an object") {
+            let mut fields = self.messages[message].iter();
+            let field = fields.find(|field| field.name == *name);
+            let field = field.unwrap_or_else(|| panic!("{message} has no field {name}"));
+            let single = std::slice::from_ref(value);
+            for value in value.as_array().map_or(single, Vec::as_slice) {
+                let content = match value {
+                    Value::Object(_) => self.encode(&field.type_name, value),
+                    Value::String(id) if field.kind == BYTES => from_hex(&id.replace('-', "")),
+                    Value::String(text) => text.clone().into_bytes(),
+                    _ => {
+                        let number = value.as_i64().or(value.as_bool().map(i64::from));
+                        encode_varint(field.number << 3 | VARINT, &mut out);
+                        encode_varint(number.expect("is an integer") as u64, &mut out);
+                        continue;
+                    }
+                };
+                encode_varint(field.number << 3 | DELIMITED, &mut out);
+                encode_varint(content.len() as u64, &mut out);
+                out.extend(content);
+            }
+        }
+        out
+    }
+
+    /// Skips fields that the release did not know. Scalars that were not sent get their default values.
+    fn decode(&self, message: &str, mut bytes: &[u8]) -> Value {
+        let fields = &self.messages[message];
+        let mut decoded = json!({});
+        for field in fields {
+            decoded[&field.name] = match (field.label, field.kind) {
+                (REPEATED, _) => json!([]),
+                (_, MESSAGE) => Value::Null,
+                (_, STRING | BYTES) => json!(""),
+                _ => scalar(field, 0),
+            };
+        }
+        let varint = |bytes: &mut &[u8]| decode_varint(bytes).expect("is a varint");
+        while !bytes.is_empty() {
+            let tag = varint(&mut bytes);
+            let length = match tag & 7 {
+                VARINT => 1 + bytes.iter().take_while(|byte| **byte >= 0x80).count(),
+                DELIMITED => varint(&mut bytes) as usize,
+                FIXED64 => 8,
+                _ => 4,
+            };
+            let mut content = bytes.split_off(..length).expect("the field is complete");
+            let Some(field) = fields.iter().find(|field| field.number == tag >> 3) else {
+                continue;
+            };
+            let mut values = Vec::new();
+            match field.kind {
+                MESSAGE => values.push(self.decode(&field.type_name, content)),
+                STRING => values.push(String::from_utf8_lossy(content).into()),
+                BYTES => values.push(hex(content).into()),
+                _ => {
+                    while !content.is_empty() {
+                        values.push(scalar(field, varint(&mut content)));
+                    }
+                }
+            }
+            match &mut decoded[&field.name] {
+                Value::Array(all) => all.extend(values),
+                one => *one = values.remove(0),
+            }
+        }
+        decoded
+    }
+}
+
+fn scalar(field: &Field, varint: u64) -> Value {
+    match field.kind {
+        BOOL => json!(varint != 0),
+        INT64 => json!(varint as i64),
+        _ => json!(varint),
+    }
+}
+
+fn from_hex(text: &str) -> Vec<u8> {
+    let byte = |at| u8::from_str_radix(&text[at..at + 2], 16).expect("is hexadecimal");
+    (0..text.len()).step_by(2).map(byte).collect()
+}
+
+/// A codec that passes encoded messages through.
+struct Raw;
+
+impl Codec for Raw {
+    type Encode = Vec<u8>;
+    type Decode = Vec<u8>;
+    type Encoder = Raw;
+    type Decoder = Raw;
+
+    fn encoder(&mut self) -> Raw {
+        Raw
+    }
+
+    fn decoder(&mut self) -> Raw {
+        Raw
+    }
+}
+
+impl Encoder for Raw {
+    type Item = Vec<u8>;
+    type Error = Status;
+
+    fn encode(&mut self, message: Vec<u8>, to: &mut EncodeBuf<'_>) -> Result<(), Status> {
+        to.put_slice(&message);
+        Ok(())
+    }
+}
+
+impl Decoder for Raw {
+    type Item = Vec<u8>;
+    type Error = Status;
+
+    fn decode(&mut self, from: &mut DecodeBuf<'_>) -> Result<Option<Vec<u8>>, Status> {
+        Ok(Some(from.copy_to_bytes(from.remaining()).to_vec()))
+    }
+}
