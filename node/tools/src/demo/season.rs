@@ -233,7 +233,7 @@ fn seats() -> anyhow::Result<Vec<(u16, u32)>> {
     Ok(all.filter(|seat| !is_blocked(*seat)).collect())
 }
 
-/// Reads an event's replicas once they stand at the same entry, or as they are when that does not come.
+/// Reads an event's replicas once they stand at the same entry.
 async fn at_rest(local: &Local, api: &Api, event: u64) -> anyhow::Result<Vec<Replica>> {
     let until = Instant::now() + PATIENCE;
     loop {
@@ -244,9 +244,13 @@ async fn at_rest(local: &Local, api: &Api, event: u64) -> anyhow::Result<Vec<Rep
             replicas.push(audit::read(dump.node, &dump.bytes)?);
         }
         let are_level = replicas.is_sorted_by(|a, b| a.applied_index == b.applied_index);
-        if are_level || Instant::now() > until {
+        if are_level {
             return Ok(replicas);
         }
+        anyhow::ensure!(
+            Instant::now() < until,
+            "cannot compare the replicas: they were never read at the same log index"
+        );
         sleep(STEP).await;
     }
 }

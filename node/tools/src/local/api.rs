@@ -16,10 +16,10 @@ use onsale::http::bodies::{
 use onsale::http::timestamp;
 use onsale::http::views::{Applied, Blocked, Earnings, Payments, Queue, Upgrade};
 
-/// One call, its answer included.
-const CALL_MAX: Duration = Duration::from_secs(10);
+/// One call, its answer included. An unoptimised node on a busy machine takes many seconds to read a large plan.
+const CALL_MAX: Duration = Duration::from_secs(60);
 /// Elections and restarts pass within this.
-const PERSIST_FOR: Duration = Duration::from_secs(20);
+const PERSIST_FOR: Duration = Duration::from_secs(60);
 const PAUSE: Duration = Duration::from_millis(50);
 const BODY_BYTES_MAX: u64 = 1 << 30;
 
