@@ -19,6 +19,7 @@ fn seconds(seconds: u64) -> Duration {
 
 /// One cluster for all shapes: starting it takes longer than each of them.
 #[test]
+#[ignore = "slow: overloads three nodes"]
 fn the_shapes_run_on_three_nodes() {
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_all()

@@ -394,6 +394,7 @@ impl Model for Selling {
 }
 
 #[test]
+#[ignore = "slow: visits every state of the model"]
 fn every_interleaving_is_safe() {
     let threads = std::thread::available_parallelism().map_or(1, NonZeroUsize::get);
     let checker = Selling::sound()

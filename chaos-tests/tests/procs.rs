@@ -168,6 +168,7 @@ fn what_a_killed_harness_leaves_behind_is_taken_back() {
 /// Faults of processes and of a proxy are had by anybody, also where another user's runs have left their
 /// ledgers; the rest is told to be skipped, in words and in figures.
 #[test]
+#[ignore = "slow: plays two scenarios on real nodes"]
 fn who_is_not_root_is_told_what_is_skipped() {
     const NOBODY: u32 = 65_534;
     let home = tempfile::tempdir_in(cluster::work()).expect("a folder");

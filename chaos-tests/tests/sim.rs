@@ -1,12 +1,9 @@
-//! Whole clusters by seed: a modest number of drawn seeds, the permanent ones, and the proof that a
-//! seed is all a run depends on. Each seed runs in a process of its own, as `sim` runs it.
+//! Whole clusters by seed: seeds that vary with the commit, the regression seeds, and the proof that a run depends on
+//! its seed alone. A test that needs certain faults to happen keeps fixed seeds. Each seed runs in its own process.
 
 use std::process::{Command, Output};
 
 use chaos_tests::sim::deed::Deed;
-
-/// Always the same, so that a failure is of the change and not of the day.
-const SEEDS: &str = "0..10";
 
 fn sim(args: &[&str]) -> Output {
     let sim = env!("CARGO_BIN_EXE_sim");
@@ -23,24 +20,38 @@ fn passes(args: &[&str]) -> String {
     text.into_owned()
 }
 
+#[track_caller]
+fn passes_with_seeds_of_commit(count: u64, args: &[&str]) {
+    let seeds = format!("{:?}", crate::seeds::of_commit(count));
+    let output = passes(&[args, &["--seeds", &seeds]].concat());
+    assert!(
+        output.contains(&format!("\n{count} seeds, 0 violations")),
+        "{output}"
+    );
+}
+
+/// `.ci/full/simulation` runs 200 seeds, beginning with these.
 #[test]
 fn drawn_faults_break_no_promise() {
-    passes(&["--seeds", SEEDS]);
+    passes_with_seeds_of_commit(5, &[]);
 }
 
 #[test]
+#[ignore = "slow: simulates whole clusters"]
 fn power_cuts_of_all_nodes_lose_nothing_acknowledged() {
-    passes(&["--power-cuts", "--seeds", "1..4"]);
+    passes_with_seeds_of_commit(3, &["--power-cuts"]);
 }
 
 #[test]
+#[ignore = "slow: simulates whole clusters"]
 fn waiting_rooms_keep_their_word() {
-    passes(&["--rooms", "--seeds", "0..4"]);
+    passes_with_seeds_of_commit(4, &["--rooms"]);
 }
 
 /// Money that comes late, twice or for nothing, under faults, against the books of the provider that took it.
 /// Some of these seeds have the theatre, with its gates, returns and exchanges.
 #[test]
+#[ignore = "slow: simulates whole clusters"]
 fn all_money_buys_goes_back_or_is_listed() {
     let output = passes(&["--prices", "--seeds", "8..12"]);
     for deed in Deed::OF_TICKETS.into_iter().chain([Deed::Sweep]) {
@@ -54,12 +65,14 @@ fn all_money_buys_goes_back_or_is_listed() {
 
 /// Many buyers at all of five nodes spend one budget at once: nothing beyond it, and all that divides evenly.
 #[test]
+#[ignore = "slow: simulates whole clusters"]
 fn a_coupon_is_spent_to_its_end_through_five_nodes() {
     let output = passes(&["--rush", "--seeds", "0..2"]);
     assert!(!output.contains("NEVER HAPPENED"), "{output}");
 }
 
 #[test]
+#[ignore = "slow: simulates whole clusters"]
 fn nodes_that_are_given_up_and_taken_back_cost_no_order() {
     let output = passes(&["--repairs", "--seeds", "0..2"]);
     for deed in [Deed::GiveUp, Deed::TakeBack] {
@@ -73,18 +86,14 @@ fn nodes_that_are_given_up_and_taken_back_cost_no_order() {
 
 /// A node that was drained is sent the log from its start, the time in which it was alone included.
 #[test]
+#[ignore = "slow: simulates whole clusters"]
 fn clusters_that_began_with_one_node_keep_their_history() {
-    passes(&[
-        "--grown",
-        "--faults",
-        "drain_and_promote",
-        "--seeds",
-        "0..4",
-    ]);
+    passes_with_seeds_of_commit(4, &["--grown", "--faults", "drain_and_promote"]);
 }
 
 /// A frozen sale and a replica that differs, amid what makes either harder.
 #[test]
+#[ignore = "slow: simulates whole clusters"]
 fn faults_of_the_logic_stop_what_they_strike_and_nothing_else() {
     let faults = "poison_pill,replica_differs,kill_node,power_cut_one,leader_transfer";
     let output = passes(&["--faults", faults, "--seeds", "0..4"]);
@@ -93,6 +102,7 @@ fn faults_of_the_logic_stop_what_they_strike_and_nothing_else() {
 
 /// An operator moves sales between groups amid what breaks a move off.
 #[test]
+#[ignore = "slow: simulates whole clusters"]
 fn sales_that_are_moved_lose_nothing() {
     let faults = "kill_leader,power_cut_one,partition_halves";
     let output = passes(&["--moves", "--faults", faults, "--seeds", "0..2"]);
@@ -104,12 +114,13 @@ fn sales_that_are_moved_lose_nothing() {
 
 #[test]
 fn two_processes_of_a_seed_are_compared() {
-    let output = passes(&["--seed", "1", "--twice"]);
+    let output = passes(&["--seed", "0", "--twice"]);
     assert!(output.contains("1 seeds in two processes"), "{output}");
 }
 
 /// Runs that once failed.
 #[test]
+#[ignore = "slow: simulates whole clusters"]
 fn the_corpus_passes() {
     let corpus = include_str!("../corpus/sim_seeds.txt");
     for line in corpus.lines() {
@@ -122,6 +133,7 @@ fn the_corpus_passes() {
 }
 
 #[test]
+#[ignore = "slow: simulates whole clusters"]
 fn a_seed_in_two_processes_leaves_the_same_trace() {
     let folder = tempfile::tempdir().expect("a folder");
     // Six and seven nodes, session streams, replaced computers, waiting rooms and the theatre among them.

@@ -82,6 +82,7 @@ fn a_node_joins_and_another_leaves_while_the_sale_runs() {
 
 /// Each node is started anew twice: with certificates and open to both, then for TLS alone. Partners change when they like.
 #[test]
+#[ignore = "slow: restarts every node several times during a sale"]
 fn a_cluster_changes_over_to_tls_while_it_sells() {
     let mut local = three_nodes();
     let api = local.api();

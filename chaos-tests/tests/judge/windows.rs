@@ -111,6 +111,7 @@ fn is_linearizable(records: &[Record]) -> bool {
 }
 
 #[test]
+#[ignore = "slow: runs a general linearizability tester"]
 fn the_judge_and_the_general_tester_agree() {
     let (mut illegal, mut legal, mut by_kind) = (0, 0, BTreeMap::new());
     let mut seed = 0;

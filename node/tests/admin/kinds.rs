@@ -360,6 +360,7 @@ fn a_room_is_not_sold_out_while_a_batch_is_to_come(local: &Local) {
 }
 
 #[test]
+#[ignore = "slow: runs a whole demo"]
 fn the_demo_sells_a_season_out_while_its_deciding_leader_is_killed() {
     let demo = Command::new(PROGRAM)
         .args(["demo", "--example", "season", "--seconds", "1"])

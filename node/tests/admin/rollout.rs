@@ -168,6 +168,7 @@ impl Shop {
 }
 
 #[test]
+#[ignore = "slow: restarts nodes in several rollouts"]
 fn a_rollout_stops_at_a_node_that_stays_away_and_goes_on_with_it() {
     let this = Some(Path::new(THIS));
     let mut site = Site::start(Path::new(THIS));

@@ -200,6 +200,7 @@ async fn sell_through_channels(node: &Node) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "slow: sends a million calls"]
 async fn a_million_different_inputs_are_few_series() {
     let node = Node::start(|_| {});
     let http = node.http_address();

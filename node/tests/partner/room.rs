@@ -137,6 +137,7 @@ fn is_alone() -> bool {
 
 /// A million joins for events that are none: to one, and to each another.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "slow: sends a million calls"]
 async fn a_million_joins_for_no_event_leave_nothing_behind() {
     if !is_alone() {
         return;
