@@ -16,10 +16,12 @@ use onsale::http::bodies::{
 use onsale::http::timestamp;
 use onsale::http::views::{Applied, Blocked, Earnings, Payments, Queue, Upgrade};
 
-/// One call, its answer included. An unoptimised node on a busy machine takes many seconds to read a large plan.
-const CALL_MAX: Duration = Duration::from_secs(60);
+/// One call, its answer included.
+const CALL_MAX: Duration = Duration::from_secs(10);
+/// The creation of an event. An unoptimised node on a busy machine takes many seconds to read a large plan.
+const CREATION_MAX: Duration = Duration::from_secs(60);
 /// Elections and restarts pass within this.
-const PERSIST_FOR: Duration = Duration::from_secs(60);
+const PERSIST_FOR: Duration = Duration::from_secs(20);
 const PAUSE: Duration = Duration::from_millis(50);
 const BODY_BYTES_MAX: u64 = 1 << 30;
 
@@ -189,7 +191,12 @@ impl Api {
         .into_bytes();
         body.extend_from_slice(event.plan);
         body.push(b'}');
-        self.persist(Method::Post, "/v1/events", &body)
+        let patient = Api {
+            agent: agent(CREATION_MAX),
+            ..self.clone()
+        };
+        patient
+            .persist(Method::Post, "/v1/events", &body)
             .context("cannot create the event")
     }
 
