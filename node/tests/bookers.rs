@@ -38,7 +38,7 @@ struct Refusal {
 
 #[test]
 fn everybody_gets_a_seat_while_there_is_one() {
-    eprintln!("seed {SEED}; repeat with: cargo test -p onsale bookers::");
+    eprintln!("seed {SEED}; repeat with: cargo test --workspace bookers::");
     let local = crate::nodes::start(3, Config::default());
     let api = local.api();
     let partner = api.partner("Bookers").expect("a partner is made");
