@@ -24,6 +24,8 @@ use super::shop::{self, Shop};
 use super::{ONSALE, pack};
 
 const LIMIT: Duration = Duration::from_secs(60);
+/// The recording whose node wrote `backup.tar.zst`.
+pub const BACKED_UP: &str = "one-node-snapshots";
 
 /// What goes on by itself: holds end, visitors are let in, leaders change.
 const MOVES: [&str; 25] = [
@@ -95,13 +97,14 @@ fn three_nodes_of_f52b6d6e_open_with_snapshots() {
     opens(F52B6D6E, "three-nodes-snapshots");
 }
 
-/// The backup was written by the node of `one-node.tar.zst`.
+/// The backup has no snapshot, so the restore decides every command again. Unlike the digests, the answers that are
+/// compared here include the ledger.
 #[test]
 fn backup_of_f52b6d6e_is_restored() {
     let directory = unpacked(&F52B6D6E.path("backup.tar.zst"));
     let restore = "restore --from backup --config node-1.toml node-1";
     run(F52B6D6E, Path::new(ONSALE), directory.path(), restore);
-    let mut figures: Value = F52B6D6E.json("one-node.json");
+    let mut figures: Value = F52B6D6E.json(&format!("{BACKED_UP}.json"));
     // A restore replaces the key that signs passes.
     let answers = figures["answers"].as_object_mut().expect("has answers");
     answers.remove("/v1/pass-keys");

@@ -72,6 +72,9 @@ pub struct Step {
     /// Fields of the answer that depend on timing. The recorder leaves them out, at any depth.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub varies: Vec<String>,
+    /// Whether the nodes take snapshots because of it, as after an erasure. The directory without snapshots skips it.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub causes_snapshots: bool,
     /// The release's answer, with the shape of its body.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub answer: Option<Answered>,

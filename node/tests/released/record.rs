@@ -158,8 +158,7 @@ fn record_data() {
     record_nodes(2, "three-nodes-snapshots", 3, true);
 }
 
-/// Plays `history.jsonl` and the evening, and packs the result. Nodes without snapshots are killed, and their backup
-/// is packed too.
+/// Plays `history.jsonl` and the evening, and packs the result. Nodes without snapshots are killed.
 fn record_nodes(number: u16, name: &str, nodes: u16, snapshots: bool) {
     let directory = tempfile::tempdir().expect("a directory");
     let directory = directory.path();
@@ -176,7 +175,9 @@ fn record_nodes(number: u16, name: &str, nodes: u16, snapshots: bool) {
     let mut player = Player::new(RELEASE, &program(), local, services, work);
 
     for step in RELEASE.lines::<Step>("history.jsonl") {
-        if let Some(answer) = player.play(&step) {
+        if (snapshots || !step.causes_snapshots)
+            && let Some(answer) = player.play(&step)
+        {
             let is_expected = answer.is_success() || step.until.contains_key("/reason");
             assert!(is_expected, "{}: {}", step.name(), answer.body);
         }
@@ -195,17 +196,23 @@ fn record_nodes(number: u16, name: &str, nodes: u16, snapshots: bool) {
     figures["keys"]["agency"] = player.known["partner_key"].clone();
     read_history(&player, &events, &mut figures);
     wait_for_archive(&player.local);
+    // The backup is written every two seconds.
+    std::thread::sleep(Duration::from_secs(5));
 
     for index in 0..files.len() {
         if snapshots {
             let ended = player.local.terminate(index, Duration::from_secs(30));
             ended.expect("ends in good order");
         } else {
-            // The backup is written every two seconds.
-            std::thread::sleep(Duration::from_secs(5));
             player.local.kill(index);
         }
     }
+    // The root group, number 0, takes a snapshot when an upgrade is finished.
+    let is_snapshot = |file: &PathBuf| {
+        let name = file.to_string_lossy();
+        name.ends_with(".snap") && !name.contains("/g0000000000-")
+    };
+    assert_eq!(pack::entries(directory).iter().any(is_snapshot), snapshots);
     // Their folders are beside the files wherever they are unpacked.
     configure(directory, Path::new(""), nodes, first_port);
     let pack_without = |left_out: &str, name: &str| {
@@ -216,9 +223,13 @@ fn record_nodes(number: u16, name: &str, nodes: u16, snapshots: bool) {
     };
     pack_without("backup", name);
     write_compressed(&format!("{name}.json"), &figures);
-    if !snapshots {
+    if name == folders::BACKED_UP {
         pack_without("node-1", "backup");
         let counts = folders::verify_backup(RELEASE, &program(), directory);
+        assert_eq!(
+            counts[1], 0,
+            "the backup must be replayed from its first entry"
+        );
         write_lines("backup.json", &[counts]);
     }
 }
