@@ -14,3 +14,5 @@ mod plan_real;
 mod plan_round_trip;
 mod providers;
 mod queue;
+// Public, because parts of it are used only by `record.rs`.
+pub mod released;

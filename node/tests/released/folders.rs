@@ -194,7 +194,7 @@ fn an_upgrade_is_finished_once_every_node_is_there() {
 
 /// An evening of 2,000 visitors and 800 places, too large for the project.
 #[test]
-#[ignore = "needs: the released data in ../shared/data/released"]
+#[ignore = "external-data: needs ../shared/data/released"]
 fn three_nodes_that_sold_out() {
     let beside = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../shared/data/released");
     let packed = beside.join(DE4AF26.0).join("three-nodes.tar.zst");

@@ -56,7 +56,11 @@ fn parties_are_let_in_whole_and_whoever_is_passed_over_keeps_the_place() {
     assert_eq!(let_in(&mut room, 1, 4), [0]);
     assert_eq!(let_in(&mut room, 9, 3), [2, 5]);
     assert_eq!(waiting(&room, 4), (0, Some(3)));
-    assert_eq!(let_in(&mut room, 9, 0), [0_u32; 0], "nothing is left for anybody");
+    assert_eq!(
+        let_in(&mut room, 9, 0),
+        [0_u32; 0],
+        "nothing is left for anybody"
+    );
     assert!(!room.may_let_in(0) && !room.may_let_in(3) && room.may_let_in(4));
     assert_eq!(let_in(&mut room, 9, 4), [4]);
     assert!(!room.may_let_in(100));

@@ -1,4 +1,8 @@
-//! Records a release from its own program, as `README.md` describes. Existing files are overwritten.
+//! Records a release from its own program, as `released/README.md` describes. Existing files are overwritten.
+
+// Without a test harness, the helpers of the tests in here are unused.
+#[allow(dead_code, unused_imports)]
+pub mod released;
 
 use std::collections::BTreeSet;
 use std::net::TcpListener;
@@ -10,13 +14,13 @@ use clap::CommandFactory as _;
 use onsale::config::Config;
 use serde::Serialize;
 use serde_json::{Value, json};
-use tools::local::Local;
+use tools::local::{Local, Profile, Settings};
 
-use super::ask::Caller;
-use super::player::{Answered, Player, Step};
-use super::release::{F52B6D6E, Release};
-use super::services::Services;
-use super::{command_lines, configs, evening, folders, metrics, openapi, pack, shape};
+use released::ask::Caller;
+use released::player::{Answered, Player, Step};
+use released::release::{F52B6D6E, Release};
+use released::services::Services;
+use released::{command_lines, configs, evening, folders, metrics, pack, shape};
 
 /// The release that is recorded.
 const RELEASE: Release = F52B6D6E;
@@ -52,16 +56,33 @@ const ORDER_READS: [&str; 5] = [
     "PaymentsService/GetPayment",
 ];
 
+fn main() {
+    record_interfaces();
+    record_calls();
+    record_data();
+}
+
 fn program() -> PathBuf {
     let path = std::env::var_os("ONSALE_RELEASED");
     path.expect("ONSALE_RELEASED names the released program")
         .into()
 }
 
-#[test]
-#[ignore = "manual: records a release"]
 fn record_interfaces() {
-    write_compressed("openapi.json", &openapi::served(&program()));
+    let local = Local::start(Settings {
+        executable: program(),
+        nodes: 1,
+        profile: Profile::Default,
+        data: None,
+        base: Config::default(),
+    });
+    let local = local.expect("a node starts");
+    let document =
+        Caller::new(&local.nodes()[0].http_address).ask("", "GET", "/v1/openapi.json", &[]);
+    write(
+        "openapi.json",
+        String::from_utf8(document.body).expect("is text"),
+    );
 
     // The description is this build's, so its flags must be those that the released program lists.
     let commands = command_lines::describe(cli::Cli::command());
@@ -73,15 +94,13 @@ fn record_interfaces() {
             let (_, usage) = help.split_once("Usage: ").expect("is help");
             usage.split_once(' ').expect("has words").1.to_owned()
         };
-        assert_eq!(help(&program()), help(Path::new(super::ONSALE)));
+        assert_eq!(help(&program()), help(Path::new(released::ONSALE)));
     }
     write_lines("commands.jsonl", &commands);
     configs::start_all(RELEASE, &program());
 }
 
 /// Fills in the answers of `calls.jsonl`, and writes `metrics.txt`.
-#[test]
-#[ignore = "manual: records a release"]
 fn record_calls() {
     let mut steps: Vec<Step> = RELEASE.lines("calls.jsonl");
     check_coverage(&steps);
@@ -128,8 +147,13 @@ fn record_calls() {
 /// Checks that the steps call every operation of the OpenAPI document and every verb of `onsale ctl`.
 fn check_coverage(steps: &[Step]) {
     let mut missing = Vec::new();
-    for (path, method, _) in openapi::operations(&RELEASE.json("openapi.json")) {
-        let operation = format!("{} {path}", method.to_uppercase());
+    let document: Value = RELEASE.json("openapi.json");
+    let paths = document["paths"].as_object().expect("has paths");
+    let operations = paths.iter().flat_map(|(path, methods)| {
+        let methods = methods.as_object().expect("has methods").keys();
+        methods.map(move |method| format!("{} {path}", method.to_uppercase()))
+    });
+    for operation in operations {
         let calls = |step: &Step| {
             let called = step.call.split('?').next().unwrap_or_default().split('/');
             let mut pairs = operation.split('/').zip(called.clone());
@@ -150,8 +174,6 @@ fn check_coverage(steps: &[Step]) {
     assert!(missing.is_empty(), "calls.jsonl lacks {missing:#?}");
 }
 
-#[test]
-#[ignore = "manual: records a release"]
 fn record_data() {
     record_nodes(0, "one-node", 1, false);
     record_nodes(1, "one-node-snapshots", 1, true);
