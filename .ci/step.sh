@@ -44,7 +44,7 @@ from_npm() {
 # from_pypi DIRECTORY REQUIREMENT...
 from_pypi() {
   python3 -m pip install --quiet --retries 5 --no-compile --root-user-action ignore --disable-pip-version-check \
-    --upgrade --target "$tools/$1" "${@:2}"
+    --no-warn-conflicts --upgrade --target "$tools/$1" "${@:2}"
   export PYTHONPATH="$tools/$1" PATH="$tools/$1/bin:$PATH"
 }
 

@@ -1,5 +1,8 @@
 //! Prices against the 25 orders in `prices/cases.json`, whose expected results are model-labelled.
 
+// The rules of purity are for the sale: this test panics on a case that it cannot read.
+#![allow(clippy::disallowed_macros)]
+
 use std::collections::BTreeMap;
 
 use domain::price::{
