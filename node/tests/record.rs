@@ -186,7 +186,7 @@ fn record_nodes(number: u16, name: &str, nodes: u16, snapshots: bool) {
     let directory = directory.path();
     let first_port = FIRST_PORT + number * PORTS_EACH;
     let files = configure(directory, directory, nodes, first_port);
-    let services = Services::new();
+    let services = Services::start();
     for file in &files {
         let mut config = Config::read(file).expect("is valid");
         services.configure(&mut config, &directory.join("backup"));

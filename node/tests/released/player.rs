@@ -139,7 +139,7 @@ impl Player {
     /// Starts a node of its own.
     pub fn start(release: Release, program: &Path) -> Player {
         let directory = tempfile::tempdir().expect("a directory");
-        let services = Services::new();
+        let services = Services::start();
         let mut base = Config::default();
         services.configure(&mut base, &directory.path().join("backup"));
         // Else the second node could not be drained again.

@@ -36,7 +36,7 @@ pub struct Webhook {
 }
 
 impl Services {
-    pub fn new() -> Services {
+    pub fn start() -> Services {
         let listener = TcpListener::bind("127.0.0.1:0").expect("a port is free");
         let services = Services {
             provider: Provider::new().expect("a port is free"),
