@@ -32,7 +32,12 @@ debian() {
   DEBIAN_FRONTEND=noninteractive apt-get -o DPkg::Lock::Timeout=600 install -yq --no-install-recommends "$@" >/dev/null
 }
 
-need_npm() { command -v npm >/dev/null || debian npm; }
+need_npm() {
+  command -v npm >/dev/null || debian npm
+  printf '%s\n' v20.19 "$(node --version)" | sort --check=quiet --version-sort && return
+  echo "Node.js $(node --version) is too old for the linters and the browser tests: install 20.19 or later" >&2
+  return 1
+}
 
 # from_npm DIRECTORY PACKAGE...
 from_npm() {
@@ -43,6 +48,7 @@ from_npm() {
 
 # from_pypi DIRECTORY REQUIREMENT...
 from_pypi() {
+  python3 -m pip --version >/dev/null 2>&1 || debian python3-pip
   python3 -m pip install --quiet --retries 5 --no-compile --root-user-action ignore --disable-pip-version-check \
     --no-warn-conflicts --upgrade --target "$tools/$1" "${@:2}"
   export PYTHONPATH="$tools/$1" PATH="$tools/$1/bin:$PATH"

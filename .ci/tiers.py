@@ -16,8 +16,10 @@ from dataclasses import dataclass
 from pathlib import Path
 
 CARGO_TEST = ["cargo", "test", "--workspace", "--locked"]
-TEST_FUNCTION = re.compile(r"^\s*#\[(?:\w+::)?test\b[^{};]*?\bfn (\w+)", re.MULTILINE)
-ATTRIBUTE_TEXT = re.compile(r'^(\s*#\[\w+ = )".*"\]$', re.MULTILINE)
+# From a test attribute to the next function. In a macro, the name begins with a dollar sign.
+TEST_FUNCTION = re.compile(r"#\[(?:cfg_attr\(.*?,\s*)?(?:\w+::)?test\b(?s:.*?)\bfn (\$?\w+)")
+COMMENT_LINE = re.compile(r"^\s*//.*$", re.MULTILINE)
+NOT_RUST = {"text", "sh", "toml", "json"}
 CODE_FENCE = re.compile(r"^\s*//[/!] *```(.*)$", re.MULTILINE)
 IGNORED = re.compile(r"^test (\S+)(?: - should panic)? \.\.\. ignored(?:, (.*))?$", re.MULTILINE)
 
@@ -69,11 +71,11 @@ def source_errors(tests: list[Test]) -> list[str]:
             continue
         package = next(directory for directory in file.parents if (directory / "Cargo.toml").exists())
         source = file.read_text(encoding="utf-8")
-        for function in TEST_FUNCTION.findall(ATTRIBUTE_TEXT.sub(r"\1]", source)):
+        for function in TEST_FUNCTION.findall(COMMENT_LINE.sub("", source)):
             compiled[package, function] -= 1
-            if compiled[package, function] < 0:
+            if compiled[package, function] < 0 and not function.startswith("$"):
                 errors.append(f"{name}: no harness contains {function}. Declare its module, and put it behind no cfg.")
-        if any(language in ("", "rust") for language in CODE_FENCE.findall(source)[::2]):
+        if any(language not in NOT_RUST for language in CODE_FENCE.findall(source)[::2]):
             errors.append(f"{name}: doctests do not run. Mark the block as `text`, or make it a unit test.")
     return errors
 

@@ -1,4 +1,4 @@
-//! Records a release from its own program, as `released/README.md` describes. Existing files are overwritten.
+//! Records a release from its own program, as `released/README.md` describes.
 
 // Without a test harness, the helpers of the tests in here are unused.
 #[allow(dead_code, unused_imports)]
@@ -57,6 +57,11 @@ const ORDER_READS: [&str; 5] = [
 ];
 
 fn main() {
+    let is_recorded = RELEASE.path("backup.json").exists();
+    assert!(
+        !is_recorded,
+        "{RELEASE} is already recorded: set RELEASE to the new release, or delete its backup.json"
+    );
     record_interfaces();
     record_calls();
     record_data();

@@ -1,6 +1,6 @@
 //! The goal: a million orders are back within two minutes, and ten seconds are lost at most. Prints both figures.
 //!
-//! `ONSALE=target/release/onsale cargo test --test integration a_million -- --ignored --nocapture`; `ORDERS` sets another number.
+//! `ONSALE=target/release/onsale cargo test --test integration a_million_orders -- --ignored --nocapture`; `ORDERS` sets another number.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};

@@ -92,8 +92,12 @@ fn reinstated_orders_have_their_prices_and_their_money() {
     let (event, queued) = (open_event(&old), venue::plan("Hall", 1, 50));
     old.api().set_prices(event, PRICES).unwrap();
     let queued = old.api().create_event(&hall(&queued)).unwrap().event_id;
-    let times = json!({ "lobby_at": "2020-01-01T00:00:00Z", "opens_at": api::moment_in(Duration::from_secs(3)) });
-    call(&old, "POST", &format!("/v1/events/{queued}/queue"), times);
+    until("the room is armed before its opening", || {
+        let times = json!({ "lobby_at": "2020-01-01T00:00:00Z", "opens_at": api::moment_in(Duration::from_secs(3)) });
+        old.api()
+            .arm_queue(queued, &serde_json::from_value(times).unwrap())
+            .ok()
+    });
     let awaited = open_event(&old);
     old.api().set_prices(awaited, PRICES).unwrap();
     let page = begin_to_pay(

@@ -266,10 +266,23 @@ fn a_finished_event_rests_is_read_and_has_a_person_erased() {
 /// Retention counts from the start, which comes some rounds after the last command.
 #[test]
 fn retention_wakes_an_event_that_rests() {
+    // On a slow machine the start may come before the event rests, which would prove nothing.
+    assert!(
+        [8, 24, 72]
+            .into_iter()
+            .any(rests_before_its_contact_expires)
+    );
+}
+
+fn rests_before_its_contact_expires(starts_in_s: u64) -> bool {
     let night = open(|config| config.sale.rest_after_s = 1);
     night.sell(&night.shop, night.event, &ADA);
     night.ctl("events close EVENT");
-    let start = tools::local::api::moment_in(std::time::Duration::from_secs(8));
+    let lead = std::time::Duration::from_secs(starts_in_s);
+    let (starts, start) = (
+        std::time::Instant::now() + lead,
+        tools::local::api::moment_in(lead),
+    );
     let key = night.local.operator_key();
     until("the start is set", || {
         let changed = night.ask(
@@ -282,9 +295,17 @@ fn retention_wakes_an_event_that_rests() {
     });
     night.ctl("privacy set EVENT --purpose contact --keep-days 0");
     // Nothing here reads the event: an erasure shows in a node's log.
+    let (node, mut rested) = (&night.local.nodes()[0], false);
+    while std::time::Instant::now() < starts {
+        let metrics = tools::local::api::metrics(&node.http_address).unwrap_or_default();
+        rested |=
+            std::time::Instant::now() < starts && metrics.contains("\nonsale_sale_resting 1\n");
+        std::thread::sleep(std::time::Duration::from_millis(250));
+    }
     until("the contact has expired", || {
-        let log = std::fs::read_to_string(&night.local.nodes()[0].log).unwrap();
+        let log = std::fs::read_to_string(&node.log).unwrap();
         log.contains("erased data is scrubbed").then_some(())
     });
     assert_eq!(night.ctl("privacy show EVENT")["expired"], 1);
+    rested
 }
