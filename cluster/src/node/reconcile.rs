@@ -10,13 +10,22 @@ use tokio::time::{Instant, MissedTickBehavior, interval};
 use super::Inner;
 use crate::bugs::{Bug, planted};
 use crate::map::{Map, Placement};
-use crate::types::{GroupId, NodeId, Peer, ROOT_GROUP, Vote};
+use crate::types::{GroupId, NodeId, Peer, ROOT_GROUP, Term, Vote};
 
 /// What a group's leader said when it did without this node.
 pub(super) struct LetGo {
-    vote: Vote,
+    term: Term,
+    leader: NodeId,
     /// The log index of the members it had then.
     members_index: u64,
+}
+
+impl LetGo {
+    /// Returns whether a replica in this term, whose newest membership is at this index, may have joined the group
+    /// after the leader spoke. Gossip lags, and a replica that the group counts on again must keep its log.
+    fn is_outdated_for(&self, term: Term, members_index: u64) -> bool {
+        self.members_index < members_index && self.term <= term
+    }
 }
 
 impl Inner {
@@ -154,9 +163,20 @@ impl Inner {
             let Some(by) = self.let_go(group, None) else {
                 continue;
             };
-            tracing::info!(group, "a replica was moved away");
+            let is_outdated = || {
+                let status = replica.status();
+                by.is_outdated_for(status.term, status.members_index)
+            };
+            if is_outdated() {
+                continue;
+            }
             self.replicas.remove(group);
             replica.shutdown().await;
+            if is_outdated() {
+                // It joined while it was stopping. Its log stays, so the next tick starts it again.
+                continue;
+            }
+            tracing::info!(group, "a replica was moved away");
             self.check.cleared(group);
             self.forget(group, by).await;
         }
@@ -184,7 +204,8 @@ impl Inner {
         // the replica could not come back safely, so it stays until another leads.
         let said = led.settled && led.members_index > 0;
         (leader != node && !among && said).then(|| LetGo {
-            vote: Vote::new_committed(led.term, leader),
+            term: led.term,
+            leader,
             members_index: led.members_index,
         })
     }
@@ -200,7 +221,8 @@ impl Inner {
             tracing::warn!(group, %error, "a moved group stays: that it left cannot be written down");
             return false;
         }
-        if let Err(error) = self.log.forget(group, Some(by.vote)).await {
+        let vote = Vote::new_committed(by.term, by.leader);
+        if let Err(error) = self.log.forget(group, Some(vote)).await {
             tracing::warn!(group, %error, "a moved group's log stays behind");
             return false;
         }
@@ -209,5 +231,30 @@ impl Inner {
             return false;
         }
         true
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::LetGo;
+
+    const BY: LetGo = LetGo {
+        term: 3,
+        leader: 1,
+        members_index: 10,
+    };
+
+    #[test]
+    fn a_replica_that_joined_after_the_leader_spoke_stays() {
+        assert!(BY.is_outdated_for(3, 11));
+        assert!(BY.is_outdated_for(4, 14), "it has led the group since");
+    }
+
+    #[test]
+    fn a_replica_that_knows_no_newer_membership_goes() {
+        assert!(!BY.is_outdated_for(3, 10));
+        assert!(!BY.is_outdated_for(3, 9));
+        assert!(!BY.is_outdated_for(7, 9), "it has called elections in vain");
+        assert!(!BY.is_outdated_for(2, 11), "its entry was never committed");
     }
 }
