@@ -33,7 +33,10 @@ impl Stage {
             self.change_version(*at, &this)?;
         }
         for at in newer {
-            self.refuses_what_is_new(*at)?;
+            // A release with this version's log level can read everything, so there is nothing to refuse.
+            if !self.cluster.api_of(&[*at]).upgrade()?.finished {
+                self.refuses_what_is_new(*at)?;
+            }
         }
         self.digests_agree()
     }
