@@ -203,7 +203,7 @@ impl Inner {
         // A leader of an older version does not say where its members stand in the log. Without that
         // the replica could not come back safely, so it stays until another leads.
         let said = led.settled && led.members_index > 0;
-        (leader != node && !among && said).then(|| LetGo {
+        (leader != node && !among && said).then_some(LetGo {
             term: led.term,
             leader,
             members_index: led.members_index,
