@@ -40,6 +40,7 @@ pub struct ClusterMetrics {
     silent_peers: IntGauge,
     strangers: IntGauge,
     absent_nodes: IntGauge,
+    underreplicated: IntGauge,
     standby_lag: Gauge,
 }
 
@@ -80,7 +81,12 @@ impl ClusterMetrics {
             "onsale_cluster_standby_lag_seconds",
             "Seconds of sales that this standby may lack, in the group where that is most. 0 on other nodes.",
         )?;
+        let underreplicated = IntGauge::new(
+            "onsale_cluster_underreplicated_groups",
+            "Groups on this node whose living voters tolerate fewer failures than cluster.replicas promises.",
+        )?;
         Ok(ClusterMetrics {
+            underreplicated: register(registry, underreplicated)?,
             absent_nodes: register(registry, absent_nodes)?,
             standby_lag: register(registry, standby_lag)?,
             leader: gauge(
@@ -142,6 +148,10 @@ impl ClusterMetrics {
 
     pub(crate) fn set_absent_nodes(&self, nodes: usize) {
         self.absent_nodes.set(gauge(nodes as u64));
+    }
+
+    pub(crate) fn set_underreplicated_groups(&self, groups: usize) {
+        self.underreplicated.set(gauge(groups as u64));
     }
 
     pub(crate) fn set_standby_lag(&self, lag: Duration) {

@@ -16,6 +16,7 @@ mod maintenance;
 mod members;
 mod recollection;
 mod reconcile;
+mod redundancy;
 mod replace;
 mod scrub;
 mod seizure;

@@ -9,6 +9,7 @@ mod hand_over;
 mod members;
 mod network;
 mod partition;
+mod redundancy;
 mod replication;
 mod restart;
 mod returning;

@@ -63,6 +63,14 @@ groups:
         annotations:
           summary: "The cluster does without a node that was silent for too long"
           runbook_url: "{{ $externalURL }}/user/node-given-up.md"
+      - alert: RedundancyReduced
+        expr: max(onsale_cluster_underreplicated_groups) > 0
+        for: 5m
+        labels:
+          severity: ticket
+        annotations:
+          summary: "Some groups tolerate fewer failures than they should"
+          runbook_url: "{{ $externalURL }}/user/redundancy-reduced.md"
       - alert: StandbyBehind
         expr: onsale_cluster_standby_lag_seconds > 30
         for: 30s

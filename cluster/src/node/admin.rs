@@ -112,7 +112,7 @@ impl Cluster {
         Ok(())
     }
 
-    /// Lets a node carry replicas and vote.
+    /// Lets a node carry replicas and vote. It gets neither before it answers and has caught up.
     pub async fn promote(&self, node: NodeId) -> Result<(), AdminFailure> {
         if self.map().is_standby(node) {
             let why = format!(
@@ -124,7 +124,8 @@ impl Cluster {
         self.set_node_state(node, NodeState::Active).await
     }
 
-    /// Has a node's replicas and leaderships moved to others, one after the other.
+    /// Has a node's replicas and leaderships moved to others, one after the other. It keeps each vote without which a
+    /// group would tolerate fewer failures.
     pub async fn drain(&self, node: NodeId) -> Result<(), AdminFailure> {
         self.set_node_state(node, NodeState::Draining).await
     }
@@ -137,6 +138,7 @@ impl Cluster {
             let why = format!("node {node} is a standby: drain it first");
             return Err(AdminFailure::Refused(why));
         }
+        inner.must_be_spare(&self.map(), node)?;
         inner.let_go_everywhere(node).await?;
         let remove = RemoveNode { node_id: node };
         self.change_map(Change::RemoveNode(remove)).await?;

@@ -267,6 +267,8 @@ impl Inner {
             self.gossip
                 .metrics
                 .set_absent_nodes(self.published.map().absent().count());
+            let reduced = self.underreplicated_groups().len();
+            self.gossip.metrics.set_underreplicated_groups(reduced);
             self.measure_completeness().await;
         }
     }

@@ -169,6 +169,12 @@ impl Inner {
                 added.map_err(|failure| failure.to_string())
             }
             MemberStep::SetVoters(voters) => {
+                // A newcomer's last known lag says nothing about whether it still runs.
+                for node in voters.difference(&replica.status().voters) {
+                    if !self.answers(*node).await {
+                        return Err(format!("node {node} does not answer, so it gets no vote"));
+                    }
+                }
                 let set = replica.set_voters(voters).await;
                 set.map_err(|failure| failure.to_string())
             }
@@ -214,6 +220,7 @@ fn next_step(
     // A replica that begins anew is let go of first; it comes back as one that is missing.
     wanted.voters.retain(|node| !leaving.contains(node));
     wanted.learners.retain(|node| !leaving.contains(node));
+    let is_root = status.group == ROOT_GROUP;
     let members = Members {
         leader: node,
         voters: status.voters,
@@ -223,5 +230,13 @@ fn next_step(
         since_members: status.last_log.saturating_sub(status.members_index),
         pending_voters: status.pending_voters,
     };
-    member_step(&members, &wanted)
+    member_step(&members, &wanted).or_else(|| {
+        // A draining node may keep its vote, but should not lead. The controller moves the other groups' leaders.
+        let has = |node: &NodeId, state| map.nodes.get(node).is_some_and(|it| it.state == state);
+        let mut heirs = members.voters.intersection(alive);
+        let heir =
+            heirs.find(|heir| has(heir, NodeState::Active) && members.has_caught_up(heir))?;
+        (is_root && members.settled && has(&node, NodeState::Draining))
+            .then_some(MemberStep::HandOver(*heir))
+    })
 }

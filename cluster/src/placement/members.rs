@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{ROOT_VOTERS_MAX, active};
-use crate::map::Map;
+use crate::map::{Map, NodeState};
 use crate::types::{GroupId, NodeId};
 
 /// Entries a learner may be behind when it becomes a voter.
@@ -42,22 +42,58 @@ pub(crate) enum MemberStep {
     HandOver(NodeId),
 }
 
-/// Every node holds the root group; up to five active ones vote. Voters that may stay, stay.
-pub(crate) fn root_members(map: &Map, voters: &BTreeSet<NodeId>) -> Option<Wanted> {
+/// Returns the number of voters that a group of this size can lose.
+pub(crate) fn tolerated(voters: usize) -> usize {
+    voters.saturating_sub(1) / 2
+}
+
+/// Returns the voters that are being drained.
+pub(super) fn draining(map: &Map, voters: &BTreeSet<NodeId>) -> Vec<NodeId> {
+    let is_draining = |node: &NodeId| {
+        let entry = map.nodes.get(node);
+        entry.is_some_and(|entry| entry.state == NodeState::Draining)
+    };
+    voters.iter().copied().filter(is_draining).collect()
+}
+
+/// Every node holds the root group, and up to five vote. Active voters stay, and a silent node gets no vote. A draining
+/// node keeps its vote while the group would tolerate fewer failures without it.
+pub(crate) fn root_members(
+    map: &Map,
+    voters: &BTreeSet<NodeId>,
+    alive: &BTreeSet<NodeId>,
+) -> Option<Wanted> {
     let active: BTreeSet<NodeId> = active(map).collect();
     if active.is_empty() {
         // The map is not written yet: the founders' membership stands.
         return None;
     }
-    let mut wanted: BTreeSet<NodeId> = voters.intersection(&active).copied().collect();
-    while wanted.len() > ROOT_VOTERS_MAX {
-        wanted.pop_last();
+    let mut draining = draining(map, voters);
+    draining.sort_by_key(|node| !alive.contains(node));
+    // Silent active nodes count here: one that is being replaced will vote again, and must find three voters.
+    let mut size = ROOT_VOTERS_MAX.min(active.len() + draining.len());
+    if size > active.len() && tolerated(size - 1) == tolerated(size) {
+        size -= 1;
     }
-    for node in active {
-        if wanted.len() >= ROOT_VOTERS_MAX {
-            break;
-        }
-        wanted.insert(node);
+    let newcomers = active
+        .difference(voters)
+        .filter(|node| alive.contains(node));
+    let in_order = active
+        .intersection(voters)
+        .chain(newcomers)
+        .chain(&draining);
+    let mut wanted: BTreeSet<NodeId> = in_order.take(size).copied().collect();
+
+    // Dead voters only raise the quorum. Draining ones go if the living tolerate more failures without them.
+    let mut fewer = wanted.clone();
+    fewer.retain(|node| alive.contains(node) || !draining.contains(node));
+    let margin = |set: &BTreeSet<NodeId>| {
+        set.intersection(alive)
+            .count()
+            .checked_sub(set.len() / 2 + 1)
+    };
+    if tolerated(fewer.len()) > 0 && margin(&fewer) > margin(&wanted) {
+        wanted = fewer;
     }
     let learners = map.nodes.keys().filter(|node| !wanted.contains(node));
     Some(Wanted {
@@ -107,7 +143,7 @@ pub(crate) fn step(members: &Members, wanted: &Wanted) -> Option<MemberStep> {
 impl Members {
     /// Returns whether a node has what its group's leader has, or nearly. One that came back does not vote before
     /// it has the membership by which it did: made a voter sooner, it would be missed from a majority.
-    fn has_caught_up(&self, node: &NodeId) -> bool {
+    pub(crate) fn has_caught_up(&self, node: &NodeId) -> bool {
         let lag_max = CAUGHT_UP_LAG_MAX.min(self.since_members);
         let lag = self.lag.get(node);
         *node == self.leader || lag.is_some_and(|lag| *lag <= lag_max)

@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 
 use super::zones::neighbours;
-use super::{Observed, Step, active};
+use super::{Observed, Step, active, tolerated};
 use crate::map::{Map, NodeState, Placement};
 use crate::types::{GroupId, NodeId};
 
@@ -153,8 +153,9 @@ fn leave_draining(
         if let Some(to) = candidate(map, placement, Some(*leaving), observed, load) {
             return Some(replace(*group, placement, *leaving, to));
         }
-        // Nobody to take it over: it goes only if enough stay without it.
-        if placement.replicas.len() > replicas {
+        // No node can take it over, so it goes only if the group tolerates as many failures without it.
+        let count = placement.replicas.len();
+        if count > replicas || (count > 1 && tolerated(count - 1) == tolerated(count)) {
             let mut fewer = placement.replicas.clone();
             fewer.retain(|node| node != leaving);
             return Some(place(*group, placement, fewer));

@@ -1,5 +1,6 @@
 //! Plans as tables, and a simulated cluster that follows them until nothing is left to do.
 
+mod redundancy;
 mod sites;
 
 use proptest::prelude::*;
@@ -302,7 +303,7 @@ fn a_leader_that_lost_its_vote_gets_it_back_or_hands_over() {
     };
     let step = |node| {
         let nodes = [(1, node), (2, A), (3, A)];
-        let wanted = root_members(&map(&nodes, &[]), &members.voters);
+        let wanted = root_members(&map(&nodes, &[]), &members.voters, &[1, 2, 3].into());
         member_step(&members, &wanted.expect("a map"))
     };
     assert_eq!(step(A), Some(MemberStep::SetVoters([1, 2, 3].into())));
@@ -321,10 +322,11 @@ fn the_root_group_has_up_to_five_voters_and_keeps_those_it_has() {
         (7, A),
         (8, L),
     ];
-    let wanted = root_members(&map(&nodes, &[]), &[1, 5, 6, 7].into()).expect("a map");
+    let alive = (1..=8).collect();
+    let wanted = root_members(&map(&nodes, &[]), &[1, 5, 6, 7].into(), &alive).expect("a map");
     assert_eq!(wanted.voters, [2, 3, 5, 6, 7].into());
     assert_eq!(wanted.learners, [1, 4, 8].into());
-    assert_eq!(root_members(&Map::default(), &[1].into()), None);
+    assert_eq!(root_members(&Map::default(), &[1].into(), &alive), None);
 }
 
 /// Follows plans at once, the way the cluster would in time.

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use super::members::{Wanted, root_members};
+use super::members::{Wanted, draining, root_members, tolerated};
 use super::{ROOT_VOTERS_MAX, active};
 use crate::map::Map;
 use crate::types::NodeId;
@@ -39,7 +39,7 @@ pub(crate) fn spread_root_members(
     voters: &BTreeSet<NodeId>,
     alive: &BTreeSet<NodeId>,
 ) -> Option<Wanted> {
-    let plain = root_members(map, voters)?;
+    let plain = root_members(map, voters, alive)?;
     if active(map).all(|node| map.zone(node).is_empty()) {
         return Some(plain);
     }
@@ -57,9 +57,12 @@ pub(crate) fn spread_root_members(
     chosen.truncate(count.unwrap_or(ROOT_VOTERS_MAX));
     let living = chosen.iter().filter(|node| alive.contains(node)).count();
     let are_enough = chosen.len() >= VOTERS_MIN.min(plain.voters.len());
-    let voters: BTreeSet<NodeId> = if are_enough && living * 2 > chosen.len() {
+    let draining = draining(map, voters);
+    let needs_draining = !draining.is_empty() && tolerated(chosen.len()) < tolerated(voters.len());
+    let may_stay = |node: &NodeId| free.contains(node) || needs_draining && draining.contains(node);
+    let voters: BTreeSet<NodeId> = if are_enough && !needs_draining && living * 2 > chosen.len() {
         chosen.into_iter().collect()
-    } else if voters.iter().all(|node| free.contains(node)) {
+    } else if voters.iter().all(may_stay) {
         voters.clone()
     } else {
         return Some(plain);

@@ -268,6 +268,26 @@ tests:
       - eval_time: 3m
         alertname: NodeGivenUp
         exp_alerts: []
+  - name: "RedundancyReduced: not during a restart, but while a node stays away"
+    interval: 1m
+    input_series:
+      - series: 'onsale_cluster_underreplicated_groups{instance="n1",job="onsale"}'
+        values: '0 3 3 0 3x7 0x3'
+    alert_rule_test:
+      - eval_time: 7m
+        alertname: RedundancyReduced
+        exp_alerts: []
+      - eval_time: 10m
+        alertname: RedundancyReduced
+        exp_alerts:
+          - exp_labels:
+              severity: ticket
+            exp_annotations:
+              summary: "Some groups tolerate fewer failures than they should"
+              runbook_url: /user/redundancy-reduced.md
+      - eval_time: 13m
+        alertname: RedundancyReduced
+        exp_alerts: []
   - name: "StandbyBehind: one standby hears nothing any more, another was behind for a moment"
     interval: 15s
     input_series:

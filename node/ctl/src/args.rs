@@ -418,12 +418,12 @@ pub enum Nodes {
         #[arg(long = "host", value_name = "NAME")]
         hosts: Vec<String>,
     },
-    /// Let a node carry sales and vote.
+    /// Let a node carry sales and vote, once it answers and has caught up.
     Promote {
         /// The node's number, as `nodes list` shows it.
         node: u64,
     },
-    /// Move everything off a node, before it is patched or removed.
+    /// Move a node's leaderships and replicas to others, before it is patched or removed. It keeps the votes that the cluster needs.
     Drain {
         /// The node's number, as `nodes list` shows it.
         node: u64,
@@ -440,6 +440,9 @@ pub enum Nodes {
     Remove {
         /// The node's number, as `nodes list` shows it.
         node: u64,
+        /// Remove it even if the cluster then tolerates fewer failures, as when three nodes become two.
+        #[arg(long)]
+        accept_reduced_redundancy: bool,
     },
     /// Show what a node logs, or change it until the next start.
     LogFilter {

@@ -10,6 +10,7 @@ mod events;
 mod files;
 pub mod gate;
 mod leases;
+mod membership;
 mod money;
 mod office;
 mod operations;

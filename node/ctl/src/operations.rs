@@ -3,12 +3,12 @@
 use serde_json::{Value, json};
 
 use super::args::{self, Groups, Holds, InItsPartnersName, Keys, Nodes, Orders, Partners, Search};
-use super::{Client, Shown, replacement, tables};
+use super::{Client, Shown, membership, replacement, tables};
 use onsale::certs::invitation;
 use onsale::http::bodies::{AddKey, AddPartner, Invite, Join, Transfer};
 use onsale::http::views::{
-    Applied, GroupList, HoldPage, HoldRow, KeyList, LogFilter, NewKey, NodeList, NodeView,
-    OrderPage, OrderRow, PartnerList, PartnerView, Sampling, Upgrade,
+    Applied, GroupList, HoldPage, HoldRow, KeyList, LogFilter, NewKey, NodeList, OrderPage,
+    OrderRow, PartnerList, PartnerView, Sampling, Upgrade,
 };
 
 pub fn orders(client: &Client, verb: Orders, json: bool) -> anyhow::Result<Shown> {
@@ -163,30 +163,13 @@ pub fn nodes(client: &Client, verb: Nodes) -> anyhow::Result<Shown> {
                 client.url()
             )))
         }
-        Nodes::Promote { node } => {
-            client.order("POST", &format!("/v1/nodes/{node}/promote"), &json!({}))?;
-            Ok(Shown::done(&format!(
-                "node {node} may carry replicas and vote"
-            )))
-        }
-        Nodes::Drain { node } => {
-            // Asked first: should it fail, nothing was done.
-            let list: NodeList = client.get("/v1/nodes")?;
-            client.order("POST", &format!("/v1/nodes/{node}/drain"), &json!({}))?;
-            let takes = |other: &NodeView| other.node_id != node && other.state == "active";
-            Ok(Shown::done(&match list.nodes.iter().any(takes) {
-                true => format!("node {node} gives its replicas away"),
-                false => format!(
-                    "node {node} gives its replicas away once another node can take them: there is none yet \
-                     (`nodes join`, then `nodes promote`; `nodes promote {node}` keeps them here)"
-                ),
-            }))
-        }
+        Nodes::Promote { node } => membership::promote(client, node),
+        Nodes::Drain { node } => membership::drain(client, node),
         Nodes::Replace { node, at } => replacement::replace(client, node, at),
-        Nodes::Remove { node } => {
-            client.order("DELETE", &format!("/v1/nodes/{node}"), &json!({}))?;
-            Ok(Shown::done(&format!("node {node} is out of the cluster")))
-        }
+        Nodes::Remove {
+            node,
+            accept_reduced_redundancy,
+        } => membership::remove(client, node, accept_reduced_redundancy),
         Nodes::LogFilter { node, filter } => {
             let path = format!("/v1/nodes/{node}/log-filter");
             let told: LogFilter = match filter {

@@ -300,6 +300,7 @@ pub fn nodes(list: &NodeList) -> String {
             match node.lost_folder {
                 true => format!("{}, new folder", node.state),
                 false if node.absent => format!("{}, absent", node.state),
+                false if node.silent => format!("{}, silent", node.state),
                 false => node.state.clone(),
             },
             node.groups.to_string(),
@@ -320,7 +321,23 @@ pub fn nodes(list: &NodeList) -> String {
         table.add_row(row.into_iter().take(header.len()));
     }
     numbers(&mut table, &[0, 2, 3]);
-    table.to_string() + &zones(list)
+    table.to_string() + &zones(list) + &redundancy(list)
+}
+
+/// Warns of groups that tolerate too few failures.
+fn redundancy(list: &NodeList) -> String {
+    if list.underreplicated_groups.is_empty() {
+        return String::new();
+    }
+    let groups: Vec<String> = list
+        .underreplicated_groups
+        .iter()
+        .map(u32::to_string)
+        .collect();
+    format!(
+        "\nRedundancy is reduced in groups {}. Bring silent nodes back, or join and promote others.",
+        groups.join(", ")
+    )
 }
 
 /// Says what the loss of a zone would do, where nodes name any.

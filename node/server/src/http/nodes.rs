@@ -36,6 +36,7 @@ pub fn rows(rows: &mut Rows) {
         .takes::<Join>()
         .says("Takes a node in as a learner.");
     rows.delete("/v1/nodes/{node_id}", needs(ManageNodes), remove)
+        .asks::<RemoveQuery>()
         .says("Removes a drained node.");
     rows.post("/v1/nodes/{node_id}/promote", needs(ManageNodes), promote)
         .says("Lets a node carry replicas and vote.");
@@ -133,10 +134,20 @@ pub async fn replace(call: Call) -> Response {
         .await
 }
 
+#[derive(Deserialize, JsonSchema)]
+struct RemoveQuery {
+    /// Removes the node even if the cluster then tolerates fewer failures.
+    #[serde(default)]
+    accept_reduced_redundancy: bool,
+}
+
 pub async fn remove(call: Call) -> Response {
     let node_id = call.number("node_id")?;
-    call.done(move |admin| async move { admin.remove(node_id).await })
-        .await
+    let query: RemoveQuery = call.query()?;
+    call.done(
+        move |admin| async move { admin.remove(node_id, query.accept_reduced_redundancy).await },
+    )
+    .await
 }
 
 pub async fn log_filter(call: Call) -> Response {

@@ -587,6 +587,9 @@ pub struct NodeView {
     /// Whether it was silent for so long that the cluster does without it.
     #[serde(default)]
     pub absent: bool,
+    /// Whether it did not answer the last request of the answering node.
+    #[serde(default)]
+    pub silent: bool,
     /// Sale groups it carries a replica of.
     pub groups: u32,
     /// Groups it leads, as far as the answering node knows.
@@ -603,6 +606,9 @@ pub struct NodeView {
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct NodeList {
+    /// The groups on the answering node that tolerate fewer failures than `cluster.replicas` promises.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub underreplicated_groups: Vec<u32>,
     pub nodes: Vec<NodeView>,
     /// The zones whose loss would stop groups.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]

@@ -67,6 +67,7 @@ const PAGES: &[(&str, &str)] = pages![
     "outflow-below-target.md",
     "peer-silent.md",
     "queue-stalled.md",
+    "redundancy-reduced.md",
     "release-returned.md",
     "replica-behind.md",
     "replicas-differ.md",

@@ -78,6 +78,7 @@ impl Admin {
             site: map.site(node.id).into(),
             zone: map.zone(node.id).into(),
             absent: map.is_absent(node.id),
+            silent: cluster.is_silent(node.id),
             groups: map.holds(node.id).count() as u32,
             leads: leaders
                 .iter()
@@ -92,6 +93,7 @@ impl Admin {
             fatal_zones: exposed
                 .map(|((site, zone), groups)| FatalZone { site, zone, groups })
                 .collect(),
+            underreplicated_groups: cluster.underreplicated_groups(),
             nodes: nodes.collect(),
             log_level: levels.reached,
         }
@@ -143,7 +145,11 @@ impl Admin {
         replaced.map_err(|failure| self.admin_failed(failure))
     }
 
-    pub async fn remove(&self, node_id: u64) -> Answer<()> {
+    pub async fn remove(&self, node_id: u64, may_reduce_redundancy: bool) -> Answer<()> {
+        if may_reduce_redundancy {
+            let reduced = self.parts.cluster.reduce_redundancy(node_id).await;
+            reduced.map_err(|failure| self.admin_failed(failure))?;
+        }
         let removed = self.parts.cluster.remove(node_id).await;
         removed.map_err(|failure| self.admin_failed(failure))
     }

@@ -1,0 +1,107 @@
+//! Guards the number of failures that each group tolerates, and reports groups that tolerate too few.
+
+use proto::log::v1::PutGroup;
+use proto::log::v1::map_change::Change;
+
+use super::{AdminFailure, Cluster, Inner};
+use crate::map::{Map, NodeState};
+use crate::placement::tolerated;
+use crate::types::{GroupId, NodeId, ROOT_GROUP};
+
+impl Cluster {
+    /// Returns the groups known here that tolerate fewer failures than `cluster.replicas` promises.
+    pub fn underreplicated_groups(&self) -> Vec<GroupId> {
+        self.inner.underreplicated_groups()
+    }
+
+    /// Returns whether a node has failed to answer this one's last request, or is not a member yet.
+    pub fn is_silent(&self, node: NodeId) -> bool {
+        !self.inner.alive().contains(&node) || self.inner.gossip.silent_peers().contains(&node)
+    }
+
+    /// Takes a drained node's replicas and its vote away although no other node can take them over.
+    pub async fn reduce_redundancy(&self, node: NodeId) -> Result<(), AdminFailure> {
+        let map = self.map();
+        let state = map.nodes.get(&node).map(|entry| entry.state);
+        if state == Some(NodeState::Active) {
+            return Err(AdminFailure::Refused(format!(
+                "node {node} is active: drain it first"
+            )));
+        }
+        if state != Some(NodeState::Draining) {
+            return Ok(());
+        }
+        let is_alone = |group: &GroupId| map.groups[group].replicas.len() == 1;
+        if let Some(group) = map.carries(node).find(is_alone) {
+            return Err(AdminFailure::Refused(format!(
+                "node {node} has the only replica of group {group}: join and promote another node first"
+            )));
+        }
+        for group in map.carries(node) {
+            let mut placement = map.groups[&group].clone();
+            placement.replicas.retain(|replica| *replica != node);
+            let put = PutGroup {
+                group_id: group,
+                replicas: placement.replicas,
+                expected_epoch: placement.epoch,
+            };
+            self.change_map(Change::PutGroup(put)).await?;
+        }
+        self.set_node_state(node, NodeState::Learner).await
+    }
+}
+
+impl Inner {
+    pub(super) fn underreplicated_groups(&self) -> Vec<GroupId> {
+        let (map, alive) = (self.published.map(), self.alive());
+        if is_single_node(&map) {
+            return Vec::new();
+        }
+        let replicas = self.replicas.all().into_iter();
+        let reduced = replicas.filter(|(_, replica)| {
+            let voters = replica.status().voters;
+            let needed = voters.len() / 2 + 1 + tolerated(self.config.replicas);
+            !voters.is_empty() && voters.intersection(&alive).count() < needed
+        });
+        reduced.map(|(group, _)| group).collect()
+    }
+
+    /// Refuses to remove a drained node that keeps a vote because no other node can take it over.
+    pub(super) fn must_be_spare(&self, map: &Map, node: NodeId) -> Result<(), AdminFailure> {
+        let state = |node: &NodeId| map.nodes.get(node).map(|entry| entry.state);
+        if state(&node) != Some(NodeState::Draining) {
+            return Ok(());
+        }
+        let alive = self.alive();
+        let has_heir = |group: &GroupId| {
+            let is_free = |other: &&NodeId| !map.groups[group].replicas.contains(other);
+            let mut free = alive.iter().filter(is_free);
+            free.any(|other| state(other) == Some(NodeState::Active))
+        };
+        let is_needed = |group: &GroupId| map.groups[group].replicas.len() % 2 == 1;
+        let root = self.replicas.get(ROOT_GROUP);
+        let voters = root.map(|root| root.status().voters).unwrap_or_default();
+        let wanted = crate::placement::spread_root_members(map, &voters, &alive);
+        let keeps_vote = wanted.is_some_and(|wanted| wanted.voters.contains(&node));
+        if keeps_vote
+            || map
+                .carries(node)
+                .filter(is_needed)
+                .any(|group| !has_heir(&group))
+        {
+            return Err(AdminFailure::Refused(format!(
+                "the cluster would tolerate fewer failures without node {node}. Join and promote another node \
+                 first, or pass --accept-reduced-redundancy"
+            )));
+        }
+        Ok(())
+    }
+}
+
+/// Returns whether the cluster is one node by design, and not what a restore or a recovery has left of several.
+fn is_single_node(map: &Map) -> bool {
+    let mut expelled = map.seizure.expelled.iter();
+    let first = expelled.next().map(|folder| folder.node);
+    let sellers = map.nodes.len() - map.standbys().count();
+    sellers <= 1 && expelled.all(|folder| Some(folder.node) == first)
+}
