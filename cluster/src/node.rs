@@ -25,7 +25,7 @@ mod start;
 mod takeover;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::atomic::AtomicBool;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 
 use futures::future::BoxFuture;
@@ -100,6 +100,8 @@ pub(crate) struct Inner {
     settled: Arc<AtomicBool>,
     /// A founder that belongs to a cluster knows this node by another folder.
     met_as_another: AtomicBool,
+    /// The cluster has removed this node, so its map receives no more changes.
+    is_removed: AtomicBool,
     /// Nodes whose lost folders the root group is letting go of while this node leads it, with the
     /// lives of the new ones.
     replacing: Mutex<BTreeMap<NodeId, u64>>,
@@ -219,6 +221,17 @@ impl Cluster {
     /// Why this node takes no part in the cluster although it runs, if that is so.
     pub fn stranger(&self) -> Option<Stranger> {
         self.inner.stranger()
+    }
+
+    /// Returns whether the cluster has removed this node. Its map is then out of date for good.
+    pub fn is_removed(&self) -> bool {
+        self.inner.is_removed.load(Ordering::Acquire)
+    }
+
+    /// Returns whether this node's data directory belongs to a cluster, or once did.
+    pub fn has_joined(&self) -> bool {
+        let root = self.inner.replicas.get(ROOT_GROUP);
+        root.is_some_and(|root| acquaintance::is_member(root.as_ref()))
     }
 
     /// Nodes that answer with another folder than the cluster counts on.

@@ -17,6 +17,7 @@ use crate::config::Founder;
 use crate::folder::Name;
 use crate::network::peers::NotMet;
 use crate::replica::MembersFailure;
+use crate::replica::registry::Led;
 use crate::types::{NodeId, Peer, ROOT_GROUP};
 use crate::wire;
 
@@ -35,6 +36,11 @@ pub enum Stranger {
          replace {node}"
     )]
     OtherCluster { node: NodeId },
+    #[error(
+        "node {node} was removed from the cluster and accepts no keys. Stop it. To use the machine again, empty \
+         its data directory and start it with cluster.join"
+    )]
+    Removed { node: NodeId },
 }
 
 impl Inner {
@@ -49,6 +55,9 @@ impl Inner {
             let known_otherwise = self.met_as_another.load(Ordering::Acquire);
             return (miscall.is_some() || known_otherwise)
                 .then_some(Stranger::EmptyFolder { node });
+        }
+        if self.is_removed.load(Ordering::Acquire) {
+            return Some(Stranger::Removed { node });
         }
         // A folder that was restored or has joined began no cluster by mistake: its callers are left from a lost one.
         if self.is_restored || self.config.founders.is_empty() {
@@ -117,6 +126,9 @@ impl Inner {
             }
             if !looked_back {
                 looked_back = self.look_back(began).await;
+            }
+            if is_member(root.as_ref()) {
+                self.notice_removal(root.as_ref()).await;
             }
             if root.is_ready() {
                 continue;
@@ -207,6 +219,28 @@ impl Inner {
         root.initialize(members.collect()).await
     }
 
+    /// Finds out whether the cluster has removed this node. Its own log may end before the removal, so it asks the others
+    /// whenever no leader of the root group lists it.
+    async fn notice_removal(&self, root: &dyn crate::replica::Replica) {
+        let this = self.config.node_id;
+        let since = Instant::now().checked_sub(self.gossip_period() * MISCALL_PERIODS);
+        let led = self.gossip.led(ROOT_GROUP, since);
+        let is_listed = |led: &Led| led.voters.contains(&this) || led.learners.contains(&this);
+        if self.leads_root() || led.is_some_and(|(_, led)| is_listed(&led)) {
+            return self.is_removed.store(false, Ordering::Release);
+        }
+        if self.is_removed.load(Ordering::Acquire) {
+            return;
+        }
+        let own = root.members_at();
+        let does_without = |met: &pb::MeetResponse| {
+            let theirs = met.members_at.map(wire::read_log_id);
+            met.known_life.is_none() && theirs.is_some() && theirs >= own
+        };
+        let is_removed = self.meet_members().await.iter().any(does_without);
+        self.is_removed.store(is_removed, Ordering::Release);
+    }
+
     /// Ends the process when this folder was replaced while it was away: nobody will ever call it.
     async fn notice_replacement(&self, root: &dyn crate::replica::Replica) {
         let this = self.config.node_id;
@@ -236,7 +270,7 @@ const VERSION: &str = env!("CARGO_PKG_VERSION");
 
 /// A folder belongs to a cluster once it holds an entry of the root group; a vote alone is none, or a
 /// founding that was cut short would never end.
-fn is_member(root: &dyn crate::replica::Replica) -> bool {
+pub(super) fn is_member(root: &dyn crate::replica::Replica) -> bool {
     let status = root.status();
     !status.voters.is_empty() || !status.learners.is_empty()
 }

@@ -229,6 +229,7 @@ async fn start_inner<R: AsyncRuntime>(
         directing: tokio::sync::Mutex::default(),
         settled,
         met_as_another: AtomicBool::new(false),
+        is_removed: AtomicBool::new(false),
         replacing: Mutex::default(),
         start_sale,
         stop,

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use cluster::node::Stranger;
 use cluster::types::{NodeId, ROOT_GROUP};
 use proto::log::v1::PutNode;
 
@@ -70,6 +71,33 @@ fn removing_one_of_three_needs_the_operators_consent() {
     stage.until("two voters are reported", |stage| {
         all_vote(stage, 1, &[1, 2]) && cluster.underreplicated_groups() == [0, 1, 2]
     });
+}
+
+#[test]
+fn removed_node_is_not_ready_even_if_it_missed_its_removal() {
+    let mut stage = Stage::new(1, |_| {});
+    let cluster = stage.node(1).cluster.clone();
+    for node in [2, 3] {
+        join(&mut stage, node, 1);
+    }
+    stage.wires.isolate(&address(3));
+    for node in [2, 3] {
+        stage.until("it is removed", |stage| {
+            stage.on(1, cluster.remove(node)).is_ok()
+        });
+    }
+    stage.until("neither is a member", |_| {
+        cluster.status()[0].learners.is_empty()
+    });
+    stage.wires.heal();
+    let knows = |stage: &Stage, node| {
+        let cluster = &stage.node(node).cluster;
+        cluster.stranger() == Some(Stranger::Removed { node }) && !cluster.ready()
+    };
+    stage.until("both know", |stage| knows(stage, 2) && knows(stage, 3));
+    let (log, snapshots) = stage.kill(2);
+    stage.start_on(2, log, snapshots);
+    stage.until("it knows after a restart", |stage| knows(stage, 2));
 }
 
 #[test]

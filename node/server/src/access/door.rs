@@ -312,6 +312,7 @@ impl Door {
                 };
                 Ok(identity)
             }
+            _ if !self.keys.are_known() => Err(Refused::Unknown),
             other => self.issuers.read(other, text, now_ms),
         }
     }

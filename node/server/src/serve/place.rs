@@ -200,6 +200,13 @@ fn entry(map: &Map, entry: &SaleEntry) -> EventEntry {
     }
 }
 
+impl Place {
+    /// Returns whether the cluster has removed this node, which then learns of no revoked key.
+    fn is_removed(&self) -> bool {
+        self.cluster.get().is_some_and(Cluster::is_removed)
+    }
+}
+
 impl Keys for Place {
     fn are_known(&self) -> bool {
         // Asked until it is so: what tells it takes longer than a call may.
@@ -207,11 +214,11 @@ impl Keys for Place {
             let has_joined = self.cluster.get().is_some_and(Cluster::takes_part);
             self.has_joined.fetch_or(has_joined, Ordering::Relaxed);
         }
-        self.has_joined.load(Ordering::Relaxed)
+        self.has_joined.load(Ordering::Relaxed) && !self.is_removed()
     }
 
     fn find(&self, key_id: &str) -> Option<KeyRecord> {
-        let map = self.map()?;
+        let map = self.map().filter(|_| !self.is_removed())?;
         let key = map.keys.get(key_id)?;
         let partner = map.partners.get(&key.partner).map(|partner| PartnerRecord {
             id: PartnerId(partner.id),
@@ -245,7 +252,8 @@ impl Keys for Place {
     }
 
     fn version(&self) -> u64 {
-        self.map().map_or(0, |map| map.version)
+        // Open streams check their keys again when this changes.
+        self.map().map_or(0, |map| map.version) + u64::from(self.is_removed())
     }
 
     fn versions(&self) -> Option<watch::Receiver<u64>> {

@@ -19,8 +19,8 @@ use crate::http::problem::Problem;
 
 const LOOK_AGAIN: Duration = Duration::from_millis(250);
 
-/// Asks until some node of the cluster has taken this one in, or its map shows that one has. A
-/// refusal that time does not change ends the node.
+/// Asks until some node of the cluster has taken this one in. A node that has joined once never asks again, so a
+/// removed one stays out. A refusal that time does not change ends the node.
 pub async fn join(config: &Config, forward: &Forward, cluster: &Cluster) -> anyhow::Result<()> {
     let node = &config.node;
     let body = serde_json::to_vec(&Join {
@@ -43,7 +43,7 @@ pub async fn join(config: &Config, forward: &Forward, cluster: &Cluster) -> anyh
         body: Bytes::from(body),
     };
     let address = config.cluster.join_address();
-    while !cluster.map().nodes.contains_key(&node.id) {
+    while !cluster.has_joined() {
         match forward.send(address, hop.clone()).await {
             Err(failure) => tracing::warn!(address, %failure, "cannot ask to be taken in yet"),
             Ok(mut passed) => {
