@@ -2,6 +2,7 @@
 
 mod absence;
 mod acquaintance;
+mod addresses;
 mod admin;
 mod clocks;
 mod controller;
@@ -278,7 +279,7 @@ impl Inner {
         // Right after a start the newest members are not known to be committed yet.
         let life = root.and_then(|root| root.surely_listed(node).or_else(|| root.listed(node)));
         let life = life.unwrap_or(0);
-        Some(self.peers.link(Name { node, life }, &address))
+        Some(self.peers.link_at(Name { node, life }, &address))
     }
 
     /// The other nodes, as the map has them.

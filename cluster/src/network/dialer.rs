@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use arc_swap::ArcSwap;
 use hyper_util::rt::TokioIo;
 use tonic::codegen::http;
 use tonic::transport::{Channel, Endpoint};
@@ -12,6 +13,24 @@ use crate::components::Net;
 
 /// Frames carry up to a batch of entries; the log reader cuts them far below this.
 pub(crate) const MESSAGE_BYTES_MAX: usize = 64 << 20;
+
+/// A peer's address, shared by everything that dials it, so that a change reaches them all.
+#[derive(Clone)]
+pub(crate) struct Address(Arc<ArcSwap<String>>);
+
+impl Address {
+    pub(crate) fn new(address: &str) -> Address {
+        Address(Arc::new(ArcSwap::from_pointee(address.into())))
+    }
+
+    pub(crate) fn get(&self) -> Arc<String> {
+        self.0.load_full()
+    }
+
+    pub(crate) fn set(&self, address: &str) {
+        self.0.store(Arc::new(address.into()));
+    }
+}
 
 #[derive(Clone)]
 pub(crate) struct Dialer {
@@ -28,7 +47,7 @@ impl Dialer {
     /// One connection, now.
     pub(crate) async fn connect(&self, address: &str) -> Result<Channel, String> {
         let endpoint = self.endpoint();
-        let connecting = endpoint.connect_with_connector(self.connector(address));
+        let connecting = endpoint.connect_with_connector(self.connector(Address::new(address)));
         match tokio::time::timeout(self.limit, connecting).await {
             Ok(Ok(channel)) => Ok(channel),
             Ok(Err(error)) => Err(describe(&error)),
@@ -37,7 +56,7 @@ impl Dialer {
     }
 
     /// A channel that connects when first used and again whenever it must.
-    pub(crate) fn lazy(&self, address: &str) -> Channel {
+    pub(crate) fn lazy(&self, address: Address) -> Channel {
         self.endpoint()
             .connect_with_connector_lazy(self.connector(address))
     }
@@ -55,7 +74,7 @@ impl Dialer {
 
     fn connector(
         &self,
-        address: &str,
+        address: Address,
     ) -> impl tower::Service<
         http::Uri,
         Response = TokioIo<Box<dyn crate::components::Io>>,
@@ -64,10 +83,9 @@ impl Dialer {
     > + Send
     + 'static {
         let net = self.net.clone();
-        let address: Arc<str> = address.into();
         service_fn(move |_: http::Uri| {
             let net = net.clone();
-            let address = address.clone();
+            let address = address.get();
             async move { net.dial(&address).await.map(TokioIo::new) }
         })
     }

@@ -6,11 +6,12 @@ use std::sync::{Arc, Mutex, PoisonError};
 use tokio::time::Instant;
 
 use super::connection::{Connection, LaneFailure};
+use super::dialer::Address;
 use super::introduction::Introduction;
 use super::peers::Dialing;
 
 pub(crate) struct Lane {
-    address: String,
+    address: Address,
     introduction: Introduction,
     dialing: Arc<Dialing>,
     open: Mutex<Option<Arc<Connection>>>,
@@ -25,7 +26,7 @@ struct Attempts {
 }
 
 impl Lane {
-    pub(crate) fn new(address: String, introduction: Introduction, dialing: Arc<Dialing>) -> Self {
+    pub(crate) fn new(address: Address, introduction: Introduction, dialing: Arc<Dialing>) -> Self {
         Lane {
             address,
             introduction,
@@ -50,7 +51,7 @@ impl Lane {
         let opened = Connection::open(
             &dialing.dialer,
             self.introduction.clone(),
-            &self.address,
+            &self.address.get(),
             dialing.limit,
         )
         .await;
@@ -149,7 +150,11 @@ mod tests {
         };
         let introduction = Introduction::new(PeerSecret::new("secret").unwrap(), &folder);
         let peers = Peers::new(dialer, introduction.clone(), limit, 1);
-        let lane = Lane::new("nowhere:1".into(), introduction, peers.dialing.clone());
+        let lane = Lane::new(
+            Address::new("nowhere:1"),
+            introduction,
+            peers.dialing.clone(),
+        );
         let started = Instant::now();
         for _ in 0..40 {
             assert!(lane.connection_or_delay().await.is_err());

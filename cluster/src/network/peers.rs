@@ -13,7 +13,7 @@ use tonic::service::interceptor::InterceptedService;
 use tonic::transport::Channel;
 use tonic::{Code, Response};
 
-use super::dialer::{Dialer, MESSAGE_BYTES_MAX};
+use super::dialer::{Address, Dialer, MESSAGE_BYTES_MAX};
 use super::introduction::Introduction;
 use super::lane::Lane;
 use crate::folder::{Folder, Name};
@@ -41,7 +41,7 @@ impl Dialing {
 }
 
 pub(crate) struct PeerLink {
-    pub(crate) address: String,
+    pub(crate) address: Address,
     pub(crate) introduction: Introduction,
     pub(crate) log: Lane,
     pub(crate) control: Lane,
@@ -101,15 +101,27 @@ impl Peers {
         self.dialing.backoff(failed)
     }
 
-    /// The way to a folder at an address.
-    pub(crate) fn link(&self, name: Name, address: &str) -> Arc<PeerLink> {
+    /// Returns the link to a folder. `hint` is the address in a membership, which a change of address leaves as it was.
+    pub(crate) fn link(&self, name: Name, hint: &str) -> Arc<PeerLink> {
+        self.link_to(name, hint, false)
+    }
+
+    /// Returns the link to a folder at the address that the cluster map has. Earlier links to it follow.
+    pub(crate) fn link_at(&self, name: Name, address: &str) -> Arc<PeerLink> {
+        self.link_to(name, address, true)
+    }
+
+    fn link_to(&self, name: Name, address: &str, is_current: bool) -> Arc<PeerLink> {
         let mut links = self.links.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(link) = links.get(&name) {
-            if link.address == address {
-                return link.clone();
+        let address = match links.get(&name) {
+            Some(link) if !is_current || *link.address.get() == address => return link.clone(),
+            Some(link) => {
+                link.address.set(address);
+                link.close();
+                link.address.clone()
             }
-            link.close();
-        }
+            None => Address::new(address),
+        };
         // A folder that was replaced is called by nobody any more once all groups have followed.
         links.retain(|known, link| {
             let stays = known.node != name.node || Arc::strong_count(link) > 1;
@@ -119,15 +131,15 @@ impl Peers {
             stays
         });
         let dialing = &self.dialing;
-        let channel = dialing.dialer.lazy(address);
+        let channel = dialing.dialer.lazy(address.clone());
         let introduction = match name.life {
             // A membership from before folders had lives.
             0 => dialing.introduction.clone(),
             _ => dialing.introduction.to(name),
         };
-        let lane = || Lane::new(address.into(), introduction.clone(), dialing.clone());
+        let lane = || Lane::new(address.clone(), introduction.clone(), dialing.clone());
         let link = Arc::new(PeerLink {
-            address: address.into(),
+            address: address.clone(),
             log: lane(),
             control: lane(),
             channel: InterceptedService::new(channel, introduction.clone()),

@@ -46,7 +46,7 @@ pub(crate) async fn send(
     let dialing = &peers.dialing;
     let channel = dialing
         .dialer
-        .connect(&link.address)
+        .connect(&link.address.get())
         .await
         .map_err(SendFailure::Unreachable)?;
     let mut client = PeerServiceClient::with_interceptor(channel, link.introduction.clone());

@@ -101,7 +101,7 @@ impl Inner {
             .filter(|node| **node != self.config.node_id)
             .filter_map(|node| self.link(*node));
         let met = join_all(links.map(|link| async move {
-            let met = self.peers.meet(&link.address, &self.folder).await;
+            let met = self.peers.meet(&link.address.get(), &self.folder).await;
             met.ok()
         }));
         met.await.into_iter().flatten().collect()

@@ -127,7 +127,8 @@ impl Inner {
         }
         if root.surely_listed(node) == Some(met.life) {
             return Err(format!(
-                "nothing to replace: node {node} answers with the folder that the cluster knows"
+                "nothing to replace: node {node} answers with the folder that the cluster knows. If only its \
+                 address has changed, use `onsale ctl nodes set-address`"
             ));
         }
         if met.is_member {

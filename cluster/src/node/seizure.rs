@@ -62,15 +62,17 @@ impl Inner {
         });
         let copies = join_all(copies).await.into_iter();
         let members = self.replicas.get(ROOT_GROUP).map(|root| root.members());
+        let map = self.published.map();
         let members = members
             .into_iter()
             .flatten()
             .map(|(node_id, peer)| pb::Member {
                 node_id,
-                peer_address: peer.address,
+                peer_address: (map.nodes.get(&node_id))
+                    .map_or(peer.address, |node| node.peer_address.clone()),
                 life: peer.life,
             });
-        let unfinished = self.fence.unfinished(&self.published.map());
+        let unfinished = self.fence.unfinished(&map);
         Ok(pb::TakeOverResponse {
             copies: copies.filter(|copy| !copy.term_ends.is_empty()).collect(),
             answering,

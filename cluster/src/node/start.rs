@@ -311,6 +311,7 @@ impl Inner {
 
     fn spawn_loops(self: &Arc<Self>) {
         self.keep(self.components.spawn(self.clone().acquaintance_loop()));
+        self.keep(self.components.spawn(self.clone().address_loop()));
         self.keep(self.components.spawn(self.clone().reconcile_loop()));
         self.keep(self.components.spawn(self.clone().members_loop()));
         self.keep(self.components.spawn(self.clone().controller_loop()));

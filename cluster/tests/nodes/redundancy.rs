@@ -115,3 +115,39 @@ fn promoted_node_gets_no_vote_until_it_answers() {
     stage.start_on(2, log, snapshots);
     stage.until("both vote", |stage| all_vote(stage, 1, &[1, 2]));
 }
+
+#[test]
+fn cluster_follows_a_node_to_its_new_address() {
+    const MOVED: NodeId = 13;
+    let mut stage = Stage::new(3, |_| {});
+    let cluster = stage.node(1).cluster.clone();
+    let set = |stage: &Stage, at| stage.on(1, cluster.set_addresses(3, &address(at), None, None));
+    let (log, snapshots) = stage.kill(3);
+    assert!(
+        set(&stage, MOVED)
+            .unwrap_err()
+            .to_string()
+            .contains("no node answers")
+    );
+    assert!(
+        set(&stage, 2)
+            .unwrap_err()
+            .to_string()
+            .contains("not node 3")
+    );
+    stage.try_start_as(MOVED, 3, log, snapshots).unwrap();
+    stage.until("the address is set", |stage| set(stage, MOVED).is_ok());
+    stage.until("the node is ready", |stage| {
+        stage.node(MOVED).cluster.ready()
+    });
+
+    // Memberships still have the old address, which a restart must not bring back.
+    for node in [1, 2] {
+        let (log, snapshots) = stage.kill(node);
+        stage.start_on(node, log, snapshots);
+    }
+    stage.kill(2);
+    stage.until("nodes 1 and 3 make a majority", |stage| {
+        stage.node(1).cluster.ready()
+    });
+}

@@ -436,6 +436,20 @@ pub enum Nodes {
         #[arg(long, value_name = "HOST:PORT")]
         at: Option<String>,
     },
+    /// Record a node's new addresses, after it was restarted with them. Change one node at a time.
+    SetAddress {
+        /// The node's number, as `nodes list` shows it.
+        node: u64,
+        /// Where it answers other nodes.
+        #[arg(long, value_name = "HOST:PORT")]
+        peer_address: String,
+        /// Where it answers partners [default: as the node is configured]
+        #[arg(long, value_name = "HOST:PORT")]
+        partner_address: Option<String>,
+        /// Where it answers operators [default: as the node is configured]
+        #[arg(long, value_name = "HOST:PORT")]
+        http_address: Option<String>,
+    },
     /// Remove a drained node for good.
     Remove {
         /// The node's number, as `nodes list` shows it.

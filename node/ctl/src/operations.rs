@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 use super::args::{self, Groups, Holds, InItsPartnersName, Keys, Nodes, Orders, Partners, Search};
 use super::{Client, Shown, membership, replacement, tables};
 use onsale::certs::invitation;
-use onsale::http::bodies::{AddKey, AddPartner, Invite, Join, Transfer};
+use onsale::http::bodies::{AddKey, AddPartner, Invite, Join, SetAddresses, Transfer};
 use onsale::http::views::{
     Applied, GroupList, HoldPage, HoldRow, KeyList, LogFilter, NewKey, NodeList, OrderPage,
     OrderRow, PartnerList, PartnerView, Sampling, Upgrade,
@@ -166,6 +166,23 @@ pub fn nodes(client: &Client, verb: Nodes) -> anyhow::Result<Shown> {
         Nodes::Promote { node } => membership::promote(client, node),
         Nodes::Drain { node } => membership::drain(client, node),
         Nodes::Replace { node, at } => replacement::replace(client, node, at),
+        Nodes::SetAddress {
+            node,
+            peer_address,
+            partner_address,
+            http_address,
+        } => {
+            let body = SetAddresses {
+                peer_address,
+                partner_address,
+                http_address,
+            };
+            client.order("PUT", &format!("/v1/nodes/{node}/addresses"), &body)?;
+            Ok(Shown::done(&format!(
+                "node {node} is known at {}",
+                body.peer_address
+            )))
+        }
         Nodes::Remove {
             node,
             accept_reduced_redundancy,

@@ -12,7 +12,7 @@ use futures::future::join_all;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use super::bodies::{Invite, Join, Replace, Transfer};
+use super::bodies::{Invite, Join, Replace, SetAddresses, Transfer};
 use super::door::{Call, Door, Reached};
 use super::problem::{Problem, Reason};
 use super::rows::{Rows, needs};
@@ -45,6 +45,9 @@ pub fn rows(rows: &mut Rows) {
     rows.post("/v1/nodes/{node_id}/replace", needs(ManageNodes), replace)
         .takes::<Replace>()
         .says("Takes the folder that a node has now in place of one that was lost.");
+    rows.put("/v1/nodes/{node_id}/addresses", needs(ManageNodes), set_addresses)
+        .takes::<SetAddresses>()
+        .says("Records the addresses at which a node runs now.");
     rows.get("/v1/nodes/{node_id}/log-filter", needs(ReadNodes), log_filter)
         .answers::<LogFilter>()
         .says("Returns what a node logs.");
@@ -131,6 +134,14 @@ pub async fn replace(call: Call) -> Response {
     let node_id = call.number("node_id")?;
     let Replace { peer_address } = call.json()?;
     call.done(move |admin| async move { admin.replace(node_id, peer_address.as_deref()).await })
+        .await
+}
+
+async fn set_addresses(call: Call) -> Response {
+    let node_id = call.number("node_id")?;
+    let asked: SetAddresses = call.json()?;
+    asked.check()?;
+    call.done(move |admin| async move { admin.set_addresses(node_id, &asked).await })
         .await
 }
 

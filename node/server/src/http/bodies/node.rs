@@ -125,3 +125,31 @@ pub struct Transfer {
 pub struct MoveEvent {
     pub group: u32,
 }
+
+/// The addresses at which a node runs now, each as `host:port`.
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct SetAddresses {
+    pub peer_address: String,
+    /// Defaults to the node's own `node.partner_address`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub partner_address: Option<String>,
+    /// Defaults to the node's own `node.http_address`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub http_address: Option<String>,
+}
+
+impl SetAddresses {
+    pub fn check(&self) -> Result<(), Problem> {
+        for (field, address) in [
+            ("peer_address", Some(&self.peer_address)),
+            ("partner_address", self.partner_address.as_ref()),
+            ("http_address", self.http_address.as_ref()),
+        ] {
+            let checked =
+                address.map(|address| crate::config::check::check_address(field, address));
+            (checked.transpose()).map_err(|fault| Problem::bad_request(fault.to_string()))?;
+        }
+        Ok(())
+    }
+}

@@ -7,6 +7,7 @@ use proto::log::v1::PutNode;
 
 use super::Admin;
 use crate::http::api::{Answer, NewNode};
+use crate::http::bodies::SetAddresses;
 use crate::http::problem::{Problem, Reason};
 use crate::http::views::{
     FatalZone, GroupList, GroupView, LogFilter, MemberView, NodeList, NodeView, Sampling,
@@ -143,6 +144,18 @@ impl Admin {
     pub async fn replace(&self, node_id: u64, at: Option<&str>) -> Answer<()> {
         let replaced = self.parts.cluster.replace(node_id, at).await;
         replaced.map_err(|failure| self.admin_failed(failure))
+    }
+
+    pub async fn set_addresses(&self, node_id: u64, asked: &SetAddresses) -> Answer<()> {
+        let (partner, http) = (
+            asked.partner_address.as_deref(),
+            asked.http_address.as_deref(),
+        );
+        let cluster = &self.parts.cluster;
+        let set = cluster
+            .set_addresses(node_id, &asked.peer_address, partner, http)
+            .await;
+        set.map_err(|failure| self.admin_failed(failure))
     }
 
     pub async fn remove(&self, node_id: u64, may_reduce_redundancy: bool) -> Answer<()> {
