@@ -10,8 +10,9 @@ use tokio::time::sleep;
 use super::Inner;
 use crate::map::{Expelled, Seizure};
 
-pub(super) const WHAT_TO_DO: &str = "another site has taken over by force, and this folder must never sell again. It may \
-    hold orders that the other site lacks: keep it. To use the machine, join the cluster with an empty folder";
+pub(super) const WHAT_TO_DO: &str = "a forced takeover, a recovery or a restore has replaced this node's cluster, and this data \
+    directory must never sell again. It may hold orders that the new cluster lacks: keep it. To use the machine, join the \
+    cluster with an empty directory";
 
 /// Periods of the gossip between two rounds of calls to the expelled.
 const CALL_PERIODS: u32 = 4;

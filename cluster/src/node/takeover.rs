@@ -4,6 +4,7 @@
 //! four steps: probe the lost site, fence it off on every node, force each group's members on its best copy, change
 //! the map. It keeps no state but the fence: repeated after any interruption, it takes all steps again in a later term.
 
+mod recovery;
 mod stock;
 mod survey;
 
@@ -133,17 +134,32 @@ impl Inner {
             return Err(format!("--without {stray}: that is no node of site {site}"));
         }
         nodes.retain(|node| !without.contains(node));
-        let place = nodes.iter().position(|node| *node == self.config.node_id);
-        let place = place
-            .ok_or_else(|| format!("a forced takeover must be asked of a node of site {site}"))?;
-
+        if !nodes.contains(&self.config.node_id) {
+            return Err(format!(
+                "a forced takeover must be asked of a node of site {site}"
+            ));
+        }
         let answers = self.all_take(&nodes, |_| None).await.map_err(|why| {
             format!("{why}. If that node is dead for good, name it with --without")
         })?;
-        let survey = Survey::of(&map, site, &nodes, &answers);
+        let seized = self.force(&map, site, nodes, answers, loss).await;
+        seized.map(Some)
+    }
+
+    /// Expels all other nodes, and makes these the members of every group. `answers` are their first reports.
+    async fn force(
+        &self,
+        map: &Map,
+        site: &str,
+        nodes: Vec<NodeId>,
+        answers: Answers,
+        loss: &Loss,
+    ) -> Result<Seized, String> {
+        let place = nodes.partition_point(|node| *node < self.config.node_id);
+        let survey = Survey::of(map, site, &nodes, &answers);
         survey.must_reach(loss.since_ms)?;
         let (members, mut seizure) = survey::divide(&answers, &nodes)?;
-        self.must_be_gone(&nodes, &seizure, &answers).await?;
+        self.must_be_gone(site, &nodes, &seizure, &answers).await?;
         match survey.must_keep_sales(loss, survey.is_unfinished) {
             Err(why) if survey.is_unfinished => return Err(interrupted(why)),
             Err(why) => return Err(format!("{why}. Nothing was changed")),
@@ -154,7 +170,7 @@ impl Inner {
         seizure.term = next_term(seen, place, nodes.len());
         let fence = |_| Some(Step::Fence(seizure.put()));
         let answers = self.all_take(&nodes, fence).await.map_err(interrupted)?;
-        let survey = Survey::of(&map, site, &nodes, &answers);
+        let survey = Survey::of(map, site, &nodes, &answers);
         // Entries may have arrived until the fence was up.
         survey.must_keep_sales(loss, true).map_err(interrupted)?;
         let force = |node| {
@@ -171,13 +187,14 @@ impl Inner {
         self.await_leaders(seizure.term)
             .await
             .map_err(interrupted)?;
-        Ok(Some(Seized { survey, seizure }))
+        Ok(Seized { survey, seizure })
     }
 
     /// Checks that no node of the site reaches one that is to be expelled. Those that an interrupted takeover has
     /// expelled already are being told to end.
     async fn must_be_gone(
         &self,
+        site: &str,
         nodes: &[NodeId],
         seizure: &Seizure,
         before: &Answers,
@@ -201,6 +218,9 @@ impl Inner {
         };
         match answers.values().flat_map(|answer| &answer.answering).min() {
             None => Ok(()),
+            Some(node) if site.is_empty() => Err(format!(
+                "node {node} still answers, so it is not lost. Leave it out of --lost, or stop it first"
+            )),
             Some(node) if is_near(node) => Err(format!(
                 "node {node} of this site still answers, and is no standby by the map here. Ask another standby, \
                  whose map may be newer. If it is none, stop it first"

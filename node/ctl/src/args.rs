@@ -450,6 +450,18 @@ pub enum Nodes {
         #[arg(long, value_name = "HOST:PORT")]
         http_address: Option<String>,
     },
+    /// Continue from the surviving nodes after a majority is lost for good. Name a survivor with --url.
+    Recover {
+        /// The nodes whose data is gone, like 2,3.
+        #[arg(long, required = true, value_name = "NODES", value_delimiter = ',')]
+        lost: Vec<u64>,
+        /// Accept that orders which only the lost nodes had are gone, and that their seats go on sale again.
+        #[arg(long)]
+        accept_data_loss: bool,
+        /// Accept the loss of an event that the command has named; may be repeated.
+        #[arg(long, value_name = "EVENT")]
+        lose_event: Vec<u64>,
+    },
     /// Remove a drained node for good.
     Remove {
         /// The node's number, as `nodes list` shows it.

@@ -1,9 +1,10 @@
 //! The verbs of `onsale ctl nodes` that change who votes. Each says what the cluster can and cannot do as a result.
 
-use onsale::http::views::{GroupList, NodeList};
+use onsale::http::bodies::Recover;
+use onsale::http::views::{GroupList, NodeList, TakenOver};
 use serde_json::json;
 
-use super::{Client, Shown};
+use super::{Client, Shown, standby};
 
 pub fn promote(client: &Client, node: u64) -> anyhow::Result<Shown> {
     let list: NodeList = client.get("/v1/nodes")?;
@@ -49,4 +50,17 @@ pub fn remove(client: &Client, node: u64, may_reduce_redundancy: bool) -> anyhow
     };
     client.order("DELETE", &format!("/v1/nodes/{node}{query}"), &json!({}))?;
     Ok(Shown::done(&format!("node {node} is out of the cluster")))
+}
+
+pub fn recover(client: &Client, asked: &Recover) -> anyhow::Result<Shown> {
+    let taken: TakenOver = client
+        .within(standby::WATCHED)
+        .post("/v1/cluster/recover", asked)?;
+    let mut lines = vec![
+        "The cluster sells again from the surviving nodes. It may lack the last orders before the loss.".to_owned(),
+        "Keep the lost nodes off the network until their data directories are empty. Then join and promote them.".into(),
+        "If the cluster has a backup, give every node an empty place as backup.to, and keep the old one.".into(),
+    ];
+    lines.extend(standby::affected_events(&taken));
+    Shown::new(&taken, lines.join("\n"))
 }

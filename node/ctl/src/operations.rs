@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 use super::args::{self, Groups, Holds, InItsPartnersName, Keys, Nodes, Orders, Partners, Search};
 use super::{Client, Shown, membership, replacement, tables};
 use onsale::certs::invitation;
-use onsale::http::bodies::{AddKey, AddPartner, Invite, Join, SetAddresses, Transfer};
+use onsale::http::bodies::{AddKey, AddPartner, Invite, Join, Recover, SetAddresses, Transfer};
 use onsale::http::views::{
     Applied, GroupList, HoldPage, HoldRow, KeyList, LogFilter, NewKey, NodeList, OrderPage,
     OrderRow, PartnerList, PartnerView, Sampling, Upgrade,
@@ -182,6 +182,18 @@ pub fn nodes(client: &Client, verb: Nodes) -> anyhow::Result<Shown> {
                 "node {node} is known at {}",
                 body.peer_address
             )))
+        }
+        Nodes::Recover {
+            lost,
+            accept_data_loss,
+            lose_event,
+        } => {
+            let asked = Recover {
+                lost_nodes: lost,
+                accept_data_loss,
+                lose_events: lose_event,
+            };
+            membership::recover(client, &asked)
         }
         Nodes::Remove {
             node,

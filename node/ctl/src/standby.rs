@@ -12,7 +12,7 @@ use onsale::http::views::{GroupList, GroupView, NodeList, Standby, TakenOver};
 
 const LOOK_AGAIN: Duration = Duration::from_millis(250);
 /// How long a takeover is watched. It goes on without anybody watching.
-const WATCHED: Duration = Duration::from_secs(300);
+pub const WATCHED: Duration = Duration::from_secs(300);
 
 #[derive(clap::Subcommand, Debug)]
 pub enum Verb {
@@ -125,6 +125,18 @@ fn take_over(client: &Client, asked: &TakeOver) -> anyhow::Result<Shown> {
         }
         said.push("This site writes nothing into the backup of the lost one. If backup.to names that, give every node an empty place and restart them one by one.".into());
     }
+    said.extend(affected_events(&taken));
+    let replicas = watch(client, &asked.site).inspect_err(|_| eprintln!("{}", said.join("\n")))?;
+    said.push(format!(
+        "Site {} sells, with {replicas} replicas of each group.",
+        asked.site
+    ));
+    Shown::new(&taken, said.join("\n"))
+}
+
+/// Returns a line for each event that a forced takeover has left to the operator.
+pub fn affected_events(taken: &TakenOver) -> Vec<String> {
+    let mut said = Vec::new();
     for event in &taken.relisted_events {
         said.push(format!(
             "Event {event} has lost its name and its organiser: `events change` sets them."
@@ -135,12 +147,7 @@ fn take_over(client: &Client, asked: &TakeOver) -> anyhow::Result<Shown> {
             "Event {event} is in no group. If it was just created, delete it and create it again. If it was being moved, only the old folders and the backup have its orders."
         ));
     }
-    let replicas = watch(client, &asked.site).inspect_err(|_| eprintln!("{}", said.join("\n")))?;
-    said.push(format!(
-        "Site {} sells, with {replicas} replicas of each group.",
-        asked.site
-    ));
-    Shown::new(&taken, said.join("\n"))
+    said
 }
 
 /// Waits until all groups have followed. Returns how many voters the smallest one has.

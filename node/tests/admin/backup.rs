@@ -3,6 +3,7 @@
 mod bucket;
 mod disaster;
 mod kept;
+mod majority;
 mod million;
 mod money;
 mod outage;

@@ -242,10 +242,7 @@ fn a_second_site_takes_over_as_planned_and_the_first_takes_back_by_force() {
     for index in 3..6 {
         until("the old node ends", || local.check_alive(index).is_err());
         let log = std::fs::read_to_string(&local.nodes()[index].log).unwrap();
-        assert!(
-            log.contains("another site has taken over by force"),
-            "{log}"
-        );
+        assert!(log.contains("must never sell again"), "{log}");
     }
     shop.sells_on();
     let (told, kept) = shop.close(&local);

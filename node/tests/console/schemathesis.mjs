@@ -14,7 +14,8 @@ const LEFT_OUT = [
   // The node would dial the addresses that are made up.
   "POST /v1/nodes(/.*/replace)?",
   // These would take away the node, the key, the event or the order that the other calls need.
-  "POST /v1/(nodes/.*/drain|groups/.*/rebuild|events/[^/]*/(close|reopen|cancel))",
+  "PUT /v1/nodes/.*/addresses",
+  "POST /v1/(nodes/.*/drain|cluster/recover|groups/.*/rebuild|events/[^/]*/(close|reopen|cancel))",
   "DELETE /v1/(nodes|keys|events)/.*",
 ];
 const CHECKS = "not_a_server_error,status_code_conformance,content_type_conformance,response_schema_conformance";

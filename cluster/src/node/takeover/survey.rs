@@ -133,8 +133,7 @@ impl Survey {
     pub(super) fn must_reach(&self, since_ms: u64) -> Result<(), String> {
         if let Some(group) = self.missing.first() {
             return Err(format!(
-                "no node of site {} has a copy of group {group}: restore a backup",
-                self.site
+                "none of the remaining nodes has a copy of group {group}: restore a backup"
             ));
         }
         match self

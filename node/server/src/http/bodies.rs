@@ -28,7 +28,7 @@ pub use catalogue::{CatalogueQuery, listing};
 pub use counter::{CounterHold, CounterOrder, Holder, Rehearsal};
 pub use event::{ChangeEvent, CreateEvent, CreateEventQuery};
 pub use gate::{Redeem, UPLOAD_MAX, Upload};
-pub use node::{Invite, Join, MoveEvent, Replace, SetAddresses, TakeOver, Transfer};
+pub use node::{Invite, Join, MoveEvent, Recover, Replace, SetAddresses, TakeOver, Transfer};
 pub use office::{
     CancelEvent, EndLease, OnePlace, Postpone, Receipt, ReportLease, TakeBack, TakeLease, Through,
     places,

@@ -1,10 +1,10 @@
-//! Handlers of `/v1/standby`: the second site, and its takeover.
+//! Handlers of the second site, of its takeover, and of the recovery from a lost majority.
 
 use actix_web::HttpResponse;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use super::bodies::TakeOver;
+use super::bodies::{Recover, TakeOver};
 use super::door::Call;
 use super::problem::Problem;
 use super::rows::{Rows, needs};
@@ -23,6 +23,9 @@ pub fn rows(rows: &mut Rows) {
     rows.post("/v1/standby/take-over", needs(ManageNodes), take_over)
         .takes::<TakeOver>().answers::<TakenOver>()
         .says("Makes the standbys' site the one that sells: planned, or by force after the other was lost.");
+    rows.post("/v1/cluster/recover", needs(ManageNodes), recover)
+        .takes::<Recover>().answers::<TakenOver>()
+        .says("Continues from the surviving nodes after a majority was lost, and expels the others.");
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -55,4 +58,10 @@ async fn take_over(call: Call) -> Response {
         }
     })
     .await
+}
+
+async fn recover(call: Call) -> Response {
+    let asked: Recover = call.json()?;
+    call.answer(move |admin| async move { admin.recover(asked).await })
+        .await
 }

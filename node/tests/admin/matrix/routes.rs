@@ -267,6 +267,7 @@ impl Route {
             (_, "/v1/nodes") => absent_node(9),
             (_, "/v1/nodes/{node_id}/replace") => json!({}),
             (_, "/v1/nodes/{node_id}/addresses") => json!({ "peer_address": "127.0.0.1:1" }),
+            (_, "/v1/cluster/recover") => json!({ "lost_nodes": [], "accept_data_loss": true }),
             (_, "/v1/standby/take-over") => json!({ "site": "west" }),
             (_, "/v1/nodes/{node_id}/log-filter") => json!({ "filter": "info,onsale=trace" }),
             (_, "/v1/nodes/{node_id}/sampling") => json!({ "ratio": 1.0 }),

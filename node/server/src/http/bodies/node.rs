@@ -153,3 +153,17 @@ impl SetAddresses {
         Ok(())
     }
 }
+
+/// Continues from the surviving nodes after a majority was lost for good.
+#[derive(Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct Recover {
+    /// The nodes whose data is gone.
+    pub lost_nodes: Vec<u64>,
+    /// Must be true: orders that only the lost nodes had are gone, and their seats go on sale again.
+    #[serde(default)]
+    pub accept_data_loss: bool,
+    /// Events that were being moved, created or deleted, and whose loss is accepted.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub lose_events: Vec<u64>,
+}

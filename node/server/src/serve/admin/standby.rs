@@ -2,12 +2,13 @@
 //! they are compared here before it ends.
 
 use actors::moves::RelistFailure;
-use cluster::node::{Loss, Survey};
+use cluster::node::{AdminFailure, Loss, Seized, Survey};
 use domain::ids::SaleId;
 
 use super::Admin;
 use super::refusals::map_failed;
 use crate::http::api::Answer;
+use crate::http::bodies::Recover;
 use crate::http::problem::{Problem, Reason};
 use crate::http::timestamp;
 use crate::http::views::{Standby, StandbyGroup, TakenOver};
@@ -31,6 +32,29 @@ impl Admin {
     pub async fn seize(&self, site: &str, loss: &Loss, without: &[u64]) -> Answer<TakenOver> {
         let (cluster, without) = (&self.parts.cluster, without.iter().copied().collect());
         let seized = cluster.seize(site, loss, &without).await;
+        self.finish_seizure(seized).await
+    }
+
+    pub async fn recover(&self, asked: Recover) -> Answer<TakenOver> {
+        if !asked.accept_data_loss {
+            let why = "nothing was changed. A recovery loses the orders that only the lost nodes had, and those nodes \
+                       can never return with their data. If they are gone for good, pass --accept-data-loss";
+            return Err(Problem::bad_request(why).into());
+        }
+        let loss = Loss {
+            since_ms: 0,
+            sales: asked.lose_events.into_iter().collect(),
+        };
+        let lost = asked.lost_nodes.into_iter().collect();
+        self.finish_seizure(self.parts.cluster.recover(&lost, &loss).await)
+            .await
+    }
+
+    async fn finish_seizure(
+        &self,
+        seized: Result<Option<Seized>, AdminFailure>,
+    ) -> Answer<TakenOver> {
+        let cluster = &self.parts.cluster;
         let Some(seized) = seized.map_err(|failure| self.admin_failed(failure))? else {
             return Ok(TakenOver::default());
         };

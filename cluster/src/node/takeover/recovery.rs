@@ -1,0 +1,82 @@
+//! Continues from the surviving nodes after a group has lost its majority for good. It is a forced takeover by the
+//! survivors, so it fences the lost nodes off in the same way.
+
+use std::collections::BTreeSet;
+
+use super::{Loss, Seized};
+use crate::map::{Description, Map};
+use crate::node::{AdminFailure, Cluster, Inner};
+use crate::types::{NodeId, ROOT_GROUP};
+
+impl Cluster {
+    /// Makes the nodes that are not `lost` the members of every group. Whatever only lost nodes had is gone.
+    /// `Cluster::finish_seizure` ends the recovery. Returns `None` if it has ended already.
+    pub async fn recover(
+        &self,
+        lost: &BTreeSet<NodeId>,
+        loss: &Loss,
+    ) -> Result<Option<Seized>, AdminFailure> {
+        let inner = &self.inner;
+        let recovered = inner.components.enter(inner.recover(lost, loss));
+        recovered.await.map_err(AdminFailure::Refused)
+    }
+}
+
+impl Inner {
+    async fn recover(
+        &self,
+        lost: &BTreeSet<NodeId>,
+        loss: &Loss,
+    ) -> Result<Option<Seized>, String> {
+        let directing = self.directing.try_lock();
+        let _directing = directing.map_err(|_| "this node is directing a recovery already")?;
+        let map = self.published.map();
+        if lost.contains(&self.config.node_id) || !map.nodes.contains_key(&self.config.node_id) {
+            return Err("this node is not a survivor with data. Name one with --url".into());
+        }
+        let is_expelled = |node: &NodeId| map.seizure.expelled.iter().any(|it| it.node == *node);
+        let mut unlisted = lost.iter().filter(|node| !map.nodes.contains_key(node));
+        if let Some(node) = unlisted.find(|node| !is_expelled(node)) {
+            return Err(format!("there is no node {node}"));
+        }
+        if self.fence.unfinished(&map).is_none() {
+            if !lost.is_empty() && !lost.iter().any(|node| map.nodes.contains_key(node)) {
+                return Ok(None);
+            }
+            if self.keeps_majorities(&map, lost) {
+                return Err(
+                    "every group keeps a majority without those nodes. Use `nodes replace` or \
+                            `nodes remove`, which lose nothing"
+                        .into(),
+                );
+            }
+        }
+        if map.log_level() < Description::LEVEL {
+            return Err("a recovery needs log level 2, which this cluster has not reached. Restore a backup".into());
+        }
+        let nodes = map.nodes.keys().copied();
+        let nodes: Vec<NodeId> = nodes.filter(|node| !lost.contains(node)).collect();
+        let answers = self.all_take(&nodes, |_| None).await;
+        let answers =
+            answers.map_err(|why| format!("{why}. Start that node, or add it to --lost"))?;
+        self.force(&map, "", nodes, answers, loss).await.map(Some)
+    }
+
+    fn keeps_majorities(&self, map: &Map, lost: &BTreeSet<NodeId>) -> bool {
+        let keeps = |voters: &BTreeSet<NodeId>| voters.difference(lost).count() * 2 > voters.len();
+        let is_led = |group| {
+            self.leader(group)
+                .is_some_and(|leader| !lost.contains(&leader))
+        };
+        let placed = map
+            .groups
+            .values()
+            .map(|it| it.replicas.iter().copied().collect());
+        let replicas = self.replicas.all().into_iter();
+        let mut voters = placed.chain(replicas.map(|(_, replica)| replica.status().voters));
+        // A change of members that is half done may need the lost nodes although its voters do not show it.
+        let root = self.replicas.get(ROOT_GROUP);
+        let is_stuck = root.is_some_and(|root| !root.status().settled) && !is_led(ROOT_GROUP);
+        !is_stuck && voters.all(|voters| keeps(&voters))
+    }
+}
