@@ -90,6 +90,10 @@ fn a_fault_while_a_snapshot_is_installed_ends_the_process() {
     });
     stage.commit(1, 0);
     stage.until_all_have(1, &[0]);
+    // Each node snapshots the root group once the log level is raised. That snapshot must not meet the fault.
+    stage.until("the root group has its snapshot", |stage| {
+        stage.node(3).cluster.status()[0].snapshot > 0
+    });
     let (log, snapshots) = stage.kill(3);
     let numbers: Vec<u64> = (0..60).collect();
     for number in &numbers[1..] {
