@@ -15,5 +15,6 @@ mod spelling;
 pub use config::PrivacyConfig;
 pub use master::{Field, Master};
 pub use master_file::MasterFile;
+pub(crate) use master_file::read_key;
 pub use person::Person;
 pub use sight::Sight;

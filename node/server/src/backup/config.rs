@@ -1,6 +1,6 @@
 //! The section `[backup]` of a node's configuration.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
 
@@ -20,6 +20,12 @@ pub struct BackupConfig {
     pub region: String,
     pub access_key_id: String,
     pub secret_access_key: String,
+    /// Takes temporary credentials from the role of the pod, task or instance.
+    pub use_role: bool,
+    /// Names the bucket in the host, as `BUCKET.ENDPOINT`, instead of in the path.
+    pub virtual_hosted: bool,
+    /// A file with 64 hexadecimal digits that encrypts the backup. Empty: no encryption.
+    pub key_file: PathBuf,
 }
 
 impl Default for BackupConfig {
@@ -33,6 +39,9 @@ impl Default for BackupConfig {
             region: String::new(),
             access_key_id: String::new(),
             secret_access_key: String::new(),
+            use_role: false,
+            virtual_hosted: false,
+            key_file: PathBuf::new(),
         }
     }
 }
@@ -70,6 +79,12 @@ impl BackupConfig {
         if self.access_key_id.is_empty() != self.secret_access_key.is_empty() {
             let why = "needs backup.secret_access_key beside it, and the other way round";
             return Err(("backup.access_key_id", why));
+        }
+        if self.use_role && !self.access_key_id.is_empty() {
+            return Err((
+                "backup.use_role",
+                "cannot be combined with backup.access_key_id",
+            ));
         }
         Ok(())
     }

@@ -15,6 +15,9 @@ pub struct Source {
     /// A node's configuration. Its section on backups says how an object store is reached.
     #[arg(long, value_name = "FILE")]
     pub config: Option<PathBuf>,
+    /// The key of an encrypted backup [default: backup.key_file of --config]
+    #[arg(long, value_name = "FILE")]
+    pub key_file: Option<PathBuf>,
 }
 
 impl Source {
@@ -24,6 +27,9 @@ impl Source {
         let mut section = config.clone().unwrap_or_default().backup;
         if let Some(from) = &self.from {
             section.to.clone_from(from);
+        }
+        if let Some(key_file) = &self.key_file {
+            section.key_file.clone_from(key_file);
         }
         ensure!(section.is_on(), "no backup is named: give --from");
         Ok((Backup::of(Store::open(&section)?)?, config))

@@ -1,21 +1,45 @@
 //! The place where a backup lies: named objects, each written whole or not at all. Knows nothing of what they mean.
 
 mod bucket;
+mod cipher;
 mod folder;
 
 use std::fmt;
 use std::sync::Arc;
 
-use anyhow::{Context as _, bail};
+use anyhow::{Context as _, anyhow, bail, ensure};
 use bytes::Bytes;
 
+use self::cipher::Cipher;
 use super::BackupConfig;
+use super::layout::CLUSTER;
+
+/// The most requests that one reader or one deletion has open.
+pub(super) const PARALLEL_REQUESTS: usize = 32;
+
+/// An object that cannot be used, however often it is read.
+#[derive(Clone, Debug, thiserror::Error)]
+#[error("{name} is damaged: {why}")]
+pub(super) struct Damage {
+    pub name: String,
+    pub why: String,
+}
+
+impl Damage {
+    pub fn new(name: &str, why: impl fmt::Display) -> Damage {
+        Damage {
+            name: name.into(),
+            why: why.to_string(),
+        }
+    }
+}
 
 /// A folder or a bucket. Cheap to clone. Its calls block, and its errors name the object.
 #[derive(Clone)]
 pub struct Store {
     objects: Arc<dyn Objects>,
     place: Arc<str>,
+    cipher: Option<Arc<Cipher>>,
 }
 
 /// An object's name, and its length in bytes.
@@ -53,29 +77,64 @@ impl Store {
                 bail!("{scheme}:// is not known: name a folder, or s3://BUCKET/PREFIX")
             }
         };
-        let place = place.into();
-        Ok(Store { objects, place })
+        let key_file = Some(&config.key_file).filter(|path| !path.as_os_str().is_empty());
+        Ok(Store {
+            objects,
+            place: place.into(),
+            cipher: key_file
+                .map(|path| Cipher::read(path).map(Arc::new))
+                .transpose()?,
+        })
     }
 
     pub(super) fn get(&self, name: &str) -> anyhow::Result<Option<Bytes>> {
         let got = self.objects.get(name);
-        got.with_context(|| format!("cannot read {self}/{name}"))
+        let got = got.with_context(|| format!("cannot read {self}/{name}"))?;
+        got.map(|object| self.decrypt(name, object)).transpose()
+    }
+
+    /// The claim is read before anything else, so it tells a wrong key from damage.
+    fn decrypt(&self, name: &str, object: Bytes) -> anyhow::Result<Bytes> {
+        let is_encrypted = cipher::is_encrypted(&object);
+        let Some(cipher) = &self.cipher else {
+            ensure!(
+                !is_encrypted,
+                "{self} is encrypted: name its key as backup.key_file, or with --key-file"
+            );
+            return Ok(object);
+        };
+        match cipher.decrypt(name, &object) {
+            Some(bytes) => Ok(bytes),
+            None if name != CLUSTER => Err(Damage::new(name, "it cannot be decrypted").into()),
+            None if is_encrypted => bail!("{self} was encrypted with another key"),
+            None => bail!(
+                "{self} is not encrypted: use it without a key. An encrypted backup needs an empty place"
+            ),
+        }
     }
 
     /// Reads an object that was listed.
     pub(super) fn read(&self, name: &str) -> anyhow::Result<Bytes> {
-        let got = self.get(name)?;
-        got.with_context(|| format!("{self}/{name} is gone"))
+        Ok(self
+            .get(name)?
+            .ok_or_else(|| Damage::new(name, "it is gone"))?)
     }
 
     pub(super) fn put(&self, name: &str, bytes: Bytes) -> anyhow::Result<()> {
-        let put = self.objects.put(name, bytes, true);
-        put.with_context(|| format!("cannot write {self}/{name}"))
+        self.write(name, bytes, true)
     }
 
     /// Writes an object unless there is one. Of two that try at once, one wins.
     pub(super) fn put_if_absent(&self, name: &str, bytes: Bytes) -> anyhow::Result<()> {
-        let put = self.objects.put(name, bytes, false);
+        self.write(name, bytes, false)
+    }
+
+    fn write(&self, name: &str, bytes: Bytes, replace: bool) -> anyhow::Result<()> {
+        let object = match &self.cipher {
+            Some(cipher) => cipher.encrypt(name, &bytes),
+            None => Ok(bytes),
+        };
+        let put = object.and_then(|object| self.objects.put(name, object, replace));
         put.with_context(|| format!("cannot write {self}/{name}"))
     }
 
@@ -96,6 +155,24 @@ impl Store {
     pub(super) fn delete(&self, name: &str) -> anyhow::Result<()> {
         let deleted = self.objects.delete(name);
         deleted.with_context(|| format!("cannot delete {self}/{name}"))
+    }
+
+    /// Deletes objects, several at a time and roughly in order.
+    pub(super) fn delete_all(&self, names: &[String]) -> anyhow::Result<()> {
+        names.chunks(PARALLEL_REQUESTS).try_for_each(|names| {
+            std::thread::scope(|scope| {
+                let spawn = |name| {
+                    std::thread::Builder::new().spawn_scoped(scope, move || self.delete(name))
+                };
+                let deletions: Vec<_> = names.iter().map(|name| spawn(name)).collect();
+                let mut deletions = deletions.into_iter();
+                deletions.try_for_each(|deletion| {
+                    deletion?
+                        .join()
+                        .map_err(|_| anyhow!("a deletion panicked"))?
+                })
+            })
+        })
     }
 }
 

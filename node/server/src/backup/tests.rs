@@ -301,3 +301,33 @@ fn a_damaged_head_is_left_out() {
         .unwrap();
     assert!(listed.len() == 1 && later.ends_with(&listed[0].0));
 }
+
+#[test]
+fn encrypted_backup_opens_only_with_its_key() {
+    let folder = tempfile::tempdir().unwrap();
+    let open = |place: &str, digit: &str| {
+        let mut config = BackupConfig {
+            to: folder.path().join(place).display().to_string(),
+            ..BackupConfig::default()
+        };
+        if !digit.is_empty() {
+            config.key_file = folder.path().join(digit);
+            std::fs::write(&config.key_file, digit.repeat(64) + "\r\n").unwrap();
+        }
+        Store::open(&config).unwrap()
+    };
+    let refusal = |store| Backup::of(store).err().unwrap().to_string();
+    let store = open("encrypted", "a");
+    Claim::take(&store, &[(1, 11)].into(), Takeover::default()).unwrap();
+    store.put("drill", "a ticket secret".into()).unwrap();
+    assert_eq!(store.read("drill").unwrap(), "a ticket secret");
+    let file = folder.path().join("encrypted/drill");
+    assert!(!String::from_utf8_lossy(&std::fs::read(&file).unwrap()).contains("secret"));
+    std::fs::rename(&file, file.with_file_name("other")).unwrap();
+    assert!(store.read("other").unwrap_err().is::<store::Damage>());
+
+    assert!(refusal(open("encrypted", "b")).contains("another key"));
+    assert!(refusal(open("encrypted", "")).contains("is encrypted"));
+    Claim::take(&open("plain", ""), &[(1, 11)].into(), Takeover::default()).unwrap();
+    assert!(refusal(open("plain", "a")).contains("is not encrypted"));
+}

@@ -25,6 +25,21 @@ pub struct MasterFile {
     pub(super) is_agreed: AtomicBool,
 }
 
+/// Reads a file that holds a key of 256 bits in hexadecimal.
+pub(crate) fn read_key(path: &Path) -> anyhow::Result<[u8; 32]> {
+    let text = fs::read(path)?;
+    let digits = plan::encoding::utf8(&text);
+    let digits = digits.trim_ascii().iter();
+    let digits: Option<Vec<u32>> = digits
+        .map(|digit| char::from(*digit).to_digit(16))
+        .collect();
+    let digits = digits.filter(|digits| digits.len() == 64);
+    let digits = digits.context("it must hold 64 hexadecimal digits")?;
+    Ok(std::array::from_fn(|at| {
+        (digits[2 * at] << 4 | digits[2 * at + 1]) as u8
+    }))
+}
+
 impl MasterFile {
     /// `is_shared` says that no other machine has to have the same key. Only then a missing file is made.
     pub fn new(config: &PrivacyConfig, data_dir: &Path, is_shared: bool) -> anyhow::Result<Self> {
@@ -64,15 +79,7 @@ impl MasterFile {
         if let Some(known) = self.known.get() {
             return Ok(Arc::clone(known));
         }
-        let text = fs::read(&self.path)?;
-        let digits = plan::encoding::utf8(&text);
-        let digits = digits.trim_ascii().iter();
-        let digits: Option<Vec<u32>> = digits
-            .map(|digit| char::from(*digit).to_digit(16))
-            .collect();
-        let digits = digits.filter(|digits| digits.len() == 64);
-        let digits = digits.context("it must hold 64 hexadecimal digits")?;
-        let secret = std::array::from_fn(|at| (digits[2 * at] << 4 | digits[2 * at + 1]) as u8);
+        let secret = read_key(&self.path)?;
         let master = self.known.get_or_init(|| Arc::new(Master::new(&secret)));
         Ok(Arc::clone(master))
     }

@@ -1,7 +1,7 @@
 //! A store in a bucket of S3, or of a server that speaks like it.
 //!
-//! Credentials come from the configuration or the environment. The client is always given some, so it never asks an
-//! instance's metadata service.
+//! Credentials come from the configuration or the environment. Only with `backup.use_role` does the client ask a metadata
+//! service for them.
 
 use std::sync::{Arc, OnceLock, mpsc};
 use std::time::Duration;
@@ -9,7 +9,7 @@ use std::time::Duration;
 use anyhow::{Context as _, anyhow, ensure};
 use bytes::Bytes;
 use futures::TryStreamExt as _;
-use object_store::aws::{AmazonS3, AmazonS3Builder};
+use object_store::aws::{AmazonS3, AmazonS3Builder, AmazonS3ConfigKey};
 use object_store::path::Path;
 use object_store::{
     ClientOptions, Error, ObjectStore as _, ObjectStoreExt as _, PutMode, RetryConfig,
@@ -25,6 +25,36 @@ const SMALL_LIMIT: Duration = Duration::from_secs(20);
 const BYTES_PER_S_MIN: usize = 256 << 10;
 /// The time that a download or a listing may take.
 const LONG_LIMIT: Duration = Duration::from_secs(3_600);
+
+/// The time in which a rival's unconditional write is assumed to arrive.
+const RIVAL_WITHIN: Duration = Duration::from_secs(2);
+
+/// The variables by which AWS tells a process where the credentials of its role are.
+const ROLE_VARIABLES: [(&str, AmazonS3ConfigKey); 8] = [
+    (
+        "AWS_WEB_IDENTITY_TOKEN_FILE",
+        AmazonS3ConfigKey::WebIdentityTokenFile,
+    ),
+    ("AWS_ROLE_ARN", AmazonS3ConfigKey::RoleArn),
+    ("AWS_ROLE_SESSION_NAME", AmazonS3ConfigKey::RoleSessionName),
+    ("AWS_ENDPOINT_URL_STS", AmazonS3ConfigKey::StsEndpoint),
+    (
+        "AWS_CONTAINER_CREDENTIALS_RELATIVE_URI",
+        AmazonS3ConfigKey::ContainerCredentialsRelativeUri,
+    ),
+    (
+        "AWS_CONTAINER_CREDENTIALS_FULL_URI",
+        AmazonS3ConfigKey::ContainerCredentialsFullUri,
+    ),
+    (
+        "AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE",
+        AmazonS3ConfigKey::ContainerAuthorizationTokenFile,
+    ),
+    (
+        "AWS_EC2_METADATA_SERVICE_ENDPOINT",
+        AmazonS3ConfigKey::MetadataEndpoint,
+    ),
+];
 
 pub(super) struct Bucket {
     client: Arc<AmazonS3>,
@@ -46,23 +76,13 @@ impl Bucket {
         );
         let given = |value: &str| (!value.is_empty()).then(|| value.to_owned());
         let variable = |name: &str| given(variable(name)?.trim());
-        let credentials = match given(&config.access_key_id).zip(given(&config.secret_access_key)) {
-            Some(keys) => Some((keys, None)),
-            None => (variable("AWS_ACCESS_KEY_ID").zip(variable("AWS_SECRET_ACCESS_KEY")))
-                .map(|keys| (keys, variable("AWS_SESSION_TOKEN"))),
-        };
-        let ((id, secret), token) = credentials.context(
-            "an object store needs credentials: backup.access_key_id and backup.secret_access_key, \
-             or AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY",
-        )?;
         let region = given(&config.region).or_else(|| variable("AWS_REGION"));
         let region = region.or_else(|| variable("AWS_DEFAULT_REGION"));
         let region = region.unwrap_or_else(|| "us-east-1".into());
-        // The client puts these into headers, and would panic.
-        let is_printable = |text: &String| text.bytes().all(|byte| byte.is_ascii_graphic());
+        // The client puts it into a header, and would panic.
         ensure!(
-            [&id].into_iter().chain(&token).all(is_printable) && region.chars().all(is_plain),
-            "the access key's id, its token or the region has characters that none has"
+            region.chars().all(is_plain),
+            "{region:?} is not a valid region"
         );
 
         let options = ClientOptions::new().with_timeout_disabled();
@@ -70,16 +90,15 @@ impl Bucket {
             max_retries: 2,
             ..RetryConfig::default()
         };
-        let mut builder = AmazonS3Builder::new()
+        let builder = AmazonS3Builder::new()
             .with_client_options(options)
             .with_retry(retry)
             .with_bucket_name(bucket)
             .with_region(region)
-            .with_access_key_id(id)
-            .with_secret_access_key(secret);
-        if let Some(token) = token {
-            builder = builder.with_token(token);
-        }
+            .with_virtual_hosted_style_request(config.virtual_hosted)
+            // Some stores lack the bulk delete, and objects are deleted one by one anyway.
+            .with_disable_bulk_delete(true);
+        let mut builder = with_credentials(builder, config, &variable)?;
         if let Some(endpoint) = given(&config.endpoint).or_else(|| variable("AWS_ENDPOINT_URL")) {
             let uri = endpoint.parse::<ureq::http::Uri>().ok();
             ensure!(
@@ -87,6 +106,12 @@ impl Bucket {
                 "the endpoint must be like https://store.example:9000, is {endpoint:?}"
             );
             let is_plain_text = endpoint.starts_with("http://");
+            let in_host = format!("://{bucket}.");
+            let endpoint = if config.virtual_hosted && !endpoint.contains(&in_host) {
+                endpoint.trim_end_matches('/').replacen("://", &in_host, 1)
+            } else {
+                endpoint
+            };
             builder = builder
                 .with_allow_http(is_plain_text)
                 .with_endpoint(endpoint);
@@ -128,6 +153,53 @@ impl Bucket {
     }
 }
 
+fn with_credentials(
+    mut builder: AmazonS3Builder,
+    config: &BackupConfig,
+    variable: &dyn Fn(&str) -> Option<String>,
+) -> anyhow::Result<AmazonS3Builder> {
+    if config.use_role {
+        for (name, key) in ROLE_VARIABLES {
+            if let Some(value) = variable(name) {
+                builder = builder.with_config(key, value);
+            }
+        }
+        return Ok(builder);
+    }
+    let (id, secret, token) = if config.access_key_id.is_empty() {
+        let keys = variable("AWS_ACCESS_KEY_ID").zip(variable("AWS_SECRET_ACCESS_KEY"));
+        let (id, secret) = keys.context(
+            "an object store needs credentials: backup.access_key_id and backup.secret_access_key, \
+             AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or backup.use_role",
+        )?;
+        (id, secret, variable("AWS_SESSION_TOKEN"))
+    } else {
+        (
+            config.access_key_id.clone(),
+            config.secret_access_key.clone(),
+            None,
+        )
+    };
+    // The client puts these into headers, and would panic.
+    let is_printable = |text: &String| text.bytes().all(|byte| byte.is_ascii_graphic());
+    ensure!(
+        [&id].into_iter().chain(&token).all(is_printable),
+        "the access key ID or its session token contains spaces or unprintable characters"
+    );
+    if let Some(token) = token {
+        builder = builder.with_token(token);
+    }
+    Ok(builder
+        .with_access_key_id(id)
+        .with_secret_access_key(secret))
+}
+
+/// Returns whether a store has refused a request for a feature that it lacks.
+fn is_unsupported(error: &anyhow::Error) -> bool {
+    let text = format!("{error:#}");
+    text.contains("NotImplemented") || text.contains("Not Implemented")
+}
+
 /// Returns the time that an object of so many bytes may take.
 fn limit_for(bytes: usize) -> Duration {
     SMALL_LIMIT + Duration::from_secs((bytes / BYTES_PER_S_MIN) as u64)
@@ -155,12 +227,22 @@ impl Objects for Bucket {
         } else {
             PutMode::Create
         };
-        self.ask(limit_for(bytes.len()), |client| async move {
-            match client.put_opts(&path, bytes.into(), mode.into()).await {
+        let payload = bytes.clone().into();
+        let put = self.ask(limit_for(bytes.len()), |client| async move {
+            match client.put_opts(&path, payload, mode.into()).await {
                 Err(Error::AlreadyExists { .. }) if !replace => Ok(()),
                 put => put.map(drop),
             }
-        })
+        });
+        if replace || !put.as_ref().is_err_and(is_unsupported) {
+            return put;
+        }
+        // Without conditional writes the last of several rivals wins. After the pause they all read the same.
+        if self.get(name)?.is_none() {
+            self.put(name, bytes, true)?;
+        }
+        std::thread::sleep(RIVAL_WITHIN);
+        Ok(())
     }
 
     fn list(&self, folder: &str, after: &str) -> anyhow::Result<Vec<Listed>> {
@@ -212,19 +294,4 @@ impl Objects for Bucket {
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_bucket_without_credentials_is_refused() {
-        let config = BackupConfig {
-            endpoint: "http://127.0.0.1:1".into(),
-            ..BackupConfig::default()
-        };
-        let only_an_id = |name: &str| (name == "AWS_ACCESS_KEY_ID").then(|| "id".to_owned());
-        let refused = Bucket::open("tickets/a", &config, only_an_id).err();
-        assert!(refused.unwrap().to_string().contains("needs credentials"));
-        assert!(Bucket::open("tickets/a", &config, |_| Some("x".into())).is_ok());
-        assert!(Bucket::open("/a", &config, |_| Some("x".into())).is_err());
-    }
-}
+mod tests;

@@ -246,6 +246,7 @@ fn a_drill_passes_although_its_moment_falls_into_the_pause_of_a_move() {
     let source = Source {
         from: Some(place.store.to_string()),
         config: None,
+        key_file: None,
     };
     let scratch = Some(place.folder.path().to_owned());
     drill::run(drill::Args { source, scratch }).unwrap();
