@@ -26,7 +26,7 @@ mod start;
 mod takeover;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 
 use futures::future::BoxFuture;
@@ -103,6 +103,8 @@ pub(crate) struct Inner {
     met_as_another: AtomicBool,
     /// The cluster has removed this node, so its map receives no more changes.
     is_removed: AtomicBool,
+    /// A founder whose cluster has expelled this node and would take it in again; 0: none was met.
+    inviter: AtomicU64,
     /// Nodes whose lost folders the root group is letting go of while this node leads it, with the
     /// lives of the new ones.
     replacing: Mutex<BTreeMap<NodeId, u64>>,
@@ -233,6 +235,11 @@ impl Cluster {
     pub fn has_joined(&self) -> bool {
         let root = self.inner.replicas.get(ROOT_GROUP);
         root.is_some_and(|root| acquaintance::is_member(root.as_ref()))
+    }
+
+    /// Returns a founder that runs a restored or recovered cluster, which this empty node has to join instead of founding one.
+    pub fn inviter(&self) -> Option<NodeId> {
+        Some(self.inner.inviter.load(Ordering::Acquire)).filter(|node| *node != 0)
     }
 
     /// Nodes that answer with another folder than the cluster counts on.

@@ -1,7 +1,7 @@
 //! Makes a node's folder out of states, without a cluster: what a restore from a backup needs of this crate.
 //!
 //! The folder has a new life, and it alone is a member of each group. So no node of the cluster that the states came from
-//! is listened to, and other nodes come in as they do into any cluster of one.
+//! is listened to, and other nodes come in as they do into any cluster of one. Those that the map expels are stopped.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
@@ -17,6 +17,7 @@ use crate::log::{self, Log, LogMetrics};
 use crate::machine::Machine;
 use crate::map::machine::{Published, RootMachine};
 use crate::map::{Map, NodeEntry, Placement, Trail};
+use crate::network::fence::Fence;
 use crate::snapshot::{SnapshotStore, format};
 use crate::types::{
     CommittedLeaderId, GroupId, LogId, Membership, Peer, ROOT_GROUP, SnapshotMeta,
@@ -25,6 +26,23 @@ use crate::types::{
 
 /// The file beside the snapshots that tells a restored folder from one that has founded a cluster.
 pub(crate) const NOTE: &str = "restored";
+
+/// The file that is not empty until a start has found none of the expelled nodes running.
+pub(crate) const UNCHECKED_NOTE: &str = "predecessors-unchecked";
+
+/// A restored cluster's logs begin at a multiple of this, so it never uses an index that its predecessor may have used.
+const INDEX_STEP: u64 = 1 << 32;
+
+/// Returns the index at which the logs of a restored cluster begin, if its backup ends before `end`.
+pub fn first_index_after(end: u64) -> u64 {
+    // The predecessor went on a little beyond its backup.
+    (end + INDEX_STEP / 2).next_multiple_of(INDEX_STEP)
+}
+
+/// Returns the index at which the last restore began all logs, or 0. The root group's log is far shorter than a step.
+pub(crate) fn first_index(root_index: u64) -> u64 {
+    root_index / INDEX_STEP * INDEX_STEP
+}
 
 /// Checks a snapshot file. Returns the index of its last entry and the state in it.
 pub fn unpack_snapshot(group: GroupId, file: &[u8]) -> io::Result<(u64, Bytes)> {
@@ -56,7 +74,7 @@ impl LoneRoot {
 pub struct Contents {
     /// The one node of the new cluster.
     pub node: NodeEntry,
-    /// Its nodes and placements are replaced.
+    /// Its nodes and placements are replaced. Its fence stays.
     pub map: Map,
     pub trail: Trail,
     /// The state of each sale group of the map, as its machine's snapshot has it.
@@ -113,7 +131,10 @@ pub async fn make_folder(
 
         map.nodes = BTreeMap::from([(id, node)]);
         map.descriptions.clear();
-        map.seizure = Default::default();
+        Fence::open(&snapshots).await?.extend(&map.seizure).await?;
+        if !map.seizure.expelled.is_empty() {
+            snapshots.write_note(UNCHECKED_NOTE, "yes\n".into()).await?;
+        }
         for placement in map.groups.values_mut() {
             // Under its first epoch a group would be founded anew.
             *placement = Placement {

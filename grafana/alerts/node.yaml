@@ -113,6 +113,14 @@ groups:
         annotations:
           summary: "No drill has restored the backup for two days"
           runbook_url: "{{ $externalURL }}/user/backup-undrilled.md"
+      - alert: BackupNotPruned
+        expr: max(onsale_backup_retention_failing) > 0
+        for: 3h
+        labels:
+          severity: ticket
+        annotations:
+          summary: "Expired objects of the backup cannot be deleted"
+          runbook_url: "{{ $externalURL }}/user/backup-not-pruned.md"
       - alert: IndexLag
         expr: onsale_index_lag_changes > 100000 or onsale_index_sales_missing > 0
         for: 10m

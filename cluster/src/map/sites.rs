@@ -84,6 +84,17 @@ impl Seizure {
         }
     }
 
+    /// Returns the fence of a restored cluster: this one, and the directories of the cluster that it replaces.
+    pub fn with(&self, predecessors: &[Expelled]) -> Seizure {
+        let mut seizure = self.clone();
+        seizure.merge(&Seizure {
+            // A map keeps a fence only from term 1 on.
+            term: 1,
+            expelled: predecessors.to_vec(),
+        });
+        seizure
+    }
+
     /// Adds what another takeover has expelled.
     pub(crate) fn merge(&mut self, other: &Seizure) {
         self.term = self.term.max(other.term);

@@ -102,6 +102,12 @@ impl Inner {
                 came_first: other.came_first,
             }),
             is_expelled: self.fence.shuts_out(asks),
+            was_expelled: self
+                .fence
+                .seizure()
+                .expelled
+                .iter()
+                .any(|it| it.node == asks.node),
             acknowledged: self.acknowledged_by(to.node_id, to.life),
         }
     }
@@ -195,6 +201,9 @@ impl Inner {
         if met.is_member {
             let known = met.known_life.is_some();
             self.met_as_another.store(known, Ordering::Release);
+            if met.was_expelled && !known {
+                self.inviter.store(id, Ordering::Release);
+            }
             return Some("belongs to a cluster already".into());
         }
         if met.founders != founders_hash(&self.config.founders) {

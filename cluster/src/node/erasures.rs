@@ -11,7 +11,7 @@ use proto::cluster::v1 as pb;
 
 use super::Cluster;
 use crate::snapshot::SnapshotStore;
-use crate::types::{GroupId, NodeId};
+use crate::types::{GroupId, NodeId, ROOT_GROUP};
 
 /// A log index for each of some groups.
 pub type Indexes = BTreeMap<GroupId, u64>;
@@ -156,6 +156,13 @@ impl Cluster {
     pub fn erasures(&self) -> Indexes {
         self.inner.note_erasures();
         self.inner.erasures.lock().erased.clone()
+    }
+
+    /// Returns whether a receipt is older than a restore, which may have undone its erasure.
+    pub fn predates_restore(&self, erasures: &Indexes) -> bool {
+        let root = self.inner.replicas.get(ROOT_GROUP);
+        let first = crate::restore::first_index(root.map_or(0, |root| root.status().applied));
+        erasures.values().any(|index| (1..first).contains(index))
     }
 
     /// Returns which nodes have scrubbed up to these erasures, by their last words.

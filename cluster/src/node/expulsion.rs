@@ -1,4 +1,4 @@
-//! Stops the nodes that a forced takeover left behind. They learn of it at their start, from the refusal of any call
+//! Stops the nodes that a forced takeover or a restore left behind. They learn of it at their start, from the refusal of any call
 //! to the new site, and from its root leader, which keeps calling them.
 
 use std::sync::Arc;
@@ -7,8 +7,9 @@ use futures::future::join_all;
 use proto::log::v1::ExpelledFolder;
 use tokio::time::sleep;
 
-use super::Inner;
+use super::{Inner, StartFailure};
 use crate::map::{Expelled, Seizure};
+use crate::restore::UNCHECKED_NOTE;
 
 pub(super) const WHAT_TO_DO: &str = "a forced takeover, a recovery or a restore has replaced this node's cluster, and this data \
     directory must never sell again. It may hold orders that the new cluster lacks: keep it. To use the machine, join the \
@@ -18,6 +19,25 @@ pub(super) const WHAT_TO_DO: &str = "a forced takeover, a recovery or a restore 
 const CALL_PERIODS: u32 = 4;
 
 impl Inner {
+    /// Refuses the first start of a restored directory while its predecessor runs. The restore may be a mistake, or a test
+    /// beside a cluster that sells, and an expulsion cannot be taken back.
+    pub(super) async fn check_predecessors(&self) -> Result<(), StartFailure> {
+        let note = self.snapshots.read_note(UNCHECKED_NOTE).await;
+        if note.map_err(StartFailure::Snapshots)?.is_empty() {
+            return Ok(());
+        }
+        let seizure = self.fence.seizure();
+        if let Some(node) = self.probe(&seizure).await.first() {
+            return Err(StartFailure::PredecessorRuns(*node));
+        }
+        tracing::warn!(
+            "no node of the cluster before the restore answers. Each is stopped when it is reached, but one that \
+             stays out of reach can sell the same seats: keep them switched off until their data directories are empty"
+        );
+        let written = self.snapshots.write_note(UNCHECKED_NOTE, String::new());
+        written.await.map_err(StartFailure::Snapshots)
+    }
+
     pub(super) async fn expulsion_loop(self: Arc<Self>) {
         loop {
             sleep(self.gossip_period() * CALL_PERIODS).await;

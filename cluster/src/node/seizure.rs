@@ -109,7 +109,7 @@ impl Inner {
     }
 
     /// Returns the nodes among some that answer with a folder of this cluster.
-    async fn probe(&self, whom: &Seizure) -> Vec<NodeId> {
+    pub(super) async fn probe(&self, whom: &Seizure) -> Vec<NodeId> {
         let mut answering = Vec::new();
         for _ in 0..PROBES {
             let met = join_all(whom.expelled.iter().map(|folder| async {

@@ -60,6 +60,11 @@ pub enum StartFailure {
     RootStopped,
     #[error("{}", super::expulsion::WHAT_TO_DO)]
     Expelled,
+    #[error(
+        "this data directory was restored from a backup, and node {0} of the backed-up cluster still runs. Stop \
+         the old cluster first. For a test copy, restore with --no-fence"
+    )]
+    PredecessorRuns(crate::types::NodeId),
     #[error("the cluster cannot be founded: {0}")]
     Found(String),
 }
@@ -230,12 +235,14 @@ async fn start_inner<R: AsyncRuntime>(
         settled,
         met_as_another: AtomicBool::new(false),
         is_removed: AtomicBool::new(false),
+        inviter: AtomicU64::new(0),
         replacing: Mutex::default(),
         start_sale,
         stop,
         tasks: Mutex::default(),
     });
 
+    inner.check_predecessors().await?;
     let root_machine = RootMachine::new(inner.published.clone());
     let root = replica::start::<R>(&starting, ROOT_GROUP, |_| Arc::new(root_machine)).await?;
     inner.changer.set_root(root.handle());

@@ -384,6 +384,23 @@ tests:
       - eval_time: 3m
         alertname: BackupUndrilled
         exp_alerts: []
+  - name: "BackupNotPruned: not after one failed attempt, but after several"
+    interval: 5m
+    input_series:
+      - series: 'onsale_backup_retention_failing{instance="n1",job="onsale"}'
+        values: '1x48'
+    alert_rule_test:
+      - eval_time: 1h
+        alertname: BackupNotPruned
+        exp_alerts: []
+      - eval_time: 4h
+        alertname: BackupNotPruned
+        exp_alerts:
+          - exp_labels:
+              severity: ticket
+            exp_annotations:
+              summary: "Expired objects of the backup cannot be deleted"
+              runbook_url: /user/backup-not-pruned.md
   - name: "IndexLag: a million changes behind"
     interval: 15s
     input_series:

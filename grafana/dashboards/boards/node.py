@@ -111,6 +111,7 @@ BOARD = board("onsale-node", "Node", "One node: process, disk, queues, index, AP
           steps=above(red=172800), runbook="backup-undrilled", width=6),
     panel("Does it fail?", "No failure and no hole.",
           [("increase(onsale_backup_failures_total{%s}[15m])" % HERE, "{{instance}} failures"),
+           ("onsale_backup_retention_failing{%s}" % HERE, "{{instance}} retention"),
            ("increase(onsale_backup_holes_total{%s}[15m])" % HERE, "{{instance}} holes")],
           steps=above(yellow=1), runbook="backup-behind", width=6),
     panel("How fast is it written?", "As fast as the log of the groups that the node leads.",

@@ -2,7 +2,9 @@
 
 mod bucket;
 mod disaster;
+mod health;
 mod kept;
+mod latest;
 mod majority;
 mod million;
 mod money;
@@ -61,6 +63,13 @@ fn ctl(local: &Local, words: &[&str]) -> Result<String, String> {
 #[track_caller]
 fn must_say(text: &str, words: &str) {
     assert!(text.contains(words), "not {words:?}: {text}");
+}
+
+fn until_logged(local: &Local, node: usize, words: &str) {
+    until(words, || {
+        let log = std::fs::read_to_string(&local.nodes()[node].log).unwrap();
+        log.contains(words).then_some(())
+    });
 }
 
 fn text(path: &Path) -> &str {

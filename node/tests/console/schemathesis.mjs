@@ -13,8 +13,8 @@ const LEFT_OUT = [
   "GET /v1/(live|.*/changes)",
   // The node would dial the addresses that are made up.
   "POST /v1/nodes(/.*/replace)?",
-  // These would take away the node, the key, the event or the order that the other calls need.
   "PUT /v1/nodes/.*/addresses",
+  // These would take away the node, the key, the event or the order that the other calls need.
   "POST /v1/(nodes/.*/drain|cluster/recover|groups/.*/rebuild|events/[^/]*/(close|reopen|cancel))",
   "DELETE /v1/(nodes|keys|events)/.*",
 ];

@@ -42,6 +42,11 @@ const TRAIL: u32 = 13;
 /// All are in their first version.
 const VERSION: u32 = 1;
 
+/// Returns whether a sale has any part of a season ticket, without reading it.
+pub fn has_seasons(chapters: &[log::Chapter]) -> bool {
+    chapters.iter().any(|chapter| chapter.kind == SEASONS)
+}
+
 pub fn write(state: &SaleState) -> Vec<log::Chapter> {
     let SaleState {
         venue,

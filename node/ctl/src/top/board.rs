@@ -11,7 +11,11 @@ use onsale::shed::Class;
 const ANSWERED: &str = "onsale_gateway_answered_calls_total";
 
 /// Metrics of a node that should be zero, and what it means when they are not.
-const FAULTS: [(&str, &str); 4] = [
+const FAULTS: [(&str, &str); 5] = [
+    (
+        "onsale_cluster_underreplicated_groups",
+        "has groups with reduced redundancy",
+    ),
     ("onsale_sale_oversold_seats", "has oversold seats"),
     ("onsale_sale_frozen", "has a frozen sale"),
     (
@@ -255,6 +259,7 @@ mod tests {
             leads: 0,
             answering: false,
             lost_folder: false,
+            silent: false,
             knows_log_level: None,
         };
         let group = GroupView {
@@ -272,6 +277,7 @@ mod tests {
             at: Instant::now(),
             url: String::new(),
             nodes: NodeList {
+                underreplicated_groups: Vec::new(),
                 nodes: (1..=3).map(node).collect(),
                 fatal_zones: Vec::new(),
                 log_level: 2,

@@ -100,6 +100,11 @@ impl Claim {
         Ok(Claim(renewed))
     }
 
+    /// Writes the claim again into a place that has lost it.
+    pub fn put_back(&self, store: &Store) -> anyhow::Result<()> {
+        store.put_if_absent(CLUSTER, self.0.clone())
+    }
+
     /// Returns when the backup began, Unix milliseconds.
     pub fn begun_ms(&self) -> u64 {
         self.number(BEGUN)
@@ -132,8 +137,23 @@ impl Claim {
     }
 }
 
+/// Returns the data directories that the backed-up cluster has ever had, each as its node and its incarnation ID.
+pub fn incarnations(store: &Store) -> anyhow::Result<BTreeSet<(NodeId, u64)>> {
+    let first = store.get(CLUSTER)?.unwrap_or_default();
+    let first = String::from_utf8_lossy(&first);
+    let later = store.list(NODES)?;
+    let names = first
+        .lines()
+        .chain(later.iter().map(|(name, _)| name.as_str()));
+    let read = |name: &str| {
+        let (node, life) = name.split_once('-')?;
+        Some((node.parse().ok()?, u64::from_str_radix(life, 16).ok()?))
+    };
+    Ok(names.filter_map(read).collect())
+}
+
 /// Returns whether a place holds anything of a group.
-fn has_parts(store: &Store) -> anyhow::Result<bool> {
+pub fn has_parts(store: &Store) -> anyhow::Result<bool> {
     for folder in store.folders()? {
         if group_of(&folder).is_some() && !store.list(&folder)?.is_empty() {
             return Ok(true);

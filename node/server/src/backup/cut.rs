@@ -4,6 +4,7 @@
 //! before that one was stamped, so the cut keeps no effect without its cause, as far as the clocks agree.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
 
 use actors::codec::command::Scratch;
 use actors::codec::record::{self, Records};
@@ -19,7 +20,7 @@ use proto::log::v1 as log;
 use proto::log::v1::map_change::Change;
 
 use super::playback::{Playback, stamp_ms};
-use super::reader::read_chunk;
+use super::read_ahead::ReadAhead;
 use super::{Backup, moment};
 
 #[derive(Default)]
@@ -58,6 +59,26 @@ impl Cut {
         Ok(cut)
     }
 
+    /// Replays every group to the end of its log. The logs end at different times: see `converge`.
+    pub async fn latest(backup: &Backup) -> anyhow::Result<Cut> {
+        let mut cut = Cut::default();
+        for group in backup.groups() {
+            let start = backup.history(group)?.starts().pop();
+            let start =
+                start.with_context(|| format!("the backup has nothing of group {group} yet"))?;
+            let mut playback = Playback::begin(backup, group, &start).await?;
+            playback.play(|_, _| false, |_| ()).await?;
+            cut.digests += playback.digests;
+            if group == ROOT_GROUP {
+                (cut.map, cut.trail) = playback.root.state();
+            } else {
+                cut.groups.insert(group, playback.sales().await?);
+            }
+        }
+        (cut.later_map, cut.later_groups) = (cut.map.clone(), cut.groups.clone());
+        Ok(cut)
+    }
+
     /// Finds the sales that have left one group's log before the other's shows them arriving. They would count as deleted.
     /// Their last state is that of `complete_ms`, a moment that all groups have.
     pub async fn find_moved(&mut self, backup: &Backup, complete_ms: u64) -> anyhow::Result<()> {
@@ -70,13 +91,15 @@ impl Cut {
                 missing.remove(&event);
             }
         }
-        if missing.is_empty() {
+        if missing.is_empty() || !backup.spans().iter().any(|span| span.contains(complete_ms)) {
             return Ok(());
         }
         for (group, mut state) in Cut::at(backup, complete_ms).await?.groups {
             state.sales.retain(|sale| missing.contains(&sale.sale_id));
             let later = self.later_groups.entry(group).or_default();
             later.sales.extend(state.sales);
+            state.moved.retain(|sale| missing.contains(&sale.sale_id));
+            later.moved.extend(state.moved);
         }
         Ok(())
     }
@@ -105,6 +128,11 @@ impl Cut {
 
         if let Some(newest) = starts.last().filter(|newest| *newest != start) {
             self.digests += playback.digests;
+            let skipped = playback.index + 1..newest.first();
+            each_entry(backup, group, skipped, |entry| {
+                seen.note(entry);
+                Ok(())
+            })?;
             (playback, goes_on) = (Playback::begin(backup, group, newest).await?, true);
         }
         playback
@@ -146,33 +174,53 @@ impl Seen {
         let history = backup.history(group)?;
         let end = history.starts().last().map_or(0, |start| start.end);
         let mut scratch = Scratch::default();
-        for (chunk, _) in history.chunks.iter().filter(|(chunk, _)| chunk.last >= end) {
-            for entry in read_chunk(&backup.store, group, *chunk)?.entries {
-                if group == ROOT_GROUP {
-                    for change in log::MapEntry::decode(entry.payload)?.changes {
-                        match change.change {
-                            Some(Change::RevokeKey(revoke)) => {
-                                self.revoked.insert(revoke.key_id);
-                            }
-                            Some(Change::PutRelease(put)) => self.releases.push(put),
-                            _ => {}
+        each_entry(backup, group, end..u64::MAX, |entry| {
+            if group == ROOT_GROUP {
+                for change in log::MapEntry::decode(entry.payload.clone())?.changes {
+                    match change.change {
+                        Some(Change::RevokeKey(revoke)) => {
+                            self.revoked.insert(revoke.key_id);
                         }
+                        Some(Change::PutRelease(put)) => self.releases.push(put),
+                        _ => {}
                     }
-                    continue;
                 }
-                each_record(&entry.payload, |event, bytes| {
-                    if record::kind_number(bytes) == CommandKind::EraseEnvelopes as u8
-                        && let Ok(request) = record::decode(bytes, &mut scratch)
-                        && let Command::Service(service) = request.command
-                        && let Service::EraseEnvelopes { numbers } = *service
-                    {
-                        self.erased.entry(event).or_default().extend(numbers);
-                    }
-                });
+                return Ok(());
             }
-        }
-        Ok(())
+            each_record(&entry.payload, |event, bytes| {
+                if record::kind_number(bytes) == CommandKind::EraseEnvelopes as u8
+                    && let Ok(request) = record::decode(bytes, &mut scratch)
+                    && let Command::Service(service) = request.command
+                    && let Service::EraseEnvelopes { numbers } = *service
+                {
+                    self.erased.entry(event).or_default().extend(numbers);
+                }
+            });
+            Ok(())
+        })
     }
+}
+
+/// Shows the entries of all chunks that reach into a range of indexes, without a replay and across holes.
+fn each_entry(
+    backup: &Backup,
+    group: GroupId,
+    range: Range<u64>,
+    mut see: impl FnMut(&Committed) -> anyhow::Result<()>,
+) -> anyhow::Result<()> {
+    let mut chunks = backup.history(group)?.outer_chunks();
+    chunks.retain(|(chunk, _)| chunk.last >= range.start && chunk.first < range.end);
+    for (_, chunk) in ReadAhead::new(&backup.store, group, chunks) {
+        for entry in chunk?.entries {
+            see(&Committed {
+                group,
+                term: entry.term,
+                index: entry.index,
+                payload: entry.payload,
+            })?;
+        }
+    }
+    Ok(())
 }
 
 /// Shows each command record of an entry, with its event.

@@ -10,13 +10,14 @@ use std::time::{Duration, Instant};
 
 use actors::SaleMachines;
 use anyhow::{Context as _, ensure};
+use bytes::Bytes;
 use cluster::Cluster;
 use domain::ids::SaleId;
 use prometheus::Registry;
 use proto::log::v1::BackupDrill;
 
 use super::playback::{block_on, idle_sales};
-use super::restore::{Restored, restore};
+use super::restore::{Options, Restored, restore};
 use super::source::{Source, print};
 use super::verify::verify;
 use super::{layout, now_ms};
@@ -32,6 +33,9 @@ pub struct Args {
     /// Where the temporary folder is made [default: TMPDIR]
     #[arg(long = "in", value_name = "DIR")]
     pub scratch: Option<PathBuf>,
+    /// Fail if a restore would lose more than this.
+    #[arg(long, value_name = "SECONDS", default_value_t = 60)]
+    pub max_loss_s: u64,
 }
 
 pub fn run(args: Args) -> anyhow::Result<()> {
@@ -44,14 +48,28 @@ pub fn run(args: Args) -> anyhow::Result<()> {
     let temporary = temporary.with_context(|| format!("--in {}", scratch.display()))?;
     let folder = temporary.path().join("data");
     block_on(async {
-        let restored = restore(&backup, None, None, &folder).await?;
-        start_on(&folder, &restored)
-            .await
-            .context("the restored folder")?;
+        let restored = async {
+            let restored = restore(&backup, &Options::default(), &folder).await?;
+            start_on(&folder, &restored)
+                .await
+                .context("the restored folder")?;
+            anyhow::Ok(restored)
+        };
+        let (restored, taken) = (restored.await, begun.elapsed());
+        let verdict = verify(&backup).await?;
+        for group in &verdict.repairs {
+            backup
+                .store
+                .put(&format!("{}/{group}", layout::REPAIRS), Bytes::new())?;
+            print(format_args!(
+                "group {group}: its leader is asked for a new snapshot"
+            ))?;
+        }
+        let restored = restored?;
         let drill = BackupDrill {
             at_ms,
             orders: restored.orders() as u64,
-            taken_ms: begun.elapsed().as_millis() as u64,
+            taken_ms: taken.as_millis() as u64,
             lost_ms: at_ms.saturating_sub(restored.at_ms),
         };
         print(format_args!(
@@ -60,7 +78,12 @@ pub fn run(args: Args) -> anyhow::Result<()> {
             drill.taken_ms as f64 / 1e3,
             drill.lost_ms as f64 / 1e3
         ))?;
-        print(verify(&backup).await?)?;
+        print(verdict)?;
+        ensure!(
+            drill.lost_ms <= args.max_loss_s.saturating_mul(1_000),
+            "the backup is more than {} s behind (--max-loss-s). Check that every node has the same backup.to and reaches it",
+            args.max_loss_s
+        );
         let sealed = layout::seal(layout::DRILL, &drill);
         backup.store.put(layout::DRILL, sealed)
     })

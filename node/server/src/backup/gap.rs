@@ -150,6 +150,7 @@ fn unlike_a_purchase(sale: &Sale, id: OrderId) -> Option<&'static str> {
     let funds = sale.funds(id);
     let (case, payment) = (sale.case(id), sale.payment(id));
     if funds.len() > 1
+        || sale.season(id).is_some()
         || funds.iter().any(|fund| !is_plain(fund.source))
         || payment.is_some_and(|it| it.deal.is_some())
     {
@@ -165,6 +166,9 @@ fn unlike_a_purchase(sale: &Sale, id: OrderId) -> Option<&'static str> {
 
 /// Says why cancelling an order again could move money twice.
 fn unlike_a_cancel(sale: &Sale, id: OrderId) -> Option<&'static str> {
+    if sale.season(id).is_some() {
+        return Some("it is a part of a season ticket");
+    }
     let is_partners = sale
         .funds(id)
         .iter()

@@ -7,7 +7,7 @@ use cluster::types::GroupId;
 use proto::log::v1::BackupMark;
 
 use super::layout::{Base, Chunk, Mark, Object};
-use super::store::Listed;
+use super::store::{Damage, Listed};
 
 #[derive(Clone, Debug, Default)]
 pub struct History {
@@ -19,7 +19,12 @@ pub struct History {
     pub(super) marks: Vec<Mark>,
     /// What the nodes' heads say of the group.
     pub(super) heads: Vec<BackupMark>,
+    /// Objects that are left out, because they are empty or were found damaged.
+    pub(super) damaged: Vec<(Object, Damage)>,
 }
+
+/// A mark that is further ahead of this machine's clock was made by a wrong clock, and proves nothing.
+const CLOCKS_DIFFER_MS_MAX: u64 = 60_000;
 
 /// A place where a replay can begin, and how far the log goes from there without a hole.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -68,6 +73,10 @@ impl History {
         };
         for (name, bytes) in listed {
             match Object::read(name) {
+                Some(object @ (Object::Chunk(_) | Object::Base(_))) if *bytes == 0 => {
+                    let damage = Damage::new(&object.name(group), "it is empty");
+                    history.damaged.push((object, damage));
+                }
                 Some(Object::Chunk(chunk)) => history.chunks.push((chunk, *bytes)),
                 Some(Object::Base(base)) => history.bases.push(base),
                 Some(Object::Mark(mark)) => history.marks.push(mark),
@@ -77,6 +86,41 @@ impl History {
         history.chunks.sort_unstable();
         history.bases.sort_unstable();
         history
+    }
+
+    /// Leaves a damaged object out. Returns whether it was in use.
+    pub(super) fn set_aside(&mut self, object: Object, damage: Damage) -> bool {
+        let before = self.chunks.len() + self.bases.len();
+        self.chunks
+            .retain(|(chunk, _)| Object::Chunk(*chunk) != object);
+        self.bases.retain(|base| Object::Base(*base) != object);
+        let was_used = self.chunks.len() + self.bases.len() < before;
+        if was_used {
+            self.damaged.push((object, damage));
+        }
+        was_used
+    }
+
+    /// Returns the chunks that no other one contains, in order.
+    pub(super) fn outer_chunks(&self) -> Vec<(Chunk, u64)> {
+        let mut outer: Vec<(Chunk, u64)> = Vec::new();
+        for &(chunk, bytes) in &self.chunks {
+            // Of chunks that begin alike, the longest comes last.
+            outer.pop_if(|(last, _)| last.first == chunk.first);
+            if outer.last().is_none_or(|(last, _)| last.last < chunk.last) {
+                outer.push((chunk, bytes));
+            }
+        }
+        outer
+    }
+
+    /// Returns whether only a new snapshot lets the latest state be restored, or lets retention go on.
+    pub(super) fn needs_snapshot(&self) -> bool {
+        let newest = self.bases.last();
+        let mut damaged = self.damaged.iter();
+        self.first_missing().is_some()
+            || damaged
+                .any(|(object, _)| matches!(object, Object::Base(base) if Some(base) > newest))
     }
 
     /// Returns the places where a replay can begin, oldest first.
@@ -122,24 +166,44 @@ impl History {
     /// Returns the first index that the backup never had, as far as it shows.
     pub fn end(&self) -> u64 {
         let bases = self.bases.iter().map(|base| base.index);
-        let indexes = self.all_marks().map(|mark| mark.index).chain(bases);
+        let damaged = self.damaged.iter().map(|(object, _)| match object {
+            Object::Chunk(chunk) => chunk.last,
+            Object::Base(Base { index, .. }) | Object::Mark(Mark { index, .. }) => *index,
+        });
+        let indexes = self
+            .all_marks()
+            .map(|mark| mark.index)
+            .chain(bases)
+            .chain(damaged);
         indexes.max().map_or(0, |last| last + 1)
     }
 
-    /// Says which entries are missing behind the newest start, although the backup has had later ones.
-    pub(super) fn missing(&self, group: GroupId) -> Option<String> {
+    /// Returns the first index that is missing behind the newest start, although the backup has had it or later ones.
+    fn first_missing(&self) -> Option<u64> {
         let first = self.starts().last().map_or(0, |start| start.end);
-        (first < self.end()).then(|| {
-            format!(
-                "group {group} has a hole: objects with its entries from {first} on are missing"
-            )
-        })
+        (first < self.end()).then_some(first)
     }
 
-    /// Returns the latest moment before which everything that was acknowledged stands before the index `end`.
+    /// Says why the latest state cannot be restored.
+    pub(super) fn missing(&self, group: GroupId) -> Option<String> {
+        let first = self.first_missing()?;
+        let cause = self
+            .damaged
+            .last()
+            .map_or(String::new(), |(_, damage)| format!(" ({damage})"));
+        Some(format!(
+            "group {group} has a hole: objects with its entries from {first} on are missing{cause}"
+        ))
+    }
+
+    /// Returns the latest moment before which everything that was acknowledged stands before the index `end`. The mark
+    /// that is furthest in the log counts, not the latest, so a clock that was ahead for a while leaves no trace.
     pub(super) fn as_of_ms(&self, end: u64) -> u64 {
-        let before = self.all_marks().filter(|mark| mark.index < end);
-        before.map(|mark| mark.as_of_ms).max().unwrap_or(0)
+        let plausible = 1..=super::now_ms() + CLOCKS_DIFFER_MS_MAX;
+        let marks = self
+            .all_marks()
+            .filter(|mark| mark.index < end && plausible.contains(&mark.as_of_ms));
+        marks.max().map_or(0, |mark| mark.as_of_ms)
     }
 
     fn all_marks(&self) -> impl Iterator<Item = Mark> {

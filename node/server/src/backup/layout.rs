@@ -5,7 +5,9 @@
 //! nodes/NODE-LIFE                 those that came later
 //! heads/NODE                      a BackupHead; replaced with every round
 //! drill                           a BackupDrill: the last one that succeeded
-//! group-G/log-FIRST-LAST-AS_OF    a BackupChunk
+//! repairs/G                       empty: a drill has found damage that a new snapshot of the group would repair
+//! diverged                        why nothing more is written here: the cluster went back to older data
+//! group-G/log-FIRST-LAST-AS_OF    a BackupChunk; a merged one contains others for a while
 //! group-G/snapshot-INDEX-AT       a node's snapshot file, which existed at that time
 //! group-G/mark-INDEX-AS_OF        empty: how far the log before a hole is good
 //! ```
@@ -14,16 +16,19 @@
 //! So a listing alone tells which moments can be restored. A message is stored behind `MAGIC` and an XXH3 of it, which is
 //! seeded by the object's name.
 
-use anyhow::{Context as _, ensure};
 use bytes::Bytes;
 use cluster::types::GroupId;
 use prost::Message;
 use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 
+use super::store::Damage;
+
 pub const CLUSTER: &str = "cluster";
 pub const NODES: &str = "nodes";
 pub const HEADS: &str = "heads";
 pub const DRILL: &str = "drill";
+pub const REPAIRS: &str = "repairs";
+pub const DIVERGED: &str = "diverged";
 
 const MAGIC: &[u8; 8] = b"ONSALEB1";
 const HEADER_BYTES: usize = 16;
@@ -118,18 +123,19 @@ pub fn seal(name: &str, message: &impl Message) -> Bytes {
 }
 
 /// Checks the object `name` and returns its message.
-pub fn unseal<M: Message + Default>(name: &str, bytes: &Bytes) -> anyhow::Result<M> {
-    let damaged = || format!("{name} is damaged");
-    let (header, body) = bytes.split_at_checked(HEADER_BYTES).with_context(damaged)?;
-    ensure!(
-        header.starts_with(MAGIC),
-        "{name} is damaged, or a later version of onsale wrote it"
-    );
-    ensure!(
-        header.ends_with(&checksum(name, body).to_le_bytes()),
-        "{name} is damaged: its checksum does not match"
-    );
-    M::decode(bytes.slice(HEADER_BYTES..)).with_context(damaged)
+pub fn unseal<M: Message + Default>(name: &str, bytes: &Bytes) -> Result<M, Damage> {
+    let damage = |why| Damage::new(name, why);
+    let parts = bytes.split_at_checked(HEADER_BYTES);
+    let (header, body) = parts.ok_or_else(|| damage("it is cut short"))?;
+    if !header.starts_with(MAGIC) {
+        return Err(damage(
+            "its header is unknown, or a later version of onsale wrote it",
+        ));
+    }
+    if !header.ends_with(&checksum(name, body).to_le_bytes()) {
+        return Err(damage("its checksum does not match"));
+    }
+    M::decode(bytes.slice(HEADER_BYTES..)).map_err(|error| Damage::new(name, error))
 }
 
 fn checksum(name: &str, body: &[u8]) -> u64 {

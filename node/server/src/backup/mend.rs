@@ -14,9 +14,12 @@ use anyhow::{Context as _, anyhow};
 use cluster::map::{Map, PassKey, SaleState};
 use cluster::types::GroupId;
 use domain::Sale;
-use domain::command::{Request, Service};
+use domain::command::{Command, Request, Service};
 use domain::ids::{ChannelId, HoldId, IdempotencyKey, PartnerId};
+use domain::office::Fate;
 use domain::order::OrderState;
+use domain::outcome::Outcome;
+use domain::rejection::Phase;
 use domain::vault::AT_ONCE_MAX;
 use proto::log::v1 as log;
 use proto::log::v1::map_change::Change;
@@ -59,10 +62,13 @@ pub fn mend(cut: &mut Cut) -> anyhow::Result<Mended> {
         }
     }
 
+    let mut begun = BTreeSet::new();
     for (group, state) in &mut cut.groups {
         let level = cluster::level::read(state.log_level.as_ref())?;
         // The pieces of a move cannot be mended. The group that they came from still has the sale, and takes it back.
         state.arrivals.clear();
+        // The new directory has never held erased data.
+        state.erased_index = 0;
         for stored in &mut state.sales {
             let event = stored.sale_id;
             let mut sale = unpack(stored)?;
@@ -83,6 +89,14 @@ pub fn mend(cut: &mut Cut) -> anyhow::Result<Mended> {
                 mended.sealed += u64::from(sale.vault().held()) - gone.len() as u64;
             }
             erase(&mut sale, gone);
+            begun.extend((sale.phase() != Phase::Announced).then_some(event));
+            let is_cancelled = |sale: &Sale| sale.desk().fate == Fate::Cancelled;
+            if changed.as_ref().is_some_and(is_cancelled) && !is_cancelled(&sale) {
+                apply(&mut sale, PartnerId(0), Command::PauseSale);
+                mended.notes.push(format!(
+                    "event {event} was cancelled later. If it was on sale, it is paused: cancel it again, or resume it"
+                ));
+            }
             let state = carry_on(&sale, changed.as_ref(), &paid_later.unwrap_or_default())?;
             let written = snapshot::write(&state, level);
             (stored.contents, stored.chapters) = (written.contents, written.chapters);
@@ -99,7 +113,11 @@ pub fn mend(cut: &mut Cut) -> anyhow::Result<Mended> {
         mended.gap.extend(lines);
     }
 
-    reconcile(cut, &homes, &mut mended.notes)?;
+    reconcile(cut, &homes, &begun, &mut mended.notes)?;
+    cut.map
+        .stays
+        .values_mut()
+        .for_each(|stay| stay.traces.clear());
     for (id, key) in &cut.later_map.keys {
         if cut.map.keys.get(id) != Some(key) {
             let owner = cut.later_map.partners.get(&key.partner);
@@ -130,7 +148,7 @@ fn homes(map: &Map, groups: &BTreeMap<GroupId, log::GroupSnapshot>) -> BTreeMap<
 }
 
 /// Restores a sale. Of a frozen one it is the state before the command that broke it.
-fn unpack(stored: &log::SaleSnapshot) -> anyhow::Result<Sale> {
+pub fn unpack(stored: &log::SaleSnapshot) -> anyhow::Result<Sale> {
     let sale = snapshot::read(stored.contents.as_ref(), &stored.chapters);
     let mut sale = sale.with_context(|| format!("event {}", stored.sale_id))?;
     let (mut scratch, mut changes) = (Scratch::default(), Vec::new());
@@ -163,15 +181,26 @@ fn gone_envelopes(sale: &Sale, last: Option<&Sale>) -> BTreeSet<u32> {
 fn erase(sale: &mut Sale, numbers: BTreeSet<u32>) {
     for numbers in Vec::from_iter(numbers).chunks(AT_ONCE_MAX) {
         let numbers = numbers.to_vec();
-        let request = Request {
-            partner: PartnerId(0),
-            channel: ChannelId(0),
-            key: IdempotencyKey(0),
-            hash: 0,
-            command: Service::EraseEnvelopes { numbers }.into(),
-        };
-        sale.apply(sale.now_ms(), &request, &mut Vec::new());
+        apply(
+            sale,
+            PartnerId(0),
+            Service::EraseEnvelopes { numbers }.into(),
+        );
     }
+}
+
+/// Applies a command at the sale's own time, so that no hold expires.
+pub fn apply(sale: &mut Sale, partner: PartnerId, command: Command<'_>) -> Outcome {
+    // A UUIDv7 of that time. The digest differs after every command, so the key does too.
+    let key = u128::from(sale.now_ms()) << 80 | 7 << 76 | 2 << 62 | u128::from(sale.digest() >> 2);
+    let request = Request {
+        partner,
+        channel: ChannelId(0),
+        key: IdempotencyKey(key),
+        hash: 0,
+        command,
+    };
+    sale.apply(sale.now_ms(), &request, &mut Vec::new())
 }
 
 /// Returns the holds of a sale that are paid orders at last.
@@ -224,6 +253,7 @@ fn carry_on(
 fn reconcile(
     cut: &mut Cut,
     homes: &BTreeMap<u64, GroupId>,
+    begun: &BTreeSet<u64>,
     notes: &mut Vec<String>,
 ) -> anyhow::Result<()> {
     for group in cut.map.groups.keys() {
@@ -259,7 +289,19 @@ fn reconcile(
         reserve.group_id = *group;
         let listed = cut.map.apply(&Change::ReserveSale(reserve));
         listed.with_context(|| format!("event {event} cannot be listed"))?;
-        notes.push(format!("event {event} was being created: repeat that"));
+        if !begun.contains(event) {
+            notes.push(format!("event {event} was being created: repeat that"));
+        } else if later.is_none() {
+            notes.push(format!(
+                "event {event} has lost its name and its organiser: `events change` sets them"
+            ));
+        }
+    }
+    // Only an event whose creation was finished can have gone on sale.
+    for (event, entry) in &mut cut.map.sales {
+        if entry.state == SaleState::Reserved && begun.contains(event) {
+            entry.state = SaleState::Opened;
+        }
     }
     Ok(())
 }

@@ -1,6 +1,6 @@
 //! What a node tells of its backup. All are 0 on a node without one.
 
-use prometheus::{Gauge, IntCounter, Registry};
+use prometheus::{Gauge, IntCounter, IntGauge, Registry};
 
 #[derive(Clone)]
 pub struct BackupMetrics {
@@ -9,6 +9,7 @@ pub struct BackupMetrics {
     pub written: IntCounter,
     pub failures: IntCounter,
     pub holes: IntCounter,
+    pub retention_failing: IntGauge,
 }
 
 impl BackupMetrics {
@@ -16,7 +17,7 @@ impl BackupMetrics {
         let metrics = BackupMetrics {
             lag: Gauge::new(
                 "onsale_backup_lag_seconds",
-                "Age of the newest moment that the backup covers, in the worst group that this node leads. The leader of the root group looks at all groups.",
+                "Time for which the backup has lacked something that was committed, in the worst group. Every node looks at all groups.",
             )?,
             drill_age: Gauge::new(
                 "onsale_backup_drill_age_seconds",
@@ -34,7 +35,12 @@ impl BackupMetrics {
                 "onsale_backup_holes_total",
                 "Times that entries left the log before the backup had them, so that it went on from a snapshot.",
             )?,
+            retention_failing: IntGauge::new(
+                "onsale_backup_retention_failing",
+                "1 if this node leads the root group and its last attempt to delete expired objects failed.",
+            )?,
         };
+        registry.register(Box::new(metrics.retention_failing.clone()))?;
         registry.register(Box::new(metrics.lag.clone()))?;
         registry.register(Box::new(metrics.drill_age.clone()))?;
         registry.register(Box::new(metrics.written.clone()))?;

@@ -1,7 +1,7 @@
 //! Reads a backup: its groups, their snapshots, their entries in sequence. Checks every object that it reads, and that
 //! chunks which overlap say the same. A cluster may go on writing meanwhile.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::BTreeMap;
 
 use anyhow::{Context as _, bail, ensure};
 use bytes::Bytes;
@@ -12,13 +12,15 @@ use cluster::types::{GroupId, ROOT_GROUP};
 use futures::FutureExt as _;
 use prost::Message as _;
 use proto::log::v1::map_change::Change;
-use proto::log::v1::{BackupChunk, BackupEntry, BackupHead, BackupMark, MapEntry};
+use proto::log::v1::{BackupChunk, BackupHead, BackupMark, MapEntry};
 
 use super::history::{History, Span, Start};
 use super::layout::{self, Base, Chunk, Object};
-use super::{BackupConfig, Store};
+use super::store::Damage;
+use super::{BackupConfig, Entries, Store};
 
 /// A backup as it was when it was opened.
+#[derive(Clone)]
 pub struct Backup {
     pub(super) store: Store,
     pub(super) groups: BTreeMap<GroupId, History>,
@@ -44,17 +46,22 @@ pub enum Item {
 }
 
 impl Backup {
-    /// Opens a folder or `s3://BUCKET/PREFIX`; the latter with the usual `AWS_*` variables.
+    /// Opens a folder or `s3://BUCKET/PREFIX`; the latter with the usual `AWS_*` variables. `ONSALE_BACKUP_KEY_FILE`
+    /// names the key of an encrypted backup.
     pub fn open(from: &str) -> anyhow::Result<Backup> {
         Backup::of(Store::open(&BackupConfig {
             to: from.to_owned(),
+            key_file: std::env::var_os("ONSALE_BACKUP_KEY_FILE")
+                .unwrap_or_default()
+                .into(),
             ..BackupConfig::default()
         })?)
     }
 
     pub fn of(store: Store) -> anyhow::Result<Backup> {
-        let claim = store.get(layout::CLUSTER)?;
-        ensure!(claim.is_some(), "there is no backup at {store}");
+        // A reader needs nothing of the claim, which is the first object that a lifecycle rule deletes.
+        let is_backup = store.get(layout::CLUSTER)?.is_some() || super::claim::has_parts(&store)?;
+        ensure!(is_backup, "there is no backup at {store}");
         // Heads first: whatever they name is in the listings that follow.
         let (heads, damaged_heads) = read_heads(&store)?;
         let folders = store.folders()?;
@@ -71,6 +78,24 @@ impl Backup {
             groups,
             damaged_heads,
         })
+    }
+
+    /// Leaves out the object whose damage has caused an error. Returns whether another attempt may get further.
+    pub(super) fn set_aside(&mut self, error: &anyhow::Error) -> bool {
+        let mut set_aside = || {
+            let damage = error.downcast_ref::<Damage>()?;
+            let (folder, name) = damage.name.split_once('/')?;
+            let history = self.groups.get_mut(&layout::group_of(folder)?)?;
+            Some(history.set_aside(Object::read(name)?, damage.clone()))
+        };
+        set_aside().unwrap_or(false)
+    }
+
+    /// Describes each object that is known to be damaged.
+    pub(super) fn damage(&self) -> impl Iterator<Item = String> {
+        let objects = self.groups.values().flat_map(|history| &history.damaged);
+        let heads = self.damaged_heads.iter().cloned();
+        heads.chain(objects.map(|(_, damage)| damage.to_string()))
     }
 
     /// Returns the groups of which it has anything, the root group first.
@@ -169,115 +194,22 @@ impl Backup {
     /// Returns the entries in a range of indexes, with the digests that were recorded among them.
     pub fn items(&self, group: GroupId, range: std::ops::Range<u64>) -> anyhow::Result<Entries> {
         let history = self.history(group)?;
-        let chunks = history.chunks.iter().map(|(chunk, _)| *chunk);
-        let chunks = chunks.filter(|chunk| chunk.last >= range.start && chunk.first < range.end);
+        let mut chunks = history.outer_chunks();
+        chunks.retain(|(chunk, _)| chunk.last >= range.start && chunk.first < range.end);
         let heads = history.heads.iter();
         let heads = heads.filter_map(|head| Some((head.index, head.digest?)));
-        Ok(Entries {
-            store: self.store.clone(),
+        Ok(Entries::new(
+            &self.store,
             group,
-            chunks: chunks.collect(),
-            digests: heads.collect(),
-            first: range.start,
-            next: range.start,
-            end: range.end,
-            recent: VecDeque::new(),
-            ready: VecDeque::new(),
-        })
+            chunks,
+            heads.collect(),
+            range,
+        ))
     }
 
     fn oldest(&self, group: GroupId) -> anyhow::Result<Start> {
         let oldest = self.history(group)?.starts().first().copied();
         oldest.with_context(|| format!("group {group} has no snapshot, and its log no beginning"))
-    }
-}
-
-/// A group's log, read one chunk at a time. It ends after its first error.
-pub struct Entries {
-    store: Store,
-    group: GroupId,
-    chunks: VecDeque<Chunk>,
-    /// Digests of indexes that are not reached yet.
-    digests: BTreeMap<u64, u64>,
-    first: u64,
-    next: u64,
-    end: u64,
-    /// The entries that a later chunk may repeat.
-    recent: VecDeque<BackupEntry>,
-    ready: VecDeque<Item>,
-}
-
-impl Iterator for Entries {
-    type Item = anyhow::Result<Item>;
-
-    fn next(&mut self) -> Option<Self::Item> {
-        while self.ready.is_empty() && (self.next < self.end || !self.chunks.is_empty()) {
-            if let Err(error) = self.read_chunk() {
-                self.chunks.clear();
-                self.ready.clear();
-                self.next = self.end;
-                return Some(Err(error));
-            }
-        }
-        if self.ready.is_empty() {
-            self.tell_digests(self.next);
-        }
-        self.ready.pop_front().map(Ok)
-    }
-}
-
-impl Entries {
-    fn read_chunk(&mut self) -> anyhow::Result<()> {
-        let (group, next) = (self.group, self.next);
-        let name = match self.chunks.pop_front() {
-            Some(chunk) if chunk.first <= next => chunk,
-            later => {
-                let last = later.map_or(self.end, |chunk| chunk.first) - 1;
-                bail!("group {group} has a hole: its entries {next} to {last} are missing");
-            }
-        };
-        let chunk = read_chunk(&self.store, group, name)?;
-        self.recent.retain(|entry| entry.index >= name.first);
-        let is_repeated = |entry: &&BackupEntry| {
-            (self.first..next).contains(&entry.index) && entry.index <= name.last
-        };
-        let known = self.recent.iter().filter(is_repeated);
-        ensure!(
-            known.eq(chunk.entries.iter().filter(is_repeated)),
-            "{} contradicts the chunk before it: two clusters have written here",
-            Object::Chunk(name).name(group)
-        );
-        let digests = chunk.digests.iter().map(|one| (one.index, one.digest));
-        self.digests.extend(digests);
-        // The state has passed earlier ones.
-        self.digests = self.digests.split_off(&next.saturating_sub(1));
-        let is_new = next..self.end;
-        for entry in chunk.entries {
-            if is_new.contains(&entry.index) {
-                self.tell_digests(entry.index);
-                self.ready.push_back(Item::Entry {
-                    entry: Committed {
-                        group,
-                        term: entry.term,
-                        index: entry.index,
-                        payload: entry.payload.clone(),
-                    },
-                    written_ms: chunk.written_ms,
-                });
-                self.recent.push_back(entry);
-            }
-        }
-        self.next = next.max(name.last + 1).min(self.end);
-        self.tell_digests(self.next);
-        Ok(())
-    }
-
-    fn tell_digests(&mut self, before: u64) {
-        let later = self.digests.split_off(&before);
-        let due = std::mem::replace(&mut self.digests, later).into_iter();
-        let due = due.filter(|(index, _)| index + 1 >= self.first);
-        let due = due.map(|(index, digest)| Item::Digest { index, digest });
-        self.ready.extend(due);
     }
 }
 
@@ -295,14 +227,17 @@ pub(super) fn read_chunk(
     chunk: Chunk,
 ) -> anyhow::Result<BackupChunk> {
     let name = Object::Chunk(chunk).name(group);
-    layout::unseal(&name, &store.read(&name)?)
+    Ok(layout::unseal(&name, &store.read(&name)?)?)
 }
 
 pub(super) fn read_base(store: &Store, group: GroupId, base: Base) -> anyhow::Result<Snapshot> {
     let name = Object::Base(base).name(group);
     let unpacked = unpack_snapshot(group, &store.read(&name)?);
-    let (index, state) = unpacked.with_context(|| format!("{name} is damaged"))?;
-    ensure!(index == base.index, "{name} holds the state at {index}");
+    let (index, state) = unpacked.map_err(|error| Damage::new(&name, error))?;
+    ensure!(
+        index == base.index,
+        Damage::new(&name, format_args!("it holds the state at {index}"))
+    );
     Ok(Snapshot { index, state })
 }
 
@@ -312,16 +247,24 @@ pub(super) fn read_heads(store: &Store) -> anyhow::Result<(Vec<BackupMark>, Vec<
     for (node, _) in store.list(layout::HEADS)? {
         let name = format!("{}/{node}", layout::HEADS);
         if node.parse::<u64>().is_ok() {
-            match layout::unseal::<BackupHead>(&name, &store.read(&name)?) {
+            match read_head(store, &name) {
                 Ok(head) => marks.extend(head.marks),
-                Err(damage) => damaged.push(damage.to_string()),
+                Err(error) => damaged.push(error.downcast::<Damage>()?.to_string()),
             }
         }
     }
     Ok((marks, damaged))
 }
 
-fn read_history(store: &Store, group: GroupId, heads: &[BackupMark]) -> anyhow::Result<History> {
+pub(super) fn read_head(store: &Store, name: &str) -> anyhow::Result<BackupHead> {
+    Ok(layout::unseal(name, &store.read(name)?)?)
+}
+
+pub(super) fn read_history(
+    store: &Store,
+    group: GroupId,
+    heads: &[BackupMark],
+) -> anyhow::Result<History> {
     let list = || {
         anyhow::Ok(History::new(
             group,

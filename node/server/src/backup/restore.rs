@@ -1,15 +1,12 @@
 //! `onsale restore`: makes the folder of one node out of a backup, offline. The backup is only read.
 
 use std::fmt;
-use std::fs;
-use std::io::Write as _;
-use std::os::unix::fs::{DirBuilderExt as _, OpenOptionsExt as _};
 use std::path::{Path, PathBuf};
 use std::time::Instant;
 
 use anyhow::{Context as _, bail, ensure};
-use cluster::map::{NodeEntry, NodeState};
-use cluster::restore::{Contents, make_folder};
+use cluster::map::{Expelled, Map, NodeEntry, NodeState, Seizure};
+use cluster::restore::Contents;
 use prost::Message as _;
 
 use super::cut::Cut;
@@ -17,23 +14,25 @@ use super::gap::Gap;
 use super::mend::{Mended, mend};
 use super::playback::block_on;
 use super::source::{Source, print};
-use super::{Backup, moment, now_ms, when};
+use super::target::Target;
+use super::{Backup, claim, converge, moment, now_ms, when};
 use crate::config::Config;
 use crate::http::bodies::Told;
 
 /// The list of what partners were told later, in the restored folder.
 pub const GAP_FILE: &str = "gap.json";
-/// The folder is made in here and moved up when it is whole.
-const UNFINISHED: &str = "restoring";
 
 /// Make one node's data folder from a backup. Start that node; the others join it with empty folders.
 #[derive(clap::Args, Debug)]
 pub struct Args {
     #[command(flatten)]
     pub source: Source,
-    /// The moment, like 2026-09-01T10:15:00+02:00 or "10 minutes ago". Without an offset it is UTC [default: the latest]
+    /// The moment, like 2026-09-01T10:15:00+02:00 or "10 minutes ago". Without an offset it is UTC [default: all that the backup has]
     #[arg(long, value_name = "T", value_parser = read_moment)]
     pub at: Option<u64>,
+    /// Make a copy for tests, which leaves the backed-up cluster running. Never sell on such a copy.
+    #[arg(long)]
+    pub no_fence: bool,
     /// The folder to make, for the node of --config, or else for the lost cluster's first node. It must be empty or absent.
     #[arg(value_name = "DIR")]
     pub folder: PathBuf,
@@ -44,6 +43,16 @@ fn read_moment(text: &str) -> Result<u64, &'static str> {
         .ok_or("it is no moment like 2026-09-01T10:15:00+02:00 or \"10 minutes ago\"")
 }
 
+#[derive(Default)]
+pub struct Options {
+    /// The restore point; `None`: everything that the backup has.
+    pub at_ms: Option<u64>,
+    /// The configuration of the node that will run on the directory.
+    pub config: Option<Config>,
+    /// Whether that node stops the nodes of the backed-up cluster for good.
+    pub fences: bool,
+}
+
 /// A folder that was made.
 pub struct Restored {
     pub folder: PathBuf,
@@ -52,27 +61,37 @@ pub struct Restored {
     pub mended: Mended,
     pub gap: Gap,
     pub digests: u64,
+    /// The nodes that the restored one fences off.
+    pub fenced: Vec<Expelled>,
 }
 
 pub fn run(args: Args) -> anyhow::Result<()> {
     let begun = Instant::now();
     let (backup, config) = args.source.open()?;
-    let restored = block_on(restore(&backup, args.at, config.as_ref(), &args.folder))?;
-    print(&restored)?;
+    let options = Options {
+        at_ms: args.at,
+        config,
+        fences: !args.no_fence,
+    };
+    print(block_on(restore(&backup, &options, &args.folder))?)?;
     print(format_args!("took {:.1} s", begun.elapsed().as_secs_f64()))
 }
 
-/// Restores the moment `at_ms`, or the latest, into an empty folder.
+/// Restores a backup into an empty directory.
 pub async fn restore(
     backup: &Backup,
-    at_ms: Option<u64>,
-    config: Option<&Config>,
+    options: &Options,
     folder: &Path,
 ) -> anyhow::Result<Restored> {
-    must_be_empty(folder)?;
-    let (at_ms, complete_ms) = choose(backup, at_ms)?;
-    let mut cut = Cut::at(backup, at_ms).await?;
-    cut.find_moved(backup, complete_ms).await?;
+    let target = Target::begin(folder)?;
+    let (mut backup, config) = (backup.clone(), options.config.as_ref());
+    let (mut cut, complete_ms) = loop {
+        match replay(&backup, options.at_ms).await {
+            Err(error) if backup.set_aside(&error) => {}
+            replayed => break replayed?,
+        }
+    };
+    let at_ms = options.at_ms.unwrap_or(complete_ms);
     let node = match config.map(|config| &config.node) {
         Some(node) => NodeEntry {
             id: node.id,
@@ -89,7 +108,24 @@ pub async fn restore(
                 .clone()
         }
     };
+    let mut notes: Vec<String> = backup
+        .damage()
+        .map(|damage| format!("left out: {damage}"))
+        .collect();
+    if options.at_ms.is_none() {
+        notes.extend(converge::sales(&mut cut)?);
+    }
     let mut mended = mend(&mut cut)?;
+    if options.at_ms.is_none() {
+        converge::map(&mut cut);
+    }
+    let mut fenced = Vec::new();
+    cut.map.seizure = Seizure::default();
+    if options.fences {
+        fenced = predecessors(&backup, &cut.later_map, &mut notes)?;
+        cut.map.seizure = cut.later_map.seizure.with(&fenced);
+    }
+    mended.notes.extend(notes);
     let gap = Gap::new(
         std::mem::take(&mut mended.gap),
         &cut.map,
@@ -105,10 +141,10 @@ pub async fn restore(
         states: states
             .map(|(group, state)| (group, state.encode_to_vec().into()))
             .collect(),
-        index: ends.max().unwrap_or(0) + 1,
+        index: cluster::restore::first_index_after(ends.max().unwrap_or(0)),
     };
     let segment_mib = config.cloned().unwrap_or_default().log.segment_mib;
-    let written = write(folder, contents, segment_mib, &gap).await;
+    let written = target.write(contents, segment_mib, &gap).await;
     written.with_context(|| format!("cannot make {}", folder.display()))?;
     Ok(Restored {
         folder: folder.to_owned(),
@@ -117,79 +153,71 @@ pub async fn restore(
         mended,
         gap,
         digests: cut.digests,
+        fenced,
     })
 }
 
-fn must_be_empty(folder: &Path) -> anyhow::Result<()> {
-    let items = match fs::read_dir(folder) {
-        Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(()),
-        items => items.with_context(|| format!("cannot use {}", folder.display()))?,
-    };
-    for item in items {
-        let name = item?.file_name();
-        // A new volume has that one.
-        ensure!(
-            name == "lost+found",
-            "{} is not empty: it has {name:?}. Nothing was changed",
-            folder.display()
-        );
-    }
-    Ok(())
-}
-
-/// Returns the moment to restore, and the latest that could be.
-fn choose(backup: &Backup, asked_ms: Option<u64>) -> anyhow::Result<(u64, u64)> {
-    let spans = backup.moments()?;
-    let latest_ms = spans.last().map_or(0, |span| span.until_ms);
-    let covered = spans
-        .iter()
-        .map(|span| format!("{} to {}", moment(span.from_ms), moment(span.until_ms)));
-    let covered = covered.collect::<Vec<_>>().join(", and ");
-    let Some(at_ms) = asked_ms else {
-        let mut groups = backup.groups.iter();
-        if let Some(missing) = groups.find_map(|(group, history)| history.missing(*group)) {
-            bail!("{missing}. With --at you can restore {covered}");
+/// Returns the state to restore, and the time until which the backup has everything.
+async fn replay(backup: &Backup, at_ms: Option<u64>) -> anyhow::Result<(Cut, u64)> {
+    let ends = backup.groups.values().map(|history| history.spans().pop());
+    let ends_ms = ends.map(|span| span.map_or(0, |span| span.until_ms));
+    let complete_ms = ends_ms.fold(now_ms(), u64::min);
+    let mut groups = backup.groups.iter();
+    let mut cut = match (
+        at_ms,
+        groups.find_map(|(group, history)| history.missing(*group)),
+    ) {
+        (None, None) => Cut::latest(backup).await?,
+        (None, Some(missing)) => bail!("{missing}. With --at you can restore {}", covered(backup)?),
+        (Some(at_ms), _) => {
+            let is_covered = backup.moments()?.iter().any(|span| span.contains(at_ms));
+            let at = moment(at_ms);
+            ensure!(
+                is_covered,
+                "{at} cannot be restored: the backup covers {}",
+                covered(backup)?
+            );
+            Cut::at(backup, at_ms).await?
         }
-        return Ok((latest_ms, latest_ms));
     };
-    ensure!(
-        spans.iter().any(|span| span.contains(at_ms)),
-        "{} cannot be restored: the backup covers {covered}",
-        moment(at_ms)
-    );
-    Ok((at_ms, latest_ms))
+    cut.find_moved(backup, complete_ms).await?;
+    Ok((cut, complete_ms))
 }
 
-async fn write(
-    folder: &Path,
-    contents: Contents,
-    segment_mib: u64,
-    gap: &Gap,
-) -> anyhow::Result<()> {
-    let mut private = fs::DirBuilder::new();
-    private.mode(0o700).recursive(true).create(folder)?;
-    let unfinished = folder.join(UNFINISHED);
-    // Fails if another restore is at work here.
-    private.recursive(false).create(&unfinished)?;
-    let log = cluster::log::Config {
-        segment_bytes: segment_mib << 20,
-        ..Default::default()
-    };
-    let components = cluster::production::production(&unfinished)?;
-    make_folder(&components, log, contents).await?;
+/// Describes the restore points.
+fn covered(backup: &Backup) -> anyhow::Result<String> {
+    let spans = backup.moments()?.into_iter();
+    let spans = spans.map(|span| format!("{} to {}", moment(span.from_ms), moment(span.until_ms)));
+    Ok(spans.collect::<Vec<_>>().join(", and "))
+}
 
-    let mut options = fs::OpenOptions::new();
-    options.write(true).create_new(true).mode(0o600);
-    let mut file = options.open(folder.join(GAP_FILE))?;
-    file.write_all(&serde_json::to_vec_pretty(gap)?)?;
-    file.sync_all()?;
-    // A node refuses snapshots without a log, so the log comes last.
-    for part in ["snapshots", "log"] {
-        fs::rename(unfinished.join(part), folder.join(part))?;
-        fs::File::open(folder)?.sync_all()?;
+/// Returns the data directories of the backed-up cluster's nodes.
+fn predecessors(
+    backup: &Backup,
+    map: &Map,
+    notes: &mut Vec<String>,
+) -> anyhow::Result<Vec<Expelled>> {
+    let known = claim::incarnations(&backup.store)?;
+    let mut folders = Vec::new();
+    for node in map.nodes.values() {
+        let before = folders.len();
+        folders.extend(
+            known
+                .range((node.id, 0)..=(node.id, u64::MAX))
+                .map(|&(_, life)| Expelled {
+                    node: node.id,
+                    life,
+                    peer_address: node.peer_address.clone(),
+                }),
+        );
+        if folders.len() == before {
+            notes.push(format!(
+                "old node {} cannot be fenced off, because the backup does not identify it: keep it switched off",
+                node.id
+            ));
+        }
     }
-    fs::remove_dir(&unfinished)?;
-    Ok(fs::File::open(folder.join(".."))?.sync_all()?)
+    Ok(folders)
 }
 
 impl Restored {
@@ -255,9 +283,23 @@ impl fmt::Display for Restored {
             "  ask the partners what they were told after {}",
             self.gap.complete_until
         )?;
+        if !self.fenced.is_empty() {
+            let mut old: Vec<String> = self
+                .fenced
+                .iter()
+                .map(|it| format!("{} ({})", it.node, it.peer_address))
+                .collect();
+            old.dedup();
+            writeln!(
+                f,
+                "  it stops these old nodes for good when it reaches them: {}\n  old nodes that it cannot reach can sell \
+                 the same seats: keep them switched off until their data directories are empty",
+                old.join(", ")
+            )?;
+        }
         write!(
             f,
-            "  the others join with empty folders and cluster.join = {:?}",
+            "  the others start on empty directories, with their old cluster.founders or cluster.join = {:?}",
             node.http_address
         )
     }

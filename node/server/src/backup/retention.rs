@@ -19,7 +19,7 @@ pub fn enforce(backup: &Backup, keep_from_ms: u64) -> anyhow::Result<usize> {
         let Some(kept) = bases.rfind(|base| base.at_ms <= horizon_ms) else {
             continue;
         };
-        let bases = history.bases.iter().filter(|base| base.index < kept.index);
+        let bases = history.bases.iter().filter(|base| **base < kept);
         let chunks = history.chunks.iter().map(|(chunk, _)| *chunk);
         // A chunk that ends at the snapshot may be the only proof of how long that one is good.
         let chunks = chunks.filter(|chunk| {
@@ -27,9 +27,21 @@ pub fn enforce(backup: &Backup, keep_from_ms: u64) -> anyhow::Result<usize> {
         });
         let marks = history.marks.iter().filter(|mark| mark.index < kept.index);
         // Oldest first, so that an interruption leaves no start that leads into a hole.
-        let old: Vec<Object> = (bases.copied().map(Object::Base))
+        let is_old = |object: &Object| match object {
+            Object::Chunk(chunk) => chunk.last < kept.index,
+            Object::Base(base) => *base < kept,
+            Object::Mark(_) => false,
+        };
+        let damaged = history
+            .damaged
+            .iter()
+            .map(|(object, _)| *object)
+            .filter(is_old);
+        let old: Vec<String> = (bases.copied().map(Object::Base))
             .chain(chunks.map(Object::Chunk))
             .chain(marks.copied().map(Object::Mark))
+            .chain(damaged)
+            .map(|object| object.name(*group))
             .collect();
         if old.is_empty() {
             continue;
@@ -39,10 +51,8 @@ pub fn enforce(backup: &Backup, keep_from_ms: u64) -> anyhow::Result<usize> {
             failure = Some(damage);
             continue;
         }
-        for object in old {
-            backup.store.delete(&object.name(*group))?;
-            deleted += 1;
-        }
+        backup.store.delete_all(&old)?;
+        deleted += old.len();
     }
     failure.map_or(Ok(deleted), Err)
 }

@@ -5,8 +5,9 @@
 
 use std::sync::Arc;
 use std::thread::JoinHandle;
+use std::time::Instant;
 
-use anyhow::{Context as _, bail, ensure};
+use anyhow::{Context as _, bail};
 use cluster::GroupStatus;
 use cluster::machine::Committed;
 use cluster::node::LogPiece;
@@ -17,6 +18,7 @@ use super::claim::Claim;
 use super::layout::{self, Base, Chunk, Mark, Object};
 use super::reader::{read_chunk, read_heads};
 use super::shipping::{Shared, lock};
+use super::store::Damage;
 use super::{History, moment, now_ms};
 
 const CHUNK_BYTES: usize = 4 << 20;
@@ -40,6 +42,8 @@ struct Place {
     /// The first index that it lacks.
     next: u64,
     as_of_ms: u64,
+    /// The monotonic time of `as_of_ms`, if this process has proved it.
+    proven: Option<Instant>,
     /// The newest snapshot; without one, the beginning of the log.
     base: Base,
     bytes_since_base: u64,
@@ -62,7 +66,10 @@ impl Shipper {
         let claim = self.shared.claim()?;
         let mut place = match self.place.take() {
             Some(place) => place,
-            None => self.find_place(&claim)?,
+            None => match self.find_place(&claim)? {
+                Some(place) => place,
+                None => return Ok(()),
+            },
         };
         // The place outlasts a failure. A write that has arrived all the same is only repeated.
         let shipped = self.ship(&claim, &mut place, may_prove);
@@ -71,16 +78,22 @@ impl Shipper {
     }
 
     fn ship(&mut self, claim: &Claim, place: &mut Place, may_prove: bool) -> anyhow::Result<()> {
+        let begun = Instant::now();
         let proof = may_prove.then(|| self.prove()).flatten();
         self.ship_log(claim, place, proof)?;
+        // The newest proof counts even if its time is lower: the clock may have been ahead.
+        if let Some(proof) = proof.filter(|proof| proof.index < place.next) {
+            (place.as_of_ms, place.proven) = (proof.as_of_ms, Some(begun));
+        }
         if let Some(index) = place.next.checked_sub(1) {
             let digests = self.shared.cluster.digests_from(self.group, index);
-            self.shared.note(BackupMark {
+            let mark = BackupMark {
                 group_id: self.group,
                 index,
                 as_of_ms: place.as_of_ms,
                 digest: digests.get(&index).copied(),
-            });
+            };
+            self.shared.note(mark, place.proven);
         }
         if may_prove {
             self.keep_bases(claim, place)?;
@@ -119,10 +132,13 @@ impl Shipper {
         }
     }
 
-    fn find_place(&self, claim: &Claim) -> anyhow::Result<Place> {
+    /// Returns `None` while it cannot tell whether the store continues this replica's log.
+    fn find_place(&self, claim: &Claim) -> anyhow::Result<Option<Place>> {
         let history = self.recent_history()?;
-        if let Some((newest, _)) = history.chunks.iter().max_by_key(|(chunk, _)| chunk.last) {
-            self.check_same_log(*newest)?;
+        if let Some((newest, _)) = history.chunks.iter().max_by_key(|(chunk, _)| chunk.last)
+            && !self.is_same_log(*newest)?
+        {
+            return Ok(None);
         }
         let start = history.starts().pop();
         let next = start.map_or(0, |start| start.end);
@@ -133,38 +149,51 @@ impl Shipper {
         let base = start.and_then(|start| start.base).unwrap_or(beginning);
         let since = history.chunks.iter();
         let since = since.filter(|(chunk, _)| chunk.last > base.index);
-        Ok(Place {
+        Ok(Some(Place {
             next,
+            proven: None,
             as_of_ms: history.as_of_ms(next),
             base,
             bytes_since_base: since.map(|(_, bytes)| bytes).sum(),
             asked: None,
-        })
+        }))
     }
 
-    /// Refuses to continue a log that went another way: that of a cluster on copies of these folders. The claim keeps
-    /// out a site that has taken over by force.
-    fn check_same_log(&self, newest: Chunk) -> anyhow::Result<()> {
+    /// Refuses to continue a log that went another way: that of a cluster on older copies of its data. The claim keeps
+    /// out a site that has taken over by force. Returns false while the entry to compare is not applied here.
+    fn is_same_log(&self, newest: Chunk) -> anyhow::Result<bool> {
         let (store, group) = (&self.shared.store, self.group);
+        // The store was listed before this proof, so a leader has applied all that it has.
+        let proof = self.prove();
         let is_same = match self.read(newest.last, 1)? {
-            LogPiece::Nothing => self.status()?.last_log >= newest.last,
+            LogPiece::Nothing if proof.is_none_or(|proof| proof.index >= newest.last) => {
+                return Ok(false);
+            }
+            LogPiece::Nothing => false,
             LogPiece::Purged => true,
             LogPiece::Entries {
                 entries, last_term, ..
-            } => {
-                let chunk = read_chunk(store, group, newest)?;
-                let stored = chunk.entries.last().filter(|one| one.index == newest.last);
-                chunk.last_term == last_term
-                    && stored.map(|one| &one.payload) == entries.first().map(|one| &one.payload)
-            }
+            } => match read_chunk(store, group, newest) {
+                Ok(chunk) => {
+                    let stored = chunk.entries.last().filter(|one| one.index == newest.last);
+                    chunk.last_term == last_term
+                        && stored.map(|one| &one.payload) == entries.first().map(|one| &one.payload)
+                }
+                Err(error) => {
+                    error.downcast::<Damage>()?;
+                    self.shared.ask_for_snapshot(group);
+                    true
+                }
+            },
         };
-        ensure!(
-            is_same,
-            "{store} has an entry {} of group {group} that this cluster has not: if this one runs on older copies of its \
-             folders, name an empty place as backup.to",
-            newest.last
-        );
-        Ok(())
+        if !is_same {
+            let why = format!(
+                "the backup has an entry {} that this cluster has not",
+                newest.last
+            );
+            return Err(self.shared.note_divergence(why));
+        }
+        Ok(true)
     }
 
     fn ship_log(
@@ -174,11 +203,6 @@ impl Shipper {
         proof: Option<Mark>,
     ) -> anyhow::Result<()> {
         let goal = self.status()?.applied.max(proof.map_or(0, |it| it.index));
-        let proven_ms = |end: u64| {
-            proof
-                .filter(|it| it.index < end)
-                .map_or(0, |it| it.as_of_ms)
-        };
         while place.next <= goal {
             match self.read(place.next, CHUNK_BYTES)? {
                 LogPiece::Nothing => break,
@@ -191,14 +215,15 @@ impl Shipper {
                     let chunk = Chunk {
                         first: place.next,
                         last: last_index,
-                        as_of_ms: place.as_of_ms.max(proven_ms(last_index + 1)),
+                        as_of_ms: proof
+                            .filter(|it| it.index <= last_index)
+                            .map_or(place.as_of_ms, |it| it.as_of_ms),
                     };
                     place.bytes_since_base += self.put_chunk(claim, chunk, last_term, entries)?;
                     place.next = last_index + 1;
                 }
             }
         }
-        place.as_of_ms = place.as_of_ms.max(proven_ms(place.next));
         Ok(())
     }
 
@@ -216,6 +241,7 @@ impl Shipper {
             index: entry.index,
             term: entry.term,
             payload: entry.payload,
+            written_ms: 0,
         });
         let message = BackupChunk {
             group_id: self.group,
@@ -266,14 +292,20 @@ impl Shipper {
             let Ok(base) = upload.join() else {
                 bail!("the upload of a snapshot panicked");
             };
-            (place.base, place.bytes_since_base, place.asked) = (base?.max(place.base), 0, None);
+            (place.base, place.bytes_since_base, place.asked) = (base?, 0, None);
         }
         let (status, group) = (self.status()?, self.group);
-        if self.upload.is_some() || status.applied <= place.base.index {
+        if self.upload.is_some() {
             return Ok(());
         }
-        let least = if now_ms() >= place.base.at_ms + BASE_EVERY_MS {
-            *place.asked.get_or_insert(status.applied)
+        // A snapshot whose time is far ahead was stamped by a wrong clock.
+        let is_old = now_ms().abs_diff(place.base.at_ms) >= BASE_EVERY_MS;
+        if self.shared.take_snapshot_request(group) || (is_old && status.applied > place.base.index)
+        {
+            place.asked.get_or_insert(status.applied);
+        }
+        let least = if let Some(asked) = place.asked {
+            asked
         } else if place.bytes_since_base >= BASE_AFTER_BYTES {
             place.base.index + 1
         } else {

@@ -1,8 +1,9 @@
-//! The backup's threads in a node: a shipper for each group that it leads, one that writes its head, one that keeps
-//! house, and one that starts shippers and tells the lag. The last never touches the store, so it tells also when that hangs.
+//! The backup's threads in a node: a shipper for each group that it leads, one that writes its head, one that watches the
+//! store, one for upkeep, and one that starts shippers and reports the lag. The last never touches the store, so it reports
+//! also when that hangs.
 
-use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::thread::{self, JoinHandle};
@@ -17,16 +18,17 @@ use proto::log::v1::{BackupDrill, BackupHead, BackupMark};
 use tokio::runtime::Handle;
 
 use super::claim::{Claim, Takeover};
+use super::lag::Goals;
 use super::metrics::BackupMetrics;
-use super::reader::read_heads;
+use super::reader::{read_head, read_heads};
 use super::shipper::Shipper;
-use super::{Backup, BackupConfig, Store, layout, now_ms, retention};
+use super::store::Damage;
+use super::{BackupConfig, Store, layout, now_ms, upkeep};
 
 /// The time between two looks at who leads.
 const LOOK_EVERY: Duration = Duration::from_millis(100);
 /// The time after which the cluster's folders are written down again.
 const CLAIM_EVERY: Duration = Duration::from_secs(60);
-const RETENTION_EVERY: Duration = Duration::from_secs(3_600);
 /// A failure that lasts is logged this often.
 const COMPLAIN_EVERY: Duration = Duration::from_secs(60);
 /// The rounds between two looks at the last drill and at the heads.
@@ -34,6 +36,9 @@ const LOOK_ROUNDS: u32 = 5;
 
 /// The handle of a node's backup, which may be off.
 pub struct Shipping(Option<(Arc<Shared>, JoinHandle<()>)>);
+
+/// By group: a mark, and when this process began the proof of its time.
+type Marks = BTreeMap<GroupId, (BackupMark, Option<Instant>)>;
 
 /// What the threads have in common.
 pub(super) struct Shared {
@@ -43,17 +48,21 @@ pub(super) struct Shared {
     pub metrics: BackupMetrics,
     /// Held while a snapshot is read and written.
     pub uploading: Mutex<()>,
-    every: Duration,
-    keep_ms: u64,
+    pub every: Duration,
+    pub keep_ms: u64,
     claim: Mutex<Option<(Claim, Instant)>>,
     /// How far this node has shipped each group.
-    shipped: Mutex<BTreeMap<GroupId, BackupMark>>,
+    shipped: Mutex<Marks>,
     /// The same, as its head in the store says it.
-    published: Mutex<Vec<BackupMark>>,
+    published: Mutex<Marks>,
     /// When the last good drill was, or the backup began.
     drilled_ms: AtomicU64,
-    /// The worst lag of all groups, when this node led the root group and looked last.
-    others_lag_ms: AtomicU64,
+    /// Since when the store has lacked something of any group, by the last look.
+    behind_since: Mutex<Option<Instant>>,
+    /// The groups whose backup needs a new snapshot.
+    repairs: Mutex<BTreeSet<GroupId>>,
+    /// This cluster's logs contradict the backup.
+    is_diverged: AtomicBool,
     is_ending: AtomicBool,
 }
 
@@ -81,11 +90,14 @@ impl Shipping {
             shipped: Mutex::default(),
             published: Mutex::default(),
             drilled_ms: AtomicU64::new(now_ms()),
-            others_lag_ms: AtomicU64::new(0),
+            behind_since: Mutex::default(),
+            repairs: Mutex::default(),
+            is_diverged: AtomicBool::new(false),
             is_ending: AtomicBool::new(false),
         });
         let heads = shared.spawn("backup-head", |shared| shared.write_heads())?;
-        shared.spawn("backup-house", |shared| shared.keep_house())?;
+        shared.spawn("backup-watch", |shared| shared.watch())?;
+        shared.spawn("backup-upkeep", |shared| upkeep::run(shared))?;
         let overseer = shared.spawn("backup", |shared| shared.oversee(heads))?;
         Ok(Shipping(Some((shared, overseer))))
     }
@@ -111,11 +123,17 @@ impl Shared {
     pub fn claim(&self) -> anyhow::Result<Claim> {
         let mut known = lock(&self.claim);
         let term = self.cluster.seizure_term();
+        if self.is_diverged.load(Ordering::Acquire) {
+            return Err(diverged(&self.store));
+        }
         if let Some((claim, since)) = &*known {
             if since.elapsed() < CLAIM_EVERY && claim.term() == term {
                 return Ok(claim.clone());
             }
             self.find(claim)?;
+        }
+        if self.store.get(layout::DIVERGED)?.is_some() {
+            return Err(diverged(&self.store));
         }
         let folders = self.runtime.block_on(self.cluster.folders());
         let is_unfinished = self.cluster.map().seizure.term < term;
@@ -139,7 +157,10 @@ impl Shared {
 
     /// Checks that the place is still the one that was claimed, and that no forced takeover has begun since. Whatever the
     /// node has read from its logs before this call then belongs to the history that the place holds.
-    fn confirm(&self, claim: &Claim) -> anyhow::Result<()> {
+    pub fn confirm(&self, claim: &Claim) -> anyhow::Result<()> {
+        if self.is_diverged.load(Ordering::Acquire) {
+            return Err(diverged(&self.store));
+        }
         let terms = [self.find(claim)?.term(), self.cluster.seizure_term()];
         anyhow::ensure!(
             terms == [claim.term(); 2],
@@ -151,6 +172,19 @@ impl Shared {
 
     /// A process never claims a second place: that may be the bare folder under a volume that was unmounted.
     fn find(&self, claim: &Claim) -> anyhow::Result<Claim> {
+        if let Some(found) = claim.find(&self.store)? {
+            return Ok(found);
+        }
+        // A place that has this process's last head is the same one, and has only lost its claim.
+        let published: Vec<BackupMark> = lock(&self.published)
+            .values()
+            .map(|(mark, _)| *mark)
+            .collect();
+        if !published.is_empty()
+            && read_head(&self.store, &self.head_name()).is_ok_and(|head| head.marks == published)
+        {
+            claim.put_back(&self.store)?;
+        }
         claim.find(&self.store)?.with_context(|| {
             format!(
                 "{} was emptied, unmounted or exchanged: bring it back, or restart all nodes to begin a new backup there",
@@ -159,20 +193,39 @@ impl Shared {
         })
     }
 
-    /// Notes how far a group is shipped, for the next head.
-    pub fn note(&self, mark: BackupMark) {
-        lock(&self.shipped).insert(mark.group_id, mark);
+    /// Notes how far a group is shipped, for the next head. `proven` is the monotonic time of the mark's `as_of_ms`.
+    pub fn note(&self, mark: BackupMark, proven: Option<Instant>) {
+        lock(&self.shipped).insert(mark.group_id, (mark, proven));
+    }
+
+    /// Stops all writing to the store for good, also by other nodes and after a restart. The evidence may be purged later.
+    pub fn note_divergence(&self, why: String) -> anyhow::Error {
+        let noted = self.store.put(layout::DIVERGED, why.clone().into());
+        self.is_diverged.store(true, Ordering::Release);
+        noted
+            .err()
+            .unwrap_or_else(|| diverged(&self.store))
+            .context(why)
+    }
+
+    pub fn ask_for_snapshot(&self, group: GroupId) {
+        lock(&self.repairs).insert(group);
+    }
+
+    /// Returns whether a new snapshot of a group was asked for since the last call.
+    pub fn take_snapshot_request(&self, group: GroupId) -> bool {
+        lock(&self.repairs).remove(&group)
     }
 
     fn oversee(self: &Arc<Self>, heads: JoinHandle<()>) {
         let mut shippers = BTreeMap::<GroupId, JoinHandle<()>>::new();
-        let mut led_since_ms = BTreeMap::new();
+        let mut led_since = BTreeMap::new();
         while !self.is_ending() {
             shippers.retain(|_, thread| !thread.is_finished());
-            let (led, now_ms) = (self.led(), now_ms());
-            led_since_ms.retain(|group, _| led.contains(group));
+            let led = self.led();
+            led_since.retain(|group, _| led.contains(group));
             for group in led {
-                led_since_ms.entry(group).or_insert(now_ms);
+                led_since.entry(group).or_insert_with(Instant::now);
                 if let Entry::Vacant(place) = shippers.entry(group) {
                     match self.spawn("backup-log", move |shared| shared.ship(group)) {
                         Ok(thread) => drop(place.insert(thread)),
@@ -180,7 +233,7 @@ impl Shared {
                     }
                 }
             }
-            self.tell_ages(&led_since_ms, now_ms);
+            self.report_ages(&led_since);
             thread::sleep(LOOK_EVERY);
         }
         for thread in shippers.into_values().chain([heads]) {
@@ -190,21 +243,18 @@ impl Shared {
         Complaints::default().hear(self, self.write_head());
     }
 
-    fn tell_ages(&self, led_since_ms: &BTreeMap<GroupId, u64>, now_ms: u64) {
-        let mut covered_ms = led_since_ms.clone();
-        for mark in lock(&self.published).iter() {
-            if let Some(at_ms) = covered_ms.get_mut(&mark.group_id) {
-                *at_ms = mark.as_of_ms.max(*at_ms);
-            }
-        }
-        let age_s = |at_ms: u64| now_ms.saturating_sub(at_ms) as f64 / 1e3;
-        let oldest_ms = covered_ms.into_values().min();
-        let others_s = self.others_lag_ms.load(Ordering::Relaxed) as f64 / 1e3;
+    fn report_ages(&self, led_since: &BTreeMap<GroupId, Instant>) {
+        let published = lock(&self.published).clone();
+        let covered = led_since.iter().map(|(group, since)| {
+            let proven = published.get(group).and_then(|(_, proven)| *proven);
+            proven.map_or(*since, |proven| proven.max(*since))
+        });
+        let oldest = covered.chain(*lock(&self.behind_since)).min();
         self.metrics
             .lag
-            .set(oldest_ms.map_or(0.0, age_s).max(others_s));
-        let drilled_ms = self.drilled_ms.load(Ordering::Relaxed);
-        self.metrics.drill_age.set(age_s(drilled_ms));
+            .set(oldest.map_or(0.0, |at| at.elapsed().as_secs_f64()));
+        let drill_age_ms = now_ms().saturating_sub(self.drilled_ms.load(Ordering::Relaxed));
+        self.metrics.drill_age.set(drill_age_ms as f64 / 1e3);
     }
 
     fn ship(self: &Arc<Self>, group: GroupId) {
@@ -230,65 +280,64 @@ impl Shared {
         }
     }
 
+    fn head_name(&self) -> String {
+        format!("{}/{}", layout::HEADS, self.cluster.node_id())
+    }
+
     fn write_head(&self) -> anyhow::Result<()> {
-        let marks: Vec<BackupMark> = lock(&self.shipped).values().copied().collect();
+        let shipped = lock(&self.shipped).clone();
         let known = lock(&self.claim).clone();
-        let Some((claim, _)) = known.filter(|_| *lock(&self.published) != marks) else {
+        let Some((claim, _)) = known.filter(|_| *lock(&self.published) != shipped) else {
             return Ok(());
         };
-        let name = format!("{}/{}", layout::HEADS, self.cluster.node_id());
-        if lock(&self.published).is_empty()
-            && let Some(bytes) = self.store.get(&name)?
-        {
+        let name = self.head_name();
+        if lock(&self.published).is_empty() {
             // The head of this node's last run may be the only proof for a group that is idle.
-            let earlier = layout::unseal::<BackupHead>(&name, &bytes).unwrap_or_default();
+            let earlier = read_head(&self.store, &name);
+            let earlier = earlier
+                .or_else(|error| error.downcast::<Damage>().map(|_| BackupHead::default()))?;
             let mut shipped = lock(&self.shipped);
             for mark in earlier.marks {
-                shipped.entry(mark.group_id).or_insert(mark);
+                shipped.entry(mark.group_id).or_insert((mark, None));
             }
         }
+        let shipped = lock(&self.shipped).clone();
         let head = BackupHead {
-            marks: lock(&self.shipped).values().copied().collect(),
+            marks: shipped.values().map(|(mark, _)| *mark).collect(),
         };
         self.put(&claim, &name, layout::seal(&name, &head))?;
-        *lock(&self.published) = head.marks;
+        *lock(&self.published) = shipped;
         Ok(())
     }
 
-    fn keep_house(&self) {
-        let mut complaints = Complaints::default();
-        let mut shortened: Option<Instant> = None;
-        let begun_ms = now_ms();
+    fn watch(&self) {
+        let (mut complaints, mut goals) = (Complaints::default(), Goals::default());
         while !self.is_ending() {
-            if !self.cluster.ready() {
-                self.pause(self.every);
-                continue;
+            let map = self.cluster.map();
+            // A standby may have a place of its own, which stays empty until its site takes over.
+            if !self.cluster.ready() || map.is_standby(self.cluster.node_id()) {
+                (goals, *lock(&self.behind_since)) = (Goals::default(), None);
+            } else {
+                let groups = map.groups.keys().chain([&ROOT_GROUP]);
+                let mut committed: BTreeMap<GroupId, u64> =
+                    groups.map(|group| (*group, 0)).collect();
+                committed.extend(
+                    self.cluster
+                        .status()
+                        .iter()
+                        .map(|it| (it.group, it.committed)),
+                );
+                let now = Instant::now();
+                let heads = read_heads(&self.store).map(|(heads, _)| heads);
+                *lock(&self.behind_since) =
+                    goals.look(now, &committed, heads.as_deref().unwrap_or_default());
+                complaints.hear(self, heads.map(drop));
             }
-            complaints.hear(self, self.read_drill());
-            complaints.hear(self, self.read_lag(begun_ms));
-            let is_due = shortened.is_none_or(|at| at.elapsed() > RETENTION_EVERY);
-            if is_due && self.led().contains(&ROOT_GROUP) {
-                shortened = Some(Instant::now());
-                complaints.hear(self, self.shorten().context("backup.keep_days is not kept"));
+            if self.cluster.ready() {
+                complaints.hear(self, self.read_drill());
             }
             self.pause(self.every * LOOK_ROUNDS);
         }
-    }
-
-    /// On the root group's leader: finds the lag of all groups in the store. A group may have no leader, or one that writes to
-    /// another place of the same name.
-    fn read_lag(&self, begun_ms: u64) -> anyhow::Result<()> {
-        let mut lag_ms = 0;
-        if self.led().contains(&ROOT_GROUP) {
-            let (now_ms, (heads, _)) = (now_ms(), read_heads(&self.store)?);
-            for group in self.cluster.map().groups.keys() {
-                let marks = heads.iter().filter(|mark| mark.group_id == *group);
-                let as_of_ms = marks.map(|mark| mark.as_of_ms).fold(begun_ms, u64::max);
-                lag_ms = lag_ms.max(now_ms.saturating_sub(as_of_ms));
-            }
-        }
-        self.others_lag_ms.store(lag_ms, Ordering::Relaxed);
-        Ok(())
     }
 
     fn read_drill(&self) -> anyhow::Result<()> {
@@ -301,29 +350,18 @@ impl Shared {
         Ok(())
     }
 
-    fn shorten(&self) -> anyhow::Result<()> {
-        let claim = self.claim()?;
-        let backup = Backup::of(self.store.clone())?;
-        self.confirm(&claim)?;
-        let deleted = retention::enforce(&backup, now_ms().saturating_sub(self.keep_ms))?;
-        if deleted > 0 {
-            tracing::info!(deleted, "old objects of the backup are deleted");
-        }
-        Ok(())
-    }
-
-    fn led(&self) -> Vec<GroupId> {
+    pub fn led(&self) -> Vec<GroupId> {
         let all = self.cluster.status().into_iter();
         let led = all.filter(|status| status.state == ReplicaState::Leader);
         led.map(|status| status.group).collect()
     }
 
-    fn is_ending(&self) -> bool {
+    pub fn is_ending(&self) -> bool {
         self.is_ending.load(Ordering::Acquire)
     }
 
     /// Sleeps, unless the node ends meanwhile.
-    fn pause(&self, time: Duration) {
+    pub fn pause(&self, time: Duration) {
         let until = Instant::now() + time;
         while let Some(left) = until.checked_duration_since(Instant::now())
             && !self.is_ending()
@@ -345,10 +383,10 @@ impl Shared {
 
 /// Counts the failures of one thread, and logs some.
 #[derive(Default)]
-struct Complaints(Option<Instant>);
+pub(super) struct Complaints(Option<Instant>);
 
 impl Complaints {
-    fn hear(&mut self, shared: &Shared, outcome: anyhow::Result<()>) {
+    pub fn hear(&mut self, shared: &Shared, outcome: anyhow::Result<()>) {
         let Err(error) = outcome else { return };
         shared.metrics.failures.inc();
         if self.0.is_none_or(|at| at.elapsed() > COMPLAIN_EVERY) {
@@ -356,6 +394,14 @@ impl Complaints {
             tracing::error!(why = format!("{error:#}"), "the backup fails");
         }
     }
+}
+
+fn diverged(store: &Store) -> anyhow::Error {
+    anyhow::anyhow!(
+        "{store} has entries that this cluster lacks, and is left as it is. If the cluster runs on older copies of its \
+         data, name an empty place as backup.to. If it has its newest data back, delete `{}` there and restart the nodes",
+        layout::DIVERGED
+    )
 }
 
 pub(super) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {

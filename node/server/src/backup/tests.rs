@@ -1,6 +1,9 @@
 //! Backups in a folder, written object by object.
 
+mod damage;
+mod latest;
 mod mending;
+mod merging;
 
 use std::collections::BTreeSet;
 use std::os::unix::fs::PermissionsExt as _;
@@ -38,9 +41,11 @@ impl Place {
             index,
             term: 1,
             payload: format!("{text}{index}").into(),
+            written_ms: 0,
         });
         let chunk = BackupChunk {
             entries: entries.collect(),
+            written_ms: as_of_ms,
             ..BackupChunk::default()
         };
         let name = Object::Chunk(Chunk {
@@ -293,7 +298,10 @@ fn a_damaged_head_is_left_out() {
     place.chunk(0, 1, 100, "a");
     place.store.put("heads/7", "half".into()).unwrap();
     assert_eq!(place.spans(), [(0, 100)]);
-    assert_eq!(place.backup().damaged_heads, ["heads/7 is damaged"]);
+    assert_eq!(
+        place.backup().damaged_heads,
+        ["heads/7 is damaged: it is cut short"]
+    );
     let later = place.chunk(2, 3, 200, "a");
     let listed = place
         .store

@@ -3,7 +3,7 @@
 
 use std::fmt;
 
-use anyhow::{bail, ensure};
+use anyhow::ensure;
 use cluster::types::GroupId;
 
 use super::playback::{Playback, block_on};
@@ -17,16 +17,18 @@ pub struct Args {
     pub source: Source,
 }
 
-/// What was found in a backup that has no damage.
-#[derive(Debug, Default)]
+/// What was found in a backup.
+#[derive(Clone, Debug, Default)]
 pub struct Verdict {
     pub groups: usize,
     pub entries: u64,
     pub snapshots: u64,
     pub digests: u64,
     pub spans: Vec<Span>,
-    /// Entries that left the log before the backup had them, in words.
+    /// Damaged objects and missing entries, in words.
     pub holes: Vec<String>,
+    /// The groups that a new snapshot would repair.
+    pub repairs: Vec<GroupId>,
 }
 
 pub fn run(args: Args) -> anyhow::Result<()> {
@@ -35,22 +37,35 @@ pub fn run(args: Args) -> anyhow::Result<()> {
     print(&verdict)?;
     ensure!(
         verdict.holes.is_empty(),
-        "the backup has holes; the moments above can be restored"
+        "the backup has holes or damage; the moments above can be restored"
     );
     Ok(())
 }
 
-/// Fails at damage, at a missing object and at a digest that differs.
+/// Reports damage and holes. Fails at a digest that differs.
 pub async fn verify(backup: &Backup) -> anyhow::Result<Verdict> {
-    if let Some(damage) = backup.damaged_heads.first() {
-        bail!("{damage}. A restore does without it, and it may be deleted");
-    }
-    let mut verdict = Verdict::default();
+    let (mut backup, mut verdict) = (backup.clone(), Verdict::default());
     for group in backup.groups() {
-        verify_group(backup, group, &mut verdict).await?;
+        let before = verdict.clone();
+        while let Err(error) = verify_group(&backup, group, &mut verdict).await {
+            if !backup.set_aside(&error) {
+                return Err(error);
+            }
+            verdict = before.clone();
+        }
         verdict.groups += 1;
+        let history = backup.history(group)?;
+        verdict.holes.extend(history.missing(group));
+        verdict
+            .repairs
+            .extend(history.needs_snapshot().then_some(group));
     }
-    verdict.spans = backup.moments()?;
+    verdict.holes.extend(backup.damage());
+    match backup.moments() {
+        Ok(spans) => verdict.spans = spans,
+        Err(error) if verdict.holes.is_empty() => return Err(error),
+        Err(_) => {}
+    }
     Ok(verdict)
 }
 
@@ -60,9 +75,6 @@ async fn verify_group(
     verdict: &mut Verdict,
 ) -> anyhow::Result<()> {
     let history = backup.history(group)?;
-    if let Some(missing) = history.missing(group) {
-        bail!(missing);
-    }
     let starts = history.starts();
     // The digest that the replay so far has come to, where the next start is.
     let mut reached = None;
@@ -86,12 +98,13 @@ async fn verify_group(
         match next {
             Some(next) if next > start.end => {
                 let (first, last) = (start.end, next - 1);
-                ensure!(
-                    history.marks.iter().any(|mark| mark.index + 1 == first),
-                    "group {group} has a hole: objects with its entries from {first} on are missing"
-                );
+                let cause = if history.marks.iter().any(|mark| mark.index + 1 == first) {
+                    "the store was away for too long"
+                } else {
+                    "objects are missing or damaged"
+                };
                 verdict.holes.push(format!(
-                    "group {group} lacks its entries {first} to {last}: the store was away for too long"
+                    "group {group} lacks its entries {first} to {last}: {cause}"
                 ));
             }
             _ => reached = Some(playback.digest().await?),

@@ -213,9 +213,11 @@ pub(super) fn erasure(
         .whereabouts
         .cluster()
         .filter(|cluster| cluster.ready());
-    let report = cluster
-        .ok_or_else(|| failed(SearchFailure::NotReady))?
-        .scrub_report(&indexes);
+    let cluster = cluster.ok_or_else(|| failed(SearchFailure::NotReady))?;
+    if cluster.predates_restore(&indexes) {
+        return Err(malformed("receipt", receipt::PREDATES_RESTORE));
+    }
+    let report = cluster.scrub_report(&indexes);
     Ok(pb::GetErasureResponse {
         scrubbed_nodes: report.scrubbed,
         pending_nodes: report.pending,

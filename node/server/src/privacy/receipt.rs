@@ -2,6 +2,9 @@
 
 use cluster::node::Indexes;
 
+/// The reason for refusing a receipt whose erasure a restore may have undone.
+pub const PREDATES_RESTORE: &str = "was issued before the cluster was restored from a backup, which may have undone the erasure. Erase again for a new receipt";
+
 const GROUPS_MAX: usize = 4_096;
 
 pub fn write(indexes: &Indexes) -> String {

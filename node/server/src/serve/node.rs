@@ -433,8 +433,12 @@ async fn begin(
     cluster: Cluster,
     admin: Arc<Admin>,
 ) -> anyhow::Result<()> {
+    let forward = Forward::new(net);
     if !config.cluster.join.is_empty() {
-        return welcome::join(&config, &Forward::new(net), &cluster).await;
+        return welcome::join(&config, config.cluster.join_address(), &forward, &cluster).await;
+    }
+    if config.cluster.founders.len() > 1 {
+        welcome::found_or_join(&config, &forward, &cluster).await?;
     }
     let founders = founders(&config);
     let founds = founders.iter().map(|founder| founder.id).min() == Some(config.node.id);
@@ -595,6 +599,7 @@ const FOLDER_FREE_MAX: Duration = Duration::from_secs(5);
 
 /// A restart may begin while the process before it is still ending.
 async fn open_folder(data_dir: &Path) -> anyhow::Result<Components> {
+    crate::backup::must_be_whole(data_dir)?;
     let until = Instant::now() + FOLDER_FREE_MAX;
     loop {
         match cluster::production::production(data_dir) {

@@ -21,7 +21,12 @@ const LOOK_AGAIN: Duration = Duration::from_millis(250);
 
 /// Asks until some node of the cluster has taken this one in. A node that has joined once never asks again, so a
 /// removed one stays out. A refusal that time does not change ends the node.
-pub async fn join(config: &Config, forward: &Forward, cluster: &Cluster) -> anyhow::Result<()> {
+pub async fn join(
+    config: &Config,
+    address: &str,
+    forward: &Forward,
+    cluster: &Cluster,
+) -> anyhow::Result<()> {
     let node = &config.node;
     let body = serde_json::to_vec(&Join {
         node_id: node.id,
@@ -42,7 +47,6 @@ pub async fn join(config: &Config, forward: &Forward, cluster: &Cluster) -> anyh
         ],
         body: Bytes::from(body),
     };
-    let address = config.cluster.join_address();
     while !cluster.has_joined() {
         match forward.send(address, hop.clone()).await {
             Err(failure) => tracing::warn!(address, %failure, "cannot ask to be taken in yet"),
@@ -62,6 +66,22 @@ pub async fn join(config: &Config, forward: &Forward, cluster: &Cluster) -> anyh
                     }
                 }
             }
+        }
+        sleep(LOOK_AGAIN).await;
+    }
+    Ok(())
+}
+
+/// Waits until a founder belongs to a cluster. If the others run a restored or recovered one, it joins that.
+pub async fn found_or_join(
+    config: &Config,
+    forward: &Forward,
+    cluster: &Cluster,
+) -> anyhow::Result<()> {
+    while !cluster.has_joined() {
+        let mut founders = config.cluster.founders.iter();
+        if let Some(inviter) = founders.find(|founder| Some(founder.id) == cluster.inviter()) {
+            return join(config, &inviter.http_address, forward, cluster).await;
         }
         sleep(LOOK_AGAIN).await;
     }

@@ -56,7 +56,7 @@ fn a_lost_cluster_comes_back_at_a_moment_and_takes_in_what_it_told_later() {
         &order_path(event, &ada, "tickets/1/reissue"),
         json!({}),
     );
-    call(
+    let erased = call(
         &old,
         "POST",
         "/v1/subjects/erase",
@@ -90,26 +90,24 @@ fn a_lost_cluster_comes_back_at_a_moment_and_takes_in_what_it_told_later() {
     );
     must_say(&heir.restore(from, None).unwrap_err(), "is not empty");
 
-    // Two nodes of the lost cluster turn up again, and call the new one at its predecessor's address.
+    // Two nodes of the lost cluster turn up again, and would be a majority.
     let mut new = heir.start();
     for node in [1, 2] {
         old.restart(node).unwrap();
+        until_logged(&old, node, "must never sell again");
+        old.kill(node);
     }
-    old.wait_ready(1, Duration::from_secs(60)).unwrap();
-    let survivor = &old.nodes()[1];
-    let join = json!({ "node_id": 2, "peer_address": survivor.peer_address,
-        "partner_address": survivor.partner_address, "http_address": survivor.http_address });
-    call(&new, "POST", "/v1/nodes", join);
-    until("the old node is refused", || {
-        let log = std::fs::read_to_string(&new.nodes()[0].log).unwrap();
-        log.contains("belongs to another cluster").then_some(())
-    });
-    new.wait_ready(0, Duration::from_secs(30)).unwrap();
-    (1..3).for_each(|node| old.kill(node));
     for node in ["node-2", "node-3"] {
         std::fs::remove_dir_all(old.folder().join(node)).unwrap();
     }
-    call(&new, "DELETE", "/v1/nodes/2", json!({}));
+    let receipt = erased["erasure"]["receipt"]
+        .as_str()
+        .or(erased["receipt"].as_str())
+        .unwrap();
+    must_say(
+        &ctl(&new, &["privacy", "erasure", receipt]).unwrap_err(),
+        "Erase again",
+    );
 
     let restored = new.api().event_proved(event).unwrap();
     assert_eq!((restored.seats.sold, restored.seats.held), (3, 2));

@@ -64,8 +64,5 @@ fn cluster_continues_from_its_last_node() {
     );
 
     local.restart(1).unwrap();
-    until("a lost node that turns up refuses to run", || {
-        let log = std::fs::read_to_string(&local.nodes()[1].log).unwrap();
-        log.contains("must never sell again").then_some(())
-    });
+    until_logged(&local, 1, "must never sell again");
 }

@@ -42,6 +42,7 @@ const PAGES: &[(&str, &str)] = pages![
     "actor-failed.md",
     "apply-lag.md",
     "backup-behind.md",
+    "backup-not-pruned.md",
     "backup-undrilled.md",
     "books-uneven.md",
     "breaker-open.md",

@@ -20,20 +20,20 @@ use crate::backup::mend::mend;
 use crate::backup::source::Source;
 use crate::http::views::id_text;
 
-const EVENT: u64 = 7;
+pub const EVENT: u64 = 7;
 /// The event is created at this time and sells order 1 then.
-const BEGUN_MS: u64 = 1_700_000_000_000;
+pub const BEGUN_MS: u64 = 1_700_000_000_000;
 /// The moment that is restored.
-const MOMENT_MS: u64 = BEGUN_MS + 1_000;
+pub const MOMENT_MS: u64 = BEGUN_MS + 1_000;
 /// The time of order 2.
-const LATER_MS: u64 = BEGUN_MS + 2_000;
+pub const LATER_MS: u64 = BEGUN_MS + 2_000;
 /// All groups are backed up until then.
-const COMPLETE_MS: u64 = BEGUN_MS + 3_000;
+pub const COMPLETE_MS: u64 = BEGUN_MS + 3_000;
 
 impl Place {
     /// Returns a backup in which the event sells twice in group 1, and group 2 has nothing. `changes` follow in the map, and
     /// the `steps` of a move in group 1.
-    fn selling(changes: Vec<(u64, Change)>, steps: Vec<(u64, Step)>) -> Place {
+    pub fn selling(changes: Vec<(u64, Change)>, steps: Vec<(u64, Step)>) -> Place {
         let (place, level) = (Place::new(), || cluster::level::write(2).unwrap());
         let node = log::PutNode {
             node_id: 1,
@@ -86,12 +86,40 @@ impl Place {
         place
     }
 
+    pub fn drill(&self, max_loss_s: u64) -> anyhow::Result<()> {
+        drill::run(drill::Args {
+            source: Source {
+                from: Some(self.store.to_string()),
+                config: None,
+                key_file: None,
+            },
+            scratch: Some(self.folder.path().to_owned()),
+            max_loss_s,
+        })
+    }
+
     /// Writes entries as one chunk, from the index `first` on.
-    fn log(&self, group: GroupId, first: u64, payloads: impl IntoIterator<Item = Bytes>) {
+    pub fn log(
+        &self,
+        group: GroupId,
+        first: u64,
+        payloads: impl IntoIterator<Item = Bytes>,
+    ) -> String {
+        self.log_until(group, first, COMPLETE_MS, payloads)
+    }
+
+    pub fn log_until(
+        &self,
+        group: GroupId,
+        first: u64,
+        as_of_ms: u64,
+        payloads: impl IntoIterator<Item = Bytes>,
+    ) -> String {
         let entries = (first..).zip(payloads).map(|(index, payload)| BackupEntry {
             index,
             term: 1,
             payload,
+            written_ms: 0,
         });
         let chunk = BackupChunk {
             entries: entries.collect(),
@@ -102,14 +130,15 @@ impl Place {
         let name = Object::Chunk(Chunk {
             first,
             last,
-            as_of_ms: COMPLETE_MS,
+            as_of_ms,
         })
         .name(group);
         self.store.put(&name, layout::seal(&name, &chunk)).unwrap();
+        name
     }
 }
 
-fn map_entry((at_ms, change): (u64, Change)) -> Bytes {
+pub fn map_entry((at_ms, change): (u64, Change)) -> Bytes {
     let change = log::MapChange {
         at_ms,
         change: Some(change),
@@ -122,7 +151,7 @@ fn map_entry((at_ms, change): (u64, Change)) -> Bytes {
     .into()
 }
 
-fn sale_entry((at_ms, body): (u64, Body)) -> Bytes {
+pub fn sale_entry((at_ms, body): (u64, Body)) -> Bytes {
     let part = log::Part {
         sale_id: EVENT,
         at_ms,
@@ -132,7 +161,7 @@ fn sale_entry((at_ms, body): (u64, Body)) -> Bytes {
     log::Entry { parts: vec![part] }.encode_to_vec().into()
 }
 
-fn creation() -> Body {
+pub fn creation() -> Body {
     let seats = (0..4).map(|x| SeatPlan {
         x,
         y: 0,
@@ -155,7 +184,7 @@ fn creation() -> Body {
     })
 }
 
-fn command(at_ms: u64, number: u128, command: Command<'_>) -> (u64, Body) {
+pub fn command(at_ms: u64, number: u128, command: Command<'_>) -> (u64, Body) {
     let request = Request {
         partner: PartnerId(1),
         channel: ChannelId(1),
@@ -169,7 +198,7 @@ fn command(at_ms: u64, number: u128, command: Command<'_>) -> (u64, Body) {
     (at_ms, Body::Commands(log::Commands { count: 1, records }))
 }
 
-fn purchase(at_ms: u64, id: u128) -> [(u64, Body); 2] {
+pub fn purchase(at_ms: u64, id: u128) -> [(u64, Body); 2] {
     let (hold, order) = (HoldId(id), OrderId(id));
     let place = PlaceHold {
         token: None,
@@ -202,7 +231,14 @@ fn purchase(at_ms: u64, id: u128) -> [(u64, Body); 2] {
     ]
 }
 
-fn fence() -> Step {
+pub fn at(at_ms: u64) -> restore::Options {
+    restore::Options {
+        at_ms: Some(at_ms),
+        ..Default::default()
+    }
+}
+
+pub fn fence() -> Step {
     Step::Fence(log::FenceSale { came_by: 0 })
 }
 
@@ -220,7 +256,7 @@ async fn an_event_that_has_left_one_log_and_not_reached_the_other_is_not_taken_a
         vec![(COMPLETE_MS + 1, fence()), (COMPLETE_MS + 2, discard)],
     );
     let (backup, folder) = (place.backup(), place.folder.path().join("restored"));
-    let restored = restore::restore(&backup, Some(MOMENT_MS), None, &folder)
+    let restored = restore::restore(&backup, &at(MOMENT_MS), &folder)
         .await
         .unwrap();
     assert_eq!((restored.orders(), restored.gap.channels.len()), (1, 1));
@@ -243,13 +279,7 @@ async fn of_two_later_copies_the_one_that_came_by_the_last_move_counts() {
 #[test]
 fn a_drill_passes_although_its_moment_falls_into_the_pause_of_a_move() {
     let place = Place::selling(Vec::new(), vec![(LATER_MS, fence())]);
-    let source = Source {
-        from: Some(place.store.to_string()),
-        config: None,
-        key_file: None,
-    };
-    let scratch = Some(place.folder.path().to_owned());
-    drill::run(drill::Args { source, scratch }).unwrap();
+    place.drill(u64::MAX).unwrap();
     let sealed = place.store.read(layout::DRILL).unwrap();
     let drill: log::BackupDrill = layout::unseal(layout::DRILL, &sealed).unwrap();
     assert_eq!(drill.orders, 2);

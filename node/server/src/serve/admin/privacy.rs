@@ -175,6 +175,14 @@ impl Admin {
         if !cluster.ready() {
             return Err(problem(SearchFailure::NotReady).into());
         }
+        if indexes
+            .as_ref()
+            .is_some_and(|indexes| cluster.predates_restore(indexes))
+        {
+            return Err(
+                Problem::bad_request(format!("the receipt {}", receipt::PREDATES_RESTORE)).into(),
+            );
+        }
         Ok(self.scrub_report(&indexes.unwrap_or_else(|| cluster.erasures())))
     }
 

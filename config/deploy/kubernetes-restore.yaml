@@ -1,0 +1,44 @@
+# Restores node 1's volume while the StatefulSet is scaled to 0. The steps are in ../backup.md.
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata:
+  name: data-onsale-1
+  namespace: onsale
+spec:
+  accessModes: [ReadWriteOncePod]
+  resources:
+    requests: {storage: 20Gi}
+---
+apiVersion: batch/v1
+kind: Job
+metadata:
+  name: restore
+  namespace: onsale
+spec:
+  backoffLimit: 0
+  template:
+    spec:
+      restartPolicy: Never
+      automountServiceAccountToken: false
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 65532
+        runAsGroup: 65532
+        fsGroup: 65532
+        seccompProfile: {type: RuntimeDefault}
+      containers:
+        - name: restore
+          image: onsale:0.2.0
+          # Name the old backup after --from.
+          args: [restore, --from, "s3://tickets/onsale", --config, /etc/onsale/onsale-1/onsale.toml, /var/lib/onsale]
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
+          volumeMounts:
+            - {name: data, mountPath: /var/lib/onsale}
+            - {name: node-1, mountPath: /etc/onsale/onsale-1, readOnly: true}
+      volumes:
+        - {name: data, persistentVolumeClaim: {claimName: data-onsale-1}}
+        # 288 is mode 0440.
+        - {name: node-1, secret: {secretName: node-1, defaultMode: 288}}

@@ -1,0 +1,112 @@
+//! A running cluster notices what is wrong with its backup, and repairs what it can.
+
+use super::*;
+
+fn start(place: &Path, nodes: usize) -> (Local, Config) {
+    let mut config = backed_up_to(place);
+    (config.backup.every_ms, config.backup.patience_s) = (50, 0);
+    (crate::nodes::start(nodes, config.clone()), config)
+}
+
+/// Returns the chunks of an event's group, oldest first.
+fn chunks(place: &Path, local: &Local, event: u64) -> Vec<PathBuf> {
+    let group = place.join(format!(
+        "group-{}",
+        local.api().event_proved(event).unwrap().group
+    ));
+    let files = std::fs::read_dir(group)
+        .unwrap()
+        .map(|file| file.unwrap().path());
+    let mut chunks: Vec<PathBuf> = files.filter(|file| text(file).contains("/log-")).collect();
+    chunks.sort();
+    chunks
+}
+
+#[test]
+fn lost_chunk_and_lost_claim_are_repaired() {
+    let store = tempfile::tempdir().unwrap();
+    let (local, config) = start(store.path(), 1);
+    let event = open_event(&local);
+    for seat in 0..3 {
+        sell(&local, event, seat);
+        until_covered(&config);
+    }
+    let chunks = chunks(store.path(), &local, event);
+    std::fs::remove_file(&chunks[chunks.len() - 2]).unwrap();
+    std::fs::remove_file(store.path().join("cluster")).unwrap();
+    sell(&local, event, 3);
+    until_covered(&config);
+    let said = onsale(&["backup-drill", "--from", text(store.path())]).unwrap();
+    must_say(&said, "4 orders restored");
+    must_say(&said, "objects are missing or damaged");
+    assert!(store.path().join("cluster").exists());
+}
+
+#[test]
+fn leader_without_a_backup_shows_in_the_lag_of_other_nodes() {
+    let store = tempfile::tempdir().unwrap();
+    let (mut local, _) = start(store.path(), 3);
+    let file = local.folder().join("node-3.toml");
+    let mut config = Config::read(&file).unwrap();
+    config.backup.to.clear();
+    local.kill(2);
+    std::fs::write(&file, toml::to_string(&config).unwrap()).unwrap();
+    local.restart(2).unwrap();
+    local.wait_ready(2, Duration::from_secs(60)).unwrap();
+    until("node 1 reports the lag", || {
+        ctl(&local, &["groups", "transfer", "0", "3"]).ok();
+        (metric(&local, 0, "onsale_backup_lag_seconds") > 5.0).then_some(())
+    });
+}
+
+#[test]
+fn older_copy_of_a_node_never_writes_into_its_backup() {
+    let store = tempfile::tempdir().unwrap();
+    let (mut local, config) = start(store.path(), 1);
+    let event = open_event(&local);
+    let (data, copy) = (local.folder().join("node-1"), local.folder().join("copy"));
+    local.kill(0);
+    for part in ["log", "snapshots"] {
+        std::fs::create_dir_all(copy.join(part)).unwrap();
+        for file in std::fs::read_dir(data.join(part))
+            .unwrap()
+            .map(Result::unwrap)
+        {
+            std::fs::copy(file.path(), copy.join(part).join(file.file_name())).unwrap();
+        }
+    }
+    let restart = |local: &mut Local| {
+        local.restart(0).unwrap();
+        local.wait_ready(0, Duration::from_secs(60)).unwrap();
+    };
+    restart(&mut local);
+    sell(&local, event, 0);
+    until_covered(&config);
+    local.kill(0);
+    std::fs::remove_dir_all(&data).unwrap();
+    std::fs::rename(copy, data).unwrap();
+
+    restart(&mut local);
+    until("the contradiction is written down", || {
+        store.path().join("diverged").exists().then_some(())
+    });
+    // The scrub after an erasure purges the entry that showed it.
+    confirm(&local, event, hold(&local, event, 1), "ada@example.org");
+    (2..5).for_each(|seat| drop(sell(&local, event, seat)));
+    call(
+        &local,
+        "POST",
+        "/v1/subjects/erase",
+        json!({ "mail": "ada@example.org" }),
+    );
+    until_logged(&local, 0, "erased data is scrubbed");
+    local.kill(0);
+    restart(&mut local);
+    until("the lag rises", || {
+        (metric(&local, 0, "onsale_backup_lag_seconds") > 2.0).then_some(())
+    });
+    must_say(
+        &Heir::of(&local).restore(text(store.path()), None).unwrap(),
+        "1 events, 1 orders",
+    );
+}
