@@ -131,6 +131,9 @@ fn a_room_on_three_nodes() {
         local.restart(leader).expect("it starts again");
         let admitted = crowd::first_admitted(event, &crowd).await;
         crowd::same_places(event, &crowd, &before).await;
+        local
+            .wait_ready(leader, Duration::from_secs(60))
+            .expect("it is back");
 
         let (visitor, pass) = &admitted[0];
         keys.tick(tokio::time::Instant::now());

@@ -28,6 +28,10 @@ pub async fn gather(local: &mut Local, api: &Api, event: u64, crowd: &Partner, c
     club_came.expect("come");
     local.restart(leader).expect("it starts again");
     crowd.visitors.join(event, &first, 0).await.expect("again");
+    // Later steps call single nodes, and do not try another.
+    local
+        .wait_ready(leader, Duration::from_secs(60))
+        .expect("it is back");
     let places = crowd
         .visitors
         .places(event, &crowd.ids)
