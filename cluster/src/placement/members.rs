@@ -83,6 +83,11 @@ pub(crate) fn root_members(
         .chain(newcomers)
         .chain(&draining);
     let mut wanted: BTreeSet<NodeId> = in_order.take(size).copied().collect();
+    if !voters.is_subset(&wanted) && tolerated(wanted.len()) < tolerated(size) {
+        // Voters are to leave, as in a takeover, and too few others answer. The change waits for the silent ones.
+        let silent: Vec<NodeId> = active.difference(&wanted).copied().collect();
+        wanted.extend(silent.into_iter().take(size - wanted.len()));
+    }
 
     // Dead voters only raise the quorum. Draining ones go if the living tolerate more failures without them.
     let mut fewer = wanted.clone();
