@@ -70,6 +70,8 @@ pub const BODIES: &[&str] = &[
     "SetShedding",
     "SetBreaker",
     "SetRelease",
+    "Recover",
+    "SetAddresses",
 ];
 
 /// The first byte says which body the rest is; one stands for texts that are no bodies.
@@ -251,6 +253,8 @@ pub fn run(data: &[u8]) {
             assert!(ask.onto(None, [0; 16])?.buckets <= 10_000);
             Ok(())
         }),
+        56 => told(read::<bodies::Recover>(&body), |_| Ok(())),
+        57 => told(read::<bodies::SetAddresses>(&body), |ask| ask.check()),
         _ => text(&body),
     }
 }

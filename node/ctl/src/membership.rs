@@ -56,6 +56,12 @@ pub fn recover(client: &Client, asked: &Recover) -> anyhow::Result<Shown> {
     let taken: TakenOver = client
         .within(standby::WATCHED)
         .post("/v1/cluster/recover", asked)?;
+    if taken.forced_from.is_none() {
+        return Shown::new(
+            &taken,
+            "Nothing was changed: those nodes are not members.".to_owned(),
+        );
+    }
     let mut lines = vec![
         "The cluster sells again from the surviving nodes. It may lack the last orders before the loss.".to_owned(),
         "Keep the lost nodes off the network until their data directories are empty. Then join and promote them.".into(),

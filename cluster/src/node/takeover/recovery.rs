@@ -10,7 +10,7 @@ use crate::types::{NodeId, ROOT_GROUP};
 
 impl Cluster {
     /// Makes the nodes that are not `lost` the members of every group. Whatever only lost nodes had is gone.
-    /// `Cluster::finish_seizure` ends the recovery. Returns `None` if it has ended already.
+    /// `Cluster::finish_seizure` ends the recovery. Returns `None` if the cluster runs without those nodes already.
     pub async fn recover(
         &self,
         lost: &BTreeSet<NodeId>,
@@ -34,22 +34,18 @@ impl Inner {
         if lost.contains(&self.config.node_id) || !map.nodes.contains_key(&self.config.node_id) {
             return Err("this node is not a survivor with data. Name one with --url".into());
         }
-        let is_expelled = |node: &NodeId| map.seizure.expelled.iter().any(|it| it.node == *node);
-        let mut unlisted = lost.iter().filter(|node| !map.nodes.contains_key(node));
-        if let Some(node) = unlisted.find(|node| !is_expelled(node)) {
+        let is_member = |node: &NodeId| map.nodes.contains_key(node);
+        let is_unfinished = self.fence.unfinished(&map).is_some();
+        if !is_unfinished && !lost.iter().any(is_member) && self.leader(ROOT_GROUP).is_some() {
+            return Ok(None);
+        }
+        if let Some(node) = lost.iter().find(|node| !is_member(node)) {
             return Err(format!("there is no node {node}"));
         }
-        if self.fence.unfinished(&map).is_none() {
-            if !lost.is_empty() && !lost.iter().any(|node| map.nodes.contains_key(node)) {
-                return Ok(None);
-            }
-            if self.keeps_majorities(&map, lost) {
-                return Err(
-                    "every group keeps a majority without those nodes. Use `nodes replace` or \
-                            `nodes remove`, which lose nothing"
-                        .into(),
-                );
-            }
+        if !is_unfinished && self.keeps_majorities(&map, lost) {
+            let why = "every group keeps a majority without those nodes. Use `nodes replace` or \
+                       `nodes remove`, which lose nothing";
+            return Err(why.into());
         }
         if map.log_level() < Description::LEVEL {
             return Err("a recovery needs log level 2, which this cluster has not reached. Restore a backup".into());

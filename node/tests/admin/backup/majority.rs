@@ -42,10 +42,10 @@ fn cluster_continues_from_its_last_node() {
         &refusal(&local, "--lost 2,7 --accept-data-loss"),
         "no node 7",
     );
-    for _ in 0..2 {
+    for outcome in ["sells again", "Nothing was changed"] {
         must_say(
             &recover(&local, "--lost 2,3 --accept-data-loss").unwrap(),
-            "sells again",
+            outcome,
         );
     }
     local.wait_ready(0, Duration::from_secs(60)).unwrap();

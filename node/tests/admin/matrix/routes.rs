@@ -75,8 +75,12 @@ impl Row for Route {
     }
 
     fn sample<'a>(&self, house: &'a House) -> Sample<'a> {
-        let (method, path, body, row) =
-            (self.method, self.filled_path(house), self.body(), self.path);
+        let (method, path, body, row) = (
+            self.method,
+            self.filled_path(house),
+            self.body(house),
+            self.path,
+        );
         Box::new(move |credential| {
             let mut asked = Asked::nobody(method, &path).body(&body);
             if let Some(shown) = &credential.shows {
@@ -211,7 +215,7 @@ impl Route {
         event
     }
 
-    fn body(&self) -> String {
+    fn body(&self, house: &House) -> String {
         let body = match (self.method, self.tail()) {
             ("GET" | "DELETE", _) => return String::new(),
             (_, "/v1/events") => return HALL.into(),
@@ -266,8 +270,10 @@ impl Route {
             (_, "/v1/partners") => json!({ "name": "Shop" }),
             (_, "/v1/nodes") => absent_node(9),
             (_, "/v1/nodes/{node_id}/replace") => json!({}),
-            (_, "/v1/nodes/{node_id}/addresses") => json!({ "peer_address": "127.0.0.1:1" }),
-            (_, "/v1/cluster/recover") => json!({ "lost_nodes": [], "accept_data_loss": true }),
+            (_, "/v1/nodes/{node_id}/addresses") => {
+                json!({ "peer_address": house.local.nodes()[0].peer_address })
+            }
+            (_, "/v1/cluster/recover") => json!({ "lost_nodes": [77], "accept_data_loss": true }),
             (_, "/v1/standby/take-over") => json!({ "site": "west" }),
             (_, "/v1/nodes/{node_id}/log-filter") => json!({ "filter": "info,onsale=trace" }),
             (_, "/v1/nodes/{node_id}/sampling") => json!({ "ratio": 1.0 }),
