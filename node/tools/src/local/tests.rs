@@ -7,7 +7,13 @@ use super::*;
 
 fn script(folder: &Path, text: &str) -> PathBuf {
     let path = folder.join("program");
-    std::fs::write(&path, format!("#!/bin/sh\n{text}\n")).unwrap();
+    // A child writes it. A file that this process has open for writing is inherited by another test's fork, and cannot run.
+    let written = std::process::Command::new("sh")
+        .args(["-c", "printf '#!/bin/sh\\n%s\\n' \"$1\" >\"$0\""])
+        .arg(&path)
+        .arg(text)
+        .status();
+    assert!(written.unwrap().success());
     let mut permissions = std::fs::metadata(&path).unwrap().permissions();
     permissions.set_mode(0o755);
     std::fs::set_permissions(&path, permissions).unwrap();
