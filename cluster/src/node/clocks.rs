@@ -9,9 +9,25 @@ pub(super) fn shown_ms(peer_ms: u64, round_trip: Duration) -> u64 {
     peer_ms.saturating_add(half_ms)
 }
 
+/// Returns this node's time, or the median of all clocks if that is earlier. No single clock can move it forward.
+pub(super) fn confirmed_ms(own_ms: u64, peers_ms: impl IntoIterator<Item = u64>) -> u64 {
+    let mut all: Vec<u64> = peers_ms.into_iter().chain([own_ms]).collect();
+    all.sort_unstable();
+    own_ms.min(all[(all.len() - 1) / 2])
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_fast_clock_is_not_confirmed() {
+        assert_eq!(confirmed_ms(9_000, [1_000]), 1_000);
+        assert_eq!(confirmed_ms(9_000, [1_000, 1_010]), 1_010);
+        assert_eq!(confirmed_ms(1_000, [1_010, 9_000]), 1_000);
+        assert_eq!(confirmed_ms(1_000, [5, 1_010]), 1_000);
+        assert_eq!(confirmed_ms(1_000, []), 1_000);
+    }
 
     #[test]
     fn half_of_the_round_trip_is_added_to_the_peers_time() {

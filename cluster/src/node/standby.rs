@@ -197,6 +197,14 @@ impl Inner {
         .collect()
     }
 
+    /// Returns the time by which copies are dated, Unix milliseconds. A copy's moment never goes back, so one reading of
+    /// a fast clock would make it pass for complete long after the clock was corrected.
+    pub(super) fn confirmed_now_ms(&self) -> u64 {
+        let peers = self.gossip.clocks().into_values();
+        let peers = peers.map(|(ms, at)| ms.saturating_add(at.elapsed().as_millis() as u64));
+        super::clocks::confirmed_ms(self.components.wall.now_ms(), peers)
+    }
+
     /// Compares the copies here with what their leaders said in the last round of gossip.
     pub(super) async fn measure_completeness(&self) {
         let (map, completeness) = (self.published.map(), &self.completeness);
@@ -209,7 +217,7 @@ impl Inner {
         if map.standbys().next().is_none() || self.fence.unfinished(&map).is_some() {
             return;
         }
-        let now_ms = self.components.wall.now_ms();
+        let now_ms = self.confirmed_now_ms();
         let mut latest = BTreeMap::new();
         let own = (Instant::now(), self.outlook());
         for (asked_at, outlook) in self.gossip.outlooks().into_values().chain([own]) {

@@ -80,7 +80,7 @@ impl Cluster {
             return Err(AdminFailure::Refused(why));
         }
         let survey = self.survey(Some(site)).await;
-        let since_ms = (self.inner.components.wall.now_ms()).saturating_sub(PLANNED_LAG_MAX_MS);
+        let since_ms = (self.inner.confirmed_now_ms()).saturating_sub(PLANNED_LAG_MAX_MS);
         survey
             .must_be_whole(since_ms)
             .map_err(AdminFailure::Refused)?;
