@@ -9,8 +9,10 @@
 //!      │   ├─ panics      a panic of any task ends the run
 //!      │   └─ components  what is injected into it
 //!      ├─ setup       a partner, its key, and sales that are open
+//!      ├─ inventory   a sale of passes, trips and time slots, and its checks
 //!      ├─ nemesis     carries the faults out and heals them
 //!      ├─ operation   an operator grows the cluster, drains, promotes, replaces nodes, step by step
+//!      ├─ sites       a second site, which takes over as planned or by force
 //!      ├─ operator    runs the waiting rooms meanwhile
 //!      ├─ shop        the partners' host: buyers and what they were told
 //!      ├─ provider    takes buyers' money, and tells nodes of it as badly as the seed wants
@@ -27,6 +29,7 @@ pub mod deed;
 pub mod entropy;
 pub mod fault;
 mod http;
+mod inventory;
 pub mod links;
 pub mod nemesis;
 pub mod node;
@@ -39,6 +42,7 @@ pub mod retelling;
 pub mod run;
 pub mod setup;
 pub mod shop;
+pub mod sites;
 pub mod sum;
 pub mod trace;
 pub mod verdict;

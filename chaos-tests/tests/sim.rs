@@ -112,6 +112,43 @@ fn sales_that_are_moved_lose_nothing() {
     );
 }
 
+/// Requires that each of these faults and deeds is counted in the summary.
+#[track_caller]
+fn passes_and_counts(args: &str, names: &[&str]) {
+    let output = passes(&args.split(' ').collect::<Vec<_>>());
+    for name in names {
+        let mut rests = output
+            .lines()
+            .filter_map(|line| line.trim().strip_prefix(name));
+        assert!(
+            rests.any(|rest| rest.trim().parse::<u64>().is_ok()),
+            "{name}: {output}"
+        );
+    }
+}
+
+#[test]
+fn passes_trips_and_slots_survive_planned_takeovers() {
+    passes_and_counts(
+        "--seed 1 --inventory --faults kill_node,planned_takeover",
+        &[
+            "planned_takeover",
+            "multi_day_pass_sold",
+            "trip_sold",
+            "slot_sold",
+            "closed_slot_refused",
+        ],
+    );
+}
+
+#[test]
+fn a_forced_takeover_loses_only_what_it_announces() {
+    passes_and_counts(
+        "--seed 3 --inventory --faults clock_drift,forced_takeover",
+        &["forced_takeover", "order_lost_as_announced"],
+    );
+}
+
 #[test]
 fn two_processes_of_a_seed_are_compared() {
     let output = passes(&["--seed", "0", "--twice"]);
@@ -146,11 +183,13 @@ fn a_seed_in_two_processes_leaves_the_same_trace() {
         ("14", None),
         ("16", Some("--grown")),
         ("30", Some("--rooms")),
+        ("1", Some("--takeovers")),
+        ("0", Some("--inventory")),
     ] {
         let traces = ["first", "second"].map(|name| {
             let file = folder.path().join(name);
             let path = file.to_str().expect("a plain path");
-            let args = ["--seed", seed, "--trace", path];
+            let args = ["--seed", seed, "--plain", "--trace", path];
             let args: Vec<&str> = args.into_iter().chain(more).collect();
             passes(&args);
             std::fs::read(file).expect("a trace")

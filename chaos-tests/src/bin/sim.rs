@@ -55,6 +55,15 @@ struct Args {
     /// An operator moves sales between groups again and again, whatever faults strike.
     #[arg(long)]
     moves: bool,
+    /// One more sale, of multi-day passes, train trips and time slots.
+    #[arg(long)]
+    inventory: bool,
+    /// A second site takes over beside the drawn faults: as planned in even seeds, by force in odd ones.
+    #[arg(long, conflicts_with_all = ["grown", "large", "rush", "repairs"])]
+    takeovers: bool,
+    /// Draws neither that sale nor takeovers. Every other option that changes the plan implies it.
+    #[arg(long)]
+    plain: bool,
     /// Twelve nodes with twelve sale groups and as many sales, instead of the drawn cluster.
     #[arg(long, conflicts_with_all = ["grown", "power_cuts", "rush"])]
     large: bool,
@@ -266,34 +275,22 @@ fn read_aside(pipe: Option<impl Read + Send + 'static>) -> JoinHandle<String> {
 
 /// What changes the plan, as arguments.
 fn choices(args: &Args) -> Vec<String> {
-    let mut choices = Vec::new();
-    if args.power_cuts {
-        choices.push("--power-cuts".to_owned());
-    }
-    if args.grown {
-        choices.push("--grown".to_owned());
-    }
-    if args.rooms {
-        choices.push("--rooms".to_owned());
-    }
-    if args.prices {
-        choices.push("--prices".to_owned());
-    }
-    if args.rush {
-        choices.push("--rush".to_owned());
-    }
-    if args.repairs {
-        choices.push("--repairs".to_owned());
-    }
-    if args.moves {
-        choices.push("--moves".to_owned());
-    }
-    if args.large {
-        choices.push("--large".to_owned());
-    }
-    if args.no_operators {
-        choices.push("--no-operators".to_owned());
-    }
+    let flags = [
+        (args.power_cuts, "--power-cuts"),
+        (args.grown, "--grown"),
+        (args.rooms, "--rooms"),
+        (args.prices, "--prices"),
+        (args.rush, "--rush"),
+        (args.repairs, "--repairs"),
+        (args.moves, "--moves"),
+        (args.inventory, "--inventory"),
+        (args.takeovers, "--takeovers"),
+        (args.plain, "--plain"),
+        (args.large, "--large"),
+        (args.no_operators, "--no-operators"),
+    ];
+    let set = flags.into_iter().filter(|(is_set, _)| *is_set);
+    let mut choices: Vec<String> = set.map(|(_, flag)| flag.to_owned()).collect();
     if let Some(faults) = &args.faults {
         let names: Vec<_> = faults.iter().map(|kind| kind.name()).collect();
         choices.extend(["--faults".to_owned(), names.join(",")]);
@@ -308,6 +305,8 @@ fn plan(args: &Args, seed: u64) -> Plan {
         Plan::rush(seed)
     } else if args.repairs {
         Plan::repairs(seed)
+    } else if choices(args).is_empty() {
+        Plan::draw(seed).with_drawn_extras()
     } else {
         Plan::draw(seed)
     };
@@ -335,7 +334,12 @@ fn plan(args: &Args, seed: u64) -> Plan {
     if plan.faults.contains(&Kind::MoveSale) {
         plan.sale_groups = plan.sale_groups.max(2);
     }
-    plan
+    if args.takeovers {
+        let kinds = [Kind::PlannedTakeover, Kind::ForcedTakeover];
+        plan.faults.push(kinds[seed as usize % 2]);
+    }
+    plan.has_inventory |= args.inventory;
+    plan.fitted_to_takeovers()
 }
 
 /// One piece, so that seeds that run at once do not mix.

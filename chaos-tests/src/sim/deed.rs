@@ -60,6 +60,13 @@ kinds! {
     // The cluster did without a silent node, and counted on it again.
     GiveUp = "node_given_up",
     TakeBack = "node_taken_back",
+    // An order of this kind exists in the end.
+    SellPass = "multi_day_pass_sold",
+    SellTrip = "trip_sold",
+    SellSlot = "slot_sold",
+    CloseSlot = "closed_slot_refused",
+    // A forced takeover lost an order that was acknowledged after the moment that its operator accepted.
+    LoseOrder = "order_lost_as_announced",
 }
 
 impl Deed {

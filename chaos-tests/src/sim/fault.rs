@@ -58,6 +58,8 @@ kinds! {
     CopiedFolder = "copied_folder",
     HalfFolder = "half_folder",
     MoveSale = "move_sale",
+    PlannedTakeover = "planned_takeover",
+    ForcedTakeover = "forced_takeover",
 }
 
 /// Seeds draw from the kinds before this one: one more to draw from would make another run of every
@@ -106,6 +108,10 @@ impl Kind {
                 | Kind::LeaderTransfer
                 | Kind::SnapshotInterrupted
         )
+    }
+
+    pub fn is_takeover(self) -> bool {
+        matches!(self, Kind::PlannedTakeover | Kind::ForcedTakeover)
     }
 
     /// Leaves a group without one of its voters until an operator has seen to it: no two may do so at once.

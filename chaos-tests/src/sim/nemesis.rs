@@ -7,6 +7,7 @@ mod moves;
 mod network;
 mod nodes;
 mod service;
+mod takeover;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -21,11 +22,13 @@ use super::fault::{Counts, Kind};
 use super::links::LinkFault;
 use super::operation::Operation;
 use super::plan::Plan;
+use super::shop::Shop;
 use super::world::World;
 use logic::Logic;
 
 pub struct Nemesis {
     plan: Arc<Plan>,
+    shop: Shop,
     rng: StdRng,
     /// Drawn and not yet seen to strike; these come first.
     owed: Vec<Kind>,
@@ -112,7 +115,7 @@ enum Undo {
 }
 
 impl Nemesis {
-    pub fn new(plan: &Arc<Plan>) -> Nemesis {
+    pub fn new(plan: &Arc<Plan>, shop: &Shop) -> Nemesis {
         let mut owed = plan.faults.clone();
         // The shop sees to these.
         owed.retain(|kind| *kind != Kind::DuplicateCall);
@@ -121,6 +124,7 @@ impl Nemesis {
         owed.reverse();
         Nemesis {
             plan: plan.clone(),
+            shop: shop.clone(),
             rng: StdRng::seed_from_u64(plan.seed ^ 0x6e65_6d65_7369_7300),
             owed,
             next: Duration::ZERO,
@@ -232,6 +236,7 @@ impl Nemesis {
             self.violations.append(&mut service.operation.violations);
             self.service = None;
         }
+        self.see_lost_site(world);
     }
 
     /// Ends everything and brings everybody back.
@@ -338,6 +343,7 @@ impl Nemesis {
             DrainAndPromote | EmptyDisk | NotMounted | CopiedFolder | HalfFolder => {
                 self.begin_service(world, kind)
             }
+            PlannedTakeover | ForcedTakeover => self.begin_takeover(world, kind),
             TornWrites | LostWrites | DuplicateCall | MoveSale => None,
         }
     }
@@ -359,6 +365,9 @@ impl Nemesis {
     fn see_ends(&mut self, world: &mut World) {
         for (id, why) in std::mem::take(&mut world.ends) {
             if self.gone.contains(&id) {
+                if why.contains(takeover::EXPELLED) {
+                    world.leave_down(id);
+                }
                 continue;
             }
             let is_damage = why.starts_with("it does not start") && why.contains("corrupt");
@@ -503,5 +512,7 @@ fn told_later(kind: Kind) -> bool {
             | Kind::NotMounted
             | Kind::CopiedFolder
             | Kind::HalfFolder
+            | Kind::PlannedTakeover
+            | Kind::ForcedTakeover
     )
 }

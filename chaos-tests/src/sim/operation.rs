@@ -15,7 +15,10 @@ use rand::RngExt as _;
 use rand::rngs::StdRng;
 use tokio::sync::oneshot::{Receiver, error::TryRecvError};
 
+use super::computer::Hands;
 use super::plan::{Plan, partner_address, peer_address};
+use super::sites::{self, Site, WEST};
+use super::witness::Witness;
 use super::world::World;
 
 /// Voters of the root group, at most.
@@ -72,6 +75,18 @@ pub enum Step {
     Remove(NodeId),
     /// What was removed may go at once.
     SwitchOff(NodeId),
+    StandBy(NodeId),
+    /// Waits until the standbys know how far their copies are complete.
+    CatchUp,
+    /// Asks for a planned takeover until the site sells.
+    TakeOver(Site),
+    /// Cuts the power of the first site.
+    LoseSite,
+    ForceTakeover,
+    /// Starts the first site again on its old disks.
+    ReviveSite,
+    /// Waits until each of its nodes has ended itself as expelled, on which the nemesis switches it off.
+    AwaitExpulsion,
 }
 
 impl Operation {
@@ -166,6 +181,25 @@ impl Operation {
                     self.next();
                 }
             }
+            Step::LoseSite => {
+                for node in WEST.nodes {
+                    world.cut_power(node, None);
+                }
+                world.witness.lose_site(world.now.ms());
+                self.next();
+            }
+            Step::ReviveSite => {
+                for node in WEST.nodes {
+                    world.bring_back(node);
+                }
+                self.next();
+            }
+            Step::AwaitExpulsion => {
+                if WEST.nodes.iter().all(|node| world.is_left_down(*node)) {
+                    self.next();
+                }
+            }
+            Step::TakeOver(site) if self.again <= now && site.sells(world) => self.next(),
             Step::Empty(..) | Step::Settle if self.again > now => {}
             Step::Empty(node, limit) => {
                 self.again = now + LOOK_EVERY;
@@ -197,7 +231,8 @@ impl Operation {
         }
         let at = others[rng.random_range(0..others.len())];
         self.again = now;
-        self.asked = Some(world.ask(at, move |hands| take(hands.cluster, step)));
+        let witness = world.witness.clone();
+        self.asked = Some(world.ask(at, move |hands| take(hands, witness, step)));
     }
 
     fn next(&mut self) {
@@ -268,7 +303,8 @@ pub fn incomplete(world: &World, group: GroupId) -> Option<String> {
     (!is_complete).then(|| format!("with {active} active nodes: {found:?}"))
 }
 
-async fn take(cluster: Cluster, step: Step) -> Result<(), String> {
+async fn take(hands: Hands, witness: Witness, step: Step) -> Result<(), String> {
+    let cluster = &hands.cluster;
     let taken = match step {
         Step::Add(node) => {
             let node = PutNode {
@@ -294,7 +330,20 @@ async fn take(cluster: Cluster, step: Step) -> Result<(), String> {
                     .and(Err(AdminFailure::Refused(why)))
             }
         },
-        Step::Replace(node) => replace(&cluster, node).await,
+        Step::Replace(node) => replace(cluster, node).await,
+        Step::StandBy(node) => cluster.stand_by(node).await,
+        Step::CatchUp => match sites::complete_until_ms(&hands).await? {
+            0 => return Err("the standbys have not caught up".into()),
+            _ => Ok(()),
+        },
+        Step::TakeOver(site) => match cluster.switch_site(site.name).await {
+            Ok(()) => return Err("the groups have not followed the map yet".into()),
+            failed => failed,
+        },
+        Step::ForceTakeover => {
+            let forced = sites::force(&hands, &witness).await;
+            return forced.map_err(|error| error.to_string());
+        }
         // The operator does these without asking a node.
         _ => Ok(()),
     };

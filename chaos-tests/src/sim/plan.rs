@@ -19,8 +19,10 @@ use super::components::{PARTNER_PORT, PEER_PORT};
 use super::computer::name;
 use super::deed::Deed;
 use super::fault::{DRAWN, DRAWN_APART, FOLDERS, Kind, PILL, odd_key};
+use super::inventory;
 use super::provider;
 use super::setup::room;
+use super::sites::{EAST, WEST};
 
 /// Raft's times, in milliseconds.
 #[derive(Clone, Copy, Debug)]
@@ -97,6 +99,8 @@ pub struct Plan {
     pub theatre: bool,
     /// With the theatre: its event is cancelled while faults strike.
     pub cancels_theatre: bool,
+    /// Buyers also go to a sale of passes, trips and time slots.
+    pub has_inventory: bool,
 }
 
 /// The theatre's event id. It is not among `sale_ids`: only its patrons go there.
@@ -125,6 +129,8 @@ const PRICES_SEED: u64 = 0x7072_6963_6564_0000;
 const WARY_SEED: u64 = 0x7761_7279_0000_0000;
 /// The theatre is drawn apart too. This value leaves the runs of `corpus/` without one.
 const THEATRE_SEED: u64 = 0x706c_6179_000e_4000;
+/// The stream of `with_drawn_extras`.
+const EXTRAS_SEED: u64 = 0x6578_7472_6173_0000;
 
 /// When a wary node asks for more: soon, because a run is short.
 pub const WARY: RiskLimits = RiskLimits {
@@ -219,6 +225,7 @@ impl Plan {
             repairs: false,
             theatre: theatre_rng.random_bool(0.5),
             cancels_theatre: theatre_rng.random_bool(0.5),
+            has_inventory: false,
         };
         let rooms = match has_rooms {
             true => rooms_rng.random_range(1..=drawn.sales),
@@ -229,6 +236,49 @@ impl Plan {
             1 => drawn.grown(),
             _ => drawn,
         }
+    }
+
+    /// Draws passes, trips and slots for one run in three, and takeovers for one in three of those with three founders.
+    /// `draw` leaves both out, so that regression seeds and the searches for deliberate bugs keep their runs.
+    pub fn with_drawn_extras(mut self) -> Plan {
+        let mut rng = StdRng::seed_from_u64(self.seed ^ EXTRAS_SEED);
+        self.has_inventory = rng.random_range(0..3) == 0;
+        if self.founders() == 3 {
+            match rng.random_range(0..6) {
+                0 => self.faults.push(Kind::PlannedTakeover),
+                1 => self.faults.push(Kind::ForcedTakeover),
+                _ => {}
+            }
+        }
+        self
+    }
+
+    /// Gives a plan with takeovers its first site, and drops the faults that change the nodes of a site.
+    pub fn fitted_to_takeovers(mut self) -> Plan {
+        if !self.has_second_site() {
+            return self;
+        }
+        (self.faults).retain(|kind| !kind.takes_a_voter() && !kind.needs_service());
+        if self.faults.contains(&Kind::ForcedTakeover) {
+            // The checks of all these assume that nothing acknowledged is ever lost, or that both sites stay.
+            let unfit = [Kind::PoisonPill, Kind::MoveSale, Kind::PlannedTakeover];
+            self.faults.retain(|kind| !unfit.contains(kind));
+            (self.rooms, self.watchers, self.has_prices) = (0, 0, false);
+        }
+        Plan {
+            nodes: 3,
+            alone: None,
+            replicas: 3,
+            // Six replicas of every group are slow to simulate.
+            sale_groups: self.sale_groups.min(2),
+            workers: self.workers.min(6),
+            safety: self.safety.min(Duration::from_secs(20)),
+            ..self
+        }
+    }
+
+    pub fn has_second_site(&self) -> bool {
+        self.faults.iter().any(|kind| kind.is_takeover())
     }
 
     /// The same in a cluster that began with one node and has sold much before it grew, and whose nodes
@@ -453,6 +503,9 @@ impl Plan {
         if self.repairs {
             deeds.extend([GiveUp, TakeBack]);
         }
+        if self.has_inventory {
+            deeds.extend([SellPass, SellTrip, SellSlot, CloseSlot]);
+        }
         if self.has_theatre() {
             deeds.extend(Deed::OF_TICKETS);
             deeds.extend(self.cancels_theatre.then_some(Sweep));
@@ -517,9 +570,15 @@ impl Plan {
         self.theatre && self.has_payments()
     }
 
+    /// Returns the ids of the events that ordinary buyers go to.
+    pub fn shop_ids(&self) -> impl Iterator<Item = u64> {
+        self.sale_ids()
+            .chain(self.has_inventory.then_some(inventory::SALE))
+    }
+
     /// Returns the ids of all events, the theatre's too.
     pub fn all_ids(&self) -> impl Iterator<Item = u64> {
-        self.sale_ids().chain(self.has_theatre().then_some(THEATRE))
+        self.shop_ids().chain(self.has_theatre().then_some(THEATRE))
     }
 
     /// Nodes that the cluster begins with: 1 to this.
@@ -538,6 +597,7 @@ impl Plan {
             http_address: String::new(),
         });
         let is_founder = id <= self.founders();
+        let site = if is_founder { WEST } else { EAST };
         let Times {
             heartbeat,
             election_min,
@@ -553,6 +613,11 @@ impl Plan {
                 replicas: self.replicas,
                 zone: if self.repairs {
                     (id % 3).to_string()
+                } else {
+                    String::new()
+                },
+                site: if self.has_second_site() {
+                    site.name.into()
                 } else {
                     String::new()
                 },
@@ -661,7 +726,7 @@ impl fmt::Display for Plan {
         write!(
             f,
             "seed {}: {} nodes{}, {} replicas, {} sale groups, {} sales of {} seats, {} buyers, {} % of calls in sessions, \
-             {}{}{}election {}-{} ms, latency {}-{} ms, sync {:?} ms, snapshot after {} KiB, \
+             {}{}{}{}election {}-{} ms, latency {}-{} ms, sync {:?} ms, snapshot after {} KiB, \
              {} s of faults: {}",
             self.seed,
             self.nodes,
@@ -697,6 +762,11 @@ impl fmt::Display for Plan {
                 (true, true) => "a theatre that cancels, ",
                 (true, false) => "a theatre, ",
                 (false, _) => "",
+            },
+            if self.has_inventory {
+                "passes, trips and slots, "
+            } else {
+                ""
             },
             self.times.election_min,
             self.times.election_max,

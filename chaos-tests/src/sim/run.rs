@@ -14,6 +14,7 @@ use rand::rngs::StdRng;
 use super::deed;
 use super::entropy::without_entropy;
 use super::fault::{self, Kind};
+use super::inventory;
 use super::nemesis::Nemesis;
 use super::operation::{Operation, Step};
 use super::operator::Operator;
@@ -22,6 +23,7 @@ use super::provider::{self, Provider};
 use super::retelling;
 use super::setup;
 use super::shop::Shop;
+use super::sites::EAST;
 use super::trace::Trace;
 use super::verdict::{self, Replica, inspect};
 use super::world::{SHOP, World};
@@ -152,7 +154,7 @@ impl Course {
     }
 
     fn live(&mut self, world: &mut World, plan: &Arc<Plan>, shop: &Shop) -> Result<(), String> {
-        let mut nemesis = Nemesis::new(plan);
+        let mut nemesis = Nemesis::new(plan, shop);
         let mut operator = Operator::new(plan, shop);
         let mut lived = self.struggle(world, plan, shop, &mut nemesis, &mut operator);
         if lived.is_ok() {
@@ -189,6 +191,12 @@ impl Course {
     fn conclude(&mut self, world: &mut World, plan: &Plan, shop: &Shop) -> Result<(), String> {
         let settled = self.settle(world, plan);
         self.audit(world, shop)?;
+        if let Some(lost_ms) = world.witness.lost_ms() {
+            world
+                .trace
+                .event("fault", "may lose", format_args!("{lost_ms:?}"));
+            shop.ledger().accept_loss(&lost_ms);
+        }
         let replicas = match settled {
             Ok(replicas) => replicas,
             Err(why) => {
@@ -198,6 +206,8 @@ impl Course {
             }
         };
         let found = verdict::judge(plan, &replicas, &shop.ledger());
+        self.violations.extend(found);
+        let found = inventory::judge(plan, &shop.ledger(), &mut self.deeds);
         self.violations.extend(found);
         if let Some(provider) = shop.provider() {
             let found = verdict::money::judge(plan, &replicas, &provider.books(), &shop.ledger());
@@ -224,6 +234,9 @@ impl Course {
         if let Some(alone) = plan.alone {
             world.run_for(alone)?;
             grow(world, plan, shop, nemesis)?;
+        }
+        if plan.has_second_site() {
+            add_standbys(world, plan, shop)?;
         }
         let safety = world.elapsed() + plan.safety;
         nemesis.plays_until(safety);
@@ -423,6 +436,23 @@ fn grow(world: &mut World, plan: &Plan, shop: &Shop, nemesis: &mut Nemesis) -> R
     for node in 1..=plan.founders() {
         world.computers[&node].let_join();
     }
+    Ok(())
+}
+
+/// Adds the second site while buyers buy, before any fault strikes.
+fn add_standbys(world: &mut World, plan: &Plan, shop: &Shop) -> Result<(), String> {
+    let mut rng = StdRng::seed_from_u64(plan.seed ^ GROWTH_SEED);
+    EAST.nodes.into_iter().for_each(|node| world.add(node));
+    let steps = [EAST.nodes.map(Step::Add), EAST.nodes.map(Step::StandBy)];
+    let steps = steps
+        .into_iter()
+        .flatten()
+        .chain([Step::CatchUp, Step::Settle]);
+    let mut joining = Operation::new(plan, EAST.nodes.into(), steps);
+    if !world.run_until(GROWS_FOR, |world| joining.advance(world, &mut rng))? {
+        return Err(format!("the second site does not join: {joining}"));
+    }
+    EAST.nodes.into_iter().for_each(|node| shop.hear_of(node));
     Ok(())
 }
 

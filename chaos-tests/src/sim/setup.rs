@@ -14,7 +14,7 @@ use actors::codec::answer::{Answer, decode};
 use actors::codec::record;
 use bytes::Bytes;
 use cluster::types::GroupId;
-use domain::command::{Command, Request};
+use domain::command::{Command, Request, Service};
 use domain::ids::{ChannelId, IdempotencyKey, PartnerId, SaleId};
 use domain::rejection::Rejection;
 use domain::rules::SaleRules;
@@ -25,6 +25,7 @@ use proto::log::v1::map_change::Change;
 use tokio::sync::mpsc;
 
 use super::computer::Hands;
+use super::inventory;
 use super::plan::{Plan, THEATRE};
 use super::shop;
 use super::shop::wires::Bearers;
@@ -38,7 +39,7 @@ const FIRST: u64 = 1;
 /// Keys of the setup, apart from the buyers'.
 const KEYS: u64 = 1 << 40;
 const PRICES_KEYS: u64 = 3 << 39;
-/// The log level from which on a sale can have prices.
+/// The log level from which on a sale can have prices or a policy.
 const PRICES_LEVEL: u32 = 2;
 const THEATRE_ROWS: usize = 30;
 
@@ -142,7 +143,13 @@ fn create(world: &mut World, plan: &Arc<Plan>, sale: u64, group: GroupId) -> Res
         }),
     )?;
     if sale == THEATRE || plan.priced_ids().any(|id| id == sale) {
-        put_prices(world, plan, sale)?;
+        let list = prices::list(plan, sale)?;
+        put_terms(world, sale, || Command::SetPrices(Arc::clone(&list)))?;
+    } else if sale == inventory::SALE {
+        put_terms(world, sale, || {
+            let policy = Arc::new(inventory::policy(plan));
+            Service::SetPolicy { policy }.into()
+        })?;
     }
     if plan.room_ids().any(|id| id == sale) {
         return room::arm(world, plan, sale);
@@ -154,15 +161,18 @@ fn create(world: &mut World, plan: &Arc<Plan>, sale: u64, group: GroupId) -> Res
     })
 }
 
-fn put_prices(world: &mut World, plan: &Plan, sale: u64) -> Result<(), String> {
-    let list = prices::list(plan, sale)?;
-    repeat(world, "tickets have prices", |world| {
-        let list = Arc::clone(&list);
+/// Sets a sale's price list or its policy.
+fn put_terms(
+    world: &mut World,
+    sale: u64,
+    put: impl Fn() -> Command<'static>,
+) -> Result<(), String> {
+    repeat(world, "the sale has its prices or its policy", |world| {
+        let put = put();
         world.answer(FIRST, STEP_LIMIT, move |hands| async move {
             // Founders raise the level as soon as they have heard of one another.
             let may_have_prices = hands.cluster.map().log_level() >= PRICES_LEVEL;
             let key = shop::key(0, PRICES_KEYS + sale);
-            let put = Command::SetPrices(list);
             may_have_prices
                 && matches!(
                     decide(&hands, sale, key, put).await,
@@ -181,12 +191,11 @@ async fn create_here(hands: &Hands, plan: &Plan, sale: u64, group: GroupId) -> b
     let Some(group) = hands.cluster.group(group) else {
         return false;
     };
-    let rows = if sale == THEATRE {
-        THEATRE_ROWS
-    } else {
-        plan.rows
+    let venue = match sale {
+        THEATRE => venue(THEATRE_ROWS, plan.standing()),
+        inventory::SALE => inventory::venue(),
+        _ => venue(plan.rows, plan.standing()),
     };
-    let venue = venue(rows, plan.standing());
     let rules = SaleRules {
         shared_buyers: shares_keys(sale),
         ..SaleRules::default()
@@ -265,7 +274,8 @@ fn repeat(
     Err(format!("not reached: {what}"))
 }
 
-fn venue(rows: usize, standing: u32) -> Venue {
+/// Returns a section with rows of ten seats.
+pub(super) fn seated(rows: usize) -> SectionPlan {
     let row = |row: i32| RowPlan {
         seats: (0..10)
             .map(|seat| SeatPlan {
@@ -277,13 +287,17 @@ fn venue(rows: usize, standing: u32) -> Venue {
             })
             .collect(),
     };
+    SectionPlan::Seated {
+        focal_x: 45,
+        focal_y: 0,
+        rows: (0..rows as i32).map(row).collect(),
+    }
+}
+
+fn venue(rows: usize, standing: u32) -> Venue {
     Venue {
         sections: vec![
-            SectionPlan::Seated {
-                focal_x: 45,
-                focal_y: 0,
-                rows: (0..rows as i32).map(row).collect(),
-            },
+            seated(rows),
             SectionPlan::General {
                 capacity: standing,
                 category: 0,

@@ -221,6 +221,14 @@ impl Shop {
         self.nodes_lock().push(node);
     }
 
+    /// Turns to these nodes because the first site is lost. Revisions may go back.
+    pub fn change_sites(&self, nodes: &[NodeId]) {
+        *self.nodes_lock() = nodes.to_vec();
+        let mut ledger = self.ledger();
+        ledger.site_lost_ms = Some(self.now_ms());
+        ledger.revisions.clear();
+    }
+
     pub fn provider(&self) -> Option<&Provider> {
         self.inner.provider.as_ref()
     }

@@ -16,7 +16,7 @@ use domain::ids::SaleId;
 use super::computer::{BEGIN_MS, Hands};
 use super::fault::Kind;
 use super::plan::{Plan, THEATRE};
-use super::shop::ledger::{Act, Granted, Ledger, OrderSeen, Run, SEATED, Told, Wish};
+use super::shop::ledger::{Act, Granted, Ledger, OrderSeen, Run, Told, Wish};
 use money::MoneySeen;
 use rooms::RoomSeen;
 use tickets::TicketsSeen;
@@ -85,7 +85,9 @@ pub async fn inspect(hands: Hands) -> Vec<Replica> {
 pub fn unsettled(plan: &Plan, replicas: &[Replica]) -> Option<String> {
     for sale in plan.all_ids() {
         let told = replicas.iter().filter(|replica| replica.sale == sale);
-        let (told, must) = (told.count(), plan.replicas);
+        let has_standbys = plan.faults.contains(&Kind::PlannedTakeover);
+        let sites = if has_standbys { 2 } else { 1 };
+        let (told, must) = (told.count(), plan.replicas * sites);
         if told < must {
             return Some(format!("sale {sale} has {told} replicas of {must}"));
         }
@@ -229,33 +231,32 @@ fn wrong_order(
 
 /// The paid orders' seats are the sold seats, each in one order.
 fn check_seats(ledger: &Ledger, found: &mut Vec<String>) {
-    let mut sold: BTreeMap<u64, (BTreeSet<u32>, u32)> = BTreeMap::new();
-    for ((sale, order), seen) in &ledger.orders {
-        let Some(seen) = seen.as_ref().filter(|seen| seen.is_paid) else {
-            continue;
-        };
-        let (seats, count) = sold.entry(*sale).or_default();
-        for run in &seen.seats {
-            *count += run.count;
-            if run.section != SEATED {
-                continue;
-            }
-            for seat in run.first..run.first + run.count {
-                if !seats.insert(seat) {
-                    found.push(format!(
-                        "sale {sale}: seat {seat} is sold twice, once in order {order:x}"
-                    ));
+    for (sale, seen) in &ledger.seats {
+        let mut seats = BTreeSet::new();
+        let mut standing = seen.sold_standing.clone();
+        standing.values_mut().for_each(|sold| *sold = 0);
+        for ((_, order), read) in ledger.orders.range((*sale, 0)..=(*sale, u128::MAX)) {
+            let paid = read.iter().filter(|read| read.is_paid);
+            for run in paid.flat_map(|paid| &paid.seats) {
+                let section = run.section;
+                if let Some(sold) = standing.get_mut(&section) {
+                    *sold += run.count;
+                    continue;
+                }
+                for seat in run.first..run.first + run.count {
+                    if !seats.insert((section, seat)) {
+                        found.push(format!(
+                            "sale {sale}: seat {seat} of section {section} is sold twice, once in order {order:x}"
+                        ));
+                    }
                 }
             }
         }
-    }
-    for (sale, seen) in &ledger.seats {
-        let (seats, count) = sold.remove(sale).unwrap_or_default();
-        let planes: BTreeSet<u32> = seen.sold_seats.iter().copied().collect();
-        if seats != planes || count != seen.sold {
-            let planes = seen.sold;
+        if seats != seen.sold_seats || standing != seen.sold_standing {
+            let differing: Vec<_> = seats.symmetric_difference(&seen.sold_seats).collect();
             found.push(format!(
-                "sale {sale}: orders have {count} seats, the seat map says {planes} are sold"
+                "sale {sale}: orders and seat map differ: seats {differing:?}, standing {standing:?} against {:?}",
+                seen.sold_standing
             ));
         }
         if seen.held > 0 {

@@ -215,6 +215,10 @@ impl World {
         self.take_down(id, None);
     }
 
+    pub fn is_left_down(&self, id: NodeId) -> bool {
+        self.down.get(&id).is_some_and(|down| down.until.is_none())
+    }
+
     /// All that is down and may come back does so now.
     pub fn bring_all_back(&mut self) {
         let back: Vec<NodeId> = self

@@ -110,7 +110,7 @@ fn both(a: &str, b: &str) -> Pairs {
     vec![(a.into(), b.into()), (b.into(), a.into())]
 }
 
-fn between(some: &[String], others: &[String]) -> Pairs {
+pub(super) fn between(some: &[String], others: &[String]) -> Pairs {
     let pairs = some.iter().flat_map(|a| others.iter().map(move |b| (a, b)));
     pairs.flat_map(|(a, b)| both(a, b)).collect()
 }

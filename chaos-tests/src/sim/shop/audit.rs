@@ -29,7 +29,7 @@ impl Shop {
             let seen = self.find_order(number, sale, order).await?;
             self.ledger().orders.insert((sale, order), seen);
         }
-        for sale in self.inner.plan.sale_ids() {
+        for sale in self.inner.plan.shop_ids() {
             let mut read = Err(Status::unavailable("not tried"));
             for attempt in 0..ATTEMPTS {
                 read = self.read_seats(self.turn(attempt), sale).await;

@@ -8,6 +8,7 @@ use tokio::time::sleep;
 
 use super::Shop;
 use super::ledger::{Line, Told, Wish};
+use crate::sim::inventory;
 
 /// How often a look at an order is repeated that no node could answer.
 const LOOKS_AGAIN: usize = 12;
@@ -16,13 +17,15 @@ const LOOKS_AGAIN: usize = 12;
 struct Bought {
     sale: u64,
     order: u128,
+    /// When its confirmation was first sent.
+    sent_ms: u64,
 }
 
 /// Buys until the shop closes.
 pub async fn buy(shop: &Shop, number: u64) {
     let plan = shop.inner.plan.clone();
     let mut rng = StdRng::seed_from_u64(plan.seed ^ (number + 1) << 32);
-    let sales: Vec<u64> = plan.sale_ids().collect();
+    let sales: Vec<u64> = plan.shop_ids().collect();
     let mut bought: Vec<Bought> = Vec::new();
     while !shop.is_closing() {
         sleep(Duration::from_millis(rng.random_range(0..=plan.rest_ms))).await;
@@ -39,6 +42,7 @@ pub async fn buy(shop: &Shop, number: u64) {
 async fn purchase(shop: &Shop, rng: &mut StdRng, sale: u64) -> Option<Bought> {
     let plan = shop.inner.plan.clone();
     let lines = match rng.random_range(0..10) {
+        _ if sale == inventory::SALE => vec![inventory::draw(rng)],
         0..=5 => vec![Line::Best(rng.random_range(1..=4))],
         6..=7 => vec![Line::Standing(rng.random_range(1..=3))],
         8 => vec![Line::Seat(rng.random_range(0..plan.rows as u32 * 10))],
@@ -72,12 +76,16 @@ async fn purchase(shop: &Shop, rng: &mut StdRng, sale: u64) -> Option<Bought> {
         }
         _ => {}
     }
-    let order = shop.key();
+    let (order, sent_ms) = (shop.key(), shop.now_ms());
     let confirmed = shop.wish(rng, sale, hold, Wish::Confirm { order }).await;
     if !matches!(confirmed, Told::Done(_)) {
         return None;
     }
-    let bought = Bought { sale, order };
+    let bought = Bought {
+        sale,
+        order,
+        sent_ms,
+    };
     if rng.random_bool(0.3) {
         look_at_order(shop, rng, std::slice::from_ref(&bought)).await;
     }
@@ -85,7 +93,7 @@ async fn purchase(shop: &Shop, rng: &mut StdRng, sale: u64) -> Option<Bought> {
 }
 
 async fn cancel(shop: &Shop, rng: &mut StdRng, bought: &mut Vec<Bought>) {
-    let Bought { sale, order } = bought.swap_remove(rng.random_range(0..bought.len()));
+    let Bought { sale, order, .. } = bought.swap_remove(rng.random_range(0..bought.len()));
     let cancel = Wish::Cancel { order };
     shop.wish(rng, sale, order, cancel).await;
 }
@@ -95,7 +103,11 @@ async fn look_at_order(shop: &Shop, rng: &mut StdRng, bought: &[Bought]) {
     if bought.is_empty() {
         return;
     }
-    let Bought { sale, order } = bought[rng.random_range(0..bought.len())];
+    let Bought {
+        sale,
+        order,
+        sent_ms,
+    } = bought[rng.random_range(0..bought.len())];
     let asked_ms = shop.now_ms();
     let mut node = shop.any_node(rng);
     let mut read = shop.read_order(node, sale, order).await;
@@ -111,6 +123,8 @@ async fn look_at_order(shop: &Shop, rng: &mut StdRng, bought: &[Bought]) {
     let found = match read {
         Ok(Some(seen)) if seen.is_paid => return,
         Ok(Some(_)) => "cancelled, which nobody asked for",
+        // The verdict knows whether the forced takeover was allowed to lose it.
+        Ok(None) if shop.ledger().site_lost_ms >= Some(sent_ms) => return,
         Ok(None) => "unknown",
         Err(_) => return,
     };

@@ -233,7 +233,12 @@ impl Shop {
         self.ledger().calls += 1;
         let limit = self.inner.plan.call_timeout;
         let is_calm = self.is_calm();
+        let site_lost_ms = self.ledger().site_lost_ms;
         let ended = timeout(limit + ON_ITS_WAY, call).await;
+        if self.ledger().site_lost_ms != site_lost_ms {
+            // The answer could be from either site's history.
+            return Err(Status::cancelled("the shop has changed sites"));
+        }
         let ended = ended.unwrap_or_else(|_| {
             if is_calm {
                 let found = format!("{what} at n{node} has no answer {limit:?} after it was made");

@@ -1,6 +1,7 @@
 //! What buyers asked for and what they were told.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::{Range, RangeInclusive};
 
 use cluster::types::NodeId;
 
@@ -61,6 +62,16 @@ pub enum Line {
     Best(u32),
     Seat(u32),
     Standing(u32),
+    /// Tickets of any standing section: a day, a pass or a time slot.
+    Places {
+        section: u32,
+        quantity: u32,
+    },
+    /// The best seats that are free in all these legs.
+    Trip {
+        legs: Range<u32>,
+        quantity: u32,
+    },
 }
 
 /// One wish under one key, over all its attempts.
@@ -137,9 +148,10 @@ pub struct OrderSeen {
 pub struct SeatsSeen {
     pub revision: u64,
     pub held: u32,
-    pub sold: u32,
-    /// Numbers of the sold seats of the seated section.
-    pub sold_seats: Vec<u32>,
+    /// The section and the number of each sold seat.
+    pub sold_seats: BTreeSet<(u32, u32)>,
+    /// The sold places of every standing section.
+    pub sold_standing: BTreeMap<u32, u32>,
 }
 
 /// An order that somebody wanted to pay at a provider.
@@ -170,6 +182,8 @@ pub struct Ledger {
     pub payments: BTreeMap<(u64, u128), Begun>,
     /// Orders that had the coupon, by the node that sold them, in a rush for it.
     pub coupons: BTreeMap<NodeId, u32>,
+    /// When the first site was lost, in simulated milliseconds.
+    pub site_lost_ms: Option<u64>,
     /// What visitors met.
     pub deeds: deed::Counts,
 }
@@ -178,6 +192,21 @@ impl Ledger {
     pub fn see_revision(&mut self, sale: u64, revision: u64) {
         let known = self.revisions.entry(sale).or_default();
         *known = revision.max(*known);
+    }
+
+    /// Makes the outcomes unknown that were reported in a time that a forced takeover may lose. Call it after the audit.
+    pub fn accept_loss(&mut self, lost_ms: &RangeInclusive<u64>) {
+        for act in &mut self.acts {
+            if !lost_ms.contains(&act.told_ms) || matches!(act.told, Told::Failed(_)) {
+                continue;
+            }
+            if let (Wish::Confirm { order }, Told::Done(_)) = (&act.wish, &act.told)
+                && self.orders.get(&(act.sale, *order)) == Some(&None)
+            {
+                self.deeds.add(deed::Deed::LoseOrder, 1);
+            }
+            act.told = Told::Unknown;
+        }
     }
 
     /// Wishes carried out and visitors taken in since this simulated time.

@@ -4,6 +4,7 @@ use bytes::Bytes;
 use proto::channel::v1 as pb;
 
 use super::ledger::{Basket, Line, SEATED, STANDING, Wish};
+use crate::sim::inventory::STOPS;
 use crate::sim::setup::prices::{ADULT, CHILD};
 
 pub(super) enum Request {
@@ -45,6 +46,7 @@ impl Request {
                     .map(str::to_owned)
                     .into_iter()
                     .collect(),
+                trip: lines.iter().find_map(trip),
                 ..Default::default()
             }),
             Wish::Extend => Request::Extend(pb::ExtendHoldRequest {
@@ -78,20 +80,36 @@ pub(super) fn id(id: u128) -> Bytes {
     Bytes::copy_from_slice(&id.to_be_bytes())
 }
 
+fn trip(line: &Line) -> Option<pb::Trip> {
+    let Line::Trip { legs, .. } = line else {
+        return None;
+    };
+    Some(pb::Trip {
+        from_stop: STOPS[legs.start as usize].into(),
+        to_stop: STOPS[legs.end as usize].into(),
+    })
+}
+
 pub(super) fn line(line: &Line, basket: Option<&Basket>) -> pb::HoldLine {
     use pb::hold_line::Line as To;
     let to = match line {
-        Line::Best(quantity) => To::BestAvailable(pb::BestAvailable {
-            quantity: *quantity,
-            allow_split: true,
-            sections: vec![SEATED],
-            ..pb::BestAvailable::default()
-        }),
+        Line::Best(quantity) | Line::Trip { quantity, .. } => {
+            To::BestAvailable(pb::BestAvailable {
+                quantity: *quantity,
+                allow_split: true,
+                sections: vec![SEATED],
+                ..pb::BestAvailable::default()
+            })
+        }
         Line::Seat(seat) => To::Seats(pb::ChosenSeats {
             seats: vec![pb::SeatRef {
                 section: SEATED,
                 seat: *seat,
             }],
+        }),
+        Line::Places { section, quantity } => To::GeneralAdmission(pb::GeneralAdmission {
+            section: *section,
+            quantity: *quantity,
         }),
         Line::Standing(quantity) => To::GeneralAdmission(pb::GeneralAdmission {
             section: STANDING,

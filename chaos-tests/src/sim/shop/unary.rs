@@ -8,7 +8,7 @@ use tonic::Status;
 
 use super::Shop;
 use super::call::reason;
-use super::ledger::{Granted, OrderSeen, Run, SEATED, SeatsSeen};
+use super::ledger::{Granted, OrderSeen, Run, SeatsSeen};
 use super::request::{Request, id};
 
 impl Shop {
@@ -121,10 +121,14 @@ impl Shop {
         for section in &told.sections {
             let ones = |plane: &[u8]| plane.iter().map(|byte| byte.count_ones()).sum::<u32>();
             seen.held += ones(&section.held) + section.held_count;
-            seen.sold += ones(&section.sold) + section.sold_count;
             let bit = |seat: &u32| section.sold[*seat as usize / 8] >> (seat % 8) & 1 == 1;
-            if section.section == SEATED {
-                seen.sold_seats = (0..section.seat_count).filter(bit).collect();
+            if section.capacity > 0 {
+                seen.sold_standing
+                    .insert(section.section, section.sold_count);
+            } else {
+                let sold = (0..section.sold.len() as u32 * 8).filter(bit);
+                seen.sold_seats
+                    .extend(sold.map(|seat| (section.section, seat)));
             }
         }
         Ok(seen)

@@ -1,0 +1,201 @@
+//! One sale with multi-day passes, train trips and time slots: its sections, what buyers ask of it, and its own checks.
+//! `verdict` checks its orders and its seat map like those of any sale.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
+
+use domain::inventory::{self, Inventory, Pass, Slot};
+use domain::policy::Policy;
+use domain::venue::{SectionPlan, Venue};
+use rand::RngExt as _;
+use rand::rngs::StdRng;
+
+use super::computer::BEGIN_MS;
+use super::deed::{Counts, Deed};
+use super::plan::Plan;
+use super::setup::seated;
+use super::shop::ledger::{Ledger, Line, Run, Told, Wish};
+
+/// The event id.
+pub const SALE: u64 = 4_900;
+pub const STOPS: [&str; 5] = ["Hamburg", "Hannover", "Kassel", "Frankfurt", "Basel"];
+
+/// The sections of the one coach. All later sections are standing places.
+const LEGS: Range<u32> = 0..4;
+const DAYS: Range<u32> = 4..7;
+/// The section of each pass, and its days. The passes compete with each other and with day tickets.
+const PASSES: [(u32, Range<u32>); 2] = [(7, 4..7), (8, 5..7)];
+/// This slot stops selling while faults strike.
+const EARLY_SLOT: u32 = 9;
+const LATE_SLOT: u32 = 10;
+const COACH_ROWS: usize = 2;
+/// The places of each standing section: few enough to sell out in a busy run.
+const CAPACITY: u32 = 16;
+
+pub fn venue() -> Venue {
+    let legs = LEGS.map(|_| seated(COACH_ROWS));
+    let standing = (DAYS.start..=LATE_SLOT).map(|_| SectionPlan::General {
+        capacity: CAPACITY,
+        category: 0,
+    });
+    Venue {
+        sections: legs.chain(standing).collect(),
+    }
+}
+
+pub fn policy(plan: &Plan) -> Policy {
+    let sections = |range: Range<u32>| range.map(|section| section as u16).collect::<Vec<_>>();
+    let passes = PASSES.map(|(section, days)| Pass {
+        section: section as u16,
+        includes: sections(days),
+    });
+    let slots = [EARLY_SLOT, LATE_SLOT].map(|section| Slot {
+        section: section as u16,
+        starts_ms: sold_until_ms(plan, section),
+        sold_until_ms: sold_until_ms(plan, section),
+    });
+    let line = inventory::Line {
+        stops: STOPS.map(String::from).into(),
+        coaches: vec![sections(LEGS)],
+        fares: (1..=LEGS.len()).rev().map(|legs| vec![1; legs]).collect(),
+    };
+    Policy {
+        inventory: Inventory {
+            passes: passes.into(),
+            slots: slots.into(),
+            line: Some(line),
+            ..Inventory::default()
+        },
+        ..Policy::default()
+    }
+}
+
+fn sold_until_ms(plan: &Plan, section: u32) -> u64 {
+    match section {
+        EARLY_SLOT => BEGIN_MS + plan.safety.as_millis() as u64,
+        _ => BEGIN_MS + 24 * 3_600_000,
+    }
+}
+
+/// Draws the one line of a hold.
+pub fn draw(rng: &mut StdRng) -> Line {
+    let quantity = rng.random_range(1..=3);
+    if rng.random_bool(0.3) {
+        let from = rng.random_range(LEGS);
+        let legs = from..rng.random_range(from + 1..=LEGS.end);
+        Line::Trip { legs, quantity }
+    } else {
+        let section = rng.random_range(DAYS.start..=LATE_SLOT);
+        Line::Places { section, quantity }
+    }
+}
+
+/// Checks that holds and orders are whole, and that nothing is oversold or held after its time. Counts what was sold.
+pub fn judge(plan: &Plan, ledger: &Ledger, deeds: &mut Counts) -> Vec<String> {
+    let mut found = Vec::new();
+    let mut report = |what: String| found.push(format!("sale {SALE}: {what}"));
+    let mut asked = BTreeMap::new();
+    for act in ledger.acts.iter().filter(|act| act.sale == SALE) {
+        match &act.wish {
+            Wish::Place { lines, ttl_s, .. } => {
+                let (hold, line) = (act.hold, &lines[0]);
+                asked.insert(hold, line);
+                let is_early =
+                    matches!(line, Line::Places { section, .. } if *section == EARLY_SLOT);
+                match &act.told {
+                    Told::Done(held) => {
+                        if !is_whole(line, &held.seats) {
+                            report(format!("hold {hold:x} of {line:?} has {:?}", held.seats));
+                        }
+                        let placed_ms = held.deadline_ms - u64::from(*ttl_s) * 1_000;
+                        if is_early && placed_ms >= sold_until_ms(plan, EARLY_SLOT) {
+                            report(format!("hold {hold:x} was placed after its slot closed"));
+                        }
+                    }
+                    Told::Rejected(reason) if reason == "SECTION_NOT_ON_SALE" => {
+                        if is_early {
+                            deeds.add(Deed::CloseSlot, 1);
+                        } else {
+                            report(format!("{line:?} was refused as not on sale"));
+                        }
+                    }
+                    _ => {}
+                }
+            }
+            // An order whose answer was lost must be whole too.
+            Wish::Confirm { order } => {
+                let Some(Some(seen)) = ledger.orders.get(&(SALE, *order)) else {
+                    continue;
+                };
+                let line = asked[&act.hold];
+                if !is_whole(line, &seen.seats) {
+                    report(format!("order {order:x} of {line:?} has {:?}", seen.seats));
+                }
+                let deed = match line {
+                    Line::Places { section, .. } if DAYS.contains(section) => continue,
+                    Line::Places { section, .. } if *section < EARLY_SLOT => Deed::SellPass,
+                    Line::Places { .. } => Deed::SellSlot,
+                    _ => Deed::SellTrip,
+                };
+                deeds.add(deed, 1);
+            }
+            _ => {}
+        }
+    }
+    // `verdict` checks that these are the counts of the paid orders.
+    let seats = ledger.seats.get(&SALE).into_iter();
+    for (section, sold) in seats.flat_map(|seen| &seen.sold_standing) {
+        if *sold > CAPACITY {
+            report(format!("section {section} has sold {sold} of {CAPACITY}"));
+        }
+    }
+    found
+}
+
+/// Returns whether these are exactly a line's places: all days of a pass, or the same seats in every leg of a trip.
+fn is_whole(line: &Line, runs: &[Run]) -> bool {
+    let (sections, quantity): (BTreeSet<u32>, _) = match line {
+        Line::Trip { legs, quantity } => (legs.clone().collect(), *quantity),
+        Line::Places { section, quantity } => {
+            let pass = PASSES.into_iter().filter(|(pass, _)| pass == section);
+            let days = pass.flat_map(|(_, days)| days);
+            (days.chain([*section]).collect(), *quantity)
+        }
+        _ => return false,
+    };
+    let mut places = BTreeMap::<u32, Vec<u32>>::new();
+    for run in runs {
+        let seats = places.entry(run.section).or_default();
+        seats.extend(run.first..run.first + run.count);
+        seats.sort_unstable();
+    }
+    let first = places.values().next();
+    places.keys().eq(&sections)
+        && (places.values()).all(|seats| seats.len() == quantity as usize && Some(seats) == first)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_ticket_is_whole_with_exactly_its_places() {
+        let has = |line: &Line, runs: &[(u32, u32, u32)]| {
+            let runs = runs.iter().map(|&(section, first, count)| Run {
+                section,
+                first,
+                count,
+            });
+            is_whole(line, &runs.collect::<Vec<_>>())
+        };
+        let (section, legs, quantity) = (8, 1..3, 2);
+        let pass = Line::Places { section, quantity };
+        assert!(has(&pass, &[(5, 0, 2), (6, 0, 2), (8, 0, 2)]));
+        assert!(!has(&pass, &[(5, 0, 2), (8, 0, 2)]));
+        assert!(!has(&pass, &[(5, 0, 1), (6, 0, 1), (8, 0, 1)]));
+        let trip = Line::Trip { legs, quantity };
+        assert!(has(&trip, &[(1, 4, 2), (2, 4, 2)]));
+        assert!(!has(&trip, &[(1, 4, 2), (2, 5, 2)]));
+        assert!(!has(&trip, &[(1, 4, 2), (2, 4, 2), (3, 4, 2)]));
+    }
+}
