@@ -320,7 +320,7 @@ async fn take(hands: Hands, witness: Witness, step: Step) -> Result<(), String> 
         Step::Remove(node) => match cluster.map().nodes.get(&node).map(|entry| entry.state) {
             // Removed already, by an attempt whose answer was lost.
             None => Ok(()),
-            Some(NodeState::Draining) => cluster.remove(node).await,
+            Some(NodeState::Draining | NodeState::Learner) => remove(cluster, node).await,
             // A promotion asked for long ago came late.
             Some(_) => {
                 let why = "it had been promoted again, and is drained".into();
@@ -348,6 +348,18 @@ async fn take(hands: Hands, witness: Witness, step: Step) -> Result<(), String> 
         _ => Ok(()),
     };
     taken.map_err(|failure| failure.to_string())
+}
+
+/// `nodes remove`. Exchanging one of four nodes takes the root group from five voters back to four, which needs
+/// `--accept-reduced-redundancy`. Every other exchange must succeed without that flag.
+async fn remove(cluster: &Cluster, node: NodeId) -> Result<(), AdminFailure> {
+    let map = cluster.map();
+    let states = map.nodes.values().map(|entry| entry.state);
+    let active = states.filter(|state| *state == NodeState::Active).count();
+    if active == ROOT_VOTERS_MAX - 1 && map.carries(node).next().is_none() {
+        cluster.reduce_redundancy(node).await?;
+    }
+    cluster.remove(node).await
 }
 
 /// `nodes replace`, typed until it has come to pass.
