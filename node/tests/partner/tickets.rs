@@ -50,6 +50,22 @@ fn reason(refused: Result<Vec<Ticket>, Status>) -> String {
 }
 
 #[tokio::test]
+async fn tickets_are_neither_shown_nor_denied_without_proof_of_leadership() {
+    let house = priced().await;
+    let order = pay(&house).await;
+    let mut client = TicketsServiceClient::new(house.channel.clone());
+    tickets(&house, 0, &mut client, &order).await.expect("paid");
+    house.cut_off();
+    // Another leader may have cancelled the first order, and confirmed the second.
+    for order in [order, house.key()] {
+        assert_eq!(
+            reason(tickets(&house, 0, &mut client, &order).await),
+            "NO_LEADER"
+        );
+    }
+}
+
+#[tokio::test]
 async fn each_place_of_a_paid_order_has_a_ticket_of_its_own() {
     let house = priced().await;
     let order = pay(&house).await;

@@ -322,7 +322,7 @@ impl SalesService for Sales {
 
 /// A read behind a proof of leadership: a leader that was cut off and does not know it yet would
 /// deny what others have acknowledged since.
-async fn proved<T>(
+pub(super) async fn proved<T>(
     replica: &SaleHandle,
     read: impl Future<Output = Result<T, ReadFailure>>,
 ) -> Result<T, ReadFailure> {

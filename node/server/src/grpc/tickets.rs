@@ -23,7 +23,7 @@ use tonic::{Request, Response, Status};
 use super::input::Violations;
 use super::inventory::trip_message;
 use super::place::{self, Copy, Place};
-use super::sales::{Sales, read_id};
+use super::sales::{Sales, proved, read_id};
 use super::seat_names::SeatNames;
 use super::{Entrance, Lane, Reader, buying, status, unary};
 use crate::access::secret::random;
@@ -91,7 +91,7 @@ impl Tickets {
                 }
             }
         });
-        let read = place::in_time(until, read).await?;
+        let read = place::in_time(until, proved(&replica, read)).await?;
         let (mut kept, (stubs, mut further), priced, secret) =
             read.map_err(|why| status::rejected(why, 0))?;
         if !message.places.is_empty() {
