@@ -18,7 +18,7 @@ use crate::load::connect::{MachineClock, Tcp};
 pub mod api;
 pub mod metrics;
 pub mod ports;
-pub(crate) mod process;
+pub mod process;
 pub mod provider;
 
 pub use api::Api;

@@ -11,6 +11,7 @@ use std::time::{Duration, Instant};
 
 use onsale::observe::usage::{cpu_of_stat, resident_of_statm};
 
+/// A child process. Dropping it kills the child.
 pub struct Process {
     child: Child,
 }
@@ -88,10 +89,8 @@ impl Process {
     }
 
     /// `kill -9`, and waits until the kernel has taken everything back.
-    pub fn kill(mut self) {
-        // An error means that it had ended already.
-        let _ = self.child.kill();
-        let _ = self.child.wait();
+    pub fn kill(self) {
+        drop(self);
     }
 
     /// SIGTERM; `None` when it had to be killed after `within`.
@@ -123,6 +122,14 @@ impl Process {
             cpu,
             resident_bytes,
         })
+    }
+}
+
+impl Drop for Process {
+    fn drop(&mut self) {
+        // An error means that it had ended already.
+        let _ = self.child.kill();
+        let _ = self.child.wait();
     }
 }
 

@@ -63,10 +63,19 @@ impl Provider {
         local: &Local,
         misbehave: f64,
     ) -> anyhow::Result<Running> {
-        let news = local.nodes().iter().map(|node| {
-            let address = &node.http_address;
-            format!("--news=http://{address}/payments/sandbox/news")
-        });
+        let nodes = local.nodes().iter().map(|node| node.http_address.clone());
+        self.start_for(executable, nodes, local.folder(), misbehave)
+    }
+
+    /// Works like `start`, for nodes at these HTTP addresses. It logs into `directory`.
+    pub fn start_for(
+        self,
+        executable: &Path,
+        nodes: impl Iterator<Item = String>,
+        directory: &Path,
+        misbehave: f64,
+    ) -> anyhow::Result<Running> {
+        let news = nodes.map(|address| format!("--news=http://{address}/payments/sandbox/news"));
         let mut arguments = vec![
             "sandbox-pay".to_owned(),
             format!("--listen={}", self.address),
@@ -75,7 +84,7 @@ impl Provider {
         ];
         arguments.extend(news);
         let arguments: Vec<&OsStr> = arguments.iter().map(OsStr::new).collect();
-        let log = local.folder().join("sandbox-pay.log");
+        let log = directory.join("sandbox-pay.log");
         let process = Process::run(executable, &arguments, &log)?;
         let until = Instant::now() + STARTS_WITHIN;
         while std::net::TcpStream::connect(&self.address).is_err() {
