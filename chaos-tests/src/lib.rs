@@ -6,6 +6,7 @@
 //!                after_sale  gates, returns and books by seed
 //!   bin/sim      sim      the whole cluster in one thread by seed
 //!   bin/procs    procs    real nodes under real faults
+//!   bin/operator operator the manuals' routines by seed, on real nodes that sell
 //!   bin/judge    history  what clients saw, checked: nothing sold twice, nothing acknowledged lost
 //!   bin/fuzz     fuzz     whatever comes in, fed with anything; cargo fuzz runs the same
 //!   bin/load     load     more than three real nodes can do, and memory over time
@@ -20,5 +21,6 @@ pub mod history;
 pub mod layer1;
 pub mod load;
 pub mod money;
+pub mod operator;
 pub mod procs;
 pub mod sim;

@@ -1,0 +1,114 @@
+//! `operator`: runs seeds of the seeded operator side by side, and sums up what they did and checked.
+
+use std::ops::Range;
+use std::path::PathBuf;
+use std::process::ExitCode;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Instant;
+
+use anyhow::{Context as _, Result, ensure};
+use chaos_tests::operator::{self, Programs, Routine, Tally};
+use clap::{Parser, ValueEnum as _};
+
+/// Follow the manuals' routines in random order, on real nodes that sell and crash meanwhile.
+#[derive(Parser)]
+struct Args {
+    /// The seeds, without B.
+    #[arg(long, value_name = "A..B", value_parser = range, default_value = "0..20")]
+    seeds: Range<u64>,
+    /// The number of seeds that run at a time. They mostly wait.
+    #[arg(long, default_value_t = 6, value_parser = clap::value_parser!(u16).range(1..))]
+    jobs: u16,
+    /// The program under test.
+    #[arg(long, value_name = "BIN", default_value = "target/debug/onsale")]
+    onsale: PathBuf,
+    /// The release from which upgrades start, as `chaos-tests/released f52b6d6e` prints it.
+    #[arg(long, value_name = "BIN")]
+    released: Option<PathBuf>,
+    /// Draw only from these routines.
+    #[arg(long, value_delimiter = ',')]
+    routines: Vec<Routine>,
+}
+
+fn range(text: &str) -> Result<Range<u64>> {
+    let (first, end) = text.split_once("..").context("expected A..B")?;
+    let seeds = first.parse::<u64>()?..end.parse()?;
+    ensure!(!seeds.is_empty(), "B must be greater than A");
+    Ok(seeds)
+}
+
+fn main() -> Result<ExitCode> {
+    let args = Args::parse();
+    let find = |path: &PathBuf| {
+        path.canonicalize()
+            .with_context(|| format!("cannot find {}", path.display()))
+    };
+    let programs = Programs {
+        current: find(&args.onsale)?,
+        released: args.released.as_ref().map(find).transpose()?,
+    };
+    let (next, (sender, outcomes)) = (AtomicU64::new(args.seeds.start), std::sync::mpsc::channel());
+    std::thread::scope(|scope| {
+        for _ in 0..args.jobs {
+            scope.spawn(|| {
+                let seeds = std::iter::repeat_with(|| next.fetch_add(1, Ordering::Relaxed));
+                let mut seeds = seeds.take_while(|seed| args.seeds.contains(seed));
+                seeds.try_for_each(|seed| sender.send((seed, run(&args, &programs, seed))))
+            });
+        }
+    });
+    let (mut sum, mut clean, mut failed) = (Tally::new(), 0, Vec::new());
+    for (seed, outcome) in outcomes.try_iter() {
+        let Some(tally) = outcome? else {
+            failed.push(seed);
+            continue;
+        };
+        clean += 1;
+        for (what, count) in tally {
+            *sum.entry(what).or_default() += count;
+        }
+    }
+    for (what, count) in sum {
+        println!("{count:>7} {what}");
+    }
+    println!("{clean} seeds clean, {} failed {failed:?}", failed.len());
+    Ok(ExitCode::from(u8::from(!failed.is_empty())))
+}
+
+/// Runs one seed and prints its outcome. Returns `None` if it failed.
+fn run(args: &Args, programs: &Programs, seed: u64) -> Result<Option<Tally>> {
+    let mut flags = format!("--onsale {}", programs.current.display());
+    if let Some(released) = &programs.released {
+        flags += &format!(" --released {}", released.display());
+    }
+    let routines = if args.routines.is_empty() {
+        operator::draw(seed, Routine::value_variants())
+    } else {
+        flags += &format!(" --routines {}", list(&args.routines));
+        operator::draw(seed, &args.routines)
+    };
+    let (begun, directory) = (
+        Instant::now(),
+        tempfile::TempDir::with_prefix(format!("operator-{seed}-"))?,
+    );
+    let outcome = operator::run(seed, &routines, programs, directory.path());
+    let title = format!(
+        "seed {seed} ({}; {} s)",
+        list(&routines),
+        begun.elapsed().as_secs()
+    );
+    match &outcome {
+        Ok(_) => println!("{title} ok"),
+        Err(error) => println!(
+            "{title} FAILED in {error:#}\n  logs and data: {}\n  repeat: operator --seeds {seed}..{} {flags}",
+            directory.keep().display(),
+            seed + 1
+        ),
+    }
+    Ok(outcome.ok())
+}
+
+fn list(routines: &[Routine]) -> String {
+    let names: Vec<String> = routines.iter().map(Routine::to_string).collect();
+    names.join(",")
+}

@@ -1,0 +1,240 @@
+//! Holds the cluster to what buyers were told and to the provider's statement. It knows nothing about the routines.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use anyhow::{Context as _, Result, ensure};
+use serde_json::{Value, json};
+
+use super::Operator;
+use super::fleet::{Fleet, MACHINES};
+use super::purchase::{Fact, Purchase};
+use super::shop::Shop;
+
+impl Operator {
+    /// Returns all purchases. The crowd must not be admitted.
+    pub(super) fn purchases(&mut self) -> impl Iterator<Item = &mut Purchase> {
+        let buyers = self.crowd.buyers.iter_mut().chain([&mut self.clerk]);
+        buyers.flat_map(|buyer| &mut buyer.purchases)
+    }
+
+    pub(super) fn audit(&mut self) -> Result<()> {
+        self.fleet.log("audit");
+        let shop = self.shop.clone();
+        for purchase in self.purchases().filter(|it| !it.may_be_torn) {
+            resolve_doubts(&shop, purchase)?;
+            check_tickets(&shop, purchase)?;
+        }
+        let buyers = self.crowd.buyers.iter().chain([&self.clerk]);
+        let purchases: Vec<&Purchase> = buyers.flat_map(|buyer| &buyer.purchases).collect();
+        check_seats(&shop, &purchases)?;
+        // Refunds reach the provider after they are acknowledged.
+        self.fleet
+            .until("the money matches the provider's", |fleet| {
+                check_money(fleet, &shop, &purchases)
+            })?;
+        for email in self.people.iter().chain(&self.erased) {
+            let found = shop.http("/v1/subjects/search", Some(&json!({ "mail": email })))?;
+            let is_erased = self.erased.contains(email);
+            ensure!(
+                found["entries"][0].is_null() == is_erased,
+                "{email} (erased: {is_erased}) has {found}"
+            );
+        }
+        Ok(())
+    }
+
+    /// Shows every code that was ever issued at a gate, which uses the tickets up.
+    pub(super) fn final_audit(&mut self) -> Result<()> {
+        let (shop, mut tally) = (self.shop.clone(), std::mem::take(&mut self.tally));
+        let mut seats = BTreeSet::new();
+        for purchase in self.purchases() {
+            for (index, ticket) in purchase
+                .tickets
+                .iter()
+                .chain(&purchase.lost_tickets)
+                .enumerate()
+            {
+                let refusal = shop.scan(ticket)?;
+                let was_used = refusal.as_deref() == Some("already_redeemed");
+                let is_valid = refusal.is_none() || was_used;
+                ensure!(
+                    !is_valid || seats.insert((ticket.event, ticket.seat.clone())),
+                    "a seat has two valid tickets: {ticket:?}"
+                );
+                let scan = if index == 0 { purchase.scan } else { Fact::No };
+                let is_right = is_valid == purchase.valid_tickets().any(|it| it == ticket)
+                    && (scan == Fact::Maybe || was_used == scan.is_certain());
+                ensure!(
+                    is_right || purchase.may_be_torn,
+                    "the gate answers {refusal:?} to ticket {}: {purchase:?}",
+                    ticket.number
+                );
+            }
+            let is_checked = purchase.order.is_certain() && !purchase.may_be_torn;
+            for (what, counts) in [
+                ("checked orders", is_checked),
+                (
+                    "checked orders paid at the provider",
+                    is_checked && purchase.payment.is_certain(),
+                ),
+                ("checked season tickets", is_checked && purchase.is_season()),
+                (
+                    "checked refunds",
+                    is_checked && purchase.refund.is_certain(),
+                ),
+                ("checked scans", is_checked && purchase.scan.is_certain()),
+                (
+                    "excused: orders lost in the last seconds",
+                    !purchase.lost_tickets.is_empty(),
+                ),
+                (
+                    "excused: payments lost in the last seconds",
+                    purchase.is_payment_lost,
+                ),
+                (
+                    "excused: season tickets cut by a forced takeover",
+                    purchase.may_be_torn,
+                ),
+            ] {
+                *tally.entry(what.into()).or_default() += usize::from(counts);
+            }
+        }
+        self.tally = tally;
+        self.fleet.until("all erasures are complete", |_| {
+            let erasure = shop.http("/v1/erasures", None)?;
+            ensure!(erasure["is_complete"] == true, "{erasure}");
+            Ok(())
+        })?;
+        for node in MACHINES {
+            let log = std::fs::read_to_string(self.fleet.data(node).with_extension("log"));
+            ensure!(
+                !log.is_ok_and(|log| log.contains("panicked at")),
+                "node {node} has panicked"
+            );
+        }
+        Ok(())
+    }
+}
+
+/// Does what a partner does after a disaster: it looks up its last payments and repeats its last refunds.
+fn resolve_doubts(shop: &Shop, purchase: &mut Purchase) -> Result<()> {
+    if !purchase.is_in_doubt() {
+        return Ok(());
+    }
+    if purchase.payment != Fact::No {
+        let is_known = shop.payment(purchase)?.is_some();
+        ensure!(
+            is_known || purchase.payment == Fact::Maybe,
+            "an acknowledged payment is lost: {purchase:?}"
+        );
+        (purchase.payment, purchase.is_payment_lost) = (Fact::acknowledged(is_known), !is_known);
+        purchase.page.take_if(|_| !is_known);
+    }
+    if purchase.refund == Fact::Maybe {
+        shop.await_season(purchase)?;
+        // A rejection means that the tickets are gone already, which is checked next.
+        shop.refund(purchase)?;
+        purchase.refund = Fact::acknowledged(true);
+    }
+    Ok(())
+}
+
+/// Checks that an order has exactly the codes that its buyer has. An uncertain order must be whole or absent, and is
+/// certain from then on.
+fn check_tickets(shop: &Shop, purchase: &mut Purchase) -> Result<()> {
+    let found = shop.tickets(purchase)?;
+    if purchase.order == Fact::Maybe {
+        purchase.order = Fact::acknowledged(!found.is_empty());
+        purchase.lost_tickets = std::mem::take(&mut purchase.tickets);
+        purchase.lost_tickets.retain(|it| !found.contains(it));
+    }
+    let is_sold = purchase.order.is_certain();
+    if is_sold && purchase.tickets.is_empty() {
+        purchase.tickets.clone_from(&found);
+    }
+    ensure!(
+        purchase.valid_tickets().eq(&found) && (!is_sold || found.len() == purchase.size()),
+        "an order has other tickets than its buyer was given: {found:?} for {purchase:?}"
+    );
+    Ok(())
+}
+
+/// Checks that no seat is in two orders, and that the cluster has sold no others.
+fn check_seats(shop: &Shop, purchases: &[&Purchase]) -> Result<()> {
+    let (torn, whole): (Vec<&Purchase>, Vec<&Purchase>) =
+        purchases.iter().partition(|it| it.may_be_torn);
+    for event in &shop.events {
+        let mut seats = BTreeSet::new();
+        for ticket in whole
+            .iter()
+            .flat_map(|it| it.valid_tickets())
+            .filter(|it| it.event == *event)
+        {
+            ensure!(
+                seats.insert(&ticket.seat),
+                "a seat has two valid tickets: {ticket:?}"
+            );
+        }
+        let view = shop.http(&format!("/v1/events/{event}?linearizable=true"), None)?;
+        let sold = view["seats"]["sold"]
+            .as_u64()
+            .context("the event has no count of seats")?;
+        let known = seats.len();
+        ensure!(
+            (known..=known + torn.len()).contains(&(sold as usize)),
+            "event {event} has sold {sold} seats, but buyers have {known}"
+        );
+    }
+    Ok(())
+}
+
+/// Checks that the provider keeps the price of each order's valid tickets, and that the ledgers agree.
+fn check_money(fleet: &Fleet, shop: &Shop, purchases: &[&Purchase]) -> Result<()> {
+    let (mut accounts, mut movements) = (BTreeMap::<String, i64>::new(), String::new());
+    for event in &shop.events {
+        let path = format!("/v1/events/{event}/books");
+        let books: Value = fleet.network.get(fleet.members[0], &path)?;
+        ensure!(books["imbalance"] == 0, "the ledger is unbalanced: {books}");
+        for row in books["balances"].as_array().into_iter().flatten() {
+            let kind = row["account"].as_str().and_then(|it| it.split(':').next());
+            let (kind, amount) = kind
+                .zip(row["amount"].as_i64())
+                .context("a balance is unreadable")?;
+            *accounts.entry(kind.into()).or_default() += amount;
+        }
+        movements += &fleet
+            .network
+            .send(fleet.members[0], &format!("{path}/movements"), None)?;
+    }
+    let statement = fleet.provider.statement()?;
+    let mut at_provider: i64 = statement.iter().map(|row| row.amount).sum();
+    let mut at_shop = 0;
+    for purchase in purchases {
+        let name = purchase.name();
+        let rows = statement.iter().filter(|row| row.payment == name);
+        if purchase.is_payment_lost || purchase.may_be_torn {
+            // The manuals leave this money to a reconciliation, unless a late callback has reported it.
+            let unknown = rows.filter(|row| !movements.contains(&format!("{:?}", row.reference)));
+            at_provider -= unknown.map(|row| row.amount).sum::<i64>();
+        } else if purchase.payment == Fact::No {
+            at_shop += purchase.value();
+        } else {
+            let kept: i64 = rows.map(|row| row.amount).sum();
+            ensure!(
+                kept == purchase.value(),
+                "the provider keeps {kept} for {purchase:?}"
+            );
+        }
+    }
+    let mut expected = vec![("provider", at_provider), ("refunds_due", 0)];
+    if !purchases.iter().any(|it| it.may_be_torn) {
+        expected.extend([("partner", at_shop), ("seasons", 0)]);
+    }
+    for (account, amount) in expected {
+        ensure!(
+            accounts.get(account).unwrap_or(&0) == &amount,
+            "the account {account} should have {amount}: {accounts:?}"
+        );
+    }
+    Ok(())
+}

@@ -1,0 +1,205 @@
+//! The routines that may lose the last seconds, from `backup.md`, `membership.md` and `sites.md` in `config/`.
+//!
+//! Each one establishes the time before which everything must survive, and then kills the nodes in a rush.
+
+use anyhow::{Context as _, Result, ensure};
+use onsale::backup::Backup;
+use onsale::http::views::moment_text;
+use rand::RngExt as _;
+
+use super::fleet::{Fleet, SALE_GROUPS};
+use super::{Operator, now_ms};
+
+impl Operator {
+    pub(super) fn restore_earlier(&mut self) -> Result<()> {
+        self.await_backup()?;
+        self.clerk.start_payment(self.rng.random())?;
+        self.crowd.rush()?;
+        let at_ms = now_ms();
+        self.clerk.pay()?;
+        if self.rng.random() {
+            self.clerk.refund()?;
+        }
+        if self.sometimes(0.3, "erasures after the restore point") {
+            self.erase()?;
+        }
+        if self.sometimes(0.3, "moves after the restore point") {
+            self.move_event()?;
+        }
+        self.restore(Some(at_ms))
+    }
+
+    pub(super) fn restore(&mut self, at_ms: Option<u64>) -> Result<()> {
+        self.await_backup()?;
+        let heir = self.any_member();
+        let moving = if self.sometimes(0.3, "moves in flight at a disaster") {
+            let command = self.draw_move()?;
+            Some(self.fleet.begin_ctl(heir, &command)?)
+        } else {
+            None
+        };
+        self.crowd.rush()?;
+        self.pause(500);
+        let mut lost = self.lose_members()?;
+        drop(moving);
+        let (backup, complete_ms) = (self.fleet.backup(), backed_up_until_ms(&self.fleet)?);
+        self.fleet
+            .log(&format!("the backup is complete until {complete_ms}"));
+        for purchase in self.purchases() {
+            purchase.doubt_from(complete_ms);
+            purchase.scan.doubt_from(at_ms.unwrap_or(complete_ms));
+        }
+        let from = backup.to_string_lossy();
+        if at_ms.is_none() && self.sometimes(0.3, "backups with a damaged head") {
+            std::fs::write(backup.join(format!("heads/{heir}")), "")?;
+        } else {
+            self.fleet
+                .finish(self.fleet.begin(&["verify-backup", "--from", &from])?)?;
+        }
+
+        self.fleet.wipe(heir)?;
+        self.fleet.begin_backup();
+        let [config, data] =
+            [self.fleet.configure(heir)?, self.fleet.data(heir)].map(|it| it.display().to_string());
+        let at = at_ms.map(moment_text);
+        let mut command = vec!["restore", "--from", &from, "--config", &config, &data];
+        command.extend(at.iter().flat_map(|at| ["--at", at]));
+        self.fleet.finish(self.fleet.begin(&command)?)?;
+        self.fleet.start(heir)?;
+        self.fleet.members = vec![heir];
+        self.fleet.await_ready(heir)?;
+        if at.is_some() {
+            self.ctl(&format!("orders reinstate '{data}/gap.json'"))?;
+        }
+        lost.retain(|it| *it != heir);
+        self.reopen(&lost)
+    }
+
+    pub(super) fn recover(&mut self) -> Result<()> {
+        let survivor = self.any_member();
+        let lost = self.lose_all_but(vec![survivor])?;
+        self.ctl(&format!(
+            "nodes recover --lost {},{} --accept-data-loss",
+            lost[0], lost[1]
+        ))?;
+        self.change_backup()?;
+        self.reopen(&lost)
+    }
+
+    pub(super) fn force_take_over(&mut self) -> Result<()> {
+        let count = self.rng.random_range(1..=2);
+        let standbys = self.add_standbys(count)?;
+        let lost = self.lose_all_but(standbys)?;
+        let force = format!("standby take-over {} --force", self.fleet.site);
+        let since = self.fleet.until("the takeover states its loss", |fleet| {
+            let (Ok(output) | Err(output)) = fleet
+                .ctl(fleet.members[0], &force)
+                .map_err(|it| it.to_string());
+            let (_, since) = output
+                .rsplit_once("--lose-since ")
+                .context(output.clone())?;
+            Ok(since.to_owned())
+        })?;
+        self.ctl(&format!("{force} --lose-since {since}"))?;
+        self.change_backup()?;
+        self.reopen(&lost)
+    }
+
+    /// Kills all members, sends the buyers away, and returns the lost nodes.
+    fn lose_members(&mut self) -> Result<Vec<u64>> {
+        let lost = std::mem::take(&mut self.fleet.members);
+        lost.iter().for_each(|node| self.fleet.kill(*node));
+        self.crowd.cut_off()?;
+        Ok(lost)
+    }
+
+    fn lose_all_but(&mut self, survivors: Vec<u64>) -> Result<Vec<u64>> {
+        let complete_ms = self.await_copies(&survivors)?;
+        self.fleet
+            .log(&format!("the survivors are complete until {complete_ms}"));
+        self.fleet.members.retain(|it| !survivors.contains(it));
+        let is_stale = self.sometimes(0.4, "survivors that had fallen behind");
+        if is_stale {
+            self.fleet.kill(survivors[0]);
+        }
+        self.crowd.rush()?;
+        let lost = self.lose_members()?;
+        if is_stale {
+            self.fleet.start(survivors[0])?;
+        }
+        self.fleet.members = survivors;
+        for purchase in self.purchases() {
+            purchase.doubt_from(complete_ms);
+            purchase.may_be_torn |= purchase.is_season() && purchase.is_in_doubt();
+            purchase.page.take_if(|_| purchase.may_be_torn);
+        }
+        Ok(lost)
+    }
+
+    fn change_backup(&mut self) -> Result<()> {
+        self.fleet.begin_backup();
+        for node in self.fleet.members.clone() {
+            self.fleet.restart(node)?;
+            self.fleet.await_ready(node)?;
+        }
+        Ok(())
+    }
+
+    /// Lets buyers in again, and brings the cluster back to three nodes.
+    fn reopen(&mut self, lost: &[u64]) -> Result<()> {
+        self.fleet.await_redundancy()?;
+        self.audit()?;
+        self.crowd.admit();
+        if self.sometimes(0.5, "reboots of the lost nodes") {
+            let old: Result<Vec<_>> = lost.iter().map(|node| self.fleet.boot(*node)).collect();
+            for mut process in old? {
+                self.fleet.until("the lost nodes are fenced off", |_| {
+                    process.ended()?.context("one is still running")
+                })?;
+            }
+        }
+        lost.iter().try_for_each(|node| self.fleet.wipe(*node))?;
+        self.grow()
+    }
+
+    /// Waits until these nodes have applied all that is acknowledged now, and returns the time of the call.
+    pub(super) fn await_copies(&mut self, nodes: &[u64]) -> Result<u64> {
+        let begun_ms = now_ms();
+        let before = self.fleet.await_redundancy()?;
+        self.fleet
+            .await_groups(&format!("nodes {nodes:?} have caught up"), |group| {
+                let replicas = before
+                    .iter()
+                    .filter(|it| it.group_id == group.group_id)
+                    .flat_map(|it| &it.members);
+                let goal = replicas.map(|it| it.last_log).max();
+                nodes.iter().all(|node| {
+                    group
+                        .members
+                        .iter()
+                        .any(|it| it.node_id == *node && Some(it.applied) >= goal)
+                })
+            })?;
+        Ok(begun_ms)
+    }
+
+    fn await_backup(&mut self) -> Result<()> {
+        let begun_ms = now_ms();
+        self.fleet.until("the backup has caught up", |fleet| {
+            let until_ms = backed_up_until_ms(fleet)?;
+            ensure!(until_ms > begun_ms, "it ends at {}", moment_text(until_ms));
+            Ok(())
+        })
+    }
+}
+
+fn backed_up_until_ms(fleet: &Fleet) -> Result<u64> {
+    let backup = Backup::open(&fleet.backup().to_string_lossy())?;
+    ensure!(
+        backup.groups().len() as u64 > SALE_GROUPS,
+        "the backup lacks a group"
+    );
+    backup
+        .covered_until_ms()
+        .context("the backup has no restore point")
+}

@@ -1,0 +1,404 @@
+//! The machines of one seed: their processes, files and command line. All listen on a loopback address of their own.
+
+use std::collections::BTreeMap;
+use std::ffi::OsStr;
+use std::fs::{self, File};
+use std::io::Write as _;
+use std::net::{Ipv4Addr, TcpListener};
+use std::ops::RangeInclusive;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+
+use anyhow::{Context as _, Result, bail, ensure};
+use onsale::config::Config;
+use onsale::http::views::{GroupList, GroupView, moment_text};
+use rand::RngExt as _;
+use rand::rngs::StdRng;
+use serde::de::DeserializeOwned;
+use serde_json::Value;
+use tools::local::process::Process;
+use tools::local::provider::{Provider, Running};
+
+use super::{PATIENCE, now_ms, until};
+
+pub const KEY: &str = "the-key-of-the-seeded-operator";
+pub const MACHINES: RangeInclusive<u64> = 1..=6;
+pub const SALE_GROUPS: u64 = 2;
+const FOUNDERS: [u64; 3] = [1, 2, 3];
+
+pub struct Fleet {
+    pub network: Arc<Network>,
+    pub provider: Running,
+    pub directory: PathBuf,
+    /// The nodes that should be active and running.
+    pub members: Vec<u64>,
+    /// The site of nodes that join.
+    pub site: &'static str,
+    /// Whether empty nodes start with `cluster.founders`, as they may until a node is added or removed.
+    pub uses_founders: bool,
+    /// The program of commands, and the one with which nodes start.
+    pub current: PathBuf,
+    pub installed: PathBuf,
+    processes: BTreeMap<u64, Process>,
+    /// The part of each node's configuration that is its own.
+    identities: BTreeMap<u64, String>,
+    payment_config: String,
+    backups: u32,
+    journal: File,
+}
+
+/// A command that is running.
+pub struct Command {
+    process: Process,
+    output: tempfile::NamedTempFile,
+}
+
+impl Fleet {
+    /// Starts the payment provider and a cluster of three.
+    pub fn found(current: &Path, installed: &Path, directory: &Path) -> Result<Fleet> {
+        let (network, provider) = (Arc::new(Network::claim()?), Provider::new()?);
+        let mut config = Config::default();
+        provider.configure(&mut config);
+        let sandbox = &config.payment.providers[0];
+        let callbacks = MACHINES.map(|node| network.http(node));
+        fs::write(directory.join("master.key"), "5a".repeat(32))?;
+        let mut fleet = Fleet {
+            payment_config: format!(
+                "payment.providers = [{{ name = {:?}, page = {:?}, address = {:?}, secret = {:?} }}]",
+                sandbox.name, sandbox.page, sandbox.address, sandbox.secret
+            ),
+            provider: provider.start_for(current, callbacks, directory, 0.0)?,
+            network,
+            directory: directory.into(),
+            members: FOUNDERS.into(),
+            site: "west",
+            uses_founders: true,
+            current: current.into(),
+            installed: installed.into(),
+            processes: BTreeMap::new(),
+            identities: BTreeMap::new(),
+            backups: 0,
+            journal: File::create(directory.join("operator.log"))?,
+        };
+        for node in FOUNDERS {
+            fleet.start_empty(node)?;
+        }
+        fleet.await_redundancy()?;
+        Ok(fleet)
+    }
+
+    pub fn log(&self, text: &str) {
+        // The journal only explains a failure, so it must not cause one.
+        let _ = writeln!(
+            &self.journal,
+            "{} {}",
+            moment_text(now_ms()),
+            text.trim_end()
+        );
+    }
+
+    pub fn data(&self, node: u64) -> PathBuf {
+        self.directory.join(format!("node-{node}"))
+    }
+
+    pub fn backup(&self) -> PathBuf {
+        self.directory.join(format!("backup-{}", self.backups))
+    }
+
+    /// Names an empty place as `backup.to` in the files that are written from now on.
+    pub fn begin_backup(&mut self) {
+        self.backups += 1;
+    }
+
+    /// Writes a node's configuration, with only such keys as the release knows too.
+    pub fn configure(&self, node: u64) -> Result<PathBuf> {
+        let file = self.data(node).with_extension("toml");
+        let lines = [
+            &self.identities[&node],
+            &self.payment_config,
+            &format!("backup.to = {:?}", self.backup()),
+            &format!("http.operator_key = {KEY:?}"),
+            &format!("cluster.sale_groups = {SALE_GROUPS}"),
+            include_str!("node.toml"),
+        ];
+        fs::write(&file, lines.join("\n"))?;
+        Ok(file)
+    }
+
+    /// Kills a node and takes its data away. The directory is kept under another name, to explain a failure.
+    pub fn wipe(&mut self, node: u64) -> Result<()> {
+        self.kill(node);
+        let data = self.data(node);
+        if data.exists() {
+            self.log(&format!("wipe node {node}"));
+            fs::rename(&data, data.with_extension(now_ms().to_string()))?;
+        }
+        Ok(())
+    }
+
+    /// Starts a node without data.
+    pub fn start_empty(&mut self, node: u64) -> Result<()> {
+        self.wipe(node)?;
+        self.uses_founders &= FOUNDERS.contains(&node);
+        let way_in = if self.uses_founders {
+            let founders = FOUNDERS.map(|it| format!("{{ {} }}", self.network.keys(it)));
+            format!("founders = [{}]", founders.join(", "))
+        } else {
+            let other = self.members.iter().find(|it| **it != node);
+            format!(
+                "join = {:?}",
+                self.network.http(*other.context("no node is left")?)
+            )
+        };
+        let (keys, site, data) = (self.network.keys(node), self.site, self.data(node));
+        let identity = format!(
+            "node = {{ {keys}, threads = 1, site = {site:?}, data_dir = {data:?} }}\ncluster.{way_in}"
+        );
+        self.identities.insert(node, identity);
+        self.configure(node)?;
+        self.start(node)
+    }
+
+    /// Starts an unused machine, and waits until it has joined.
+    pub fn join(&mut self) -> Result<u64> {
+        let node = MACHINES
+            .into_iter()
+            .find(|it| !self.processes.contains_key(it));
+        let node = node.context("all machines are in use")?;
+        self.start_empty(node)?;
+        self.await_ready(node)?;
+        Ok(node)
+    }
+
+    pub fn start(&mut self, node: u64) -> Result<()> {
+        let process = self.boot(node)?;
+        self.processes.insert(node, process);
+        Ok(())
+    }
+
+    /// Starts a node that may end by itself. Buyers call it like any other.
+    pub fn boot(&self, node: u64) -> Result<Process> {
+        self.log(&format!("start node {node}"));
+        self.network.booted.fetch_or(1 << node, Ordering::Relaxed);
+        let [config, log] = ["toml", "log"].map(|it| self.data(node).with_extension(it));
+        Ok(Process::start(&self.installed, &config, &log)?)
+    }
+
+    pub fn kill(&mut self, node: u64) {
+        self.network
+            .booted
+            .fetch_and(!(1 << node), Ordering::Relaxed);
+        if self.processes.remove(&node).is_some() {
+            self.log(&format!("kill -9 node {node}"));
+        }
+    }
+
+    /// Stops a node with SIGTERM, and starts it with the present configuration and program.
+    pub fn restart(&mut self, node: u64) -> Result<()> {
+        self.log(&format!("stop node {node}"));
+        let process = self
+            .processes
+            .remove(&node)
+            .context("the node is not running")?;
+        ensure!(
+            process.terminate(PATIENCE)?.is_some(),
+            "node {node} ignores SIGTERM"
+        );
+        self.configure(node)?;
+        self.start(node)
+    }
+
+    pub fn begin(&self, arguments: &[&str]) -> Result<Command> {
+        self.log(&format!("$ onsale {}", arguments.join(" ")));
+        let arguments: Vec<&OsStr> = arguments.iter().map(OsStr::new).collect();
+        let output = tempfile::NamedTempFile::new_in(&self.directory)?;
+        let process = Process::run(&self.current, &arguments, output.path())?;
+        Ok(Command { process, output })
+    }
+
+    /// Starts `onsale ctl`. Spaces separate the words, except between single quotes.
+    pub fn begin_ctl(&self, node: u64, words: &str) -> Result<Command> {
+        let url = format!("http://{}", self.network.http(node));
+        let mut arguments = vec!["ctl", "--url", &url, "--key", KEY];
+        for (index, part) in words.split('\'').enumerate() {
+            if index % 2 == 1 {
+                arguments.push(part);
+            } else {
+                arguments.extend(part.split_whitespace());
+            }
+        }
+        self.begin(&arguments)
+    }
+
+    /// Returns a command for `ctl rollout --run` that has `finish` restart the node.
+    pub fn restart_hook(&self) -> String {
+        let directory = &self.directory;
+        format!(
+            "cd {directory:?}; echo $ROLLOUT_NODE >next; mv next due; timeout 120 sh -c \"while [ -e due ]; do sleep 0.2; done\""
+        )
+    }
+
+    /// Waits for a command. Returns its output, as an error if it failed.
+    pub fn finish(&mut self, mut command: Command) -> Result<String> {
+        let due = self.directory.join("due");
+        let status = until("the command ends", || {
+            if let Ok(node) = fs::read_to_string(&due) {
+                self.restart(node.trim().parse()?)?;
+                fs::remove_file(&due)?;
+            }
+            Ok(command.process.ended()?.context("it is still running"))
+        });
+        let output = fs::read_to_string(command.output.path())?;
+        self.log(&output);
+        ensure!(status?.success(), "{}", output.trim_end());
+        Ok(output)
+    }
+
+    pub fn ctl(&mut self, node: u64, words: &str) -> Result<String> {
+        self.finish(self.begin_ctl(node, words)?)
+    }
+
+    /// Repeats an attempt until it succeeds. Fails at once if a node ends by itself.
+    pub fn until<T>(
+        &mut self,
+        goal: &str,
+        mut attempt: impl FnMut(&mut Fleet) -> Result<T>,
+    ) -> Result<T> {
+        until(goal, || {
+            for (node, process) in &mut self.processes {
+                if let Some(status) = process.ended()? {
+                    bail!("node {node} has ended with {status}");
+                }
+            }
+            Ok(attempt(self))
+        })
+    }
+
+    pub fn await_ready(&mut self, node: u64) -> Result<()> {
+        self.until(&format!("node {node} is ready"), |fleet| {
+            fleet.network.send(node, "/readyz", None).map(drop)
+        })
+    }
+
+    /// Waits until every group meets a condition, and returns the groups.
+    pub fn await_groups(
+        &mut self,
+        goal: &str,
+        is_met: impl Fn(&GroupView) -> bool,
+    ) -> Result<Vec<GroupView>> {
+        self.until(goal, |fleet| {
+            let GroupList { groups, .. } = fleet.network.get(fleet.members[0], "/v1/groups")?;
+            ensure!(groups.len() as u64 > SALE_GROUPS, "groups are missing");
+            match groups.iter().find(|group| !is_met(group)) {
+                Some(group) => bail!("{group:?}"),
+                None => Ok(groups),
+            }
+        })
+    }
+
+    /// Waits until every group has a leader, only members vote, and three or more members tolerate a failure.
+    pub fn await_redundancy(&mut self) -> Result<Vec<GroupView>> {
+        let members = self.members.clone();
+        members
+            .iter()
+            .try_for_each(|node| self.await_ready(*node))?;
+        self.await_groups(&format!("nodes {members:?} carry every group"), |group| {
+            let has = |node: &u64, state| {
+                group
+                    .members
+                    .iter()
+                    .any(|it| it.node_id == *node && it.state == state)
+            };
+            let votes =
+                |node| members.contains(node) && (has(node, "leader") || has(node, "follower"));
+            !group.members_changing
+                && (members.len() < 3 || group.voters.len() >= 3)
+                && group.voters.iter().all(votes)
+                && group.voters.iter().any(|node| has(node, "leader"))
+                && group.members.iter().all(|it| it.state != "stopped")
+        })
+    }
+}
+
+/// The machines' addresses, and an HTTP client for them.
+pub struct Network {
+    host: Ipv4Addr,
+    agent: ureq::Agent,
+    /// A bit for each machine that is switched on.
+    booted: AtomicU64,
+    /// Keeps other seeds, also those of other processes, off this host.
+    _claim: TcpListener,
+}
+
+impl Network {
+    fn claim() -> Result<Network> {
+        let mut rng: StdRng = rand::make_rng();
+        let claimed = (0..100).find_map(|_| {
+            let [b, c, d] = [(); 3].map(|()| rng.random_range(1..255));
+            let host = Ipv4Addr::new(127, b, c, d);
+            Some((host, TcpListener::bind((host, 6_100)).ok()?))
+        });
+        let (host, _claim) =
+            claimed.context("cannot listen on port 6100 of any loopback address")?;
+        let config = ureq::Agent::config_builder()
+            .proxy(None)
+            .http_status_as_error(false);
+        Ok(Network {
+            host,
+            agent: config.timeout_global(Some(PATIENCE / 8)).build().into(),
+            booted: AtomicU64::new(0),
+            _claim,
+        })
+    }
+
+    pub fn partner(&self, node: u64) -> String {
+        format!("{}:{}", self.host, 6_100 + node)
+    }
+
+    pub fn http(&self, node: u64) -> String {
+        format!("{}:{}", self.host, 6_200 + node)
+    }
+
+    /// Returns the configuration keys that identify a node.
+    fn keys(&self, node: u64) -> String {
+        let peer = format!("{}:{}", self.host, 6_300 + node);
+        let (partner, http) = (self.partner(node), self.http(node));
+        format!(
+            "id = {node}, peer_address = {peer:?}, partner_address = {partner:?}, http_address = {http:?}"
+        )
+    }
+
+    /// Returns the machines that are switched on in turn, like a load balancer without health checks.
+    pub fn balance(&self, turn: usize) -> Option<u64> {
+        let booted = self.booted.load(Ordering::Relaxed);
+        let index = turn.checked_rem(booted.count_ones() as usize)?;
+        MACHINES.filter(|node| booted & (1 << node) != 0).nth(index)
+    }
+
+    pub fn get<T: DeserializeOwned>(&self, node: u64, path: &str) -> Result<T> {
+        Ok(serde_json::from_str(&self.send(node, path, None)?)?)
+    }
+
+    /// Makes one request, which is a POST if it has a body.
+    pub fn send(&self, node: u64, path: &str, body: Option<&Value>) -> Result<String> {
+        let (url, key) = (
+            format!("http://{}{path}", self.http(node)),
+            format!("Bearer {KEY}"),
+        );
+        let mut response = match body {
+            Some(body) => self
+                .agent
+                .post(url)
+                .header("authorization", key)
+                .send_json(body)?,
+            None => self.agent.get(url).header("authorization", key).call()?,
+        };
+        let text = response.body_mut().read_to_string()?;
+        ensure!(
+            response.status().is_success(),
+            "{path} at node {node}: {text}"
+        );
+        Ok(text)
+    }
+}

@@ -1,0 +1,180 @@
+//! The routines that must lose nothing, from `membership.md`, `sites.md`, `moves.md`, `privacy.md`, `shedding.md` and
+//! `upgrade.md` in `config/`.
+
+use anyhow::{Context as _, Result, ensure};
+use rand::RngExt as _;
+
+use super::Operator;
+use super::fleet::SALE_GROUPS;
+
+impl Operator {
+    pub(super) fn drain(&mut self) -> Result<()> {
+        let node = self.any_member();
+        self.ctl(&format!("nodes drain {node}"))?;
+        self.fleet
+            .await_groups("the drained node leads nothing", |group| {
+                group.leader.is_some_and(|it| it != node)
+            })?;
+        self.fleet.restart(node)?;
+        self.fleet.await_redundancy()?;
+        if self.sometimes(0.5, "disks lost during a drain") {
+            let other = self.fleet.members.iter().find(|it| **it != node);
+            self.replace_disk_of(*other.context("no other node")?)?;
+        }
+        self.ctl(&format!("nodes promote {node}")).map(drop)
+    }
+
+    /// Adds a fourth node, and takes any of the four out.
+    pub(super) fn exchange_machine(&mut self) -> Result<()> {
+        self.add_node()?;
+        if !self.sometimes(0.6, "drains right after a promotion") {
+            self.fleet.await_redundancy()?;
+        }
+        let node = self.any_member();
+        self.remove(node, "")
+    }
+
+    pub(super) fn shrink(&mut self) -> Result<()> {
+        let node = self.any_member();
+        self.remove(node, "--accept-reduced-redundancy")?;
+        self.grow()
+    }
+
+    pub(super) fn grow(&mut self) -> Result<()> {
+        (self.fleet.members.len()..3).try_for_each(|_| self.add_node())
+    }
+
+    fn add_node(&mut self) -> Result<()> {
+        let node = self.fleet.join()?;
+        let promote = format!("nodes promote {node}");
+        if self.sometimes(0.2, "promotions of a dead node") {
+            self.fleet.kill(node);
+            self.ctl(&promote)?;
+            self.pause(3_000);
+            self.fleet.await_redundancy()?;
+            self.fleet.start(node)?;
+        } else {
+            self.ctl(&promote)?;
+        }
+        self.fleet.members.push(node);
+        Ok(())
+    }
+
+    fn remove(&mut self, node: u64, flag: &str) -> Result<()> {
+        self.ctl(&format!("nodes drain {node}"))?;
+        self.fleet.members.retain(|it| *it != node);
+        self.ctl_unless(&format!("nodes remove {node} {flag}"), Some("no node"))?;
+        self.fleet
+            .until("the removed node is out of service", |fleet| {
+                let is_ready = fleet.network.send(node, "/readyz", None).is_ok();
+                ensure!(!is_ready, "node {node} is still ready");
+                ensure!(
+                    !self.shop.is_served_by(node),
+                    "node {node} still accepts the shop's key"
+                );
+                Ok(())
+            })?;
+        self.fleet.uses_founders = false;
+        self.fleet.wipe(node)
+    }
+
+    pub(super) fn replace_disk(&mut self) -> Result<()> {
+        let node = self.any_member();
+        self.replace_disk_of(node)
+    }
+
+    fn replace_disk_of(&mut self, node: u64) -> Result<()> {
+        self.fleet.members.retain(|it| *it != node);
+        self.fleet.start_empty(node)?;
+        self.ctl_unless(&format!("nodes replace {node}"), Some("nothing to replace"))?;
+        self.fleet.members.push(node);
+        self.fleet.await_ready(node)
+    }
+
+    /// Adds standbys at the other site, where nodes join from now on.
+    pub(super) fn add_standbys(&mut self, count: usize) -> Result<Vec<u64>> {
+        self.fleet.site = if self.fleet.site == "west" {
+            "east"
+        } else {
+            "west"
+        };
+        let add = |_| {
+            let node = self.fleet.join()?;
+            self.ctl(&format!("standby add {node}"))?;
+            Ok(node)
+        };
+        (0..count).map(add).collect()
+    }
+
+    /// Moves to a site of three for good, or to a site of one and back.
+    pub(super) fn take_over(&mut self) -> Result<()> {
+        let home = self.fleet.site;
+        let is_for_good = self.sometimes(0.3, "takeovers by three standbys");
+        let mut standbys = self.add_standbys(if is_for_good { 3 } else { 1 })?;
+        self.switch_site(&mut standbys)?;
+        if !is_for_good {
+            self.fleet.site = home;
+            self.switch_site(&mut standbys)?;
+        }
+        standbys
+            .into_iter()
+            .try_for_each(|node| self.remove(node, ""))
+    }
+
+    fn switch_site(&mut self, standbys: &mut Vec<u64>) -> Result<()> {
+        self.await_copies(standbys)?;
+        self.crowd.rush()?;
+        let old = self.fleet.members.len();
+        // Nodes of both sites may be asked, and may crash.
+        self.fleet.members.append(standbys);
+        self.ctl(&format!("standby take-over {}", self.fleet.site))?;
+        standbys.extend(self.fleet.members.drain(..old));
+        self.fleet.await_redundancy().map(drop)
+    }
+
+    pub(super) fn move_event(&mut self) -> Result<()> {
+        let command = self.draw_move()?;
+        self.ctl(&command).map(drop)
+    }
+
+    /// Returns the command that moves one of the events to another group.
+    pub(super) fn draw_move(&mut self) -> Result<String> {
+        let event = self.shop.events[self.rng.random_range(0..self.shop.events.len())];
+        let view = self.shop.http(&format!("/v1/events/{event}"), None)?;
+        let group = view["group"].as_u64().context("the event has no group")?;
+        Ok(format!(
+            "events move {event} --to {}",
+            group % SALE_GROUPS + 1
+        ))
+    }
+
+    /// Erases a person. The nodes scrub their files during the next routines.
+    pub(super) fn erase(&mut self) -> Result<()> {
+        let email = self.people.pop().context("nobody is left to erase")?;
+        self.ctl(&format!("privacy erase --mail {email}"))?;
+        self.erased.push(email);
+        Ok(())
+    }
+
+    /// Sheds calls, while a buyer who is at the provider must still get tickets.
+    pub(super) fn shed(&mut self) -> Result<()> {
+        let class = ["watching", "holds", "payments"][self.rng.random_range(0..3)];
+        self.clerk.start_payment(false)?;
+        self.ctl(&format!("shed {class} --for 15m"))?;
+        self.clerk.pay()?;
+        self.ctl("shed --off")?;
+        self.clerk.buy(false)
+    }
+
+    pub(super) fn upgrade(&mut self) -> Result<()> {
+        if self.fleet.installed != self.fleet.current {
+            self.note("upgrades from the release");
+            self.fleet.installed = self.fleet.current.clone();
+        }
+        self.ctl(&format!(
+            "rollout --watch-s 0 --run '{}'",
+            self.fleet.restart_hook()
+        ))?;
+        self.ctl("upgrade finish").map(drop)
+    }
+}

@@ -1,0 +1,124 @@
+//! What a buyer was told about one purchase. The audit holds the cluster to it.
+
+use bytes::Bytes;
+
+use super::now_ms;
+
+#[derive(Debug, Default)]
+pub struct Purchase {
+    /// The ID of the hold and of the order.
+    pub id: u128,
+    /// More than one for a season ticket.
+    pub events: Vec<u64>,
+    /// Seats in each event.
+    pub seats: usize,
+    /// The price of one ticket, in cents.
+    pub price: i64,
+    /// The start of a payment at the provider. `No`: the shop collects the money.
+    pub payment: Fact,
+    /// The provider's page, until the buyer pays.
+    pub page: Option<String>,
+    pub order: Fact,
+    pub tickets: Vec<Ticket>,
+    pub refund: Fact,
+    /// Whether the refund is for the first ticket only.
+    pub is_refund_partial: bool,
+    /// The check-in of the first ticket.
+    pub scan: Fact,
+    /// Tickets from the last seconds before a disaster that the cluster has lost. They must open no gate.
+    pub lost_tickets: Vec<Ticket>,
+    /// Whether a disaster has lost the start of the payment, so that only the provider knows the money.
+    pub is_payment_lost: bool,
+    /// Whether a forced takeover has cut through this season ticket, which may then be in only some events.
+    pub may_be_torn: bool,
+}
+
+/// Whether something has happened.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Fact {
+    #[default]
+    No,
+    /// It was not acknowledged, or too late to be sure of surviving a disaster.
+    Maybe,
+    /// It was acknowledged at this time, in Unix milliseconds.
+    Since(u64),
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Ticket {
+    pub event: u64,
+    pub number: String,
+    pub seat: String,
+    pub code: String,
+}
+
+impl Fact {
+    pub fn acknowledged(has_happened: bool) -> Fact {
+        if has_happened {
+            Fact::Since(now_ms())
+        } else {
+            Fact::No
+        }
+    }
+
+    pub fn is_certain(self) -> bool {
+        matches!(self, Fact::Since(_))
+    }
+
+    pub fn doubt_from(&mut self, from_ms: u64) {
+        if matches!(*self, Fact::Since(at_ms) if at_ms >= from_ms) {
+            *self = Fact::Maybe;
+        }
+    }
+}
+
+impl Purchase {
+    pub fn id_bytes(&self) -> Bytes {
+        Bytes::copy_from_slice(&self.id.to_be_bytes())
+    }
+
+    /// Returns the provider's name for the payment.
+    pub fn name(&self) -> String {
+        format!("{}-{:032x}", self.events[0], self.id)
+    }
+
+    pub fn is_season(&self) -> bool {
+        self.events.len() > 1
+    }
+
+    pub fn is_in_doubt(&self) -> bool {
+        [self.payment, self.order, self.refund].contains(&Fact::Maybe)
+    }
+
+    /// Allows the cluster to have lost what it acknowledged from this time on.
+    pub fn doubt_from(&mut self, from_ms: u64) {
+        for fact in [
+            &mut self.payment,
+            &mut self.order,
+            &mut self.refund,
+            &mut self.scan,
+        ] {
+            fact.doubt_from(from_ms);
+        }
+    }
+
+    /// Returns the tickets that were not refunded.
+    pub fn valid_tickets(&self) -> impl Iterator<Item = &Ticket> {
+        self.tickets.iter().filter(|ticket| {
+            self.refund == Fact::No || (self.is_refund_partial && !ticket.number.ends_with("-1"))
+        })
+    }
+
+    /// Returns the number of tickets that the order has if it exists.
+    pub fn size(&self) -> usize {
+        match self.refund {
+            Fact::No => self.seats * self.events.len(),
+            _ if self.is_refund_partial => self.seats - 1,
+            _ => 0,
+        }
+    }
+
+    pub fn value(&self) -> i64 {
+        self.valid_tickets().count() as i64 * self.price
+    }
+}
