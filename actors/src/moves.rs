@@ -25,6 +25,7 @@ use cluster::map::Map;
 use cluster::node::MapFailure;
 use cluster::types::GroupId;
 use domain::ids::SaleId;
+use domain::{Sale, SaleImage};
 use proto::cluster::v1::TakeStepResponse;
 use proto::log::v1::map_change::Change;
 use proto::log::v1::move_step::Step;
@@ -54,6 +55,9 @@ pub trait Road: Send + Sync {
     /// Returns the most bytes of one proposal.
     fn entry_bytes_max(&self) -> usize;
 }
+
+/// Makes a sale's new state from the one at its fence, or says why the move is to be undone.
+pub type Rewrite = Box<dyn FnOnce(&SaleImage) -> Result<Sale, String> + Send>;
 
 /// A move that is committed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -13,9 +13,9 @@ use proto::log::v1::move_step::Step;
 use proto::log::v1::{FenceSale, MovePiece, OpenArrival};
 use tokio::time::{Instant, timeout};
 
-use super::{MoveFailure, Moved, Mover, STEP_LIMIT, Turn};
+use super::{MoveFailure, Moved, Mover, Rewrite, STEP_LIMIT, Turn};
 use crate::SaleHandle;
-use crate::sale::{Head, Stretch};
+use crate::sale::{Body, Head, Stretch};
 use crate::sales::{Copy, encode_head};
 
 /// The most bytes of one entry in the target's log.
@@ -43,9 +43,17 @@ impl Mover {
         sale: SaleId,
         to: GroupId,
     ) -> Result<Moved, MoveFailure> {
-        let carrier = self.begin(sale, to).await?;
-        let carried = tokio::spawn(carrier.run()).await;
-        carried.unwrap_or(Err(MoveFailure::Map(MapFailure::Unknown)))
+        self.begin(sale, to).await?.spawn(None).await
+    }
+
+    /// Moves a sale and replaces its state on the way. It answers nobody for the whole time.
+    pub async fn rewrite_sale(
+        self: &Arc<Self>,
+        sale: SaleId,
+        to: GroupId,
+        rewrite: Rewrite,
+    ) -> Result<Moved, MoveFailure> {
+        self.begin(sale, to).await?.spawn(Some(rewrite)).await
     }
 
     async fn begin(self: &Arc<Self>, sale: SaleId, to: GroupId) -> Result<Carrier, MoveFailure> {
@@ -116,9 +124,17 @@ impl Mover {
 }
 
 impl Carrier {
-    async fn run(mut self) -> Result<Moved, MoveFailure> {
+    async fn spawn(self, rewrite: Option<Rewrite>) -> Result<Moved, MoveFailure> {
+        let carried = tokio::spawn(self.run(rewrite)).await;
+        carried.unwrap_or(Err(MoveFailure::Map(MapFailure::Unknown)))
+    }
+
+    async fn run(mut self, rewrite: Option<Rewrite>) -> Result<Moved, MoveFailure> {
         let (sale, from, to) = (self.turn.sale.0, self.turn.group, self.to);
-        let carried = self.carry().await;
+        let carried = match rewrite {
+            None => self.carry().await,
+            Some(rewrite) => self.carry_rewritten(rewrite).await,
+        };
         match &carried {
             Ok(Moved {
                 pause,
@@ -145,6 +161,45 @@ impl Carrier {
         let copied = timeout(Duration::from_millis(limit_ms), self.copy_rest()).await;
         let late = |_| Err(format!("the pause took more than {limit_ms} ms"));
         copied.unwrap_or_else(late).map_err(MoveFailure::Undone)?;
+        self.finish(paused, ahead).await
+    }
+
+    async fn carry_rewritten(&mut self, rewrite: Rewrite) -> Result<Moved, MoveFailure> {
+        let paused = Instant::now();
+        self.copy_rewritten(rewrite)
+            .await
+            .map_err(MoveFailure::Undone)?;
+        self.finish(paused, 0).await
+    }
+
+    async fn copy_rewritten(&mut self, rewrite: Rewrite) -> Result<(), String> {
+        self.fence().await?;
+        let Head {
+            mut part,
+            level,
+            wanted: _wanted,
+        } = self.handle.begin_tail().await?;
+        let rest = self.take_tail().await?;
+        if rest.last_digest.is_none() || !rest.parts.is_empty() {
+            return Err("the sale was not fenced".into());
+        }
+        let work = move || {
+            let Body::Live(image) = &part.body else {
+                return Err("the sale cannot be read".to_owned());
+            };
+            let sale = rewrite(image)?;
+            part.body = Body::Live(Arc::new(sale.image()));
+            let head = encode_head(&part, level).ok_or("the sale could not be written out")?;
+            Ok((head, sale.digest(), part.body.has_vault()))
+        };
+        let done = self.turn.mover.sales.apart().work("move", work).await;
+        let (head, digest, has_vault) = done.ok_or("the rewrite was interrupted")??;
+        self.has_vault = has_vault;
+        self.send(head, Some(digest)).await
+    }
+
+    /// Commits the move and opens the copy. `ahead` bytes were sent before the pause.
+    async fn finish(&self, paused: Instant, ahead: u64) -> Result<Moved, MoveFailure> {
         self.commit().await?;
         let open = self
             .turn
@@ -196,12 +251,17 @@ impl Carrier {
         Err("the sale sells faster than it can be copied".into())
     }
 
-    async fn copy_rest(&mut self) -> Result<(), String> {
+    async fn fence(&self) -> Result<(), String> {
         let fence = Step::Fence(FenceSale {
             came_by: self.stay.came_by,
         });
         let fenced = self.turn.step_here(self.stay.moves, fence).await;
         fenced.ok_or("this node does not lead its group any more")?;
+        Ok(())
+    }
+
+    async fn copy_rest(&mut self) -> Result<(), String> {
+        self.fence().await?;
         let rest = self.take_tail().await?;
         let digest = rest.last_digest.ok_or("the sale was not fenced")?;
         self.send(rest.parts, Some(digest)).await

@@ -224,3 +224,26 @@ async fn a_sale_that_freezes_stays_where_it_is() {
     let held = stage.held.lock().unwrap().clone();
     stage.must_have(&held).await;
 }
+
+#[tokio::test(start_paused = true)]
+async fn rewrite_keeps_every_hold_and_one_that_fails_changes_nothing() {
+    let stage = Stage::selling(false).await;
+    let movers = stage.movers();
+    let failed = movers[0].rewrite_sale(SALE, 2, Box::new(|_| Err("it does not fit".into())));
+    assert!(matches!(failed.await, Err(MoveFailure::Undone(why)) if why == "it does not fit"));
+    assert_eq!(stage.settled().await.group(), 1);
+
+    let rewrite = |image: &domain::SaleImage| {
+        let mut state = image.state();
+        state.note = "rewritten".into();
+        Ok(domain::Sale::restore(state).unwrap())
+    };
+    movers[0]
+        .rewrite_sale(SALE, 2, Box::new(rewrite))
+        .await
+        .unwrap();
+    let note = stage.settled().await.read(|sale| sale.export().note).await;
+    assert_eq!(note.unwrap(), "rewritten");
+    let held = stage.held.lock().unwrap().clone();
+    stage.must_have(&held).await;
+}
