@@ -1,9 +1,11 @@
 //! Backups in a folder, written object by object.
 
 mod damage;
+mod day;
 mod latest;
 mod mending;
 mod merging;
+pub mod mock_store;
 
 use std::collections::BTreeSet;
 use std::os::unix::fs::PermissionsExt as _;

@@ -110,3 +110,27 @@ fn older_copy_of_a_node_never_writes_into_its_backup() {
         "1 events, 1 orders",
     );
 }
+
+#[test]
+#[ignore = "slow: waits for 1,800 rounds of the backup"]
+fn merged_chunks_replace_their_originals() {
+    let store = tempfile::tempdir().unwrap();
+    let (local, config) = start(store.path(), 1);
+    let plan = venue::plan("Hall", 1, 1_000);
+    let event = local.api().open_event(&hall(&plan)).unwrap().event_id;
+    for seat in 0..420 {
+        sell(&local, event, seat);
+        until_covered(&config);
+    }
+    let original = chunks(store.path(), &local, event).remove(10);
+    let is_deleted = (0..600).any(|_| {
+        std::thread::sleep(Duration::from_secs(1));
+        !original.exists()
+    });
+    assert!(is_deleted);
+    let said = until("the deletions end", || {
+        onsale(&["backup-drill", "--from", text(store.path())]).ok()
+    });
+    must_say(&said, "420 orders restored");
+    onsale(&["verify-backup", "--from", text(store.path())]).unwrap();
+}
