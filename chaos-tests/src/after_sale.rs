@@ -58,34 +58,7 @@ struct House {
 
 /// Runs a seed over so many steps, and then cancels the event.
 pub fn run(seed: u64, steps: usize) -> Result<Report, String> {
-    let mut sale = Sale::new(&samples::venue(), SaleRules::default(), seed)
-        .map_err(|fault| fault.to_string())?;
-    sale.raise_level(2);
-    let mut house = House {
-        replica: sale.clone(),
-        sale,
-        draw: Draw::seed_from_u64(seed),
-        now_ms: START_MS,
-        asked: 0,
-        is_plain: seed.is_multiple_of(2),
-        percent: 0,
-        tickets: Vec::new(),
-        lease: None,
-        provider: provider::Provider::default(),
-        report: Report::new(),
-        wrong: None,
-    };
-    let plain = Arc::new(PriceList {
-        list: List::plain(&[1_000, 500]),
-        source: String::new(),
-    });
-    house.ask(Command::SetPrices(if house.is_plain {
-        plain
-    } else {
-        prices::list((seed / 2) as u8, 2)
-    }));
-    house.ask(Command::OpenSale);
-    house.change_policy();
+    let mut house = House::open(seed)?;
     for step in 0..steps {
         house.now_ms += house.draw.random_range(0..10_000);
         house.step();
@@ -105,7 +78,53 @@ pub fn run(seed: u64, steps: usize) -> Result<Report, String> {
     Ok(house.report)
 }
 
+/// Returns the sale after `shared` steps of a seed, and `more` steps that differ by `branch`. No two branches share an ID.
+pub fn branch(seed: u64, shared: usize, branch: u64, more: usize) -> Result<Sale, String> {
+    let mut house = House::open(seed)?;
+    for step in 0..shared + more {
+        if step == shared {
+            house.draw = Draw::seed_from_u64(seed ^ branch << 32);
+            house.asked += branch << 20;
+        }
+        house.now_ms += house.draw.random_range(0..10_000);
+        house.step();
+    }
+    Ok(house.sale)
+}
+
 impl House {
+    fn open(seed: u64) -> Result<House, String> {
+        let mut sale = Sale::new(&samples::venue(), SaleRules::default(), seed)
+            .map_err(|fault| fault.to_string())?;
+        sale.raise_level(2);
+        let mut house = House {
+            replica: sale.clone(),
+            sale,
+            draw: Draw::seed_from_u64(seed),
+            now_ms: START_MS,
+            asked: 0,
+            is_plain: seed.is_multiple_of(2),
+            percent: 0,
+            tickets: Vec::new(),
+            lease: None,
+            provider: provider::Provider::default(),
+            report: Report::new(),
+            wrong: None,
+        };
+        let plain = Arc::new(PriceList {
+            list: List::plain(&[1_000, 500]),
+            source: String::new(),
+        });
+        house.ask(Command::SetPrices(if house.is_plain {
+            plain
+        } else {
+            prices::list((seed / 2) as u8, 2)
+        }));
+        house.ask(Command::OpenSale);
+        house.change_policy();
+        Ok(house)
+    }
+
     /// Has both replicas decide a command as the log carries it. Returns whether it was carried out.
     fn ask(&mut self, command: Command<'_>) -> bool {
         let key = IdempotencyKey(u128::from(self.now_ms) << 80 | 7 << 76 | self.fresh());

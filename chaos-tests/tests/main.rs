@@ -9,5 +9,6 @@ mod judge;
 mod load;
 mod model;
 mod procs;
+mod reapply;
 mod seeds;
 mod sim;

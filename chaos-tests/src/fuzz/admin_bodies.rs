@@ -72,6 +72,7 @@ pub const BODIES: &[&str] = &[
     "SetRelease",
     "Recover",
     "SetAddresses",
+    "Reapply",
 ];
 
 /// The first byte says which body the rest is; one stands for texts that are no bodies.
@@ -255,6 +256,9 @@ pub fn run(data: &[u8]) {
         }),
         56 => told(read::<bodies::Recover>(&body), |_| Ok(())),
         57 => told(read::<bodies::SetAddresses>(&body), |ask| ask.check()),
+        58 => told(read::<bodies::Reapply>(&body), |ask| {
+            ask.checked().map(drop)
+        }),
         _ => text(&body),
     }
 }

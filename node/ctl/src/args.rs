@@ -302,14 +302,8 @@ pub enum Orders {
     },
     /// Cancel an order for the partner that sold it. Its seats are free at once; the partner refunds the money.
     Cancel(InItsPartnersName),
-    /// Take back in what partners were told after the moment of a restore. Can be repeated; lists what no longer fits, and blocks its seats.
-    Reinstate {
-        /// The file gap.json in the restored folder.
-        gap: std::path::PathBuf,
-        /// Also take orders that would cost something else now, at that price, unless a provider took their money.
-        #[arg(long)]
-        at_any_price: bool,
-    },
+    /// Bring back the orders, refunds and scans from after a restore point. Can be repeated; lists what no longer fits, and blocks its seats.
+    Reinstate(super::reinstate::Args),
 }
 
 #[derive(ClapArgs, Debug)]

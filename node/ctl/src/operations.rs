@@ -25,9 +25,7 @@ pub fn orders(client: &Client, verb: Orders, json: bool) -> anyhow::Result<Shown
             };
             Shown::new(&row, tables::orders(&page) + &tables::which(&row.places))
         }
-        Orders::Reinstate { gap, at_any_price } => {
-            super::reinstate::run(client, &gap, at_any_price, json)
-        }
+        Orders::Reinstate(args) => super::reinstate::run(client, &args, json),
         Orders::Cancel(InItsPartnersName { id, event }) => {
             let path = format!("/v1/orders/{}", escape(&id));
             let known = || client.get::<OrderRow>(&path).map(|row| row.event_id);

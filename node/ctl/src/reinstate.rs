@@ -1,11 +1,14 @@
-//! `onsale ctl orders reinstate`: takes the gap of a restore back in, line by line, lists what no longer fits, and
-//! keeps the seats of such orders from sale.
+//! `onsale ctl orders reinstate`: brings back what `gap.json` lists, reports what no longer fits, and keeps the seats of
+//! such orders from sale. Lines that a restore wrote come from its recordings; others are entered as purchases.
 
-use std::path::Path;
+mod recorded;
+
+use std::path::PathBuf;
 use std::time::Duration;
 
 use anyhow::{Context as _, bail};
 use serde::Serialize;
+use serde::de::DeserializeOwned;
 
 use super::{Client, Shown, files};
 use onsale::backup::gap::{Gap, Line};
@@ -13,8 +16,23 @@ use onsale::http::bodies::{Reinstate, ReinstatedSeats, Told};
 use onsale::http::problem::Problem;
 use onsale::http::views::Reinstated;
 
-/// The attempts at one line while a leader changes.
-const ATTEMPTS: u32 = 20;
+/// The attempts at one call while a leader changes or a move ends.
+const ATTEMPTS: u32 = 120;
+
+#[derive(clap::Args, Debug)]
+pub struct Args {
+    /// The file gap.json in the restored directory.
+    pub gap: PathBuf,
+    /// Report what would come back and what would not, and change nothing.
+    #[arg(long)]
+    pub dry_run: bool,
+    /// Also take orders that cannot have their old number. Their buyers need the new ticket codes.
+    #[arg(long)]
+    pub allow_new_codes: bool,
+    /// Also take added lines that would cost something else now, at that price, unless a provider took their money.
+    #[arg(long)]
+    pub at_any_price: bool,
+}
 
 #[derive(Default, Serialize)]
 struct Report {
@@ -23,9 +41,15 @@ struct Report {
     /// Orders that are back, but whose tickets have other codes.
     new_codes: Vec<Remark>,
     unfit: Vec<Remark>,
+    dry_run: bool,
+    /// Lines without a recording, which a dry run cannot try.
+    untried: usize,
+    /// Changes that have no line: scans, names, open payments and transfers.
+    other_changes: usize,
+    repeat_erasures: bool,
 }
 
-#[derive(Serialize)]
+#[derive(Default, Serialize)]
 struct Remark {
     partner_id: u32,
     channel: u16,
@@ -43,12 +67,12 @@ struct Remark {
     not_kept: Vec<String>,
 }
 
-pub fn run(client: &Client, file: &Path, at_any_price: bool, json: bool) -> anyhow::Result<Shown> {
+pub fn run(client: &Client, args: &Args, json: bool) -> anyhow::Result<Shown> {
     anyhow::ensure!(
         !client.has_idempotency_key(),
         "--idempotency-key is for one call; this command can be repeated without it"
     );
-    let gap: Gap = files::read(file)?;
+    let gap: Gap = files::read(&args.gap)?;
     let channels = gap.channels.into_iter();
     let mut lines: Vec<Line> = channels.flat_map(|channel| channel.lines).collect();
     // What frees seats comes first. Orders come in their old sequence, which gives them their old numbers.
@@ -60,12 +84,23 @@ pub fn run(client: &Client, file: &Path, at_any_price: bool, json: bool) -> anyh
             what.number.unwrap_or(u32::MAX),
         )
     });
-    let mut report = Report::default();
+    let mut report = Report {
+        dry_run: args.dry_run,
+        ..Report::default()
+    };
+    let reapplied = recorded::reapply(client, &gap.recordings, lines, args, &mut report);
+    let mut lines =
+        reapplied.context("stopped, and seats of lost orders may be on sale: run it again")?;
+    if args.dry_run {
+        report.untried = std::mem::take(&mut lines).len();
+    }
     for (done, mut line) in lines.into_iter().enumerate() {
         if let Some(price) = &mut line.what.price {
-            price.may_differ |= at_any_price;
+            price.may_differ |= args.at_any_price;
         }
-        let taken = take(client, &line, &mut report);
+        line.what.keep_codes = !args.allow_new_codes;
+        let taken =
+            enter(client, &line).and_then(|outcome| note(client, &line, outcome, &mut report));
         taken.with_context(|| {
             format!(
                 "stopped after {done} lines, and seats of the others may be on sale: run it again"
@@ -84,6 +119,7 @@ pub fn run(client: &Client, file: &Path, at_any_price: bool, json: bool) -> anyh
             shown.table
         }
     );
+    anyhow::ensure!(!args.dry_run, "{} lines would not fit", report.unfit.len());
     bail!(
         "{} lines do not fit. Seats that are KEPT stay blocked until this command takes their order in; to give one up: \
          `onsale ctl events unblock EVENT --for \"lost order ID\"`. Places that are NOT KEPT are or may come on sale, though \
@@ -92,7 +128,19 @@ pub fn run(client: &Client, file: &Path, at_any_price: bool, json: bool) -> anyh
     )
 }
 
-fn take(client: &Client, line: &Line, report: &mut Report) -> anyhow::Result<()> {
+/// What became of a line, or why it does not fit.
+type Outcome = Result<Reinstated, String>;
+
+/// Enters a line as a purchase, a cancellation or a release.
+fn enter(client: &Client, line: &Line) -> anyhow::Result<Outcome> {
+    match &line.by_hand {
+        Some(why) => Ok(Err(format!("by hand: {why}"))),
+        None => post(client, line.event_id, "reinstatements", &line.what),
+    }
+}
+
+/// Adds an outcome to the report, and keeps the seats of an order that does not fit.
+fn note(client: &Client, line: &Line, outcome: Outcome, report: &mut Report) -> anyhow::Result<()> {
     let sold = line
         .what
         .seats
@@ -107,25 +155,17 @@ fn take(client: &Client, line: &Line, report: &mut Report) -> anyhow::Result<()>
         partner_id: line.what.partner_id,
         channel: line.what.channel,
         event_id: line.event_id,
-        id: line
-            .what
-            .order_id
-            .as_ref()
-            .unwrap_or(&line.what.hold_id)
-            .clone(),
+        id: line.id(),
         seats: seats.clone(),
         why,
         kept: Vec::new(),
         not_kept: Vec::new(),
     };
-    let taken = match &line.by_hand {
-        Some(why) => Err(format!("by hand: {why}")),
-        None => post(client, line.event_id, &line.what)?,
-    };
-    let done = match taken {
+    let done = match outcome {
         Ok(done) => done,
         Err(why) => {
-            let Reinstated { kept, not_kept, .. } = keep_seats(client, line)?;
+            let seats = (!report.dry_run).then(|| keep_seats(client, line));
+            let Reinstated { kept, not_kept, .. } = seats.transpose()?.unwrap_or_default();
             report.unfit.push(Remark {
                 kept,
                 not_kept,
@@ -140,7 +180,7 @@ fn take(client: &Client, line: &Line, report: &mut Report) -> anyhow::Result<()>
         report.already_so += 1;
     }
     if done.has_new_codes {
-        let why = "its tickets have new codes: send them again";
+        let why = "its tickets get new codes: send them again";
         report.new_codes.push(remark(why.into()));
     }
     Ok(())
@@ -159,10 +199,10 @@ fn keep_seats(client: &Client, line: &Line) -> anyhow::Result<Reinstated> {
         price: None,
         ..line.what.clone()
     };
-    let mut kept = post(client, line.event_id, &seats)?;
+    let mut kept: Outcome = post(client, line.event_id, "reinstatements", &seats)?;
     // Blocking is refused as a whole when a buyer takes one of the seats at that moment.
     if kept.as_ref().is_ok_and(|it| !it.not_kept.is_empty()) {
-        kept = post(client, line.event_id, &seats)?;
+        kept = post(client, line.event_id, "reinstatements", &seats)?;
     }
     Ok(kept.unwrap_or_else(|why| Reinstated {
         not_kept: vec![format!("all its places ({why})")],
@@ -170,13 +210,14 @@ fn keep_seats(client: &Client, line: &Line) -> anyhow::Result<Reinstated> {
     }))
 }
 
-/// Sends one line. The inner error says why this line is refused; the outer one ends the command.
-fn post(
+/// Calls one of an event's routes. The inner error says why this call is refused; the outer one ends the command.
+fn post<T: DeserializeOwned>(
     client: &Client,
     event_id: u64,
-    what: &Reinstate,
-) -> anyhow::Result<Result<Reinstated, String>> {
-    let path = format!("/v1/events/{event_id}/reinstatements");
+    route: &str,
+    what: &impl Serialize,
+) -> anyhow::Result<Result<T, String>> {
+    let path = format!("/v1/events/{event_id}/{route}");
     let mut attempts = 1..ATTEMPTS;
     loop {
         let error = match client.post(&path, what) {
@@ -228,12 +269,29 @@ impl Report {
                 "partner {partner_id}, channel {channel}, event {event_id}, {id}: {why}{seats}{kept}{not_kept}\n"
             )
         });
-        format!(
-            "{}{} reinstated, {} were so already, {} do not fit",
-            remarks.collect::<String>(),
-            self.reinstated,
-            self.already_so,
-            self.unfit.len()
-        )
+        let mut text: String = remarks.collect();
+        if self.other_changes > 0 {
+            text += &format!(
+                "{} changes without a line: scans, names, payments or transfers\n",
+                self.other_changes
+            );
+        }
+        if self.repeat_erasures {
+            text += "personal data comes back with these orders: repeat the erasures since the restore\n";
+        }
+        if self.untried > 0 {
+            text += &format!(
+                "{} lines have no recording, and only a real run can try them\n",
+                self.untried
+            );
+        }
+        let (done, already, unfit) = (self.reinstated, self.already_so, self.unfit.len());
+        if self.dry_run {
+            format!(
+                "{text}dry run, nothing was changed: {done} would be reinstated, {already} are so already, {unfit} do not fit"
+            )
+        } else {
+            format!("{text}{done} reinstated, {already} were so already, {unfit} do not fit")
+        }
     }
 }

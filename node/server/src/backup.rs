@@ -8,6 +8,7 @@
 //! drill ────┬─ verify     replays everything, through `playback`
 //!           └─ restore ─┬─ cut, converge   the state at one time, or at the ends of all logs
 //!                       ├─ mend, gap       what stays of later; what partners were told later
+//!                       ├─ earlier         prepares for `reapply`, which merges later orders into an event
 //!                       └─ target          the data directory that is made
 //! reader ───── history, entries, read_ahead   which moments of a group a backup covers; its log
 //! layout, store           the names and bytes of the objects; a directory or a bucket
@@ -21,6 +22,7 @@ mod config;
 mod converge;
 mod cut;
 pub mod drill;
+mod earlier;
 mod entries;
 pub mod gap;
 mod history;
@@ -31,6 +33,7 @@ mod metrics;
 mod playback;
 mod read_ahead;
 mod reader;
+pub mod reapply;
 pub mod restore;
 mod retention;
 mod shipper;

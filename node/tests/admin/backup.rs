@@ -9,6 +9,7 @@ mod majority;
 mod million;
 mod money;
 mod outage;
+mod reapply;
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -202,6 +203,12 @@ impl Heir {
 
     fn start(&self) -> Local {
         Local::resume(THIS.into(), std::slice::from_ref(&self.file)).unwrap()
+    }
+
+    fn edit_gap(&self, edit: impl FnOnce(&mut Value)) {
+        let mut gap = serde_json::from_slice(&std::fs::read(self.gap()).unwrap()).unwrap();
+        edit(&mut gap);
+        std::fs::write(self.gap(), gap.to_string()).unwrap();
     }
 
     fn gap(&self) -> PathBuf {

@@ -8,31 +8,29 @@ mod seasons;
 use std::collections::{BTreeMap, BTreeSet};
 
 use cluster::map::{SaleState, Stay};
+use cluster::types::GroupId;
 use proto::log::v1 as log;
 
 use super::cut::Cut;
 
-/// Runs before `mend`. Returns what the operator has to look at.
-pub fn sales(cut: &mut Cut) -> anyhow::Result<Vec<String>> {
-    cut.groups.clone_from(&cut.later_groups);
-    keep_newest_copies(cut);
-    let notes = seasons::settle(&mut cut.groups)?;
-    cut.later_groups.clone_from(&cut.groups);
-    Ok(notes)
+/// Settles the last states of all groups, before `mend`. Returns what the operator has to look at.
+pub fn sales(groups: &mut BTreeMap<GroupId, log::GroupSnapshot>) -> anyhow::Result<Vec<String>> {
+    keep_newest_copies(groups);
+    seasons::settle(groups)
 }
 
 /// Keeps of each event the copy that came by the last move, whatever the map says: it has all orders of the others.
-fn keep_newest_copies(cut: &mut Cut) {
+fn keep_newest_copies(groups: &mut BTreeMap<GroupId, log::GroupSnapshot>) {
     let mut newest = BTreeMap::new();
-    for state in cut.groups.values() {
+    for state in groups.values() {
         for sale in &state.sales {
             let came_by = newest.entry(sale.sale_id).or_insert(0);
             *came_by = moves_of(state, sale.sale_id).came_by.max(*came_by);
         }
     }
-    let retired = cut.groups.values().flat_map(|state| &state.retired);
+    let retired = groups.values().flat_map(|state| &state.retired);
     let deleted: BTreeSet<u64> = retired.map(|sale| sale.sale_id).collect();
-    for state in cut.groups.values_mut() {
+    for state in groups.values_mut() {
         let events = state.sales.iter().map(|sale| sale.sale_id);
         let is_stale = |event: &u64| {
             deleted.contains(event) || moves_of(state, *event).came_by < newest[event]

@@ -26,6 +26,19 @@ pub struct Gap {
     /// The backup has everything before this moment. What was told later only the partners know for certain.
     pub complete_until: String,
     pub channels: Vec<Channel>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub recordings: Vec<Recorded>,
+}
+
+/// The recorded results behind one event's lines.
+#[derive(Debug, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Recorded {
+    pub event_id: u64,
+    /// The IDs of the lines that the restore wrote. One whose line was deleted is not reapplied.
+    pub ids: BTreeSet<String>,
+    /// See `reapply::Recording::encode`.
+    pub recording: String,
 }
 
 #[derive(Debug, Serialize, Deserialize)]
@@ -41,14 +54,31 @@ pub struct Channel {
 #[serde(deny_unknown_fields)]
 pub struct Line {
     pub event_id: u64,
-    /// The reason why no command can repeat it.
+    /// The reason why only a recording can bring it back.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub by_hand: Option<String>,
     pub what: Reinstate,
 }
 
+impl Line {
+    /// Returns the ID of the order, or of the hold that was released.
+    pub fn id(&self) -> String {
+        self.what
+            .order_id
+            .as_ref()
+            .unwrap_or(&self.what.hold_id)
+            .to_lowercase()
+    }
+}
+
 impl Gap {
-    pub(super) fn new(lines: Vec<Line>, map: &Map, at_ms: u64, complete_ms: u64) -> Gap {
+    pub(super) fn new(
+        lines: Vec<Line>,
+        recordings: Vec<Recorded>,
+        map: &Map,
+        at_ms: u64,
+        complete_ms: u64,
+    ) -> Gap {
         let mut channels = BTreeMap::<_, Vec<Line>>::new();
         for line in lines {
             let of = (line.what.partner_id, line.what.channel);
@@ -67,6 +97,7 @@ impl Gap {
             restored_to: moment(at_ms),
             complete_until: moment(complete_ms),
             channels: channels.into_iter().map(channel).collect(),
+            recordings,
         }
     }
 }
@@ -221,6 +252,7 @@ fn of_order(told: Told, sale: &Sale, order: &Order) -> Reinstate {
         trip: stops.filter_map(name).cloned().collect(),
         price,
         only_keep_seats: false,
+        keep_codes: false,
     }
 }
 
@@ -240,6 +272,7 @@ fn of_hold(sale: &Sale, hold: &Hold) -> Reinstate {
         trip: Vec::new(),
         price: None,
         only_keep_seats: false,
+        keep_codes: false,
     }
 }
 

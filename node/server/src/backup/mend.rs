@@ -25,8 +25,8 @@ use proto::log::v1 as log;
 use proto::log::v1::map_change::Change;
 
 use super::cut::Cut;
-use super::gap::{self, Line};
-use super::now_ms;
+use super::gap::{self, Line, Recorded};
+use super::{earlier, now_ms};
 use crate::access::{pass, secret::random};
 
 /// Revisions go on this far beyond the last that the backup knows. A watcher's old one is then refused as too old.
@@ -46,6 +46,7 @@ pub struct Mended {
     pub revoked: usize,
     /// What partners were told after the cut.
     pub gap: Vec<Line>,
+    pub recordings: Vec<Recorded>,
     /// What an operator has to look at.
     pub notes: Vec<String>,
 }
@@ -62,6 +63,7 @@ pub fn mend(cut: &mut Cut) -> anyhow::Result<Mended> {
         }
     }
 
+    let in_flight = earlier::seasons_in_flight(&cut.groups)?;
     let mut begun = BTreeSet::new();
     for (group, state) in &mut cut.groups {
         let level = cluster::level::read(state.log_level.as_ref())?;
@@ -73,17 +75,13 @@ pub fn mend(cut: &mut Cut) -> anyhow::Result<Mended> {
             let event = stored.sale_id;
             let mut sale = unpack(stored)?;
             let changed = later.get(&event).filter(|last| **last != stored);
-            let changed = changed.map(|last| unpack(last)).transpose()?;
+            let mut changed = changed.map(|last| unpack(last)).transpose()?;
             let last = changed.as_ref().or(later.get(&event).map(|_| &sale));
             let mut gone = gone_envelopes(&sale, last);
             let unreached = cut.seen.erased.get(&event).into_iter().flatten();
             gone.extend(unreached.filter(|number| sale.vault().get(**number).is_some()));
             let paid_later = changed.as_ref().map(|last| paid_later(&sale, last));
             if homes.get(&event) == Some(group) {
-                if let Some(last) = &changed {
-                    let lines = gap::between(event, Some(&sale), last, &cut.seen);
-                    mended.gap.extend(lines);
-                }
                 mended.orders.insert(event, sale.counts().orders);
                 mended.erased += gone.len();
                 mended.sealed += u64::from(sale.vault().held()) - gone.len() as u64;
@@ -97,7 +95,18 @@ pub fn mend(cut: &mut Cut) -> anyhow::Result<Mended> {
                     "event {event} was cancelled later. If it was on sale, it is paused: cancel it again, or resume it"
                 ));
             }
-            let state = carry_on(&sale, changed.as_ref(), &paid_later.unwrap_or_default())?;
+            let mut state = carry_on(&sale, changed.as_ref(), &paid_later.unwrap_or_default())?;
+            if let Some(last) = changed
+                .as_mut()
+                .filter(|_| homes.get(&event) == Some(group))
+            {
+                erase(
+                    last,
+                    cut.seen.erased.get(&event).cloned().unwrap_or_default(),
+                );
+                let lines = gap::between(event, Some(&sale), last, &cut.seen);
+                mended.add_later(event, &mut state, last.export(), lines, &in_flight)?;
+            }
             let written = snapshot::write(&state, level);
             (stored.contents, stored.chapters) = (written.contents, written.chapters);
             if let Some(frozen) = &mut stored.frozen {
@@ -131,6 +140,33 @@ pub fn mend(cut: &mut Cut) -> anyhow::Result<Mended> {
     mended.revoked = mend_access(cut)?;
     mend_releases(cut, &mut mended.notes);
     Ok(mended)
+}
+
+impl Mended {
+    /// Lists and records what happened to an event after the restore point.
+    fn add_later(
+        &mut self,
+        event: u64,
+        state: &mut domain::state::SaleState,
+        last: domain::state::SaleState,
+        lines: Vec<Line>,
+        in_flight: &BTreeSet<u128>,
+    ) -> anyhow::Result<()> {
+        let lost = earlier::lost_settings(state, &last).join(", ");
+        if !lost.is_empty() {
+            self.notes
+                .push(format!("event {event} loses these later changes: {lost}"));
+        }
+        if let Some(recording) = earlier::record(state, last, in_flight) {
+            self.recordings.push(Recorded {
+                event_id: event,
+                ids: lines.iter().map(Line::id).collect(),
+                recording: recording.encode()?,
+            });
+        }
+        self.gap.extend(lines);
+        Ok(())
+    }
 }
 
 /// Returns the group of each sale. While a sale moves two groups have it: the one that the map names counts.

@@ -15,7 +15,7 @@ use super::mend::{Mended, mend};
 use super::playback::block_on;
 use super::source::{Source, print};
 use super::target::Target;
-use super::{Backup, claim, converge, moment, now_ms, when};
+use super::{Backup, claim, converge, earlier, moment, now_ms, when};
 use crate::config::Config;
 use crate::http::bodies::Told;
 
@@ -112,12 +112,17 @@ pub async fn restore(
         .damage()
         .map(|damage| format!("left out: {damage}"))
         .collect();
+    notes.extend(converge::sales(&mut cut.later_groups)?);
     if options.at_ms.is_none() {
-        notes.extend(converge::sales(&mut cut)?);
+        cut.groups.clone_from(&cut.later_groups);
+    } else {
+        earlier::add_later_events(&mut cut, &mut notes)?;
     }
     let mut mended = mend(&mut cut)?;
     if options.at_ms.is_none() {
         converge::map(&mut cut);
+    } else if !mended.recordings.is_empty() {
+        earlier::ensure_two_groups(&mut cut);
     }
     let mut fenced = Vec::new();
     cut.map.seizure = Seizure::default();
@@ -128,6 +133,7 @@ pub async fn restore(
     mended.notes.extend(notes);
     let gap = Gap::new(
         std::mem::take(&mut mended.gap),
+        std::mem::take(&mut mended.recordings),
         &cut.map,
         at_ms,
         complete_ms,
@@ -272,10 +278,11 @@ impl fmt::Display for Restored {
                 mended.sealed
             )?;
         }
-        if !self.gap.channels.is_empty() {
+        if !self.gap.channels.is_empty() || !self.gap.recordings.is_empty() {
             writeln!(
                 f,
-                "  before partners call: onsale ctl orders reinstate {folder}/{GAP_FILE}"
+                "  before partners call: onsale ctl orders reinstate {folder}/{GAP_FILE}\n  \
+                 until then, seats that were sold later are on sale, and tickets that were refunded or used later are valid"
             )?;
         }
         writeln!(

@@ -37,7 +37,7 @@ pub use partner::{AddKey, AddPartner};
 pub use payment::RefundCharge;
 pub use prices::{DecidePrices, PricedCategory, ProposePrices};
 pub use privacy::{ChangePrivacy, ErasureQuery, SubjectQuery};
-pub use reinstate::{Lost, Reinstate, ReinstatedPrice, ReinstatedSeats, Told};
+pub use reinstate::{Lost, Reapply, Reinstate, ReinstatedPrice, ReinstatedSeats, Told};
 pub use release::SetRelease;
 pub use report::{FormatQuery, OrderQuery, ReportQuery};
 pub use room::{

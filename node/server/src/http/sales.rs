@@ -36,6 +36,9 @@ pub fn rows(rows: &mut Rows) {
     rows.post("/v1/events/{event_id}/reinstatements", needs(ManageNodes), reinstate)
         .takes::<bodies::Reinstate>().answers::<views::Reinstated>()
         .says("Repeats in a partner's name what it was told after the moment of a restore. Repeating the call is safe.");
+    rows.post("/v1/events/{event_id}/reapply", needs(ManageNodes).with_plan(), reapply)
+        .takes::<bodies::Reapply>().answers::<views::Reapplied>()
+        .says("Brings back the recorded orders, refunds and scans from after a restore point. Repeating the call is safe.");
 }
 
 const ORDER_STATES: [&str; 2] = ["paid", "cancelled"];
@@ -89,5 +92,11 @@ async fn reinstate(call: Call) -> Response {
     let (event_id, key) = (call.number("event_id")?, call.key);
     let lost = call.json::<bodies::Reinstate>()?.checked()?;
     call.answer(move |admin| async move { admin.reinstate(event_id, key, lost).await })
+        .await
+}
+
+async fn reapply(call: Call) -> Response {
+    let (event_id, ask) = (call.number("event_id")?, call.json::<bodies::Reapply>()?);
+    call.answer(move |admin| async move { admin.reapply(event_id, ask).await })
         .await
 }

@@ -21,7 +21,7 @@ pub use forecast::{
 pub use moves::{Moved, Moving};
 pub use office::*;
 pub use privacy::*;
-pub use reinstated::Reinstated;
+pub use reinstated::{Reapplied, Reinstated};
 pub use sites::{FatalZone, Standby, StandbyGroup, TakenOver};
 pub use upgrade::{Upgrade, UpgradedNode};
 

@@ -31,6 +31,7 @@ mod privacy;
 mod queue;
 mod reads;
 mod real_names;
+mod reapply;
 mod refusals;
 mod rehearsal;
 mod reinstate;

@@ -3,7 +3,7 @@
 use super::*;
 
 /// Returns a line of a gap: the order with this number has so many seats from `first` on.
-fn line(event: u64, number: u32, told: &str, first: u32, count: u16) -> Value {
+pub fn line(event: u64, number: u32, told: &str, first: u32, count: u16) -> Value {
     let what = json!({ "told": told, "partner_id": 0, "channel": 0, "number": number, "buyer": order_id(number),
         "hold_id": order_id(100 + number), "order_id": order_id(number),
         "seats": [{ "section": 0, "first": first, "count": count }] });
@@ -14,7 +14,7 @@ fn order_id(number: u32) -> String {
     format!("01900000-0000-7000-8000-{number:012}")
 }
 
-fn reinstate(local: &Local, lines: &[Value]) -> Result<String, String> {
+pub fn reinstate(local: &Local, lines: &[Value]) -> Result<String, String> {
     let channel = json!({ "partner_id": 0, "partner": "the house", "channel": 0, "lines": lines });
     let gap = json!({ "restored_to": "", "complete_until": "", "channels": [channel] });
     let file = local.folder().join("gap.json");

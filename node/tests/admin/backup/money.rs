@@ -13,7 +13,7 @@ use tools::sandbox;
 use super::*;
 
 const SECRET: &str = "a secret of some length";
-const PRICES: &str = r#"
+pub const PRICES: &str = r#"
 currency = "EUR"
 [[type]]
 id = "adult"
@@ -40,7 +40,7 @@ fn provider() -> ProviderConfig {
 }
 
 /// Holds a seat as a partner. Returns the provider's page, on which it is paid.
-fn begin_to_pay(local: &Local, event: u64, key: &str, seat: u32) -> String {
+pub fn begin_to_pay(local: &Local, event: u64, key: &str, seat: u32) -> String {
     let (nodes, key) = (local.partner_addresses(), Bearer::new(key).unwrap());
     tokio::runtime::Runtime::new().unwrap().block_on(async {
         let (net, wall): (Arc<dyn Net>, Arc<dyn WallClock>) =
@@ -65,30 +65,36 @@ fn begin_to_pay(local: &Local, event: u64, key: &str, seat: u32) -> String {
     })
 }
 
-fn pay(page: &str) {
+pub fn pay(page: &str) {
     until("the page takes the money", || {
         ureq::post(page).send("do=pay").ok()
     });
 }
 
-#[test]
-fn reinstated_orders_have_their_prices_and_their_money() {
-    let store = tempfile::tempdir().unwrap();
-    let (mut config, from) = (backed_up_to(store.path()), text(store.path()));
+/// Starts a node and the provider that it takes payments through.
+pub fn start_with_provider(config: &mut Config) -> Local {
     config.payment.providers = vec![provider()];
-    let mut old = crate::admin::start(1, config.clone());
+    let local = crate::admin::start(1, config.clone());
     let sandbox = sandbox::Args {
         listen: config.payment.providers[0].address.clone(),
         secret: SECRET.into(),
         news: vec![format!(
             "http://{}/payments/sandbox/news",
-            old.nodes()[0].http_address
+            local.nodes()[0].http_address
         )],
         authority: None,
         misbehave: 0.0,
         seed: 1,
     };
     std::thread::spawn(move || sandbox::run(sandbox));
+    local
+}
+
+#[test]
+fn lines_without_a_recording_have_their_prices_and_their_money() {
+    let store = tempfile::tempdir().unwrap();
+    let (mut config, from) = (backed_up_to(store.path()), text(store.path()));
+    let mut old = start_with_provider(&mut config);
     let (event, queued) = (open_event(&old), venue::plan("Hall", 1, 50));
     old.api().set_prices(event, PRICES).unwrap();
     let queued = old.api().create_event(&hall(&queued)).unwrap().event_id;
@@ -145,6 +151,7 @@ fn reinstated_orders_have_their_prices_and_their_money() {
         "told later to Late shop",
     );
     let (new, gap) = (heir.start(), heir.gap());
+    heir.edit_gap(|gap| drop(gap.as_object_mut().unwrap().remove("recordings")));
     let said = ctl(&new, &["orders", "reinstate", text(&gap)]).unwrap_err();
     must_say(
         &said,

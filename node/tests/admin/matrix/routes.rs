@@ -1,6 +1,10 @@
 //! The HTTP routes as rows of the matrix, each with a request that succeeds.
 
+use actors::codec::snapshot;
+use onsale::backup::reapply::Recording;
 use onsale::http::Policy;
+use prost::Message as _;
+use proto::log::v1::SaleSnapshot;
 use serde_json::{Value, json};
 
 use super::credentials::Credential;
@@ -75,12 +79,8 @@ impl Row for Route {
     }
 
     fn sample<'a>(&self, house: &'a House) -> Sample<'a> {
-        let (method, path, body, row) = (
-            self.method,
-            self.filled_path(house),
-            self.body(house),
-            self.path,
-        );
+        let (method, path, row) = (self.method, self.filled_path(house), self.path);
+        let body = self.body(house, &path);
         Box::new(move |credential| {
             let mut asked = Asked::nobody(method, &path).body(&body);
             if let Some(shown) = &credential.shows {
@@ -128,6 +128,20 @@ fn absent_node(id: u64) -> Value {
     let [peer, partner, http] =
         [1, 2, 3].map(|port| format!("127.1.{}.{}:{port}", id / 250, id % 250 + 1));
     json!({ "node_id": id, "peer_address": peer, "partner_address": partner, "http_address": http })
+}
+
+/// Returns a recording in which nothing happens to the event of a path.
+fn empty_recording(house: &House, path: &str) -> String {
+    let dump = Asked::by(&house.local, "POST", &path.replace("/reapply", "/dump"));
+    let dump = dump.send_to(&house.local.nodes()[0].http_address).body;
+    let stored = SaleSnapshot::decode(dump.as_slice()).unwrap();
+    let state = snapshot::read(stored.contents.as_ref(), &[])
+        .unwrap()
+        .export();
+    Recording::new(state.clone(), state)
+        .unwrap()
+        .encode()
+        .unwrap()
 }
 
 impl Route {
@@ -215,7 +229,7 @@ impl Route {
         event
     }
 
-    fn body(&self, house: &House) -> String {
+    fn body(&self, house: &House, path: &str) -> String {
         let body = match (self.method, self.tail()) {
             ("GET" | "DELETE", _) => return String::new(),
             (_, "/v1/events") => return HALL.into(),
@@ -234,6 +248,7 @@ impl Route {
             (_, "/reinstatements") => {
                 json!({ "told": "released", "partner_id": 1, "channel": 1, "hold_id": id_text(&id()), "buyer": "1001" })
             }
+            (_, "/reapply") => json!({ "recording": empty_recording(house, path) }),
             (_, "/rehearsal") => json!({ "visitors": 1 }),
             (_, "/listing") => {
                 json!({ "zone": "Europe/Berlin", "texts": { "en": {} }, "media": [{ "url": "https://example.org/a" }] })

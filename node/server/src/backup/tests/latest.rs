@@ -33,7 +33,8 @@ async fn newest_copy_of_a_moved_event_counts_whatever_the_map_says() {
         .stays
         .insert(EVENT, stay(1, 0, Some(Move { from, to, stage })));
 
-    converge::sales(&mut cut).unwrap();
+    converge::sales(&mut cut.later_groups).unwrap();
+    cut.groups.clone_from(&cut.later_groups);
     let mended = mend(&mut cut).unwrap();
     converge::map(&mut cut);
     assert_eq!((mended.orders[&EVENT], mended.gap.len()), (2, 0));
@@ -136,13 +137,9 @@ async fn season_ticket_is_in_all_events_or_none_wherever_the_logs_end() {
             };
             (sale_id as u32, state)
         };
-        let mut cut = Cut {
-            later_groups: (1..).zip(ends).map(group).collect(),
-            ..Cut::default()
-        };
-        let notes = converge::sales(&mut cut).unwrap();
-        let mut sales: Vec<Sale> = cut
-            .groups
+        let mut groups = (1..).zip(ends).map(group).collect();
+        let notes = converge::sales(&mut groups).unwrap();
+        let mut sales: Vec<Sale> = groups
             .values()
             .map(|state| unpack(&state.sales[0]).unwrap())
             .collect();

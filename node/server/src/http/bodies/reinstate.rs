@@ -8,6 +8,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::{chosen_key, id};
+use crate::backup::reapply::{Choices, Recording};
 use crate::http::problem::Problem;
 
 /// The most tickets of one order.
@@ -45,6 +46,46 @@ pub struct Reinstate {
     /// Blocks the free seats of a confirmed order instead of making the order. A later call without this takes them.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub only_keep_seats: bool,
+    /// Refuses an order that would get another `number`, and so new ticket codes.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub keep_codes: bool,
+}
+
+/// The recorded results of what happened to an event's orders after a restore point.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct Reapply {
+    /// The event's `recording` in the file gap.json.
+    pub recording: String,
+    /// The IDs of orders and holds that stay as they are.
+    #[serde(default)]
+    pub skip: Vec<String>,
+    /// Gives an order whose number is taken another one, and so new ticket codes.
+    #[serde(default)]
+    pub allow_new_codes: bool,
+    /// Reports the result and changes nothing.
+    #[serde(default)]
+    pub dry_run: bool,
+}
+
+impl Reapply {
+    /// Takes as long as reading a snapshot of the event.
+    pub fn checked(&self) -> Result<(Recording, Choices), Problem> {
+        let skipped = self.skip.iter().map(|text| id("skip", text));
+        let choices = Choices {
+            skipped: skipped.collect::<Result<_, _>>()?,
+            allows_new_codes: self.allow_new_codes,
+        };
+        let damaged = |why| {
+            Problem::bad_request(format!(
+                "recording: is not as the restore wrote it: {why:#}"
+            ))
+        };
+        Ok((
+            Recording::decode(&self.recording).map_err(damaged)?,
+            choices,
+        ))
+    }
 }
 
 #[derive(
@@ -107,6 +148,7 @@ pub struct Lost {
     pub price: Option<(i64, String)>,
     pub provider: Option<Word>,
     pub only_keeps_seats: bool,
+    pub keeps_codes: bool,
 }
 
 impl Reinstate {
@@ -155,6 +197,7 @@ impl Reinstate {
         Ok(Lost {
             told: self.told,
             only_keeps_seats: self.only_keep_seats,
+            keeps_codes: self.keep_codes,
             seller: (PartnerId(self.partner_id), ChannelId(self.channel)),
             hold: HoldId(id("hold_id", &self.hold_id)?),
             order: OrderId(order),

@@ -7,7 +7,7 @@ use domain::ids::SaleId;
 
 use super::Admin;
 use super::refusals::map_failed;
-use crate::http::api::Answer;
+use crate::http::api::{Answer, Refusal};
 use crate::http::problem::{Problem, Reason};
 use crate::http::views;
 
@@ -40,7 +40,6 @@ impl Admin {
             }
             return Ok(stays);
         }
-        let conflict = |why: String| Problem::new(Reason::Conflict, why).with("event_id", event_id);
         match self.parts.mover.move_sale(SaleId(event_id), to).await {
             Ok(Moved {
                 from,
@@ -54,11 +53,19 @@ impl Admin {
                 paused_bytes,
                 ..stays
             }),
-            Err(MoveFailure::UnknownSale) => Err(Problem::unknown_event(event_id).into()),
-            Err(MoveFailure::NotLeader(group)) => Err(self.at_leader(group)),
-            Err(MoveFailure::Map(failure)) => Err(map_failed(failure)),
-            Err(why @ (MoveFailure::Refused(_) | MoveFailure::Undone(_))) => {
-                Err(conflict(why.to_string()).into())
+            Err(failure) => Err(self.move_failed(event_id, failure)),
+        }
+    }
+
+    pub(super) fn move_failed(&self, event_id: u64, failure: MoveFailure) -> Refusal {
+        match failure {
+            MoveFailure::UnknownSale => Problem::unknown_event(event_id).into(),
+            MoveFailure::NotLeader(group) => self.at_leader(group),
+            MoveFailure::Map(failure) => map_failed(failure),
+            why @ (MoveFailure::Refused(_) | MoveFailure::Undone(_)) => {
+                Problem::new(Reason::Conflict, why.to_string())
+                    .with("event_id", event_id)
+                    .into()
             }
         }
     }

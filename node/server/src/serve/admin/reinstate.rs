@@ -54,6 +54,7 @@ impl Admin {
         }
         let kept = self.kept_seats(event_id, &lost).await?;
         if known.is_none() && lost.told != Told::Cancelled {
+            self.check_number(event_id, &lost).await?;
             self.sell_lost(event_id, key, &lost, &kept).await?;
             done.changed = true;
         }
@@ -84,6 +85,22 @@ impl Admin {
             done.changed = true;
         }
         Ok(done)
+    }
+
+    async fn check_number(&self, event_id: u64, lost: &Lost) -> Answer<()> {
+        let Some(number) = lost.number.filter(|_| lost.keeps_codes) else {
+            return Ok(());
+        };
+        let next = self
+            .report(event_id, |sale, _| sale.counts().orders + 1)
+            .await?;
+        if next == number as usize {
+            return Ok(());
+        }
+        let why = format!(
+            "it would get number {next} instead of {number}, and so new ticket codes (see --allow-new-codes)"
+        );
+        Err(Problem::new(Reason::Conflict, why).into())
     }
 
     /// Returns whether the hold was still there.

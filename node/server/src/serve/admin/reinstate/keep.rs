@@ -13,6 +13,7 @@ use domain::rejection::Phase;
 use domain::venue::SectionPlan;
 use domain::{Sale, SectionPlanes};
 
+use crate::backup::reapply::KEPT_FOR;
 use crate::http::api::Answer;
 use crate::http::bodies::{Lost, Told};
 use crate::http::problem::Problem;
@@ -21,9 +22,6 @@ use crate::http::views::{Reinstated, id_text};
 use crate::serve::admin::Admin;
 use crate::serve::admin::commands::{NO_CHANNEL, OPERATOR, carried, too_long};
 use crate::serve::admin::office::step;
-
-/// Each purpose is this and the id of an order.
-const PURPOSE: &str = "lost order ";
 
 /// Seats that are blocked for one lost order.
 pub(super) struct Kept {
@@ -118,7 +116,7 @@ impl Admin {
             let (wanted, may_borrow) = (seats(sale, &lost), lost.told != Told::Confirmed);
             let purposes = sale.purposes().iter();
             let purposes =
-                purposes.filter(|it| it.name == own || may_borrow && it.name.starts_with(PURPOSE));
+                purposes.filter(|it| it.name == own || may_borrow && it.name.starts_with(KEPT_FOR));
             let kept = purposes.map(|it| Kept {
                 purpose: it.name.clone(),
                 seats: each(&it.seats)
@@ -339,7 +337,7 @@ fn each(runs: &[SeatRun]) -> impl Iterator<Item = SeatRef> {
 }
 
 fn purpose(order: OrderId) -> String {
-    format!("{PURPOSE}{}", id_text(order.0))
+    format!("{KEPT_FOR}{}", id_text(order.0))
 }
 
 /// Returns the key of a command that goes along with the one that has `key`.

@@ -1,0 +1,197 @@
+//! Merging a recording, over seeded histories with returns, exchanges, resales, vouchers, disputes, leases and scans.
+
+use std::collections::BTreeSet;
+
+use chaos_tests::after_sale::branch;
+use domain::ids::OrderId;
+use domain::{Sale, invariants};
+use onsale::backup::reapply::{Choices, Recording, Report};
+
+const SEEDS: u64 = 150;
+
+struct History {
+    seed: u64,
+    base: Sale,
+    last: Sale,
+    recording: Recording,
+}
+
+fn shared(seed: u64) -> usize {
+    seed as usize * 7 % 120
+}
+
+fn histories() -> impl Iterator<Item = History> {
+    (0..SEEDS).map(|seed| {
+        let [base, last] = [0, 120].map(|more| branch(seed, shared(seed), 1, more).unwrap());
+        let text = Recording::new(base.export(), last.export())
+            .unwrap()
+            .encode()
+            .unwrap();
+        History {
+            seed,
+            base,
+            last,
+            recording: Recording::decode(&text).unwrap(),
+        }
+    })
+}
+
+impl History {
+    /// Also checks that a second merge changes nothing.
+    fn merge(&self, current: &Sale, choices: &Choices) -> (Sale, Report) {
+        let merge = |sale: &Sale| {
+            let merged = self.recording.merge(&sale.export(), choices);
+            merged.unwrap_or_else(|why| panic!("seed {}: {why:#}", self.seed))
+        };
+        let (sale, report) = merge(current);
+        let (_, again) = merge(&sale);
+        assert!(again.changes_nothing(), "seed {}: {again:?}", self.seed);
+        (sale, report)
+    }
+
+    fn must_be_whole(&self, sale: &Sale) {
+        let (seed, last) = (self.seed, &self.last);
+        assert_eq!(invariants::check(sale), [], "seed {seed}");
+        assert_eq!(sale.counts().orders, last.counts().orders, "seed {seed}");
+        for order in last.orders() {
+            assert_eq!(seen(sale, order.id), seen(last, order.id), "seed {seed}");
+        }
+        assert!(
+            sale.books().balances().eq(last.books().balances()),
+            "seed {seed}"
+        );
+        assert_eq!(
+            sale.export().payments,
+            last.export().payments,
+            "seed {seed}"
+        );
+        assert_eq!(sale.desk().tally, last.desk().tally, "seed {seed}");
+        assert_eq!(sale.policy(), self.base.policy(), "seed {seed}");
+    }
+}
+
+/// What a buyer and a gate know of an order. A ticket's code follows from its number, its order and its generation.
+fn seen(sale: &Sale, id: OrderId) -> String {
+    let tickets = sale.tickets(id).unwrap_or_default();
+    let stubs = Vec::from_iter(tickets.iter().map(|it| {
+        let stub = sale
+            .stub(it.number)
+            .map(|stub| (&stub.scans, stub.offer, stub.is_given));
+        (stub, sale.holder(it.number))
+    }));
+    let total = sale.price_of_order(id).map(|it| it.price.total);
+    format!(
+        "{:?}",
+        (
+            sale.order(id),
+            &tickets,
+            stubs,
+            total,
+            sale.funds(id),
+            sale.contact(id)
+        )
+    )
+}
+
+#[test]
+fn recording_brings_back_every_ticket_and_the_ledger() {
+    for history in histories() {
+        let (sale, report) = history.merge(&history.base, &Choices::default());
+        assert!(report.unfit.is_empty(), "seed {}: {report:?}", history.seed);
+        history.must_be_whole(&sale);
+        assert!(sale.books().postings().eq(history.last.books().postings()));
+    }
+}
+
+#[test]
+fn skipped_order_shifts_no_number_and_can_come_back_later() {
+    let mut returned = 0;
+    for history in histories() {
+        let History {
+            seed, base, last, ..
+        } = &history;
+        let later: Vec<OrderId> = last
+            .orders()
+            .map(|it| it.id)
+            .filter(|id| base.order(*id) != last.order(*id))
+            .collect();
+        let skipped = later[*seed as usize % later.len()];
+        let choices = Choices {
+            skipped: [skipped.0].into(),
+            ..Choices::default()
+        };
+        let (sale, report) = history.merge(base, &choices);
+        for id in later {
+            let is_out = id == skipped || report.unfit.contains_key(&id);
+            returned += u64::from(!is_out);
+            assert_eq!(
+                seen(&sale, id),
+                seen(if is_out { base } else { last }, id),
+                "seed {seed}"
+            );
+        }
+        history.must_be_whole(&history.merge(&sale, &Choices::default()).0);
+    }
+    assert!(returned > 5 * SEEDS, "{returned}");
+}
+
+#[test]
+fn sales_since_the_restore_stay_and_codes_change_only_if_allowed() {
+    let (mut returned, mut renumbered) = (0, 0);
+    for (history, allows_new_codes) in histories().zip([false, false, true].into_iter().cycle()) {
+        let History {
+            seed, base, last, ..
+        } = &history;
+        let current = branch(*seed, shared(*seed), 2, 1 + *seed as usize % 20).unwrap();
+        let (sale, report) = history.merge(
+            &current,
+            &Choices {
+                skipped: BTreeSet::new(),
+                allows_new_codes,
+            },
+        );
+        assert!(allows_new_codes || report.renumbered.is_empty());
+        renumbered += report.renumbered.len();
+        for id in current
+            .orders()
+            .map(|it| it.id)
+            .filter(|id| last.order(*id).is_none())
+        {
+            assert_eq!(seen(&sale, id), seen(&current, id), "seed {seed}");
+        }
+        for id in last
+            .orders()
+            .map(|it| it.id)
+            .filter(|id| current.order(*id).or(base.order(*id)).is_none())
+        {
+            assert_eq!(
+                sale.order(id).is_none(),
+                report.unfit.contains_key(&id),
+                "seed {seed}"
+            );
+            if sale.order(id).is_some() && !report.renumbered.contains(&id) {
+                assert_eq!(seen(&sale, id), seen(last, id), "seed {seed}");
+                returned += 1;
+            }
+        }
+        let mut postings = current.books().postings().zip(sale.books().postings());
+        assert!(
+            postings.all(|(before, after)| before == after),
+            "seed {seed}"
+        );
+    }
+    assert!(
+        returned > 3 * SEEDS && renumbered > 0,
+        "{returned} {renumbered}"
+    );
+}
+
+#[test]
+fn recording_of_another_event_is_refused() {
+    let (one, other) = (histories().next().unwrap(), branch(1, 0, 1, 0).unwrap());
+    let refusal = one
+        .recording
+        .merge(&other.export(), &Choices::default())
+        .unwrap_err();
+    assert!(refusal.to_string().contains("not of this event"));
+}

@@ -1,0 +1,121 @@
+//! Reapplies the recordings of `gap.json`, event by event.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use onsale::backup::gap::{Line, Recorded};
+use onsale::http::bodies::Reapply;
+use onsale::http::views::{Reapplied, Reinstated, id_text};
+
+use super::{Args, Remark, Report, note, post};
+use crate::Client;
+
+/// The IDs that stay as they are in all events, each with the event that is the cause. A season ticket has one ID in all
+/// its events, and must come back in all or in none.
+type Omitted = BTreeMap<String, u64>;
+
+/// Returns the lines that have no recording.
+pub fn reapply(
+    client: &Client,
+    recordings: &[Recorded],
+    lines: Vec<Line>,
+    args: &Args,
+    report: &mut Report,
+) -> anyhow::Result<Vec<Line>> {
+    let mut events: BTreeMap<_, _> = recordings
+        .iter()
+        .map(|it| (it.event_id, (it, Vec::new())))
+        .collect();
+    let mut others = Vec::new();
+    for line in lines {
+        match events.get_mut(&line.event_id) {
+            Some((recorded, lines)) if recorded.ids.contains(&line.id()) => lines.push(line),
+            _ => others.push(line),
+        }
+    }
+    let mut deleted = BTreeSet::new();
+    for (recorded, lines) in events.values() {
+        deleted.extend(&recorded.ids - &lines.iter().map(Line::id).collect());
+    }
+    let send = |recorded: &Recorded, omitted: &Omitted, dry_run: bool| {
+        let elsewhere = omitted
+            .iter()
+            .filter(|(_, event)| **event != recorded.event_id);
+        let ask = Reapply {
+            recording: recorded.recording.clone(),
+            skip: elsewhere
+                .map(|(id, _)| id)
+                .chain(&deleted)
+                .cloned()
+                .collect(),
+            allow_new_codes: args.allow_new_codes,
+            dry_run,
+        };
+        let answer = post(client, recorded.event_id, "reapply", &ask)?;
+        anyhow::Ok(answer.unwrap_or_else(|why| refused(recorded, &why)))
+    };
+
+    let mut omitted = Omitted::new();
+    let mut is_settled = recordings.len() < 2;
+    while !is_settled {
+        let before = omitted.len();
+        for recorded in recordings {
+            for id in send(recorded, &omitted, true)?
+                .unfit
+                .into_keys()
+                .filter(|id| *id != id_text(0))
+            {
+                omitted.entry(id).or_insert(recorded.event_id);
+            }
+        }
+        is_settled = omitted.len() == before;
+    }
+
+    for (event_id, (recorded, lines)) in events {
+        let done = send(recorded, &omitted, args.dry_run)?;
+        for line in lines {
+            let id = line.id();
+            let outcome = if let Some(why) = done.unfit.get(&id) {
+                Err(why.clone())
+            } else if let Some(other) = omitted.get(&id).filter(|other| **other != event_id) {
+                Err(format!(
+                    "it is a season ticket whose part in event {other} does not fit"
+                ))
+            } else if deleted.contains(&id) {
+                Err("it is a season ticket whose line in another event was deleted".into())
+            } else {
+                Ok(Reinstated {
+                    changed: done.changed.contains(&id),
+                    has_new_codes: done.new_codes.contains(&id),
+                    ..Reinstated::default()
+                })
+            };
+            note(client, &line, outcome, report)?;
+        }
+        report.other_changes += done.changed.difference(&recorded.ids).count();
+        report.repeat_erasures |= done.repeat_erasures;
+        let unlisted = done
+            .unfit
+            .into_iter()
+            .filter(|(id, _)| !recorded.ids.contains(id));
+        report.unfit.extend(unlisted.map(|(id, why)| Remark {
+            event_id,
+            id,
+            why,
+            ..Remark::default()
+        }));
+    }
+    Ok(others)
+}
+
+/// Returns the result for an event that has refused its recording as a whole.
+fn refused(recorded: &Recorded, why: &str) -> Reapplied {
+    let ids = recorded
+        .ids
+        .iter()
+        .cloned()
+        .chain(recorded.ids.is_empty().then(|| id_text(0)));
+    Reapplied {
+        unfit: ids.map(|id| (id, why.to_owned())).collect(),
+        ..Reapplied::default()
+    }
+}

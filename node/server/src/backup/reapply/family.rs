@@ -1,0 +1,119 @@
+//! Finds the orders that can only come back together, because tickets or money passed between them.
+//!
+//! A state does not always name the other half of an exchange or a resale. Then every order that could be it belongs to
+//! the family: one that is too large is only refused more often.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use domain::books::{Account, Cause};
+use domain::ids::{HoldId, OrderId, PartnerId};
+use domain::office::Source;
+
+use super::record::{Record, TRANSFERS, Versions};
+
+/// What orders have in common.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+enum Link {
+    Order(OrderId),
+    Hold(HoldId),
+    /// Exchanged tickets inherit the time at which the first ones were chosen.
+    Exchange(u64),
+    Resale,
+    Group(PartnerId, String),
+}
+
+/// Returns the families in which the backup has a change, in the order of their numbers.
+pub fn all(versions: &Versions<'_>) -> Vec<Vec<OrderId>> {
+    let (mut certain, mut possible, mut starts) = (Vec::new(), Vec::new(), Vec::new());
+    for (side, is_recorded) in [(&versions.recorded, true), (&versions.current, false)] {
+        for (&id, record) in &side.records {
+            let [base, ..] = versions.of(id);
+            if record != base {
+                certain.extend(links(record, base).into_iter().map(|link| (id, link)));
+                possible.extend(possible_links(record, base).map(|link| (id, link)));
+                starts.extend(is_recorded.then_some((record.number(), id)));
+            }
+        }
+    }
+    let used: BTreeSet<&Link> = certain.iter().map(|(_, link)| link).collect();
+    possible.retain(|(_, link)| used.contains(link));
+    let mut neighbours = BTreeMap::<Link, Vec<Link>>::new();
+    for (id, link) in certain.into_iter().chain(possible) {
+        neighbours
+            .entry(link.clone())
+            .or_default()
+            .push(Link::Order(id));
+        neighbours.entry(Link::Order(id)).or_default().push(link);
+    }
+
+    starts.sort_unstable_by_key(|(number, id)| (number.unwrap_or(u32::MAX), *id));
+    let mut seen = BTreeSet::new();
+    let families = starts.into_iter().map(|(_, id)| {
+        let (mut family, mut waiting) = (Vec::new(), vec![Link::Order(id)]);
+        while let Some(link) = waiting.pop() {
+            waiting.extend(neighbours.remove(&link).unwrap_or_default());
+            if let Link::Order(id) = link
+                && seen.insert(id)
+            {
+                family.push(id);
+            }
+        }
+        family
+    });
+    families.filter(|family| !family.is_empty()).collect()
+}
+
+fn links(record: &Record, base: &Record) -> Vec<Link> {
+    let mut links = Vec::new();
+    for (_, posting) in record.postings_beyond(base) {
+        links.extend((posting.cause == Cause::Resale).then_some(Link::Resale));
+        let has_voucher = posting
+            .legs
+            .iter()
+            .any(|leg| leg.account == Account::Vouchers);
+        links.extend(has_voucher.then_some(Link::Order(TRANSFERS)));
+    }
+    let holds = [record, base]
+        .into_iter()
+        .flat_map(|it| &it.hold)
+        .map(|(hold, _)| hold.id);
+    links.extend(
+        holds
+            .chain(record.order.iter().map(|(_, order)| order.hold))
+            .map(Link::Hold),
+    );
+    for case in record.case.iter().chain(&base.case) {
+        links.extend(case.heirs.iter().copied().map(Link::Order));
+        links.extend(case.chosen_at_ms.map(Link::Exchange));
+        for fund in &case.funds {
+            if let Source::Payment { order } = fund.source {
+                links.push(Link::Order(order));
+            }
+        }
+        if let (Some(gathering), Some((_, order))) = (&case.gathering, &record.order)
+            && !gathering.group.is_empty()
+        {
+            links.push(Link::Group(order.partner, gathering.group.clone()));
+        }
+    }
+    links
+}
+
+/// Returns where the tickets that an order has lost may have gone. Only a ticket with a stub can have been on offer.
+fn possible_links(record: &Record, base: &Record) -> impl Iterator<Item = Link> {
+    let price = record
+        .price
+        .iter()
+        .filter(|_| record.has_lost_more_than(base));
+    let mut places = record.stubs.keys();
+    let may_be_resold = places.any(|place| record.has_lost(*place) && !base.has_lost(*place));
+    let placed = record
+        .order
+        .iter()
+        .filter(|_| record.price.is_none() && record.has_lost_more_than(base));
+    let placed = placed.map(|(_, order)| Link::Exchange(order.placed_at_ms));
+    let exchange = price.map(|price| Link::Exchange(price.at_ms));
+    exchange
+        .chain(placed)
+        .chain(may_be_resold.then_some(Link::Resale))
+}

@@ -1,0 +1,312 @@
+//! Everything that an event knows about one order, and how three versions of that compare.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use domain::books::{Account, Posting};
+use domain::hold::Hold;
+use domain::ids::{BuyerId, ChannelId, HoldId, OrderId, PartnerId};
+use domain::office::{Case, Stub};
+use domain::order::{Order, OrderState};
+use domain::outcome::{SeatRun, SeatRuns};
+use domain::price::{Price, Word};
+use domain::season::{PURCHASE, Season};
+use domain::state::SaleState;
+use domain::{Lot, Payment, Stage};
+
+/// The ID under which postings without an order stand.
+pub const TRANSFERS: OrderId = OrderId(0);
+
+/// Marks the number of a price list or an envelope that only the recorded state has.
+pub const FOREIGN: u32 = 1 << 31;
+
+/// The ID of a placeholder is this plus its number.
+const PLACEHOLDER: u128 = 8 << 76 | 2 << 62;
+const PLACEHOLDER_REFERENCE: &[u8] = b"unused number after a restore";
+
+pub type Records = BTreeMap<OrderId, Record>;
+pub type PricedHold = (Hold, Option<Arc<Price>>);
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Record {
+    /// With its number, from 0.
+    pub order: Option<(u32, Order)>,
+    pub price: Option<Arc<Price>>,
+    pub payment: Option<Payment>,
+    pub season: Option<Season>,
+    /// The hold that waits for the payment, or that the season ticket has pinned.
+    pub hold: Option<PricedHold>,
+    pub case: Option<Case>,
+    pub stubs: BTreeMap<u16, Stub>,
+    pub generations: BTreeMap<u16, u16>,
+    /// Each with its number in the ledger.
+    pub postings: Vec<(usize, Posting)>,
+}
+
+/// A state, and its records.
+pub struct Version<'a> {
+    pub state: &'a SaleState,
+    pub records: Records,
+    empty: Record,
+}
+
+/// The three sides of a merge. The recorded records use the current state's numbers, or `FOREIGN` ones.
+pub struct Versions<'a> {
+    pub base: Version<'a>,
+    pub recorded: Version<'a>,
+    pub current: Version<'a>,
+    /// The current ledger's providers, followed by those that only the recorded one has.
+    pub providers: Vec<Word>,
+}
+
+impl<'a> Versions<'a> {
+    pub fn new(base: &'a SaleState, recorded: &'a SaleState, current: &'a SaleState) -> Self {
+        let providers_of = |state: &'a SaleState| state.office.iter().flat_map(|it| &it.providers);
+        let mut providers: Vec<Word> = providers_of(current).copied().collect();
+        let numbers = providers_of(recorded).map(|name| index_or_push(&mut providers, name));
+        let numbers: Vec<u32> = numbers.collect();
+        let lists = recorded.prices.lists.iter().zip(&current.prices.lists);
+        let is_shared: Vec<bool> = lists.map(|(one, other)| one == other).collect();
+        let envelopes = base.vault.as_ref().map_or(0, |vault| vault.kept.len());
+
+        let [base, mut recorded, current] = [base, recorded, current].map(|state| Version {
+            state,
+            records: split(state),
+            empty: Record::default(),
+        });
+        for record in recorded.records.values_mut() {
+            for price in record.prices_mut() {
+                if is_shared.get((price.version as usize).wrapping_sub(1)) != Some(&true) {
+                    Arc::make_mut(price).version |= FOREIGN;
+                }
+            }
+            let later = record
+                .envelopes_mut()
+                .filter(|it| **it as usize >= envelopes);
+            later.for_each(|number| *number |= FOREIGN);
+            for (_, posting) in &mut record.postings {
+                renumber_providers(posting, &numbers);
+            }
+        }
+        Versions {
+            base,
+            recorded,
+            current,
+            providers,
+        }
+    }
+
+    /// Returns an order's base, recorded and current record.
+    pub fn of(&self, id: OrderId) -> [&Record; 3] {
+        [&self.base, &self.recorded, &self.current]
+            .map(|it| it.records.get(&id).unwrap_or(&it.empty))
+    }
+}
+
+fn renumber_providers(posting: &mut Posting, numbers: &[u32]) {
+    for leg in &mut posting.legs {
+        if let Account::Provider { provider }
+        | Account::Disputed { provider }
+        | Account::RefundsDue { provider }
+        | Account::Unmatched { provider } = &mut leg.account
+        {
+            *provider = numbers.get(*provider as usize).map_or(*provider, |it| *it);
+        }
+    }
+    posting.legs.sort_by_key(|leg| (leg.currency, leg.account));
+}
+
+pub fn index_or_push<T: PartialEq + Clone>(list: &mut Vec<T>, item: &T) -> u32 {
+    let index = list.iter().position(|known| known == item);
+    if index.is_none() {
+        list.push(item.clone());
+    }
+    index.unwrap_or(list.len() - 1) as u32
+}
+
+/// Merges one value: the recorded one, unless it has changed since the restore.
+pub fn pick<T: PartialEq>([base, recorded, current]: [T; 3]) -> T {
+    if current == base { recorded } else { current }
+}
+
+pub fn holds(state: &SaleState) -> BTreeMap<HoldId, PricedHold> {
+    let mut prices: BTreeMap<_, _> = state.prices.of_holds.iter().cloned().collect();
+    let priced = |hold: &Hold| (hold.id, (hold.clone(), prices.remove(&hold.id)));
+    state.holds.iter().map(priced).collect()
+}
+
+pub fn split(state: &SaleState) -> Records {
+    let (mut records, holds) = (Records::new(), holds(state));
+    for (number, order) in (0..)
+        .zip(&state.orders)
+        .filter(|(_, it)| !is_placeholder(it))
+    {
+        records.entry(order.id).or_default().order = Some((number, order.clone()));
+    }
+    for (id, price) in &state.prices.of_orders {
+        records.entry(*id).or_default().price = Some(Arc::clone(price));
+    }
+    for payment in &state.payments {
+        let record = records.entry(payment.order).or_default();
+        record.payment = Some(payment.clone());
+        if payment.stage == Stage::Awaiting {
+            record.hold = holds.get(&payment.hold).cloned();
+        }
+    }
+    for (id, season) in &state.seasons {
+        let record = records.entry(*id).or_default();
+        record.season = Some(season.clone());
+        if season.is_pinned() && season.round == PURCHASE {
+            record.hold = holds.get(&season.terms.hold).cloned();
+        }
+    }
+    for reissued in state.gate.reissued.iter() {
+        let record = records
+            .entry(state.orders[reissued.ticket.order as usize].id)
+            .or_default();
+        record
+            .generations
+            .insert(reissued.ticket.place, reissued.generation);
+    }
+    let Some(office) = &state.office else {
+        return records;
+    };
+    for (id, case) in &office.cases {
+        records.entry(OrderId(*id)).or_default().case = Some(case.clone());
+    }
+    for (key, stub) in &office.stubs {
+        if let Some(order) = state.orders.get((key >> 16) as usize) {
+            records
+                .entry(order.id)
+                .or_default()
+                .stubs
+                .insert(*key as u16, stub.clone());
+        }
+    }
+    for (number, posting) in office.postings.iter().enumerate() {
+        records
+            .entry(posting.order)
+            .or_default()
+            .postings
+            .push((number, posting.clone()));
+    }
+    records
+}
+
+/// Returns a cancelled order of nobody. It occupies a number, so that the orders after it keep theirs.
+pub fn placeholder(number: u32, placed_at_ms: u64) -> Order {
+    let id = PLACEHOLDER | u128::from(number);
+    Order {
+        id: OrderId(id),
+        hold: HoldId(id),
+        buyer: BuyerId(id),
+        partner: PartnerId(0),
+        channel: ChannelId(0),
+        payment: domain::command::PaymentReference::new(PLACEHOLDER_REFERENCE).unwrap_or_default(),
+        placed_at_ms,
+        seats: SeatRuns::One(SeatRun {
+            section: 0,
+            count: 1,
+            first: 0,
+        }),
+        state: OrderState::Cancelled,
+    }
+}
+
+pub fn is_placeholder(order: &Order) -> bool {
+    order.id.0 >> 32 == PLACEHOLDER >> 32
+        && order.state == OrderState::Cancelled
+        && order.payment.as_bytes() == PLACEHOLDER_REFERENCE
+}
+
+impl Record {
+    pub fn number(&self) -> Option<u32> {
+        self.order.as_ref().map(|(number, _)| *number)
+    }
+
+    pub fn is_cancelled(&self) -> bool {
+        self.order
+            .as_ref()
+            .is_some_and(|(_, order)| order.state == OrderState::Cancelled)
+    }
+
+    /// Returns whether the ticket at this place has gone back.
+    pub fn has_lost(&self, place: u16) -> bool {
+        self.is_cancelled()
+            || self
+                .case
+                .as_ref()
+                .is_some_and(|case| case.gone.contains(&place))
+    }
+
+    pub fn has_lost_more_than(&self, other: &Record) -> bool {
+        let mut gone = self.case.iter().flat_map(|case| &case.gone);
+        (self.is_cancelled() && !other.is_cancelled()) || gone.any(|place| !other.has_lost(*place))
+    }
+
+    /// Returns whether it has a sale, a return or a posting that the other record lacks.
+    pub fn is_ahead_of(&self, other: &Record) -> bool {
+        (self.order.is_some() && other.order.is_none())
+            || self.has_lost_more_than(other)
+            || !self.postings_beyond(other).is_empty()
+    }
+
+    /// Returns the postings that the other record lacks, whatever their times.
+    pub fn postings_beyond(&self, other: &Record) -> Vec<(usize, Posting)> {
+        let key = |posting: &Posting| {
+            let legs = posting
+                .legs
+                .iter()
+                .map(|leg| (leg.account, leg.currency, leg.amount));
+            (posting.cause, legs.collect::<Vec<_>>())
+        };
+        let mut unpaired = BTreeMap::<_, i64>::new();
+        for (_, posting) in &other.postings {
+            *unpaired.entry(key(posting)).or_default() += 1;
+        }
+        let beyond = self.postings.iter().filter(|(_, posting)| {
+            let left = unpaired.entry(key(posting)).or_default();
+            *left -= 1;
+            *left < 0
+        });
+        beyond.cloned().collect()
+    }
+
+    /// Returns whether it is only a provider's report about a payment that the restore had lost. The recorded payment has
+    /// that money, or is still open and will find it.
+    pub fn is_early_report_of(&self, recorded: &Record) -> bool {
+        let (Some(reported), Some(payment)) = (&self.payment, &recorded.payment) else {
+            return false;
+        };
+        reported.stage == Stage::Unknown
+            && payment.stage != Stage::Unknown
+            && reported.charges.iter().all(|charge| {
+                let is_known = payment
+                    .charges
+                    .iter()
+                    .any(|it| it.reference == charge.reference);
+                charge.lot == Lot::Unmatched && (is_known || payment.is_open)
+            })
+    }
+
+    /// Returns the places that it has bought or holds.
+    pub fn seats(&self) -> impl Iterator<Item = &SeatRun> {
+        let sold = self.order.iter().filter(|_| !self.is_cancelled());
+        let sold = sold.flat_map(|(_, order)| order.seats.as_slice());
+        sold.chain(self.hold.iter().flat_map(|(hold, _)| hold.seats.as_slice()))
+    }
+
+    pub fn prices_mut(&mut self) -> impl Iterator<Item = &mut Arc<Price>> {
+        let lapsed = self.payment.iter_mut().flat_map(|it| &mut it.lapsed);
+        let held = self.hold.iter_mut().flat_map(|(_, price)| price);
+        self.price
+            .iter_mut()
+            .chain(held)
+            .chain(lapsed.map(|it| &mut it.price))
+    }
+
+    pub fn envelopes_mut(&mut self) -> impl Iterator<Item = &mut u32> {
+        let contact = self.case.iter_mut().flat_map(|case| &mut case.contact);
+        contact.chain(self.stubs.values_mut().flat_map(|stub| &mut stub.holder))
+    }
+}
