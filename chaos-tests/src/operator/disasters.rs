@@ -47,7 +47,6 @@ impl Operator {
             .log(&format!("the backup is complete until {complete_ms}"));
         for purchase in self.purchases() {
             purchase.doubt_from(complete_ms);
-            purchase.scan.doubt_from(at_ms.unwrap_or(complete_ms));
         }
         let from = backup.to_string_lossy();
         if at_ms.is_none() && self.sometimes(0.3, "backups with a damaged head") {
