@@ -31,7 +31,7 @@ use rand::{RngExt as _, SeedableRng as _};
 use tools::load::connect::MachineClock;
 
 use buyer::{Buyer, Crowd};
-use fleet::Fleet;
+use fleet::{Command, Fleet};
 use shop::Shop;
 
 const ROUTINES_PER_SEED: usize = 3;
@@ -175,14 +175,8 @@ impl Operator {
 
     /// Works like `ctl`. A repeated attempt may also be refused with the words `done`, if an earlier one took effect.
     fn ctl_unless(&mut self, words: &str, done: Option<&str>) -> Result<String> {
-        let (asked, victim) = (self.any_member(), self.any_member());
-        let first = self.fleet.begin_ctl(asked, words)?;
-        if self.sometimes(0.2, "crashes during a command") {
-            self.pause(150);
-            self.fleet.kill(victim);
-            self.pause(1_000);
-            self.fleet.start(victim)?;
-        }
+        let asked = self.any_member();
+        let first = self.begin_amid_crash(asked, words)?;
         self.fleet.finish(first).or_else(|_| {
             self.fleet.until(&format!("`{words}` succeeds"), |fleet| {
                 match fleet.ctl(asked, words) {
@@ -193,6 +187,19 @@ impl Operator {
                 }
             })
         })
+    }
+
+    /// Starts a command of `onsale ctl`, and sometimes kills and restarts a node while it runs.
+    fn begin_amid_crash(&mut self, asked: u64, words: &str) -> Result<Command> {
+        let victim = self.any_member();
+        let command = self.fleet.begin_ctl(asked, words)?;
+        if self.sometimes(0.2, "crashes during a command") {
+            self.pause(150);
+            self.fleet.kill(victim);
+            self.pause(1_000);
+            self.fleet.start(victim)?;
+        }
+        Ok(command)
     }
 
     fn any_member(&mut self) -> u64 {

@@ -84,7 +84,7 @@ impl Operator {
                 ),
                 ("checked scans", is_checked && purchase.scan.is_certain()),
                 (
-                    "excused: orders lost in the last seconds",
+                    "excused: orders lost or refunded in the last seconds",
                     !purchase.lost_tickets.is_empty(),
                 ),
                 (

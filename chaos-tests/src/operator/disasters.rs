@@ -90,16 +90,25 @@ impl Operator {
         let standbys = self.add_standbys(count)?;
         let lost = self.lose_all_but(standbys)?;
         let force = format!("standby take-over {} --force", self.fleet.site);
-        let since = self.fleet.until("the takeover states its loss", |fleet| {
-            let (Ok(output) | Err(output)) = fleet
-                .ctl(fleet.members[0], &force)
-                .map_err(|it| it.to_string());
+        let asked = self.any_member();
+        let propose = |fleet: &mut Fleet| {
+            let (Ok(output) | Err(output)) = fleet.ctl(asked, &force).map_err(|it| it.to_string());
             let (_, since) = output
                 .rsplit_once("--lose-since ")
                 .context(output.clone())?;
-            Ok(since.to_owned())
-        })?;
-        self.ctl(&format!("{force} --lose-since {since}"))?;
+            Ok(format!("{force} --lose-since {since}"))
+        };
+        let words = self.fleet.until("the takeover states its loss", propose)?;
+        let first = self.begin_amid_crash(asked, &words)?;
+        if self.fleet.finish(first).is_err() {
+            self.fleet.until("the takeover succeeds", |fleet| {
+                fleet.ctl(asked, &words).or_else(|_| {
+                    // A standby that has restarted may vouch only for an earlier time.
+                    let words = propose(fleet)?;
+                    fleet.ctl(asked, &words)
+                })
+            })?;
+        }
         self.change_backup()?;
         self.reopen(&lost)
     }
