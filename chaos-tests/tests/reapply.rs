@@ -195,3 +195,50 @@ fn recording_of_another_event_is_refused() {
         .unwrap_err();
     assert!(refusal.to_string().contains("not of this event"));
 }
+
+#[test]
+fn refund_that_a_provider_has_paid_is_never_skipped_silently() {
+    let mut refunded = 0;
+    for history in histories() {
+        let refunds = |sale: &Sale, id| {
+            let charges = sale.payment(id).into_iter().flat_map(|it| &it.charges);
+            charges
+                .flat_map(|it| it.refunds())
+                .map(|it| it.amount)
+                .sum::<i64>()
+        };
+        let mut orders = history.base.orders().map(|it| it.id);
+        if let Some(id) =
+            orders.find(|id| refunds(&history.last, *id) > refunds(&history.base, *id))
+        {
+            let choices = Choices {
+                skipped: [id.0].into(),
+                ..Choices::default()
+            };
+            let (_, report) = history.merge(&history.base, &choices);
+            assert!(report.unfit[&id].contains("put its line back"));
+            refunded += 1;
+        }
+    }
+    assert!(refunded > 10, "{refunded}");
+}
+
+/// As after a forced takeover.
+#[test]
+fn copy_that_ends_after_the_restore_point_gets_the_missing_tickets() {
+    for history in histories() {
+        let History { seed, last, .. } = &history;
+        let copy = branch(*seed, shared(*seed), 1, 60).unwrap();
+        let (sale, report) = history.merge(&copy, &Choices::default());
+        assert!(report.unfit.is_empty(), "seed {seed}: {report:?}");
+        assert!(
+            last.orders()
+                .all(|it| sale.tickets(it.id) == last.tickets(it.id)),
+            "seed {seed}"
+        );
+        assert!(
+            sale.books().balances().eq(last.books().balances()),
+            "seed {seed}"
+        );
+    }
+}

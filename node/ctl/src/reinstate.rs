@@ -120,6 +120,8 @@ pub fn run(client: &Client, args: &Args, json: bool) -> anyhow::Result<Shown> {
         }
     );
     anyhow::ensure!(!args.dry_run, "{} lines would not fit", report.unfit.len());
+    let has_seats = report.unfit.iter().any(|remark| !remark.seats.is_empty());
+    anyhow::ensure!(has_seats, "{} lines do not fit", report.unfit.len());
     bail!(
         "{} lines do not fit. Seats that are KEPT stay blocked until this command takes their order in; to give one up: \
          `onsale ctl events unblock EVENT --for \"lost order ID\"`. Places that are NOT KEPT are or may come on sale, though \

@@ -72,6 +72,7 @@ pub fn reapply(
 
     for (event_id, (recorded, lines)) in events {
         let done = send(recorded, &omitted, args.dry_run)?;
+        let listed: BTreeSet<String> = lines.iter().map(Line::id).collect();
         for line in lines {
             let id = line.id();
             let outcome = if let Some(why) = done.unfit.get(&id) {
@@ -96,7 +97,7 @@ pub fn reapply(
         let unlisted = done
             .unfit
             .into_iter()
-            .filter(|(id, _)| !recorded.ids.contains(id));
+            .filter(|(id, _)| !listed.contains(id));
         report.unfit.extend(unlisted.map(|(id, why)| Remark {
             event_id,
             id,

@@ -152,7 +152,9 @@ pub fn lost_settings(then: &SaleState, last: &SaleState) -> Vec<&'static str> {
     let desks = [then, last].map(|state| state.office.as_ref().map(|office| &office.desk));
     let policies = desks.map(|desk| Some(&desk?.policies.last()?.1));
     let fates = desks.map(|desk| desk.map(|desk| desk.fate));
+    let closed = desks.map(|desk| desk?.closed_ms.last());
     let changes = [
+        ("closed settlement periods", closed[0] != closed[1]),
         (
             "price list",
             then.prices.lists.last() != last.prices.lists.last(),

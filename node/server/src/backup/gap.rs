@@ -112,10 +112,7 @@ pub(super) fn between(event_id: u64, then: Option<&Sale>, last: &Sale, seen: &Se
         let (told, by_hand) = match (then, &before) {
             (_, Some(before)) if *before == order => continue,
             (Some(then), Some(_)) if !is_paid => (Told::Cancelled, unlike_a_cancel(then, order.id)),
-            (_, Some(_)) => (
-                Told::Shrunk,
-                Some("the partner has to return the tickets again"),
-            ),
+            (_, Some(_)) => (Told::Shrunk, Some("some of its tickets have gone back")),
             (_, None) if is_paid => (Told::Confirmed, unlike_a_purchase(last, order.id)),
             (_, None) => (Told::ConfirmedAndCancelled, unlike_a_cancel(last, order.id)),
         };

@@ -92,7 +92,7 @@ pub fn mend(cut: &mut Cut) -> anyhow::Result<Mended> {
             if changed.as_ref().is_some_and(is_cancelled) && !is_cancelled(&sale) {
                 apply(&mut sale, PartnerId(0), Command::PauseSale);
                 mended.notes.push(format!(
-                    "event {event} was cancelled later. If it was on sale, it is paused: cancel it again, or resume it"
+                    "event {event} was cancelled later. If it was on sale, it is paused. Run `orders reinstate` first, and only then cancel it again or resume it"
                 ));
             }
             let mut state = carry_on(&sale, changed.as_ref(), &paid_later.unwrap_or_default())?;

@@ -116,6 +116,15 @@ pub async fn restore(
     if options.at_ms.is_none() {
         cut.groups.clone_from(&cut.later_groups);
     } else {
+        let holes = backup
+            .groups
+            .iter()
+            .filter_map(|(group, history)| history.missing(*group));
+        notes.extend(
+            holes.map(|hole| {
+                format!("{hole}. Orders and refunds from there on are NOT in {GAP_FILE}")
+            }),
+        );
         earlier::add_later_events(&mut cut, &mut notes)?;
     }
     let mut mended = mend(&mut cut)?;

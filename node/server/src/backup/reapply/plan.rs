@@ -88,12 +88,15 @@ impl Plan {
         choices: &Choices,
     ) {
         self.is_complete = false;
-        for id in family
-            .into_iter()
-            .filter(|id| !choices.skipped.contains(&id.0))
-        {
-            let [base, recorded, _] = versions.of(id);
-            if id == *culprit {
+        for id in family {
+            let [base, recorded, current] = versions.of(id);
+            if choices.skipped.contains(&id.0) {
+                // Its next refund would reuse this one's number, and the provider would take it for a retry.
+                if current.order.is_some() && recorded.refunded() > current.refunded() {
+                    let why = "it is left out, but its provider has paid the refund, which cannot be undone: put its line back";
+                    self.report.unfit.insert(id, why.into());
+                }
+            } else if id == *culprit {
                 self.report.unfit.insert(id, format!("it {why}"));
             } else if base != recorded {
                 let why = format!("it depends on order {}, which {why}", id_text(culprit.0));

@@ -12,7 +12,7 @@ use domain::outcome::{SeatRun, SeatRuns};
 use domain::price::{Price, Word};
 use domain::season::{PURCHASE, Season};
 use domain::state::SaleState;
-use domain::{Lot, Payment, Stage};
+use domain::{Charge, Lot, Payment, Stage};
 
 /// The ID under which postings without an order stand.
 pub const TRANSFERS: OrderId = OrderId(0);
@@ -287,6 +287,15 @@ impl Record {
                     .any(|it| it.reference == charge.reference);
                 charge.lot == Lot::Unmatched && (is_known || payment.is_open)
             })
+    }
+
+    /// Returns the amount that providers were asked to pay back.
+    pub fn refunded(&self) -> i128 {
+        let charges = self.payment.iter().flat_map(|payment| &payment.charges);
+        charges
+            .flat_map(Charge::refunds)
+            .map(|refund| i128::from(refund.amount))
+            .sum()
     }
 
     /// Returns the places that it has bought or holds.

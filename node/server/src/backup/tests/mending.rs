@@ -346,3 +346,17 @@ async fn a_release_that_was_taken_back_later_stays_so_and_none_is_widened() {
     );
     assert_eq!(notes.len(), 5, "{notes:?}");
 }
+
+#[tokio::test]
+async fn hole_after_the_restore_point_is_reported() {
+    let place = Place::selling(Vec::new(), Vec::new());
+    place.log(1, 100, purchase(COMPLETE_MS, 3).map(sale_entry));
+    let folder = place.folder.path().join("restored");
+    let restored = restore::restore(&place.backup(), &at(MOMENT_MS), &folder).await;
+    assert!(
+        restored
+            .unwrap()
+            .to_string()
+            .contains("are NOT in gap.json")
+    );
+}
