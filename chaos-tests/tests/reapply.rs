@@ -3,7 +3,8 @@
 use std::collections::BTreeSet;
 
 use chaos_tests::after_sale::branch;
-use domain::ids::OrderId;
+use domain::command::{Command, Request};
+use domain::ids::{ChannelId, IdempotencyKey, OrderId, PartnerId};
 use domain::{Sale, invariants};
 use onsale::backup::reapply::{Choices, Recording, Report};
 
@@ -228,7 +229,16 @@ fn refund_that_a_provider_has_paid_is_never_skipped_silently() {
 fn copy_that_ends_after_the_restore_point_gets_the_missing_tickets() {
     for history in histories() {
         let History { seed, last, .. } = &history;
-        let copy = branch(*seed, shared(*seed), 1, 60).unwrap();
+        let mut copy = branch(*seed, shared(*seed), 1, 60).unwrap();
+        // The copy's own holds are in the way until they expire.
+        let expiry = Request {
+            partner: PartnerId(0),
+            channel: ChannelId(0),
+            key: IdempotencyKey(0),
+            hash: 0,
+            command: Command::ExpireHolds,
+        };
+        copy.apply(last.now_ms() + 3_600_000, &expiry, &mut Vec::new());
         let (sale, report) = history.merge(&copy, &Choices::default());
         assert!(report.unfit.is_empty(), "seed {seed}: {report:?}");
         assert!(
