@@ -31,6 +31,8 @@ for_providers!(sandbox stripe paypal alipay wechatpay unionpay: [
     suite::news_mean_the_same_twice_and_late,
     suite::forged_news_are_refused,
     suite::a_refund_is_pending_and_ends_later,
+    suite::reused_refund_number_counts_only_what_was_paid,
+    suite::reused_refund_number_of_a_whole_refund_pays_the_rest_once,
     suite::amounts_and_order_numbers_keep_to_its_limits,
     checkout::a_node_sells_refunds_and_reconciles,
 ]);

@@ -31,7 +31,7 @@ pub trait Account: Send + Sync {
     /// Ends a payment that nobody waits for, and returns what was paid before that.
     fn close(&self, terms: &Terms) -> Result<Standing, Failure>;
 
-    /// Makes a refund unless the provider has it already, and returns how it stands.
+    /// Makes a refund unless the provider has it already, and returns how it stands, with the amount that was paid.
     fn refund(&self, refund: &Refunding) -> Result<Standing, Failure>;
 
     /// Checks that a callback is the provider's and returns what it means.
@@ -111,6 +111,20 @@ impl Terms {
 impl Refunding {
     fn is_part(&self) -> bool {
         self.amount != self.terms.amount
+    }
+
+    /// Reports a refund that the provider may have had before. After a restore, that can be one of another amount.
+    fn found(&self, state: RefundState, paid: Result<i64, Failure>) -> Result<Standing, Failure> {
+        let amount = if state == RefundState::Done {
+            paid?
+        } else {
+            self.amount
+        };
+        Ok(Refunding {
+            amount,
+            ..self.clone()
+        }
+        .stands(state))
     }
 
     fn stands(&self, state: RefundState) -> Standing {

@@ -117,6 +117,7 @@ pub struct Refund {
     /// Counted by who asked for it: the same number is the same refund.
     pub number: u16,
     pub state: RefundState,
+    /// 0 if the provider does not report it.
     #[serde(default)]
     pub amount: i64,
 }

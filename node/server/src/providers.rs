@@ -3,6 +3,7 @@
 
 pub mod page;
 mod real;
+mod refunds;
 mod wire;
 
 use std::collections::BTreeMap;
@@ -179,12 +180,21 @@ impl Provider {
         body: &[u8],
         now_ms: u64,
     ) -> Result<(PaymentId, Vec<Command<'static>>), NotTaken> {
-        standard::check(&self.key, headers, body, now_ms / 1_000)?;
-        let standing = serde_json::from_slice(body).map_err(|_| NotTaken::Unreadable)?;
-        self.commands(&standing)
+        self.commands(&self.verify(headers, body, now_ms)?)
     }
 
-    /// Says what a sale has to record of a payment.
+    /// Checks the signature of a sandbox's webhook, and parses it.
+    pub fn verify(
+        &self,
+        headers: Headers<'_>,
+        body: &[u8],
+        now_ms: u64,
+    ) -> Result<Standing, NotTaken> {
+        standard::check(&self.key, headers, body, now_ms / 1_000)?;
+        serde_json::from_slice(body).map_err(|_| NotTaken::Unreadable)
+    }
+
+    /// Says what a sale has to record of a payment. Refunds go by their numbers alone: see [`Provider::check_refunds`].
     pub fn commands(
         &self,
         standing: &Standing,
@@ -328,16 +338,43 @@ impl cashier::Providers for Outside {
             event: sale.0,
             order,
         };
+        let mut standing = match self.call(provider, payment, due, told).await? {
+            Reply::Stands(standing) => standing,
+            // A refusal is an answer, so other payments go on at full pace. This step stays due.
+            Reply::Refused => return Some(Vec::new()),
+        };
+        for charge in &mut standing.charges {
+            let paid = self.paid_refund(provider, payment, due, told, charge).await;
+            // Every other refund that is owed has a step of its own, which knows its amount.
+            refunds::keep_paid(charge, |refund| Some(refund.number) == paid);
+        }
+        Some(provider.commands(&standing).ok()?.1)
+    }
+}
+
+enum Reply {
+    Stands(Standing),
+    Refused,
+}
+
+impl Outside {
+    /// Takes one step at a provider. Returns `None` without a usable answer.
+    async fn call(
+        &self,
+        provider: &Provider,
+        payment: PaymentId,
+        due: &Due,
+        told: cashier::Terms,
+    ) -> Option<Reply> {
         if let Some(real) = &provider.real {
             // Gives the permit back: the step takes its own.
             drop(provider.breaker.admit_behind_probe().await.ok()?);
             return match settle_at(real, payment, due, told).await {
-                Ok(standing) => Some(provider.commands(&standing).ok()?.1),
+                Ok(standing) => Some(Reply::Stands(standing)),
                 Err(why) => {
                     let provider = provider.name.as_str();
                     tracing::warn!(provider, %payment, %why, "a call to a payment provider has failed");
-                    // A refusal is an answer, so other payments go on at full pace. This step stays due.
-                    matches!(why, Failure::Refused(_)).then(Vec::new)
+                    matches!(why, Failure::Refused(_)).then_some(Reply::Refused)
                 }
             };
         }
@@ -374,8 +411,7 @@ impl cashier::Providers for Outside {
                     .await?
             }
         };
-        let (told, commands) = provider.commands(&standing).ok()?;
-        (told == payment).then_some(commands)
+        (standing.payment.parse() == Ok(payment)).then_some(Reply::Stands(standing))
     }
 }
 

@@ -8,7 +8,7 @@ use cluster::components::{Net, WallClock};
 use onsale::config::{Config, ProviderConfig};
 use payments::PaymentId;
 use payments::sandbox::{Ask, PAGE};
-use payments::signature::standard::Key;
+use payments::signature::standard::{self, Key};
 use proto::channel::v1::{Payment, PaymentState};
 use serde_json::{Value, json};
 use tools::load::call::Id;
@@ -148,6 +148,36 @@ impl Shop {
         });
     }
 
+    /// Calls the provider directly, and returns the state of the payment.
+    fn at_provider(&self, path: &str, body: Value) -> Value {
+        let answer = ureq::post(format!("http://{}{path}", self.provider))
+            .header("authorization", format!("Bearer {SECRET}"))
+            .send_json(body);
+        answer
+            .expect("is up")
+            .body_mut()
+            .read_json()
+            .expect("is JSON")
+    }
+
+    /// Delivers a webhook to every node.
+    fn deliver(&self, standing: &Value) {
+        let (body, now) = (
+            standing.to_string(),
+            (MachineClock.now_ms() / 1_000).to_string(),
+        );
+        let signature = standard::sign(SECRET.as_bytes(), "late", &now, body.as_bytes());
+        for node in self.cluster.nodes() {
+            let url = format!("http://{}/payments/sandbox/news", node.http_address);
+            let sent = ureq::post(url)
+                .header("webhook-id", "late")
+                .header("webhook-timestamp", &now)
+                .header("webhook-signature", &signature)
+                .send(&body);
+            sent.expect("is accepted");
+        }
+    }
+
     /// Looks until the payment is as wanted.
     async fn until(&self, order: &Id, is_right: impl Fn(&Payment) -> bool) -> Payment {
         let begun = tokio::time::Instant::now();
@@ -215,6 +245,66 @@ async fn money_buys_or_goes_back_or_is_listed_whatever_the_provider_does() {
     assert_eq!(refunded.status, 200, "{}", refunded.text());
     shop.until(&short, |payment| payment.refunded == 2_499)
         .await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn reused_refund_number_is_not_settled_by_a_late_webhook() {
+    let mut shop = Shop::open();
+    for is_rest_paid in [true, false] {
+        let order = shop.buy().await;
+        shop.until(&order, |it| it.state() == PaymentState::Paid)
+            .await;
+        let id = |event| {
+            PaymentId {
+                event,
+                order: u128::from_be_bytes(order),
+            }
+            .to_string()
+        };
+        let payment = id(shop.event);
+        let close = format!("/v1/payments/{payment}/close");
+        let charge = shop.at_provider(&close, json!({}))["charges"][0]["id"].take();
+        let lost = json!({ "payment": payment, "charge": charge, "number": 0, "amount": 500 });
+        let mut late = shop.at_provider("/v1/refunds", lost);
+
+        shop.switch(json!({ "is_down": !is_rest_paid }));
+        let cancel = format!(
+            "/v1/events/{}/orders/{}/cancel",
+            shop.event,
+            uuid::Uuid::from_bytes(order)
+        );
+        let node = &shop.cluster.nodes()[0].http_address;
+        let cancelled = Asked::by(&shop.cluster, "POST", &cancel)
+            .body("{}")
+            .send_to(node);
+        assert_eq!(cancelled.status, 200, "{}", cancelled.text());
+        if is_rest_paid {
+            shop.until(&order, |it| it.refunded == 2_500).await;
+            let mut standing = shop.at_provider(&close, json!({}));
+            assert_eq!(standing["charges"][0]["refunds"][1]["amount"], 2_000);
+            shop.switch(json!({ "is_down": true }));
+            standing["charges"][0]["refunds"][1]["state"] = "failed".into();
+            // The sandbox's own webhook may still be on its way, and a replica may lag.
+            let begun = tokio::time::Instant::now();
+            while shop.until(&order, |_| true).await.refunded > 0 {
+                assert!(begun.elapsed() < PATIENCE, "the failed rest is not owed");
+                shop.deliver(&standing);
+            }
+            shop.switch(json!({}));
+            continue;
+        }
+        shop.deliver(&late);
+        let owed = shop.until(&order, |_| true).await;
+        assert_eq!((owed.refund_due, owed.refunded), (2_500, 0));
+
+        // Nor does a partial refund settle money for an unknown event.
+        late["payment"] = id(404).into();
+        shop.deliver(&late);
+        crate::admin::ask::until("the money is listed", || {
+            let listed = Asked::by(&shop.cluster, "GET", "/v1/payments").send_to(node);
+            (listed.json()["unmatched"] == 1).then_some(())
+        });
+    }
 }
 
 /// An event that nobody has bought from can be deleted while a page for it is still open somewhere.

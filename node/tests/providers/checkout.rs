@@ -383,6 +383,18 @@ fn a_partial_refund_reaches_unionpay_with_a_time_of_the_log() {
         refund.amount == 2_500 && time(&refund.key) >= paid,
         "{refund:?} of {paid}"
     );
+
+    // Only the callback has the result, and its amount is checked against the sale.
+    let mut books = stage.server.books();
+    books.quirk = "finds no refund";
+    let news = stage.server.twin.refund_news(&books, 0);
+    books.news.extend(news);
+    drop(books);
+    house.deliver(stage);
+    assert_eq!(
+        stage.runtime.block_on(house.stands(&payment)).refunded,
+        2_500
+    );
 }
 
 #[test]

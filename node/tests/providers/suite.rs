@@ -230,6 +230,54 @@ pub fn a_refund_is_pending_and_ends_later(name: &str) {
     }
 }
 
+/// Buys for 150, and makes refunds that the sale has then lost in a restore.
+fn with_lost_refunds(stage: &Stage, amounts: &[i64]) -> (Terms, String) {
+    let terms = stage.terms(15_000, "CNY");
+    let charge = stage.buy(&terms);
+    for (number, amount) in (0..).zip(amounts) {
+        assert!(until("the refund ends", || stage
+            .refund(&terms, &charge, number, *amount)
+            .unwrap()));
+    }
+    (terms, charge)
+}
+
+pub fn reused_refund_number_counts_only_what_was_paid(name: &str) {
+    let stage = Stage::new(name);
+    let (terms, charge) = with_lost_refunds(&stage, &[5_000]);
+    for (owed, ending) in [(10_000, None), (5_000, Some(true)), (2_000, Some(true))] {
+        assert_eq!(
+            stage.refund(&terms, &charge, 0, owed),
+            Some(ending),
+            "{owed}"
+        );
+    }
+    assert_eq!(stage.tally(&terms), once(15_000, &[5_000]));
+}
+
+pub fn reused_refund_number_of_a_whole_refund_pays_the_rest_once(name: &str) {
+    let stage = Stage::new(name);
+    let (terms, charge) = with_lost_refunds(&stage, &[5_000, 3_000]);
+    let refund = || stage.refund(&terms, &charge, 0, 15_000).unwrap();
+    if name == "unionpay" {
+        // It cannot find a refund without its time, and refuses more than is left.
+        assert_eq!(refund(), None);
+        return;
+    }
+    if name != "sandbox" {
+        stage.server.books().refunds[0].state = RefundState::Pending;
+        assert_eq!(refund(), None);
+        stage.server.books().refunds[0].state = RefundState::Done;
+        stage.server.books().new_refunds = RefundState::Pending;
+        assert_eq!([refund(), refund()], [None; 2]);
+        stage.server.books().refunds[2].state = RefundState::Failed;
+        assert_eq!([refund(), refund()], [None; 2]);
+        stage.server.books().refunds[2].state = RefundState::Done;
+    }
+    assert_eq!([refund(), refund()], [Some(true); 2]);
+    assert_eq!(stage.tally(&terms), once(15_000, &[5_000, 3_000, 7_000]));
+}
+
 pub fn amounts_and_order_numbers_keep_to_its_limits(name: &str) {
     let stage = Stage::new(name);
     // Our minor units, and what the provider counts.

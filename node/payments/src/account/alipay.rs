@@ -94,7 +94,7 @@ impl Account for Alipay {
         // A repeated request moves no money, and only the query says whether the first one did.
         let found = self.call("alipay.trade.fastpay.refund.query", &asked)?;
         if found["refund_status"] == "REFUND_SUCCESS" {
-            return Ok(refund.stands(RefundState::Done));
+            return refund.found(RefundState::Done, hundredths(word(&found["refund_amount"])));
         }
         made.map(|_| refund.stands(RefundState::Pending))
     }
@@ -126,7 +126,7 @@ impl Account for Alipay {
             hundredths(field("total_amount"))?,
             "CNY",
         );
-        // The callback has only the sum of all refunds, and the sale knows this one's amount.
+        // The callback has only the sum of all refunds, so this one's amount is unknown until it is queried.
         let done = |(_, number)| Refund {
             number,
             state: RefundState::Done,

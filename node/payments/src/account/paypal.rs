@@ -106,7 +106,8 @@ impl Account for Paypal {
         if refund_state(&made) == RefundState::Pending {
             made = self.get(&format!("/v2/payments/refunds/{}", id(&made["id"])?))?;
         }
-        Ok(refund.stands(refund_state(&made)))
+        let paid = to_ours(&made["amount"]).map(|(amount, _)| amount);
+        refund.found(refund_state(&made), paid)
     }
 
     fn hear(&self, news: &Message) -> Result<Heard, Failure> {

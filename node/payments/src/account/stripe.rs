@@ -85,7 +85,7 @@ impl Account for Stripe {
         // The key of an earlier attempt may be forgotten, so the list decides.
         let known = self.refunds(charge)?;
         if let Some(known) = known.iter().find(|known| known.number == *number) {
-            return Ok(refund.stands(known.state));
+            return refund.found(known.state, Ok(known.amount));
         }
         let fields = [
             ("charge", charge.clone()),

@@ -201,7 +201,12 @@ impl Unionpay {
         let number = order_number(refund);
         for at_s in times_s {
             if let Some(found) = self.find(&number, at_s)? {
-                return Ok(Some(refund.stands(state(field(&found, "origRespCode")))));
+                let paid = field(&found, "txnAmt")
+                    .parse()
+                    .map_err(|_| missing("txnAmt"));
+                return refund
+                    .found(state(field(&found, "origRespCode")), paid)
+                    .map(Some);
             }
         }
         Ok(None)

@@ -101,11 +101,12 @@ impl Account for Wechatpay {
             });
             answer = self.post(REFUNDS, &body)?;
         }
-        match word(&self.read(answer)?["status"]) {
+        let found = self.read(answer)?;
+        match word(&found["status"]) {
             "ABNORMAL" => Err(Failure::Refused(
                 "ABNORMAL: finish the refund on the merchant platform".into(),
             )),
-            status => Ok(refund.stands(refund_state(status))),
+            status => refund.found(refund_state(status), whole(&found["amount"]["refund"])),
         }
     }
 

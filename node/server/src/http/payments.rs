@@ -55,11 +55,11 @@ pub async fn news(request: HttpRequest, door: Data<Door>, Small(body): Small) ->
         timestamp: header("webhook-timestamp"),
         signature: header("webhook-signature"),
     };
-    let (payment, commands) = door.admin.read_news(&provider, headers, &body)?;
+    let (provider, standing) = door.admin.read_news(&provider, headers, &body)?;
     let admin = std::sync::Arc::clone(&door.admin);
     let recorded = door
         .runtime
-        .spawn(async move { admin.record_news(payment, commands).await });
+        .spawn(async move { admin.record_standing(&provider, standing).await });
     match recorded.await {
         Ok(recorded) => recorded.map(|()| HttpResponse::NoContent().finish()),
         Err(_panicked) => Err(Problem::new(Reason::Internal, "the call broke off")),

@@ -143,7 +143,8 @@ fn call(books: &mut Books, method: &str, content: &Value) -> Value {
             }
         }
         ("alipay.trade.fastpay.refund.query", _) if refund.is_some_and(|at| is_done(books, at)) => {
-            json!({ "code": "10000", "refund_status": "REFUND_SUCCESS" })
+            let amount = yuan(books.refunds[refund.unwrap()].amount);
+            json!({ "code": "10000", "refund_status": "REFUND_SUCCESS", "refund_amount": amount })
         }
         ("alipay.trade.fastpay.refund.query", _) => json!({ "code": "10000" }),
         ("alipay.data.dataservice.bill.downloadurl.query", _) => {

@@ -68,7 +68,7 @@ impl Twin for Wechatpay {
                 }
             },
             ["GET", "v3", "refund", "domestic", "refunds", number] => match books.refund(number) {
-                Some(at) => Reply::json(200, json!({ "status": refund_status(books, at) })),
+                Some(at) => Reply::json(200, refund(books, at)),
                 None => error(404, "RESOURCE_NOT_EXISTS"),
             },
             ["POST", "v3", "refund", "domestic", "refunds"] => {
@@ -86,7 +86,7 @@ impl Twin for Wechatpay {
                     .refund(number)
                     .or_else(|| books.add_refund(of, number, "", amount))
                 {
-                    Some(at) => Reply::json(200, json!({ "status": refund_status(books, at) })),
+                    Some(at) => Reply::json(200, refund(books, at)),
                     None => error(400, "INVALID_REQUEST"),
                 }
             }
@@ -198,6 +198,10 @@ fn trade(books: &Books, at: usize) -> Value {
         "out_trade_no": trade.key, "trade_state": state, "transaction_id": (trade.state == State::Paid).then(|| id(at)),
         "amount": { "total": trade.amount, "payer_total": trade.amount - 1, "currency": "CNY" },
     })
+}
+
+fn refund(books: &Books, at: usize) -> Value {
+    json!({ "status": refund_status(books, at), "amount": { "refund": books.refunds[at].amount } })
 }
 
 fn refund_status(books: &Books, at: usize) -> &'static str {

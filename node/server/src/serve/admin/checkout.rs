@@ -2,13 +2,12 @@
 
 use std::sync::Arc;
 
-use domain::Stage;
 use domain::ids::{OrderId, SaleId};
+use domain::{Payment, Stage};
 use payments::PaymentId;
 use payments::account::wire::Message;
 use payments::account::{Begun, Failure, Heard, Terms};
 use payments::link::Link;
-use payments::sandbox::Standing;
 
 use super::Admin;
 use crate::http::problem::{Problem, Reason};
@@ -65,7 +64,7 @@ impl Admin {
         }
         let standing = at.real.ask_after_buyer(terms).await;
         let standing = standing.map_err(|why| at.failed(&why))?;
-        self.record_standing(at, &standing).await
+        self.record_standing(&at.provider, standing).await
     }
 
     /// Records a callback, and returns the status and the text that its sender wants.
@@ -79,7 +78,7 @@ impl Admin {
             why => at.failed(&why),
         })?;
         match heard {
-            Heard::Stands(standing) => self.record_standing(at, &standing).await?,
+            Heard::Stands(standing) => self.record_standing(&at.provider, standing).await?,
             Heard::Approved(payment) => {
                 // Without a copy of the sale it is left to the sale's cashier.
                 if let Seen::Awaited(terms) = self.see(payment).await {
@@ -91,28 +90,21 @@ impl Admin {
         Ok(receipt)
     }
 
-    async fn record_standing(&self, at: &Checkout, standing: &Standing) -> Result<(), Problem> {
-        let read = at.provider.commands(standing);
-        let (payment, commands) = read.map_err(|why| Problem::bad_request(why.to_string()))?;
-        if commands.is_empty() {
-            return Ok(());
-        }
-        self.record_news(payment, commands).await
-    }
-
     async fn see(&self, id: PaymentId) -> Seen {
-        let Some(copy) = self.parts.place.sales.get(SaleId(id.event)) else {
-            return Seen::Not;
-        };
-        let read = copy.read(move |sale| match sale.payment(OrderId(id.order)) {
+        match self.local_payment(id).await {
             Some(payment) if payment.stage == Stage::Awaiting => {
                 Seen::Awaited(providers::terms(id, payment.money, payment.asked_at_ms))
             }
             Some(_) => Seen::Ended,
             None => Seen::Not,
-        });
-        let read = tokio::time::timeout(SEE_LIMIT, read).await;
-        read.ok().and_then(Result::ok).unwrap_or(Seen::Not)
+        }
+    }
+
+    /// Reads a payment from this node's replica, which may lag or be missing.
+    pub(super) async fn local_payment(&self, id: PaymentId) -> Option<Payment> {
+        let copy = self.parts.place.sales.get(SaleId(id.event))?;
+        let read = copy.read(move |sale| sale.payment(OrderId(id.order)).cloned());
+        tokio::time::timeout(SEE_LIMIT, read).await.ok()?.ok()?
     }
 }
 

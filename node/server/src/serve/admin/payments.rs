@@ -1,18 +1,21 @@
 //! Money that came through payment providers: their news on its way into the log, and what somebody has to look at.
 
+use std::sync::Arc;
+
 use cluster::level::Level;
 use domain::command::{Command, PaymentReference};
 use domain::ids::{IdempotencyKey, OrderId};
 use domain::rejection::Rejection;
 use domain::{Lot, Payment, Sale, Stage};
 use payments::PaymentId;
+use payments::sandbox::{DisputeState, Standing};
 use payments::signature::standard::Headers;
 
 use super::Admin;
 use crate::http::api::{Answer, Refusal};
 use crate::http::problem::{Problem, Reason};
 use crate::http::views;
-use crate::providers::NotTaken;
+use crate::providers::{NotTaken, Provider};
 
 /// Older versions know no payments.
 pub(super) const LEVEL: Level = 2;
@@ -30,7 +33,7 @@ impl Admin {
         provider: &str,
         headers: Headers<'_>,
         body: &[u8],
-    ) -> Result<(PaymentId, Vec<Command<'static>>), Problem> {
+    ) -> Result<(Arc<Provider>, Standing), Problem> {
         let known = self
             .outside
             .providers
@@ -42,13 +45,39 @@ impl Admin {
                 format!("there is no payment provider {provider:?}"),
             )
         })?;
-        known.read(headers, body, self.now_ms()).map_err(|why| {
+        let standing = known.verify(headers, body, self.now_ms()).map_err(|why| {
             let reason = match why {
                 NotTaken::Signature(_) => Reason::Unauthenticated,
                 NotTaken::Unreadable | NotTaken::NotOurs(_) => Reason::BadRequest,
             };
             Problem::new(reason, why.to_string())
-        })
+        })?;
+        Ok((Arc::clone(known), standing))
+    }
+
+    /// Records the state of a payment as its provider reports it, after checking the amounts of its refunds.
+    pub async fn record_standing(
+        &self,
+        provider: &Provider,
+        mut standing: Standing,
+    ) -> Result<(), Problem> {
+        if standing.charges.iter().any(|it| !it.refunds.is_empty())
+            && let Ok(id) = standing.payment.parse()
+        {
+            let ours = self.local_payment(id).await;
+            // The cashier never asks about a refund that a lost dispute has replaced. Dropping it would pay it twice.
+            let mut disputes = standing.charges.iter().flat_map(|it| it.dispute);
+            let is_last_word = disputes.any(|it| it.state == DisputeState::Lost);
+            if ours.is_some() || !is_last_word {
+                provider.check_refunds(&mut standing, ours.as_ref());
+            }
+        }
+        let read = provider.commands(&standing);
+        let (payment, commands) = read.map_err(|why| Problem::bad_request(why.to_string()))?;
+        if commands.is_empty() {
+            return Ok(());
+        }
+        self.record_news(payment, commands).await
     }
 
     /// Has the sale record what a provider has said of a payment. Of an event that there is not, the cluster keeps it.
