@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use chaos_tests::after_sale::branch;
 use domain::command::{Command, Request};
 use domain::ids::{ChannelId, IdempotencyKey, OrderId, PartnerId};
+use domain::order::OrderState;
 use domain::{Sale, invariants};
 use onsale::backup::reapply::{Choices, Recording, Report};
 
@@ -250,5 +251,38 @@ fn copy_that_ends_after_the_restore_point_gets_the_missing_tickets() {
             sale.books().balances().eq(last.books().balances()),
             "seed {seed}"
         );
+    }
+}
+
+#[test]
+fn lost_ticket_secret_changes_codes_only_if_allowed() {
+    let History { base, last, .. } = histories().nth(5).unwrap();
+    let with = |sale: &Sale, secret| {
+        let mut state = sale.export();
+        state.gate.secret = secret;
+        state
+    };
+    let recording = Recording::new(base.export(), with(&last, Some([1; 32]))).unwrap();
+    let recording = Recording::decode(&recording.encode().unwrap()).unwrap();
+    let valid = last.orders().filter(|it| it.state != OrderState::Cancelled);
+    let valid: BTreeSet<OrderId> = valid.map(|it| it.id).collect();
+    let lost = Vec::from_iter(valid.iter().filter(|id| base.order(**id).is_none()));
+    assert!(!lost.is_empty() && lost.len() < valid.len());
+    let merge = |secret, allows_new_codes| {
+        let choices = Choices {
+            allows_new_codes,
+            ..Choices::default()
+        };
+        let (sale, report) = recording.merge(&with(&base, secret), &choices).unwrap();
+        assert_eq!(sale.ticket_secret(), secret);
+        report
+    };
+    let report = merge(Some([1; 32]), false);
+    assert!(report.unfit.is_empty() && report.renumbered.is_empty());
+    for secret in [None, Some([2; 32])] {
+        let refused = merge(secret, false).unfit;
+        assert!(lost.iter().all(|id| refused.contains_key(*id)));
+        assert!(refused.values().any(|why| why.contains("ticket secret")));
+        assert_eq!(merge(secret, true).renumbered, valid);
     }
 }

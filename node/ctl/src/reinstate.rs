@@ -19,6 +19,8 @@ use onsale::http::views::Reinstated;
 /// The attempts at one call while a leader changes or a move ends.
 const ATTEMPTS: u32 = 120;
 
+const NEW_CODES: &str = "its tickets get new codes: send them again";
+
 #[derive(clap::Args, Debug)]
 pub struct Args {
     /// The file gap.json in the restored directory.
@@ -26,7 +28,7 @@ pub struct Args {
     /// Report what would come back and what would not, and change nothing.
     #[arg(long)]
     pub dry_run: bool,
-    /// Also take orders that cannot have their old number. Their buyers need the new ticket codes.
+    /// Also take orders that cannot have their old ticket codes. Their buyers need the new ones.
     #[arg(long)]
     pub allow_new_codes: bool,
     /// Also take added lines that would cost something else now, at that price, unless a provider took their money.
@@ -182,8 +184,7 @@ fn note(client: &Client, line: &Line, outcome: Outcome, report: &mut Report) -> 
         report.already_so += 1;
     }
     if done.has_new_codes {
-        let why = "its tickets get new codes: send them again";
-        report.new_codes.push(remark(why.into()));
+        report.new_codes.push(remark(NEW_CODES.into()));
     }
     Ok(())
 }

@@ -6,7 +6,7 @@ use onsale::backup::gap::{Line, Recorded};
 use onsale::http::bodies::Reapply;
 use onsale::http::views::{Reapplied, Reinstated, id_text};
 
-use super::{Args, Remark, Report, note, post};
+use super::{Args, NEW_CODES, Remark, Report, note, post};
 use crate::Client;
 
 /// The IDs that stay as they are in all events, each with the event that is the cause. A season ticket has one ID in all
@@ -94,16 +94,22 @@ pub fn reapply(
         }
         report.other_changes += done.changed.difference(&recorded.ids).count();
         report.repeat_erasures |= done.repeat_erasures;
-        let unlisted = done
+        let unlisted = |(id, why): (String, String)| {
+            (!listed.contains(&id)).then(|| Remark {
+                event_id,
+                id,
+                why,
+                ..Remark::default()
+            })
+        };
+        report
             .unfit
+            .extend(done.unfit.into_iter().filter_map(unlisted));
+        let new_codes = done
+            .new_codes
             .into_iter()
-            .filter(|(id, _)| !listed.contains(id));
-        report.unfit.extend(unlisted.map(|(id, why)| Remark {
-            event_id,
-            id,
-            why,
-            ..Remark::default()
-        }));
+            .map(|id| (id, NEW_CODES.to_owned()));
+        report.new_codes.extend(new_codes.filter_map(unlisted));
     }
     Ok(others)
 }

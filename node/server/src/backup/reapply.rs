@@ -34,7 +34,7 @@ pub const KEPT_FOR: &str = "lost order ";
 /// The limit of a recording after decompression.
 const RECORDING_BYTES_MAX: u64 = 1 << 30;
 
-/// An event at the restore point and at the end of the backup, without the secret of its tickets.
+/// An event at the restore point and at the end of the backup. A hash takes the place of its ticket secret.
 pub struct Recording {
     base: SaleState,
     recorded: SaleState,
@@ -45,7 +45,7 @@ pub struct Recording {
 pub struct Choices {
     /// The IDs of orders and holds that stay as they are.
     pub skipped: BTreeSet<u128>,
-    /// An order whose number is taken gets the next one, and so new ticket codes.
+    /// Also takes orders that get new ticket codes, because their number is taken or the ticket secret was lost.
     pub allows_new_codes: bool,
 }
 
@@ -54,6 +54,7 @@ pub struct Choices {
 pub struct Report {
     /// The orders and payments that change. ID 0 stands for transfers and vouchers.
     pub changed: BTreeSet<OrderId>,
+    /// The orders that have new ticket codes.
     pub renumbered: BTreeSet<OrderId>,
     pub released: BTreeSet<HoldId>,
     /// The orders that cannot come back, each with the reason.
@@ -72,7 +73,7 @@ impl Recording {
     /// Returns `None` if `recorded` does not continue `base`.
     pub fn new(base: SaleState, recorded: SaleState) -> Option<Recording> {
         let [base, recorded] = [base, recorded].map(|mut state| {
-            state.gate.secret = None;
+            state.gate.secret = state.gate.secret.map(record::fingerprint);
             SaleState {
                 successes: Vec::new(),
                 rejections: Vec::new(),

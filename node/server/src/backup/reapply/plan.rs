@@ -76,6 +76,16 @@ pub fn make(versions: &Versions<'_>, choices: &Choices) -> Plan {
         }
         plan.records.insert(id, record);
     }
+    if versions.has_lost_secret() {
+        // Orders that were never lost may have had their codes from that secret too.
+        let recorded = versions.recorded.records.iter();
+        for (id, _) in recorded.filter(|(_, it)| it.order.is_some()) {
+            let record = plan.records.get(id).unwrap_or(versions.of(*id)[2]);
+            if record.order.is_some() && !record.is_cancelled() {
+                plan.report.renumbered.insert(*id);
+            }
+        }
+    }
     plan
 }
 
@@ -208,6 +218,12 @@ fn merge_family(
                 number + 1
             );
             return Err((id, why));
+        }
+        let comes_back =
+            current.order.is_none() && merged.order.is_some() && !merged.is_cancelled();
+        if comes_back && !choices.allows_new_codes && versions.has_lost_secret() {
+            let why = "would get new ticket codes, because the event's ticket secret was lost (see --allow-new-codes)";
+            return Err((id, why.into()));
         }
         merged.postings = postings;
         records.push((id, merged));

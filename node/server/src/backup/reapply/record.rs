@@ -13,6 +13,7 @@ use domain::price::{Price, Word};
 use domain::season::{PURCHASE, Season};
 use domain::state::SaleState;
 use domain::{Charge, Lot, Payment, Stage};
+use sha2::{Digest as _, Sha256};
 
 /// The ID under which postings without an order stand.
 pub const TRANSFERS: OrderId = OrderId(0);
@@ -96,11 +97,23 @@ impl<'a> Versions<'a> {
         }
     }
 
+    /// Returns whether the recorded tickets were signed with a secret that the event does not have.
+    pub fn has_lost_secret(&self) -> bool {
+        let recorded = self.recorded.state.gate.secret;
+        recorded.is_some() && recorded != self.current.state.gate.secret.map(fingerprint)
+    }
+
     /// Returns an order's base, recorded and current record.
     pub fn of(&self, id: OrderId) -> [&Record; 3] {
         [&self.base, &self.recorded, &self.current]
             .map(|it| it.records.get(&id).unwrap_or(&it.empty))
     }
+}
+
+/// Returns a hash that identifies a ticket secret, and from which no code can be made.
+pub fn fingerprint(secret: [u8; 32]) -> [u8; 32] {
+    let hash = Sha256::new_with_prefix(b"onsale recording: ticket secret fingerprint");
+    hash.chain_update(secret).finalize().into()
 }
 
 fn renumber_providers(posting: &mut Posting, numbers: &[u32]) {
