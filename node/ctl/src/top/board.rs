@@ -10,6 +10,9 @@ use onsale::shed::Class;
 
 const ANSWERED: &str = "onsale_gateway_answered_calls_total";
 
+/// The threshold of the alert `BackupBehind`.
+const BACKUP_LAG_S_MAX: f64 = 20.0;
+
 /// Metrics of a node that should be zero, and what it means when they are not.
 const FAULTS: [(&str, &str); 5] = [
     (
@@ -81,6 +84,7 @@ impl Board {
         let nodes = now.nodes.nodes.iter();
         let mut attention = cluster_faults(now);
         attention.extend(controls(now));
+        attention.extend(backup_lag(now));
         for Event { entry, trouble, .. } in &now.events {
             let id = entry.event_id;
             attention.extend(trouble.iter().map(|why| format!("event {id}: {why}")));
@@ -150,6 +154,15 @@ pub fn cluster_faults(look: &Look) -> Vec<String> {
     let nodes = look.nodes.nodes.iter();
     let of_nodes = nodes.flat_map(|node| faults(node, look));
     of_nodes.chain(group_faults(&look.groups)).collect()
+}
+
+/// Reports the largest lag that any node measures. It does not stop a rollout.
+fn backup_lag(look: &Look) -> Option<String> {
+    let scrapes = look.metrics.values().flatten();
+    let lag_s = scrapes
+        .filter_map(|it| it.sum("onsale_backup_lag_seconds"))
+        .fold(0.0, f64::max);
+    (lag_s > BACKUP_LAG_S_MAX).then(|| format!("the backup is {lag_s:.0} s behind"))
 }
 
 /// Names what is shed, open or returned. None of it stops a rollout, which may be the remedy.
@@ -271,7 +284,8 @@ mod tests {
             }],
             ..GroupView::default()
         };
-        let metrics = "onsale_node_ready 0\nonsale_sale_frozen 0\nonsale_log_disk_full 1\nonsale_cluster_silent_peers 1\n";
+        let metrics = "onsale_node_ready 0\nonsale_sale_frozen 0\nonsale_log_disk_full 1\nonsale_cluster_silent_peers 1\n\
+                       onsale_backup_lag_seconds 30.2\n";
         let refused = || Err(anyhow::anyhow!("refused"));
         let look = Look {
             at: Instant::now(),
@@ -302,6 +316,7 @@ mod tests {
             "node 3 shows no metrics: refused",
             "groups without a leader: 4",
             "group 4: the replica on node 1 differs from the others",
+            "the backup is 30 s behind",
         ];
         let board = Board::new(None, &look);
         assert_eq!(board.attention, expected);
