@@ -10,6 +10,7 @@ use actors::codec::snapshot;
 use cluster::types::GroupId;
 use domain::command::Service;
 use domain::ids::{OrderId, PartnerId, SaleId};
+use domain::outcome::SeatRun;
 use domain::rejection::Rejection;
 use domain::season::{PURCHASE, Refusal, Season, Stage, Standing, Terms};
 use domain::{Money, Sale};
@@ -169,17 +170,7 @@ impl Ticket<'_> {
             let paid = kept
                 .zip(money)
                 .map(|(&(_, amount), money)| (event, Money { amount, ..money }));
-            let (round, terms) = (PURCHASE, self.terms.clone());
-            self.send(
-                event,
-                Service::PinSeason {
-                    order,
-                    round,
-                    terms,
-                    seats,
-                    paid,
-                },
-            );
+            self.pin(event, PURCHASE, seats, paid);
         }
         let is_ready = |part: Season| part.standing == Standing::Sold || part.is_pinned();
         if !self
@@ -235,17 +226,7 @@ impl Ticket<'_> {
             } else {
                 round.max(part.round + 1)
             };
-            let (terms, seats) = (self.terms.clone(), Vec::new());
-            self.send(
-                event,
-                Service::PinSeason {
-                    order,
-                    round,
-                    terms,
-                    seats,
-                    paid: None,
-                },
-            );
+            self.pin(event, round, Vec::new(), None);
             self.follow(event, round, true);
         }
         self.finish();
@@ -263,6 +244,26 @@ impl Ticket<'_> {
         {
             self.send(first, Service::FinishSeason { order, round });
         }
+    }
+
+    fn pin(
+        &mut self,
+        event: SaleId,
+        round: u32,
+        seats: Vec<SeatRun>,
+        paid: Option<(SaleId, Money)>,
+    ) {
+        let (order, terms) = (self.order, self.terms.clone());
+        self.send(
+            event,
+            Service::PinSeason {
+                order,
+                round,
+                terms,
+                seats,
+                paid,
+            },
+        );
     }
 
     fn follow(&mut self, event: SaleId, round: u32, is_agreed: bool) {
