@@ -204,7 +204,9 @@ pub enum Refused {
     NoOrganiser,
     #[error("this key does not sell: calls of partners need the key of a partner or a box office")]
     SellsNothing,
-    #[error("this node is joining its cluster and does not know the API keys yet")]
+    #[error(
+        "this node cannot check API keys, because it has not joined its cluster yet or was removed from it: use another node"
+    )]
     Unknown,
 }
 

@@ -195,7 +195,10 @@ pub(super) fn map_failed(failure: MapFailure) -> Refusal {
 fn rejected(rejection: MapRejection) -> Problem {
     let reason = match rejection {
         MapRejection::Empty | MapRejection::BadValue => Reason::BadRequest,
-        MapRejection::UnknownNode => Reason::UnknownNode,
+        MapRejection::UnknownNode => {
+            let why = "it is not a member of the cluster: see `onsale ctl nodes list`";
+            return Problem::new(Reason::UnknownNode, why);
+        }
         MapRejection::UnknownGroup => Reason::UnknownGroup,
         MapRejection::UnknownSale => Reason::UnknownEvent,
         MapRejection::UnknownPartner => Reason::UnknownPartner,
