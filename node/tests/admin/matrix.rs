@@ -93,6 +93,7 @@ fn nobody_does_what_their_role_has_not() {
     let mut credentials = house.credentials();
     let (mut cells, mut unexpected) = (0, Vec::new());
     for row in rpcs::rows().chain(routes::rows()) {
+        credentials.iter_mut().for_each(|it| house.renew(it));
         if row.name() == routes::ENDS_TOKENS {
             // The cluster's own tokens get their one turn here first.
             let is_own_token =

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::io::{Read as _, Write as _};
 use std::net::TcpListener;
+use std::time::{Duration, Instant};
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
@@ -12,6 +13,9 @@ use serde_json::json;
 use super::house::{House, OTHERS, OURS, moment, now_ms};
 use crate::admin::ask::{Asked, until};
 
+/// A token from `/oauth/token` lasts ten minutes, which is less than the matrix takes on a slow machine.
+const RENEW_AFTER: Duration = Duration::from_secs(120);
+
 /// A credential, and what its holder is known as.
 pub struct Credential {
     pub name: &'static str,
@@ -20,6 +24,8 @@ pub struct Credential {
     /// `None`: nobody is let in with it.
     pub role: Option<&'static str>,
     pub organiser: Option<&'static str>,
+    /// The request that renews a short-lived token, and when it is next due.
+    renewal: Option<(String, Instant)>,
 }
 
 impl Credential {
@@ -90,6 +96,7 @@ impl House {
             shows,
             role,
             organiser,
+            renewal: None,
         };
         let (_, ended) = self.key(json!({ "role": "operator", "until": moment(soon * 1000) }));
         let (_, not_yet) = self.key(json!({ "role": "operator", "from": "2099-01-01T00:00:00Z" }));
@@ -143,14 +150,10 @@ impl House {
         self.secrets.push(operator);
         let (key_id, key) = self.key(json!({ "role": "sre" }));
         let grant = format!("grant_type=client_credentials&client_id={key_id}&client_secret={key}");
-        let exchanged = self.open("/oauth/token", &grant);
-        all.push(credential(
-            "own token of an sre",
-            bearer(&exchanged["access_token"]),
-            Some("sre"),
-            None,
-        ));
-        self.secrets.push(exchanged["access_token"].clone());
+        let mut exchanged = credential("own token of an sre", None, Some("sre"), None);
+        exchanged.renewal = Some((grant, Instant::now()));
+        self.renew(&mut exchanged);
+        all.push(exchanged);
         let (name, password) =
             self.key(json!({ "role": "organiser", "organiser": OURS, "log_in": "Anna" }));
         assert_eq!(name, "anna");
@@ -167,6 +170,18 @@ impl House {
         self.secrets.push(entered["token"].clone());
         until("the key has ended", || (now_s() > soon).then_some(()));
         all
+    }
+
+    /// Replaces a short-lived token well before it expires.
+    pub fn renew(&mut self, credential: &mut Credential) {
+        if let Some((grant, due)) = &mut credential.renewal
+            && *due <= Instant::now()
+        {
+            *due = Instant::now() + RENEW_AFTER;
+            let token = self.open("/oauth/token", grant)["access_token"].clone();
+            credential.shows = Some(format!("Bearer {token}"));
+            self.secrets.push(token);
+        }
     }
 
     /// A call that needs no key, and the texts of its answer.
