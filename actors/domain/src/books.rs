@@ -11,7 +11,7 @@ use std::collections::BTreeMap;
 
 use crate::ids::{OrderId, PartnerId};
 use crate::pieces::Pieces;
-use crate::price::Word;
+use crate::price::{Word, sum};
 use crate::till::{DisputeStage, Lot, Payment};
 
 /// A code of ISO 4217.
@@ -107,11 +107,6 @@ pub struct Books {
     balances: BTreeMap<(Currency, Account), i64>,
     /// Empty between commands.
     drafted: Vec<Leg>,
-}
-
-/// Adds amounts. Sums in the books wrap, so that absurd amounts still cancel out.
-pub(crate) fn sum(amounts: impl IntoIterator<Item = i64>) -> i64 {
-    amounts.into_iter().fold(0, i64::wrapping_add)
 }
 
 /// Returns the sum of each currency, of legs that are sorted by it.

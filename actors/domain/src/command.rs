@@ -82,10 +82,10 @@ mod take_back;
 mod unblock_purpose;
 mod unblock_seats;
 
-pub use confirm_hold::PaymentReference;
+pub use crate::hold_request::{CategoryChoice, HoldLine, PlaceHold};
+pub use crate::payment_reference::PaymentReference;
 pub use kind::{About, AskedBy, Load, Retry, Seats};
 pub use make_deal::{MakeDeal, Payer};
-pub use place_hold::{CategoryChoice, HoldLine, PlaceHold};
 pub use record_delivery::Delivery;
 pub use record_transfer::Transfer;
 pub use service::Service;

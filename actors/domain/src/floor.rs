@@ -37,13 +37,13 @@ pub(crate) use tickets::Weight;
 
 use std::sync::Arc;
 
+use crate::bounds::FIRST_LEVEL;
 use crate::change::SeatState;
 use crate::id_table::IdTable;
 use crate::ids::{BuyerId, ChannelId, HoldId, PartnerId};
 use crate::pieces::Pieces;
 use crate::rejection::Rejection;
 use crate::rules::SaleRules;
-use crate::sale::FIRST_LEVEL;
 use crate::venue::{Venue, VenueFault};
 use crate::warm::Lines;
 use deadlines::Deadlines;

@@ -88,3 +88,5 @@ impl Gate {
             })
     }
 }
+
+stored!(TicketNumber: order place);

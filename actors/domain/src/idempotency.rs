@@ -13,7 +13,10 @@
 //! index is a cache. Called by `Sale::apply` before and after each command, and by `hopeless`.
 
 mod generations;
+mod records;
 mod slot;
+
+pub use records::{RememberedRejection, RememberedSuccess, Watermark};
 
 use core::hint::black_box;
 
@@ -22,7 +25,6 @@ use crate::ids::{IdempotencyKey, PartnerId};
 use crate::outcome::Outcome;
 use crate::pieces::Pieces;
 use crate::rejection::Rejection;
-use crate::state::{RememberedRejection, RememberedSuccess, Watermark};
 use crate::warm::Lines;
 use generations::Generations;
 use slot::{Key, RejectionSlot, SuccessSlot};

@@ -5,19 +5,17 @@
 // Never called while a command is applied; an overflow here is a violation found.
 #![allow(clippy::arithmetic_side_effects)]
 
+mod office;
+
+pub use crate::violation::Violation;
+
 use std::collections::BTreeSet;
 
 use crate::order::OrderState;
 use crate::room::Room;
 use crate::room::shuffle::verify;
 use crate::sale::Sale;
-
-/// An invariant that does not hold.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Violation {
-    pub invariant: &'static str,
-    pub detail: String,
-}
+use crate::violation::Claim;
 
 /// All violations; none is what is wanted.
 pub fn check(sale: &Sale) -> Vec<Violation> {
@@ -51,8 +49,6 @@ pub fn check_cheap(sale: &Sale) -> Option<Violation> {
     }
     sale.floor.check_cheap(sale.now_ms)
 }
-
-pub(crate) type Claim<'a> = dyn FnMut(&'static str, bool, String) + 'a;
 
 /// Each order has its own seats on the floor, which are sold as long as it is paid, and nothing else is sold.
 fn check_orders(sale: &Sale, claim: &mut Claim<'_>) {

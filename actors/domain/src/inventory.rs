@@ -5,9 +5,9 @@
 //! No table says which places make one ticket: that follows from the places of a hold or an order and from what is said here.
 //! So passes, additions, tables and the line's coaches cannot change once anything is held or sold.
 
+use crate::bounds::ROWS_MAX;
 use crate::entry::folded;
 use crate::ids::ChannelId;
-use crate::policy::ROWS_MAX;
 use crate::price::{ID_MAX, Word};
 
 /// The most time slots of an event.

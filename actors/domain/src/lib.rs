@@ -38,6 +38,7 @@ pub mod stored;
 
 mod bits;
 pub mod books;
+mod bounds;
 #[cfg(feature = "bugs")]
 pub mod bugs;
 #[cfg(not(feature = "bugs"))]
@@ -50,6 +51,7 @@ pub mod entry;
 mod floor;
 mod gate;
 pub mod hold;
+mod hold_request;
 mod id_table;
 mod idempotency;
 pub mod ids;
@@ -59,6 +61,7 @@ pub mod inventory;
 pub mod office;
 pub mod order;
 pub mod outcome;
+mod payment_reference;
 mod pieces;
 pub mod policy;
 pub mod price;
@@ -75,6 +78,7 @@ mod till;
 pub mod trail;
 pub mod vault;
 pub mod venue;
+mod violation;
 mod warm;
 
 pub use floor::{Availability, Purpose, SectionPlanes};

@@ -4,12 +4,12 @@
 
 mod case;
 mod groups;
-mod invariants;
 mod news;
 mod state;
 mod stubs;
 
-pub use case::{Case, Deal, Fund, Lease, LeaseStage, Source};
+pub use crate::till::Deal;
+pub use case::{Case, Fund, Lease, LeaseStage, Source};
 pub use groups::{Gathering, Group, GroupStage};
 pub use news::{News, Oddity, Position, Unusual, What};
 pub(crate) use state::OfficeImage;

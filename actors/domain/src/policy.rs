@@ -3,13 +3,13 @@
 //! An order keeps the rules about money and handing on that held when it was placed. The inventory, entry, post and the event's start are
 //! always those of the newest policy.
 
+pub use crate::bounds::ROWS_MAX;
+
 use crate::entry::Entry;
 use crate::ids::PartnerId;
 use crate::inventory::Inventory;
 use crate::price::{AMOUNT_MAX, TYPES_MAX, WHOLE_PPM};
 
-/// The most ways in, rungs, suppliers and destinations of one policy.
-pub const ROWS_MAX: usize = 64;
 /// The most sellers and referral codes of one policy.
 pub const PARTNERS_MAX: usize = 1_000;
 

@@ -17,7 +17,7 @@ pub use list::{
     CATEGORIES_MAX, FEES_MAX, Fee, FeePer, ID_MAX, Limits, List, TYPES_MAX, TicketType, Unpriced,
     Who,
 };
-pub(crate) use plain::part_of;
+pub(crate) use plain::{part_of, sum};
 pub use tax::{Per, Round, Taxes};
 pub(crate) use whole::times;
 pub use whole::{Basket, Off, Paid, Price, Spot};

@@ -15,12 +15,13 @@ mod prices;
 mod returns;
 mod room;
 mod tickets;
+mod trail;
 mod vault;
 mod views;
 mod warm;
 mod watch;
 
-pub use apply::TIME_MAX_MS;
+pub use crate::bounds::{FIRST_LEVEL, TIME_MAX_MS};
 pub use groups::GroupNow;
 pub(crate) use groups::group_key;
 pub use office::OfficeCounts;
@@ -49,9 +50,6 @@ use crate::till::Till;
 use crate::trail::Record;
 use crate::vault::Vault;
 use crate::venue::{Venue, VenueFault};
-
-/// The log level of the first release, at which every sale begins.
-pub const FIRST_LEVEL: u32 = 1;
 
 #[derive(Clone, Debug)]
 pub struct Sale {

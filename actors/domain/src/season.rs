@@ -23,20 +23,19 @@ mod money;
 mod part;
 mod table;
 
+pub use crate::bounds::PINNED_MS;
 pub use errand::{DECIDE_WITHIN_MS, Errand, Heard};
 pub use money::Share;
 pub(crate) use table::Seasons;
 
-use crate::command::PaymentReference;
 use crate::ids::{HoldId, OrderId, PartnerId, SaleId};
+use crate::payment_reference::PaymentReference;
 use crate::rejection::{Packed, Rejection};
-use crate::sale::{Sale, TIME_MAX_MS};
+use crate::sale::Sale;
 use crate::stored::Stored;
 
 /// The most events of one season ticket.
 pub const EVENTS_MAX: usize = 64;
-/// The deadline of a pinned hold. Log time never reaches it, and neither does the deadline of any other hold.
-pub const PINNED_MS: u64 = TIME_MAX_MS + (1 << 32);
 /// The round that buys; later ones cancel.
 pub const PURCHASE: u32 = 0;
 

@@ -8,16 +8,16 @@ mod hash;
 mod restore;
 
 pub use crate::floor::{EndedHold, Ending};
+pub use crate::idempotency::{RememberedRejection, RememberedSuccess, Watermark};
 pub use restore::StateFault;
 
 use crate::floor::{Purpose, SectionPlanes};
 use crate::gate::Gate;
 use crate::hold::Hold;
-use crate::ids::{IdempotencyKey, OrderId, PartnerId, Revision};
+use crate::ids::{OrderId, Revision};
 use crate::office::OfficeState;
 use crate::order::Order;
-use crate::outcome::Done;
-use crate::rejection::{Phase, Rejection};
+use crate::rejection::Phase;
 use crate::room::state::RoomState;
 use crate::rules::SaleRules;
 use crate::season::Season;
@@ -69,32 +69,4 @@ pub struct SaleState {
     pub seasons: Vec<(OrderId, Season)>,
     /// `None`: it was never used.
     pub vault: Option<VaultState>,
-}
-
-/// A success the idempotency table remembers.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct RememberedSuccess {
-    pub partner: PartnerId,
-    pub key: IdempotencyKey,
-    pub request_hash: u64,
-    /// Log time, Unix milliseconds.
-    pub at_ms: u64,
-    pub done: Done,
-}
-
-/// A rejection the idempotency table remembers.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct RememberedRejection {
-    pub partner: PartnerId,
-    pub key: IdempotencyKey,
-    pub request_hash: u64,
-    pub rejection: Rejection,
-}
-
-/// Keys of the partner that are not newer than this may have been forgotten.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Watermark {
-    pub partner: PartnerId,
-    /// Unix milliseconds, as the key claims.
-    pub made_at_ms: u64,
 }

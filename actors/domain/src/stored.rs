@@ -6,12 +6,8 @@
 
 use std::sync::Arc;
 
-use crate::command::PaymentReference;
-use crate::gate::TicketNumber;
 use crate::ids::{BuyerId, ChannelId, HoldId, OrderId, PartnerId};
 use crate::outcome::SeatRun;
-use crate::price::Word;
-use crate::till::{ChargeName, Money};
 
 pub trait Stored: Sized {
     fn put(&self, out: &mut Vec<u8>);
@@ -68,14 +64,14 @@ macro_rules! stored {
 /// Stores a type as another that it converts to and from.
 macro_rules! stored_as {
     ($( $type:ty: |$value:ident| $to:expr, $from:expr; )+) => {$(
-        impl Stored for $type {
+        impl $crate::stored::Stored for $type {
             fn put(&self, out: &mut Vec<u8>) {
                 let $value = self;
-                $to.put(out);
+                $crate::stored::Stored::put(&$to, out);
             }
 
             fn take(bytes: &mut &[u8]) -> Option<Self> {
-                Stored::take(bytes).and_then(|$value| $from)
+                $crate::stored::Stored::take(bytes).and_then(|$value| $from)
             }
         }
     )+};
@@ -95,25 +91,12 @@ stored_as! {
     PartnerId: |id| id.0, Some(PartnerId(id));
     ChannelId: |id| id.0, Some(ChannelId(id));
     String: |text| text.as_bytes().to_vec(), String::from_utf8(text).ok();
-    Word: |text| text.as_str().to_owned(), word(text);
-    PaymentReference: |text| text.as_bytes().to_vec(), reference(text);
 }
 
-stored!(TicketNumber: order place);
 stored!(SeatRun: section count first);
-stored!(ChargeName: provider reference);
-stored!(Money: currency amount);
 
 fn flag(byte: u8) -> Option<bool> {
     (byte < 2).then_some(byte == 1)
-}
-
-fn word(text: String) -> Option<Word> {
-    Word::new(&text).filter(|word| word.as_str() == text)
-}
-
-fn reference(bytes: Vec<u8>) -> Option<PaymentReference> {
-    PaymentReference::new(&bytes)
 }
 
 impl<const N: usize> Stored for [u8; N] {

@@ -3,12 +3,14 @@
 //!
 //! As on the floor, a check returns a value that only it can make, and the change that follows uses it up.
 
+mod deal;
 mod feed;
 mod invariants;
 mod payments;
 mod price_list;
 mod prices;
 
+pub use deal::Deal;
 pub(crate) use feed::Feed;
 pub use feed::{FeedState, OrderMark, OrderNews};
 pub use payments::{
@@ -22,13 +24,12 @@ pub(crate) use prices::{NewPrice, Owners, Prices, PricesImage, Wanted};
 use std::sync::Arc;
 
 use crate::bugs::{Bug, planted};
-use crate::command::PaymentReference;
-use crate::floor::{Floor, SoldNumber};
+use crate::floor::{Floor, Sold, SoldNumber};
 use crate::hold::Hold;
 use crate::id_table::{IdTable, Slab};
 use crate::ids::{HoldId, OrderId, PartnerId};
-use crate::office::Deal;
-use crate::order::OrderState;
+use crate::order::{Order, OrderState};
+use crate::payment_reference::PaymentReference;
 use crate::price::Word;
 use crate::rejection::Rejection;
 use crate::warm::Lines;
@@ -472,5 +473,36 @@ impl Till {
     /// Notes that a trial begins anew.
     pub(crate) fn begin_trial(&mut self) {
         self.feed.trials = self.feed.trials.saturating_add(1);
+    }
+}
+
+impl Order {
+    pub(crate) fn of(id: OrderId, bill: &Bill, sold: &Sold) -> Order {
+        let Bill {
+            hold,
+            partner,
+            payment,
+            placed_at_ms,
+            state,
+            sold: _,
+        } = bill;
+        let Sold {
+            partner: _,
+            buyer,
+            channel,
+            seats,
+            is_back: _,
+        } = sold;
+        Order {
+            id,
+            hold: *hold,
+            buyer: *buyer,
+            partner: *partner,
+            channel: *channel,
+            payment: payment.clone(),
+            placed_at_ms: *placed_at_ms,
+            seats: seats.clone(),
+            state: *state,
+        }
     }
 }

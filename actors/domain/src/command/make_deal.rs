@@ -15,12 +15,12 @@ use crate::books::{Account, Cause};
 use crate::bugs::{Bug, planted};
 use crate::change::Change;
 use crate::ids::{BuyerId, HoldId, OrderId};
-use crate::office::{Deal, Fund, Source, Stub};
+use crate::office::{Fund, Source, Stub};
 use crate::outcome::SeatRuns;
 use crate::price::Word;
 use crate::rejection::Rejection;
 use crate::sale::Sale;
-use crate::till::{Money, NewOrder, Payment};
+use crate::till::{Deal, Money, NewOrder, Payment};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct MakeDeal {

@@ -2,12 +2,11 @@
 //! it is on offer no code opens a gate. `MakeDeal` buys it.
 
 use super::service::{Served, served};
-use crate::books::sum;
 use crate::gate::{Ticket, TicketNumber};
 use crate::ids::{OrderId, PartnerId};
 use crate::office::Offer;
 use crate::policy::Handover;
-use crate::price::{AMOUNT_MAX, Paid, part_of};
+use crate::price::{AMOUNT_MAX, Paid, part_of, sum};
 use crate::rejection::Rejection;
 use crate::sale::{Priced, Rest, Sale};
 

@@ -5,12 +5,11 @@
 
 use super::service::{Served, served};
 use crate::ids::{HoldId, OrderId, PartnerId, SaleId};
-use crate::office::Deal;
 use crate::price::Word;
 use crate::rejection::Rejection;
 use crate::sale::Sale;
 use crate::season::first_and_others;
-use crate::till::Money;
+use crate::till::{Deal, Money};
 
 impl Sale {
     /// `parts` are the events, this one first, each with the price of its hold.

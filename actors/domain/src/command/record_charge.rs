@@ -8,12 +8,11 @@ use crate::change::Change;
 use crate::digest::mix;
 use crate::floor::Earmark;
 use crate::ids::OrderId;
-use crate::office::Deal;
 use crate::outcome::{Done, SeatRuns};
 use crate::rejection::{Phase, Rejection};
 use crate::sale::Sale;
 use crate::season::Season;
-use crate::till::{ChargeName, Lapsed, Lot, Money, Payment, Verdict};
+use crate::till::{ChargeName, Deal, Lapsed, Lot, Money, Payment, Verdict};
 
 /// The thing that money pays for.
 enum Bought {

@@ -5,10 +5,11 @@
 //! A dispute only moves forward, so news may come twice and in any sequence.
 
 use super::service::{Served, served};
-use crate::books::{Cause, sum};
+use crate::books::Cause;
 use crate::change::Change;
 use crate::ids::OrderId;
 use crate::office::{Source, What};
+use crate::price::sum;
 use crate::sale::{Rest, Sale};
 use crate::till::{ChargeName, Dispute, DisputeStage, Lot};
 

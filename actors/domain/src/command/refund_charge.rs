@@ -1,9 +1,9 @@
 //! `RefundCharge`: somebody has looked at money that fits no order, and sends it back.
 
 use crate::books::Cause;
-use crate::command::PaymentReference;
 use crate::ids::OrderId;
 use crate::outcome::{Done, SeatRuns};
+use crate::payment_reference::PaymentReference;
 use crate::rejection::Rejection;
 use crate::sale::Sale;
 

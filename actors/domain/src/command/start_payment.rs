@@ -3,9 +3,10 @@
 
 use crate::bugs::{Bug, planted};
 use crate::change::Change;
-use crate::command::{PaymentReference, Request};
+use crate::command::Request;
 use crate::ids::{HoldId, OrderId};
 use crate::outcome::Done;
+use crate::payment_reference::PaymentReference;
 use crate::price::Word;
 use crate::rejection::Rejection;
 use crate::sale::Sale;

@@ -10,8 +10,8 @@ use crate::change::SeatState;
 use crate::floor::Floor;
 use crate::floor::runs::seats_of;
 use crate::floor::seats::{Seats, Section, SectionPlanes};
-use crate::invariants::{Claim, Violation};
 use crate::outcome::SeatRun;
+use crate::violation::{Claim, Violation};
 
 impl Floor {
     pub(crate) fn check(&self, now_ms: u64, claim: &mut Claim<'_>) {

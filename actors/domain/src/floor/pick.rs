@@ -10,11 +10,11 @@ pub(crate) use composed::Composed;
 
 use crate::bugs::{Bug, planted};
 use crate::change::SeatState;
-use crate::command::{HoldLine, PlaceHold};
 use crate::floor::Floor;
 use crate::floor::best_available::{Choice, SplitPlan};
 use crate::floor::runs::{check_distinct, push_seats};
 use crate::floor::seats::{Seats, Section};
+use crate::hold_request::{HoldLine, PlaceHold};
 use crate::ids::{ChannelId, SeatRef};
 use crate::outcome::{SeatRun, SeatRuns};
 use crate::rejection::Rejection;

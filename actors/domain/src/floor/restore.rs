@@ -17,7 +17,7 @@ impl Floor {
         let life_ms = hold.deadline_ms.saturating_sub(hold.placed_at_ms);
         let is_timely = hold.deadline_ms > now_ms
             && hold.placed_at_ms <= now_ms
-            && (life_ms <= u64::from(u32::MAX) || hold.deadline_ms == crate::season::PINNED_MS);
+            && (life_ms <= u64::from(u32::MAX) || hold.deadline_ms == crate::bounds::PINNED_MS);
         let fits = is_timely
             && !self.holds.contains(hold.id.0)
             && self.claim(&hold.seats, SeatState::Held);

@@ -1,10 +1,10 @@
 //! The slots of the table, packed: 64 bytes a success, 56 a rejection.
 
+use super::{RememberedRejection, RememberedSuccess};
 use crate::digest::{hash_id, mix};
 use crate::ids::{IdempotencyKey, PartnerId, Revision};
 use crate::outcome::{Done, SeatRuns};
 use crate::rejection::Rejection;
-use crate::state::{RememberedRejection, RememberedSuccess};
 
 /// Words of 32 bits, so that a key takes 20 bytes and leaves no padding behind it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,7 +1,7 @@
 //! The record of an order to which something happened after its purchase. Most orders have none.
 
 use super::Gathering;
-use crate::ids::{OrderId, SaleId};
+use crate::ids::OrderId;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Case {
@@ -71,51 +71,8 @@ pub enum LeaseStage {
     Forced,
 }
 
-/// The other half of a payment that is not a plain purchase. It is carried out in the command that brings the money.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Deal {
-    /// Tickets of another order are given for the hold. No places: all.
-    Exchange {
-        old: OrderId,
-        places: Vec<u16>,
-    },
-    Voucher {
-        key: u128,
-    },
-    /// Exchanges tickets for as many named places at their list prices. There is no hold.
-    Move {
-        old: OrderId,
-        places: Vec<u16>,
-        seats: Vec<crate::outcome::SeatRun>,
-    },
-    /// A ticket on offer is bought, at the price that the buyer saw. There is no hold.
-    Resale {
-        ticket: crate::TicketNumber,
-        price: i64,
-    },
-    /// The hold is the first part of a season ticket, whose purchase begins with the money. Only `PaySeason` asks for this.
-    Season {
-        /// Each event with the price of its part, the first one first.
-        parts: Vec<(SaleId, i64)>,
-    },
-}
-
-impl Deal {
-    /// The time in which a deal without a hold has to be paid.
-    pub const PAYING_MS: u64 = 10 * 60 * 1_000;
-
-    pub fn has_hold(&self) -> bool {
-        matches!(
-            self,
-            Deal::Exchange { .. } | Deal::Voucher { .. } | Deal::Season { .. }
-        )
-    }
-}
-
 stored!(Case: gone funds heirs returned profit at_partner chosen_at_ms referral contact receipts lease gathering);
 stored!(Fund: source amount);
 stored!(Source: 1 Partner, 2 Payment { order }, 3 Voucher { key }, 4 Season { order });
 stored!(Lease: until_ms stage sold lost);
 stored!(LeaseStage: 1 Open, 2 Reported, 3 Forced);
-stored!(Deal: 1 Exchange { old places }, 2 Voucher { key }, 3 Resale { ticket price }, 4 Move { old places seats },
-    5 Season { parts });

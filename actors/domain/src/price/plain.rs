@@ -1,7 +1,6 @@
 //! Prices that no rule has a say in: of leased tickets, resold ones, and those that stay beside them.
 
 use super::{List, Off, Paid, Price};
-use crate::books::sum;
 use crate::ids::ChannelId;
 
 /// Returns `amount * part / whole`, rounded half up; 0 of a whole that is nothing.
@@ -88,4 +87,9 @@ impl List {
     pub(crate) fn chargeable(&self, amount: i64) -> i64 {
         amount.saturating_sub(amount.checked_rem(self.terms.step).unwrap_or(0))
     }
+}
+
+/// Adds amounts. Sums in the books wrap, so that absurd amounts still cancel out.
+pub(crate) fn sum(amounts: impl IntoIterator<Item = i64>) -> i64 {
+    amounts.into_iter().fold(0, i64::wrapping_add)
 }

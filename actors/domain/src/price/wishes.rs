@@ -80,3 +80,11 @@ pub struct TicketWish {
     pub kind: Word,
     pub count: u16,
 }
+
+stored_as! {
+    Word: |text| text.as_str().to_owned(), word(text);
+}
+
+fn word(text: String) -> Option<Word> {
+    Word::new(&text).filter(|word| word.as_str() == text)
+}

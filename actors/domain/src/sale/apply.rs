@@ -1,5 +1,6 @@
 //! One command: move `now`, expire what is due, recall the key, decide, remember, digest.
 
+use crate::bounds::TIME_MAX_MS;
 use crate::bugs::{Bug, planted};
 use crate::change::Change;
 use crate::command::{Command, Request, Retry};
@@ -9,10 +10,6 @@ use crate::idempotency::Recall;
 use crate::outcome::{Done, Outcome, SeatRuns};
 use crate::rejection::Rejection;
 use crate::sale::Sale;
-
-/// The last log time, as far as a UUIDv7 counts (the year 10889): later ones count as this, so that
-/// no deadline can overflow.
-pub const TIME_MAX_MS: u64 = (1 << 48) - 1;
 
 impl Sale {
     /// Decides one command at the log time `at_ms` and appends what changed to `changes`. Total:

@@ -1,9 +1,9 @@
 //! Holds of places that are known already and are sold in the same command: for late money, a deal, or a lease.
 
 use crate::change::{Change, Fact, SeatState};
-use crate::command::{HoldLine, PlaceHold};
 use crate::floor::{Closed, Earmark};
 use crate::hold::Hold;
+use crate::hold_request::{HoldLine, PlaceHold};
 use crate::ids::{BuyerId, ChannelId, HoldId, PartnerId, SeatRef};
 use crate::outcome::{SeatRun, SeatRuns};
 use crate::price::{Paid, Price, TICKETS_MAX, times};

@@ -5,10 +5,12 @@
 //! everything in doubt, goes through the log. The caller sees to it that the state is current and
 //! that no command in flight could matter.
 
-use crate::command::{Command, PlaceHold, Request};
+use crate::bounds::TIME_MAX_MS;
+use crate::command::{Command, Request};
+use crate::hold_request::PlaceHold;
 use crate::idempotency::Recall;
 use crate::rejection::Rejection;
-use crate::sale::{Sale, TIME_MAX_MS};
+use crate::sale::Sale;
 
 impl Sale {
     /// The rejection of a `PlaceHold` at `now_ms` if that is sure: `SoldOut`, `NoSuchSeats`, `SeatTaken`,

@@ -1,7 +1,7 @@
 //! Reads payments that came through providers.
 
-use crate::command::PaymentReference;
 use crate::ids::OrderId;
+use crate::payment_reference::PaymentReference;
 use crate::price::Word;
 use crate::sale::Sale;
 use crate::till::{Money, OrderMark, OrderNews, Payment, Payments, Stage};

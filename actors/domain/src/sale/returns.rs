@@ -1,7 +1,7 @@
 //! The one way by which tickets leave an order, whether they are returned, exchanged, resold or taken back.
 
 use super::postings::draw;
-use crate::books::{Shares, sum};
+use crate::books::Shares;
 use crate::bugs::{Bug, planted};
 use crate::change::{Change, Fact, SeatState};
 use crate::gate::Ticket;
@@ -10,7 +10,7 @@ use crate::office::{Fate, Fund, LeaseStage, Source, Stub, What};
 use crate::order::Order;
 use crate::outcome::SeatRuns;
 use crate::policy::{Returns, Rung};
-use crate::price::{Price, WHOLE_PPM, part_of};
+use crate::price::{Price, WHOLE_PPM, part_of, sum};
 use crate::rejection::Rejection;
 use crate::sale::Sale;
 

@@ -3,7 +3,7 @@
 
 use crate::bugs::{Bug, planted};
 use crate::change::Change;
-use crate::command::PlaceHold;
+use crate::hold_request::PlaceHold;
 use crate::ids::{BuyerId, PartnerId, VisitorId};
 use crate::outcome::{Done, SeatRuns};
 use crate::rejection::{PassFault, Phase, Rejection};

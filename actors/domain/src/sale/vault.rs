@@ -2,11 +2,12 @@
 
 use std::sync::Arc;
 
+use crate::bounds::TIME_MAX_MS;
 use crate::gate::TicketNumber;
 use crate::ids::{OrderId, PartnerId};
 use crate::office::{Fate, Mark};
 use crate::rejection::Rejection;
-use crate::sale::{Sale, TIME_MAX_MS};
+use crate::sale::Sale;
 use crate::vault::{Envelope, Kept, Origin, Tag, Vault};
 
 impl Sale {

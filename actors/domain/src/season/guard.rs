@@ -8,10 +8,10 @@ use super::{PINNED_MS, Standing};
 use crate::change::Change;
 use crate::command::{Command, Request, Service};
 use crate::ids::{HoldId, OrderId, PartnerId};
-use crate::office::Deal;
 use crate::outcome::Done;
 use crate::rejection::Rejection;
 use crate::sale::Sale;
+use crate::till::Deal;
 
 impl Sale {
     /// Works like `decide`, behind the guard.

@@ -3,11 +3,11 @@
 use std::collections::BTreeSet;
 
 use super::{PINNED_MS, PURCHASE, Season, Stage, Standing};
-use crate::books::sum;
 use crate::ids::OrderId;
-use crate::invariants::Claim;
+use crate::price::sum;
 use crate::sale::Sale;
 use crate::till::Payment;
+use crate::violation::Claim;
 
 impl Sale {
     pub(crate) fn check_seasons(&self, claim: &mut Claim<'_>) {

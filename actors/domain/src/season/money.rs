@@ -8,13 +8,14 @@
 //! without asking the others.
 
 use super::{Season, Stage, Standing, Terms};
-use crate::books::{Account, Cause, sum};
+use crate::books::{Account, Cause};
 use crate::change::Change;
-use crate::command::PaymentReference;
 use crate::floor::Earmark;
 use crate::ids::{OrderId, SaleId};
 use crate::office::{Fund, Source};
 use crate::outcome::SeatRuns;
+use crate::payment_reference::PaymentReference;
+use crate::price::sum;
 use crate::rejection::Rejection;
 use crate::sale::Sale;
 use crate::till::{Charge, Payment};

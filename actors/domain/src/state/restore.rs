@@ -2,13 +2,14 @@
 //!
 //! Nonsense is refused, never believed and never a panic.
 
+use crate::bounds::TIME_MAX_MS;
 use crate::bugs::{Bug, planted};
 use crate::floor::Sold;
 use crate::office::Office;
 use crate::order::{Order, OrderState};
 use crate::room::Room;
 use crate::room::state::RoomFault;
-use crate::sale::{Sale, TIME_MAX_MS};
+use crate::sale::Sale;
 use crate::state::SaleState;
 use crate::till::Bill;
 use crate::vault::Vault;

@@ -6,8 +6,8 @@
 use super::Till;
 use super::prices::{Given, Owners, Prices};
 use crate::floor::{Buyer, Floor};
-use crate::invariants::Claim;
 use crate::price::Kind;
+use crate::violation::Claim;
 
 impl Till {
     pub(crate) fn check(&self, floor: &Floor, claim: &mut Claim<'_>) {

@@ -11,14 +11,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use crate::bugs::{Bug, planted};
-use crate::command::PaymentReference;
 use crate::hold::Hold;
 use crate::id_table::{IdTable, Slab};
 use crate::ids::{BuyerId, ChannelId, HoldId, OrderId, PartnerId};
-use crate::office::Deal;
 use crate::outcome::SeatRuns;
+use crate::payment_reference::PaymentReference;
 use crate::price::{Price, Word};
 use crate::rejection::Rejection;
+use crate::till::Deal;
 
 /// Whole minor units of a currency, as the price list counts them.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -74,6 +74,9 @@ pub struct ChargeName {
     /// The provider's own name for it.
     pub reference: PaymentReference,
 }
+
+stored!(ChargeName: provider reference);
+stored!(Money: currency amount);
 
 /// Money that a provider has taken.
 #[derive(Clone, Debug, PartialEq, Eq)]

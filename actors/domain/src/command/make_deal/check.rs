@@ -6,11 +6,12 @@ use crate::floor::{Closed, Earmark, Weight};
 use crate::gate::TicketNumber;
 use crate::hold::Hold;
 use crate::ids::{OrderId, PartnerId};
-use crate::office::{Deal, Fate};
+use crate::office::Fate;
 use crate::outcome::{SeatRun, SeatRuns};
 use crate::price::{Paid, Price};
 use crate::rejection::{Phase, Rejection};
 use crate::sale::{Leaving, Rest, Sale};
+use crate::till::Deal;
 
 /// The most payments that one order may rest on, and the most exchanges that may rest on one payment.
 const FUNDS_MAX: usize = 16;

@@ -2,8 +2,8 @@
 //!
 //! Stretches are numbered by class, category and section, so a choice is a few ranges of them.
 
-use crate::command::CategoryChoice;
 use crate::floor::seats::{Group, Layout, Pool, Seats, Tally};
+use crate::hold_request::CategoryChoice;
 use crate::ids::SeatRef;
 
 #[derive(Clone, Copy, Debug)]

@@ -5,12 +5,12 @@ use std::sync::Arc;
 
 use super::{Closed, Picked, Terms, asked_seats, set_sections, split_off};
 use crate::change::SeatState;
-use crate::command::{HoldLine, PlaceHold};
 use crate::floor::best_available::Choice;
 use crate::floor::on_sale::{Occasion, OnSale};
 use crate::floor::roles::{Role, Roles};
 use crate::floor::runs::{check_distinct, push_seats, seats_of};
 use crate::floor::{Floor, Weight};
+use crate::hold_request::{HoldLine, PlaceHold};
 use crate::ids::{ChannelId, SeatRef};
 use crate::inventory::Trip;
 use crate::outcome::SeatRun;

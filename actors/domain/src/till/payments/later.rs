@@ -1,10 +1,10 @@
 //! The later life of a charge: refunds, whole or in parts, and a dispute.
 
 use super::{Charge, ChargeName, Lot, Payment, Payments, Stage};
-use crate::books::sum;
 use crate::bugs::{Bug, planted};
-use crate::command::PaymentReference;
 use crate::ids::OrderId;
+use crate::payment_reference::PaymentReference;
+use crate::price::sum;
 use crate::rejection::Rejection;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -2,12 +2,13 @@
 
 use std::collections::BTreeMap;
 
-use super::Source;
-use crate::books::{Account, Cause, sum};
+use crate::books::{Account, Cause};
 use crate::ids::OrderId;
-use crate::invariants::Claim;
+use crate::office::Source;
 use crate::order::OrderState;
+use crate::price::sum;
 use crate::sale::Sale;
+use crate::violation::Claim;
 
 impl Sale {
     pub(crate) fn check_office(&self, claim: &mut Claim<'_>) {
