@@ -1,6 +1,6 @@
 //! The admission actor of a sale: on the leader, for as long as it leads, it lets visitors in.
 //!
-//! Every quarter of a second it looks at the sale, asks `domain::room::pace` how many more are to come
+//! Every quarter of a second it looks at the sale, asks `domain::waiting_room::pace` how many more are to come
 //! in, lets the operator's ceiling bound them (`governor`, on the injected clock) and proposes
 //! `ReleaseVisitors`. It keeps nothing that must survive: after a failover the next one goes on at the
 //! rate that the room itself shows, with an empty burst. While the node has set its [`Halt`], it proposes nothing.
@@ -12,7 +12,7 @@ use std::time::Duration;
 
 use domain::command::{Command, Request};
 use domain::ids::{ChannelId, IdempotencyKey, PartnerId};
-use domain::room::pace::{Look, Pace};
+use domain::waiting_room::pace::{Look, Pace};
 use governor::middleware::NoOpMiddleware;
 use governor::state::{InMemoryState, NotKeyed};
 use governor::{Quota, RateLimiter};
@@ -22,7 +22,7 @@ use tokio::time::{Instant, interval};
 use crate::calls::Calls;
 use crate::clock::Clock;
 use crate::codec::record;
-use crate::duty::Duty;
+use crate::leader_task::LeaderTask;
 use crate::metrics::SaleMetrics;
 use crate::sale::{RoomLook, SaleHandle};
 
@@ -253,7 +253,7 @@ impl Actor for Admission {
         state: &mut State,
     ) -> Result<(), ActorProcessingErr> {
         state.sale.flow().end();
-        state.sale.shared.duties.end(Duty::Admission);
+        state.sale.shared.leader_tasks.end(LeaderTask::Admission);
         Ok(())
     }
 }

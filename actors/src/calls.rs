@@ -6,7 +6,7 @@ use bytes::Bytes;
 use tokio::sync::oneshot;
 use tokio::time::{Instant, timeout_at};
 
-use crate::codec::answer::{self, Answer, Told};
+use crate::codec::answer::{self, Answer, AnswerDetail};
 use crate::trace::{Stage, Traced};
 
 /// Where answers go: a session stream, a waiting unary call, a peer's forward stream.
@@ -98,14 +98,14 @@ pub struct Calls {
 pub struct Reply(oneshot::Receiver<Whole>);
 
 /// An answer with what it tells besides.
-type Whole = (Answer, Option<Told>);
+type Whole = (Answer, Option<AnswerDetail>);
 
 struct Slot(Mutex<Option<oneshot::Sender<Whole>>>);
 
 impl Answers for Slot {
     fn answer(&self, packed: Bytes, _count: u32) {
         let waiting = self.0.lock().unwrap_or_else(PoisonError::into_inner).take();
-        let answer = answer::decode_told(&packed).next();
+        let answer = answer::decode_detailed(&packed).next();
         let whole = answer.map_or((Answer::Unknown, None), |(_, answer, told)| (answer, told));
         if let Some(waiting) = waiting {
             // The caller may have given up.
@@ -127,7 +127,7 @@ impl Reply {
     }
 
     /// As `by`, with what the answer tells besides.
-    pub async fn told_by(self, latest: Instant) -> (Answer, Option<Told>) {
+    pub async fn told_by(self, latest: Instant) -> (Answer, Option<AnswerDetail>) {
         match timeout_at(latest, self.0).await {
             Ok(Ok(whole)) => whole,
             Ok(Err(_)) | Err(_) => (Answer::Unknown, None),

@@ -225,9 +225,9 @@ mod tests {
     #[test]
     fn clocks_that_leap_two_hours_open_no_lobby_early_and_end_no_passes_at_once() {
         use domain::ids::{ChannelId, PartnerId, VisitorId};
-        use domain::room::pace::Ceilings;
-        use domain::room::shuffle::Seed;
-        use domain::room::{Arrival, LaneRules, Plan, Room};
+        use domain::waiting_room::pace::Ceilings;
+        use domain::waiting_room::shuffle::Seed;
+        use domain::waiting_room::{Arrival, LaneRules, Plan, WaitingRoom};
 
         const NOW_MS: u64 = 1_000_000_000;
         let leap_ms = 7_200_000;
@@ -246,7 +246,7 @@ mod tests {
             ceilings: Ceilings::default(),
             lanes: vec![everybodys],
         };
-        let mut room = Room::new(1, plan).expect("a valid plan");
+        let mut room = WaitingRoom::new(1, plan).expect("a valid plan");
         let mut clock = Discipline::new(NOW_MS);
         clock.follow(0, NOW_MS);
         for visitor in 0..100 {

@@ -8,10 +8,13 @@ pub mod document;
 pub mod payment;
 pub mod prices;
 pub mod record;
-pub mod room;
 pub mod rules;
 pub mod snapshot;
 pub mod venue;
+pub mod waiting_room;
+
+#[doc(hidden)]
+pub use crate::compat::in_codec::*;
 
 /// Reads little-endian fields off the front of a slice; `None` once it is too short.
 pub(crate) struct Fields<'a>(pub &'a [u8]);

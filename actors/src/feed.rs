@@ -1,6 +1,9 @@
 //! Changes of all sales of a node, for its index. Never in the way of a sale: when the reader
 //! falls behind, the sale is marked as gapped and the reader takes its state anew.
 
+#[doc(hidden)]
+pub use crate::compat::in_feed::*;
+
 use std::collections::{BTreeSet, VecDeque};
 use std::sync::{Arc, Mutex, PoisonError};
 
@@ -10,7 +13,7 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 
 /// One step of the feed.
 #[derive(Clone, Debug)]
-pub enum Fed {
+pub enum FeedItem {
     Changes {
         sale: SaleId,
         changes: Arc<[Change]>,
@@ -65,7 +68,7 @@ type Gaps = Arc<Mutex<BTreeSet<SaleId>>>;
 
 #[derive(Clone)]
 pub(crate) struct FeedSender {
-    to: Arc<std::sync::OnceLock<mpsc::Sender<Fed>>>,
+    to: Arc<std::sync::OnceLock<mpsc::Sender<FeedItem>>>,
     room: Arc<Semaphore>,
     gaps: Gaps,
     pub missed: Missed,
@@ -84,7 +87,7 @@ impl Default for FeedSender {
 
 impl FeedSender {
     /// Starts feeding; `None` when somebody reads already.
-    pub fn subscribe(&self) -> Option<mpsc::Receiver<Fed>> {
+    pub fn subscribe(&self) -> Option<mpsc::Receiver<FeedItem>> {
         let (sender, receiver) = mpsc::channel(FEED_MAX);
         self.to.set(sender).ok().map(|()| receiver)
     }
@@ -96,7 +99,7 @@ impl FeedSender {
         };
         // Up to the first that finds no room: a reader that lags costs its writers nothing.
         while let Some(gapped) = gaps.first().copied()
-            && to.try_send(Fed::Gap { sale: gapped }).is_ok()
+            && to.try_send(FeedItem::Gap { sale: gapped }).is_ok()
         {
             gaps.pop_first();
         }
@@ -107,7 +110,7 @@ impl FeedSender {
     }
 
     /// Copies them for a reader that has room; false when it has none.
-    fn send(&self, to: &mpsc::Sender<Fed>, sale: SaleId, changes: &[Change]) -> bool {
+    fn send(&self, to: &mpsc::Sender<FeedItem>, sale: SaleId, changes: &[Change]) -> bool {
         let takes = changes.len().min(CHANGES_MAX) as u32;
         let Ok(place) = to.try_reserve() else {
             return false;
@@ -115,7 +118,7 @@ impl FeedSender {
         let Ok(taken) = Arc::clone(&self.room).try_acquire_many_owned(takes) else {
             return false;
         };
-        place.send(Fed::Changes {
+        place.send(FeedItem::Changes {
             sale,
             changes: changes.into(),
             room: Room {
@@ -150,23 +153,23 @@ mod tests {
             let fed = reader.try_recv().expect("there was room for two");
             assert!(matches!(
                 fed,
-                Fed::Changes {
+                FeedItem::Changes {
                     sale: SaleId(1),
                     ..
                 }
             ));
         }
         let fed = reader.try_recv().expect("a gap takes no room");
-        assert!(matches!(fed, Fed::Gap { sale: SaleId(1) }));
+        assert!(matches!(fed, FeedItem::Gap { sale: SaleId(1) }));
         assert!(reader.try_recv().is_err());
         // What was read gave its room back.
         sender.offer(SaleId(3), &half);
         let fed = reader.try_recv().expect("the other gap is told first");
-        assert!(matches!(fed, Fed::Gap { sale: SaleId(2) }));
+        assert!(matches!(fed, FeedItem::Gap { sale: SaleId(2) }));
         let fed = reader.try_recv().expect("there is room again");
         assert!(matches!(
             fed,
-            Fed::Changes {
+            FeedItem::Changes {
                 sale: SaleId(3),
                 ..
             }

@@ -6,11 +6,12 @@
 //!   cluster ──(Machine)──► sales::GroupSales ──deliver, barrier, restore──┐
 //!                                                                         ▼
 //!   node ──► Sales ──► SaleHandle ──submit, read, watch──► mailbox ──► sale::owner ──► domain
-//!                          ▲
-//!   duty ── admission ─────┤ look, release: on the leader, while the sale calls for it
-//!       ├── clerk ─────────┤ sweeps, and post for the destinations that the node knows
-//!       ├── broker ────────┤ season tickets, with the other events that the node reaches
-//!       └── cashier ───────┘ what is due at payment providers, which the node knows
+//!                              ▲                                          │
+//!   leader_task                │                                          │
+//!     ├── admission ───────────┤ admits visitors from the waiting room    │
+//!     ├── outbox_worker ───────┤ delivers notifications, sweeps orders    │
+//!     ├── season_coordinator ──┤ commits season tickets across events     │
+//!     └── payment_worker ──────┘ calls payment providers                  │
 //!                                                                         │
 //!   cluster ◄──(Group: propose, read barrier)─────────────────────────────┘
 //! ```
@@ -20,31 +21,34 @@
 //! An actor never waits for the cluster; the cluster may wait for an actor's queue.
 
 pub mod admission;
-mod apart;
-pub mod broker;
+pub mod archive;
+mod background;
 #[cfg(feature = "bugs")]
 pub mod bugs;
 #[cfg(not(feature = "bugs"))]
 mod bugs;
 pub mod calls;
-pub mod cashier;
-pub mod clerk;
 pub mod clock;
 pub mod codec;
+mod compat;
 pub mod config;
-mod duty;
 pub mod faults;
 pub mod feed;
+mod leader_task;
 mod mailbox;
 pub mod metrics;
 pub mod moves;
+pub mod outbox_worker;
+pub mod payment_worker;
 pub mod rush;
 pub mod sale;
 pub mod sales;
-pub mod shelf;
+pub mod season_coordinator;
 pub mod size;
 pub mod trace;
 
+#[doc(hidden)]
+pub use compat::*;
 pub use config::Config;
 pub use sale::SaleHandle;
 pub use sales::{SaleMachines, Sales};

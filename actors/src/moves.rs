@@ -9,12 +9,12 @@
 //!
 //! The change of the map to `committed` commits the move; one to `undone` in its place has the fence lifted. The leader of
 //! the source takes a move up to there (`carry`). Everything else is done by whoever leads a group, from what the group has
-//! and what the map says (`tend`), so it makes no difference who has crashed.
+//! and what the map says (`reconcile`), so it makes no difference who has crashed.
 
 mod carry;
-mod errand;
+mod reconcile;
 mod relist;
-mod tend;
+mod step;
 
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -33,11 +33,13 @@ use proto::log::v1::{ExtendTrail, MoveStep};
 use tokio::time::{sleep, timeout};
 
 use crate::Sales;
+#[doc(hidden)]
+pub use crate::compat::in_moves::*;
 pub use relist::RelistFailure;
 
 /// The way to the cluster map and to the leader of any group.
 #[async_trait]
-pub trait Road: Send + Sync {
+pub trait ClusterAccess: Send + Sync {
     /// Returns this node's copy of the map, which may be behind.
     fn map(&self) -> Arc<Map>;
 
@@ -89,7 +91,7 @@ pub enum MoveFailure {
 /// The moves of the groups that this node leads.
 pub struct Mover {
     sales: Arc<Sales>,
-    road: Arc<dyn Road>,
+    road: Arc<dyn ClusterAccess>,
     /// The copies that a task of this node is working on.
     busy: Mutex<BTreeSet<(GroupId, SaleId)>>,
 }
@@ -101,13 +103,13 @@ const STEP_PAUSE: Duration = Duration::from_millis(20);
 
 impl Mover {
     /// Looks after the moves of this node's groups until it is dropped.
-    pub fn start(sales: Arc<Sales>, road: Arc<dyn Road>) -> Arc<Mover> {
+    pub fn start(sales: Arc<Sales>, road: Arc<dyn ClusterAccess>) -> Arc<Mover> {
         let mover = Arc::new(Mover {
             sales,
             road,
             busy: Mutex::default(),
         });
-        tokio::spawn(tend::look_out(Arc::downgrade(&mover)));
+        tokio::spawn(reconcile::look_out(Arc::downgrade(&mover)));
         mover
     }
 

@@ -7,6 +7,7 @@ mod actor;
 mod ahead;
 mod answering;
 mod apply;
+mod archive;
 mod change_log;
 mod collect;
 mod fence;
@@ -17,22 +18,25 @@ mod message;
 mod owner;
 mod reads;
 mod refuse;
-mod rest;
-mod room;
 mod tail;
 mod time;
 mod turnstile;
 mod view;
+mod waiting_room;
 
-pub(crate) use actor::{Birth, Origin, spawn};
+#[doc(hidden)]
+pub use crate::compat::in_sale::*;
+pub(crate) use actor::{Origin, SpawnArgs, spawn};
 pub(crate) use apply::apply_part;
+pub(crate) use archive::ArchivedSale;
 pub use change_log::{ChangeFeed, WatchFailure, WatchedChange};
 pub use handle::{ReadFailure, SaleHandle};
 pub(crate) use journal::{Body, Frozen, JournalEntry};
 pub(crate) use message::{Creation, Delivery, DeliveryBody, SalePart};
-pub(crate) use owner::Surroundings;
-pub(crate) use rest::Resting;
-pub use room::{Places, Proof, Published, RoomLook, RoomReport, RoomView};
+pub(crate) use owner::SaleContext;
 pub(crate) use tail::{Head, Stretch};
 pub use turnstile::Passed;
-pub use view::{Bookings, Exported, Figures, Frost, Remarks, SeatsView, SectionSeats, Summary};
+pub use view::{
+    Bookings, Exported, FreezeState, Remarks, SaleStats, SeatsView, SectionSeats, Summary,
+};
+pub use waiting_room::{Places, Proof, Published, RoomLook, RoomReport, RoomView};

@@ -27,15 +27,17 @@ use ractor::{ActorCell, SpawnErr};
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::Instant;
 
-use crate::apart::Apart;
-use crate::cashier::Providers;
+use crate::background::Background;
 use crate::clock::Clock;
 use crate::codec::{rules, venue};
+#[doc(hidden)]
+pub use crate::compat::in_sales::*;
 use crate::config::Config;
-use crate::duty::Duties;
 use crate::faults::Faults;
-use crate::feed::{Fed, FeedSender, Missed};
+use crate::feed::{FeedItem, FeedSender, Missed};
+use crate::leader_task::LeaderTasks;
 use crate::metrics::SaleMetrics;
+use crate::payment_worker::Providers;
 use crate::rush::{Lookout, Rush};
 use crate::sale::SaleHandle;
 pub(crate) use arrival::encode_head;
@@ -52,7 +54,7 @@ const RUSHED_REMIND_TICKS: u32 = 20;
 
 /// The sales of a node.
 pub struct Sales {
-    around: crate::sale::Surroundings,
+    around: crate::sale::SaleContext,
     supervisor: ActorCell,
     /// Only says who is here: the sales' state is in their actors.
     here: RwLock<here::Here>,
@@ -83,7 +85,7 @@ pub enum CreateFailure {
 
 /// The sales whose audit trails are read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum TrailScope {
+pub enum AuditScope {
     /// Deleted sales too. A frozen sale fails the read.
     All,
     /// Leaves out deleted sales. A frozen sale fails the read.
@@ -104,7 +106,7 @@ impl Sales {
         let metrics = Arc::new(metrics);
         let supervisor = supervisor::spawn(Arc::clone(&metrics)).await?;
         let feed = FeedSender::default();
-        let around = crate::sale::Surroundings {
+        let around = crate::sale::SaleContext {
             config: Arc::new(config),
             clock: Arc::clone(&clock),
             metrics,
@@ -115,8 +117,8 @@ impl Sales {
             providers: Default::default(),
             post: Default::default(),
             events: Default::default(),
-            shelf: Default::default(),
-            apart: Default::default(),
+            archive: Default::default(),
+            background: Default::default(),
             proposer,
         };
         let sales = Arc::new(Sales {
@@ -152,40 +154,42 @@ impl Sales {
     }
 
     /// Says once which destinations there are for post.
-    pub fn post_through(&self, post: Arc<dyn crate::clerk::Post>) {
+    pub fn post_through(&self, post: Arc<dyn crate::outbox_worker::Destinations>) {
         let _known = self.around.post.set(post);
     }
 
     /// Says once how a sale reaches the other events of a season ticket.
-    pub fn reach_through(&self, events: Arc<dyn crate::broker::Events>) {
+    pub fn reach_through(&self, events: Arc<dyn crate::season_coordinator::Events>) {
         let _known = self.around.events.set(events);
     }
 
     /// Says once where long work is done. Without that it is done in tasks of the runtime.
     pub fn work_in(&self, lanes: Arc<dyn Lanes>) {
-        let _known = self.apart().lanes.set(lanes);
+        let _known = self.background().lanes.set(lanes);
     }
 
     /// Says once, before any group starts, where finished sales rest. Without that they stay in memory.
-    pub fn rest_on(&self, shelf: Arc<dyn crate::shelf::Shelf>) {
-        let _known = self.around.shelf.set(shelf);
+    pub fn rest_on(&self, archive: Arc<dyn crate::archive::Archive>) {
+        let _known = self.around.archive.set(archive);
     }
 
     /// Puts those finished sales to rest that nothing has needed since the last call, one after the other. `starts_at_ms`
     /// returns an event's start as the cluster map has it, or 0.
     pub async fn put_to_rest(&self, starts_at_ms: impl Fn(SaleId) -> u64) {
         for sale in self.all() {
-            if let Some(drowsy) = sale.drowse(starts_at_ms(sale.id())).await
-                && let Some(Some(resting)) =
-                    self.apart().work("rest", move || drowsy.shelve()).await
+            if let Some(candidate) = sale.drowse(starts_at_ms(sale.id())).await
+                && let Some(Some(archived)) = self
+                    .background()
+                    .work("rest", move || candidate.store())
+                    .await
             {
-                sale.rest(resting).await;
+                sale.rest(archived).await;
             }
         }
     }
 
-    pub(crate) fn apart(&self) -> &Apart {
-        &self.around.apart
+    pub(crate) fn background(&self) -> &Background {
+        &self.around.background
     }
 
     pub(crate) fn config(&self) -> &Config {
@@ -232,7 +236,7 @@ impl Sales {
     }
 
     /// The changes of all sales, for one reader; `None` when there is one already.
-    pub fn feed(&self) -> Option<mpsc::Receiver<Fed>> {
+    pub fn feed(&self) -> Option<mpsc::Receiver<FeedItem>> {
         self.feed.subscribe()
     }
 
@@ -320,9 +324,9 @@ impl Sales {
     pub async fn trails(
         &self,
         group: GroupId,
-        scope: TrailScope,
+        scope: AuditScope,
         wanted: impl Fn(SaleId) -> bool,
-    ) -> Result<Vec<(SaleId, Arc<domain::trail::Trails>)>, crate::sale::ReadFailure> {
+    ) -> Result<Vec<(SaleId, Arc<domain::audit_log::AuditLog>)>, crate::sale::ReadFailure> {
         let machine = self.machine(group);
         let machine = machine.ok_or(crate::sale::ReadFailure::Stopped)?;
         machine.trails(scope, wanted).await
@@ -355,16 +359,16 @@ impl Sales {
         });
     }
 
-    async fn begin_duties(&self) {
+    async fn begin_leader_tasks(&self) {
         let waiting: Vec<SaleHandle> = match self.here.read() {
             Ok(here) => {
-                let waiting = here.copies().filter(|sale| sale.shared.duties.wait());
+                let waiting = here.copies().filter(|sale| sale.shared.leader_tasks.wait());
                 waiting.cloned().collect()
             }
             Err(_) => return,
         };
         for sale in waiting {
-            Duties::begin(&sale, &self.around, &self.supervisor).await;
+            LeaderTasks::begin(&sale, &self.around, &self.supervisor).await;
         }
     }
 
@@ -461,6 +465,6 @@ async fn tick(sales: std::sync::Weak<Sales>, rush: Rush) {
                 .metrics
                 .observe_rush(lookout.look(Instant::now()));
         }
-        sales.begin_duties().await;
+        sales.begin_leader_tasks().await;
     }
 }

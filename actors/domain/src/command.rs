@@ -95,14 +95,14 @@ use std::sync::Arc;
 
 use crate::change::Change;
 use crate::ids::{ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, SeatRef, VisitorId};
+use crate::orders::{ChargeName, Money, PriceList};
 use crate::outcome::{Done, SeatRuns};
 use crate::price::Word;
 use crate::rejection::Rejection;
-use crate::room::Plan;
-use crate::room::merkle::Hash;
 use crate::rules::SaleRules;
 use crate::sale::Sale;
-use crate::till::{ChargeName, Money, PriceList};
+use crate::waiting_room::Plan;
+use crate::waiting_room::merkle::Hash;
 
 // Numbers stand in logs for ever.
 commands! {

@@ -1,8 +1,8 @@
 //! The seats that a buyer asks to hold. `command/place_hold.rs` decides the request.
 
 use crate::ids::{BuyerId, HoldId, SeatRef};
-use crate::price::Wishes;
-use crate::room::Token;
+use crate::price::PurchaseOptions;
+use crate::waiting_room::Token;
 
 /// Seats set aside for a buyer. All lines or none.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -19,7 +19,7 @@ pub struct PlaceHold<'a> {
     /// Of a buyer who comes from a partner's own waiting room.
     pub token: Option<Token>,
     /// Types of tickets, codes, the most it may cost. From log level 2 on.
-    pub wishes: Option<&'a Wishes>,
+    pub wishes: Option<&'a PurchaseOptions>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

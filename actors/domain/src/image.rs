@@ -9,25 +9,25 @@ pub use earned::{Earned, Earnings};
 
 use std::sync::Arc;
 
-use crate::floor::FloorImage;
-use crate::gate::Gate;
+use crate::after_sale::AfterSaleImage;
+use crate::audit_log::Record;
 use crate::hold::Hold;
 use crate::id_table::Slab;
 use crate::idempotency::Remembered;
 use crate::ids::{OrderId, Revision};
-use crate::office::OfficeImage;
 use crate::order::Order;
+use crate::orders::{Feed, OrderRecord, Payment, Prices, PricesImage};
 use crate::pieces::Pieces;
 use crate::rejection::Phase;
-use crate::room::state::RoomState;
 use crate::rules::SaleRules;
 use crate::sale::Sale;
 use crate::season::Season;
+use crate::seating::SeatingImage;
 use crate::state::SaleState;
-use crate::till::{Bill, Feed, Payment, Prices, PricesImage};
-use crate::trail::Record;
+use crate::ticket::TicketCodes;
 use crate::vault::VaultImage;
 use crate::venue::Venue;
+use crate::waiting_room::state::RoomState;
 
 /// Shares with the sale, and with other images of it, whatever did not change in between.
 #[derive(Clone, Debug)]
@@ -39,16 +39,16 @@ pub struct SaleImage {
     revision: Revision,
     digest: u64,
     level: u32,
-    floor: FloorImage,
-    bills: Slab<Bill>,
+    seating: SeatingImage,
+    bills: Slab<OrderRecord>,
     prices: Option<PricesImage>,
     remembered: Remembered,
     room: Option<RoomState>,
-    trail: Pieces<Record>,
-    gate: Gate,
+    audit_log: Pieces<Record>,
+    ticket_codes: TicketCodes,
     payments: Option<Slab<Payment>>,
     feed: Feed,
-    office: Option<Box<OfficeImage>>,
+    after_sale: Option<Box<AfterSaleImage>>,
     note: String,
     seasons: Option<Slab<Season>>,
     vault: Option<Box<VaultImage>>,
@@ -67,18 +67,18 @@ impl Sale {
             revision: self.revision,
             digest: self.digest,
             level: self.level,
-            floor: self.floor.image(),
-            bills: self.till.slab(),
-            prices: self.till.prices_image(),
+            seating: self.seating.image(),
+            bills: self.orders.slab(),
+            prices: self.orders.prices_image(),
             remembered: self.memory.remembered(),
             room: self.room.as_ref().map(|room| room.export()),
-            trail: self.trail.clone(),
-            gate: self.gate.clone(),
-            payments: self.till.payments_slab(),
-            feed: self.till.feed().clone(),
-            office: self.is_served.then(|| {
-                let forfeits = self.till.prices().map(Prices::forfeits);
-                Box::new(self.office.image(forfeits.unwrap_or_default()))
+            audit_log: self.audit_log.clone(),
+            ticket_codes: self.ticket_codes.clone(),
+            payments: self.orders.payments_slab(),
+            feed: self.orders.feed().clone(),
+            after_sale: self.is_served.then(|| {
+                let forfeits = self.orders.prices().map(Prices::forfeits);
+                Box::new(self.after_sale.image(forfeits.unwrap_or_default()))
             }),
             note: self.note.clone(),
             seasons: self.seasons.as_ref().map(|seasons| seasons.slab()),
@@ -89,7 +89,7 @@ impl Sale {
 
 impl SaleImage {
     pub fn rules(&self) -> &SaleRules {
-        self.floor.rules()
+        self.seating.rules()
     }
 
     pub fn phase(&self) -> Phase {
@@ -117,7 +117,7 @@ impl SaleImage {
     /// How large it is: holds, orders, keys, and visitors, of which some count as one.
     pub fn rows(&self) -> usize {
         let visitors = self.room.as_ref().map_or(0, |room| room.visitors.len());
-        self.floor
+        self.seating
             .rows()
             .saturating_add(self.bills.len())
             .saturating_add(self.remembered.len())
@@ -126,14 +126,14 @@ impl SaleImage {
 
     /// In the sequence in which they expire: by (deadline, id).
     pub fn holds(&self) -> Vec<Hold> {
-        self.floor.holds()
+        self.seating.holds()
     }
 
     /// In the sequence in which they were placed.
     pub fn orders(&self) -> Vec<Order> {
         let bills = self.bills.iter().flatten();
         let whole = bills.filter_map(|(id, bill)| {
-            let sold = self.floor.sold(bill.sold)?;
+            let sold = self.seating.sold(bill.sold)?;
             Some(Order::of(OrderId(*id), bill, sold))
         });
         whole.collect()
@@ -151,28 +151,28 @@ impl SaleImage {
     pub fn state(&self) -> SaleState {
         SaleState {
             venue: Venue::clone(&self.venue),
-            rules: self.floor.rules().clone(),
+            rules: self.seating.rules().clone(),
             hash_seed: self.hash_seed,
             phase: self.phase,
             now_ms: self.now_ms,
             revision: self.revision,
             digest: self.digest,
             level: self.level,
-            planes: self.floor.planes().to_vec(),
+            planes: self.seating.planes().to_vec(),
             holds: self.holds(),
             orders: self.orders(),
-            ended: self.floor.ended().to_vec(),
+            ended: self.seating.ended().to_vec(),
             successes: self.remembered.successes(),
             rejections: self.remembered.rejections(),
             watermarks: self.remembered.watermarks.clone(),
             room: self.room.clone(),
-            purposes: self.floor.purposes().to_vec(),
+            purposes: self.seating.purposes().to_vec(),
             note: self.note.clone(),
-            trail: self.trail.iter().cloned().collect(),
-            gate: self.gate.clone(),
+            trail: self.audit_log.iter().cloned().collect(),
+            gate: self.ticket_codes.clone(),
             payments: self.payments(),
             feed: self.feed.state(),
-            office: self.office.as_deref().map(OfficeImage::state),
+            office: self.after_sale.as_deref().map(AfterSaleImage::state),
             vault: self.vault.as_deref().map(VaultImage::state),
             seasons: (self.seasons.iter().flat_map(Slab::iter).flatten())
                 .map(|(order, season)| (OrderId(*order), season.clone()))

@@ -5,17 +5,17 @@
 // Never called while a command is applied; an overflow here is a violation found.
 #![allow(clippy::arithmetic_side_effects)]
 
-mod office;
+mod after_sale;
 
 pub use crate::violation::Violation;
 
 use std::collections::BTreeSet;
 
 use crate::order::OrderState;
-use crate::room::Room;
-use crate::room::shuffle::verify;
 use crate::sale::Sale;
 use crate::violation::Claim;
+use crate::waiting_room::WaitingRoom;
+use crate::waiting_room::shuffle::verify;
 
 /// All violations; none is what is wanted.
 pub fn check(sale: &Sale) -> Vec<Violation> {
@@ -25,12 +25,12 @@ pub fn check(sale: &Sale) -> Vec<Violation> {
             found.push(Violation { invariant, detail });
         }
     };
-    sale.floor.check(sale.now_ms, &mut claim);
+    sale.seating.check(sale.now_ms, &mut claim);
     check_orders(sale, &mut claim);
-    sale.till.check(&sale.floor, &mut claim);
+    sale.orders.check(&sale.seating, &mut claim);
     check_payments(sale, &mut claim);
     if sale.is_served {
-        sale.check_office(&mut claim);
+        sale.check_after_sale(&mut claim);
     }
     check_memory(sale, &mut claim);
     check_room(sale, &mut claim);
@@ -47,14 +47,14 @@ pub fn check_cheap(sale: &Sale) -> Option<Violation> {
             detail: format!("{due_ms}, not {}", sale.due_ms),
         });
     }
-    sale.floor.check_cheap(sale.now_ms)
+    sale.seating.check_cheap(sale.now_ms)
 }
 
 /// Each order has its own seats on the floor, which are sold as long as it is paid, and nothing else is sold.
 fn check_orders(sale: &Sale, claim: &mut Claim<'_>) {
     let mut numbers = BTreeSet::new();
     let mut cancelled = 0;
-    for (number, (id, bill)) in (0..).zip(sale.till.bills()) {
+    for (number, (id, bill)) in (0..).zip(sale.orders.bills()) {
         if bill.sold.count() != number {
             claim(
                 "an order's number is that of its seats",
@@ -64,7 +64,7 @@ fn check_orders(sale: &Sale, claim: &mut Claim<'_>) {
         }
         let is_cancelled = bill.state == OrderState::Cancelled;
         cancelled += usize::from(is_cancelled);
-        let sold = sale.floor.sold(bill.sold);
+        let sold = sale.seating.sold(bill.sold);
         let agree = sold.is_some_and(|sold| sold.is_back == is_cancelled);
         claim(
             "an order has seats of its own",
@@ -72,7 +72,7 @@ fn check_orders(sale: &Sale, claim: &mut Claim<'_>) {
             format!("{id:?} {bill:?} {sold:?}"),
         );
     }
-    let sold = sale.floor.sold_len();
+    let sold = sale.seating.sold_len();
     claim(
         "what is sold has an order",
         sold == numbers.len(),
@@ -80,8 +80,8 @@ fn check_orders(sale: &Sale, claim: &mut Claim<'_>) {
     );
     claim(
         "cancelled orders are counted",
-        cancelled == sale.till.cancelled(),
-        format!("{cancelled} {}", sale.till.cancelled()),
+        cancelled == sale.orders.cancelled(),
+        format!("{cancelled} {}", sale.orders.cancelled()),
     );
 }
 
@@ -132,7 +132,7 @@ fn check_memory(sale: &Sale, claim: &mut Claim<'_>) {
 /// What the room counts and derives is what its plain values say.
 fn check_room(sale: &Sale, claim: &mut Claim<'_>) {
     let Some(room) = &sale.room else { return };
-    match Room::restore(sale.hash_seed, room.export()) {
+    match WaitingRoom::restore(sale.hash_seed, room.export()) {
         Ok(restored) => claim(
             "the room's counts are what its visitors add up to",
             restored.census() == room.census(),

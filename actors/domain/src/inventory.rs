@@ -1,12 +1,12 @@
 //! The kinds of tickets that an event sells beside single seats, and when and to whom its sections are on sale.
 //!
-//! It is a part of the policy and only says how things are. The floor keeps to it (`floor/roles.rs`).
+//! It is a part of the policy and only says how things are. The floor keeps to it (`seating/roles.rs`).
 //!
 //! No table says which places make one ticket: that follows from the places of a hold or an order and from what is said here.
 //! So passes, additions, tables and the line's coaches cannot change once anything is held or sold.
 
 use crate::bounds::ROWS_MAX;
-use crate::entry::folded;
+use crate::check_in::folded;
 use crate::ids::ChannelId;
 use crate::price::{ID_MAX, Word};
 

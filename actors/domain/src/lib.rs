@@ -4,20 +4,23 @@
 //! The sale actor calls it; it calls nobody.
 //!
 //! ```text
-//!   request ──► sale ──► command (a file for each) ──► outcome + changes
-//!                 │          │ asks each part first, then changes all
-//!       idempotency          ├─ floor: seats, best available, holds, limits, what is sold; knows no money
-//!                            ├─ till:  orders, payments and what tickets cost; knows no seats
-//!                            ├─ gate:  which tickets are good; knows no prices
-//!                            ├─ office: what follows a purchase: policy, scans, returns, books, news
-//!                            ├─ vault: personal data, sealed; knows no text
-//!                            ├─ season: this event's parts of season tickets
-//!                            └─ room:  who waits, who was let in, how fast, if the sale has one
-//!   trail: who asked for which command, where a person did
-//!   price: what tickets cost, by the rules of a price list; the till asks it
-//!   inventory: passes, trips, tables and batches, as the policy says them; the floor keeps to it
-//!   image: as it is now ──► state: restore, full hash        invariants: what must always be true
+//!   request ──► sale ──► command (one file each) ──► outcome + changes
+//!                 │          │ checks each part first, then changes them
+//!       idempotency          ├─ seating:      seats, best available, holds, limits; knows no money
+//!                            ├─ orders:       orders, payments and their prices
+//!                            ├─ ticket:       which ticket codes are valid
+//!                            ├─ after_sale:   policy, check_in, returns, ledger, outbox
+//!                            ├─ vault:        encrypted personal data
+//!                            ├─ season:       this event's parts of season tickets
+//!                            └─ waiting_room: the queue, passes and admission rate, if the sale has one
+//!   audit_log:  which person asked for which command
+//!   price:      evaluates a price list, for orders
+//!   inventory:  passes, trips, tables and batches, which the policy defines and seating enforces
+//!   image:      a point-in-time copy ──► state: restore, full hash
+//!   invariants: what must always be true
 //! ```
+//!
+//! Only `sale`, `command` and `season` depend on each other. Shared types belong below the modules that use them.
 
 #![forbid(unsafe_code)]
 #![deny(
@@ -36,20 +39,20 @@
 #[macro_use]
 pub mod stored;
 
+pub mod after_sale;
+pub mod audit_log;
 mod bits;
-pub mod books;
 mod bounds;
 #[cfg(feature = "bugs")]
 pub mod bugs;
 #[cfg(not(feature = "bugs"))]
 mod bugs;
 pub mod change;
+pub mod check_in;
 pub mod command;
+mod compat;
 mod digest;
 mod digest_words;
-pub mod entry;
-mod floor;
-mod gate;
 pub mod hold;
 mod hold_request;
 mod id_table;
@@ -58,8 +61,9 @@ pub mod ids;
 mod image;
 pub mod invariants;
 pub mod inventory;
-pub mod office;
+pub mod ledger;
 pub mod order;
+mod orders;
 pub mod outcome;
 mod payment_reference;
 mod pieces;
@@ -67,25 +71,28 @@ pub mod policy;
 pub mod price;
 mod recent;
 pub mod rejection;
-pub mod room;
 pub mod rules;
 pub mod sale;
 pub mod season;
+mod seating;
 mod sizes;
 pub mod state;
 mod tag_index;
-mod till;
-pub mod trail;
+mod ticket;
 pub mod vault;
 pub mod venue;
 mod violation;
+pub mod waiting_room;
 mod warm;
 
-pub use floor::{Availability, Purpose, SectionPlanes};
-pub use gate::{Gate, Reissued, Ticket, TicketNumber};
+#[doc(hidden)]
+pub use compat::*;
 pub use image::{Earned, Earnings, SaleImage};
-pub use sale::Sale;
-pub use till::{
-    Charge, ChargeName, Dispute, DisputeStage, FeedState, Forfeit, Lapsed, Later, Lot, Money,
-    OrderMark, OrderNews, Payment, PriceList, PricesState, Refund, Stage,
+pub use orders::{
+    Charge, ChargeDisposition, ChargeHistory, ChargeName, Dispute, DisputeStage, FeedState,
+    Forfeit, Lapsed, Money, OrderMark, OrderUpdates, Payment, PriceList, PricesState, Refund,
+    Stage,
 };
+pub use sale::Sale;
+pub use seating::{Availability, Purpose, SectionPlanes};
+pub use ticket::{Reissued, Ticket, TicketCodes, TicketNumber};

@@ -1,4 +1,4 @@
-//! An order: what a confirmed hold became. Its seats are the floor's, its payment is the till's; here is both.
+//! An order: a confirmed hold. It joins the seats from `seating` with the payment from `orders`.
 
 use crate::ids::{BuyerId, ChannelId, HoldId, OrderId, PartnerId};
 use crate::outcome::SeatRuns;

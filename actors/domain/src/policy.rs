@@ -4,8 +4,10 @@
 //! always those of the newest policy.
 
 pub use crate::bounds::ROWS_MAX;
+#[doc(hidden)]
+pub use crate::compat::in_policy::*;
 
-use crate::entry::Entry;
+use crate::check_in::CheckInPolicy;
 use crate::ids::PartnerId;
 use crate::inventory::Inventory;
 use crate::price::{AMOUNT_MAX, TYPES_MAX, WHOLE_PPM};
@@ -23,10 +25,10 @@ pub struct Policy {
     pub source: String,
     /// The event's start, Unix milliseconds.
     pub starts_at_ms: u64,
-    pub entry: Entry,
+    pub entry: CheckInPolicy,
     /// `None`: tickets come back and are exchanged at any time, for all that they cost.
     pub returns: Option<Returns>,
-    pub handover: Handover,
+    pub handover: TransferPolicy,
     pub sellers: Vec<Seller>,
     pub referrals: Vec<Referral>,
     pub suppliers: Vec<Supplier>,
@@ -46,18 +48,18 @@ pub struct Policy {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Returns {
     /// The earliest first. After the last one nothing comes back.
-    pub ladder: Vec<Rung>,
+    pub ladder: Vec<RefundTier>,
     /// Booking fees go back with their tickets.
     pub with_fees: bool,
     /// Ticket types that are neither returned nor exchanged.
     pub never: Vec<String>,
     /// `None`: no exchanges.
-    pub exchange: Option<Rung>,
+    pub exchange: Option<RefundTier>,
 }
 
 /// The terms that hold until some time before the event.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Rung {
+pub struct RefundTier {
     pub before_ms: u64,
     /// The share of the price that goes back, in millionths.
     pub share_ppm: u32,
@@ -67,7 +69,7 @@ pub struct Rung {
 
 /// The ways in which a ticket may change hands. Each includes those before it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Handover {
+pub enum TransferPolicy {
     None,
     #[default]
     Gift,
@@ -134,8 +136,8 @@ stored!(Policy: source starts_at_ms entry returns handover sellers referrals sup
     remind_at_ms opens_at_ms watch inventory groups);
 stored!(Groups: types buyers within_ms);
 stored!(Returns: ladder with_fees never exchange);
-stored!(Rung: before_ms share_ppm fee);
-stored!(Handover: 1 None, 2 Gift, 3 FaceValue, 4 Free);
+stored!(RefundTier: before_ms share_ppm fee);
+stored!(TransferPolicy: 1 None, 2 Gift, 3 FaceValue, 4 Free);
 stored!(Seller: partner kind share_ppm per_ticket);
 stored!(SellerKind: 1 Site, 2 Reseller, 3 PointOfSale);
 stored!(Referral: code partner share_ppm);

@@ -1,27 +1,29 @@
 //! Prices of tickets: those of the list, less what rules take off, one after the other, with fees and taxes. A sale asks
-//! for them when it places a hold (`till/prices.rs`).
+//! for them when it places a hold (`orders/prices.rs`).
 //!
 //! Each rule sees what those before it have left. All amounts are whole minor units of one currency; work is bounded by
 //! rules times tickets. The caller decides who may have a rule at all (a channel, members, a code), and says which are
 //! open.
 
 mod list;
+mod options;
 mod plain;
 mod reduce;
 mod share;
 mod tax;
 mod whole;
-mod wishes;
 
+#[doc(hidden)]
+pub use crate::compat::in_price::*;
 pub use list::{
     CATEGORIES_MAX, FEES_MAX, Fee, FeePer, ID_MAX, Limits, List, TYPES_MAX, TicketType, Unpriced,
     Who,
 };
+pub use options::{PurchaseOptions, TicketChoice, Word};
 pub(crate) use plain::{part_of, sum};
 pub use tax::{Per, Round, Taxes};
 pub(crate) use whole::times;
 pub use whole::{Basket, Off, Paid, Price, Spot};
-pub use wishes::{TicketWish, Wishes, Word};
 
 /// The largest amount in a price list: thousands of them still add up to a whole number of 64 bits.
 pub const AMOUNT_MAX: i64 = 1_000_000_000_000_000;

@@ -3,28 +3,30 @@
 //! `apply` is the only way to change it; what each command does is in `command/`. It knows no batches, nodes or
 //! bytes. The sale actor calls it with what the log committed.
 
+mod after_sale;
 mod apply;
+mod audit_log;
 mod exact_hold;
 mod groups;
 mod hopeless;
 mod inventory;
-mod office;
 mod payments;
 mod postings;
 mod prices;
 mod returns;
-mod room;
 mod tickets;
-mod trail;
 mod vault;
 mod views;
+mod waiting_room;
 mod warm;
 mod watch;
 
 pub use crate::bounds::{FIRST_LEVEL, TIME_MAX_MS};
+#[doc(hidden)]
+pub use crate::compat::in_sale::*;
+pub use after_sale::AfterSaleCounts;
 pub use groups::GroupNow;
 pub(crate) use groups::group_key;
-pub use office::OfficeCounts;
 pub use payments::{Due, PaymentCounts, Step};
 pub use prices::{Enquiry, Priced};
 pub use returns::ReturnQuote;
@@ -34,22 +36,22 @@ pub use warm::{Touches, Upcoming};
 
 use std::sync::Arc;
 
+use crate::after_sale::{AfterSale, AfterSaleState};
+use crate::audit_log::Record;
 use crate::change::{Change, Fact, SeatState};
-use crate::floor::Floor;
-use crate::gate::Gate;
 use crate::idempotency::Idempotency;
 use crate::ids::Revision;
-use crate::office::{Office, OfficeState};
+use crate::orders::Orders;
 use crate::outcome::SeatRun;
 use crate::pieces::Pieces;
 use crate::rejection::Phase;
-use crate::room::Room;
 use crate::rules::SaleRules;
 use crate::season::Seasons;
-use crate::till::Till;
-use crate::trail::Record;
+use crate::seating::Seating;
+use crate::ticket::TicketCodes;
 use crate::vault::Vault;
 use crate::venue::{Venue, VenueFault};
+use crate::waiting_room::WaitingRoom;
 
 #[derive(Clone, Debug)]
 pub struct Sale {
@@ -63,13 +65,13 @@ pub struct Sale {
     pub(crate) digest: u64,
     /// See `level`.
     pub(crate) level: u32,
-    pub(crate) floor: Floor,
-    pub(crate) till: Till,
-    pub(crate) gate: Gate,
-    pub(crate) office: Box<Office>,
+    pub(crate) seating: Seating,
+    pub(crate) orders: Orders,
+    pub(crate) ticket_codes: TicketCodes,
+    pub(crate) after_sale: Box<AfterSale>,
     /// Prices, money or a service have opened the office. Until then no command looks into it, and no snapshot has it.
     pub(crate) is_served: bool,
-    pub(crate) room: Option<Box<Room>>,
+    pub(crate) room: Option<Box<WaitingRoom>>,
     /// `None` until the sale has a part in a season ticket.
     pub(crate) seasons: Option<Box<Seasons>>,
     pub(crate) vault: Box<Vault>,
@@ -77,7 +79,7 @@ pub struct Sale {
     /// For the box office; empty: none.
     pub(crate) note: String,
     /// Only grows, also when a trial is begun anew.
-    pub(crate) trail: Pieces<Record>,
+    pub(crate) audit_log: Pieces<Record>,
     /// See `is_changing`.
     pub(crate) changing: bool,
 }
@@ -85,7 +87,7 @@ pub struct Sale {
 impl Sale {
     /// A sale that is announced, with all seats free. The seed is logged with its creation.
     pub fn new(venue: &Venue, rules: SaleRules, hash_seed: u64) -> Result<Sale, VenueFault> {
-        let floor = Floor::new(venue, rules, hash_seed)?;
+        let seating = Seating::new(venue, rules, hash_seed)?;
         Ok(Sale {
             venue: Arc::new(venue.clone()),
             hash_seed,
@@ -95,17 +97,17 @@ impl Sale {
             revision: Revision(0),
             digest: hash_seed,
             level: FIRST_LEVEL,
-            memory: Idempotency::new(hash_seed, floor.seats_total()),
-            floor,
-            till: Till::new(hash_seed),
-            gate: Gate::default(),
-            office: Box::new(Office::new(hash_seed, OfficeState::default())),
+            memory: Idempotency::new(hash_seed, seating.seats_total()),
+            seating,
+            orders: Orders::new(hash_seed),
+            ticket_codes: TicketCodes::default(),
+            after_sale: Box::new(AfterSale::new(hash_seed, AfterSaleState::default())),
             is_served: false,
             room: None,
             seasons: None,
             vault: Box::default(),
             note: String::new(),
-            trail: Pieces::default(),
+            audit_log: Pieces::default(),
             changing: false,
         })
     }
@@ -120,7 +122,7 @@ impl Sale {
     pub fn raise_level(&mut self, level: u32) {
         self.level = self.level.max(level);
         self.memory.raise_level(self.level);
-        self.floor.raise_level(self.level);
+        self.seating.raise_level(self.level);
     }
 
     /// Emits a fact under the next revision.

@@ -14,18 +14,20 @@
 //!
 //! A pinned part cannot refuse any more: its hold has no deadline, and `guard` keeps other commands off it. The leader's
 //! commands name their round, so they may come twice, late, or from a leader that was replaced. No sale calls another:
-//! `errand` says what the first event's leader has to send. `money` follows a payment that a provider has taken for all parts.
+//! `step` says what the first event's leader has to send. `money` follows a payment that a provider has taken for all parts.
 
-mod errand;
 mod guard;
 mod invariants;
 mod money;
 mod part;
+mod step;
 mod table;
 
 pub use crate::bounds::PINNED_MS;
-pub use errand::{DECIDE_WITHIN_MS, Errand, Heard};
+#[doc(hidden)]
+pub use crate::compat::in_season::*;
 pub use money::Share;
+pub use step::{DECIDE_WITHIN_MS, SeasonStep, StepReply};
 pub(crate) use table::Seasons;
 
 use crate::ids::{HoldId, OrderId, PartnerId, SaleId};

@@ -3,10 +3,10 @@
 
 use crate::change::Change;
 use crate::command::Command;
-use crate::floor::{KeptHold, Sold};
+use crate::orders::OrderRecord;
 use crate::outcome::Outcome;
 use crate::rejection::Rejection;
-use crate::till::Bill;
+use crate::seating::{KeptHold, Sold};
 
 const _: () = assert!(size_of::<Command<'_>>() <= 128);
 const _: () = assert!(size_of::<Outcome>() <= 40);
@@ -14,4 +14,4 @@ const _: () = assert!(size_of::<Rejection>() <= 24);
 const _: () = assert!(size_of::<Change>() <= 80);
 const _: () = assert!(size_of::<KeptHold>() <= 96);
 const _: () = assert!(size_of::<Sold>() <= 48);
-const _: () = assert!(size_of::<Bill>() <= 80);
+const _: () = assert!(size_of::<OrderRecord>() <= 80);

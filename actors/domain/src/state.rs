@@ -7,24 +7,24 @@ mod export;
 mod hash;
 mod restore;
 
-pub use crate::floor::{EndedHold, Ending};
 pub use crate::idempotency::{RememberedRejection, RememberedSuccess, Watermark};
+pub use crate::seating::{EndedHold, Ending};
 pub use restore::StateFault;
 
-use crate::floor::{Purpose, SectionPlanes};
-use crate::gate::Gate;
+use crate::after_sale::AfterSaleState;
+use crate::audit_log::Record;
 use crate::hold::Hold;
 use crate::ids::{OrderId, Revision};
-use crate::office::OfficeState;
 use crate::order::Order;
+use crate::orders::{FeedState, Payment, PricesState};
 use crate::rejection::Phase;
-use crate::room::state::RoomState;
 use crate::rules::SaleRules;
 use crate::season::Season;
-use crate::till::{FeedState, Payment, PricesState};
-use crate::trail::Record;
+use crate::seating::{Purpose, SectionPlanes};
+use crate::ticket::TicketCodes;
 use crate::vault::VaultState;
 use crate::venue::Venue;
+use crate::waiting_room::state::RoomState;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SaleState {
@@ -59,12 +59,12 @@ pub struct SaleState {
     pub trail: Vec<Record>,
     /// Without lists: the sale has no prices.
     pub prices: PricesState,
-    pub gate: Gate,
+    pub gate: TicketCodes,
     /// Sorted by order.
     pub payments: Vec<Payment>,
     pub feed: FeedState,
     /// `None`: it was never opened.
-    pub office: Option<OfficeState>,
+    pub office: Option<AfterSaleState>,
     /// In the sequence in which the sale first heard of them.
     pub seasons: Vec<(OrderId, Season)>,
     /// `None`: it was never used.

@@ -6,6 +6,8 @@
 mod envelope;
 mod terms;
 
+#[doc(hidden)]
+pub use crate::compat::in_vault::*;
 pub use envelope::{Envelope, Tag, Tags, WORDS_MAX};
 pub use terms::{KEEP_DAYS_MAX, Purpose, Term, Terms};
 
@@ -26,7 +28,7 @@ const FIRST_WAIT_MS: u64 = 60_000;
 
 #[derive(Clone, Debug, Default)]
 pub struct Vault {
-    ledger: Ledger,
+    ledger: VaultHeader,
     kept: Pieces<Option<Kept>>,
     /// The remaining fields are derived from `kept`.
     tagged: BTreeSet<(Tag, u32)>,
@@ -37,7 +39,7 @@ pub struct Vault {
 
 /// The part of the vault that stays small.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Ledger {
+pub struct VaultHeader {
     /// Each version of the terms, with the number of the first envelope that came under it.
     pub terms: Vec<(u32, Arc<Terms>)>,
     /// The envelopes that were erased on request, and those whose retention ended.
@@ -87,15 +89,15 @@ pub enum Reading {
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct VaultState {
-    pub ledger: Ledger,
+    pub ledger: VaultHeader,
     pub kept: Vec<Option<Kept>>,
 }
 
 #[derive(Clone, Debug)]
-pub(crate) struct VaultImage(Ledger, Pieces<Option<Kept>>);
+pub(crate) struct VaultImage(VaultHeader, Pieces<Option<Kept>>);
 
 stored!(VaultState: ledger kept);
-stored!(Ledger: terms erased expired erasures readings);
+stored!(VaultHeader: terms erased expired erasures readings);
 stored!(Kept: envelope partner by_staff origin replaces at_ms counted misses missed_ms);
 stored!(Origin: 1 Order { order }, 2 Ticket { order place }, 3 Reminder { row });
 stored!(Reading: 1 Export, 2 List, 3 Order, 4 Kit);
@@ -121,7 +123,7 @@ impl Kept {
 }
 
 impl Vault {
-    pub fn ledger(&self) -> &Ledger {
+    pub fn ledger(&self) -> &VaultHeader {
         &self.ledger
     }
 
@@ -249,7 +251,7 @@ impl Vault {
         before.saturating_sub(self.held())
     }
 
-    pub(crate) fn ledger_mut(&mut self) -> &mut Ledger {
+    pub(crate) fn header_mut(&mut self) -> &mut VaultHeader {
         &mut self.ledger
     }
 
@@ -261,7 +263,7 @@ impl Vault {
 
     /// Returns `None` for a vault that was never used.
     pub(crate) fn image(&self) -> Option<Box<VaultImage>> {
-        let is_used = self.taken() > 0 || self.ledger != Ledger::default();
+        let is_used = self.taken() > 0 || self.ledger != VaultHeader::default();
         is_used.then(|| Box::new(VaultImage(self.ledger.clone(), self.kept.clone())))
     }
 

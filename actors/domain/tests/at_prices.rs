@@ -9,8 +9,8 @@ use domain::command::{CategoryChoice, Command, HoldLine, PaymentReference, Place
 use domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, SeatRef};
 use domain::outcome::{Outcome, SeatRun, SeatRuns};
 use domain::price::{
-    Fee, FeePer, Kind, Limits, List, Per, Price, Round, Rule, Skip, Spot, Step, Taxes, Terms,
-    TicketType, TicketWish, Who, Wishes, Word,
+    Fee, FeePer, Kind, Limits, List, Per, Price, PurchaseOptions, Round, Rule, Skip, Spot, Step,
+    Taxes, Terms, TicketChoice, TicketType, Who, Word,
 };
 use domain::rejection::Rejection;
 use domain::rules::SaleRules;
@@ -179,7 +179,12 @@ impl House {
     }
 
     /// Holds seats of the first section that were chosen.
-    fn hold(&mut self, id: u128, seats: &[u32], wishes: &Wishes) -> Result<Price, Rejection> {
+    fn hold(
+        &mut self,
+        id: u128,
+        seats: &[u32],
+        wishes: &PurchaseOptions,
+    ) -> Result<Price, Rejection> {
         let seats: Vec<SeatRef> = seats
             .iter()
             .map(|seat| SeatRef {
@@ -196,7 +201,7 @@ impl House {
         id: u128,
         lines: &[HoldLine],
         seats: &[SeatRef],
-        wishes: &Wishes,
+        wishes: &PurchaseOptions,
     ) -> Result<Price, Rejection> {
         let outcome = self.ask(Command::PlaceHold(PlaceHold {
             hold: HoldId(id),
@@ -215,7 +220,7 @@ impl House {
     }
 
     /// What places would cost now, and the rules that do not apply.
-    fn quote(&self, spots: &[Spot], wishes: &Wishes) -> (i64, Vec<(u8, Skip)>) {
+    fn quote(&self, spots: &[Spot], wishes: &PurchaseOptions) -> (i64, Vec<(u8, Skip)>) {
         let mut skipped = Vec::new();
         let enquiry = Enquiry {
             now_ms: self.now_ms,
@@ -248,25 +253,25 @@ impl House {
     }
 }
 
-fn plain() -> Wishes {
-    Wishes::default()
+fn plain() -> PurchaseOptions {
+    PurchaseOptions::default()
 }
 
-fn types(wanted: &[(&str, u16)]) -> Wishes {
-    let wish = |(kind, count): &(&str, u16)| TicketWish {
+fn types(wanted: &[(&str, u16)]) -> PurchaseOptions {
+    let wish = |(kind, count): &(&str, u16)| TicketChoice {
         kind: Word::new(kind).expect("is short"),
         count: *count,
     };
-    Wishes {
+    PurchaseOptions {
         tickets: wanted.iter().map(wish).collect(),
-        ..Wishes::default()
+        ..PurchaseOptions::default()
     }
 }
 
-fn code(code: &str) -> Wishes {
-    Wishes {
+fn code(code: &str) -> PurchaseOptions {
+    PurchaseOptions {
         codes: vec![Word::new(code).expect("is short")],
-        ..Wishes::default()
+        ..PurchaseOptions::default()
     }
 }
 
@@ -314,7 +319,7 @@ fn who_may_not_have_it_at_that_price_is_refused_and_holds_nothing() {
     changed.types[1].most = 1;
     changed.types[1].who.channels = vec![9];
     changed.prices[1][0] = None;
-    let refused = |house: &mut House, seats: &[u32], wishes: &Wishes| {
+    let refused = |house: &mut House, seats: &[u32], wishes: &PurchaseOptions| {
         let why = house.hold(1, seats, wishes).expect_err("is refused");
         assert_eq!(house.sale.counts().free, 70);
         why
@@ -329,7 +334,7 @@ fn who_may_not_have_it_at_that_price_is_refused_and_holds_nothing() {
     assert_eq!(why, uneven);
     let why = refused(&mut house, &[0], &code("friends"));
     assert_eq!(why, Rejection::UnknownCode { at: 0 });
-    let cheap = Wishes {
+    let cheap = PurchaseOptions {
         total_max: Some(6_199),
         ..plain()
     };

@@ -6,5 +6,5 @@ mod at_prices;
 mod model;
 mod prices;
 mod purity;
-mod room;
 mod scripts;
+mod waiting_room;

@@ -1,6 +1,8 @@
 //! Packed answers (`onsale.channel.v1.SessionResponse.packed`): from the sale actor to the caller
 //! without another form in between.
 
+#[doc(hidden)]
+pub use crate::compat::in_codec_answer::*;
 use domain::ids::Revision;
 use domain::outcome::{Done, Outcome, SeatRun, SeatRuns};
 use domain::price::Price;
@@ -13,7 +15,7 @@ use super::Fields;
 
 /// What an answer tells beside what was done.
 #[derive(Clone, Debug, PartialEq)]
-pub enum Told {
+pub enum AnswerDetail {
     /// To whoever said what a hold is to cost.
     Cost(Cost),
     /// To whoever has an order wait for money.
@@ -215,11 +217,13 @@ pub fn encode(call_id: u32, answer: &Answer, out: &mut Vec<u8>) {
 
 /// The answers in a run of bytes, with their call ids. Ends at the first that cannot be read.
 pub fn decode(packed: &[u8]) -> impl Iterator<Item = (u32, Answer)> + '_ {
-    decode_told(packed).map(|(call_id, answer, _)| (call_id, answer))
+    decode_detailed(packed).map(|(call_id, answer, _)| (call_id, answer))
 }
 
-/// As `decode`, with what answers tell besides.
-pub fn decode_told(packed: &[u8]) -> impl Iterator<Item = (u32, Answer, Option<Told>)> + '_ {
+/// As `decode`, with the detail that each answer carries.
+pub fn decode_detailed(
+    packed: &[u8],
+) -> impl Iterator<Item = (u32, Answer, Option<AnswerDetail>)> + '_ {
     let mut rest = packed;
     std::iter::from_fn(move || {
         let len = usize::from(u16::from_le_bytes(*rest.first_chunk()?));
@@ -231,9 +235,9 @@ pub fn decode_told(packed: &[u8]) -> impl Iterator<Item = (u32, Answer, Option<T
         let told = match answer {
             Answer::Done { .. } if tells_payment => {
                 let payment = Payment::decode(fields.0).ok();
-                payment.map(|payment| Told::Payment(Box::new(payment)))
+                payment.map(|payment| AnswerDetail::Payment(Box::new(payment)))
             }
-            Answer::Done { .. } => cost(&mut fields).map(Told::Cost),
+            Answer::Done { .. } => cost(&mut fields).map(AnswerDetail::Cost),
             _ => None,
         };
         Some((call_id, answer, told))
@@ -370,9 +374,9 @@ mod tests {
         };
         let mut priced = packed.clone();
         put_priced(99, 13, &done, &price, &mut priced);
-        let told = decode_told(&priced).map(|(call_id, _, told)| (call_id, told));
+        let told = decode_detailed(&priced).map(|(call_id, _, told)| (call_id, told));
         let told: Vec<_> = told.filter(|(_, told)| told.is_some()).collect();
-        let cost = Told::Cost(Cost {
+        let cost = AnswerDetail::Cost(Cost {
             total: 10_400,
             tax: 700,
             tickets: vec![6_000, 4_000],
@@ -386,10 +390,10 @@ mod tests {
         let mut begun = Vec::new();
         put_payment(7, 14, &done, &payment, &mut begun);
         encode(8, &Answer::Unknown, &mut begun);
-        let told: Vec<_> = decode_told(&begun)
+        let told: Vec<_> = decode_detailed(&begun)
             .map(|(call_id, _, told)| (call_id, told))
             .collect();
-        let payment = Told::Payment(Box::new(payment));
+        let payment = AnswerDetail::Payment(Box::new(payment));
         assert_eq!(told, [(7, Some(payment)), (8, None)]);
 
         let back: Vec<_> = decode(&packed).collect();

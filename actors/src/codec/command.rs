@@ -1,10 +1,13 @@
 //! Bodies of command records, one layout per kind.
 
+pub mod options;
 mod payments;
 pub mod place_hold;
-pub mod wishes;
 
 pub(super) use payments::{flag, money, put_money, put_reference, reference};
+
+#[doc(hidden)]
+pub use crate::compat::in_codec_command::*;
 
 use std::sync::Arc;
 
@@ -13,13 +16,13 @@ use domain::command::{
 };
 use domain::ids::{HoldId, OrderId, PartnerId, SeatRef, VisitorId};
 use domain::outcome::{SeatRun, SeatRuns};
-use domain::price::Wishes;
-use domain::room::Token;
-use domain::room::pace::Ceilings;
+use domain::price::PurchaseOptions;
 use domain::stored::Stored as _;
+use domain::waiting_room::Token;
+use domain::waiting_room::pace::Ceilings;
 use prost::Message as _;
 
-use super::{Fields, prices, room, rules};
+use super::{Fields, prices, rules, waiting_room};
 
 /// A record whose bytes are no command.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
@@ -34,7 +37,7 @@ pub struct Scratch {
     /// Or weights of lanes.
     sections: Vec<u16>,
     text: String,
-    wishes: Wishes,
+    wishes: PurchaseOptions,
 }
 
 /// The log level from which on holds may say what is wanted beside seats, and references of payments may be long.
@@ -109,7 +112,7 @@ pub fn encode_body(command: &Command<'_>, out: &mut Vec<u8>) -> Result<(), Malfo
         | Command::RefundCharge { .. } => payments::encode(command, out),
         Command::Service(service) => service.put(out),
         Command::OpenRoom(plan) => {
-            room::plan_to_proto(plan)
+            waiting_room::plan_to_proto(plan)
                 .encode(out)
                 .map_err(|_| Malformed)?;
         }
@@ -400,7 +403,7 @@ fn decode_fields<'a>(
         }
         CommandKind::OpenRoom => {
             let message = proto::log::v1::RoomPlan::decode(std::mem::take(&mut fields.0)).ok()?;
-            Command::OpenRoom(Box::new(room::plan_from_proto(&message)?))
+            Command::OpenRoom(Box::new(waiting_room::plan_from_proto(&message)?))
         }
         CommandKind::MoveRoom => Command::MoveRoom {
             lobby_at_ms: fields.u64()?,

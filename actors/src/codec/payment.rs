@@ -7,7 +7,7 @@ use domain::order::{Order, OrderState};
 use domain::rejection::Rejection;
 use domain::sale::Priced;
 use domain::season::{PURCHASE, Season, Standing};
-use domain::{Charge, Lot, Sale, Stage};
+use domain::{Charge, ChargeDisposition, Sale, Stage};
 use proto::channel::v1::{Payment, PaymentState};
 
 /// A page closes so long before its hold ends, or a quarter of the hold's life if that is less: who pays in the last
@@ -60,7 +60,9 @@ pub fn told(sale: &Sale, id: OrderId, partner: PartnerId) -> Result<Payment, Rej
             .map_or_else(|| hold.map_or(0, pay_until_ms), |end_ms| end_ms - MARGIN_MS),
         refund_due: sum(Charge::owed),
         refunded: sum(Charge::refunded),
-        unmatched: sum(|charge| charge.money.amount * i64::from(charge.lot == Lot::Unmatched)),
+        unmatched: sum(|charge| {
+            charge.money.amount * i64::from(charge.lot == ChargeDisposition::Unmatched)
+        }),
     })
 }
 

@@ -3,12 +3,15 @@
 //! The layout is written down at `onsale.log.v1.Commands`. A record is made once, at the edge;
 //! queue, log and network copy its bytes.
 
+#[doc(hidden)]
+pub use crate::compat::in_codec_record::*;
+
 use std::ops::Range;
 
 use domain::command::{Command, CommandKind, Request};
 use domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId};
-use domain::room::Token;
 use domain::sale::{Touches, Upcoming};
+use domain::waiting_room::Token;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 use super::Fields;
@@ -18,12 +21,12 @@ use super::command::{Malformed, Scratch, decode_body, encode_body};
 pub const HEADER_LEN: usize = 26;
 
 /// Set beside the level in a header: the record ends in a byline and that one's length.
-const HAS_BYLINE: u8 = 128;
+const HAS_PRINCIPAL: u8 = 128;
 
 /// Set beside the level in a header: the hold named no time, and the node has put one in.
 const HAS_GIVEN_TTL: u8 = 64;
 
-const MARKS: u8 = HAS_BYLINE | HAS_GIVEN_TTL;
+const MARKS: u8 = HAS_PRINCIPAL | HAS_GIVEN_TTL;
 
 /// The log level from which on a record may have marks.
 const MARKS_LEVEL: u8 = 2;
@@ -122,8 +125,8 @@ pub fn split(record: &[u8]) -> Option<(Header, &[u8])> {
     let channel = ChannelId(fields.u16()?);
     let key = IdempotencyKey(fields.id()?);
     if says_from & MARKS != 0 {
-        if says_from & HAS_BYLINE != 0 {
-            fields.0 = split_byline(fields.0)?.0;
+        if says_from & HAS_PRINCIPAL != 0 {
+            fields.0 = split_principal(fields.0)?.0;
         }
         says_from = (says_from & !MARKS).max(MARKS_LEVEL);
     }
@@ -141,30 +144,30 @@ pub fn split(record: &[u8]) -> Option<(Header, &[u8])> {
 
 /// Splits what follows a header into body and byline.
 #[cold]
-fn split_byline(rest: &[u8]) -> Option<(&[u8], &[u8])> {
+fn split_principal(rest: &[u8]) -> Option<(&[u8], &[u8])> {
     let (rest, len) = rest.split_last_chunk()?;
     rest.split_at_checked(rest.len().checked_sub(u16::from_le_bytes(*len).into())?)
 }
 
 /// Returns the byline of a whole record; it is empty unless a person asked for the command.
 #[inline(always)]
-pub fn byline(record: &[u8]) -> &[u8] {
-    if record.get(3).is_none_or(|level| level & HAS_BYLINE == 0) {
+pub fn principal(record: &[u8]) -> &[u8] {
+    if record.get(3).is_none_or(|level| level & HAS_PRINCIPAL == 0) {
         return &[];
     }
-    let parts = record.get(HEADER_LEN..).and_then(split_byline);
-    parts.map_or(&[], |(_, byline)| byline)
+    let parts = record.get(HEADER_LEN..).and_then(split_principal);
+    parts.map_or(&[], |(_, principal)| principal)
 }
 
 /// Returns a whole record with a byline at its end; `None` when it would be too long, or has one. A retry is known by
 /// its body alone, so it may come under another byline.
-pub fn with_byline(record: &[u8], byline: &[u8]) -> Option<Vec<u8>> {
-    let byline_len = u16::try_from(byline.len()).ok()?;
-    let mut whole = [record, byline, &byline_len.to_le_bytes()].concat();
+pub fn with_principal(record: &[u8], principal: &[u8]) -> Option<Vec<u8>> {
+    let principal_len = u16::try_from(principal.len()).ok()?;
+    let mut whole = [record, principal, &principal_len.to_le_bytes()].concat();
     let len = u16::try_from(whole.len()).ok()?;
-    let level = record.get(3).filter(|level| *level & HAS_BYLINE == 0)?;
+    let level = record.get(3).filter(|level| *level & HAS_PRINCIPAL == 0)?;
     whole[..2].copy_from_slice(&len.to_le_bytes());
-    whole[3] = level | HAS_BYLINE;
+    whole[3] = level | HAS_PRINCIPAL;
     Some(whole)
 }
 

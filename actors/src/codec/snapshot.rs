@@ -16,10 +16,10 @@ use domain::sale::FIRST_LEVEL;
 use domain::state::{
     EndedHold, Ending, RememberedRejection, RememberedSuccess, SaleState, StateFault, Watermark,
 };
-use domain::{FeedState, Gate, PricesState, Sale, SectionPlanes};
+use domain::{FeedState, PricesState, Sale, SectionPlanes, TicketCodes};
 use proto::log::v1 as log;
 
-use super::{Fields, room, rules, venue};
+use super::{Fields, rules, venue, waiting_room};
 
 /// Why durable bytes are not a sale.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -115,7 +115,7 @@ pub fn to_proto(state: &SaleState) -> log::SaleContents {
         rejections: pack(rejections, put_rejection),
         watermarks: pack(watermarks, put_watermark),
         full_hash: state.released_hash(),
-        room: room.as_ref().map(room::to_proto),
+        room: room.as_ref().map(waiting_room::to_proto),
     }
 }
 
@@ -167,12 +167,12 @@ pub fn restore(contents: &log::SaleContents) -> Result<Sale, Unreadable> {
             .ok_or(Unreadable::Field("rejections"))?,
         watermarks: unpack(watermarks, watermark).ok_or(Unreadable::Field("watermarks"))?,
         room: match stored_room {
-            Some(room) => Some(room::from_proto(room).ok_or(Unreadable::Field("room"))?),
+            Some(room) => Some(waiting_room::from_proto(room).ok_or(Unreadable::Field("room"))?),
             None => None,
         },
         purposes: Vec::new(),
         prices: PricesState::default(),
-        gate: Gate::default(),
+        gate: TicketCodes::default(),
         payments: Vec::new(),
         feed: FeedState::default(),
         office: None,

@@ -192,7 +192,7 @@ impl Carrier {
             let head = encode_head(&part, level).ok_or("the sale could not be written out")?;
             Ok((head, sale.digest(), part.body.has_vault()))
         };
-        let done = self.turn.mover.sales.apart().work("move", work).await;
+        let done = self.turn.mover.sales.background().work("move", work).await;
         let (head, digest, has_vault) = done.ok_or("the rewrite was interrupted")??;
         self.has_vault = has_vault;
         self.send(head, Some(digest)).await
@@ -227,7 +227,7 @@ impl Carrier {
             .turn
             .mover
             .sales
-            .apart()
+            .background()
             .work("move", move || encode_head(&part, level));
         let head = head
             .await

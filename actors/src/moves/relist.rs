@@ -1,5 +1,5 @@
 //! Compares the map with the groups after a forced takeover, which may have cut their logs at different moments. It runs
-//! on a node that has a replica of every group. Once a sale is listed, `tend` lifts its fence or opens it.
+//! on a node that has a replica of every group. Once a sale is listed, `reconcile` lifts its fence or opens it.
 
 use std::cmp::Reverse;
 

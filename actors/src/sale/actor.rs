@@ -18,16 +18,16 @@ use super::handle::{SaleHandle, Shared};
 use super::in_flight::InFlights;
 use super::journal::Body;
 use super::message::{Creation, DeliveryBody, Message, Note};
-use super::owner::{Owner, State, Surroundings};
+use super::owner::{Owner, SaleContext, State};
 use super::time::SaleTime;
 use crate::admission::Flow;
-use crate::duty::Duties;
+use crate::leader_task::LeaderTasks;
 use crate::mailbox::{Begin, Inbox, Mailbox};
 use crate::sales::level::GroupLevel;
 use crate::size::Size;
 
 /// What a sale actor begins with.
-pub(crate) struct Birth {
+pub(crate) struct SpawnArgs {
     pub id: SaleId,
     pub creation: Arc<Creation>,
     pub applied_index: u64,
@@ -81,12 +81,12 @@ const CHANGES_MIN: usize = 512;
 
 /// Starts the actor of a sale under its supervisor.
 pub(crate) async fn spawn(
-    birth: Birth,
-    around: Surroundings,
+    birth: SpawnArgs,
+    around: SaleContext,
     group: Arc<dyn Group>,
     supervisor: ActorCell,
 ) -> Result<SaleHandle, SpawnErr> {
-    let Birth {
+    let SpawnArgs {
         id,
         creation,
         applied_index,
@@ -122,7 +122,7 @@ pub(crate) async fn spawn(
         alarm_ms: AtomicU64::new(u64::MAX),
         moved,
         watchers: AtomicUsize::new(0),
-        duties: Duties::default(),
+        leader_tasks: LeaderTasks::default(),
         flow: Flow::default(),
         traced: Arc::default(),
     });
@@ -171,7 +171,7 @@ pub(crate) async fn spawn(
 fn changes_kept(state: &State, changes_max: usize) -> usize {
     let counts = match state {
         State::Live { sale, .. } => sale.counts(),
-        State::Resting(resting) => resting.summary.counts,
+        State::Archived(archived) => archived.summary.counts,
         State::Frozen(_) => Default::default(),
     };
     let Counts {

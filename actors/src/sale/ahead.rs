@@ -27,7 +27,7 @@ impl Owner {
         self.keys_until_ms = self.keys_until_ms.max(now_ms.saturating_add(AHEAD_MAX_MS));
         let is_known = match &self.state {
             State::Live { sale, .. } => sale.remembers(partner, key),
-            State::Frozen(_) | State::Resting(_) => false,
+            State::Frozen(_) | State::Archived(_) => false,
         };
         made_at_ms > self.keys_until_ms && !is_known
     }

@@ -21,8 +21,8 @@ use super::answering::{Answering, Piece};
 use super::journal::{Journal, JournalEntry};
 use super::message::{Delivery, DeliveryBody};
 use super::owner::{Owner, State};
-use super::room::buyer_of;
-use super::view::Frost;
+use super::view::FreezeState;
+use super::waiting_room::buyer_of;
 use crate::bugs::{Bug, planted};
 use crate::codec::answer::{At, FailureReason};
 use crate::codec::command::{Malformed, Scratch};
@@ -165,8 +165,8 @@ impl Owner {
                 };
                 let asks = request.as_ref().ok().and_then(Asks::of);
                 let (changes, faults) = (&mut self.changes, &self.around.faults);
-                let byline = record::byline(bytes);
-                match apply_read(sale, at_ms, &request, byline, changes, faults) {
+                let principal = record::principal(bytes);
+                match apply_read(sale, at_ms, &request, principal, changes, faults) {
                     Applied::Decided(outcome) => {
                         count.add(&outcome);
                         if tells && let Outcome::Rejected(rejection) = outcome {
@@ -223,7 +223,7 @@ impl Owner {
             .metrics
             .observe_outcomes(count.done, count.rejected);
         if let Some((command, why)) = broken {
-            self.freeze(Frost {
+            self.freeze(FreezeState {
                 log_index: index,
                 command,
                 why,
@@ -280,7 +280,7 @@ impl Owner {
                 *journal = Journal::new(sale, self.around.config.journal_bytes);
             }
             Applied::Broken(why) => {
-                self.freeze(Frost {
+                self.freeze(FreezeState {
                     log_index: index,
                     command: 0,
                     why,
@@ -290,20 +290,20 @@ impl Owner {
         }
     }
 
-    fn freeze(&mut self, frost: Frost) {
+    fn freeze(&mut self, freeze_state: FreezeState) {
         if planted(Bug::PanicPassesBy) {
             return;
         }
         tracing::error!(
             sale = self.id.0,
-            index = frost.log_index,
-            why = frost.why,
+            index = freeze_state.log_index,
+            why = freeze_state.why,
             "sale frozen"
         );
         let State::Live { journal, .. } = &mut self.state else {
             return;
         };
-        let frozen = journal.freeze(frost);
+        let frozen = journal.freeze(freeze_state);
         self.set_state(State::Frozen(Box::new(frozen)));
         self.fail_waiting(FailureReason::SaleFrozen);
     }
@@ -404,12 +404,12 @@ fn apply_read(
     sale: &mut Sale,
     at_ms: u64,
     request: &Result<Request<'_>, Malformed>,
-    byline: &[u8],
+    principal: &[u8],
     changes: &mut Vec<Change>,
     faults: &Faults,
 ) -> Applied {
     match request {
-        Ok(request) => apply_request(sale, at_ms, request, byline, changes, faults),
+        Ok(request) => apply_request(sale, at_ms, request, principal, changes, faults),
         Err(_) => Applied::Decided(Outcome::Rejected(Rejection::Bug)),
     }
 }
@@ -419,7 +419,7 @@ fn apply_request(
     sale: &mut Sale,
     at_ms: u64,
     request: &Request<'_>,
-    byline: &[u8],
+    principal: &[u8],
     changes: &mut Vec<Change>,
     faults: &Faults,
 ) -> Applied {
@@ -429,10 +429,10 @@ fn apply_request(
     let changes_before = changes.len();
     let result = catch_unwind(AssertUnwindSafe(|| {
         faults.strike(request.key);
-        if byline.is_empty() {
+        if principal.is_empty() {
             sale.apply(at_ms, request, changes)
         } else {
-            sale.apply_by(at_ms, request, byline, changes)
+            sale.apply_by(at_ms, request, principal, changes)
         }
     }));
     match result {
@@ -472,8 +472,8 @@ fn replay(
             changes.clear();
             // Every one of these was applied before without a panic.
             let request = record::decode(bytes, &mut scratch);
-            let byline = record::byline(bytes);
-            match apply_read(&mut sale, *at_ms, &request, byline, &mut changes, faults) {
+            let principal = record::principal(bytes);
+            match apply_read(&mut sale, *at_ms, &request, principal, &mut changes, faults) {
                 Applied::Decided(_) => {}
                 Applied::Broken(why) => return Err(why),
             }
@@ -490,8 +490,8 @@ pub(crate) fn apply_part(
     faults: &Faults,
 ) -> Result<(), String> {
     let mut scratch = Scratch::default();
-    let mut apply = |request: Result<Request<'_>, Malformed>, byline: &[u8]| match apply_read(
-        sale, part.at_ms, &request, byline, changes, faults,
+    let mut apply = |request: Result<Request<'_>, Malformed>, principal: &[u8]| match apply_read(
+        sale, part.at_ms, &request, principal, changes, faults,
     ) {
         Applied::Decided(_) => Ok(()),
         Applied::Broken(why) => Err(why),
@@ -499,7 +499,10 @@ pub(crate) fn apply_part(
     match &part.body {
         Some(log::part::Body::Commands(commands)) => {
             Records::new(&commands.records).try_for_each(|bytes| {
-                apply(record::decode(bytes, &mut scratch), record::byline(bytes))
+                apply(
+                    record::decode(bytes, &mut scratch),
+                    record::principal(bytes),
+                )
             })
         }
         Some(log::part::Body::Document(it)) => {

@@ -16,7 +16,7 @@ use super::owner::Owner;
 use crate::admission::Flow;
 use crate::calls::{Answers, Calls};
 use crate::codec::answer::FailureReason;
-use crate::duty::Duties;
+use crate::leader_task::LeaderTasks;
 use crate::mailbox::{Mailbox, Unsent};
 
 /// A sale that has a replica on this node. Cheap to clone.
@@ -41,7 +41,7 @@ pub(crate) struct Shared {
     pub moved: watch::Receiver<Revision>,
     /// Feeds that wait for changes here.
     pub watchers: AtomicUsize,
-    pub duties: Duties,
+    pub leader_tasks: LeaderTasks,
     pub flow: Flow,
     /// Proposals with traced calls under way: deliveries are stamped for them.
     pub traced: Arc<AtomicUsize>,

@@ -13,14 +13,14 @@ use bytes::{Buf as _, Bytes};
 use domain::rejection::Phase;
 use domain::{Payment, Sale, SaleImage};
 
-use super::rest::Resting;
-use super::view::Frost;
+use super::archive::ArchivedSale;
+use super::view::FreezeState;
 
 /// What a sale is on this replica.
 pub(crate) enum Body {
     Live(Arc<SaleImage>),
     Frozen(Frozen),
-    Resting(Arc<Resting>),
+    Archived(Arc<ArchivedSale>),
 }
 
 impl Body {
@@ -33,7 +33,7 @@ impl Body {
         match self {
             Body::Live(image) => image.has_vault(),
             Body::Frozen(frozen) => frozen.checkpoint.has_vault(),
-            Body::Resting(resting) => resting.has_vault,
+            Body::Archived(archived) => archived.has_vault,
         }
     }
 
@@ -59,7 +59,7 @@ impl Body {
 /// A frozen sale: its last good state, what followed, and where it stopped.
 #[derive(Clone)]
 pub(crate) struct Frozen {
-    pub frost: Frost,
+    pub freeze_state: FreezeState,
     pub checkpoint: Arc<SaleImage>,
     pub journal: Vec<JournalEntry>,
 }
@@ -144,11 +144,11 @@ impl Journal {
         }
     }
 
-    pub fn freeze(&mut self, frost: Frost) -> Frozen {
+    pub fn freeze(&mut self, freeze_state: FreezeState) -> Frozen {
         self.len = 0;
         let chunks = std::mem::take(&mut self.chunks).into_iter();
         Frozen {
-            frost,
+            freeze_state,
             checkpoint: Arc::clone(&self.checkpoint),
             journal: chunks.flat_map(|chunk| split(chunk.into())).collect(),
         }
@@ -183,8 +183,8 @@ mod tests {
         Sale::new(&venue, SaleRules::default(), 1).expect("a valid venue")
     }
 
-    fn frost() -> Frost {
-        Frost {
+    fn freeze_state() -> FreezeState {
+        FreezeState {
             log_index: 1,
             command: 0,
             why: String::new(),
@@ -198,13 +198,16 @@ mod tests {
         for (at_ms, records) in entries {
             journal.add(at_ms, records);
         }
-        let back = journal.freeze(frost()).journal;
+        let back = journal.freeze(freeze_state()).journal;
         let back: Vec<(u64, &[u8])> = back
             .iter()
             .map(|entry| (entry.at_ms, &entry.records[..]))
             .collect();
         assert_eq!(back, entries);
-        assert!(journal.freeze(frost()).journal.is_empty(), "handed over");
+        assert!(
+            journal.freeze(freeze_state()).journal.is_empty(),
+            "handed over"
+        );
     }
 
     #[test]
@@ -220,7 +223,7 @@ mod tests {
             .sum();
         assert_eq!(journal.len, len);
         assert!(journal.chunks.len() > 6, "{}", journal.chunks.len());
-        let back = journal.freeze(frost()).journal;
+        let back = journal.freeze(freeze_state()).journal;
         assert_eq!(back.len(), 20);
         for (number, JournalEntry { at_ms, records }) in back.iter().enumerate() {
             assert!(*at_ms == number as u64 && records[..] == entry(number));
@@ -233,7 +236,11 @@ mod tests {
         let mut journal = Journal::new(&sale, 1 << 20);
         journal.add(1, &vec![0; CUT_MIN_BYTES - 2 * ENTRY_HEADER_LEN]);
         journal.cut_when_long(&sale);
-        assert_eq!(journal.freeze(frost()).journal.len(), 1, "not long yet");
+        assert_eq!(
+            journal.freeze(freeze_state()).journal.len(),
+            1,
+            "not long yet"
+        );
         let mut journal = Journal::new(&sale, 1 << 20);
         journal.add(1, &vec![0; CUT_MIN_BYTES]);
         let sweep = domain::command::Request {
@@ -245,7 +252,7 @@ mod tests {
         };
         sale.apply(77, &sweep, &mut Vec::new());
         journal.cut_when_long(&sale);
-        let frozen = journal.freeze(frost());
+        let frozen = journal.freeze(freeze_state());
         assert!(frozen.journal.is_empty());
         assert_eq!(frozen.checkpoint.now_ms(), 77);
         assert_eq!(frozen.checkpoint.state().hash(), sale.full_hash());
@@ -262,7 +269,7 @@ mod tests {
         assert!(!Arc::ptr_eq(&journal.checkpoint, &present), "short");
         journal.add(2, b"one");
         journal.take_along(&present);
-        let frozen = journal.freeze(frost());
+        let frozen = journal.freeze(freeze_state());
         assert!(Arc::ptr_eq(&frozen.checkpoint, &present));
         assert!(frozen.journal.is_empty());
     }
@@ -273,6 +280,6 @@ mod tests {
         let mut journal = Journal::new(&sale, 100);
         journal.add(1, &[0; 100]);
         journal.cut_when_long(&sale);
-        assert!(journal.freeze(frost()).journal.is_empty());
+        assert!(journal.freeze(freeze_state()).journal.is_empty());
     }
 }

@@ -15,20 +15,19 @@ use tokio::time::Instant;
 use xxhash_rust::xxh3::Xxh3;
 
 use super::answering::fail_calls;
+use super::archive::ArchivedSale;
 use super::change_log::ChangeLog;
 use super::handle::Shared;
 use super::in_flight::{InFlight, InFlights};
 use super::journal::{Body, Frozen, Journal};
 use super::message::{Creation, Message, Note, SalePart};
 use super::refuse::Refusals;
-use super::rest::Resting;
 use super::tail::Tail;
 use super::time::SaleTime;
 use super::turnstile::Turnstile;
-use super::view::Frost;
+use super::view::FreezeState;
 use crate::bugs::{Bug, planted};
 use crate::calls::Calls;
-use crate::cashier;
 use crate::clock::Clock;
 use crate::codec::answer::FailureReason;
 use crate::codec::command::Scratch;
@@ -36,6 +35,7 @@ use crate::config::Config;
 use crate::faults::Faults;
 use crate::feed::FeedSender;
 use crate::metrics::SaleMetrics;
+use crate::payment_worker;
 use crate::rush::Rush;
 use crate::sales::level::GroupLevel;
 use crate::size::Size;
@@ -43,7 +43,7 @@ use crate::trace::Stage;
 
 /// What every sale of a node is given.
 #[derive(Clone)]
-pub(crate) struct Surroundings {
+pub(crate) struct SaleContext {
     pub config: Arc<Config>,
     pub clock: Arc<dyn Clock>,
     pub metrics: Arc<SaleMetrics>,
@@ -51,18 +51,18 @@ pub(crate) struct Surroundings {
     pub rush: Rush,
     pub halt: crate::admission::Halt,
     pub faults: Faults,
-    pub providers: cashier::Known,
-    pub post: crate::clerk::Known,
-    pub events: crate::broker::Known,
-    pub shelf: crate::shelf::Known,
-    pub apart: Arc<crate::apart::Apart>,
+    pub providers: payment_worker::Known,
+    pub post: crate::outbox_worker::Known,
+    pub events: crate::season_coordinator::Known,
+    pub archive: crate::archive::Known,
+    pub background: Arc<crate::background::Background>,
     /// This node and incarnation, in parts it proposes.
     pub proposer: u64,
 }
 
 pub(crate) struct Owner {
     pub(super) id: SaleId,
-    pub(super) around: Surroundings,
+    pub(super) around: SaleContext,
     pub(super) group: Arc<dyn Group>,
     pub(super) shared: Arc<Shared>,
     pub(super) creation: Arc<Creation>,
@@ -114,7 +114,7 @@ pub(super) struct Waiting {
 pub(super) enum State {
     Live { sale: Box<Sale>, journal: Journal },
     Frozen(Box<Frozen>),
-    Resting(Arc<Resting>),
+    Archived(Arc<ArchivedSale>),
 }
 
 /// How soon a proposal that found the group's queue full is tried again.
@@ -170,7 +170,7 @@ impl Owner {
         self.prove_refusals();
         self.set_alarm();
         let led = self.term.and(self.live().ok());
-        self.shared.duties.call_for(led);
+        self.shared.leader_tasks.call_for(led);
     }
 
     fn take_in(&mut self, calls: Calls) {
@@ -360,7 +360,7 @@ impl Owner {
                 Body::Live(Arc::clone(&frozen.checkpoint))
             }
             State::Frozen(frozen) => Body::Frozen((**frozen).clone()),
-            State::Resting(resting) => Body::Resting(Arc::clone(resting)),
+            State::Archived(archived) => Body::Archived(Arc::clone(archived)),
         };
         SalePart {
             sale: self.id,
@@ -375,13 +375,13 @@ impl Owner {
     pub(super) fn digest(&self) -> u64 {
         match &self.state {
             State::Live { sale, .. } => sale.digest(),
-            State::Resting(resting) => resting.summary.digest,
+            State::Archived(archived) => archived.summary.digest,
             State::Frozen(frozen) => {
-                let Frost {
+                let FreezeState {
                     log_index,
                     command,
                     why: _,
-                } = &frozen.frost;
+                } = &frozen.freeze_state;
                 let mut hasher = Xxh3::new();
                 hasher.update(b"frozen");
                 hasher.update(&log_index.to_le_bytes());
@@ -434,12 +434,12 @@ impl State {
         match self {
             State::Live { sale, .. } => sale.revision(),
             State::Frozen(frozen) => frozen.checkpoint.revision(),
-            State::Resting(resting) => resting.summary.revision,
+            State::Archived(archived) => archived.summary.revision,
         }
     }
 
     pub fn is_resting(&self) -> bool {
-        matches!(self, State::Resting(_))
+        matches!(self, State::Archived(_))
     }
 
     pub fn is_frozen(&self) -> bool {
@@ -450,7 +450,7 @@ impl State {
     pub fn size(&self) -> Option<Size> {
         match self {
             State::Live { sale, .. } => Some(Size::of(&sale.counts())),
-            State::Resting(resting) => Some(Size::of(&resting.summary.counts)),
+            State::Archived(archived) => Some(Size::of(&archived.summary.counts)),
             State::Frozen(_) => None,
         }
     }
@@ -460,7 +460,7 @@ impl State {
         match self {
             State::Live { sale, .. } => sale.now_ms(),
             State::Frozen(frozen) => frozen.checkpoint.now_ms(),
-            State::Resting(resting) => resting.summary.now_ms,
+            State::Archived(archived) => archived.summary.now_ms,
         }
     }
 
@@ -475,7 +475,7 @@ impl State {
     pub fn from_body(body: Body, journal_bytes: usize) -> State {
         match body {
             Body::Frozen(frozen) => State::Frozen(Box::new(frozen)),
-            Body::Resting(resting) => State::Resting(resting),
+            Body::Archived(archived) => State::Archived(archived),
             Body::Live(image) => {
                 // The part was made from a sale that was restored and checked a moment ago.
                 match Sale::restore(image.state()) {

@@ -14,8 +14,8 @@ use super::change_log::{ChangeFeed, WatchFailure, WatchedChange};
 use super::handle::{ReadFailure, SaleHandle};
 use super::message::Message;
 use super::owner::{Owner, State};
-use super::room::{Places, Proof, Published, RoomLook, RoomReport};
-use super::view::{Bookings, Exported, Figures, Remarks, SeatsView, Summary, seats_view};
+use super::view::{Bookings, Exported, Remarks, SaleStats, SeatsView, Summary, seats_view};
+use super::waiting_room::{Places, Proof, Published, RoomLook, RoomReport};
 
 impl SaleHandle {
     /// Reads the sale's state as this replica has it, a moment old. Whoever needs more calls `prove` first.
@@ -98,7 +98,7 @@ impl SaleHandle {
     }
 
     /// What the node's gauges add up; `None` where the sale does not lead or is frozen.
-    pub async fn figures(&self) -> Result<Option<Figures>, ReadFailure> {
+    pub async fn figures(&self) -> Result<Option<SaleStats>, ReadFailure> {
         self.glance(|owner| owner.figures()).await
     }
 
@@ -203,25 +203,27 @@ impl Owner {
             State::Live { sale, .. } => Ok(sale),
             State::Frozen(_) => Err(ReadFailure::Frozen),
             // Only a glance finds it so.
-            State::Resting(_) => Err(ReadFailure::Stopped),
+            State::Archived(_) => Err(ReadFailure::Stopped),
         }
     }
 
     fn remarks(&self) -> Remarks {
         match &self.state {
             State::Live { sale, .. } => Remarks::of(sale),
-            State::Resting(resting) => resting.remarks.clone(),
+            State::Archived(archived) => archived.remarks.clone(),
             State::Frozen(_) => Remarks::default(),
         }
     }
 
     /// Only while this replica leads, so that the cluster's nodes together count each sale once.
-    fn figures(&self) -> Option<Figures> {
+    fn figures(&self) -> Option<SaleStats> {
         self.term?;
         match &self.state {
-            State::Live { sale, .. } => Some(Figures::of(sale, self.applied_index, self.now_ms())),
-            State::Resting(resting) => {
-                let mut figures = resting.figures.clone();
+            State::Live { sale, .. } => {
+                Some(SaleStats::of(sale, self.applied_index, self.now_ms()))
+            }
+            State::Archived(archived) => {
+                let mut figures = archived.figures.clone();
                 if let Some(room) = &mut figures.room {
                     room.applied_index = self.applied_index;
                 }
@@ -234,8 +236,8 @@ impl Owner {
     fn summary(&self) -> Summary {
         let of_state = match &self.state {
             State::Live { sale, .. } => Summary::of(sale),
-            State::Resting(resting) => resting.summary.clone(),
-            State::Frozen(frozen) => Summary::of_frozen(&frozen.checkpoint, &frozen.frost),
+            State::Archived(archived) => archived.summary.clone(),
+            State::Frozen(frozen) => Summary::of_frozen(&frozen.checkpoint, &frozen.freeze_state),
         };
         Summary {
             applied_index: self.applied_index,

@@ -215,7 +215,7 @@ impl Owner {
         let frees = self.in_flight.last_that_frees();
         let free = match &self.state {
             State::Live { sale, .. } => sale.free_to_admit() as usize,
-            State::Frozen(_) | State::Resting(_) => 0,
+            State::Frozen(_) | State::Archived(_) => 0,
         };
         let mut takes = self.in_flight.takes();
         while let Some(SetAside { calls, waits, .. }) = self.refusals.proving.pop_front() {

@@ -7,7 +7,7 @@ use std::time::Duration;
 use domain::Sale;
 use domain::ids::{BuyerId, PartnerId, Revision, VisitorId};
 use domain::outcome::Outcome;
-use domain::room::Turn;
+use domain::waiting_room::Turn;
 
 /// Uses kept until somebody looks. More than a sale serves in a second.
 const USED_MAX: usize = 1 << 16;

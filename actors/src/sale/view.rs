@@ -13,7 +13,7 @@ use domain::rules::SaleRules;
 use domain::sale::{Counts, PaymentCounts};
 use domain::state::SaleState;
 
-use super::room::RoomView;
+use super::waiting_room::RoomView;
 use crate::codec::snapshot::words_to_bytes;
 
 /// The seats of all sections, as bit planes.
@@ -50,7 +50,7 @@ pub struct Summary {
     pub next_deadline_ms: Option<u64>,
     pub rules: SaleRules,
     /// Set when the sale's logic panicked and it waits to be released.
-    pub frozen: Option<Frost>,
+    pub frozen: Option<FreezeState>,
     /// This replica leads in this term.
     pub leads: Option<u64>,
     pub waiting_commands: usize,
@@ -59,14 +59,14 @@ pub struct Summary {
 
 /// What a node's gauges add up over the sales it leads.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Figures {
+pub struct SaleStats {
     pub phase: Phase,
     pub counts: Counts,
     pub oversold_seats: u64,
     pub orphan_seats: u32,
     /// Seats held and sold by channel, sorted.
     pub channel_seats: Vec<(ChannelId, u32)>,
-    pub office: domain::sale::OfficeCounts,
+    pub office: domain::sale::AfterSaleCounts,
     pub payments: PaymentCounts,
     /// `None`: the sale has no waiting room.
     pub room: Option<RoomView>,
@@ -85,7 +85,7 @@ pub struct Remarks {
 
 /// Where and why a sale froze.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Frost {
+pub struct FreezeState {
     pub log_index: u64,
     pub command: u32,
     pub why: String,
@@ -126,7 +126,7 @@ impl Summary {
     }
 
     /// As `of`, from the last good state, and without counts.
-    pub(super) fn of_frozen(checkpoint: &SaleImage, frost: &Frost) -> Summary {
+    pub(super) fn of_frozen(checkpoint: &SaleImage, freeze_state: &FreezeState) -> Summary {
         Summary {
             phase: checkpoint.phase(),
             counts: Default::default(),
@@ -136,7 +136,7 @@ impl Summary {
             now_ms: checkpoint.now_ms(),
             next_deadline_ms: None,
             rules: checkpoint.rules().clone(),
-            frozen: Some(frost.clone()),
+            frozen: Some(freeze_state.clone()),
             leads: None,
             waiting_commands: 0,
             in_flight: 0,
@@ -144,9 +144,9 @@ impl Summary {
     }
 }
 
-impl Figures {
-    pub(super) fn of(sale: &Sale, applied_index: u64, now_ms: u64) -> Figures {
-        Figures {
+impl SaleStats {
+    pub(super) fn of(sale: &Sale, applied_index: u64, now_ms: u64) -> SaleStats {
+        SaleStats {
             phase: sale.phase(),
             counts: sale.counts(),
             oversold_seats: sale.oversold_seats(),

@@ -69,7 +69,7 @@ impl Arrival {
         let (report, progress) = watch::channel(Ok(Applied::default()));
         let (done, built) = oneshot::channel();
         let faults = sales.around.faults;
-        sales.apart().run("arrival", async move {
+        sales.background().run("arrival", async move {
             match build(coming, &report, &faults).await {
                 // The arrival may have been discarded.
                 Ok(built) => drop(done.send(built)),

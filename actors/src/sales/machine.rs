@@ -16,9 +16,9 @@ use cluster::machine::{Committed, Encode, Machine, MachineFault};
 use cluster::map::sale_index;
 use cluster::types::{GroupId, Term};
 use domain::Sale;
+use domain::audit_log::AuditLog;
 use domain::command::CommandKind;
 use domain::ids::SaleId;
-use domain::trail::Trails;
 use futures::FutureExt as _;
 use futures::future::{BoxFuture, Shared};
 use prost::Message as _;
@@ -32,11 +32,11 @@ use self::stock::Stock;
 use super::level::GroupLevel;
 use super::retired::Retired;
 use super::snapshot::{encode_group, part_from_proto};
-use super::{CreateFailure, Sales, TrailScope};
+use super::{AuditScope, CreateFailure, Sales};
 use crate::codec::record::{Records, kind_number};
 use crate::codec::{rules, venue};
 use crate::sale::{
-    Birth, Body, Creation, Delivery, DeliveryBody, Origin, ReadFailure, SaleHandle, spawn,
+    Body, Creation, Delivery, DeliveryBody, Origin, ReadFailure, SaleHandle, SpawnArgs, spawn,
 };
 
 /// One replica's sales of a group. Its registry is touched in log sequence only.
@@ -134,14 +134,14 @@ impl GroupSales {
     /// See `Sales::trails`.
     pub(super) async fn trails(
         &self,
-        scope: TrailScope,
+        scope: AuditScope,
         wanted: impl Fn(SaleId) -> bool,
-    ) -> Result<Vec<(SaleId, Arc<Trails>)>, ReadFailure> {
+    ) -> Result<Vec<(SaleId, Arc<AuditLog>)>, ReadFailure> {
         let proof = self.handle.read_barrier().await;
         proof.map_err(ReadFailure::Unproved)?;
         let registry = self.registry.lock().await;
         let retired = registry.retired.iter();
-        let retired = retired.filter(|(id, _)| scope != TrailScope::Undeleted && wanted(*id));
+        let retired = retired.filter(|(id, _)| scope != AuditScope::Undeleted && wanted(*id));
         let mut trails: Vec<_> = retired.cloned().collect();
         let live = registry.sales.values().filter(|sale| wanted(sale.id()));
         let live = live.filter(|sale| registry.copies.of(sale.id()).fenced_by == 0);
@@ -149,7 +149,7 @@ impl GroupSales {
         drop(registry);
         for sale in live {
             match sale.peek(Sale::trails).await {
-                Err(ReadFailure::Frozen) if scope == TrailScope::Unfrozen => {}
+                Err(ReadFailure::Frozen) if scope == AuditScope::Unfrozen => {}
                 read => trails.push((sale.id(), Arc::new(read?))),
             }
         }
@@ -267,7 +267,7 @@ impl GroupSales {
             .map_err(|_| invalid("the sale's logic panicked"))?;
         let mut sale = made.map_err(|fault| CreateFailure::Invalid(format!("{fault:?}")))?;
         sale.raise_level(self.level.get());
-        let birth = Birth {
+        let birth = SpawnArgs {
             id,
             creation: Arc::new(Creation { layout }),
             applied_index: index,
@@ -316,7 +316,7 @@ impl GroupSales {
         }
     }
 
-    async fn settle(&self, registry: &mut Registry, birth: Birth) -> Result<(), MachineFault> {
+    async fn settle(&self, registry: &mut Registry, birth: SpawnArgs) -> Result<(), MachineFault> {
         let around = self.sales.around.clone();
         let supervisor = self.sales.supervisor.clone();
         let handle = spawn(birth, around, Arc::clone(&self.handle), supervisor)
@@ -408,7 +408,7 @@ impl Machine for GroupSales {
             }
             let has_resting = taken
                 .iter()
-                .any(|part| matches!(part.body, Body::Resting(_)));
+                .any(|part| matches!(part.body, Body::Archived(_)));
             let encode = move || {
                 let rest = log::GroupSnapshot {
                     sales: Vec::new(),
@@ -426,7 +426,7 @@ impl Machine for GroupSales {
                 return Ok(Box::new(encode) as Encode);
             }
             // Done here, where a file that cannot be read can stop the replica.
-            let encoded = sales.apart().work("snapshot", encode).await;
+            let encoded = sales.background().work("snapshot", encode).await;
             let bytes = encoded.ok_or(MachineFault::Stopped)?.map_err(|error| {
                 tracing::error!(%error, "a resting sale cannot be read");
                 MachineFault::Stopped
@@ -479,7 +479,7 @@ impl Machine for GroupSales {
                     self.show(&registry, &handle).await?;
                 }
                 None => {
-                    let birth = Birth {
+                    let birth = SpawnArgs {
                         id: part.sale,
                         creation: part.creation,
                         applied_index: part.applied_index,

@@ -2,28 +2,28 @@
 
 use std::sync::Arc;
 
+use domain::audit_log::AuditLog;
 use domain::ids::SaleId;
 use domain::stored::Stored as _;
-use domain::trail::Trails;
 use proto::log::v1 as log;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 #[derive(Clone, Default)]
 pub(super) struct Retired {
     /// In the sequence in which they were deleted.
-    sales: Vec<(SaleId, Arc<Trails>)>,
+    sales: Vec<(SaleId, Arc<AuditLog>)>,
     digest: u64,
 }
 
 impl Retired {
-    pub fn keep(&mut self, sale: SaleId, trails: Trails) {
+    pub fn keep(&mut self, sale: SaleId, trails: AuditLog) {
         if !trails.is_empty() {
             self.digest = xxh3_64_with_seed(&trails.to_bytes(), self.digest ^ sale.0);
             self.sales.push((sale, Arc::new(trails)));
         }
     }
 
-    pub fn iter(&self) -> impl Iterator<Item = &(SaleId, Arc<Trails>)> {
+    pub fn iter(&self) -> impl Iterator<Item = &(SaleId, Arc<AuditLog>)> {
         self.sales.iter()
     }
 
@@ -43,7 +43,7 @@ impl Retired {
     pub fn read(stored: &[log::RetiredSale]) -> Option<Retired> {
         let mut retired = Retired::default();
         for log::RetiredSale { sale_id, trails } in stored {
-            retired.keep(SaleId(*sale_id), Trails::from_bytes(trails)?);
+            retired.keep(SaleId(*sale_id), AuditLog::from_bytes(trails)?);
         }
         Some(retired)
     }

@@ -11,7 +11,9 @@ use proto::log::v1 as log;
 
 use crate::codec::snapshot::chapters::of_prices;
 use crate::codec::snapshot::{Unreadable, read, to_proto, write};
-use crate::sale::{Body, Creation, Frost, Frozen, JournalEntry, Resting, SalePart, Surroundings};
+use crate::sale::{
+    ArchivedSale, Body, Creation, FreezeState, Frozen, JournalEntry, SaleContext, SalePart,
+};
 
 /// What stands around a shelved sale in a snapshot: its id, its index and its length.
 const FRAME_BYTES_MAX: usize = 64;
@@ -38,11 +40,11 @@ pub(super) fn encode_group(
     level: Level,
     rest: &log::GroupSnapshot,
 ) -> io::Result<Bytes> {
-    let shelved = parts.iter().map(|part| match &part.body {
-        Body::Resting(resting) => resting.len + FRAME_BYTES_MAX,
+    let stored = parts.iter().map(|part| match &part.body {
+        Body::Archived(archived) => archived.len + FRAME_BYTES_MAX,
         Body::Live(_) | Body::Frozen(_) => 0,
     });
-    let mut bytes = Vec::with_capacity(shelved.sum());
+    let mut bytes = Vec::with_capacity(stored.sum());
     for part in parts {
         // Messages that follow each other are read as their merge.
         let one = log::GroupSnapshot {
@@ -66,23 +68,23 @@ pub(super) fn part_to_proto(part: &SalePart, level: Level) -> io::Result<log::Sa
     } = part;
     let (state, frozen) = match body {
         Body::Live(image) => (image.state(), None),
-        Body::Resting(resting) => {
+        Body::Archived(archived) => {
             return Ok(log::SaleSnapshot {
                 sale_id: sale.0,
                 applied_index: *applied_index,
-                ..resting.snapshot()?
+                ..archived.snapshot()?
             });
         }
         Body::Frozen(Frozen {
-            frost,
+            freeze_state,
             checkpoint,
             journal,
         }) => {
-            let Frost {
+            let FreezeState {
                 log_index,
                 command,
                 why,
-            } = frost;
+            } = freeze_state;
             let journal = journal
                 .iter()
                 .map(|JournalEntry { at_ms, records }| log::JournalEntry {
@@ -111,11 +113,11 @@ pub(super) fn part_to_proto(part: &SalePart, level: Level) -> io::Result<log::Sa
 /// Reads a part and proves it by restoring it once. A finished sale goes to the shelf before the next is read.
 pub(super) fn part_from_proto(
     snapshot: log::SaleSnapshot,
-    around: &Surroundings,
+    around: &SaleContext,
 ) -> Result<SalePart, Unreadable> {
     let sale = read(snapshot.contents.as_ref(), &snapshot.chapters)?;
     let may_rest = snapshot.frozen.is_none().then_some(&sale);
-    let resting = may_rest.and_then(|sale| Resting::of_restored(sale, &snapshot, around));
+    let archived = may_rest.and_then(|sale| ArchivedSale::of_restored(sale, &snapshot, around));
     let log::SaleSnapshot {
         sale_id,
         applied_index,
@@ -125,17 +127,17 @@ pub(super) fn part_from_proto(
         chapters: _,
     } = snapshot;
     // Copied, or it would keep the whole snapshot in memory.
-    let layout = Bytes::copy_from_slice(if resting.is_some() { &[] } else { &layout });
+    let layout = Bytes::copy_from_slice(if archived.is_some() { &[] } else { &layout });
     let image = Arc::new(sale.image());
     let body = match frozen {
-        None => resting.map_or(Body::Live(image), Body::Resting),
+        None => archived.map_or(Body::Live(image), Body::Archived),
         Some(log::FrozenSale {
             log_index,
             command,
             why,
             journal,
         }) => Body::Frozen(Frozen {
-            frost: Frost {
+            freeze_state: FreezeState {
                 log_index,
                 command,
                 why,

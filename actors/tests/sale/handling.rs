@@ -8,10 +8,10 @@ use actors::faults::Faults;
 use actors::{Config, SaleHandle};
 use domain::command::Command;
 use domain::ids::VisitorId;
-use domain::room::pace::Ceilings;
-use domain::room::shuffle::Seed;
-use domain::room::{LaneRules, Plan};
 use domain::rules::SaleRules;
+use domain::waiting_room::pace::Ceilings;
+use domain::waiting_room::shuffle::Seed;
+use domain::waiting_room::{LaneRules, Plan};
 use tokio::time::sleep;
 
 use crate::solo::*;

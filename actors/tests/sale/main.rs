@@ -1,6 +1,8 @@
 //! Sale actors on a solo in-memory replica with a manual clock: the real actor, mailbox, codec and
 //! domain; only consensus is absent.
 
+mod archive;
+mod audit_log;
 mod digests;
 mod failing;
 mod freezing;
@@ -10,11 +12,9 @@ mod later;
 mod leadership;
 mod levels;
 mod moves;
-mod post;
-mod resting;
+mod outbox;
 mod seasons;
 mod selling;
 mod solo;
 mod traced;
-mod trails;
 mod watching;

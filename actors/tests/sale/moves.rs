@@ -8,7 +8,7 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use actors::codec::answer::{Answer, FailureReason};
-use actors::moves::{MoveFailure, Road as _};
+use actors::moves::{ClusterAccess as _, MoveFailure};
 use actors::sale::{ReadFailure, WatchFailure};
 use cluster::map::{MapRejection, MoveStage};
 use cluster::node::MapFailure;

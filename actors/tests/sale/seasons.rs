@@ -3,14 +3,14 @@
 mod league;
 mod paid;
 
+use domain::check_in::Scan;
 use domain::command::{Command, Service};
-use domain::entry::Scan;
 use domain::ids::{HoldId, OrderId, PartnerId, SaleId};
 use domain::order::OrderState::{Cancelled, Paid};
 use domain::outcome::{SeatRun, SeatRuns};
 use domain::price::Word;
 use domain::rejection::Rejection;
-use domain::season::{DECIDE_WITHIN_MS, Heard, PINNED_MS, Refusal, Standing};
+use domain::season::{DECIDE_WITHIN_MS, PINNED_MS, Refusal, Standing, StepReply};
 use domain::{Sale, TicketNumber};
 
 use self::league::{
@@ -230,7 +230,7 @@ fn a_silent_event_ends_the_purchase_and_the_holds_get_their_deadlines_back() {
 
     // It is deleted instead.
     let errand = league.sales[0].season_errand(ORDER).expect("is due");
-    let end = errand.conclude(&[Heard::Done, Heard::Gone], league.now_ms);
+    let end = errand.conclude(&[StepReply::Done, StepReply::Gone], league.now_ms);
     league.must(0, end.expect("nobody else waits"));
     assert!(!league.sales[0].has_seasons_due());
 }

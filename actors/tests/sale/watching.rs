@@ -1,7 +1,7 @@
 use actors::Config;
 use actors::codec::answer::Answer;
 use actors::faults::Faults;
-use actors::feed::Fed;
+use actors::feed::FeedItem;
 use actors::sale::WatchFailure;
 use domain::ids::Revision;
 use domain::rules::SaleRules;
@@ -76,8 +76,8 @@ async fn the_node_feed_has_all_changes_or_says_where_it_has_not() {
     let mut last = Revision(0);
     while last < sale.summary().await.expect("reads").revision {
         match feed.recv().await.expect("feeds") {
-            Fed::Changes { changes, .. } => last = changes.last().expect("not empty").revision,
-            Fed::Gap { .. } => panic!("nothing was left out"),
+            FeedItem::Changes { changes, .. } => last = changes.last().expect("not empty").revision,
+            FeedItem::Gap { .. } => panic!("nothing was left out"),
         }
     }
 }

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use super::service::{Served, at_most, served};
+use crate::after_sale::ROWS_MAX;
 use crate::ids::PartnerId;
-use crate::office::ROWS_MAX;
 use crate::rejection::Rejection;
 use crate::sale::Sale;
 use crate::vault::{Envelope, Origin};
@@ -18,7 +18,7 @@ impl Sale {
         if self.policy().remind_at_ms == 0 || self.now_ms >= self.policy().opens_at_ms {
             return Err(Rejection::NoReminders);
         }
-        at_most(self.office.reminders.len(), ROWS_MAX)?;
+        at_most(self.after_sale.reminders.len(), ROWS_MAX)?;
         let row = match self.earlier_reminder(partner, contact) {
             Some((_, known)) if known.print == contact.print => return served(),
             Some((row, _)) => row,
@@ -28,10 +28,12 @@ impl Sale {
         self.changing = true;
         let (origin, replaces) = (
             Origin::Reminder { row },
-            self.office.reminders.get(row).copied(),
+            self.after_sale.reminders.get(row).copied(),
         );
         let number = self.keep((partner, false), origin, contact, replaces, Vec::new());
-        self.office.reminders.change(row, |known| *known = number);
+        self.after_sale
+            .reminders
+            .change(row, |known| *known = number);
         served()
     }
 
@@ -47,7 +49,7 @@ impl Sale {
             let tags = &kept.envelope.tags;
             (kept.partner == partner
                 && (tags.mail, tags.phone) == addresses
-                && self.office.reminders.get(row) == Some(&number))
+                && self.after_sale.reminders.get(row) == Some(&number))
             .then_some((row, &*kept.envelope))
         })
     }

@@ -12,9 +12,9 @@ impl Sale {
         seats: &[SeatRef],
         changes: &mut Vec<Change>,
     ) -> Result<Done, Rejection> {
-        let found = self.floor.check_free(seats)?;
+        let found = self.seating.check_free(seats)?;
         self.changing = true;
-        let runs = self.floor.block(found, None);
+        let runs = self.seating.block(found, None);
         self.tell_seats(&runs, SeatState::Free, SeatState::Blocked, changes);
         Ok(self.done(0, listed(&runs)))
     }

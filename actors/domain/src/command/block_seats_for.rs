@@ -15,9 +15,9 @@ impl Sale {
         seats: &[SeatRef],
         changes: &mut Vec<Change>,
     ) -> Result<Done, Rejection> {
-        let found = self.floor.check_unowned(seats)?;
+        let found = self.seating.check_unowned(seats)?;
         self.changing = true;
-        let runs = self.floor.block(found, Some(purpose));
+        let runs = self.seating.block(found, Some(purpose));
         self.tell_seats(&runs, SeatState::Free, SeatState::Blocked, changes);
         Ok(self.done(0, listed(&runs)))
     }

@@ -5,10 +5,10 @@
 use crate::change::{Change, Fact, SeatState};
 use crate::command::Request;
 use crate::ids::OrderId;
+use crate::orders::Cancellable;
 use crate::outcome::{Done, SeatRuns};
 use crate::rejection::Rejection;
 use crate::sale::Sale;
-use crate::till::Cancellable;
 
 impl Sale {
     pub(crate) fn cancel_order(
@@ -17,7 +17,7 @@ impl Sale {
         id: OrderId,
         changes: &mut Vec<Change>,
     ) -> Result<Done, Rejection> {
-        let order = self.till.check_cancel(id, request.partner)?;
+        let order = self.orders.check_cancel(id, request.partner)?;
         let seats = if self.is_served {
             let leaving = self.check_return(id, &[], request.partner, self.now_ms)?;
             if leaving.kept() > 0 {
@@ -40,9 +40,9 @@ impl Sale {
         changes: &mut Vec<Change>,
     ) -> SeatRuns {
         self.changing = true;
-        let sold = self.till.cancel(order, &self.floor);
+        let sold = self.orders.cancel(order, &self.seating);
         self.note_change(id);
-        let seats = self.floor.give_back(sold);
+        let seats = self.seating.give_back(sold);
         self.tell_seats(seats.as_slice(), SeatState::Sold, SeatState::Free, changes);
         self.emit(changes, Fact::OrderCancelled { order: id });
         seats

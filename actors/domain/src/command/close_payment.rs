@@ -14,7 +14,7 @@ impl Sale {
         provider: Word,
     ) -> Result<Done, Rejection> {
         self.changing = true;
-        self.till.payments_mut()?.close(order, provider);
+        self.orders.payments_mut()?.close(order, provider);
         Ok(self.done(0, SeatRuns::default()))
     }
 }

@@ -21,7 +21,7 @@ impl Sale {
         at_most(closed.len(), PERIODS_MAX)?;
 
         self.changing = true;
-        self.office.desk.closed_ms.push(until_ms);
+        self.after_sale.desk.closed_ms.push(until_ms);
         served()
     }
 }

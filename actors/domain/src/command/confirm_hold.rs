@@ -3,14 +3,14 @@
 
 use crate::change::{Change, Fact, SeatState};
 use crate::command::Request;
-use crate::floor::Earmark;
 use crate::ids::{HoldId, OrderId};
 use crate::order::OrderState;
+use crate::orders::{NewOrder, OrderRecord};
 use crate::outcome::{Done, SeatRuns};
 use crate::payment_reference::PaymentReference;
 use crate::rejection::Rejection;
 use crate::sale::Sale;
-use crate::till::{Bill, NewOrder};
+use crate::seating::Earmark;
 
 impl Sale {
     pub(crate) fn confirm_hold(
@@ -21,9 +21,9 @@ impl Sale {
         payment: &PaymentReference,
         changes: &mut Vec<Change>,
     ) -> Result<Done, Rejection> {
-        let held = self.floor.check_hold(id, request.partner)?;
-        self.till.check_unawaited(id)?;
-        let new = self.till.check_new(order)?;
+        let held = self.seating.check_hold(id, request.partner)?;
+        self.orders.check_unawaited(id)?;
+        let new = self.orders.check_new(order)?;
         Ok(self.sell(held, (order, new), payment, changes))
     }
 
@@ -54,9 +54,9 @@ impl Sale {
         changes: &mut Vec<Change>,
     ) -> SeatRuns {
         self.changing = true;
-        let (sold, hold) = self.floor.sell(held);
+        let (sold, hold) = self.seating.sell(held);
         let id = hold.id;
-        let bill = Bill {
+        let bill = OrderRecord {
             hold: id,
             partner: hold.partner,
             payment: payment.clone(),
@@ -64,7 +64,7 @@ impl Sale {
             state: OrderState::Paid,
             sold,
         };
-        self.till.place(new, bill);
+        self.orders.place(new, bill);
         let (runs, buyer, partner) = (hold.seats, hold.buyer, hold.partner);
         self.tell_seats(runs.as_slice(), SeatState::Held, SeatState::Sold, changes);
         self.emit(

@@ -3,9 +3,9 @@
 use std::sync::Arc;
 
 use super::service::{Served, served};
-use crate::books::Cause;
+use crate::after_sale::OutboxTopic;
 use crate::ids::{OrderId, PartnerId};
-use crate::office::What;
+use crate::ledger::Cause;
 use crate::rejection::Rejection;
 use crate::sale::Sale;
 use crate::vault::{Envelope, Origin, Tags};
@@ -19,13 +19,19 @@ impl Sale {
         referral: &String,
     ) -> Served {
         contact.map_or(Ok(()), |contact| self.vault.check_new(contact))?;
-        let number = self.till.check_paid(order, partner)?.count();
+        let number = self.orders.check_paid(order, partner)?.count();
         let known = self.case(order).cloned().unwrap_or_default();
         let is_referred = !referral.is_empty() && !known.referral.eq_ignore_ascii_case(referral);
         if is_referred && !known.referral.is_empty() {
             return Err(Rejection::AlreadyNamed);
         }
-        if is_referred && self.office.policy_at(number).referral(referral).is_none() {
+        if is_referred
+            && self
+                .after_sale
+                .policy_at(number)
+                .referral(referral)
+                .is_none()
+        {
             return Err(Rejection::UnknownReferral);
         }
 
@@ -35,7 +41,7 @@ impl Sale {
             self.change_case(order, |case| case.referral.clone_from(referral));
             self.shares_of(order)
                 .less(&before)
-                .credit(&mut self.office.books, currency);
+                .credit(&mut self.after_sale.ledger, currency);
             self.post(Cause::Referral, order);
         }
         let old = self.contact(order).cloned().unwrap_or_default();
@@ -66,6 +72,6 @@ impl Sale {
             old.paper_to != new.paper_to,
             old.invoice_to != new.invoice_to,
         );
-        self.tell(order, What::Addressed { paper, invoice });
+        self.tell(order, OutboxTopic::Addressed { paper, invoice });
     }
 }

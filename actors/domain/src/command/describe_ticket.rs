@@ -6,11 +6,11 @@
 use std::sync::Arc;
 
 use super::service::{Served, served, short};
-use crate::gate::TicketNumber;
+use crate::after_sale::Mark;
 use crate::ids::{OrderId, PartnerId};
-use crate::office::Mark;
 use crate::rejection::Rejection;
 use crate::sale::Sale;
+use crate::ticket::TicketNumber;
 use crate::vault::{Envelope, Origin, Tags};
 
 impl Sale {
@@ -23,7 +23,7 @@ impl Sale {
     ) -> Served {
         short(medium)?;
         holder.map_or(Ok(()), |holder| self.check_holder(holder))?;
-        self.till.check_paid(order, partner)?;
+        self.orders.check_paid(order, partner)?;
         let number = self.ticket_of(order, place)?.number;
         let named = self.stub(number).and_then(|stub| stub.holder);
         let known = self.holder(number);
@@ -44,7 +44,7 @@ impl Sale {
         let origin = Origin::Ticket { order, place };
         let holder =
             holder.map(|holder| self.keep((partner, by_staff), origin, holder, named, Vec::new()));
-        self.office.stubs.change(number, |stub| {
+        self.after_sale.ticket_records.change(number, |stub| {
             stub.holder = holder.or(stub.holder);
             medium.inspect(|medium| stub.medium.clone_from(medium));
         });

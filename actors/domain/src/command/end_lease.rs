@@ -2,10 +2,10 @@
 //! the operator names the risk: the number of tickets that may have been sold and whose codes die.
 
 use super::service::{Served, served};
+use crate::after_sale::{Lease, LeaseStage};
 use crate::bugs::{Bug, planted};
 use crate::change::Change;
 use crate::ids::OrderId;
-use crate::office::{Lease, LeaseStage};
 use crate::rejection::Rejection;
 use crate::sale::Sale;
 

@@ -12,7 +12,7 @@ impl Sale {
 
         self.changing = true;
         let erased = self.vault.erase(numbers);
-        let ledger = self.vault.ledger_mut();
+        let ledger = self.vault.header_mut();
         ledger.erased = ledger.erased.saturating_add(erased);
         served()
     }

@@ -13,7 +13,7 @@ impl Sale {
 
         self.changing = true;
         let expired = self.vault.erase(&overdue);
-        let ledger = self.vault.ledger_mut();
+        let ledger = self.vault.header_mut();
         ledger.expired = ledger.expired.saturating_add(expired);
         served()
     }

@@ -14,8 +14,8 @@ impl Sale {
             true => self.now_ms.saturating_sub(1),
             false => self.now_ms,
         };
-        for hold in self.floor.expire(now_ms) {
-            self.till.end_hold(&hold, &self.floor);
+        for hold in self.seating.expire(now_ms) {
+            self.orders.end_hold(&hold, &self.seating);
             let seats = hold.seats.as_slice();
             self.tell_seats(seats, SeatState::Held, SeatState::Free, changes);
             self.give_pass_back(hold.buyer, hold.partner, &hold.seats);

@@ -20,11 +20,11 @@ impl Sale {
         if !matches!(self.phase, Phase::Open | Phase::Paused) {
             return Err(Rejection::PhaseForbids { phase: self.phase });
         }
-        let held = self.floor.check_hold(id, request.partner)?;
-        let deadline_ms = self.floor.check_extension(&held, ttl_ms, self.now_ms)?;
+        let held = self.seating.check_hold(id, request.partner)?;
+        let deadline_ms = self.seating.check_extension(&held, ttl_ms, self.now_ms)?;
 
         self.changing = true;
-        let seats = self.floor.extend(held, deadline_ms);
+        let seats = self.seating.extend(held, deadline_ms);
         self.emit(
             changes,
             Fact::HoldChanged {

@@ -3,13 +3,13 @@
 use std::sync::Arc;
 
 use super::service::{Served, served};
+use crate::after_sale::EventStatus;
 use crate::bugs::{Bug, planted};
-use crate::gate::Ticket;
 use crate::ids::{OrderId, PartnerId};
-use crate::office::Fate;
-use crate::policy::Handover;
+use crate::policy::TransferPolicy;
 use crate::rejection::Rejection;
 use crate::sale::Sale;
+use crate::ticket::Ticket;
 use crate::vault::{Envelope, Origin};
 
 impl Sale {
@@ -20,16 +20,18 @@ impl Sale {
         holder: Option<&Arc<Envelope>>,
     ) -> Served {
         holder.map_or(Ok(()), |holder| self.check_holder(holder))?;
-        let (ticket, _) = self.check_handover(partner, (order, place), Handover::Gift)?;
+        let (ticket, _) = self.check_handover(partner, (order, place), TransferPolicy::Gift)?;
 
         self.changing = true;
         let origin = Origin::Ticket { order, place };
         let holder =
             holder.map(|holder| self.keep((partner, false), origin, holder, None, Vec::new()));
-        self.office.stubs.change(ticket.number, |stub| {
-            stub.holder = holder;
-            (stub.medium, stub.offer, stub.is_given) = (String::new(), None, true);
-        });
+        self.after_sale
+            .ticket_records
+            .change(ticket.number, |stub| {
+                stub.holder = holder;
+                (stub.medium, stub.offer, stub.is_given) = (String::new(), None, true);
+            });
         if !planted(Bug::OldCodeLives) {
             self.reissue(&ticket);
         }
@@ -41,15 +43,15 @@ impl Sale {
         &self,
         partner: PartnerId,
         (order, place): (OrderId, u16),
-        way: Handover,
-    ) -> Result<(Ticket, Handover), Rejection> {
-        let number = self.till.check_paid(order, partner)?.count();
+        way: TransferPolicy,
+    ) -> Result<(Ticket, TransferPolicy), Rejection> {
+        let number = self.orders.check_paid(order, partner)?.count();
         let ticket = self.ticket_of(order, place)?;
-        let allowed = self.office.policy_at(number).handover;
+        let allowed = self.after_sale.policy_at(number).handover;
         if allowed < way {
             return Err(Rejection::HandoverForbidden);
         }
-        if self.desk().fate == Fate::Cancelled {
+        if self.desk().fate == EventStatus::Cancelled {
             return Err(Rejection::EventCancelled);
         }
         self.check_unused(order, &[ticket])?;

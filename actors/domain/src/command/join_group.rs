@@ -2,9 +2,9 @@
 //! completes the group makes the tickets of all good.
 
 use super::service::{Served, served, short};
-use crate::entry::folded;
+use crate::after_sale::{Group, GroupStage};
+use crate::check_in::folded;
 use crate::ids::{BuyerId, OrderId, PartnerId};
-use crate::office::{Group, GroupStage};
 use crate::rejection::Rejection;
 use crate::sale::{Sale, group_key};
 
@@ -16,7 +16,7 @@ impl Sale {
         name: &String,
     ) -> Served {
         short([name])?;
-        let number = self.till.check_paid(order, partner)?.count();
+        let number = self.orders.check_paid(order, partner)?.count();
         let own = self.gathering(order).ok_or(Rejection::NotForGroups)?;
         let buyer = |order: &OrderId| self.order(*order).map(|order| order.buyer);
         if folded(name).is_empty() || buyer(&order) == Some(BuyerId(0)) {
@@ -28,14 +28,14 @@ impl Sale {
         if !own.group.is_empty() {
             return Err(Rejection::InGroupAlready);
         }
-        let terms = self.office.policy_at(number).groups.as_ref();
+        let terms = self.after_sale.policy_at(number).groups.as_ref();
         let founded = Group {
             until_ms: own.until_ms,
             buyers: terms.ok_or(Rejection::NotForGroups)?.buyers,
             ..Group::default()
         };
         let key = group_key(partner, name);
-        let mut group = self.office.groups.get(key).cloned().unwrap_or(founded);
+        let mut group = self.after_sale.groups.get(key).cloned().unwrap_or(founded);
         if group.stage != GroupStage::Waiting || group.until_ms.min(own.until_ms) <= self.now_ms {
             return Err(Rejection::GroupClosed);
         }
@@ -60,7 +60,7 @@ impl Sale {
                 self.note_change(*member);
             }
         }
-        self.office.groups.change(key, |known| *known = group);
+        self.after_sale.groups.change(key, |known| *known = group);
         served()
     }
 }

@@ -4,8 +4,8 @@ use crate::command::Request;
 use crate::ids::VisitorId;
 use crate::outcome::Done;
 use crate::rejection::{Phase, Rejection};
-use crate::room::Arrival;
 use crate::sale::Sale;
+use crate::waiting_room::Arrival;
 
 impl Sale {
     pub(crate) fn join_room(

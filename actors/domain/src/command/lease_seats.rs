@@ -5,9 +5,9 @@
 
 use super::service::{Served, at_most};
 use super::{PaymentReference, Request};
+use crate::after_sale::{Lease, LeaseStage};
 use crate::change::Change;
 use crate::ids::{BuyerId, HoldId, OrderId};
-use crate::office::{Lease, LeaseStage};
 use crate::outcome::SeatRun;
 use crate::policy::SellerKind;
 use crate::rejection::{Phase, Rejection};
@@ -31,20 +31,20 @@ impl Sale {
             return Err(Rejection::NoPointOfSale);
         }
         at_most(self.desk().leases.len(), LEASES_MAX)?;
-        let new = self.till.check_new(order)?;
+        let new = self.orders.check_new(order)?;
         let hold = self.passing_hold(
             HoldId(order.0),
             BuyerId(0),
             request.partner,
             request.channel,
         );
-        if self.floor.hold(hold.id).is_some() {
+        if self.seating.hold(hold.id).is_some() {
             return Err(Rejection::HoldIdInUse);
         }
         let places = self.check_exactly(&hold, seats)?;
-        self.floor.check_single(&places)?;
+        self.seating.check_single(&places)?;
         self.check_sellable(&places, &[], request.channel)?;
-        let left = self.floor.quota_left(request.channel);
+        let left = self.seating.quota_left(request.channel);
         if !self.rules().channels.is_empty() && places.seats() > left {
             return Err(Rejection::ChannelQuota { left });
         }
@@ -66,7 +66,7 @@ impl Sale {
             lost: Vec::new(),
         };
         self.change_case(order, |case| case.lease = Some(lease));
-        self.office.desk.leases.push(order);
+        self.after_sale.desk.leases.push(order);
         Ok(sold.seats)
     }
 }

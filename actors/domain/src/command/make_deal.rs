@@ -11,16 +11,16 @@ use check::{Given, Taken};
 
 use super::service::{Served, served};
 use super::{PaymentReference, Request};
-use crate::books::{Account, Cause};
+use crate::after_sale::{Fund, Source, TicketRecord};
 use crate::bugs::{Bug, planted};
 use crate::change::Change;
 use crate::ids::{BuyerId, HoldId, OrderId};
-use crate::office::{Fund, Source, Stub};
+use crate::ledger::{Account, Cause};
+use crate::orders::{Deal, Money, NewOrder, Payment};
 use crate::outcome::SeatRuns;
 use crate::price::Word;
 use crate::rejection::Rejection;
 use crate::sale::Sale;
-use crate::till::{Deal, Money, NewOrder, Payment};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct MakeDeal {
@@ -59,8 +59,8 @@ impl Sale {
     ) -> Served {
         let owner = self.passing_hold(ask.hold, ask.buyer, request.partner, request.channel);
         let agreed = self.check_deal(&ask.deal, ask.order, owner, self.now_ms)?;
-        self.till.check_unawaited(ask.hold)?;
-        let new = self.till.check_new(ask.order)?;
+        self.orders.check_unawaited(ask.hold)?;
+        let new = self.orders.check_new(ask.order)?;
         let provider = match &ask.payer {
             Payer::Partner { most, .. } if agreed.due > *most => {
                 return Err(Rejection::PriceAboveMaximum {
@@ -76,7 +76,7 @@ impl Sale {
             }
             Payer::Provider { provider } => *provider,
         };
-        self.till.check_payments()?;
+        self.orders.check_payments()?;
 
         self.changing = true;
         let money = Money {
@@ -84,10 +84,10 @@ impl Sale {
             amount: agreed.due,
         };
         let asked = (provider, money, Some(Box::new(ask.deal.clone())));
-        self.till
+        self.orders
             .await_payment(new, &agreed.owner, asked, (self.now_ms, self.hash_seed));
         if let Deal::Resale { ticket, .. } = ask.deal {
-            self.office.stubs.change(ticket, |stub| {
+            self.after_sale.ticket_records.change(ticket, |stub| {
                 stub.offer
                     .iter_mut()
                     .for_each(|offer| offer.taker = Some(ask.order));
@@ -154,7 +154,7 @@ impl Sale {
                 }));
                 let tickets = old.tickets.len() as u32;
                 let (_, funds) = self.take_back(old, credit, changes);
-                let tally = &mut self.office.desk.tally;
+                let tally = &mut self.after_sale.desk.tally;
                 tally.exchanged = tally.exchanged.saturating_add(tickets);
                 (Cause::Exchange, funds)
             }
@@ -165,7 +165,7 @@ impl Sale {
                     case.profit = case.profit.saturating_add(profit)
                 });
                 self.take_back(old, 0, changes);
-                let tally = &mut self.office.desk.tally;
+                let tally = &mut self.after_sale.desk.tally;
                 tally.resold = tally.resold.saturating_add(1);
                 (Cause::Resale, Vec::new())
             }
@@ -207,7 +207,7 @@ impl Sale {
     }
 
     /// Gives new tickets the holders and media of the old ones, type by type, or an exchange would be a way to hand a ticket on.
-    fn hand_down(&mut self, order: OrderId, old: Vec<(String, Option<Stub>)>) {
+    fn hand_down(&mut self, order: OrderId, old: Vec<(String, Option<TicketRecord>)>) {
         let (mut new, mut pairs, mut others) = (
             self.tickets(order).unwrap_or_default(),
             Vec::new(),
@@ -224,13 +224,15 @@ impl Sale {
         }
         for (ticket, old) in pairs.into_iter().chain(new.into_iter().zip(others)) {
             if let Some(old) = old {
-                self.office.stubs.change(ticket.number, |stub| {
-                    *stub = Stub {
-                        offer: None,
-                        scans: Vec::new(),
-                        ..old
-                    }
-                });
+                self.after_sale
+                    .ticket_records
+                    .change(ticket.number, |stub| {
+                        *stub = TicketRecord {
+                            offer: None,
+                            scans: Vec::new(),
+                            ..old
+                        }
+                    });
             }
         }
     }

@@ -2,8 +2,8 @@
 
 use crate::outcome::Done;
 use crate::rejection::Rejection;
-use crate::room::Refusal;
 use crate::sale::Sale;
+use crate::waiting_room::Refusal;
 
 impl Sale {
     pub(crate) fn move_room(

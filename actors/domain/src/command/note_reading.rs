@@ -10,7 +10,7 @@ impl Sale {
         at_most(numbers.len(), AT_ONCE_MAX)?;
 
         self.changing = true;
-        let ledger = self.vault.ledger_mut();
+        let ledger = self.vault.header_mut();
         ledger.readings = ledger.readings.saturating_add(1);
         served()
     }

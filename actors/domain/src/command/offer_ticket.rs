@@ -2,13 +2,13 @@
 //! it is on offer no code opens a gate. `MakeDeal` buys it.
 
 use super::service::{Served, served};
-use crate::gate::{Ticket, TicketNumber};
+use crate::after_sale::Offer;
 use crate::ids::{OrderId, PartnerId};
-use crate::office::Offer;
-use crate::policy::Handover;
+use crate::policy::TransferPolicy;
 use crate::price::{AMOUNT_MAX, Paid, part_of, sum};
 use crate::rejection::Rejection;
 use crate::sale::{Priced, Rest, Sale};
+use crate::ticket::{Ticket, TicketNumber};
 
 impl Sale {
     pub(super) fn offer_ticket(
@@ -17,9 +17,9 @@ impl Sale {
         ticket: (OrderId, u16),
         price: Option<i64>,
     ) -> Served {
-        let (ticket, allowed) = self.check_handover(partner, ticket, Handover::FaceValue)?;
+        let (ticket, allowed) = self.check_handover(partner, ticket, TransferPolicy::FaceValue)?;
         let (priced, face) = self.face_value(&ticket)?;
-        let most = if allowed == Handover::Free {
+        let most = if allowed == TransferPolicy::Free {
             AMOUNT_MAX
         } else {
             face.price
@@ -48,8 +48,8 @@ impl Sale {
 
         self.changing = true;
         let offer = price.map(|price| Offer { price, taker: None });
-        self.office
-            .stubs
+        self.after_sale
+            .ticket_records
             .change(ticket.number, |stub| stub.offer = offer);
         self.reissue(&ticket);
         served()
@@ -57,10 +57,10 @@ impl Sale {
 
     /// Checks that a ticket may be an order by itself, and that the others of its order may stay without it.
     fn check_separable(&self, ticket: &Ticket) -> Result<(), Rejection> {
-        if !self.floor.has_roles() {
+        if !self.seating.has_roles() {
             return Ok(());
         }
-        self.floor
+        self.seating
             .check_whole(&self.places_of_tickets(&[*ticket]))?;
         self.check_leaving(ticket.order, &[ticket.number.place], Rest::AsItIs)
             .map(drop)

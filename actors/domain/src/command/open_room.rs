@@ -2,8 +2,8 @@
 
 use crate::outcome::{Done, SeatRuns};
 use crate::rejection::{Phase, Rejection};
-use crate::room::{Plan, Room};
 use crate::sale::Sale;
+use crate::waiting_room::{Plan, WaitingRoom};
 
 impl Sale {
     pub(crate) fn open_room(&mut self, plan: &Plan) -> Result<Done, Rejection> {
@@ -17,8 +17,8 @@ impl Sale {
             return Err(Rejection::RoomPlanInvalid);
         }
         // Before log level 2 a key was one visitor, whoever sent it, and a room goes on as it began.
-        let own_keys = self.level >= 2 && !self.floor.rules().shared_buyers;
-        let room = Room::new(self.hash_seed, plan.clone())?.with_own_keys(own_keys);
+        let own_keys = self.level >= 2 && !self.seating.rules().shared_buyers;
+        let room = WaitingRoom::new(self.hash_seed, plan.clone())?.with_own_keys(own_keys);
         self.changing = true;
         self.room = Some(Box::new(room));
         Ok(self.done(0, SeatRuns::default()))

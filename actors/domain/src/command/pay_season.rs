@@ -5,11 +5,11 @@
 
 use super::service::{Served, served};
 use crate::ids::{HoldId, OrderId, PartnerId, SaleId};
+use crate::orders::{Deal, Money};
 use crate::price::Word;
 use crate::rejection::Rejection;
 use crate::sale::Sale;
 use crate::season::first_and_others;
-use crate::till::{Deal, Money};
 
 impl Sale {
     /// `parts` are the events, this one first, each with the price of its hold.
@@ -23,20 +23,20 @@ impl Sale {
         let (events, prices): (Vec<SaleId>, Vec<i64>) = parts.iter().copied().unzip();
         first_and_others(&events)?;
         let held = self.check_season_hold(order, hold, partner)?;
-        let new = self.till.check_new(order)?;
-        let own = self.till.owed_for(hold).ok_or(Rejection::NoPrices)?;
+        let new = self.orders.check_new(order)?;
+        let own = self.orders.owed_for(hold).ok_or(Rejection::NoPrices)?;
         let add = |sum: i64, price: &i64| sum.checked_add(*price).filter(|_| *price >= 0);
         let amount = (prices.iter().try_fold(0, add))
             .filter(|total| *total > 0 && prices.first() == Some(&own.amount))
             .ok_or(Rejection::SeasonPriceDiffers)?;
-        self.till.check_payments()?;
+        self.orders.check_payments()?;
 
         self.changing = true;
         let parts = parts.to_vec();
         let deal = Some(Box::new(Deal::Season { parts }));
         let asked = (provider, Money { amount, ..own }, deal);
         let (hold, now) = (held.hold(), (self.now_ms, self.hash_seed));
-        self.till.await_payment(new, hold, asked, now);
+        self.orders.await_payment(new, hold, asked, now);
         self.watch_try(order, partner, hold.buyer);
         served()
     }

@@ -4,11 +4,11 @@
 use super::service::{Served, served};
 use crate::change::Change;
 use crate::ids::{OrderId, SaleId};
+use crate::orders::Money;
 use crate::outcome::SeatRun;
 use crate::rejection::Rejection;
 use crate::sale::Sale;
 use crate::season::{PURCHASE, Season, Share, Standing, Terms};
-use crate::till::Money;
 
 impl Sale {
     /// In a purchase, `seats` are those of the first event's hold. `paid` names this event and the money that a provider
@@ -26,7 +26,7 @@ impl Sale {
                 if held.hold().seats.as_slice() != seats {
                     return Err(Rejection::SeasonSeatsDiffer);
                 }
-                let price = self.till.owed_for(terms.hold);
+                let price = self.orders.owed_for(terms.hold);
                 if paid
                     .is_some_and(|(_, paid)| paid != price.unwrap_or(Money { amount: 0, ..paid }))
                 {

@@ -5,10 +5,10 @@
 
 use super::{PlaceHold, Request};
 use crate::change::Change;
-use crate::floor::{Composed, Occasion, Terms, Weight};
 use crate::outcome::Done;
 use crate::rejection::{Phase, Rejection};
 use crate::sale::Sale;
+use crate::seating::{Composed, Occasion, Terms, Weight};
 
 impl Sale {
     #[inline(never)]
@@ -25,11 +25,12 @@ impl Sale {
             trip,
             weight,
         } = composed;
-        let within = (self.floor).check_limits(request.partner, ask.buyer, request.channel, weight);
+        let within =
+            (self.seating).check_limits(request.partner, ask.buyer, request.channel, weight);
         match within.and_then(|()| self.price_of(request, ask, |_| heads, trip)) {
             Ok(price) => Ok(self.hold_picked(request, ask, terms, (picked, price), changes)),
             Err(rejection) => {
-                self.floor.give_up(picked);
+                self.seating.give_up(picked);
                 Err(rejection)
             }
         }
@@ -46,13 +47,13 @@ impl Sale {
             return Err(Rejection::NotOnSale { phase: self.phase });
         }
         let (partner, channel) = (request.partner, request.channel);
-        let terms = self.floor.check_composed_terms(ask, channel, now_ms)?;
+        let terms = self.seating.check_composed_terms(ask, channel, now_ms)?;
         self.check_pass(ask, partner, terms.seats)?;
         let tickets = terms.seats;
-        (self.floor).check_limits(partner, ask.buyer, channel, Weight { tickets, places: 0 })?;
+        (self.seating).check_limits(partner, ask.buyer, channel, Weight { tickets, places: 0 })?;
         let channel = Some(channel);
         let composed =
-            (self.floor).compose(ask, &self.closed(ask), Occasion { channel, now_ms })?;
+            (self.seating).compose(ask, &self.closed(ask), Occasion { channel, now_ms })?;
         Ok((terms, composed))
     }
 }

@@ -6,22 +6,22 @@
 //! buyer's limit and the channel's quota; then line by line whether the seats are to be had. Later
 //! lines see the seats of earlier lines as taken. Then, if the sale has a price list, whether the buyer may have such
 //! tickets, and what they cost.
-//! Which seats a line gets is decided on the floor, in `floor/pick.rs`. An event with an inventory takes the way of
+//! Which seats a line gets is decided on the floor, in `seating/pick.rs`. An event with an inventory takes the way of
 //! `place_composed_hold.rs`.
 
 use crate::change::{Change, Fact, SeatState};
 use crate::command::Request;
 use crate::digest::mix;
-use crate::floor::{Closed, Floor, Picked, Terms, Weight};
 use crate::hold::Hold;
 use crate::hold_request::{HoldLine, PlaceHold};
 use crate::ids::SeatRef;
 use crate::inventory::Trip;
+use crate::orders::{NewPrice, Wanted};
 use crate::outcome::{Done, SeatRuns};
-use crate::price::{Spot, TICKETS_MAX, Wishes};
+use crate::price::{PurchaseOptions, Spot, TICKETS_MAX};
 use crate::rejection::{Phase, Rejection};
 use crate::sale::Sale;
-use crate::till::{NewPrice, Wanted};
+use crate::seating::{Closed, Picked, Seating, Terms, Weight};
 use crate::venue::SectionPlan;
 
 impl Sale {
@@ -32,16 +32,16 @@ impl Sale {
         ask: &PlaceHold<'_>,
         changes: &mut Vec<Change>,
     ) -> Result<Done, Rejection> {
-        if self.floor.has_roles() {
+        if self.seating.has_roles() {
             return self.place_composed_hold(request, ask, changes);
         }
         let terms = self.check_place_hold(request, ask)?;
-        let picked = self.floor.pick(ask, &self.closed(ask))?;
-        let heads = |floor: &Floor| floor.places(ask, &picked);
+        let picked = self.seating.pick(ask, &self.closed(ask))?;
+        let heads = |seating: &Seating| seating.places(ask, &picked);
         let price = match self.price_of(request, ask, heads, None) {
             Ok(price) => price,
             Err(rejection) => {
-                self.floor.give_up(picked);
+                self.seating.give_up(picked);
                 return Err(rejection);
             }
         };
@@ -71,11 +71,11 @@ impl Sale {
             deadline_ms,
             seats: SeatRuns::default(),
         };
-        let runs = self.floor.place(picked, placed);
+        let runs = self.seating.place(picked, placed);
         if let Some(price) = price {
             self.digest = mix(self.digest, price.total() as u64);
-            if let Some(prices) = self.till.prices_mut() {
-                prices.keep(price, hold, self.floor.buyer(partner, buyer));
+            if let Some(prices) = self.orders.prices_mut() {
+                prices.keep(price, hold, self.seating.buyer(partner, buyer));
             }
         }
         self.spend_pass(buyer, partner, ask.token, seats);
@@ -97,7 +97,7 @@ impl Sale {
     /// Returns where the tickets that are asked for are not sold.
     #[inline]
     pub(crate) fn closed(&self, ask: &PlaceHold<'_>) -> Closed {
-        let Some(prices) = self.till.prices().filter(|prices| !prices.sell_all()) else {
+        let Some(prices) = self.orders.prices().filter(|prices| !prices.sell_all()) else {
             return Closed::default();
         };
         let count = |line: &HoldLine| match line {
@@ -107,7 +107,7 @@ impl Sale {
             }
         };
         let counts: Vec<u16> = ask.lines.iter().map(count).collect();
-        let plain = Wishes::default();
+        let plain = PurchaseOptions::default();
         Closed(prices.closed(ask.wishes.unwrap_or(&plain), &counts))
     }
 
@@ -117,11 +117,11 @@ impl Sale {
         &mut self,
         request: &Request<'_>,
         ask: &PlaceHold<'_>,
-        heads: impl FnOnce(&Floor) -> Vec<SeatRef>,
+        heads: impl FnOnce(&Seating) -> Vec<SeatRef>,
         trip: Option<Trip>,
     ) -> Result<Option<NewPrice>, Rejection> {
-        if self.till.prices().is_none() {
-            let is_picky = |wishes: &Wishes| {
+        if self.orders.prices().is_none() {
+            let is_picky = |wishes: &PurchaseOptions| {
                 !wishes.tickets.is_empty() || wishes.codes.iter().any(|code| !code.is_empty())
             };
             return match ask.wishes.is_some_and(is_picky) {
@@ -129,7 +129,7 @@ impl Sale {
                 false => Ok(None),
             };
         }
-        let places = heads(&self.floor);
+        let places = heads(&self.seating);
         if places.len() > TICKETS_MAX {
             return Err(Rejection::TooManySeats {
                 asked: places.len() as u32,
@@ -142,17 +142,17 @@ impl Sale {
         });
         let spots: Vec<Spot> = spots.collect();
         let fares = self.fares(&spots, trip);
-        let plain = Wishes::default();
+        let plain = PurchaseOptions::default();
         let wishes = ask.wishes.unwrap_or(&plain);
         let wanted = Wanted {
             now_ms: self.now_ms,
             channel: request.channel,
-            buyer: self.floor.buyer(request.partner, ask.buyer),
+            buyer: self.seating.buyer(request.partner, ask.buyer),
             wishes,
             spots: &spots,
             fares: &fares,
         };
-        let Some(prices) = self.till.prices_mut() else {
+        let Some(prices) = self.orders.prices_mut() else {
             return Ok(None);
         };
         let mut price = prices.check(&wanted)?;
@@ -168,7 +168,7 @@ impl Sale {
     pub(crate) fn category(&self, place: SeatRef) -> u16 {
         match self.venue.sections.get(usize::from(place.section)) {
             Some(SectionPlan::General { category, .. }) => *category,
-            _ => self.floor.category(place).unwrap_or(u16::MAX),
+            _ => self.seating.category(place).unwrap_or(u16::MAX),
         }
     }
 
@@ -184,9 +184,11 @@ impl Sale {
         if ask.wishes.is_some_and(|wishes| wishes.trip.is_some()) {
             return Err(Rejection::TripInvalid);
         }
-        let terms = self.floor.check_terms(ask, request.channel, self.now_ms)?;
+        let terms = self
+            .seating
+            .check_terms(ask, request.channel, self.now_ms)?;
         self.check_pass(ask, request.partner, terms.seats)?;
-        self.floor.check_limits(
+        self.seating.check_limits(
             request.partner,
             ask.buyer,
             request.channel,

@@ -2,15 +2,15 @@
 //! tickets for all that they cost until the given time.
 
 use super::service::{Served, served};
-use crate::office::Fate;
+use crate::after_sale::EventStatus;
 use crate::rejection::Rejection;
 use crate::sale::Sale;
 
 impl Sale {
     pub(super) fn postpone_event(&mut self, starts_at_ms: u64, answer_until_ms: u64) -> Served {
         match self.desk().fate {
-            Fate::Cancelled => return Err(Rejection::EventCancelled),
-            Fate::Postponed {
+            EventStatus::Cancelled => return Err(Rejection::EventCancelled),
+            EventStatus::Postponed {
                 starts_at_ms: start,
                 answer_until_ms: until,
                 ..
@@ -20,13 +20,13 @@ impl Sale {
 
         self.changing = true;
         let orders = self.orders_placed();
-        self.office.desk.fate = Fate::Postponed {
+        self.after_sale.desk.fate = EventStatus::Postponed {
             starts_at_ms,
             answer_until_ms,
             orders,
             at_ms: self.now_ms,
         };
-        self.office.desk.swept = 0;
+        self.after_sale.desk.swept = 0;
         served()
     }
 }

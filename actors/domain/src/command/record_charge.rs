@@ -3,16 +3,16 @@
 //! somebody to look at it. Told again, it changes nothing.
 
 use super::make_deal::Agreed;
-use crate::books::{Account, Cause};
 use crate::change::Change;
 use crate::digest::mix;
-use crate::floor::Earmark;
 use crate::ids::OrderId;
+use crate::ledger::{Account, Cause};
+use crate::orders::{ChargeDisposition, ChargeName, Deal, Lapsed, Money, Payment, Verdict};
 use crate::outcome::{Done, SeatRuns};
 use crate::rejection::{Phase, Rejection};
 use crate::sale::Sale;
 use crate::season::Season;
-use crate::till::{ChargeName, Deal, Lapsed, Lot, Money, Payment, Verdict};
+use crate::seating::Earmark;
 
 /// The thing that money pays for.
 enum Bought {
@@ -29,46 +29,51 @@ impl Sale {
         is_open: bool,
         changes: &mut Vec<Change>,
     ) -> Result<Done, Rejection> {
-        let verdict = self.till.judge(order, name, money)?;
+        let verdict = self.orders.judge(order, name, money)?;
         let payment = self.payment(order).cloned();
         let bought = match (verdict, &payment) {
             (Verdict::Known, _) => {
                 self.changing = true;
-                self.till.close_unless(is_open, order, name.provider);
+                self.orders.close_unless(is_open, order, name.provider);
                 return Ok(self.done(0, SeatRuns::default()));
             }
             (Verdict::Pays, Some(payment)) => match payment.deal.as_deref() {
                 None => Ok(Bought::Hold(
-                    self.floor.check_hold(payment.hold, payment.partner)?,
+                    self.seating.check_hold(payment.hold, payment.partner)?,
                 )),
                 Some(Deal::Season { parts }) => {
                     let begun = self.check_paid_season(payment, parts, &name.reference);
                     let bought = |(held, season)| Bought::Season(held, Box::new(season));
-                    begun.map(bought).ok_or(Lot::Owed)
+                    begun.map(bought).ok_or(ChargeDisposition::Owed)
                 }
                 Some(deal) => {
                     let agreed = self.check_paid_deal(payment, deal);
-                    agreed.map(Box::new).map(Bought::Deal).ok_or(Lot::Owed)
+                    agreed
+                        .map(Box::new)
+                        .map(Bought::Deal)
+                        .ok_or(ChargeDisposition::Owed)
                 }
             },
             (Verdict::Late(lapsed), Some(payment)) => {
                 let again = self.hold_again(payment, &lapsed, changes);
-                again.map(Bought::Hold).ok_or(Lot::Owed)
+                again.map(Bought::Hold).ok_or(ChargeDisposition::Owed)
             }
             (Verdict::Kept(lot), _) => Err(lot),
-            (Verdict::Pays | Verdict::Late(_), None) => Err(Lot::Unmatched),
+            (Verdict::Pays | Verdict::Late(_), None) => Err(ChargeDisposition::Unmatched),
         };
 
         self.changing = true;
         self.is_served = true;
-        let lot = bought.as_ref().map_or_else(|lot| *lot, |_| Lot::Pays);
+        let lot = bought
+            .as_ref()
+            .map_or_else(|lot| *lot, |_| ChargeDisposition::Pays);
         self.digest = mix(self.digest, lot as u64);
         let now = (self.now_ms, self.hash_seed);
-        let new = self.with_cash(order, |till| {
-            till.record_charge(order, name, (money, lot), now)
+        let new = self.with_cash(order, |orders| {
+            orders.record_charge(order, name, (money, lot), now)
         });
-        self.till.close_unless(is_open, order, name.provider);
-        if let Some(payment) = payment.filter(|_| lot == Lot::Pays) {
+        self.orders.close_unless(is_open, order, name.provider);
+        if let Some(payment) = payment.filter(|_| lot == ChargeDisposition::Pays) {
             self.watch_paid(&payment);
         }
         let seats = match bought {
@@ -100,27 +105,27 @@ impl Sale {
         lapsed: &Lapsed,
         changes: &mut Vec<Change>,
     ) -> Option<Earmark> {
-        if self.phase != Phase::Open || self.floor.hold(payment.hold).is_some() {
+        if self.phase != Phase::Open || self.seating.hold(payment.hold).is_some() {
             return None;
         }
         let (buyer, partner, channel) = (payment.buyer, payment.partner, payment.channel);
-        let owner = self.floor.buyer(partner, buyer);
-        let price = self.till.prices()?.check_again(&lapsed.price, owner)?;
+        let owner = self.seating.buyer(partner, buyer);
+        let price = self.orders.prices()?.check_again(&lapsed.price, owner)?;
         self.check_sellable(&lapsed.seats, &[], channel).ok()?;
         // The inventory may have changed while nothing was held.
-        if self.floor.tickets_in(&lapsed.seats) as usize != lapsed.price.tickets.len() {
+        if self.seating.tickets_in(&lapsed.seats) as usize != lapsed.price.tickets.len() {
             return None;
         }
-        let weight = self.floor.weigh(&lapsed.seats);
+        let weight = self.seating.weigh(&lapsed.seats);
         let count = weight.tickets;
-        let limits = self.floor.check_limits(partner, buyer, channel, weight);
+        let limits = self.seating.check_limits(partner, buyer, channel, weight);
         limits.ok()?;
         let hold = self.passing_hold(payment.hold, buyer, partner, channel);
         let exactly = self.exactly(&lapsed.seats);
         self.check_pass(&exactly.ask(&hold), partner, count).ok()?;
         let held = self.hold_exactly(hold, &lapsed.seats, None, changes).ok()?;
 
-        if let Some(prices) = self.till.prices_mut() {
+        if let Some(prices) = self.orders.prices_mut() {
             prices.keep_again(price, payment.hold, owner);
         }
         self.spend_pass(buyer, partner, None, count);

@@ -5,13 +5,13 @@
 //! A dispute only moves forward, so news may come twice and in any sequence.
 
 use super::service::{Served, served};
-use crate::books::Cause;
+use crate::after_sale::{OutboxTopic, Source};
 use crate::change::Change;
 use crate::ids::OrderId;
-use crate::office::{Source, What};
+use crate::ledger::Cause;
+use crate::orders::{ChargeDisposition, ChargeName, Dispute, DisputeStage};
 use crate::price::sum;
 use crate::sale::{Rest, Sale};
-use crate::till::{ChargeName, Dispute, DisputeStage, Lot};
 
 impl Sale {
     pub(super) fn record_dispute(
@@ -21,12 +21,12 @@ impl Sale {
         dispute: Dispute,
         changes: &mut Vec<Change>,
     ) -> Served {
-        let (place, charge) = self.till.payments_mut()?.charge(order, name)?;
+        let (place, charge) = self.orders.payments_mut()?.charge(order, name)?;
         let is_decided = charge.is_disputed() && dispute.stage != DisputeStage::Open;
         if charge.dispute().is_some() && !is_decided {
             return served();
         }
-        let pays = charge.lot == Lot::Pays;
+        let pays = charge.lot == ChargeDisposition::Pays;
         let heirs = self.case(order).into_iter().flat_map(|case| &case.heirs);
         let funded = [&order].into_iter().chain(heirs).filter_map(|paid| {
             let fund = self
@@ -44,8 +44,8 @@ impl Sale {
         } else {
             0
         };
-        self.with_cash(order, |till| {
-            if let Ok(payments) = till.payments_mut() {
+        self.with_cash(order, |orders| {
+            if let Ok(payments) = orders.payments_mut() {
                 payments.record_dispute(
                     order,
                     place,
@@ -62,11 +62,11 @@ impl Sale {
                 .any(|fund| fund.source == Source::Season { order })
         {
             self.note_change(order);
-            self.tell(order, What::PaymentChanged);
+            self.tell(order, OutboxTopic::PaymentChanged);
         }
         for (paid, _) in funded {
             self.note_change(paid);
-            self.tell(paid, What::PaymentChanged);
+            self.tell(paid, OutboxTopic::PaymentChanged);
             if dispute.stage == DisputeStage::Lost
                 && let Ok(leaving) = self.check_leaving(paid, &[], Rest::AsItIs)
             {
@@ -74,7 +74,7 @@ impl Sale {
             }
         }
         if dispute.stage == DisputeStage::Lost {
-            self.office.books.draft_loss();
+            self.after_sale.ledger.draft_loss();
         }
         self.post(Cause::Dispute, order);
         self.revoke_if_charged_back(order, changes)

@@ -13,7 +13,7 @@ impl Sale {
         text: &String,
     ) -> Served {
         short([text])?;
-        self.till.bill(order).ok_or(Rejection::UnknownOrder)?;
+        self.orders.bill(order).ok_or(Rejection::UnknownOrder)?;
         self.position_mut(destination)?;
 
         self.changing = true;

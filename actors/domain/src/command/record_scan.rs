@@ -5,10 +5,10 @@
 
 use super::service::{Served, at_most, served, short};
 use crate::bugs::{Bug, planted};
-use crate::entry::{Reason, Scan};
-use crate::gate::TicketNumber;
+use crate::check_in::{Reason, Scan};
 use crate::rejection::Rejection;
 use crate::sale::Sale;
+use crate::ticket::TicketNumber;
 
 /// Enough for a yearly card that goes in and out every day.
 const SCANS_MAX: usize = 1_000;
@@ -57,9 +57,9 @@ impl Sale {
         let is_first = scan.is_entry() && !before.iter().any(Scan::is_entry);
 
         self.changing = true;
-        let tally = &mut self.office.desk.tally;
+        let tally = &mut self.after_sale.desk.tally;
         tally.entered = tally.entered.saturating_add(is_first.into());
-        self.office.stubs.change(number, |stub| {
+        self.after_sale.ticket_records.change(number, |stub| {
             stub.offer.take_if(|_| is_first);
             stub.scans.reserve_exact(1);
             stub.scans.push(scan);

@@ -1,9 +1,9 @@
 //! `RecordTransfer`: money has moved outside any order. Each reference is posted once; a negative amount corrects a mistake.
 
 use super::service::{Served, at_most, served};
-use crate::books::{Account, Cause};
+use crate::after_sale::{ROWS_MAX, key_of};
 use crate::ids::{OrderId, PartnerId};
-use crate::office::{ROWS_MAX, key_of};
+use crate::ledger::{Account, Cause};
 use crate::price::{AMOUNT_MAX, Word};
 use crate::rejection::Rejection;
 use crate::sale::Sale;
@@ -46,12 +46,12 @@ impl Sale {
         transfer: Transfer,
         amount: i64,
     ) -> Served {
-        self.till.prices().ok_or(Rejection::NoPrices)?;
+        self.orders.prices().ok_or(Rejection::NoPrices)?;
         let (name, said) = (key_of(reference), key_of((transfer, amount).to_bytes()));
-        match self.office.transfers.get(name) {
+        match self.after_sale.transfers.get(name) {
             Some(known) if *known == said => return served(),
             Some(_) => return Err(Rejection::ReferenceInUse),
-            None => at_most(self.office.transfers.len(), ROWS_MAX)?,
+            None => at_most(self.after_sale.transfers.len(), ROWS_MAX)?,
         }
         let most = match transfer {
             Transfer::VoucherSold { key, .. } if amount < 0 => self.voucher(key).unwrap_or(0),
@@ -64,10 +64,10 @@ impl Sale {
         }
 
         self.changing = true;
-        let office = &mut *self.office;
-        office.transfers.insert(name, said);
+        let after_sale = &mut *self.after_sale;
+        after_sale.transfers.insert(name, said);
         let mut at = |name| Account::Provider {
-            provider: office.books.provider(name),
+            provider: after_sale.ledger.provider(name),
         };
         let (debit, credit) = match transfer {
             Transfer::ProviderFee { provider } => (Account::ProviderCost, at(provider)),
@@ -80,7 +80,7 @@ impl Sale {
             Transfer::TaxPaid { rate_ppm } => (Account::Tax { rate_ppm }, Account::Bank),
             Transfer::ResaleProfitPaid => (Account::ResaleProfit, Account::Bank),
             Transfer::VoucherSold { key, provider } => {
-                office
+                after_sale
                     .vouchers
                     .change(key, |left| *left = left.wrapping_add(amount));
                 (provider.map_or(Account::Bank, at), Account::Vouchers)

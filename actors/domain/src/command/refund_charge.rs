@@ -1,7 +1,7 @@
 //! `RefundCharge`: somebody has looked at money that fits no order, and sends it back.
 
-use crate::books::Cause;
 use crate::ids::OrderId;
+use crate::ledger::Cause;
 use crate::outcome::{Done, SeatRuns};
 use crate::payment_reference::PaymentReference;
 use crate::rejection::Rejection;
@@ -14,7 +14,9 @@ impl Sale {
         reference: &PaymentReference,
     ) -> Result<Done, Rejection> {
         self.changing = true;
-        let refunded = self.with_cash(order, |till| till.payments_mut()?.refund(order, reference));
+        let refunded = self.with_cash(order, |orders| {
+            orders.payments_mut()?.refund(order, reference)
+        });
         self.post(Cause::Stray, order);
         refunded?;
         Ok(self.done(0, SeatRuns::default()))

@@ -2,13 +2,13 @@
 //! it. Holder and entries stay. In every phase.
 
 use super::service::at_most;
+use crate::after_sale::OutboxTopic;
 use crate::command::Request;
-use crate::gate::Ticket;
 use crate::ids::OrderId;
-use crate::office::What;
 use crate::outcome::{Done, SeatRuns};
 use crate::rejection::Rejection;
 use crate::sale::Sale;
+use crate::ticket::Ticket;
 
 impl Sale {
     pub(crate) fn reissue_ticket(
@@ -17,7 +17,7 @@ impl Sale {
         order: OrderId,
         place: u16,
     ) -> Result<Done, Rejection> {
-        self.till.check_paid(order, request.partner)?;
+        self.orders.check_paid(order, request.partner)?;
         let ticket = self.ticket_of(order, place)?;
         self.check_unleased(order)?;
         self.check_reissue(&ticket)?;
@@ -36,12 +36,12 @@ impl Sale {
     }
 
     pub(super) fn reissue(&mut self, ticket: &Ticket) {
-        self.gate.reissue(ticket.number);
+        self.ticket_codes.reissue(ticket.number);
         self.is_served = true;
-        self.office
-            .stubs
+        self.after_sale
+            .ticket_records
             .change(ticket.number, |stub| stub.reissued_ms = self.now_ms);
         self.note_change(ticket.order);
-        self.tell(ticket.order, What::Reissued);
+        self.tell(ticket.order, OutboxTopic::Reissued);
     }
 }

@@ -14,11 +14,11 @@ impl Sale {
         id: HoldId,
         changes: &mut Vec<Change>,
     ) -> Result<Done, Rejection> {
-        let held = self.floor.check_hold(id, request.partner)?;
+        let held = self.seating.check_hold(id, request.partner)?;
 
         self.changing = true;
-        let hold = self.floor.release(held);
-        self.till.let_go(&hold, &self.floor);
+        let hold = self.seating.release(held);
+        self.orders.let_go(&hold, &self.seating);
         let (seats, buyer, partner) = (hold.seats, hold.buyer, hold.partner);
         self.give_pass_back(buyer, partner, &seats);
         self.tell_seats(seats.as_slice(), SeatState::Held, SeatState::Free, changes);

@@ -18,12 +18,12 @@ impl Sale {
         seats: &[SeatRun],
         changes: &mut Vec<Change>,
     ) -> Result<Done, Rejection> {
-        let held = self.floor.check_hold(id, request.partner)?;
-        let parted = self.floor.check_parting(&held, seats)?;
+        let held = self.seating.check_hold(id, request.partner)?;
+        let parted = self.seating.check_parting(&held, seats)?;
         if parted.is_all() {
             return self.release_hold(request, id, changes);
         }
-        self.till.check_unawaited(id)?;
+        self.orders.check_unawaited(id)?;
         let Hold {
             buyer,
             partner,
@@ -32,16 +32,16 @@ impl Sale {
             ..
         } = *held.hold();
 
-        let owner = self.floor.buyer(partner, buyer);
+        let owner = self.seating.buyer(partner, buyer);
         let mut rest = None;
-        if let Some(prices) = self.till.prices_mut() {
-            let stays = self.floor.stay(&held.hold().seats, parted.freed());
+        if let Some(prices) = self.orders.prices_mut() {
+            let stays = self.seating.stay(&held.hold().seats, parted.freed());
             rest = prices.check_part(id, (channel, owner), &stays)?;
         }
 
         self.changing = true;
-        let (freed, left) = self.floor.part(held, parted);
-        if let Some((prices, rest)) = self.till.prices_mut().zip(rest) {
+        let (freed, left) = self.seating.part(held, parted);
+        if let Some((prices, rest)) = self.orders.prices_mut().zip(rest) {
             prices.part(rest, id, owner);
         }
         self.give_pass_back(buyer, partner, &freed);

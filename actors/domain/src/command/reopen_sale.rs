@@ -2,34 +2,34 @@
 //! Holds stay as they are. The outcome names no seats, because they may be many thousand runs; the
 //! changes do.
 
-use crate::books::Cause;
+use crate::after_sale::{AfterSale, AfterSaleState};
 use crate::change::{Change, Fact, SeatState};
 use crate::ids::OrderId;
-use crate::office::{Office, OfficeState};
+use crate::ledger::Cause;
+use crate::orders::Payments;
 use crate::outcome::{Done, SeatRuns};
 use crate::rejection::{Phase, Rejection};
 use crate::sale::Sale;
-use crate::till::Payments;
 
 impl Sale {
     pub(crate) fn reopen_sale(&mut self, changes: &mut Vec<Change>) -> Result<Done, Rejection> {
-        if !self.floor.rules().test_mode {
+        if !self.seating.rules().test_mode {
             return Err(Rejection::OnlyInTestMode);
         }
         if self.phase == Phase::Announced {
             return Err(Rejection::PhaseForbids { phase: self.phase });
         }
         self.changing = true;
-        self.till.clear(&self.floor, self.now_ms);
+        self.orders.clear(&self.seating, self.now_ms);
         if self.level >= 2 {
-            self.till.begin_trial();
+            self.orders.begin_trial();
         }
-        self.gate.clear();
+        self.ticket_codes.clear();
         self.forget_season_orders();
         if self.is_served {
-            self.reopen_office();
+            self.reopen_after_sale();
         }
-        let runs = self.floor.give_all_back();
+        let runs = self.seating.give_all_back();
         self.tell_seats(&runs, SeatState::Sold, SeatState::Free, changes);
         if self.phase != Phase::Open {
             self.set_phase(Phase::Open, changes);
@@ -41,24 +41,24 @@ impl Sale {
     }
 
     /// Keeps only the policy. The new books open with the money that providers still have or owe.
-    fn reopen_office(&mut self) {
-        let policy = self.office.desk.policies.pop();
+    fn reopen_after_sale(&mut self) {
+        let policy = self.after_sale.desk.policies.pop();
         // Providers keep their numbers, so the sequence of the payments does not matter.
         let providers = self.books().providers().to_vec();
-        *self.office = Office::new(
+        *self.after_sale = AfterSale::new(
             self.hash_seed,
-            OfficeState {
+            AfterSaleState {
                 providers,
-                ..OfficeState::default()
+                ..AfterSaleState::default()
             },
         );
         if let Some((_, policy)) = policy {
             self.put_policy(policy);
         }
-        for payment in self.till.payments().into_iter().flat_map(Payments::all) {
-            self.office.books.draft_cash(payment, 1);
+        for payment in self.orders.payments().into_iter().flat_map(Payments::all) {
+            self.after_sale.ledger.draft_cash(payment, 1);
         }
-        self.office.books.draft_loss();
+        self.after_sale.ledger.draft_loss();
         self.post(Cause::Opening, OrderId(0));
     }
 }

@@ -3,11 +3,11 @@
 //! Reports add up, so one may come twice. A ticket that was taken back before it was reported is listed as lost.
 
 use super::service::{Served, served};
-use crate::books::Cause;
+use crate::after_sale::{Lease, LeaseStage, TicketRecord};
 use crate::bugs::{Bug, planted};
 use crate::change::Change;
 use crate::ids::OrderId;
-use crate::office::{Lease, LeaseStage, Stub};
+use crate::ledger::Cause;
 use crate::rejection::Rejection;
 use crate::sale::{Rest, Sale};
 
@@ -65,7 +65,8 @@ impl Sale {
             .into_iter()
             .flatten()
             .map(|ticket| ticket.number);
-        let unused = numbers.filter(|number| !self.stub(*number).is_some_and(Stub::has_entered));
+        let unused =
+            numbers.filter(|number| !self.stub(*number).is_some_and(TicketRecord::has_entered));
         unused
             .map(|number| number.place)
             .filter(|place| sold.binary_search(place).is_err())

@@ -2,9 +2,9 @@
 //! Their seats are free and their codes dead at once.
 
 use super::service::Served;
-use crate::books::Cause;
 use crate::change::Change;
 use crate::ids::{OrderId, PartnerId};
+use crate::ledger::Cause;
 use crate::outcome::SeatRuns;
 use crate::rejection::Rejection;
 use crate::sale::{Leaving, Sale};
@@ -31,7 +31,7 @@ impl Sale {
         let order = leaving.order.id;
         let tickets = leaving.tickets.len() as u32;
         let (seats, _) = self.take_back(leaving, 0, changes);
-        let tally = &mut self.office.desk.tally;
+        let tally = &mut self.after_sale.desk.tally;
         tally.returned = tally.returned.saturating_add(tickets);
         self.post(Cause::Return, order);
         seats

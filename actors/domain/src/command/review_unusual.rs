@@ -6,8 +6,8 @@ use crate::sale::Sale;
 impl Sale {
     pub(super) fn review_unusual(&mut self, up_to: u32) -> Served {
         self.changing = true;
-        let up_to = up_to.min(self.office.unusual.len() as u32);
-        self.office.desk.reviewed = self.desk().reviewed.max(up_to);
+        let up_to = up_to.min(self.after_sale.unusual.len() as u32);
+        self.after_sale.desk.reviewed = self.desk().reviewed.max(up_to);
         served()
     }
 }

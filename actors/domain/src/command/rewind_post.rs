@@ -2,7 +2,7 @@
 //! emptied, so a place at or beyond its position gives them up.
 
 use super::service::{Served, served};
-use crate::office::Position;
+use crate::after_sale::Position;
 use crate::rejection::Rejection;
 use crate::sale::Sale;
 
@@ -19,7 +19,7 @@ impl Sale {
     }
 
     pub(super) fn position_mut(&mut self, destination: &str) -> Result<&mut Position, Rejection> {
-        let mut positions = self.office.desk.positions.iter_mut();
+        let mut positions = self.after_sale.desk.positions.iter_mut();
         let found = positions.find(|known| known.destination == destination);
         found.ok_or(Rejection::UnknownDestination)
     }

@@ -5,18 +5,18 @@
 use std::sync::Arc;
 
 use super::{CommandKind, Delivery, MakeDeal, PaymentReference, Request, Transfer};
+use crate::after_sale::TEXT_MAX;
 use crate::change::Change;
-use crate::entry::Scan;
-use crate::gate::TicketNumber;
+use crate::check_in::Scan;
 use crate::ids::{HoldId, OrderId, SaleId};
-use crate::office::TEXT_MAX;
+use crate::orders::{ChargeName, Dispute, Money};
 use crate::outcome::{Done, SeatRun, SeatRuns};
 use crate::policy::Policy;
 use crate::price::Word;
 use crate::rejection::Rejection;
 use crate::sale::Sale;
 use crate::season::{Refusal, Terms};
-use crate::till::{ChargeName, Dispute, Money};
+use crate::ticket::TicketNumber;
 use crate::vault::{Envelope, Reading, Terms as Privacy};
 
 /// Each is described in its own file.

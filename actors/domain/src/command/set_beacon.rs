@@ -3,8 +3,8 @@
 use crate::change::Change;
 use crate::outcome::{Done, SeatRuns};
 use crate::rejection::Rejection;
-use crate::room::merkle::Hash;
 use crate::sale::Sale;
+use crate::waiting_room::merkle::Hash;
 
 impl Sale {
     pub(crate) fn set_beacon(

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use super::service::{Served, at_most, served};
-use crate::office::Position;
+use crate::after_sale::Position;
 use crate::policy::Policy;
 use crate::rejection::Rejection;
 use crate::sale::Sale;
@@ -20,17 +20,19 @@ impl Sale {
             return served();
         }
         at_most(self.desk().policies.len(), VERSIONS_MAX)?;
-        let roles = self.floor.check_inventory(&policy.inventory, &self.venue)?;
+        let roles = self
+            .seating
+            .check_inventory(&policy.inventory, &self.venue)?;
 
         self.changing = true;
-        self.floor.set_roles(roles);
+        self.seating.set_roles(roles);
         self.put_policy(Arc::clone(policy));
         served()
     }
 
     pub(super) fn put_policy(&mut self, policy: Arc<Policy>) {
         let (from, next) = (self.orders_placed(), self.news_len());
-        let desk = &mut self.office.desk;
+        let desk = &mut self.after_sale.desk;
         desk.positions
             .retain(|known| policy.destinations.contains(&known.destination));
         for name in &policy.destinations {

@@ -4,10 +4,10 @@
 
 use std::sync::Arc;
 
+use crate::orders::PriceList;
 use crate::outcome::{Done, SeatRuns};
 use crate::rejection::Rejection;
 use crate::sale::Sale;
-use crate::till::PriceList;
 
 impl Sale {
     pub(crate) fn set_prices(&mut self, list: &Arc<PriceList>) -> Result<Done, Rejection> {
@@ -18,13 +18,13 @@ impl Sale {
         {
             return Err(Rejection::PricesInvalid);
         }
-        if self.till.sells_by(list) {
+        if self.orders.sells_by(list) {
             return Ok(self.done(0, SeatRuns::default()));
         }
         let prices = self
-            .till
+            .orders
             .prices()
-            .filter(|prices| prices.are_used() || self.office.transfers.len() > 0);
+            .filter(|prices| prices.are_used() || self.after_sale.transfers.len() > 0);
         if let Some(present) = prices.and_then(|prices| prices.list(prices.version())) {
             // Earnings in two currencies cannot be added up.
             let money = |list: &PriceList| (list.list.currency.clone(), list.list.decimals);
@@ -32,16 +32,16 @@ impl Sale {
                 return Err(Rejection::AnotherCurrency);
             }
         }
-        let has_room = self.till.has_room_for(list);
-        if !has_room && !self.till.can_make_room_for(list) {
+        let has_room = self.orders.has_room_for(list);
+        if !has_room && !self.orders.can_make_room_for(list) {
             return Err(Rejection::TooManyPriceLists);
         }
         self.changing = true;
         self.is_served = true;
         if !has_room {
-            self.till.forget_prices(&self.floor);
+            self.orders.forget_prices(&self.seating);
         }
-        self.till.put_prices(list, self.hash_seed, &self.floor);
+        self.orders.put_prices(list, self.hash_seed, &self.seating);
         Ok(self.done(0, SeatRuns::default()))
     }
 }

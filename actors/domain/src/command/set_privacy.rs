@@ -21,7 +21,7 @@ impl Sale {
         at_most(used.saturating_add(1), VERSIONS_MAX)?;
 
         self.changing = true;
-        let versions = &mut self.vault.ledger_mut().terms;
+        let versions = &mut self.vault.header_mut().terms;
         versions.truncate(used);
         versions.push((from, Arc::clone(terms)));
         served()

@@ -2,8 +2,8 @@
 
 use crate::outcome::Done;
 use crate::rejection::Rejection;
-use crate::room::pace::Ceilings;
 use crate::sale::Sale;
+use crate::waiting_room::pace::Ceilings;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct SetRoom<'a> {

@@ -16,12 +16,12 @@ impl Sale {
         rules: &SaleRules,
         changes: &mut Vec<Change>,
     ) -> Result<Done, Rejection> {
-        self.floor.check_rules(rules)?;
+        self.seating.check_rules(rules)?;
         self.changing = true;
-        let is_shared = self.floor.rules().shared_buyers;
-        self.floor.set_rules(rules);
+        let is_shared = self.seating.rules().shared_buyers;
+        self.seating.set_rules(rules);
         if is_shared != rules.shared_buyers {
-            self.till.recount_prices(&self.floor);
+            self.orders.recount_prices(&self.seating);
         }
         self.emit(changes, Fact::RulesSet);
         Ok(self.done(0, SeatRuns::default()))

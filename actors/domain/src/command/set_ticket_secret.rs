@@ -8,7 +8,7 @@ use crate::sale::Sale;
 impl Sale {
     pub(crate) fn set_ticket_secret(&mut self, secret: [u8; 32]) -> Result<Done, Rejection> {
         self.changing = true;
-        self.gate.secret.get_or_insert(secret);
+        self.ticket_codes.secret.get_or_insert(secret);
         Ok(self.done(0, SeatRuns::default()))
     }
 }

@@ -22,21 +22,21 @@ impl Sale {
         provider: Word,
         changes: &mut Vec<Change>,
     ) -> Result<Done, Rejection> {
-        let held = self.floor.check_hold(id, request.partner)?;
-        self.till.check_unawaited(id)?;
-        let new = self.till.check_new(order)?;
-        let money = self.till.owed_for(id).ok_or(Rejection::NoPrices)?;
+        let held = self.seating.check_hold(id, request.partner)?;
+        self.orders.check_unawaited(id)?;
+        let new = self.orders.check_new(order)?;
+        let money = self.orders.owed_for(id).ok_or(Rejection::NoPrices)?;
         if money.amount == 0 || planted(Bug::OrderBeforeMoney) {
             let payment = PaymentReference::new(FREE).unwrap_or_default();
             return Ok(self.sell(held, (order, new), &payment, changes));
         }
-        self.till.check_payments()?;
+        self.orders.check_payments()?;
 
         self.changing = true;
         let hold = held.hold();
         let (deadline_ms, seats) = (hold.deadline_ms, hold.seats.clone());
         let now = (self.now_ms, self.hash_seed);
-        self.till
+        self.orders
             .await_payment(new, hold, (provider, money, None), now);
         self.watch_try(order, hold.partner, hold.buyer);
         Ok(self.done(deadline_ms, seats))

@@ -2,10 +2,10 @@
 //! postponed one, reminders, groups that stayed too small. The sale keeps how far it has come, so any leader goes on.
 
 use super::service::{Served, served};
+use crate::after_sale::{EventStatus, LeaseStage, OutboxTopic};
 use crate::bugs::{Bug, planted};
 use crate::change::Change;
 use crate::ids::OrderId;
-use crate::office::{Fate, LeaseStage, What};
 use crate::sale::{Rest, Sale};
 
 /// The orders and the reminders of one command.
@@ -21,12 +21,13 @@ impl Sale {
                 self.sweep(order, changes);
             }
         }
-        self.office.desk.swept = end;
+        self.after_sale.desk.swept = end;
         for _ in 0..PIECE {
             if self.has_reminders_at(self.now_ms) {
                 let number = self.desk().reminded;
-                self.office.tell(self.now_ms, number, What::Reminder);
-                self.office.desk.reminded = number.saturating_add(1);
+                self.after_sale
+                    .tell(self.now_ms, number, OutboxTopic::Reminder);
+                self.after_sale.desk.reminded = number.saturating_add(1);
             }
         }
         self.let_groups_go(PIECE, changes);
@@ -34,10 +35,10 @@ impl Sale {
     }
 
     fn sweep(&mut self, order: OrderId, changes: &mut Vec<Change>) {
-        if self.desk().fate != Fate::Cancelled {
-            return self.tell(order, What::EventMoved);
+        if self.desk().fate != EventStatus::Cancelled {
+            return self.tell(order, OutboxTopic::EventMoved);
         }
-        self.tell(order, What::EventCancelled);
+        self.tell(order, OutboxTopic::EventCancelled);
         if self.check_unleased(order).is_err() {
             self.change_lease(order, |lease| lease.stage = LeaseStage::Forced);
         }

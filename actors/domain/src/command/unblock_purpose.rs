@@ -12,9 +12,9 @@ impl Sale {
         purpose: &str,
         changes: &mut Vec<Change>,
     ) -> Result<Done, Rejection> {
-        let found = self.floor.kept_for(purpose);
+        let found = self.seating.kept_for(purpose);
         self.changing = true;
-        let runs = self.floor.unblock(found);
+        let runs = self.seating.unblock(found);
         self.tell_seats(&runs, SeatState::Blocked, SeatState::Free, changes);
         Ok(self.done(0, listed(&runs)))
     }

@@ -13,9 +13,9 @@ impl Sale {
         seats: &[SeatRef],
         changes: &mut Vec<Change>,
     ) -> Result<Done, Rejection> {
-        let found = self.floor.check_blocked(seats)?;
+        let found = self.seating.check_blocked(seats)?;
         self.changing = true;
-        let runs = self.floor.unblock(found);
+        let runs = self.seating.unblock(found);
         self.tell_seats(&runs, SeatState::Blocked, SeatState::Free, changes);
         Ok(self.done(0, listed(&runs)))
     }

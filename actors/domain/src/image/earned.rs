@@ -60,7 +60,7 @@ impl SaleImage {
             };
             earnings.total = earnings.total.saturating_add(price.total);
             earnings.tax = earnings.tax.saturating_add(price.tax);
-            let heads = self.floor.heads(&order.seats);
+            let heads = self.seating.heads(&order.seats);
             let places = heads.iter().flat_map(|run| {
                 let is_general = matches!(
                     self.venue.sections.get(usize::from(run.section)),

@@ -1,6 +1,6 @@
 //! Contents of a price list: what a ticket of each type costs in each category, who may have what, fees, taxes.
 
-use super::wishes::{Wishes, Word};
+use super::options::{PurchaseOptions, Word};
 use super::{AMOUNT_MAX, Kind, Per, Price, Round, Taxes, Terms, WHOLE_PPM};
 use crate::ids::ChannelId;
 
@@ -115,7 +115,7 @@ pub enum Unpriced {
 }
 
 impl Who {
-    pub fn has(&self, channel: ChannelId, wishes: &Wishes) -> bool {
+    pub fn has(&self, channel: ChannelId, wishes: &PurchaseOptions) -> bool {
         (self.channels.is_empty() || self.channels.contains(&channel.0))
             && (self.members.is_empty() || {
                 let is_meant = |class: &String| wishes.member.is(class);
@@ -225,7 +225,11 @@ impl List {
     }
 
     /// Returns the types of the tickets, one each, in the sequence in which they are asked for.
-    pub(crate) fn kinds(&self, wishes: &Wishes, tickets: usize) -> Result<Vec<u16>, Unpriced> {
+    pub(crate) fn kinds(
+        &self,
+        wishes: &PurchaseOptions,
+        tickets: usize,
+    ) -> Result<Vec<u16>, Unpriced> {
         if wishes.tickets.is_empty() {
             return Ok(vec![0; tickets]);
         }
@@ -260,7 +264,7 @@ impl List {
     pub(super) fn check_buyer(
         &self,
         kinds: &[u16],
-        wishes: &Wishes,
+        wishes: &PurchaseOptions,
         channel: ChannelId,
         now_ms: u64,
     ) -> Result<(), Unpriced> {
@@ -292,7 +296,7 @@ impl List {
     }
 
     /// Returns the rules that the buyer may have at all, as bits.
-    pub(super) fn open_to(&self, wishes: &Wishes, channel: ChannelId) -> u64 {
+    pub(super) fn open_to(&self, wishes: &PurchaseOptions, channel: ChannelId) -> u64 {
         let open = (0_u32..)
             .zip(&self.limits)
             .filter(|(_, limits)| limits.who.has(channel, wishes));

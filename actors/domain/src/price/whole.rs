@@ -4,7 +4,7 @@
 use core::cmp::Reverse;
 
 use super::list::{List, Unpriced};
-use super::wishes::Wishes;
+use super::options::PurchaseOptions;
 use super::{AMOUNT_MAX, Given, Scratch, Step, Stock, Ticket};
 use crate::ids::ChannelId;
 
@@ -45,7 +45,7 @@ pub struct Off {
 pub struct Basket<'a> {
     pub now_ms: u64,
     pub channel: ChannelId,
-    pub wishes: &'a Wishes,
+    pub wishes: &'a PurchaseOptions,
     /// In the sequence in which they are asked for.
     pub spots: &'a [Spot],
     /// The multiple of its list price that each ticket costs. Tickets beyond its end cost it once.

@@ -47,7 +47,7 @@ impl Sale {
     /// The one place that knows what waits for log time.
     #[inline]
     pub(crate) fn next_due_ms(&self) -> u64 {
-        let hold_ms = self.floor.next_deadline_ms().unwrap_or(u64::MAX);
+        let hold_ms = self.seating.next_deadline_ms().unwrap_or(u64::MAX);
         match &self.room {
             None => hold_ms,
             Some(room) => hold_ms.min(room.next_event_ms().unwrap_or(u64::MAX)),
@@ -58,7 +58,7 @@ impl Sale {
     /// sale must be frozen; else nothing but `now` and what was due has changed, and the command
     /// may be rejected as `Bug`.
     pub fn is_changing(&self) -> bool {
-        self.changing || self.floor.is_picking()
+        self.changing || self.seating.is_picking()
     }
 
     /// A rolling digest over all commands and outcomes so far.
@@ -116,7 +116,9 @@ impl Sale {
     /// Returns whether a payment was certainly not taken before, however old its key is: its hold is still there.
     fn is_certainly_unpaid(&self, request: &Request<'_>) -> bool {
         match request.command {
-            Command::ConfirmHold { hold, .. } => self.level >= 2 && self.floor.hold(hold).is_some(),
+            Command::ConfirmHold { hold, .. } => {
+                self.level >= 2 && self.seating.hold(hold).is_some()
+            }
             _ => false,
         }
     }

@@ -1,7 +1,6 @@
 //! Holds of places that are known already and are sold in the same command: for late money, a deal, or a lease.
 
 use crate::change::{Change, Fact, SeatState};
-use crate::floor::{Closed, Earmark};
 use crate::hold::Hold;
 use crate::hold_request::{HoldLine, PlaceHold};
 use crate::ids::{BuyerId, ChannelId, HoldId, PartnerId, SeatRef};
@@ -9,6 +8,7 @@ use crate::outcome::{SeatRun, SeatRuns};
 use crate::price::{Paid, Price, TICKETS_MAX, times};
 use crate::rejection::Rejection;
 use crate::sale::Sale;
+use crate::seating::{Closed, Earmark};
 
 /// Places as the lines of a hold that asks for exactly these.
 pub(crate) struct Exactly {
@@ -53,7 +53,7 @@ impl Sale {
 
     pub(crate) fn exactly(&self, places: &SeatRuns) -> Exactly {
         let lines = places.as_slice().iter().map(|run| {
-            if self.floor.is_seated(run.section) {
+            if self.seating.is_seated(run.section) {
                 HoldLine::Seats { count: run.count }
             } else {
                 HoldLine::General {
@@ -64,7 +64,7 @@ impl Sale {
         });
         let seats = self
             .places_of(places)
-            .filter(|place| self.floor.is_seated(place.section));
+            .filter(|place| self.seating.is_seated(place.section));
         Exactly {
             lines: lines.collect(),
             seats: seats.collect(),
@@ -86,9 +86,9 @@ impl Sale {
                 max: TICKETS_MAX as u32,
             });
         }
-        let places = self.floor.each_once(seats)?;
+        let places = self.seating.each_once(seats)?;
         let exactly = self.exactly(&places);
-        self.floor.check_places(&exactly.ask(hold))?;
+        self.seating.check_places(&exactly.ask(hold))?;
         Ok(places)
     }
 
@@ -102,7 +102,7 @@ impl Sale {
         let Some((version, known)) = self.price_list() else {
             return Ok(None);
         };
-        let (heads, trip) = (self.floor.heads(places), self.floor.trip_of(places));
+        let (heads, trip) = (self.seating.heads(places), self.seating.trip_of(places));
         let tickets = self.places_of(&heads).zip(kinds).map(|(place, name)| {
             let kind = known
                 .list
@@ -120,7 +120,7 @@ impl Sale {
             let listed = known.list.listed(category, kind).ok_or(unsold)?;
             Ok(Paid {
                 kind,
-                price: times(listed, self.floor.fare(place.section, trip)),
+                price: times(listed, self.seating.fare(place.section, trip)),
             })
         });
         let tickets = tickets.collect::<Result<_, Rejection>>()?;
@@ -140,7 +140,7 @@ impl Sale {
         changes: &mut Vec<Change>,
     ) -> Result<Earmark, Rejection> {
         let exactly = self.exactly(places);
-        let picked = self.floor.pick(&exactly.ask(&hold), &Closed::default())?;
+        let picked = self.seating.pick(&exactly.ask(&hold), &Closed::default())?;
 
         self.changing = true;
         let Hold {
@@ -151,10 +151,10 @@ impl Sale {
             deadline_ms,
             ..
         } = hold;
-        let runs = self.floor.place(picked, hold);
-        self.floor.forget_ending(id);
-        if let Some((prices, price)) = self.till.prices_mut().zip(price) {
-            prices.keep_plain(price, id, self.floor.buyer(partner, buyer));
+        let runs = self.seating.place(picked, hold);
+        self.seating.forget_ending(id);
+        if let Some((prices, price)) = self.orders.prices_mut().zip(price) {
+            prices.keep_plain(price, id, self.seating.buyer(partner, buyer));
         }
         self.tell_seats(runs.as_slice(), SeatState::Free, SeatState::Held, changes);
         self.emit(
@@ -168,6 +168,6 @@ impl Sale {
                 deadline_ms,
             },
         );
-        self.floor.check_hold(id, partner)
+        self.seating.check_hold(id, partner)
     }
 }

@@ -3,10 +3,10 @@
 //! Such an order is paid like any other, so its seats are safe. Its tickets open no gate until its group is complete.
 
 use super::Rest;
+use crate::after_sale::{Gathering, Group, GroupStage, key_of};
 use crate::change::Change;
-use crate::entry::folded;
+use crate::check_in::folded;
 use crate::ids::{OrderId, PartnerId};
-use crate::office::{Gathering, Group, GroupStage, key_of};
 use crate::price::Price;
 use crate::rejection::Rejection;
 use crate::sale::Sale;
@@ -34,7 +34,11 @@ impl Sale {
             buyers,
             mut orders,
             mut stage,
-        } = self.office.groups.get(group_key(partner, name))?.clone();
+        } = self
+            .after_sale
+            .groups
+            .get(group_key(partner, name))?
+            .clone();
         if stage == GroupStage::Waiting && until_ms <= now_ms.max(self.now_ms) {
             stage = GroupStage::LetGo;
         }
@@ -62,7 +66,7 @@ impl Sale {
     /// Returns whether an order at this price would have to find a group.
     pub(crate) fn is_for_groups(&self, price: &Price) -> bool {
         let known = self
-            .till
+            .orders
             .prices()
             .and_then(|prices| prices.list(price.version));
         let Some((groups, known)) = self.policy().groups.as_ref().zip(known) else {
@@ -88,12 +92,12 @@ impl Sale {
             return;
         }
         let last_ms = self
-            .office
+            .after_sale
             .gatherings
             .last()
             .map_or(0, |(until_ms, _)| *until_ms);
         let until_ms = self.now_ms.saturating_add(within_ms).max(last_ms);
-        self.office.gatherings.push((until_ms, order));
+        self.after_sale.gatherings.push((until_ms, order));
         let gathering = Gathering {
             until_ms,
             group: String::new(),
@@ -104,7 +108,10 @@ impl Sale {
 
     /// Returns the order whose deadline comes next, if that is at or before a time.
     pub(crate) fn gathering_due(&self, now_ms: u64) -> Option<OrderId> {
-        let (until_ms, order) = self.office.gatherings.get(self.desk().gathered as usize)?;
+        let (until_ms, order) = self
+            .after_sale
+            .gatherings
+            .get(self.desk().gathered as usize)?;
         (*until_ms <= now_ms).then_some(*order)
     }
 
@@ -112,16 +119,16 @@ impl Sale {
     pub(crate) fn let_groups_go(&mut self, most: u32, changes: &mut Vec<Change>) {
         let mut work = 0_u32;
         while let Some(order) = self.gathering_due(self.now_ms).filter(|_| work < most) {
-            self.office.desk.gathered = self.desk().gathered.saturating_add(1);
+            self.after_sale.desk.gathered = self.desk().gathered.saturating_add(1);
             let mut orders = vec![order];
             let waiting = (self.gathering(order)).filter(|one| one.stage == GroupStage::Waiting);
             let named = waiting
                 .filter(|one| !one.group.is_empty())
-                .zip(self.till.bill(order));
+                .zip(self.orders.bill(order));
             if let Some(key) = named.map(|(one, bill)| group_key(bill.partner, &one.group)) {
                 // An order that is older than its group goes by the founder's deadline.
                 let now_ms = self.now_ms;
-                self.office.groups.change(key, |group| {
+                self.after_sale.groups.change(key, |group| {
                     if group.until_ms > now_ms {
                         orders.clear();
                     } else if group.stage == GroupStage::Waiting {

@@ -35,11 +35,11 @@ impl Sale {
         {
             return None;
         }
-        if self.floor.has_roles() {
+        if self.seating.has_roles() {
             return self.hopeless_composed(request, ask, now_ms);
         }
         match self.check_place_hold(request, ask) {
-            Ok(_) => self.floor.hopeless_line(ask, &self.closed(ask)),
+            Ok(_) => self.seating.hopeless_line(ask, &self.closed(ask)),
             Err(rejection @ Rejection::NotOnSale { .. }) => Some(rejection),
             Err(_) => None,
         }
@@ -56,7 +56,7 @@ impl Sale {
         use Rejection::*;
         match self.compose(request, ask, now_ms) {
             Ok((_, composed)) => {
-                self.floor.give_up(composed.picked);
+                self.seating.give_up(composed.picked);
                 None
             }
             Err(

@@ -2,14 +2,14 @@
 
 use std::collections::BTreeMap;
 
-use crate::floor::{Availability, Occasion};
-use crate::gate::Ticket;
 use crate::ids::{ChannelId, SeatRef};
 use crate::inventory::{Inventory, Trip};
 use crate::outcome::{SeatRun, SeatRuns};
-use crate::price::{Spot, Wishes};
+use crate::price::{PurchaseOptions, Spot};
 use crate::rejection::Rejection;
 use crate::sale::Sale;
+use crate::seating::{Availability, Occasion};
+use crate::ticket::Ticket;
 
 impl Sale {
     pub fn inventory(&self) -> &Inventory {
@@ -17,7 +17,7 @@ impl Sale {
     }
 
     /// Returns the trip that a buyer names.
-    pub fn trip(&self, wishes: &Wishes) -> Result<Option<Trip>, Rejection> {
+    pub fn trip(&self, wishes: &PurchaseOptions) -> Result<Option<Trip>, Rejection> {
         let line = self.inventory().line.as_ref();
         let find = |stops| {
             line.and_then(|line| line.trip(stops))
@@ -35,44 +35,45 @@ impl Sale {
         now_ms: u64,
     ) -> Vec<Availability> {
         let (channel, now_ms) = (Some(channel), now_ms.max(self.now_ms));
-        self.floor.availability(trip, Occasion { channel, now_ms })
+        self.seating
+            .availability(trip, Occasion { channel, now_ms })
     }
 
     /// Returns the most tickets that could be sold at a time, and those of batches to come. Without an inventory these are
     /// the free places, and none.
     pub fn tickets_left(&self, now_ms: u64) -> (u32, u32) {
-        self.floor.tickets_left(now_ms.max(self.now_ms))
+        self.seating.tickets_left(now_ms.max(self.now_ms))
     }
 
     /// Returns the free places that admit somebody. It costs next to nothing, and nothing is left when it is 0.
     #[inline]
     pub fn free_to_admit(&self) -> u32 {
-        self.floor.free_to_admit()
+        self.seating.free_to_admit()
     }
 
     /// Returns the tickets of all paid orders, additions included.
     pub fn tickets_sold(&self) -> u32 {
-        self.floor.tickets_sold()
+        self.seating.tickets_sold()
     }
 
     /// Returns the tickets that the places of a hold or an order take of a buyer's limit and a waiting room's pass.
     pub fn counted_tickets(&self, places: &SeatRuns) -> u32 {
-        self.floor.weigh(places).tickets
+        self.seating.weigh(places).tickets
     }
 
     /// Returns the place of each ticket that its price is for, in the sequence of `Price::tickets`.
     pub fn heads(&self, places: &SeatRuns) -> SeatRuns {
-        self.floor.heads(places).into_owned()
+        self.seating.heads(places).into_owned()
     }
 
     /// Returns all places of a ticket, its head first.
     pub fn places_of_ticket(&self, ticket: &Ticket) -> Vec<SeatRef> {
-        self.floor.places_behind(ticket.place, ticket.trip)
+        self.seating.places_behind(ticket.place, ticket.trip)
     }
 
     /// Returns all places of some tickets of one order, sorted.
     pub(crate) fn places_of_tickets(&self, tickets: &[Ticket]) -> SeatRuns {
-        (self.floor).runs_of(
+        (self.seating).runs_of(
             tickets
                 .iter()
                 .flat_map(|ticket| self.places_of_ticket(ticket)),
@@ -81,16 +82,16 @@ impl Sale {
 
     /// Returns the heads of sorted `places` in the sequence in which a caller has `named` them.
     pub(crate) fn heads_as_named(&self, named: &SeatRuns, places: &SeatRuns) -> Vec<SeatRef> {
-        self.divide(named, &self.floor.heads(places)).0
+        self.divide(named, &self.seating.heads(places)).0
     }
 
     /// Returns the places that must be free for an exchange. In an event with an inventory, new tickets may take over
     /// places of the old ones, as a longer trip does.
     pub(crate) fn places_beyond(&self, new: &SeatRuns, old: &SeatRuns) -> SeatRuns {
-        if !self.floor.has_roles() {
+        if !self.seating.has_roles() {
             return new.clone();
         }
-        self.floor.runs_of(self.divide(new, old).1.into_iter())
+        self.seating.runs_of(self.divide(new, old).1.into_iter())
     }
 
     /// Returns the places of `all` that `some` has too, and the others, each in their sequence.
@@ -102,7 +103,7 @@ impl Sale {
         }
         // A caller may give a standing place any number.
         let plain = |SeatRef { section, seat }| {
-            let seat = if self.floor.is_seated(section) {
+            let seat = if self.seating.is_seated(section) {
                 seat
             } else {
                 0
@@ -117,7 +118,7 @@ impl Sale {
         })
     }
 
-    /// See `Floor::check_sellable`.
+    /// See `Seating::check_sellable`.
     pub(crate) fn check_sellable(
         &self,
         places: &SeatRuns,
@@ -125,7 +126,7 @@ impl Sale {
         channel: ChannelId,
     ) -> Result<(), Rejection> {
         let (channel, now_ms) = (Some(channel), self.now_ms);
-        self.floor
+        self.seating
             .check_sellable(places, instead, Occasion { channel, now_ms })
     }
 
@@ -138,7 +139,7 @@ impl Sale {
             return Vec::new();
         };
         let fare = |spot: &Spot| match spot.section {
-            Some(section) => self.floor.fare(section, Some(trip)),
+            Some(section) => self.seating.fare(section, Some(trip)),
             None => line.fare(trip),
         };
         spots.iter().map(fare).collect()

@@ -1,10 +1,10 @@
 //! Reads payments that came through providers.
 
 use crate::ids::OrderId;
+use crate::orders::{Money, OrderMark, OrderUpdates, Payment, Payments, Stage};
 use crate::payment_reference::PaymentReference;
 use crate::price::Word;
 use crate::sale::Sale;
-use crate::till::{Money, OrderMark, OrderNews, Payment, Payments, Stage};
 
 /// Names a step to take at a provider. Each may be done twice: its ids are those that a provider knows it by.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -78,20 +78,20 @@ impl Sale {
     /// Returns whether anything is open at a provider, or owed back.
     #[inline]
     pub fn has_payments_due(&self) -> bool {
-        self.till.payments().is_some_and(Payments::is_busy)
+        self.orders.payments().is_some_and(Payments::is_busy)
     }
 
     pub fn payment(&self, order: OrderId) -> Option<&Payment> {
-        self.till.payments()?.get(order)
+        self.orders.payments()?.get(order)
     }
 
     /// Returns the payment at a place below `payment_places`. A payment keeps its place, but only on this replica.
     pub fn payment_at(&self, place: u32) -> Option<&Payment> {
-        Some(self.till.payments()?.table().nth(place)?.1)
+        Some(self.orders.payments()?.table().nth(place)?.1)
     }
 
     pub fn payment_places(&self) -> u32 {
-        self.till
+        self.orders
             .payments()
             .map_or(0, |known| known.table().places())
     }
@@ -100,13 +100,13 @@ impl Sale {
     pub(crate) fn note_change(&mut self, order: OrderId) {
         // Before that no snapshot held it.
         if self.level >= 2 {
-            self.till.note_change(order);
+            self.orders.note_change(order);
         }
     }
 
     /// Returns new and changed orders behind a mark, at most `most` of them. No mark is ever too old to go on from.
-    pub fn orders_after(&self, mark: OrderMark, most: usize) -> OrderNews {
-        self.till.orders_after(mark, most)
+    pub fn orders_after(&self, mark: OrderMark, most: usize) -> OrderUpdates {
+        self.orders.orders_after(mark, most)
     }
 
     /// Returns the steps due at providers: close a payment that nobody waits for, ask about one that was last asked about
@@ -118,7 +118,7 @@ impl Sale {
         most: usize,
         is_free: impl Fn(OrderId, Step) -> bool,
     ) -> Vec<Due> {
-        let Some(payments) = self.till.payments() else {
+        let Some(payments) = self.orders.payments() else {
             return Vec::new();
         };
         let old = payments
@@ -160,12 +160,12 @@ impl Sale {
 
     /// Payments with money that fits no order, by order.
     pub fn unmatched_payments(&self) -> impl Iterator<Item = &Payment> {
-        (self.till.payments().into_iter()).flat_map(Payments::unmatched)
+        (self.orders.payments().into_iter()).flat_map(Payments::unmatched)
     }
 
     /// Payments that are not at rest: with money that fits no order, with money that goes back, and those that are open.
     pub fn busy_payments(&self) -> impl Iterator<Item = &Payment> {
-        let payments = self.till.payments().into_iter();
+        let payments = self.orders.payments().into_iter();
         payments.flat_map(|payments| {
             let unmatched = payments.unmatched();
             let owing = payments.owing().filter(|payment| !payment.is_unmatched());
@@ -178,11 +178,11 @@ impl Sale {
 
     /// Returns whether payments and what they are for say the same of one another.
     pub(crate) fn payments_are_sound(&self) -> bool {
-        self.till.payments_are_sound()
+        self.orders.payments_are_sound()
     }
 
     pub fn payment_counts(&self) -> PaymentCounts {
-        let counts = self.till.payments().map_or([0; 3], Payments::counts);
+        let counts = self.orders.payments().map_or([0; 3], Payments::counts);
         let [open, owing, unmatched] = counts.map(|count| count as u32);
         PaymentCounts {
             open,

@@ -2,17 +2,17 @@
 
 use std::sync::Arc;
 
-use crate::books::{Account, Cause, Currency, KnownShares, Parties, Shares};
+use crate::after_sale::{Case, Fund, OutboxTopic, Source};
 use crate::ids::{OrderId, PartnerId};
-use crate::office::{Case, Fund, Source, What};
+use crate::ledger::{Account, Cause, Currency, KnownShares, Parties, Shares};
 use crate::order::OrderState;
+use crate::orders::{Money, Orders, Payment};
 use crate::price::Price;
 use crate::sale::Sale;
-use crate::till::{Money, Payment, Till};
 
 impl Sale {
     pub(crate) fn currency(&self) -> Currency {
-        let prices = self.till.prices();
+        let prices = self.orders.prices();
         let known = prices.and_then(|prices| prices.list(prices.version()));
         known.map_or([0; 3], |known| Money::new(&known.list.currency, 0).currency)
     }
@@ -22,7 +22,10 @@ impl Sale {
         if let Some(case) = self.case(order) {
             return case.funds.clone();
         }
-        let price = self.till.prices().and_then(|prices| prices.of_order(order));
+        let price = self
+            .orders
+            .prices()
+            .and_then(|prices| prices.of_order(order));
         let source = self
             .payment(order)
             .and_then(Payment::paying)
@@ -42,7 +45,7 @@ impl Sale {
         if let Some(case) = self.case(order) {
             return case.at_partner.clone();
         }
-        let at_ms = self.till.bill(order).map_or(0, |bill| bill.placed_at_ms);
+        let at_ms = self.orders.bill(order).map_or(0, |bill| bill.placed_at_ms);
         let collected = self
             .funds(order)
             .into_iter()
@@ -51,7 +54,7 @@ impl Sale {
     }
 
     pub(crate) fn is_paid(&self, order: OrderId) -> bool {
-        self.till
+        self.orders
             .bill(order)
             .is_some_and(|bill| bill.state == OrderState::Paid)
     }
@@ -60,7 +63,7 @@ impl Sale {
     pub(crate) fn change_case(&mut self, order: OrderId, change: impl FnOnce(&mut Case)) {
         if self.case(order).is_none() {
             let (funds, at_partner) = (self.funds(order), self.at_partner(order));
-            self.office.cases.insert(
+            self.after_sale.cases.insert(
                 order.0,
                 Case {
                     funds,
@@ -69,29 +72,29 @@ impl Sale {
                 },
             );
         }
-        self.office.cases.change(order.0, change);
+        self.after_sale.cases.change(order.0, change);
     }
 
     /// Splits a price among the parties to an order.
     pub(crate) fn shares(&self, order: OrderId, price: &Price, sections: &[u16]) -> Option<Shares> {
-        let bill = self.till.bill(order)?;
+        let bill = self.orders.bill(order)?;
         let parties = Parties {
-            policy: self.office.policy_at(bill.sold.count()),
+            policy: self.after_sale.policy_at(bill.sold.count()),
             partner: bill.partner,
-            channel: self.floor.sold(bill.sold)?.channel,
+            channel: self.seating.sold(bill.sold)?.channel,
             referral: self.case(order).map_or("", |case| &case.referral),
         };
-        let known = self.till.prices()?.list(price.version)?;
+        let known = self.orders.prices()?.list(price.version)?;
         Some(Shares::of(price, &known.list, sections, parties))
     }
 
     /// Splits the price of the tickets that an order has now.
     pub(crate) fn shares_of(&self, order: OrderId) -> Shares {
         let shares = || {
-            let price = self.till.prices()?.of_order(order)?;
-            let sold = self.floor.sold(self.till.bill(order)?.sold)?;
+            let price = self.orders.prices()?.of_order(order)?;
+            let sold = self.seating.sold(self.orders.bill(order)?.sold)?;
             let sections: Vec<u16> = self
-                .places_of(&self.floor.heads(&sold.seats))
+                .places_of(&self.seating.heads(&sold.seats))
                 .map(|place| place.section)
                 .collect();
             self.shares(order, price, &sections)
@@ -101,33 +104,33 @@ impl Sale {
 
     /// Drafts everybody's share of a new order, and returns its total.
     pub(crate) fn draft_earnings(&mut self, order: OrderId) -> i64 {
-        self.tell(order, What::Placed);
+        self.tell(order, OutboxTopic::Placed);
         let currency = self.currency();
         self.draft_usual_earnings(order, currency)
             .unwrap_or_else(|| {
                 let shares = self.shares_of(order);
-                shares.credit(&mut self.office.books, currency);
+                shares.credit(&mut self.after_sale.ledger, currency);
                 shares.total()
             })
     }
 
     /// Drafts the shares that an equal order had before; `None`: they depend on this order's seats or case.
     fn draft_usual_earnings(&mut self, order: OrderId, currency: Currency) -> Option<i64> {
-        let bill = self.till.bill(order)?;
-        let policy = self.office.policy_at(bill.sold.count());
+        let bill = self.orders.bill(order)?;
+        let policy = self.after_sale.policy_at(bill.sold.count());
         if !policy.suppliers.is_empty() || self.case(order).is_some() {
             return None;
         }
-        let price = self.till.prices()?.of_order(order)?;
-        let seller = (bill.partner, self.floor.sold(bill.sold)?.channel);
+        let price = self.orders.prices()?.of_order(order)?;
+        let seller = (bill.partner, self.seating.sold(bill.sold)?.channel);
         if let Some(known) = self
-            .office
+            .after_sale
             .known_shares
             .find(|known| known.are_of(price, policy, seller))
         {
             // Every test and simulation that sells twice checks the cache.
             debug_assert_eq!(known.shares, self.shares_of(order));
-            known.shares.credit(&mut self.office.books, currency);
+            known.shares.credit(&mut self.after_sale.ledger, currency);
             return Some(known.shares.total());
         }
         let known = KnownShares {
@@ -136,9 +139,9 @@ impl Sale {
             seller,
             shares: self.shares_of(order),
         };
-        known.shares.credit(&mut self.office.books, currency);
+        known.shares.credit(&mut self.after_sale.ledger, currency);
         let total = known.shares.total();
-        self.office.known_shares.add(known);
+        self.after_sale.known_shares.add(known);
         Some(total)
     }
 
@@ -155,24 +158,24 @@ impl Sale {
 
     pub(crate) fn draft(&mut self, account: Account, amount: i64) {
         let currency = self.currency();
-        self.office.books.draft(account, currency, amount);
+        self.after_sale.ledger.draft(account, currency, amount);
     }
 
     /// Changes an order's payment, and drafts the difference that this makes.
     pub(crate) fn with_cash<T>(
         &mut self,
         order: OrderId,
-        change: impl FnOnce(&mut Till) -> T,
+        change: impl FnOnce(&mut Orders) -> T,
     ) -> T {
         self.draft_cash(order, -1);
-        let changed = change(&mut self.till);
+        let changed = change(&mut self.orders);
         self.draft_cash(order, 1);
         changed
     }
 
     pub(crate) fn draft_cash(&mut self, order: OrderId, sign: i64) {
-        if let Some(payment) = self.till.payments().and_then(|known| known.get(order)) {
-            self.office.books.draft_cash(payment, sign);
+        if let Some(payment) = self.orders.payments().and_then(|known| known.get(order)) {
+            self.after_sale.ledger.draft_cash(payment, sign);
         }
     }
 
@@ -184,8 +187,8 @@ impl Sale {
             Source::Season { order } => self.return_share(order, amount),
             Source::Payment { order } => {
                 let (is_over, now_ms) = (!self.is_paid(order), self.now_ms);
-                self.with_cash(order, |till| {
-                    if let Ok(payments) = till.payments_mut() {
+                self.with_cash(order, |orders| {
+                    if let Ok(payments) = orders.payments_mut() {
                         payments.owe(order, amount, is_over, now_ms);
                     }
                 });
@@ -194,22 +197,23 @@ impl Sale {
     }
 
     pub(crate) fn load_voucher(&mut self, key: u128, amount: i64) {
-        self.office
+        self.after_sale
             .vouchers
             .change(key, |left| *left = left.wrapping_add(amount));
         self.draft(Account::Vouchers, amount.wrapping_neg());
     }
 
     pub(crate) fn post(&mut self, cause: Cause, order: OrderId) {
-        if let Some(number) = self.office.books.post(self.now_ms, cause, order) {
-            self.office.tell(self.now_ms, number, What::Posting);
+        if let Some(number) = self.after_sale.ledger.post(self.now_ms, cause, order) {
+            self.after_sale
+                .tell(self.now_ms, number, OutboxTopic::Posting);
         }
     }
 
     /// Adds news about an order.
-    pub(crate) fn tell(&mut self, order: OrderId, what: What) {
-        if let Some(bill) = self.till.bill(order) {
-            self.office.tell(self.now_ms, bill.sold.count(), what);
+    pub(crate) fn tell(&mut self, order: OrderId, what: OutboxTopic) {
+        if let Some(bill) = self.orders.bill(order) {
+            self.after_sale.tell(self.now_ms, bill.sold.count(), what);
         }
     }
 }

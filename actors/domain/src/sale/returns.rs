@@ -1,18 +1,18 @@
 //! The one way by which tickets leave an order, whether they are returned, exchanged, resold or taken back.
 
 use super::postings::draw;
-use crate::books::Shares;
+use crate::after_sale::{EventStatus, Fund, LeaseStage, OutboxTopic, Source, TicketRecord};
 use crate::bugs::{Bug, planted};
 use crate::change::{Change, Fact, SeatState};
-use crate::gate::Ticket;
 use crate::ids::{OrderId, PartnerId};
-use crate::office::{Fate, Fund, LeaseStage, Source, Stub, What};
+use crate::ledger::Shares;
 use crate::order::Order;
 use crate::outcome::SeatRuns;
-use crate::policy::{Returns, Rung};
+use crate::policy::{RefundTier, Returns};
 use crate::price::{Price, WHOLE_PPM, part_of, sum};
 use crate::rejection::Rejection;
 use crate::sale::Sale;
+use crate::ticket::Ticket;
 
 /// Tickets that a check has found fit to leave their order, and the money for them.
 #[must_use]
@@ -88,7 +88,7 @@ impl Sale {
         let all = self.tickets(id)?;
         let order = self.order(id).ok_or(Rejection::UnknownOrder)?;
         // Places count in 16 bits.
-        if !places.is_empty() && all.len() != self.floor.tickets_in(&order.seats) as usize {
+        if !places.is_empty() && all.len() != self.seating.tickets_in(&order.seats) as usize {
             return Err(Rejection::TooMuchToKeep {
                 max: u16::MAX.into(),
             });
@@ -114,8 +114,9 @@ impl Sale {
             // The rest would count in its group without a ticket for groups.
             self.check_gathered(id)?;
         }
-        if self.floor.has_roles() && !staying.is_empty() {
-            self.floor.check_whole(&self.places_of_tickets(&staying))?;
+        if self.seating.has_roles() && !staying.is_empty() {
+            self.seating
+                .check_whole(&self.places_of_tickets(&staying))?;
         }
         let priced = self.price_of_order(id).filter(|_| !staying.is_empty());
         // After a lost discount the tickets cost more than was paid: each then has its share of that.
@@ -132,8 +133,8 @@ impl Sale {
                         .price_kept(&priced.price, &stays, order.channel),
                 );
             }
-            let buyer = self.floor.buyer(order.partner, order.buyer);
-            self.till
+            let buyer = self.seating.buyer(order.partner, order.buyer);
+            self.orders
                 .prices()?
                 .rest(&priced.price, (order.channel, buyer), &stays)
         });
@@ -168,7 +169,7 @@ impl Sale {
             return Err(Rejection::OrderDisputed);
         }
         let mut stubs = tickets.iter().filter_map(|ticket| self.stub(ticket.number));
-        if stubs.any(Stub::has_entered) && !planted(Bug::UsedTicketReturned) {
+        if stubs.any(TicketRecord::has_entered) && !planted(Bug::UsedTicketReturned) {
             return Err(Rejection::TicketUsed);
         }
         Ok(())
@@ -213,7 +214,7 @@ impl Sale {
     pub(crate) fn chosen_at_ms(&self, order: OrderId) -> u64 {
         let inherited = self.case(order).and_then(|case| case.chosen_at_ms);
         let held = || Some(self.price_of_order(order)?.price.at_ms);
-        let placed = self.till.bill(order).map_or(0, |bill| bill.placed_at_ms);
+        let placed = self.orders.bill(order).map_or(0, |bill| bill.placed_at_ms);
         inherited.or_else(held).unwrap_or(placed)
     }
 
@@ -222,9 +223,9 @@ impl Sale {
         (order, places): (OrderId, &[u16]),
         partner: PartnerId,
         now_ms: u64,
-        terms: fn(&Returns) -> (&[Rung], bool),
+        terms: fn(&Returns) -> (&[RefundTier], bool),
     ) -> Result<Leaving, Rejection> {
-        let number = self.till.check_paid(order, partner)?.count();
+        let number = self.orders.check_paid(order, partner)?.count();
         let mut leaving = self.check_leaving(order, places, Rest::Anew)?;
         self.check_unused(order, &leaving.tickets)?;
         let is_given = |ticket: &Ticket| self.stub(ticket.number).is_some_and(|stub| stub.is_given);
@@ -232,16 +233,16 @@ impl Sale {
             return Err(Rejection::TicketGivenAway);
         }
         let is_excused = match self.desk().fate {
-            Fate::AsPlanned => false,
-            Fate::Postponed {
+            EventStatus::AsPlanned => false,
+            EventStatus::Postponed {
                 answer_until_ms,
                 orders,
                 at_ms,
                 ..
             } => (number < orders || self.chosen_at_ms(order) < at_ms) && now_ms < answer_until_ms,
-            Fate::Cancelled => true,
+            EventStatus::Cancelled => true,
         };
-        let policy = self.office.policy_at(if planted(Bug::PolicyNotLocked) {
+        let policy = self.after_sale.policy_at(if planted(Bug::PolicyNotLocked) {
             u32::MAX
         } else {
             number
@@ -260,7 +261,7 @@ impl Sale {
             return Err(Rejection::NotReturnable { until_ms: 0 });
         }
         let (ladder, with_fees) = terms(returns);
-        let end_ms = |rung: &Rung| self.policy().starts_at_ms.saturating_sub(rung.before_ms);
+        let end_ms = |rung: &RefundTier| self.policy().starts_at_ms.saturating_sub(rung.before_ms);
         let rung = ladder.iter().find(|rung| now_ms < end_ms(rung));
         let rung = rung.ok_or(Rejection::NotReturnable {
             until_ms: ladder.last().map_or(0, end_ms),
@@ -312,17 +313,19 @@ impl Sale {
         });
         for ticket in &leaving.tickets {
             if self.stub(ticket.number).is_some() {
-                self.office.stubs.change(ticket.number, |stub| {
-                    *stub = Stub {
-                        scans: core::mem::take(&mut stub.scans),
-                        ..Stub::default()
-                    };
-                });
+                self.after_sale
+                    .ticket_records
+                    .change(ticket.number, |stub| {
+                        *stub = TicketRecord {
+                            scans: core::mem::take(&mut stub.scans),
+                            ..TicketRecord::default()
+                        };
+                    });
             }
         }
         let currency = self.currency();
         leaving.shares.debit(
-            &mut self.office.books,
+            &mut self.after_sale.ledger,
             currency,
             leaving.for_tickets,
             leaving.for_fees,
@@ -341,7 +344,7 @@ impl Sale {
                 },
             );
         }
-        self.tell(id, What::Returned { amount, credit });
+        self.tell(id, OutboxTopic::Returned { amount, credit });
         (seats, credited)
     }
 
@@ -353,7 +356,7 @@ impl Sale {
             rest,
             ..
         } = leaving;
-        let Ok(found) = self.till.check_cancel(order.id, order.partner) else {
+        let Ok(found) = self.orders.check_cancel(order.id, order.partner) else {
             return SeatRuns::default();
         };
         if staying.is_empty() {
@@ -364,9 +367,13 @@ impl Sale {
             self.places_of_tickets(&staying),
         );
         let seats = kept.seats();
-        self.floor.give_part_back(found.sold(), &freed, kept);
-        if let Some((prices, rest)) = self.till.prices_mut().zip(rest) {
-            prices.shrink(order.id, rest, self.floor.buyer(order.partner, order.buyer));
+        self.seating.give_part_back(found.sold(), &freed, kept);
+        if let Some((prices, rest)) = self.orders.prices_mut().zip(rest) {
+            prices.shrink(
+                order.id,
+                rest,
+                self.seating.buyer(order.partner, order.buyer),
+            );
         }
         self.note_change(order.id);
         self.tell_seats(freed.as_slice(), SeatState::Sold, SeatState::Free, changes);

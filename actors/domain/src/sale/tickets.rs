@@ -1,26 +1,26 @@
-//! Reads tickets. There is one for each head among an order's places (`floor/tickets.rs`), and none of an order that is not paid.
+//! Reads tickets. There is one for each head among an order's places (`seating/tickets.rs`), and none of an order that is not paid.
 
+use crate::after_sale::{EventStatus, Mark, Source, TicketRecord};
 use crate::bugs::{Bug, planted};
-use crate::entry::{Bearer, Conflict, Reason};
-use crate::gate::{Ticket, TicketNumber};
+use crate::check_in::{Bearer, Conflict, Reason};
 use crate::ids::{OrderId, SeatRef};
-use crate::office::{Fate, Mark, Source, Stub};
 use crate::order::OrderState;
+use crate::orders::{Charge, Payment};
 use crate::outcome::SeatRuns;
 use crate::rejection::Rejection;
 use crate::sale::Sale;
-use crate::till::{Charge, Payment};
+use crate::ticket::{Ticket, TicketNumber};
 
 impl Sale {
     /// The secret from which codes of tickets are computed; `None`: nobody has asked for one yet.
     pub fn ticket_secret(&self) -> Option<[u8; 32]> {
-        self.gate.secret
+        self.ticket_codes.secret
     }
 
     /// Returns the places of runs one by one. Standing places have seat 0.
     pub(crate) fn places_of(&self, seats: &SeatRuns) -> impl Iterator<Item = SeatRef> {
         seats.as_slice().iter().flat_map(|run| {
-            let is_seated = self.floor.is_seated(run.section);
+            let is_seated = self.seating.is_seated(run.section);
             (0..u32::from(run.count)).map(move |at| SeatRef {
                 section: run.section,
                 seat: run.first.saturating_add(if is_seated { at } else { 0 }),
@@ -38,18 +38,21 @@ impl Sale {
         id: OrderId,
         is_wanted: impl Fn(u16) -> bool,
     ) -> Result<Vec<Ticket>, Rejection> {
-        let bill = self.till.bill(id).ok_or(Rejection::UnknownOrder)?;
+        let bill = self.orders.bill(id).ok_or(Rejection::UnknownOrder)?;
         if bill.state != OrderState::Paid {
             return Err(Rejection::OrderCancelled);
         }
-        let sold = self.floor.sold(bill.sold).ok_or(Rejection::UnknownOrder)?;
-        let price = self.till.prices().and_then(|prices| prices.of_order(id));
+        let sold = self
+            .seating
+            .sold(bill.sold)
+            .ok_or(Rejection::UnknownOrder)?;
+        let price = self.orders.prices().and_then(|prices| prices.of_order(id));
         let case = self.case(id).filter(|_| !planted(Bug::TicketsRenumbered));
         let gone = case.map_or(&[][..], |case| &case.gone);
         let numbers = (0..=u16::MAX).filter(|place| gone.binary_search(place).is_err());
         let (heads, trip) = (
-            self.floor.heads(&sold.seats),
-            self.floor.trip_of(&sold.seats),
+            self.seating.heads(&sold.seats),
+            self.seating.trip_of(&sold.seats),
         );
         let all = numbers.zip(self.places_of(&heads).enumerate());
         let tickets = all
@@ -62,13 +65,13 @@ impl Sale {
                 Ticket {
                     number,
                     order: id,
-                    generation: self.gate.generation(number),
+                    generation: self.ticket_codes.generation(number),
                     kind: price
                         .and_then(|price| price.tickets.get(at))
                         .map(|paid| paid.kind),
                     place,
-                    trip: self.floor.trip_in(place.section, trip),
-                    last_section: self.floor.last_section(place.section, trip),
+                    trip: self.seating.trip_in(place.section, trip),
+                    last_section: self.seating.last_section(place.section, trip),
                 }
             });
         Ok(tickets.collect())
@@ -76,7 +79,7 @@ impl Sale {
 
     /// The ticket with this number, if its order is paid.
     pub fn ticket(&self, number: TicketNumber) -> Result<Ticket, Rejection> {
-        let order = self.till.nth(number.order);
+        let order = self.orders.nth(number.order);
         self.ticket_of(order.ok_or(Rejection::UnknownTicket)?, number.place)
     }
 
@@ -91,18 +94,18 @@ impl Sale {
     /// Returns the number of tickets that an order had when it was placed.
     pub fn issued(&self, order: OrderId) -> u32 {
         let sold = self
-            .till
+            .orders
             .bill(order)
-            .and_then(|bill| self.floor.sold(bill.sold));
+            .and_then(|bill| self.seating.sold(bill.sold));
         let gone = self.case(order).map_or(0, |case| case.gone.len() as u32);
         sold.map_or(0, |sold| {
-            self.floor.tickets_in(&sold.seats).saturating_add(gone)
+            self.seating.tickets_in(&sold.seats).saturating_add(gone)
         })
     }
 
     /// Returns a ticket's type and section. The type of a ticket without a price is empty.
     pub fn bearer(&self, ticket: &Ticket) -> Bearer<'_> {
-        let kind = self.till.prices().and_then(|prices| {
+        let kind = self.orders.prices().and_then(|prices| {
             let known = prices.list(prices.of_order(ticket.order)?.version)?;
             known.list.types.get(usize::from(ticket.kind?))
         });
@@ -112,13 +115,13 @@ impl Sale {
         }
     }
 
-    pub fn stub(&self, ticket: TicketNumber) -> Option<&Stub> {
-        self.office.stubs.get(ticket)
+    pub fn stub(&self, ticket: TicketNumber) -> Option<&TicketRecord> {
+        self.after_sale.ticket_records.get(ticket)
     }
 
     /// Returns the tickets with a mark, from a number on.
     pub fn marked(&self, mark: Mark, from: TicketNumber) -> impl Iterator<Item = TicketNumber> {
-        self.office.stubs.marked(mark, from)
+        self.after_sale.ticket_records.marked(mark, from)
     }
 
     /// Returns whether some of the money that pays for an order is disputed.
@@ -140,7 +143,7 @@ impl Sale {
             .stub(ticket.number)
             .is_some_and(|stub| stub.offer.is_some());
         let is_disputed = self.is_disputed(ticket.order) && !planted(Bug::DisputedEnters);
-        if self.desk().fate == Fate::Cancelled {
+        if self.desk().fate == EventStatus::Cancelled {
             return Some(Reason::Canceled);
         }
         let is_waiting = self.check_gathered(ticket.order).is_err();

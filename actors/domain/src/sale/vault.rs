@@ -2,12 +2,12 @@
 
 use std::sync::Arc;
 
+use crate::after_sale::{EventStatus, Mark};
 use crate::bounds::TIME_MAX_MS;
-use crate::gate::TicketNumber;
 use crate::ids::{OrderId, PartnerId};
-use crate::office::{Fate, Mark};
 use crate::rejection::Rejection;
 use crate::sale::Sale;
+use crate::ticket::TicketNumber;
 use crate::vault::{Envelope, Kept, Origin, Tag, Vault};
 
 impl Sale {
@@ -35,8 +35,8 @@ impl Sale {
     /// `starts_at_ms` is the start that the cluster map has.
     pub fn ends_ms(&self, starts_at_ms: u64) -> u64 {
         let postponed_ms = match self.desk().fate {
-            Fate::Postponed { starts_at_ms, .. } => starts_at_ms,
-            Fate::AsPlanned | Fate::Cancelled => 0,
+            EventStatus::Postponed { starts_at_ms, .. } => starts_at_ms,
+            EventStatus::AsPlanned | EventStatus::Cancelled => 0,
         };
         let ways = self.policy().entry.ways.iter();
         ways.flat_map(|way| [way.from_ms, way.until_ms])

@@ -1,16 +1,16 @@
 //! What can be read of a sale without changing it.
 
 use crate::change::SeatState;
-use crate::floor::{ENDED_MAX, Purpose, SectionPlanes};
 use crate::hold::Hold;
 use crate::ids::{ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, Revision};
 use crate::order::Order;
+use crate::orders::OrderRecord;
 use crate::rejection::{Phase, Rejection};
-use crate::room::Room;
 use crate::rules::SaleRules;
 use crate::sale::Sale;
-use crate::till::Bill;
+use crate::seating::{ENDED_MAX, Purpose, SectionPlanes};
 use crate::venue::Venue;
+use crate::waiting_room::WaitingRoom;
 
 /// How many there are of what.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -53,7 +53,7 @@ impl Sale {
     }
 
     pub fn rules(&self) -> &SaleRules {
-        self.floor.rules()
+        self.seating.rules()
     }
 
     pub fn venue(&self) -> &Venue {
@@ -62,32 +62,32 @@ impl Sale {
 
     pub fn counts(&self) -> Counts {
         Counts {
-            free: self.floor.seats_in(SeatState::Free),
-            held: self.floor.seats_in(SeatState::Held),
-            sold: self.floor.seats_in(SeatState::Sold),
-            blocked: self.floor.seats_in(SeatState::Blocked),
-            holds: self.floor.holds_len(),
-            orders: self.till.len(),
-            orders_cancelled: self.till.cancelled(),
+            free: self.seating.seats_in(SeatState::Free),
+            held: self.seating.seats_in(SeatState::Held),
+            sold: self.seating.seats_in(SeatState::Sold),
+            blocked: self.seating.seats_in(SeatState::Blocked),
+            holds: self.seating.holds_len(),
+            orders: self.orders.len(),
+            orders_cancelled: self.orders.cancelled(),
             remembered: self.memory.len(),
         }
     }
 
     /// Seats held and sold by channel, sorted; a channel once there stays.
     pub fn channel_seats(&self) -> &[(ChannelId, u32)] {
-        self.floor.channel_seats()
+        self.seating.channel_seats()
     }
 
     /// Seats given to buyers beyond those that are taken: what channels have by their usage, which is
     /// counted by hold, less what the seats' planes say is held and sold; and standing places beyond
     /// their capacity. Always 0.
     pub fn oversold_seats(&self) -> u64 {
-        self.floor.oversold_seats()
+        self.seating.oversold_seats()
     }
 
     /// Free seats with no free seat beside them, where there are seats beside them.
     pub fn orphan_seats(&self) -> u32 {
-        self.floor.orphan_seats()
+        self.seating.orphan_seats()
     }
 
     /// When log time alone changes something next, Unix milliseconds: a hold expires, the room opens,
@@ -98,7 +98,7 @@ impl Sale {
 
     /// What blocked seats are kept for, sorted by name.
     pub fn purposes(&self) -> &[Purpose] {
-        self.floor.purposes()
+        self.seating.purposes()
     }
 
     /// What the box office is to know of the event; empty: nothing.
@@ -106,12 +106,12 @@ impl Sale {
         &self.note
     }
 
-    pub fn room(&self) -> Option<&Room> {
+    pub fn room(&self) -> Option<&WaitingRoom> {
         self.room.as_deref()
     }
 
     pub fn hold(&self, id: HoldId) -> Option<&Hold> {
-        self.floor.hold(id)
+        self.seating.hold(id)
     }
 
     /// The hold at the sale's time.
@@ -121,7 +121,7 @@ impl Sale {
             Some(_) => return HoldNow::Gone(Rejection::HoldExpired),
             None => {}
         }
-        match self.floor.why_gone(id) {
+        match self.seating.why_gone(id) {
             Rejection::HoldConfirmed => match self.order_of(id) {
                 Some(order) => HoldNow::Ordered(order),
                 None => HoldNow::Gone(Rejection::HoldConfirmed),
@@ -133,17 +133,17 @@ impl Sale {
     /// The last order that a hold became which is remembered as confirmed: each such hold added one, so
     /// it is among as many as are remembered.
     fn order_of(&self, hold: HoldId) -> Option<Order> {
-        let mut latest = self.till.latest().take(ENDED_MAX);
+        let mut latest = self.orders.latest().take(ENDED_MAX);
         let (id, bill) = latest.find(|(_, bill)| bill.hold == hold)?;
         self.whole(id, bill)
     }
 
     pub fn order(&self, id: OrderId) -> Option<Order> {
-        self.whole(id, self.till.bill(id)?)
+        self.whole(id, self.orders.bill(id)?)
     }
 
-    fn whole(&self, id: OrderId, bill: &Bill) -> Option<Order> {
-        let sold = self.floor.sold(bill.sold)?;
+    fn whole(&self, id: OrderId, bill: &OrderRecord) -> Option<Order> {
+        let sold = self.seating.sold(bill.sold)?;
         Some(Order::of(id, bill, sold))
     }
 
@@ -154,28 +154,28 @@ impl Sale {
 
     /// In the sequence in which they expire: by (deadline, id).
     pub fn holds(&self) -> impl Iterator<Item = &Hold> {
-        self.floor.holds()
+        self.seating.holds()
     }
 
     /// In the sequence in which they were placed.
     pub fn orders(&self) -> impl Iterator<Item = Order> {
-        let bills = self.till.bills();
+        let bills = self.orders.bills();
         bills.filter_map(|(id, bill)| self.whole(id, bill))
     }
 
     /// The planes of a section: one bit a seat in sequence of seats, lowest bit first, a seat in
     /// none of them is free; or the counts of a general-admission section.
     pub fn planes(&self, section: u16) -> Option<SectionPlanes> {
-        self.floor.planes(section)
+        self.seating.planes(section)
     }
 
     /// Seats a channel has held and sold.
     pub fn channel_used(&self, channel: ChannelId) -> u32 {
-        self.floor.channel_used(channel)
+        self.seating.channel_used(channel)
     }
 
     /// Seats a channel's quota still lets it take, whether they are free or not.
     pub fn channel_left(&self, channel: ChannelId) -> u32 {
-        self.floor.quota_left(channel)
+        self.seating.quota_left(channel)
     }
 }

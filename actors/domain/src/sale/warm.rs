@@ -28,8 +28,8 @@ impl Sale {
     /// Touches what every command needs. Pays once a batch for a sale that sells now and then.
     pub fn warm(&self) {
         self.memory.warm();
-        self.floor.warm();
-        self.till.warm();
+        self.seating.warm();
+        self.orders.warm();
     }
 
     /// Touches the places in the sale's tables that these commands will look at. Pays for a large sale, whose tables
@@ -50,14 +50,14 @@ impl Sale {
                     Touches::Unknown => {}
                     Touches::NewHold(..) => new = new.wrapping_add(1),
                     Touches::NewOrder(hold, _) => {
-                        if let Some(hold) = self.floor.hold(hold) {
+                        if let Some(hold) = self.seating.hold(hold) {
                             lines.add(&hold.deadline_ms);
                         }
                     }
                 }
             }
         });
-        self.floor.warm_new_holds(new);
+        self.seating.warm_new_holds(new);
     }
 
     fn name_lines<'a>(&'a self, commands: &[Option<Upcoming>], lines: &mut Lines<'a>) {
@@ -66,12 +66,12 @@ impl Sale {
             match command.touches {
                 Touches::Unknown => {}
                 Touches::NewHold(hold, buyer) => {
-                    self.floor.warm_hold(hold, lines);
-                    self.floor.warm_buyer(command.partner, buyer, lines);
+                    self.seating.warm_hold(hold, lines);
+                    self.seating.warm_buyer(command.partner, buyer, lines);
                 }
                 Touches::NewOrder(hold, order) => {
-                    self.floor.warm_hold(hold, lines);
-                    self.till.warm_order(order, lines);
+                    self.seating.warm_hold(hold, lines);
+                    self.orders.warm_order(order, lines);
                 }
             }
         }

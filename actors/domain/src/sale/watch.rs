@@ -1,9 +1,9 @@
 //! Lists orders as unusual by the limits of the policy. Nothing is refused for it.
 
+use crate::after_sale::Anomaly;
 use crate::ids::{BuyerId, OrderId, PartnerId};
-use crate::office::Oddity;
+use crate::orders::Payment;
 use crate::sale::Sale;
-use crate::till::Payment;
 use crate::vault::Tag;
 
 impl Sale {
@@ -11,12 +11,12 @@ impl Sale {
     pub(crate) fn watch_try(&mut self, order: OrderId, partner: PartnerId, buyer: BuyerId) {
         let most = self.policy().watch.tries_max;
         if most > 0
-            && let Some(person) = self.floor.buyer(partner, buyer).person()
+            && let Some(person) = self.seating.buyer(partner, buyer).person()
         {
-            let tries = self.office.count_watched(person);
+            let tries = self.after_sale.count_watched(person);
             if tries == most.saturating_add(1) {
-                self.office
-                    .flag(order, self.now_ms, Oddity::ManyTries { tries });
+                self.after_sale
+                    .flag(order, self.now_ms, Anomaly::ManyTries { tries });
             }
         }
     }
@@ -25,11 +25,11 @@ impl Sale {
     pub(crate) fn watch_paid(&mut self, payment: &Payment) {
         let after_ms = self.now_ms.saturating_sub(payment.asked_at_ms);
         if (1..after_ms).contains(&self.policy().watch.paying_max_ms) {
-            self.office
-                .flag(payment.order, self.now_ms, Oddity::PaidSlowly { after_ms });
+            self.after_sale
+                .flag(payment.order, self.now_ms, Anomaly::PaidSlowly { after_ms });
         }
-        let person = self.floor.buyer(payment.partner, payment.buyer).person();
-        if let Some(tries) = person.and_then(|person| self.office.watched.get_mut(person)) {
+        let person = self.seating.buyer(payment.partner, payment.buyer).person();
+        if let Some(tries) = person.and_then(|person| self.after_sale.watched.get_mut(person)) {
             *tries = 0;
         }
     }
@@ -40,8 +40,8 @@ impl Sale {
         let is_counted = most > 0 && address != 0;
         let orders = self.vault.orders_to(address).saturating_add(1);
         if is_counted && orders > most {
-            self.office
-                .flag(order, self.now_ms, Oddity::SharedAddress { orders });
+            self.after_sale
+                .flag(order, self.now_ms, Anomaly::SharedAddress { orders });
         }
         is_counted
     }

@@ -8,10 +8,10 @@ use super::{PINNED_MS, Standing};
 use crate::change::Change;
 use crate::command::{Command, Request, Service};
 use crate::ids::{HoldId, OrderId, PartnerId};
+use crate::orders::Deal;
 use crate::outcome::Done;
 use crate::rejection::Rejection;
 use crate::sale::Sale;
-use crate::till::Deal;
 
 impl Sale {
     /// Works like `decide`, behind the guard.
@@ -96,7 +96,7 @@ impl Sale {
         id: HoldId,
         partner: PartnerId,
     ) -> Result<(), Rejection> {
-        match self.floor.hold(id) {
+        match self.seating.hold(id) {
             Some(hold) if hold.deadline_ms == PINNED_MS && hold.partner == partner => {
                 Err(Rejection::SeasonUnderWay)
             }

@@ -4,9 +4,9 @@ use std::collections::BTreeSet;
 
 use super::{PINNED_MS, PURCHASE, Season, Stage, Standing};
 use crate::ids::OrderId;
+use crate::orders::Payment;
 use crate::price::sum;
 use crate::sale::Sale;
-use crate::till::Payment;
 use crate::violation::Claim;
 
 impl Sale {
@@ -68,7 +68,7 @@ impl Sale {
     }
 
     fn stands_as_its_part(&self, order: OrderId, season: &Season) -> bool {
-        let bill = self.till.bill(order);
+        let bill = self.orders.bill(order);
         let is_its_own = bill.is_some_and(|bill| {
             (bill.hold, bill.partner) == (season.terms.hold, season.terms.partner)
         });

@@ -8,17 +8,17 @@
 //! without asking the others.
 
 use super::{Season, Stage, Standing, Terms};
-use crate::books::{Account, Cause};
+use crate::after_sale::{Fund, Source};
 use crate::change::Change;
-use crate::floor::Earmark;
 use crate::ids::{OrderId, SaleId};
-use crate::office::{Fund, Source};
+use crate::ledger::{Account, Cause};
+use crate::orders::{Charge, Payment};
 use crate::outcome::SeatRuns;
 use crate::payment_reference::PaymentReference;
 use crate::price::sum;
 use crate::rejection::Rejection;
 use crate::sale::Sale;
-use crate::till::{Charge, Payment};
+use crate::seating::Earmark;
 
 /// One event's share of the payment, in minor units.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -134,8 +134,8 @@ impl Sale {
         self.changing = true;
         let is_over = season.kept.iter().all(|(_, kept)| *kept == 0);
         let now_ms = self.now_ms;
-        self.with_cash(order, |till| {
-            if let Ok(payments) = till.payments_mut() {
+        self.with_cash(order, |orders| {
+            if let Ok(payments) = orders.payments_mut() {
                 payments.owe(order, amount, is_over, now_ms);
             }
         });

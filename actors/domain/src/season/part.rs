@@ -1,13 +1,13 @@
 //! The two halves of a round in one event, the first or another: its part is pinned, and later settled.
 
 use super::{PINNED_MS, PURCHASE, Season, Share, Stage, Standing};
+use crate::after_sale::EventStatus;
 use crate::change::{Change, Fact};
-use crate::floor::Earmark;
 use crate::ids::{HoldId, OrderId, PartnerId};
-use crate::office::Fate;
 use crate::outcome::SeatRuns;
 use crate::rejection::Rejection;
 use crate::sale::{Rest, Sale};
+use crate::seating::Earmark;
 
 impl Sale {
     /// Checks all that could keep a hold from becoming this event's part of a new season ticket.
@@ -18,8 +18,8 @@ impl Sale {
         partner: PartnerId,
     ) -> Result<Earmark, Rejection> {
         let held = self.check_pinnable(order, hold, partner)?;
-        self.till.check_unawaited(hold)?;
-        let _free = self.till.check_new(order)?;
+        self.orders.check_unawaited(hold)?;
+        let _free = self.orders.check_new(order)?;
         Ok(held)
     }
 
@@ -33,9 +33,9 @@ impl Sale {
         if self.season(order).is_some() {
             return Err(Rejection::OrderIdInUse);
         }
-        let held = self.floor.check_hold(hold, partner)?;
+        let held = self.seating.check_hold(hold, partner)?;
         self.check_unpinned_hold(hold, partner)?;
-        if self.desk().fate == Fate::Cancelled {
+        if self.desk().fate == EventStatus::Cancelled {
             return Err(Rejection::EventCancelled);
         }
         // A group that fails would take this event's part alone.
@@ -108,13 +108,13 @@ impl Sale {
         }
         // The pin has kept both the hold and the order's id.
         let terms = &season.terms;
-        let held = self.floor.check_hold(terms.hold, terms.partner)?;
+        let held = self.seating.check_hold(terms.hold, terms.partner)?;
         if !is_agreed {
             let soonest_ms = self.now_ms.saturating_add(1);
             self.move_deadline(held, deadline_ms.max(soonest_ms), changes);
             return Ok(SeatRuns::default());
         }
-        let new = self.till.check_unbilled(order)?;
+        let new = self.orders.check_unbilled(order)?;
         season.standing = Standing::Sold;
         let Some(share) = season.share else {
             return Ok(self.sell(held, (order, new), &terms.payment, changes).seats);
@@ -132,7 +132,7 @@ impl Sale {
     ) -> SeatRuns {
         self.changing = true;
         let hold = held.hold().id;
-        let seats = self.floor.extend(held, deadline_ms);
+        let seats = self.seating.extend(held, deadline_ms);
         let changed = Fact::HoldChanged {
             hold,
             seats: seats.seats(),

@@ -7,9 +7,9 @@ use std::collections::BTreeSet;
 use std::ops::Bound::{Excluded, Unbounded};
 
 use super::{Season, Stage, Standing};
+use crate::after_sale::ROWS_MAX;
 use crate::id_table::{IdTable, Slab};
 use crate::ids::OrderId;
-use crate::office::ROWS_MAX;
 use crate::rejection::Rejection;
 use crate::sale::Sale;
 

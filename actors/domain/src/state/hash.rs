@@ -7,20 +7,20 @@
 
 mod payments;
 mod prices;
-mod room;
+mod waiting_room;
 
 use xxhash_rust::xxh3::{Xxh3, xxh3_64_with_seed};
 
 use crate::digest_words::rejection_words;
-use crate::floor::{EndedHold, Ending, Purpose, SectionPlanes};
-use crate::gate::{Gate, Reissued, TicketNumber};
 use crate::hold::Hold;
 use crate::order::{Order, OrderState};
+use crate::orders::FeedState;
 use crate::outcome::{Done, SeatRuns};
 use crate::rules::{ChannelRules, SaleRules};
+use crate::seating::{EndedHold, Ending, Purpose, SectionPlanes};
 use crate::state::{RememberedRejection, RememberedSuccess, SaleState, Watermark};
 use crate::stored::Stored as _;
-use crate::till::FeedState;
+use crate::ticket::{Reissued, TicketCodes, TicketNumber};
 use crate::venue::{RowPlan, SeatPlan, SectionPlan, Venue};
 
 /// Collects words, because hashing many small pieces one by one is slow.
@@ -56,13 +56,19 @@ impl SaleState {
             released = xxh3_64_with_seed(&self.trail.to_bytes(), released);
         }
         let has_prices = !self.prices.lists.is_empty();
-        let has_gate = self.gate != Gate::default();
+        let has_ticket_codes = self.gate != TicketCodes::default();
         let has_payments = !self.payments.is_empty();
         let has_feed = self.feed != FeedState::default();
         let has_seasons = !self.seasons.is_empty();
         let is_released = self.purposes.is_empty() && self.note.is_empty() && self.office.is_none();
         let is_released = is_released && self.vault.is_none();
-        if is_released && !has_prices && !has_gate && !has_payments && !has_feed && !has_seasons {
+        if is_released
+            && !has_prices
+            && !has_ticket_codes
+            && !has_payments
+            && !has_feed
+            && !has_seasons
+        {
             return released;
         }
         let mut words = Words {
@@ -84,8 +90,8 @@ impl SaleState {
         if has_prices {
             prices::hash_prices(&self.prices, &mut words);
         }
-        if has_gate {
-            hash_gate(&self.gate, &mut words);
+        if has_ticket_codes {
+            hash_ticket_codes(&self.gate, &mut words);
         }
         if has_payments {
             hash_all(&self.payments, &mut words, payments::hash_payment);
@@ -170,7 +176,7 @@ impl SaleState {
         );
         words.add(u64::from(room.is_some()));
         if let Some(room) = room {
-            room::hash_room(room, &mut words);
+            waiting_room::hash_room(room, &mut words);
         }
         words.flush();
         words.hasher.digest()
@@ -185,7 +191,7 @@ fn hash_all<T>(items: &[T], words: &mut Words, hash: impl Fn(&T, &mut Words)) {
     }
 }
 
-fn hash_gate(Gate { secret, reissued }: &Gate, words: &mut Words) {
+fn hash_ticket_codes(TicketCodes { secret, reissued }: &TicketCodes, words: &mut Words) {
     let secret = secret.as_ref().map_or(&[][..], |secret| secret);
     hash_all(secret, words, |byte, words| words.add(u64::from(*byte)));
     hash_all(reissued, words, |known, words| {

@@ -2,18 +2,18 @@
 //!
 //! Nonsense is refused, never believed and never a panic.
 
+use crate::after_sale::AfterSale;
 use crate::bounds::TIME_MAX_MS;
 use crate::bugs::{Bug, planted};
-use crate::floor::Sold;
-use crate::office::Office;
 use crate::order::{Order, OrderState};
-use crate::room::Room;
-use crate::room::state::RoomFault;
+use crate::orders::OrderRecord;
 use crate::sale::Sale;
+use crate::seating::Sold;
 use crate::state::SaleState;
-use crate::till::Bill;
 use crate::vault::Vault;
 use crate::venue::VenueFault;
+use crate::waiting_room::WaitingRoom;
+use crate::waiting_room::state::RoomFault;
 
 /// Why a state cannot have been a sale's.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -132,16 +132,16 @@ impl Sale {
         {
             let roles = policy
                 .is_sound()
-                .then(|| sale.floor.check_inventory(&policy.inventory, &venue));
-            sale.floor
+                .then(|| sale.seating.check_inventory(&policy.inventory, &venue));
+            sale.seating
                 .set_roles(roles.and_then(Result::ok).ok_or(StateFault::Office)?);
         }
-        let restored = sale.floor.restore_blocked(&planes);
+        let restored = sale.seating.restore_blocked(&planes);
         restored.map_err(|section| StateFault::Planes { section })?;
 
         let in_sequence = holds.is_sorted_by(|a, b| (a.deadline_ms, a.id) < (b.deadline_ms, b.id));
         for (at, hold) in holds.into_iter().enumerate() {
-            if !in_sequence || !sale.floor.restore_hold(hold, now_ms) {
+            if !in_sequence || !sale.seating.restore_hold(hold, now_ms) {
                 return Err(StateFault::Hold { at });
             }
         }
@@ -149,11 +149,12 @@ impl Sale {
             sale.restore_order(order).ok_or(StateFault::Order { at })?;
         }
         let mut sections = (0..).zip(&planes);
-        if !sections.all(|(section, planes)| sale.floor.planes(section).as_ref() == Some(planes)) {
+        if !sections.all(|(section, planes)| sale.seating.planes(section).as_ref() == Some(planes))
+        {
             return Err(StateFault::OwnerlessSeats);
         }
-        sale.floor.recount_usage();
-        if !sale.floor.restore_ended(&ended) {
+        sale.seating.recount_usage();
+        if !sale.seating.restore_ended(&ended) {
             return Err(StateFault::Ended);
         }
         if !planted(Bug::KeysNotInSnapshot)
@@ -164,43 +165,43 @@ impl Sale {
             return Err(StateFault::Idempotency);
         }
         if let Some(room) = room {
-            let room = Room::restore(hash_seed, room).map_err(StateFault::Room)?;
+            let room = WaitingRoom::restore(hash_seed, room).map_err(StateFault::Room)?;
             sale.room = Some(Box::new(room));
         }
-        if !sale.floor.restore_purposes(purposes) {
+        if !sale.seating.restore_purposes(purposes) {
             return Err(StateFault::Purposes);
         }
         sale.note = note;
         if !(trail.iter().map(|record| record.at_ms).chain([now_ms])).is_sorted() {
             return Err(StateFault::Trail);
         }
-        sale.trail = trail.into_iter().collect();
-        if !(sale.till).restore_prices(prices, hash_seed, &sale.floor) {
+        sale.audit_log = trail.into_iter().collect();
+        if !(sale.orders).restore_prices(prices, hash_seed, &sale.seating) {
             return Err(StateFault::Prices);
         }
-        sale.is_served = office.is_some() || sale.till.prices().is_some();
+        sale.is_served = office.is_some() || sale.orders.prices().is_some();
         if let Some(office) = office {
             if !office.is_sound() {
                 return Err(StateFault::Office);
             }
             for forfeit in &office.forfeits {
-                sale.till
+                sale.orders
                     .prices_mut()
                     .ok_or(StateFault::Office)?
                     .forfeit(forfeit.clone());
             }
-            *sale.office = Office::new(hash_seed, office);
+            *sale.after_sale = AfterSale::new(hash_seed, office);
         }
-        let places = |number| sale.till.nth(number).map(|order| sale.issued(order));
+        let places = |number| sale.orders.nth(number).map(|order| sale.issued(order));
         if !gate.is_sound(places) {
             return Err(StateFault::Gate);
         }
-        sale.gate = gate;
-        if !sale.till.restore_feed(feed) {
+        sale.ticket_codes = gate;
+        if !sale.orders.restore_feed(feed) {
             return Err(StateFault::Feed);
         }
         if !payments.is_sorted_by(|a, b| a.order < b.order)
-            || !sale.till.restore_payments(payments, hash_seed)
+            || !sale.orders.restore_payments(payments, hash_seed)
             || !sale.payments_are_sound()
         {
             return Err(StateFault::Payments);
@@ -225,15 +226,15 @@ impl Sale {
             seats,
             state,
         } = order;
-        let new = self.till.check_new(id).ok()?;
-        let sold = self.floor.restore_sold(Sold {
+        let new = self.orders.check_new(id).ok()?;
+        let sold = self.seating.restore_sold(Sold {
             partner,
             buyer,
             channel,
             seats,
             is_back: state == OrderState::Cancelled,
         })?;
-        let bill = Bill {
+        let bill = OrderRecord {
             hold,
             partner,
             payment,
@@ -241,7 +242,7 @@ impl Sale {
             state,
             sold,
         };
-        self.till.place(new, bill);
+        self.orders.place(new, bill);
         Some(())
     }
 }

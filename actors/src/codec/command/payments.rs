@@ -4,7 +4,7 @@ use domain::command::{Command, CommandKind, PaymentReference};
 use domain::ids::{HoldId, OrderId};
 use domain::{ChargeName, Money};
 
-use super::wishes::{put_word, word};
+use super::options::{put_word, word};
 use crate::codec::Fields;
 
 pub(super) fn encode(command: &Command<'_>, out: &mut Vec<u8>) {

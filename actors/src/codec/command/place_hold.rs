@@ -4,9 +4,9 @@ use std::ops::RangeInclusive;
 
 use domain::command::{CategoryChoice, HoldLine, PlaceHold};
 use domain::ids::{BuyerId, HoldId};
-use domain::room::Token;
+use domain::waiting_room::Token;
 
-use super::{Malformed, SAYS_MORE, Scratch, decode_seat, decode_ttl, put_seat, wishes};
+use super::{Malformed, SAYS_MORE, Scratch, decode_seat, decode_ttl, options, put_seat};
 use crate::codec::Fields;
 
 /// Bounds of one request; what a sale allows in one hold is mostly less (`hold_seats_max`).
@@ -18,7 +18,7 @@ pub const SECTIONS_MAX: usize = 100;
 const FIXED_LEN: usize = 37;
 /// What a hold's body may be long that keeps to the bounds: a line has at most 7 bytes and its sections.
 pub const BODY_LENS: RangeInclusive<usize> =
-    FIXED_LEN..=FIXED_LEN + LINES_MAX * (7 + 2 * SECTIONS_MAX) + SEATS_MAX * 6 + wishes::LEN_MAX;
+    FIXED_LEN..=FIXED_LEN + LINES_MAX * (7 + 2 * SECTIONS_MAX) + SEATS_MAX * 6 + options::LEN_MAX;
 
 const LINE_SEATS: u8 = 1;
 const LINE_BEST: u8 = 2;
@@ -96,7 +96,7 @@ pub(super) fn encode(place_hold: &PlaceHold<'_>, out: &mut Vec<u8>) -> Result<()
             }
         }
     }
-    wishes.map_or(Ok(()), |wishes| wishes::encode(wishes, out))
+    wishes.map_or(Ok(()), |wishes| options::encode(wishes, out))
 }
 
 /// Reads the body of a hold; what a token says stands before it.
@@ -162,7 +162,7 @@ pub(super) fn decode<'a>(
     let wishes = match fields.is_empty() || level < SAYS_MORE {
         true => None,
         false => {
-            wishes::decode(fields, wanted)?;
+            options::decode(fields, wanted)?;
             Some(&*wanted)
         }
     };

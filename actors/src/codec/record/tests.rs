@@ -2,11 +2,13 @@ use std::sync::Arc;
 
 use domain::command::{CategoryChoice, Command, HoldLine, PaymentReference, PlaceHold, SetRoom};
 use domain::ids::{BuyerId, HoldId, OrderId, SeatRef, VisitorId};
-use domain::price::{Fee, FeePer, Kind, Limits, List, Rule, Terms, TicketWish, Who, Wishes, Word};
-use domain::room::pace::Ceilings;
-use domain::room::shuffle::Seed;
-use domain::room::{LaneRules, Plan, Token};
+use domain::price::{
+    Fee, FeePer, Kind, Limits, List, PurchaseOptions, Rule, Terms, TicketChoice, Who, Word,
+};
 use domain::rules::SaleRules;
+use domain::waiting_room::pace::Ceilings;
+use domain::waiting_room::shuffle::Seed;
+use domain::waiting_room::{LaneRules, Plan, Token};
 use domain::{ChargeName, Money, PriceList};
 use proptest::prelude::*;
 
@@ -89,17 +91,20 @@ fn a_byline_changes_nothing_of_the_request_and_a_wrong_length_is_malformed() {
     };
     let mut plain = Vec::new();
     encode(&request, &mut plain).expect("encodes");
-    let mut whole = with_byline(&plain, b"anna").expect("has room");
+    let mut whole = with_principal(&plain, b"anna").expect("has room");
     assert_eq!(
         (&whole[..4], &whole[42..]),
         (&[48, 0, 5, 128][..], &b"anna\x04\0"[..])
     );
-    assert_eq!((byline(&plain), byline(&whole)), (&b""[..], &b"anna"[..]));
+    assert_eq!(
+        (principal(&plain), principal(&whole)),
+        (&b""[..], &b"anna"[..])
+    );
     assert_eq!(split(&whole).expect("is whole").0.level(), 2);
     let (mut one, mut other) = (Scratch::default(), Scratch::default());
     assert_eq!(decode(&whole, &mut one), decode(&plain, &mut other));
-    assert_eq!(with_byline(&whole, b"bo"), None);
-    assert_eq!(with_byline(&plain, &vec![0; 65_500]), None);
+    assert_eq!(with_principal(&whole, b"bo"), None);
+    assert_eq!(with_principal(&plain, &vec![0; 65_500]), None);
     whole[46] = 21;
     assert_eq!(decode(&whole, &mut one), Err(Malformed));
 }
@@ -149,18 +154,18 @@ fn every_command_comes_back_as_it_went() {
     };
     round_trip(Command::PlaceHold(place_hold));
     let word = |text| Word::new(text).expect("short");
-    let wish = |kind, count| TicketWish {
+    let wish = |kind, count| TicketChoice {
         kind: word(kind),
         count,
     };
-    let picky = Wishes {
+    let picky = PurchaseOptions {
         trip: Word::new("Kiel").zip(Word::new("Basel")),
         tickets: vec![wish("Kind unter 14", 2), wish("", 1_000)],
         codes: vec![word("FRIENDS")],
         member: word("gold"),
         total_max: Some(-1),
     };
-    for wishes in [Wishes::default(), picky] {
+    for wishes in [PurchaseOptions::default(), picky] {
         round_trip(Command::PlaceHold(PlaceHold {
             wishes: Some(&wishes),
             ..place_hold
@@ -389,7 +394,7 @@ fn a_record_of_the_first_level_says_no_more_than_it_could() {
         order: OrderId(2),
         payment: PaymentReference::new(&[b'p'; 41]).expect("short"),
     };
-    let wishes = Wishes::default();
+    let wishes = PurchaseOptions::default();
     let picky = Command::PlaceHold(PlaceHold {
         hold: HoldId(1),
         buyer: BuyerId(2),

@@ -10,7 +10,7 @@ use domain::ids::{HoldId, OrderId, Revision};
 use domain::rejection::Phase;
 use domain::state::SaleState;
 use domain::stored::Stored;
-use domain::{FeedState, Gate, PricesState, Purpose, Reissued, TicketNumber};
+use domain::{FeedState, PricesState, Purpose, Reissued, TicketCodes, TicketNumber};
 use prost::Message;
 use proto::log::v1 as log;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
@@ -22,7 +22,7 @@ use super::{
     run, success, unpack, watermark,
 };
 use crate::codec::prices::put_price;
-use crate::codec::{Fields, prices, room, rules, venue};
+use crate::codec::{Fields, prices, rules, venue, waiting_room};
 
 /// The kinds of chapters. Durable numbers.
 const SALE: u32 = 1;
@@ -104,7 +104,7 @@ pub fn write(state: &SaleState) -> Vec<log::Chapter> {
         chapter(KEYS, &keys),
     ];
     if let Some(room) = room {
-        chapters.push(chapter(ROOM, &room::to_proto(room)));
+        chapters.push(chapter(ROOM, &waiting_room::to_proto(room)));
     }
     if !purposes.is_empty() {
         let purposes = purposes.iter().map(purpose_to_proto).collect();
@@ -117,8 +117,8 @@ pub fn write(state: &SaleState) -> Vec<log::Chapter> {
     if !prices.lists.is_empty() {
         chapters.push(chapter(PRICES, &prices_to_proto(prices)));
     }
-    if *gate != Gate::default() {
-        let Gate { secret, reissued } = gate;
+    if *gate != TicketCodes::default() {
+        let TicketCodes { secret, reissued } = gate;
         let gate = log::GateChapter {
             secret: secret.map_or_else(Default::default, |secret| secret.to_vec().into()),
             reissued: pack(reissued, put_reissued),
@@ -230,7 +230,7 @@ pub fn read(chapters: &[log::Chapter]) -> Result<SaleState, Unreadable> {
     let stored_venue = stored_venue.as_ref().and_then(venue::from_proto);
     let stored_rules = stored_rules.as_ref().and_then(rules::from_proto);
     let phase = Phase::from_number(u64::from(phase));
-    let room = stored_room.map(|stored| room::from_proto(&stored).ok_or(field("room")));
+    let room = stored_room.map(|stored| waiting_room::from_proto(&stored).ok_or(field("room")));
     let log::FeedChapter { trials, later } = stored_feed.unwrap_or_default();
     let log::PaymentsChapter { payments } = stored_payments.unwrap_or_default();
     let log::PurposesChapter { purposes } = kept.unwrap_or_default();
@@ -321,9 +321,9 @@ fn prices_from_proto(chapter: &log::PricesChapter) -> Option<PricesState> {
     })
 }
 
-fn gate_from_proto(chapter: &log::GateChapter) -> Option<Gate> {
+fn gate_from_proto(chapter: &log::GateChapter) -> Option<TicketCodes> {
     let log::GateChapter { secret, reissued } = chapter;
-    Some(Gate {
+    Some(TicketCodes {
         secret: match secret.is_empty() {
             true => None,
             false => Some(secret.as_ref().try_into().ok()?),

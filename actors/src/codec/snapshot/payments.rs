@@ -3,11 +3,11 @@
 use domain::ids::{BuyerId, ChannelId, HoldId, OrderId, PartnerId};
 use domain::price::Word;
 use domain::stored::Stored;
-use domain::{Charge, Lapsed, Lot, Payment, Stage};
+use domain::{Charge, ChargeDisposition, Lapsed, Payment, Stage};
 
 use super::{put_runs, runs};
 use crate::codec::Fields;
-use crate::codec::command::wishes::{put_word, word};
+use crate::codec::command::options::{put_word, word};
 use crate::codec::command::{flag, money, put_money, put_reference, reference};
 use crate::codec::prices::{price, put_price};
 
@@ -107,10 +107,10 @@ fn charge(fields: &mut Fields<'_>) -> Option<Charge> {
         reference: reference(fields)?,
         money: money(fields)?,
         lot: match marked(fields, &mut later)? {
-            1 => Lot::Pays,
-            2 => Lot::Owed,
-            3 => Lot::Refunded,
-            4 => Lot::Unmatched,
+            1 => ChargeDisposition::Pays,
+            2 => ChargeDisposition::Owed,
+            3 => ChargeDisposition::Refunded,
+            4 => ChargeDisposition::Unmatched,
             _ => return None,
         },
         later,

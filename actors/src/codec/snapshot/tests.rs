@@ -7,11 +7,11 @@ use domain::PriceList;
 use domain::command::{Command, HoldLine, PaymentReference, PlaceHold, Request};
 use domain::ids::{PartnerId, SeatRef, VisitorId};
 use domain::price::List;
-use domain::room::pace::Ceilings;
-use domain::room::shuffle::Seed;
-use domain::room::{LaneRules, Plan};
 use domain::rules::SaleRules;
 use domain::venue::{Attributes, RowPlan, SeatPlan, SectionPlan, Venue};
+use domain::waiting_room::pace::Ceilings;
+use domain::waiting_room::shuffle::Seed;
+use domain::waiting_room::{LaneRules, Plan};
 use proptest::prelude::*;
 use prost::Message as _;
 

@@ -13,7 +13,7 @@ use proto::log::v1::move_step::Step;
 use xxhash_rust::xxh3::Xxh3;
 
 use super::{GroupSales, LATER_VERSION, Registry};
-use crate::sale::{Birth, Origin, SaleHandle};
+use crate::sale::{Origin, SaleHandle, SpawnArgs};
 use crate::sales::arrival::{Arrival, read_head};
 use crate::sales::{Sales, propose};
 
@@ -218,7 +218,7 @@ impl GroupSales {
             self.erased.store(index, Ordering::Release);
         }
         registry.copies.set(id, Moved::unfenced(came_by));
-        let birth = Birth {
+        let birth = SpawnArgs {
             id,
             creation: built.creation,
             applied_index: sale_index(came_by, index),
@@ -291,7 +291,7 @@ impl GroupSales {
             .get(&id)?
             .pieces();
         let read = move || Some(read_head(&pieces)?.rules().test_mode);
-        self.sales.apart().work("arrival", read).await?
+        self.sales.background().work("arrival", read).await?
     }
 
     pub(crate) async fn copy(&self, id: SaleId) -> Copy {

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use actors::codec::answer::Answer;
 use actors::faults::Faults;
-use actors::moves::{Mover, Road};
+use actors::moves::{ClusterAccess, Mover};
 use actors::{Config, SaleHandle};
 use async_trait::async_trait;
 use bytes::Bytes;
@@ -205,7 +205,7 @@ impl Stage {
 }
 
 #[async_trait]
-impl Road for Stage {
+impl ClusterAccess for Stage {
     fn map(&self) -> Arc<Map> {
         self.maps.lock().unwrap().last().expect("has one").clone()
     }

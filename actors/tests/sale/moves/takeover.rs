@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-use actors::moves::Road as _;
+use actors::moves::ClusterAccess as _;
 use cluster::map::{Map, SaleState};
 use cluster::node::endangered;
 use domain::command::Command;

@@ -3,10 +3,10 @@
 
 use std::sync::{Arc, Mutex, MutexGuard};
 
-use actors::broker::{Events, take_step};
 use actors::codec::command::Scratch;
 use actors::codec::record;
 use actors::codec::snapshot::chapters;
+use actors::season_coordinator::{Events, take_step};
 use async_trait::async_trait;
 use domain::command::{Command, HoldLine, PaymentReference, PlaceHold, Request, Service};
 use domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, SaleId};
@@ -15,7 +15,7 @@ use domain::outcome::Outcome;
 use domain::price::List;
 use domain::rejection::Rejection;
 use domain::rules::SaleRules;
-use domain::season::{Heard, Season};
+use domain::season::{Season, StepReply};
 use domain::venue::{SectionPlan, Venue};
 use domain::{PriceList, Sale};
 use futures::FutureExt as _;
@@ -247,7 +247,7 @@ struct Way<'a>(Mutex<(&'a mut League, bool)>, usize);
 
 impl<'a> Way<'a> {
     /// Returns `None` once the sender is dead.
-    fn carry(&self, event: usize, command: &Service) -> Option<Heard> {
+    fn carry(&self, event: usize, command: &Service) -> Option<StepReply> {
         let mut guard: MutexGuard<'_, (&'a mut League, bool)> = self.0.lock().unwrap();
         let (league, is_dead) = &mut *guard;
         if *is_dead {
@@ -259,25 +259,25 @@ impl<'a> Way<'a> {
             meddle(league, event);
         }
         if league.down == Some(event) {
-            return Some(Heard::Nothing);
+            return Some(StepReply::Nothing);
         }
         let crash = league.crashes.iter().find(|(at, _)| *at == number);
         let Some((_, crash)) = crash.copied() else {
             let answer = league.deliver(event, command);
-            return Some(answer.map_or_else(Heard::Refused, |()| Heard::Done));
+            return Some(answer.map_or_else(StepReply::Refused, |()| StepReply::Done));
         };
         if matches!(crash, Crash::SenderAfter | Crash::ReceiverAfter) {
             let _lost = league.deliver(event, command);
         }
         *is_dead = matches!(crash, Crash::SenderBefore | Crash::SenderAfter);
         league.replace(if *is_dead { self.1 } else { event });
-        (!*is_dead).then_some(Heard::Nothing)
+        (!*is_dead).then_some(StepReply::Nothing)
     }
 }
 
 #[async_trait]
 impl Events for Way<'_> {
-    async fn ask(&self, event: SaleId, command: &Service) -> Heard {
+    async fn ask(&self, event: SaleId, command: &Service) -> StepReply {
         match self.carry(event.0 as usize, command) {
             Some(heard) => heard,
             None => std::future::pending().await,

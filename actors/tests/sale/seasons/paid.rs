@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use domain::books::Account;
 use domain::command::{Command, Service};
 use domain::ids::{HoldId, OrderId, SaleId};
+use domain::ledger::Account;
 use domain::order::OrderState::{Cancelled, Paid};
 use domain::price::Word;
 use domain::rejection::Rejection;

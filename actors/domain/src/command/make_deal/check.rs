@@ -1,17 +1,17 @@
 //! Checks a deal, and works out what is left to pay. It changes nothing.
 
 use super::paid_by;
+use crate::after_sale::EventStatus;
 use crate::command::service::at_most;
-use crate::floor::{Closed, Earmark, Weight};
-use crate::gate::TicketNumber;
 use crate::hold::Hold;
 use crate::ids::{OrderId, PartnerId};
-use crate::office::Fate;
+use crate::orders::Deal;
 use crate::outcome::{SeatRun, SeatRuns};
 use crate::price::{Paid, Price};
 use crate::rejection::{Phase, Rejection};
 use crate::sale::{Leaving, Rest, Sale};
-use crate::till::Deal;
+use crate::seating::{Closed, Earmark, Weight};
+use crate::ticket::TicketNumber;
 
 /// The most payments that one order may rest on, and the most exchanges that may rest on one payment.
 const FUNDS_MAX: usize = 16;
@@ -58,14 +58,17 @@ impl Sale {
         owner: Hold,
         at_ms: u64,
     ) -> Result<Agreed, Rejection> {
-        if self.desk().fate == Fate::Cancelled {
+        if self.desk().fate == EventStatus::Cancelled {
             return Err(Rejection::EventCancelled);
         }
-        if !deal.has_hold() && self.floor.hold(owner.id).is_some() {
+        if !deal.has_hold() && self.seating.hold(owner.id).is_some() {
             return Err(Rejection::HoldIdInUse);
         }
-        let total = self.till.owed_for(owner.id).map_or(0, |money| money.amount);
-        let held = self.floor.check_hold(owner.id, owner.partner);
+        let total = self
+            .orders
+            .owed_for(owner.id)
+            .map_or(0, |money| money.amount);
+        let held = self.seating.check_hold(owner.id, owner.partner);
         let (credit, given) = match deal {
             Deal::Resale { ticket, price } => {
                 return self.check_resale(*ticket, *price, order, owner);
@@ -101,9 +104,9 @@ impl Sale {
                     return Err(Rejection::GroupOpen);
                 }
                 // Fewer new tickets than old ones would be a return that passes the ladder by.
-                let had = self.floor.weigh(&self.places_of_tickets(&old.tickets));
-                let all = (old.tickets.len() as u32, self.floor.tickets_in(places));
-                for (given, taken) in [all, (had.tickets, self.floor.weigh(places).tickets)] {
+                let had = self.seating.weigh(&self.places_of_tickets(&old.tickets));
+                let all = (old.tickets.len() as u32, self.seating.tickets_in(places));
+                for (given, taken) in [all, (had.tickets, self.seating.weigh(places).tickets)] {
                     if taken < given {
                         return Err(Rejection::ExchangeUneven { given, taken });
                     }
@@ -156,8 +159,8 @@ impl Sale {
         let places = self.check_exactly(&owner, seats)?;
         let instead = self.places_of_tickets(&old.tickets);
         self.check_sellable(&places, instead.as_slice(), owner.channel)?;
-        let (had, has) = (self.floor.weigh(&instead), self.floor.weigh(&places));
-        let all = (old.tickets.len() as u32, self.floor.tickets_in(&places));
+        let (had, has) = (self.seating.weigh(&instead), self.seating.weigh(&places));
+        let all = (old.tickets.len() as u32, self.seating.tickets_in(&places));
         for (given, taken) in [all, (had.tickets, has.tickets)] {
             if taken != given {
                 return Err(Rejection::ExchangeUneven { given, taken });
@@ -165,14 +168,16 @@ impl Sale {
         }
         let (more, left) = (
             has.places.saturating_sub(had.places),
-            self.floor.quota_left(owner.channel),
+            self.seating.quota_left(owner.channel),
         );
         if !self.rules().channels.is_empty() && more > left {
             return Err(Rejection::ChannelQuota { left });
         }
         let exactly = self.exactly(&self.places_beyond(&places, &instead));
-        let picked = self.floor.pick(&exactly.ask(&owner), &Closed::default())?;
-        self.floor.give_up(picked);
+        let picked = self
+            .seating
+            .pick(&exactly.ask(&owner), &Closed::default())?;
+        self.seating.give_up(picked);
         // The first ticket that was named gets the first place that was named.
         let asked = self.heads_as_named(&SeatRuns::from_slice(seats), &places);
         let mut pairs: Vec<_> = asked.into_iter().zip(old.tickets).collect();
@@ -206,7 +211,7 @@ impl Sale {
         }
         // The place is sold already, so only the buyer's limit counts, and no quota.
         if let Err(limit @ Rejection::LimitPerBuyer { .. }) =
-            self.floor
+            self.seating
                 .check_limits(owner.partner, owner.buyer, owner.channel, Weight::of(1))
         {
             return Err(limit);
@@ -226,7 +231,7 @@ impl Sale {
         (old.for_tickets, old.for_fees) = (old.refund().min(price.total), 0);
         let profit = asked.saturating_sub(paid.price);
         let places = self.places_of_tickets(&[ticket]);
-        self.floor.check_whole(&places)?;
+        self.seating.check_whole(&places)?;
         Ok(Agreed {
             due: price.total.saturating_add(profit),
             owner,

@@ -2,8 +2,8 @@
 
 use super::prices::hash_price;
 use super::{Words, hash_all, hash_text};
+use crate::orders::{Charge, Lapsed, Money, Payment};
 use crate::stored::Stored as _;
-use crate::till::{Charge, Lapsed, Money, Payment};
 
 pub(super) fn hash_payment(payment: &Payment, words: &mut Words) {
     let Payment {

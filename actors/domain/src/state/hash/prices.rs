@@ -1,10 +1,10 @@
 //! The prices' part of the hash.
 
 use super::{Words, hash_all, hash_text};
+use crate::orders::{PriceList, PricesState};
 use crate::price::{
     Fee, FeePer, Kind, Limits, List, Off, Paid, Per, Price, Round, Rule, Taxes, TicketType, Who,
 };
-use crate::till::{PriceList, PricesState};
 
 pub(super) fn hash_prices(prices: &PricesState, words: &mut Words) {
     let PricesState {

@@ -1,0 +1,160 @@
+//! After-sale state: everything that follows a purchase. The commands in `command/service.rs` change it.
+//!
+//! No single row is ever removed from its tables, so their order is the same on every replica and after a restore.
+
+mod case;
+mod groups;
+mod outbox;
+mod state;
+mod ticket_records;
+
+pub use crate::orders::Deal;
+pub use case::{Case, Fund, Lease, LeaseStage, Source};
+pub use groups::{Gathering, Group, GroupStage};
+pub use outbox::{Anomaly, OutboxEntry, OutboxTopic, Position, Unusual};
+pub(crate) use state::AfterSaleImage;
+pub use state::AfterSaleState;
+pub use ticket_records::{Mark, Offer, TicketRecord};
+
+use std::sync::Arc;
+
+use sha2::{Digest as _, Sha256};
+
+use crate::id_table::IdTable;
+use crate::ids::OrderId;
+use crate::ledger::{KnownShares, Ledger};
+use crate::pieces::Pieces;
+use crate::policy::Policy;
+use crate::recent::Recent;
+
+/// The most rows in a table that is not bounded by the event's orders.
+pub(crate) const ROWS_MAX: usize = 1 << 20;
+/// The longest name, address or reference, in bytes.
+pub const TEXT_MAX: usize = 400;
+
+#[derive(Clone, Debug)]
+pub(crate) struct AfterSale {
+    pub(crate) desk: AfterSaleHeader,
+    pub(crate) ledger: Ledger,
+    pub(crate) known_shares: Recent<KnownShares>,
+    pub(crate) cases: IdTable<Case>,
+    pub(crate) ticket_records: ticket_records::TicketRecords,
+    /// The amount left on each voucher.
+    pub(crate) vouchers: IdTable<i64>,
+    /// The hash of each transfer, by its reference.
+    pub(crate) transfers: IdTable<u128>,
+    /// The envelope of each reminder, by the number of its first one.
+    pub(crate) reminders: IdTable<u32>,
+    /// Unfinished payments by buyer.
+    pub(crate) watched: IdTable<u32>,
+    pub(crate) unusual: Pieces<Unusual>,
+    pub(crate) outbox: Pieces<OutboxEntry>,
+    /// The groups of buyers, by partner and name.
+    pub(crate) groups: IdTable<Group>,
+    /// Every order that had to find a group, after its deadline. The deadlines never go back.
+    pub(crate) gatherings: Pieces<(u64, OrderId)>,
+    /// The rules of an event without a policy.
+    plain: Arc<Policy>,
+}
+
+/// The part of the office that stays small.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct AfterSaleHeader {
+    /// Each policy with the number of the first order that has it.
+    pub policies: Vec<(u32, Arc<Policy>)>,
+    pub fate: EventStatus,
+    /// The number of orders that have been told of the fate, or refunded for it.
+    pub swept: u32,
+    pub reminded: u32,
+    /// The number of unusual orders that a person has looked at.
+    pub reviewed: u32,
+    pub positions: Vec<Position>,
+    pub leases: Vec<OrderId>,
+    /// The ends of the settlement periods that are closed, Unix milliseconds.
+    pub closed_ms: Vec<u64>,
+    pub tally: Tally,
+    /// The number of gatherings whose deadline has been dealt with.
+    pub gathered: u32,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum EventStatus {
+    #[default]
+    AsPlanned,
+    /// The first `orders`, and those chosen before `at_ms`, may come back in full until `answer_until_ms`.
+    Postponed {
+        starts_at_ms: u64,
+        answer_until_ms: u64,
+        orders: u32,
+        at_ms: u64,
+    },
+    Cancelled,
+}
+
+/// Counts of tickets.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Tally {
+    pub entered: u32,
+    pub returned: u32,
+    pub exchanged: u32,
+    pub resold: u32,
+}
+
+stored!(AfterSaleHeader: policies fate swept reminded reviewed positions leases closed_ms tally gathered);
+stored!(EventStatus: 1 AsPlanned, 2 Postponed { starts_at_ms answer_until_ms orders at_ms }, 3 Cancelled);
+stored!(Tally: entered returned exchanged resold);
+
+/// Returns the key under which a table keeps a text.
+pub fn key_of(text: impl AsRef<[u8]>) -> u128 {
+    let hash: [u8; 32] = Sha256::digest(text).into();
+    u128::from_le_bytes(hash.first_chunk().copied().unwrap_or_default())
+}
+
+/// Returns the key of a voucher, however its code is typed. The code itself never enters the log.
+pub fn voucher_key(code: &str) -> u128 {
+    key_of(crate::check_in::folded(code))
+}
+
+impl AfterSale {
+    /// Returns the newest policy.
+    pub(crate) fn policy(&self) -> &Arc<Policy> {
+        self.policy_at(u32::MAX)
+    }
+
+    /// Returns the policy under which an order was placed.
+    pub(crate) fn policy_at(&self, order: u32) -> &Arc<Policy> {
+        let policies = &self.desk.policies;
+        let found = policies.iter().rfind(|(from, _)| *from <= order);
+        found.map_or(&self.plain, |(_, policy)| policy)
+    }
+
+    /// Adds news, if the event has anybody to tell.
+    pub(crate) fn tell(&mut self, at_ms: u64, subject: u32, what: OutboxTopic) {
+        if !self.desk.positions.is_empty() {
+            self.outbox.push(OutboxEntry {
+                at_ms,
+                subject,
+                what,
+            });
+        }
+    }
+
+    /// Counts one more under a key and returns the count; 0 if the table is full.
+    pub(crate) fn count_watched(&mut self, key: u128) -> u32 {
+        if self.watched.len() < ROWS_MAX || self.watched.contains(key) {
+            self.watched
+                .change(key, |count| *count = count.saturating_add(1));
+        }
+        self.watched.get(key).copied().unwrap_or(0)
+    }
+
+    pub(crate) fn flag(&mut self, order: OrderId, at_ms: u64, why: Anomaly) {
+        let is_listed = self
+            .unusual
+            .last()
+            .is_some_and(|last| (last.order, last.why) == (order, why));
+        if self.unusual.len() < ROWS_MAX && !is_listed {
+            self.unusual.push(Unusual { order, at_ms, why });
+        }
+    }
+}

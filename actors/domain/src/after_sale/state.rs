@@ -1,0 +1,143 @@
+//! Exports, copies and restores the after-sale state.
+
+use std::sync::Arc;
+
+use super::ticket_records::TicketRecords;
+use super::{AfterSale, AfterSaleHeader, Case, Group, OutboxEntry, TicketRecord, Unusual};
+use crate::id_table::{IdTable, Slab};
+use crate::ids::OrderId;
+use crate::ledger::{Ledger, Posting};
+use crate::orders::Forfeit;
+use crate::pieces::Pieces;
+use crate::price::Word;
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct AfterSaleState {
+    pub desk: AfterSaleHeader,
+    pub providers: Vec<Word>,
+    pub postings: Vec<Posting>,
+    pub cases: Vec<(u128, Case)>,
+    pub stubs: Vec<(u128, TicketRecord)>,
+    pub vouchers: Vec<(u128, i64)>,
+    pub transfers: Vec<(u128, u128)>,
+    pub reminders: Vec<(u128, u32)>,
+    pub watched: Vec<(u128, u32)>,
+    pub unusual: Vec<Unusual>,
+    pub news: Vec<OutboxEntry>,
+    /// The till counts these; they are stored here because only returns make them.
+    pub forfeits: Vec<Forfeit>,
+    pub groups: Vec<(u128, Group)>,
+    pub gatherings: Vec<(u64, OrderId)>,
+}
+
+stored!(AfterSaleState: desk providers postings cases stubs vouchers transfers reminders watched unusual news forfeits
+    groups gatherings);
+
+#[derive(Clone, Debug)]
+pub(crate) struct AfterSaleImage {
+    desk: AfterSaleHeader,
+    ledger: Ledger,
+    cases: Slab<Case>,
+    ticket_records: Slab<TicketRecord>,
+    vouchers: Slab<i64>,
+    transfers: Slab<u128>,
+    reminders: Slab<u32>,
+    watched: Slab<u32>,
+    unusual: Pieces<Unusual>,
+    outbox: Pieces<OutboxEntry>,
+    forfeits: Vec<Forfeit>,
+    groups: Slab<Group>,
+    gatherings: Pieces<(u64, OrderId)>,
+}
+
+impl AfterSale {
+    pub(crate) fn image(&self, forfeits: Vec<Forfeit>) -> AfterSaleImage {
+        AfterSaleImage {
+            desk: self.desk.clone(),
+            ledger: self.ledger.clone(),
+            cases: self.cases.slab(),
+            ticket_records: self.ticket_records.known.slab(),
+            vouchers: self.vouchers.slab(),
+            transfers: self.transfers.slab(),
+            reminders: self.reminders.slab(),
+            watched: self.watched.slab(),
+            unusual: self.unusual.clone(),
+            outbox: self.outbox.clone(),
+            forfeits,
+            groups: self.groups.slab(),
+            gatherings: self.gatherings.clone(),
+        }
+    }
+
+    pub(crate) fn new(seed: u64, state: AfterSaleState) -> AfterSale {
+        AfterSale {
+            desk: state.desk,
+            ledger: Ledger::new(state.providers, state.postings),
+            cases: table(seed, state.cases),
+            ticket_records: TicketRecords::new(table(seed, state.stubs)),
+            vouchers: table(seed, state.vouchers),
+            transfers: table(seed, state.transfers),
+            reminders: table(seed, state.reminders),
+            watched: table(seed, state.watched),
+            unusual: state.unusual.into_iter().collect(),
+            outbox: state.news.into_iter().collect(),
+            groups: table(seed, state.groups),
+            gatherings: state.gatherings.into_iter().collect(),
+            known_shares: Default::default(),
+            plain: Arc::default(),
+        }
+    }
+}
+
+impl AfterSaleImage {
+    pub(crate) fn state(&self) -> AfterSaleState {
+        AfterSaleState {
+            desk: self.desk.clone(),
+            providers: self.ledger.providers().to_vec(),
+            postings: self.ledger.postings().cloned().collect(),
+            cases: rows(&self.cases),
+            stubs: rows(&self.ticket_records),
+            vouchers: rows(&self.vouchers),
+            transfers: rows(&self.transfers),
+            reminders: rows(&self.reminders),
+            watched: rows(&self.watched),
+            unusual: self.unusual.iter().copied().collect(),
+            news: self.outbox.iter().copied().collect(),
+            forfeits: self.forfeits.clone(),
+            groups: rows(&self.groups),
+            gatherings: self.gatherings.iter().copied().collect(),
+        }
+    }
+}
+
+impl AfterSaleState {
+    /// Checks that no key is there twice, and that lists which are searched are sorted.
+    pub(crate) fn is_sound(&self) -> bool {
+        fn are_distinct<V>(rows: &[(u128, V)]) -> bool {
+            let mut keys: Vec<u128> = rows.iter().map(|(key, _)| *key).collect();
+            keys.sort_unstable();
+            keys.is_sorted_by(|a, b| a < b)
+        }
+        are_distinct(&self.cases)
+            && are_distinct(&self.stubs)
+            && are_distinct(&self.vouchers)
+            && are_distinct(&self.transfers)
+            && are_distinct(&self.reminders)
+            && are_distinct(&self.watched)
+            && are_distinct(&self.groups)
+            && (self.desk.policies.iter()).all(|(_, policy)| policy.is_sound())
+            && (self.cases.iter()).all(|(_, case)| case.gone.is_sorted_by(|a, b| a < b))
+    }
+}
+
+fn rows<V: Clone>(slab: &Slab<V>) -> Vec<(u128, V)> {
+    slab.iter().flatten().cloned().collect()
+}
+
+fn table<V: Clone>(seed: u64, rows: Vec<(u128, V)>) -> IdTable<V> {
+    let mut table = IdTable::new(seed);
+    for (key, value) in rows {
+        table.insert(key, value);
+    }
+    table
+}

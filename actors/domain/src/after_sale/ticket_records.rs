@@ -1,0 +1,128 @@
+//! The records of single tickets: holder, medium, offer and scans. Most tickets have none until they enter.
+
+use std::collections::BTreeSet;
+
+use crate::check_in::{Scan, folded};
+use crate::id_table::IdTable;
+use crate::ids::OrderId;
+use crate::ticket::TicketNumber;
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct TicketRecord {
+    /// The number of the holder's envelope. It stays after an erasure, so that the ticket is not named again.
+    pub holder: Option<u32>,
+    /// The id of a wristband or card.
+    pub medium: String,
+    /// The buyer has given the ticket away, so notices to the buyer leave out its code.
+    pub is_given: bool,
+    /// The time at which it last got another code.
+    pub reissued_ms: u64,
+    pub offer: Option<Offer>,
+    /// Oldest first.
+    pub scans: Vec<Scan>,
+}
+
+/// A ticket that is up for resale. It opens no gate meanwhile.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Offer {
+    /// In the terms of the price list: without the tax, where that is added.
+    pub price: i64,
+    /// The order that last began to pay for it.
+    pub taker: Option<OrderId>,
+}
+
+stored!(TicketRecord: holder medium is_given reissued_ms offer scans);
+stored!(Offer: price taker);
+
+/// The ways to look for tickets beside their numbers.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Mark {
+    /// The number of the envelope with the holder's name.
+    Holder(u32),
+    Medium(String),
+    Offered,
+    /// With a scan that was uploaded.
+    Offline,
+}
+
+impl Mark {
+    pub fn medium(id: &str) -> Mark {
+        Mark::Medium(folded(id))
+    }
+}
+
+impl TicketRecord {
+    pub fn has_entered(&self) -> bool {
+        self.scans.iter().any(Scan::is_entry)
+    }
+
+    fn marks(&self) -> impl Iterator<Item = Mark> {
+        let is_offline = self.scans.iter().any(|scan| scan.is_offline);
+        let marks = [
+            self.holder.map(Mark::Holder),
+            (!self.medium.is_empty()).then(|| Mark::medium(&self.medium)),
+            self.offer.map(|_| Mark::Offered),
+            is_offline.then_some(Mark::Offline),
+        ];
+        marks.into_iter().flatten()
+    }
+}
+
+#[derive(Clone, Debug)]
+pub(crate) struct TicketRecords {
+    pub(super) known: IdTable<TicketRecord>,
+    /// Derived from them.
+    marked: BTreeSet<(Mark, TicketNumber)>,
+}
+
+fn key(TicketNumber { order, place }: TicketNumber) -> u128 {
+    u128::from(order) << 16 | u128::from(place)
+}
+
+fn number(key: u128) -> TicketNumber {
+    TicketNumber {
+        order: (key >> 16) as u32,
+        place: key as u16,
+    }
+}
+
+impl TicketRecords {
+    pub(super) fn new(known: IdTable<TicketRecord>) -> TicketRecords {
+        let marks = known
+            .entries()
+            .flat_map(|(key, stub)| stub.marks().map(move |mark| (mark, number(key))));
+        TicketRecords {
+            marked: marks.collect(),
+            known,
+        }
+    }
+
+    pub(crate) fn get(&self, ticket: TicketNumber) -> Option<&TicketRecord> {
+        self.known.get(key(ticket))
+    }
+
+    pub(crate) fn all(&self) -> impl Iterator<Item = (TicketNumber, &TicketRecord)> {
+        self.known.entries().map(|(key, stub)| (number(key), stub))
+    }
+
+    /// Returns the tickets with a mark, from a number on.
+    pub(crate) fn marked(
+        &self,
+        mark: Mark,
+        from: TicketNumber,
+    ) -> impl Iterator<Item = TicketNumber> {
+        let range = (mark.clone(), from)..=(mark, number(u128::MAX));
+        self.marked.range(range).map(|(_, ticket)| *ticket)
+    }
+
+    pub(crate) fn change(&mut self, ticket: TicketNumber, change: impl FnOnce(&mut TicketRecord)) {
+        let marked = &mut self.marked;
+        self.known.change(key(ticket), |stub| {
+            for mark in stub.marks() {
+                marked.remove(&(mark, ticket));
+            }
+            change(stub);
+            marked.extend(stub.marks().map(|mark| (mark, ticket)));
+        });
+    }
+}

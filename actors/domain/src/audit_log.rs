@@ -1,0 +1,78 @@
+//! The audit log of a sale: one record for each command that a person asked for, written atomically with its change.
+//!
+//! Money needs no records here, because the ledger's postings already record it. `apply` builds no Merkle tree: nodes
+//! do that outside the sale, from a copy.
+
+use std::sync::Arc;
+
+use crate::ledger::{Ledger, Posting};
+use crate::pieces::Pieces;
+use crate::stored::Stored;
+
+/// The kind of the record that ends a deleted sale's trail. No command has this number.
+pub const DELETION: u8 = u8::MAX;
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Record {
+    /// Log time. It never goes back.
+    pub at_ms: u64,
+    /// The number of the command's kind, or `DELETION`.
+    pub kind: u8,
+    /// The number of the rejection; 0: the command was carried out.
+    pub rejection: u16,
+    /// The person and the call, as the log entry has them. The sale does not read it.
+    pub byline: Arc<Vec<u8>>,
+}
+
+stored!(Record: at_ms kind rejection byline);
+
+/// A cheap copy of all that an audit reads of a sale.
+#[derive(Clone, Debug)]
+pub struct AuditLog {
+    pub(crate) records: Pieces<Record>,
+    /// How often a sale in test mode was reopened: each trial has books of its own. `None`: the sale is real.
+    pub trial: Option<u32>,
+    pub books: Ledger,
+}
+
+impl AuditLog {
+    pub fn new(records: Vec<Record>) -> AuditLog {
+        AuditLog {
+            records: records.into_iter().collect(),
+            trial: None,
+            books: Ledger::default(),
+        }
+    }
+
+    pub fn records_len(&self) -> usize {
+        self.records.len()
+    }
+
+    /// Returns a record, counted from 0.
+    pub fn record(&self, at: usize) -> Option<&Record> {
+        self.records.get(at)
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.records.len() == 0 && self.books.postings_len() == 0
+    }
+}
+
+impl Stored for AuditLog {
+    fn put(&self, out: &mut Vec<u8>) {
+        let records: Vec<Record> = self.records.iter().cloned().collect();
+        let postings: Vec<Posting> = self.books.postings().cloned().collect();
+        records.put(out);
+        self.trial.put(out);
+        self.books.providers().to_vec().put(out);
+        postings.put(out);
+    }
+
+    fn take(bytes: &mut &[u8]) -> Option<Self> {
+        Some(AuditLog {
+            records: Vec::take(bytes)?.into_iter().collect(),
+            trial: Stored::take(bytes)?,
+            books: Ledger::new(Stored::take(bytes)?, Stored::take(bytes)?),
+        })
+    }
+}

@@ -1,0 +1,272 @@
+//! The double-entry ledger of one event. A positive amount is a debit, and a negative one a credit.
+//!
+//! A command drafts legs from two sides, payments and tickets, and posts them together. Nothing forces the two to
+//! balance, so a posting that does not sum to zero reveals a bug.
+
+mod shares;
+
+pub(crate) use shares::{KnownShares, Parties, Shares};
+
+use std::collections::BTreeMap;
+
+use crate::ids::{OrderId, PartnerId};
+use crate::orders::{ChargeDisposition, DisputeStage, Payment};
+use crate::pieces::Pieces;
+use crate::price::{Word, sum};
+
+/// A code of ISO 4217.
+pub type Currency = [u8; 3];
+
+/// A `provider` is a place in `Ledger::providers`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Account {
+    /// Taken and not yet paid out.
+    Provider {
+        provider: u32,
+    },
+    Bank,
+    /// Taken from us until a dispute is decided.
+    Disputed {
+        provider: u32,
+    },
+    Organiser,
+    /// Commission that we owe, less money that the partner has collected.
+    Partner {
+        partner: PartnerId,
+    },
+    Tax {
+        rate_ppm: u32,
+    },
+    Vouchers,
+    /// Promised and not yet confirmed.
+    RefundsDue {
+        provider: u32,
+    },
+    /// Money without an order.
+    Unmatched {
+        provider: u32,
+    },
+    /// Owed to buyers who sold a ticket for more than they paid.
+    ResaleProfit,
+    FeeIncome,
+    ProviderCost,
+    PromotionCost,
+    /// Money that one event has taken for the parts of season tickets. Over all their events it sums to zero.
+    Seasons,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Leg {
+    pub account: Account,
+    pub currency: Currency,
+    pub amount: i64,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Cause {
+    Sale,
+    Return,
+    Exchange,
+    Resale,
+    Referral,
+    /// Money came that pays for nothing, or is sent back.
+    Stray,
+    /// A provider confirmed a refund, or said that it failed.
+    Refund,
+    Dispute,
+    /// An operator recorded a payout, a fee or a voucher.
+    Transfer,
+    /// The money of an earlier trial.
+    Opening,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Posting {
+    /// Log time. It never goes back, so a period that is over cannot change.
+    pub at_ms: u64,
+    pub cause: Cause,
+    /// 0: of no order.
+    pub order: OrderId,
+    /// Sorted by currency and account.
+    pub legs: Vec<Leg>,
+}
+
+stored!(Account: 1 Provider { provider }, 2 Bank, 3 Disputed { provider }, 4 Organiser, 5 Partner { partner },
+    6 Tax { rate_ppm }, 7 Vouchers, 8 RefundsDue { provider }, 9 Unmatched { provider }, 10 ResaleProfit, 11 FeeIncome,
+    12 ProviderCost, 13 PromotionCost, 14 Seasons);
+stored!(Leg: account currency amount);
+stored!(Cause: 1 Sale, 2 Return, 3 Exchange, 4 Resale, 5 Referral, 6 Stray, 7 Refund, 8 Dispute, 9 Transfer, 10 Opening);
+stored!(Posting: at_ms cause order legs);
+
+/// A clone shares the postings, so reports are worked out beside the sale.
+#[derive(Clone, Debug, Default)]
+pub struct Ledger {
+    providers: Vec<Word>,
+    postings: Pieces<Posting>,
+    /// Derived from the postings.
+    balances: BTreeMap<(Currency, Account), i64>,
+    /// Empty between commands.
+    drafted: Vec<Leg>,
+}
+
+/// Returns the sum of each currency, of legs that are sorted by it.
+fn totals(legs: &[Leg]) -> impl Iterator<Item = i64> {
+    let currencies = legs.chunk_by(|a, b| a.currency == b.currency);
+    currencies.map(|legs| sum(legs.iter().map(|leg| leg.amount)))
+}
+
+impl Account {
+    pub fn provider(self) -> Option<u32> {
+        match self {
+            Account::Provider { provider }
+            | Account::Disputed { provider }
+            | Account::RefundsDue { provider }
+            | Account::Unmatched { provider } => Some(provider),
+            _ => None,
+        }
+    }
+}
+
+impl Posting {
+    pub fn is_even(&self) -> bool {
+        totals(&self.legs).all(|total| total == 0)
+    }
+}
+
+impl Ledger {
+    pub(crate) fn new(providers: Vec<Word>, postings: Vec<Posting>) -> Ledger {
+        let mut ledger = Ledger {
+            providers,
+            ..Ledger::default()
+        };
+        postings
+            .into_iter()
+            .for_each(|posting| ledger.keep(posting));
+        ledger
+    }
+
+    pub fn providers(&self) -> &[Word] {
+        &self.providers
+    }
+
+    /// Returns the postings, oldest first.
+    pub fn postings(&self) -> impl DoubleEndedIterator<Item = &Posting> {
+        self.postings.iter()
+    }
+
+    pub fn postings_len(&self) -> usize {
+        self.postings.len()
+    }
+
+    pub fn posting(&self, number: u32) -> Option<&Posting> {
+        self.postings.get(number as usize)
+    }
+
+    /// Returns the balances that are not zero.
+    pub fn balances(&self) -> impl Iterator<Item = Leg> {
+        let balances = self.balances.iter().filter(|(_, amount)| **amount != 0);
+        balances.map(|(&(currency, account), &amount)| Leg {
+            account,
+            currency,
+            amount,
+        })
+    }
+
+    /// Returns by how many minor units the balances miss zero.
+    pub fn imbalance(&self) -> u64 {
+        let balances: Vec<Leg> = self.balances().collect();
+        totals(&balances)
+            .map(i64::unsigned_abs)
+            .fold(0, u64::saturating_add)
+    }
+
+    /// Returns the number of a provider, which it gets when it is first named.
+    pub(crate) fn provider(&mut self, name: Word) -> u32 {
+        let known = self.providers.iter().position(|known| *known == name);
+        let number = known.unwrap_or(self.providers.len());
+        if known.is_none() {
+            self.providers.push(name);
+        }
+        number as u32
+    }
+
+    pub(crate) fn draft(&mut self, account: Account, currency: Currency, amount: i64) {
+        let is_same = |leg: &&mut Leg| leg.account == account && leg.currency == currency;
+        match self.drafted.iter_mut().find(is_same) {
+            Some(leg) => leg.amount = leg.amount.wrapping_add(amount),
+            None => self.drafted.push(Leg {
+                account,
+                currency,
+                amount,
+            }),
+        }
+    }
+
+    /// Drafts where a payment's money is, times `sign`. The legs sum to the part that pays for tickets.
+    pub(crate) fn draft_cash(&mut self, payment: &Payment, sign: i64) {
+        for charge in &payment.charges {
+            let provider = self.provider(payment.taker(charge));
+            let mut leg = |account, debit: i64, credit: i64| {
+                let amount = debit.wrapping_sub(credit).wrapping_mul(sign);
+                self.draft(account, charge.money.currency, amount);
+            };
+            leg(
+                Account::Provider { provider },
+                charge.money.amount,
+                charge.refunded(),
+            );
+            leg(Account::RefundsDue { provider }, 0, charge.owed());
+            if charge.lot == ChargeDisposition::Unmatched && !charge.is_lost() {
+                leg(Account::Unmatched { provider }, 0, charge.money.amount);
+            }
+            if let Some(dispute) = charge.dispute() {
+                leg(Account::Provider { provider }, 0, dispute.fee);
+                leg(Account::ProviderCost, dispute.fee, 0);
+                if dispute.stage != DisputeStage::Won {
+                    leg(Account::Provider { provider }, 0, dispute.amount);
+                }
+                if dispute.stage == DisputeStage::Open {
+                    leg(Account::Disputed { provider }, dispute.amount, 0);
+                }
+            }
+        }
+    }
+
+    /// Charges the organiser with what the draft lacks. Only a lost dispute can take more than its tickets were worth.
+    pub(crate) fn draft_loss(&mut self) {
+        for leg in self.drafted.clone() {
+            self.draft(Account::Organiser, leg.currency, leg.amount.wrapping_neg());
+        }
+    }
+
+    /// Posts the draft and returns its number; `None`: no money has moved.
+    pub(crate) fn post(&mut self, at_ms: u64, cause: Cause, order: OrderId) -> Option<u32> {
+        self.drafted.retain(|leg| leg.amount != 0);
+        if self.drafted.is_empty() {
+            return None;
+        }
+        self.drafted
+            .sort_unstable_by_key(|leg| (leg.currency, leg.account));
+        let legs = self.drafted.clone();
+        self.drafted.clear();
+        let number = self.postings.len() as u32;
+        self.keep(Posting {
+            at_ms,
+            cause,
+            order,
+            legs,
+        });
+        Some(number)
+    }
+
+    fn keep(&mut self, posting: Posting) {
+        for leg in &posting.legs {
+            let balance = self
+                .balances
+                .entry((leg.currency, leg.account))
+                .or_default();
+            *balance = balance.wrapping_add(leg.amount);
+        }
+        self.postings.push(posting);
+    }
+}

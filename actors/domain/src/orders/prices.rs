@@ -1,0 +1,485 @@
+//! What tickets cost in this sale: its price lists, the price that each hold and order keeps, and what rules have given
+//! away so far.
+//!
+//! A hold reserves what it has of budgets, uses and tiers; they come back when it ends unpaid. A price list never
+//! changes: a new one is the next version, and a rule goes on counting under its id.
+
+mod again;
+mod given;
+mod remainder;
+
+pub(crate) use given::{Given, Owners};
+pub use remainder::Forfeit;
+
+use std::sync::Arc;
+
+use crate::bugs::{Bug, planted};
+use crate::id_table::{IdTable, Slab};
+use crate::ids::{ChannelId, HoldId, OrderId};
+use crate::orders::PriceList;
+use crate::price::{Basket, Price, PurchaseOptions, Scratch, Spot, Step, Stock, Unpriced};
+use crate::recent::Recent;
+use crate::rejection::Rejection;
+use crate::seating::Buyer;
+use crate::warm::Lines;
+
+/// One version with the places of its rules in `Prices::given`.
+#[derive(Clone, Debug)]
+struct Version {
+    known: Arc<PriceList>,
+    /// Each type of ticket in each category.
+    sells_all: bool,
+    given: Vec<u16>,
+}
+
+#[derive(Clone, Debug)]
+pub(crate) struct Prices {
+    /// Never empty.
+    versions: Vec<Version>,
+    given: Vec<Given>,
+    of_holds: IdTable<Arc<Price>>,
+    /// Those of cancelled orders stay.
+    of_orders: IdTable<Arc<Price>>,
+    forfeits: Vec<Forfeit>,
+    /// Holds of one batch with equal prices share them.
+    recent: Recent<Arc<Price>>,
+    scratch: Scratch,
+    stock: Vec<Stock>,
+}
+
+/// Tickets that somebody wants.
+#[derive(Clone, Copy)]
+pub(crate) struct Wanted<'a> {
+    pub(crate) now_ms: u64,
+    pub(crate) channel: ChannelId,
+    pub(crate) buyer: Buyer,
+    pub(crate) wishes: &'a PurchaseOptions,
+    /// In the sequence in which they are asked for.
+    pub(crate) spots: &'a [Spot],
+    /// See `Basket::fares`.
+    pub(crate) fares: &'a [u16],
+}
+
+/// A price that was worked out for a hold, for the change that may follow.
+#[must_use]
+pub(crate) struct NewPrice(Price);
+
+impl NewPrice {
+    /// See `Price::arrange`.
+    pub(crate) fn arrange(&mut self, places: &[u16]) {
+        self.0.arrange(places);
+    }
+
+    pub(crate) fn total(&self) -> i64 {
+        self.0.total
+    }
+}
+
+/// The prices as they are at one moment: see `image`.
+#[derive(Clone, Debug)]
+pub(crate) struct PricesImage {
+    lists: Vec<Arc<PriceList>>,
+    of_holds: Slab<Arc<Price>>,
+    of_orders: Slab<Arc<Price>>,
+}
+
+/// The prices of a sale as plain values.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct PricesState {
+    /// Version 1 first.
+    pub lists: Vec<Arc<PriceList>>,
+    /// Sorted by id.
+    pub of_holds: Vec<(HoldId, Arc<Price>)>,
+    pub of_orders: Vec<(OrderId, Arc<Price>)>,
+}
+
+impl Prices {
+    pub(crate) fn new(first: Arc<PriceList>, hash_seed: u64) -> Prices {
+        let mut prices = Prices {
+            versions: Vec::new(),
+            given: Vec::new(),
+            of_holds: IdTable::new(hash_seed),
+            of_orders: IdTable::new(hash_seed),
+            forfeits: Vec::new(),
+            recent: Recent::default(),
+            scratch: Scratch::default(),
+            stock: Vec::new(),
+        };
+        // Nobody has had anything.
+        let _ = prices.put(first);
+        prices
+    }
+
+    /// Makes a list the one by which is sold from now on. Returns whether it limits what buyers have had uncounted: then
+    /// they have to be counted.
+    #[must_use]
+    pub(crate) fn put(&mut self, list: Arc<PriceList>) -> bool {
+        let mut places = Vec::with_capacity(list.list.limits.len());
+        let mut is_uncounted = false;
+        for limits in &list.list.limits {
+            let is_same = |given: &Given| given.is_of(&limits.id);
+            let place = self.given.iter().position(is_same).unwrap_or_else(|| {
+                self.given.push(Given::new(limits.id.clone()));
+                self.given.len().saturating_sub(1)
+            });
+            if limits.uses_per_buyer.is_some()
+                && let Some(given) = self.given.get_mut(place)
+            {
+                is_uncounted |= given.count_buyers();
+            }
+            places.push(u16::try_from(place).unwrap_or(u16::MAX));
+        }
+        let mut prices = list.list.prices.iter().flatten();
+        self.versions.push(Version {
+            sells_all: prices.all(Option::is_some),
+            known: list,
+            given: places,
+        });
+        is_uncounted
+    }
+
+    /// Forgets what the lists said of which no hold and no order has a price. Their numbers stay.
+    pub(crate) fn forget_unused(&mut self, lapsed: &[u32], owners: &Owners<'_>) {
+        let used = self.used(lapsed);
+        self.given.clear();
+        let versions = core::mem::take(&mut self.versions);
+        for (version, used) in versions.into_iter().zip(used) {
+            let list = match used {
+                true => version.known,
+                false => Arc::new(PriceList::forgotten()),
+            };
+            // All is counted below.
+            let _ = self.put(list);
+        }
+        self.recount(owners);
+    }
+
+    /// Returns of each version whether a hold or an order has its price by it, or an order of which money may still come.
+    fn used(&self, lapsed: &[u32]) -> Vec<bool> {
+        let mut used = vec![false; self.versions.len()];
+        let prices = self.of_holds.iter().chain(self.of_orders.iter());
+        let versions = prices.map(|price| price.version);
+        for version in versions.chain(lapsed.iter().copied()) {
+            if let Some(used) = used.get_mut((version as usize).wrapping_sub(1)) {
+                *used = true;
+            }
+        }
+        used
+    }
+
+    /// As `size`, without those that nobody has bought by; at most so many rules.
+    pub(crate) fn size_of_used(&self, lapsed: &[u32]) -> (usize, usize) {
+        let used = self.versions.iter().zip(self.used(lapsed));
+        let used = used.filter(|(_, used)| *used);
+        used.fold((0, 0), |(rules, bytes), (version, _)| {
+            let PriceList { list, source } = &*version.known;
+            (
+                rules.saturating_add(list.limits.len()),
+                bytes.saturating_add(source.len()),
+            )
+        })
+    }
+
+    /// Returns whether a hold or an order has a price.
+    pub(crate) fn are_used(&self) -> bool {
+        self.of_holds.len() > 0 || self.of_orders.len() > 0
+    }
+
+    /// How many rules all versions have named, and the bytes of their files.
+    pub(crate) fn size(&self) -> (usize, usize) {
+        let sources = self
+            .versions
+            .iter()
+            .map(|version| version.known.source.len());
+        (self.given.len(), sources.fold(0, usize::saturating_add))
+    }
+
+    /// The number of the present version, from 1 on.
+    pub(crate) fn version(&self) -> u32 {
+        self.versions.len() as u32
+    }
+
+    pub(crate) fn list(&self, version: u32) -> Option<&Arc<PriceList>> {
+        let at = (version as usize).checked_sub(1)?;
+        self.versions.get(at).map(|version| &version.known)
+    }
+
+    pub(crate) fn of_hold(&self, id: HoldId) -> Option<&Arc<Price>> {
+        self.of_holds.get(id.0)
+    }
+
+    pub(crate) fn of_order(&self, id: OrderId) -> Option<&Arc<Price>> {
+        self.of_orders.get(id.0)
+    }
+
+    /// Returns whether each type of ticket is sold in each category.
+    pub(crate) fn sell_all(&self) -> bool {
+        self.versions.last().is_none_or(|present| present.sells_all)
+    }
+
+    /// Touches the place that a new order will take; see `Sale::warm_for`.
+    #[inline]
+    pub(crate) fn warm_order<'a>(&'a self, order: OrderId, lines: &mut Lines<'a>) {
+        self.of_orders.warm_id(order.0, lines);
+    }
+
+    /// Returns for each line of a hold the categories in which its tickets are not sold.
+    /// `counts` says how many tickets the lines have.
+    pub(crate) fn closed(&self, wishes: &PurchaseOptions, counts: &[u16]) -> Vec<Vec<u16>> {
+        let Some(present) = self.versions.last() else {
+            return Vec::new();
+        };
+        let list = &present.known.list;
+        let tickets = counts.iter().map(|count| usize::from(*count));
+        let Ok(kinds) = list.kinds(wishes, tickets.fold(0, usize::saturating_add)) else {
+            return Vec::new();
+        };
+        let mut rest = kinds.as_slice();
+        let of_line = |count: &u16| {
+            let (line, after) = rest.split_at_checked(usize::from(*count))?;
+            rest = after;
+            let is_sold = |row: &[Option<i64>]| {
+                let mut prices = line.iter().map(|kind| row.get(usize::from(*kind)));
+                prices.all(|price| price.copied().flatten().is_some())
+            };
+            let rows = (0_u16..).zip(&list.prices);
+            Some(
+                rows.filter(|(_, row)| !is_sold(row))
+                    .map(|(category, _)| category)
+                    .collect(),
+            )
+        };
+        counts.iter().map_while(of_line).collect()
+    }
+
+    /// Works out what tickets would cost now. Promises nothing.
+    pub(crate) fn quote(
+        &self,
+        wanted: &Wanted<'_>,
+        tell: impl FnMut(Step),
+    ) -> Result<Price, Unpriced> {
+        let mut stock = Vec::new();
+        self.count_stock(self.version(), Some(wanted.buyer), &[], &mut stock);
+        let basket = wanted.basket(&stock);
+        let Some(present) = self.versions.last() else {
+            return Ok(Price::default());
+        };
+        let price = present
+            .known
+            .list
+            .price(&basket, &mut Scratch::default(), tell)?;
+        Ok(Price {
+            version: self.version(),
+            ..price
+        })
+    }
+
+    /// Works out what the places of a hold cost, in the sequence in which they were asked for.
+    pub(crate) fn check(&mut self, wanted: &Wanted<'_>) -> Result<NewPrice, Rejection> {
+        let mut stock = core::mem::take(&mut self.stock);
+        self.count_stock(self.version(), Some(wanted.buyer), &[], &mut stock);
+        let basket = wanted.basket(&stock);
+        let Some(present) = self.versions.last() else {
+            return Err(Rejection::NoPrices);
+        };
+        let priced = present.known.list.price(&basket, &mut self.scratch, |_| {});
+        self.stock = stock;
+        let price = Price {
+            version: self.version(),
+            ..priced?
+        };
+        match wanted.wishes.total_max {
+            Some(most) if price.total > most => Err(Rejection::PriceAboveMaximum {
+                total: u64::try_from(price.total).unwrap_or(0),
+            }),
+            _ => Ok(NewPrice(price)),
+        }
+    }
+
+    /// Keeps the price with its hold, and reserves what it has of the rules.
+    pub(crate) fn keep(&mut self, NewPrice(price): NewPrice, hold: HoldId, buyer: Buyer) {
+        self.count(&price, Some(buyer), true);
+        let shared = self.recent.find(|known| **known == price).cloned();
+        let price = shared.unwrap_or_else(|| {
+            let price = Arc::new(price);
+            self.recent.add(Arc::clone(&price));
+            price
+        });
+        self.of_holds.insert(hold.0, price);
+    }
+
+    /// The hold ended unpaid. Returns what it cost.
+    pub(crate) fn give_back(&mut self, hold: HoldId, buyer: Buyer) -> Option<Arc<Price>> {
+        let price = self.of_holds.remove(hold.0)?;
+        if !planted(Bug::BudgetLost) {
+            self.count(&price, Some(buyer), false);
+        }
+        Some(price)
+    }
+
+    /// The hold became an order, which keeps its price.
+    pub(crate) fn sell(&mut self, hold: HoldId, order: OrderId) {
+        if let Some(price) = self.of_holds.remove(hold.0) {
+            self.of_orders.insert(order.0, price);
+        }
+    }
+
+    /// Works out what a hold costs that loses places; `stays` is that of `List::price_rest`. It may not cost more than it
+    /// did.
+    pub(crate) fn check_part(
+        &mut self,
+        hold: HoldId,
+        (channel, buyer): (ChannelId, Buyer),
+        stays: &[Option<u16>],
+    ) -> Result<Option<NewPrice>, Rejection> {
+        let Some(price) = self.of_hold(hold).cloned() else {
+            return Ok(None);
+        };
+        let mut stock = core::mem::take(&mut self.stock);
+        self.count_stock(price.version, Some(buyer), &price.off, &mut stock);
+        let known = self.list(price.version);
+        let rest = known.map(|known| known.list.price_rest(&price, stays, channel, &stock));
+        self.stock = stock;
+        match rest {
+            Some(rest) if rest.total > price.total => Err(Rejection::PriceAboveMaximum {
+                total: u64::try_from(rest.total).unwrap_or(0),
+            }),
+            rest => Ok(rest.map(NewPrice)),
+        }
+    }
+
+    /// Gives the hold the price of what has stayed.
+    pub(crate) fn part(&mut self, rest: NewPrice, hold: HoldId, buyer: Buyer) {
+        self.give_back(hold, buyer);
+        self.keep(rest, hold, buyer);
+    }
+
+    /// The order was cancelled: others may have what it had of the rules that say so.
+    pub(crate) fn cancel(&mut self, order: OrderId, buyer: Option<Buyer>) {
+        if let Some(price) = self.of_order(order).cloned() {
+            let returned = self.returned(&price);
+            self.count(&returned, buyer, false);
+        }
+    }
+
+    /// Forgets the prices of all orders.
+    pub(crate) fn clear_orders(&mut self, owners: &Owners<'_>) {
+        self.of_orders.clear();
+        self.forfeits.clear();
+        self.recount(owners);
+    }
+
+    pub(crate) fn of_holds(&self) -> impl Iterator<Item = (HoldId, &Arc<Price>)> {
+        let prices = self.of_holds.entries();
+        prices.map(|(id, price)| (HoldId(id), price))
+    }
+
+    pub(crate) fn of_orders(&self) -> impl Iterator<Item = (OrderId, &Arc<Price>)> {
+        let prices = self.of_orders.entries();
+        prices.map(|(id, price)| (OrderId(id), price))
+    }
+
+    pub(crate) fn image(&self) -> PricesImage {
+        PricesImage {
+            lists: (self.versions.iter())
+                .map(|version| Arc::clone(&version.known))
+                .collect(),
+            of_holds: self.of_holds.slab(),
+            of_orders: self.of_orders.slab(),
+        }
+    }
+
+    /// Adds the price of a hold that is there; `false`: it has one.
+    pub(super) fn restore_hold(&mut self, id: HoldId, price: Arc<Price>) -> bool {
+        let is_new = !self.of_holds.contains(id.0) && self.is_sound(&price);
+        if is_new {
+            self.of_holds.insert(id.0, price);
+        }
+        is_new
+    }
+
+    /// As `restore_hold`, of an order.
+    pub(super) fn restore_order(&mut self, id: OrderId, price: Arc<Price>) -> bool {
+        let is_new = !self.of_orders.contains(id.0) && self.is_sound(&price);
+        if is_new {
+            self.of_orders.insert(id.0, price);
+        }
+        is_new
+    }
+
+    /// Returns whether all that the price names is in its list.
+    fn is_sound(&self, price: &Price) -> bool {
+        let Some(known) = self.list(price.version) else {
+            return false;
+        };
+        let list = &known.list;
+        let tickets = price.tickets.len();
+        let mut paid = price.tickets.iter();
+        let mut off = price.off.iter();
+        paid.all(|paid| usize::from(paid.kind) < list.types.len())
+            && off.all(|off| {
+                usize::from(off.rule) < list.limits.len() && usize::from(off.ticket) < tickets
+            })
+            && price.off.is_sorted_by_key(|off| (off.rule, off.ticket))
+    }
+}
+
+impl<'a> Wanted<'a> {
+    fn basket(&self, stock: &'a [Stock]) -> Basket<'a> {
+        let Wanted {
+            now_ms,
+            channel,
+            buyer: _,
+            wishes,
+            spots,
+            fares,
+        } = *self;
+        Basket {
+            now_ms,
+            channel,
+            wishes,
+            spots,
+            fares,
+            stock,
+        }
+    }
+}
+
+impl PricesImage {
+    pub(crate) fn state(&self) -> PricesState {
+        let of_holds = self.of_holds.iter().flatten();
+        let of_orders = self.of_orders.iter().flatten();
+        let mut state = PricesState {
+            lists: self.lists.clone(),
+            of_holds: of_holds
+                .map(|(id, price)| (HoldId(*id), Arc::clone(price)))
+                .collect(),
+            of_orders: of_orders
+                .map(|(id, price)| (OrderId(*id), Arc::clone(price)))
+                .collect(),
+        };
+        state.of_holds.sort_unstable_by_key(|(id, _)| *id);
+        state.of_orders.sort_unstable_by_key(|(id, _)| *id);
+        state
+    }
+}
+
+impl From<Unpriced> for Rejection {
+    fn from(why: Unpriced) -> Rejection {
+        match why {
+            Unpriced::Uneven { named, tickets } => Rejection::TicketTypesUneven { named, tickets },
+            Unpriced::UnknownType { at } => Rejection::UnknownTicketType { at },
+            Unpriced::UnknownCode { at } => Rejection::UnknownCode { at },
+            Unpriced::NotSoldHere { category, kind } => Rejection::TicketTypeNotSoldHere {
+                ticket_type: kind,
+                category,
+            },
+            Unpriced::NotNow { kind } => Rejection::TicketTypeNotOnSale { ticket_type: kind },
+            Unpriced::ForOthers { kind } => Rejection::TicketTypeForOthers { ticket_type: kind },
+            Unpriced::TooMany { kind, most } => Rejection::TooManyOfTicketType {
+                ticket_type: kind,
+                most,
+            },
+        }
+    }
+}

@@ -1,0 +1,265 @@
+//! Counts what rules have given away, in all and to each buyer, over the holds and orders there are. No snapshot has
+//! it, because it follows from them.
+
+use std::collections::BTreeMap;
+
+use super::{Forfeit, Prices, Version};
+use crate::bugs::{Bug, planted};
+use crate::id_table::IdTable;
+use crate::ids::{HoldId, OrderId};
+use crate::order::OrderState;
+use crate::orders::OrderRecord;
+use crate::price::{Off, Price, Stock};
+use crate::seating::{Buyer, Seating};
+
+/// The tickets, money and orders that one rule has been good for.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Given {
+    rule: String,
+    tickets: u32,
+    amount: i64,
+    orders: u32,
+    /// Orders by person; who has none is not there. `None`: no list limits them, and nobody counts.
+    by_buyer: Option<BTreeMap<u128, u32>>,
+}
+
+/// Finds the buyers of holds and orders.
+#[derive(Clone, Copy)]
+pub(crate) struct Owners<'a> {
+    pub(crate) seating: &'a Seating,
+    pub(crate) bills: &'a IdTable<OrderRecord>,
+}
+
+impl Owners<'_> {
+    fn of_hold(&self, id: HoldId) -> Option<Buyer> {
+        self.seating.buyer_of_hold(id)
+    }
+
+    /// Returns also whether the order was cancelled.
+    fn of_order(&self, id: OrderId) -> (Option<Buyer>, bool) {
+        self.bills.get(id.0).map_or((None, false), |bill| {
+            let is_cancelled = bill.state == OrderState::Cancelled;
+            (self.seating.buyer_of_sold(bill.sold), is_cancelled)
+        })
+    }
+}
+
+impl Given {
+    /// Nothing yet.
+    pub(super) fn new(rule: String) -> Given {
+        Given {
+            rule,
+            ..Given::default()
+        }
+    }
+
+    pub(crate) fn is_of(&self, rule: &str) -> bool {
+        self.rule.eq_ignore_ascii_case(rule)
+    }
+
+    pub(crate) fn tickets(&self) -> u32 {
+        self.tickets
+    }
+
+    pub(crate) fn amount(&self) -> i64 {
+        self.amount
+    }
+
+    pub(crate) fn orders(&self) -> u32 {
+        self.orders
+    }
+
+    /// The most orders that one buyer has with it, where that is counted.
+    pub(crate) fn most_of_a_buyer(&self) -> u32 {
+        let counts = self.by_buyer.iter().flat_map(BTreeMap::values);
+        counts.copied().max().unwrap_or(0)
+    }
+
+    /// Counts buyers from now on. Returns whether some have had it before.
+    pub(super) fn count_buyers(&mut self) -> bool {
+        let is_new = self.by_buyer.is_none();
+        self.by_buyer.get_or_insert_default();
+        is_new && self.orders > 0
+    }
+
+    /// Returns whether a buyer has it in so many orders. Who gives no key cannot be counted, and is taken to have.
+    fn is_had_by(&self, buyer: Option<Buyer>, most: u32) -> bool {
+        let person = buyer.and_then(Buyer::person);
+        person.is_none_or(|person| {
+            let counted = self.by_buyer.as_ref();
+            let orders = counted.and_then(|counted| counted.get(&person));
+            orders.copied().unwrap_or(0) >= most
+        })
+    }
+
+    /// Counts a forfeit, if it is of this rule.
+    pub(super) fn add(&mut self, forfeit: &Forfeit) {
+        if self.is_of(&forfeit.rule) {
+            self.tickets = self.tickets.saturating_add(forfeit.tickets);
+            self.amount = self.amount.saturating_add(forfeit.amount);
+            self.orders = self.orders.saturating_add(forfeit.orders);
+        }
+    }
+
+    fn take(&mut self, of_rule: &[Off], buyer: Option<Buyer>) {
+        self.tickets = self.tickets.saturating_add(of_rule.len() as u32);
+        self.amount = self.amount.saturating_add(amount(of_rule));
+        self.orders = self.orders.saturating_add(1);
+        if let Some(counted) = &mut self.by_buyer
+            && let Some(person) = buyer.and_then(Buyer::person)
+        {
+            let orders = counted.entry(person).or_default();
+            *orders = orders.saturating_add(1);
+        }
+    }
+
+    fn give_back(&mut self, of_rule: &[Off], buyer: Option<Buyer>) {
+        self.tickets = self.tickets.saturating_sub(of_rule.len() as u32);
+        self.amount = self.amount.saturating_sub(amount(of_rule));
+        self.orders = self.orders.saturating_sub(1);
+        if let Some(counted) = &mut self.by_buyer
+            && let Some(person) = buyer.and_then(Buyer::person)
+            && let Some(orders) = counted.get_mut(&person)
+        {
+            *orders = orders.saturating_sub(1);
+            if *orders == 0 {
+                counted.remove(&person);
+            }
+        }
+    }
+}
+
+/// What a rule took off in all.
+pub(super) fn amount(of_rule: &[Off]) -> i64 {
+    let amounts = of_rule.iter().map(|off| off.amount);
+    amounts.fold(0, i64::saturating_add)
+}
+
+impl Prices {
+    /// Fills `stock` with what is left of each rule of a list for a buyer whose hold `had` something of them: at least
+    /// that.
+    pub(super) fn count_stock(
+        &self,
+        version: u32,
+        buyer: Option<Buyer>,
+        had: &[Off],
+        stock: &mut Vec<Stock>,
+    ) {
+        stock.clear();
+        let at = (version as usize).wrapping_sub(1);
+        let Some(Version { known, given, .. }) = self.versions.get(at) else {
+            return;
+        };
+        let nothing = Given::default();
+        let mut had = had.chunk_by(|a, b| a.rule == b.rule).peekable();
+        for ((rule, limits), place) in (0_u8..).zip(&known.list.limits).zip(given) {
+            let is_of_rule = |of_rule: &&[Off]| of_rule.iter().any(|off| off.rule == rule);
+            let had = had.next_if(is_of_rule).unwrap_or_default();
+            let had_amount = amount(had);
+            let given = self.given.get(usize::from(*place)).unwrap_or(&nothing);
+            let orders = given.orders.saturating_sub(u32::from(!had.is_empty()));
+            let is_used_up = limits.uses.is_some_and(|uses| orders >= uses);
+            let spent = given.amount.saturating_sub(had_amount);
+            let left = limits.budget.map(|budget| budget.saturating_sub(spent));
+            let budget = match is_used_up {
+                true => Some(0),
+                false => left,
+            };
+            let budget = budget.map(|left| left.max(had_amount));
+            let is_had = |most| had.is_empty() && given.is_had_by(buyer, most);
+            stock.push(Stock {
+                sold: given.tickets.saturating_sub(had.len() as u32),
+                budget: budget.filter(|_| !planted(Bug::BudgetOverspent)),
+                is_had: limits.uses_per_buyer.is_some_and(is_had),
+            });
+        }
+    }
+
+    /// Counts what a price has of each rule, or takes it back.
+    pub(super) fn count(&mut self, price: &Price, buyer: Option<Buyer>, takes: bool) {
+        let at = (price.version as usize).wrapping_sub(1);
+        let Some(version) = self.versions.get(at) else {
+            return;
+        };
+        for of_rule in price.off.chunk_by(|a, b| a.rule == b.rule) {
+            let place = of_rule
+                .first()
+                .and_then(|off| version.given.get(usize::from(off.rule)));
+            let Some(given) = place.and_then(|place| self.given.get_mut(usize::from(*place)))
+            else {
+                continue;
+            };
+            if takes {
+                given.take(of_rule, buyer);
+            } else {
+                given.give_back(of_rule, buyer);
+            }
+        }
+    }
+
+    /// What of a price comes back when its order is cancelled.
+    pub(super) fn returned(&self, price: &Price) -> Price {
+        let limits = self.list(price.version).map(|known| &known.list.limits);
+        let reopens = |rule: u8| {
+            let limits = limits.and_then(|limits| limits.get(usize::from(rule)));
+            limits.is_none_or(|limits| limits.reopens)
+        };
+        let off = price.off.iter().filter(|off| reopens(off.rule));
+        Price {
+            version: price.version,
+            off: off.copied().collect(),
+            ..Price::default()
+        }
+    }
+
+    /// Counts anew what the rules have given away.
+    pub(crate) fn counted(&self, owners: &Owners<'_>) -> Vec<Given> {
+        self.counted_by(owners, |buyer| buyer)
+    }
+
+    /// As `counted`, of buyers as `whom` has them.
+    pub(crate) fn counted_by(
+        &self,
+        owners: &Owners<'_>,
+        whom: impl Fn(Buyer) -> Buyer,
+    ) -> Vec<Given> {
+        let nothing = self.given.iter().map(|given| Given {
+            by_buyer: given.by_buyer.as_ref().map(|_| BTreeMap::new()),
+            ..Given::new(given.rule.clone())
+        });
+        let mut anew = Prices {
+            recent: Default::default(),
+            versions: self.versions.clone(),
+            given: nothing.collect(),
+            of_holds: IdTable::new(0),
+            of_orders: IdTable::new(0),
+            forfeits: Vec::new(),
+            scratch: Default::default(),
+            stock: Vec::new(),
+        };
+        for (id, price) in self.of_holds() {
+            anew.count(price, owners.of_hold(id).map(&whom), true);
+        }
+        for (id, price) in self.of_orders() {
+            let (buyer, is_cancelled) = owners.of_order(id);
+            let buyer = buyer.map(&whom);
+            anew.count(price, buyer, true);
+            if is_cancelled {
+                let returned = anew.returned(price);
+                anew.count(&returned, buyer, false);
+            }
+        }
+        for forfeit in &self.forfeits {
+            anew.forfeit(forfeit.clone());
+        }
+        anew.given
+    }
+
+    pub(crate) fn recount(&mut self, owners: &Owners<'_>) {
+        self.given = self.counted(owners);
+    }
+
+    pub(crate) fn given(&self) -> &[Given] {
+        &self.given
+    }
+}

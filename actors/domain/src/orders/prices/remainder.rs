@@ -1,0 +1,96 @@
+//! The price of an order that loses some of its tickets.
+
+use std::sync::Arc;
+
+use super::given::amount;
+use super::{NewPrice, Prices};
+use crate::ids::{ChannelId, HoldId, OrderId};
+use crate::price::{Off, Price};
+use crate::seating::Buyer;
+
+/// The part of a rule that returned tickets had, and that nobody else may have because the rule does not reopen.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Forfeit {
+    pub rule: String,
+    pub tickets: u32,
+    pub amount: i64,
+    pub orders: u32,
+}
+
+stored!(Forfeit: rule tickets amount orders);
+
+impl Prices {
+    /// Works out what the tickets that stay cost under the order's own rules: see `List::price_rest`.
+    pub(crate) fn rest(
+        &self,
+        price: &Price,
+        (channel, buyer): (ChannelId, Buyer),
+        stays: &[Option<u16>],
+    ) -> Option<Price> {
+        let mut stock = Vec::new();
+        self.count_stock(price.version, Some(buyer), &price.off, &mut stock);
+        Some(
+            self.list(price.version)?
+                .list
+                .price_rest(price, stays, channel, &stock),
+        )
+    }
+
+    /// Gives an order the price of what has stayed.
+    pub(crate) fn shrink(&mut self, order: OrderId, rest: Price, buyer: Buyer) {
+        let Some(kept) = self.of_orders.get_mut(order.0) else {
+            return;
+        };
+        let rest = Arc::new(rest);
+        let before = core::mem::replace(kept, Arc::clone(&rest));
+        self.count(&before, Some(buyer), false);
+        self.count(&rest, Some(buyer), true);
+        let Some(known) = self.list(rest.version).cloned() else {
+            return;
+        };
+        for (rule, limits) in (0_u8..).zip(&known.list.limits) {
+            let of = |price: &Price| -> Vec<Off> {
+                price
+                    .off
+                    .iter()
+                    .filter(|off| off.rule == rule)
+                    .copied()
+                    .collect()
+            };
+            let (had, has) = (of(&before), of(&rest));
+            if !limits.reopens && !had.is_empty() {
+                self.forfeit(Forfeit {
+                    rule: limits.id.clone(),
+                    tickets: had.len().saturating_sub(has.len()) as u32,
+                    amount: amount(&had).saturating_sub(amount(&has)).max(0),
+                    orders: has.is_empty().into(),
+                });
+            }
+        }
+    }
+
+    pub(crate) fn forfeit(&mut self, more: Forfeit) {
+        self.given.iter_mut().for_each(|given| given.add(&more));
+        match self
+            .forfeits
+            .iter_mut()
+            .find(|known| known.rule == more.rule)
+        {
+            None => self.forfeits.push(more),
+            Some(known) => {
+                known.tickets = known.tickets.saturating_add(more.tickets);
+                known.amount = known.amount.saturating_add(more.amount);
+                known.orders = known.orders.saturating_add(more.orders);
+            }
+        }
+    }
+
+    pub(crate) fn forfeits(&self) -> Vec<Forfeit> {
+        self.forfeits.clone()
+    }
+
+    /// Keeps a price that uses no rule and so needs no check.
+    pub(crate) fn keep_plain(&mut self, price: Price, hold: HoldId, buyer: Buyer) {
+        self.keep(NewPrice(price), hold, buyer);
+    }
+}

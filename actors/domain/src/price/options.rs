@@ -1,0 +1,90 @@
+//! Purchase options: the ticket types, promo codes and maximum price that a buyer asks for.
+
+use core::fmt;
+
+/// A short text without allocation, compared without regard to the case of its letters.
+#[derive(Clone, Copy)]
+pub struct Word {
+    len: u8,
+    bytes: [u8; Word::LEN_MAX],
+}
+
+impl Word {
+    pub const LEN_MAX: usize = 47;
+
+    /// Takes a text without the blanks around it; `None` when it is too long.
+    pub fn new(text: &str) -> Option<Word> {
+        let text = text.trim().as_bytes();
+        let mut bytes = [0; Word::LEN_MAX];
+        bytes.get_mut(..text.len())?.copy_from_slice(text);
+        let len = u8::try_from(text.len()).ok()?;
+        Some(Word { len, bytes })
+    }
+
+    pub fn as_str(&self) -> &str {
+        let bytes = self.bytes.get(..usize::from(self.len));
+        // Made of a text, so it is one.
+        core::str::from_utf8(bytes.unwrap_or_default()).unwrap_or_default()
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.len == 0
+    }
+
+    pub fn is(&self, text: &str) -> bool {
+        self.as_str().eq_ignore_ascii_case(text)
+    }
+}
+
+impl Default for Word {
+    /// An empty one.
+    fn default() -> Word {
+        Word {
+            len: 0,
+            bytes: [0; Word::LEN_MAX],
+        }
+    }
+}
+
+impl PartialEq for Word {
+    fn eq(&self, other: &Word) -> bool {
+        self.is(other.as_str())
+    }
+}
+
+impl Eq for Word {}
+
+impl fmt::Debug for Word {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{:?}", self.as_str())
+    }
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct PurchaseOptions {
+    /// Types for the places in the sequence in which they are asked for; empty: all of the list's first.
+    pub tickets: Vec<TicketChoice>,
+    /// Empty ones are none.
+    pub codes: Vec<Word>,
+    /// The buyer's class of membership; empty: none.
+    pub member: Word,
+    /// The most it may cost in all.
+    pub total_max: Option<i64>,
+    /// The stops at which the travellers get on and off a line.
+    pub trip: Option<(Word, Word)>,
+}
+
+/// So many tickets of one type; an empty one is the list's first.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct TicketChoice {
+    pub kind: Word,
+    pub count: u16,
+}
+
+stored_as! {
+    Word: |text| text.as_str().to_owned(), word(text);
+}
+
+fn word(text: String) -> Option<Word> {
+    Word::new(&text).filter(|word| word.as_str() == text)
+}

@@ -1,0 +1,85 @@
+//! A point-in-time copy of the seating. See `crate::image`.
+
+use std::sync::Arc;
+
+use crate::hold::Hold;
+use crate::id_table::Slab;
+use crate::outcome::{SeatRun, SeatRuns};
+use crate::pieces::Pieces;
+use crate::rules::SaleRules;
+use crate::seating::Seating;
+use crate::seating::ended::EndedHold;
+use crate::seating::holds::KeptHold;
+use crate::seating::purposes::{Purpose, Purposes};
+use crate::seating::roles::Roles;
+use crate::seating::seats::SectionPlanes;
+use crate::seating::sold::{Sold, SoldNumber};
+
+#[derive(Clone, Debug)]
+pub(crate) struct SeatingImage {
+    rules: SaleRules,
+    planes: Vec<SectionPlanes>,
+    holds: Slab<KeptHold>,
+    sold: Pieces<Sold>,
+    ended: Vec<EndedHold>,
+    purposes: Purposes,
+    roles: Option<Arc<Roles>>,
+}
+
+impl Seating {
+    pub(crate) fn image(&self) -> SeatingImage {
+        let sections = 0..self.seats.layout.sections.len() as u16;
+        SeatingImage {
+            rules: self.rules.clone(),
+            planes: sections
+                .filter_map(|section| self.seats.planes(section))
+                .collect(),
+            holds: self.holds.slab(),
+            sold: self.sold.clone(),
+            ended: self.ended.iter().collect(),
+            purposes: self.purposes.clone(),
+            roles: self.roles.clone(),
+        }
+    }
+}
+
+impl SeatingImage {
+    pub(crate) fn rules(&self) -> &SaleRules {
+        &self.rules
+    }
+
+    pub(crate) fn planes(&self) -> &[SectionPlanes] {
+        &self.planes
+    }
+
+    pub(crate) fn ended(&self) -> &[EndedHold] {
+        &self.ended
+    }
+
+    pub(crate) fn purposes(&self) -> &[Purpose] {
+        self.purposes.all()
+    }
+
+    pub(crate) fn sold(&self, number: SoldNumber) -> Option<&Sold> {
+        self.sold.get(number.0 as usize)
+    }
+
+    /// See `Seating::heads`.
+    pub(crate) fn heads(&self, places: &SeatRuns) -> Vec<SeatRun> {
+        let runs = places.as_slice();
+        (self.roles.as_ref()).map_or_else(|| runs.to_vec(), |roles| roles.heads(runs))
+    }
+
+    /// How many records it has.
+    pub(crate) fn rows(&self) -> usize {
+        self.holds.len().saturating_add(self.ended.len())
+    }
+
+    /// In the sequence in which they expire: by (deadline, id).
+    pub(crate) fn holds(&self) -> Vec<Hold> {
+        let kept = self.holds.iter().flatten();
+        let mut holds: Vec<&Hold> = kept.map(|(_, kept)| &kept.hold).collect();
+        holds.sort_unstable_by_key(|hold| (hold.deadline_ms, hold.id));
+        holds.into_iter().cloned().collect()
+    }
+}

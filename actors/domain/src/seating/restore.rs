@@ -1,0 +1,150 @@
+//! Restores the seating from plain values and validates all of them. See `state/restore.rs`.
+
+use crate::bits::{low_bits, set_bits};
+use crate::change::SeatState;
+use crate::hold::Hold;
+use crate::outcome::{SeatRun, SeatRuns};
+use crate::seating::Seating;
+use crate::seating::ended::{ENDED_MAX, EndedHold, Ending};
+use crate::seating::purposes::{Purpose, Purposes};
+use crate::seating::runs::seats_of;
+use crate::seating::seats::{Section, SectionPlanes};
+use crate::seating::sold::{Sold, SoldNumber};
+
+impl Seating {
+    /// Adds a hold, if it may be there at `now_ms` and its seats are its own.
+    pub(crate) fn restore_hold(&mut self, hold: Hold, now_ms: u64) -> bool {
+        let life_ms = hold.deadline_ms.saturating_sub(hold.placed_at_ms);
+        let is_timely = hold.deadline_ms > now_ms
+            && hold.placed_at_ms <= now_ms
+            && (life_ms <= u64::from(u32::MAX) || hold.deadline_ms == crate::bounds::PINNED_MS);
+        let fits = is_timely
+            && !self.holds.contains(hold.id.0)
+            && self.claim(&hold.seats, SeatState::Held);
+        if fits {
+            self.keep_hold(hold);
+        }
+        fits
+    }
+
+    /// Adds what was sold, if its seats are its own or were given back.
+    pub(crate) fn restore_sold(&mut self, sold: Sold) -> Option<SoldNumber> {
+        let fits = match sold.is_back {
+            false => self.claim(&sold.seats, SeatState::Sold),
+            true => self.exist(&sold.seats),
+        };
+        fits.then(|| self.keep_sold(sold))
+    }
+
+    pub(crate) fn restore_ended(&mut self, ended: &[EndedHold]) -> bool {
+        let mut counts = [0_usize; 2];
+        for hold in ended {
+            if let Some(count) = counts.get_mut(usize::from(hold.ending != Ending::Confirmed)) {
+                *count = count.saturating_add(1);
+            }
+            self.ended.record(hold.hold, hold.ending);
+        }
+        let in_rings = ended.is_sorted_by_key(|hold| hold.ending != Ending::Confirmed);
+        in_rings && counts.iter().all(|count| *count <= ENDED_MAX)
+    }
+
+    /// Only blocked seats are kept for something.
+    pub(crate) fn restore_purposes(&mut self, purposes: Vec<Purpose>) -> bool {
+        let Some(purposes) = Purposes::restore(purposes) else {
+            return false;
+        };
+        self.purposes = purposes;
+        let mut kept = self
+            .purposes
+            .all()
+            .iter()
+            .flat_map(|purpose| seats_of(&purpose.seats));
+        kept.all(|seat| self.seats.state(seat) == Some(SeatState::Blocked))
+    }
+
+    /// Checks the shape of the planes and blocks what they say; held and sold seats are claimed by
+    /// their holds and orders later. Fails with the first section that does not fit.
+    pub(crate) fn restore_blocked(&mut self, planes: &[SectionPlanes]) -> Result<(), u16> {
+        let sections = self.seats.layout.sections.clone();
+        if planes.len() != sections.len() {
+            return Err(planes.len().min(sections.len()) as u16);
+        }
+        for ((section, kind), planes) in (0_u16..).zip(&sections).zip(planes) {
+            let fits = match (kind, planes) {
+                (Section::General { .. }, SectionPlanes::General { capacity, .. }) => self
+                    .seats
+                    .general(section)
+                    .is_some_and(|general| general.capacity == *capacity),
+                (
+                    Section::Seated { seats, .. },
+                    SectionPlanes::Seated {
+                        seats: claimed,
+                        blocked,
+                        ..
+                    },
+                ) => {
+                    let words = seats.div_ceil(64) as usize;
+                    let last = match seats & 63 {
+                        0 => u64::MAX,
+                        bits => low_bits(bits),
+                    };
+                    claimed == seats
+                        && blocked.len() == words
+                        && blocked.last().is_none_or(|word| word & !last == 0)
+                }
+                _ => false,
+            };
+            if !fits {
+                return Err(section);
+            }
+            if let SectionPlanes::Seated { blocked, .. } = planes {
+                for seat in set_bits(blocked) {
+                    let run = SeatRun {
+                        section,
+                        count: 1,
+                        first: seat,
+                    };
+                    self.seats.shift(run, SeatState::Free, SeatState::Blocked);
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Takes the seats if all of them are there and free.
+    fn claim(&mut self, seats: &SeatRuns, to: SeatState) -> bool {
+        if !self.exist(seats) {
+            return false;
+        }
+        for run in seats.as_slice() {
+            let count = u32::from(run.count);
+            let is_free = match self.seats.general(run.section) {
+                Some(general) => general.free() >= count,
+                None => self
+                    .seats
+                    .all_in(run.section, run.first, count, SeatState::Free),
+            };
+            if !is_free {
+                return false;
+            }
+            self.seats.shift(*run, SeatState::Free, to);
+        }
+        true
+    }
+
+    /// Returns whether there are such seats, and the runs are in sequence.
+    fn exist(&self, seats: &SeatRuns) -> bool {
+        let runs = seats.as_slice();
+        !runs.is_empty()
+            && runs.is_sorted_by_key(|run| (run.section, run.first))
+            && runs.iter().all(|run| {
+                let end = run.first.checked_add(u32::from(run.count));
+                run.count > 0
+                    && match self.seats.layout.sections.get(usize::from(run.section)) {
+                        None => false,
+                        Some(Section::General { .. }) => run.first == 0,
+                        Some(Section::Seated { seats, .. }) => end.is_some_and(|end| end <= *seats),
+                    }
+            })
+    }
+}

@@ -1,0 +1,59 @@
+//! Counts of states that no command can bring a sale into.
+
+use super::*;
+use crate::ids::{BuyerId, PartnerId};
+use crate::outcome::SeatRun;
+use crate::venue::{RowPlan, SeatPlan, SectionPlan};
+
+fn seating(section: SectionPlan) -> Seating {
+    let venue = Venue {
+        sections: vec![section],
+    };
+    Seating::new(&venue, SaleRules::default(), 1).expect("a valid venue")
+}
+
+#[test]
+fn seats_left_alone_are_counted() {
+    let row = |seats: usize| RowPlan {
+        seats: vec![SeatPlan::default(); seats],
+    };
+    let mut seating = seating(SectionPlan::Seated {
+        focal_x: 0,
+        focal_y: 0,
+        // The first of 130 spans words; a row of one seat is nobody's company.
+        rows: vec![row(130), row(3), row(1)],
+    });
+    assert_eq!(seating.orphan_seats(), 0);
+    let mut take = |first, count| {
+        let run = SeatRun {
+            section: 0,
+            first,
+            count,
+        };
+        seating.seats.shift(run, SeatState::Free, SeatState::Held);
+        seating.orphan_seats()
+    };
+    assert_eq!(take(1, 1), 1, "the first");
+    assert_eq!(take(62, 1), 1);
+    assert_eq!(take(64, 1), 2, "the last of a word");
+    assert_eq!(take(66, 1), 3, "the second of a word");
+    assert_eq!(take(128, 1), 4, "the last of the row");
+    assert_eq!(take(131, 1), 6, "both beside it");
+}
+
+#[test]
+fn seats_given_twice_are_seen() {
+    let mut seating = seating(SectionPlan::General {
+        capacity: 10,
+        category: 0,
+    });
+    assert_eq!(seating.oversold_seats(), 0);
+    seating
+        .usage
+        .take(PartnerId(1), BuyerId(1), ChannelId(1), Weight::of(2));
+    assert_eq!(seating.oversold_seats(), 2, "no seat is held for them");
+    for general in &mut seating.seats.generals {
+        general.sold = 13;
+    }
+    assert_eq!(seating.oversold_seats(), 5, "three stand where nobody may");
+}

@@ -1,0 +1,248 @@
+//! The tickets that the places of one hold or order make.
+//!
+//! Each ticket has a *head*: the place that it is priced, listed and let in by. That of a pass is its place in the pass's own
+//! section, and that of a trip is its seat in the first leg. All trips of one hold have the same stops. Everywhere else a
+//! place is its own head.
+
+use std::borrow::Cow;
+
+use crate::ids::SeatRef;
+use crate::inventory::Trip;
+use crate::outcome::{SeatRun, SeatRuns};
+use crate::rejection::Rejection;
+use crate::seating::Seating;
+use crate::seating::roles::{Role, Roles};
+
+/// The two counts of some places.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Weight {
+    /// For buyers' limits and the passes of a waiting room. Additions are none.
+    pub(crate) tickets: u32,
+    /// For quotas. A pass has those that it includes, and an addition has none.
+    pub(crate) places: u32,
+}
+
+impl Weight {
+    /// Returns the weight of single places.
+    #[inline]
+    pub(crate) fn of(seats: u32) -> Weight {
+        Weight {
+            tickets: seats,
+            places: seats,
+        }
+    }
+}
+
+fn count<'a>(runs: impl Iterator<Item = &'a SeatRun>) -> u32 {
+    runs.fold(0, |sum, run| sum.saturating_add(run.count.into()))
+}
+
+impl Roles {
+    /// Returns the stops between which sorted runs have seats.
+    pub(super) fn trip_of(&self, runs: &[SeatRun]) -> Option<Trip> {
+        let legs = runs.iter().filter_map(|run| match self.role(run.section) {
+            Role::Leg { leg, .. } => Some(*leg),
+            _ => None,
+        });
+        Some(Trip {
+            from: legs.clone().min()?,
+            to: legs.max()?.saturating_add(1),
+        })
+    }
+
+    /// Returns the heads among sorted runs.
+    pub(crate) fn heads(&self, runs: &[SeatRun]) -> Vec<SeatRun> {
+        let from = self.trip_of(runs).map(|trip| trip.from);
+        let mut heads = runs.to_vec();
+        heads.retain(|run| match self.role(run.section) {
+            Role::Leg { leg, .. } => Some(*leg) == from,
+            _ => true,
+        });
+        for pass in runs {
+            let Role::Pass { includes } = self.role(pass.section) else {
+                continue;
+            };
+            for section in includes {
+                let mut owed = pass.count;
+                for run in heads.iter_mut().filter(|run| run.section == *section) {
+                    let here = owed.min(run.count);
+                    run.count = run.count.saturating_sub(here);
+                    owed = owed.saturating_sub(here);
+                }
+            }
+        }
+        heads.retain(|run| run.count > 0);
+        heads
+    }
+
+    /// Returns the sections in which a ticket has a place: that of its head, and then the others.
+    pub(super) fn sections_of(&self, head: u16, trip: Option<Trip>) -> Vec<u16> {
+        match (self.role(head), trip) {
+            (Role::Pass { includes }, _) => [&[head], includes.as_slice()].concat(),
+            (Role::Leg { coach, .. }, Some(Trip { from, to })) => {
+                let legs = self.coach(*coach).get(usize::from(from)..usize::from(to));
+                legs.unwrap_or_default().to_vec()
+            }
+            _ => vec![head],
+        }
+    }
+
+    /// Returns all places of the tickets with these heads, unsorted.
+    pub(super) fn spread(&self, heads: &[SeatRun], trip: Option<Trip>) -> Vec<SeatRun> {
+        let of_head = |head: &SeatRun| {
+            let head = *head;
+            let sections = self.sections_of(head.section, trip).into_iter();
+            sections.map(move |section| SeatRun { section, ..head })
+        };
+        heads.iter().flat_map(of_head).collect()
+    }
+
+    pub(super) fn is_addition(&self, section: u16) -> bool {
+        matches!(self.role(section), Role::Addition { .. })
+    }
+
+    #[cold]
+    fn weigh(&self, runs: &[SeatRun]) -> Weight {
+        let heads = self.heads(runs);
+        let is_counted = |run: &&SeatRun| {
+            !matches!(
+                self.role(run.section),
+                Role::Pass { .. } | Role::Addition { .. }
+            )
+        };
+        Weight {
+            tickets: count(heads.iter().filter(|run| !self.is_addition(run.section))),
+            places: count(runs.iter().filter(is_counted)),
+        }
+    }
+
+    /// Checks that tables are whole and that each addition has a ticket beside it.
+    fn check_heads(&self, heads: &[SeatRun]) -> Result<(), Rejection> {
+        for run in heads {
+            let section = run.section;
+            match self.role(section) {
+                Role::Tables(tables) => {
+                    let end = |run: &SeatRun| run.first.saturating_add(run.count.into());
+                    let begins = tables.binary_search_by_key(&run.first, |table| table.first);
+                    if begins.is_err() || tables.binary_search_by_key(&end(run), end).is_err() {
+                        return Err(Rejection::NotWhole { section });
+                    }
+                }
+                Role::Addition { with } => {
+                    let carries = |other: &&SeatRun| {
+                        !self.is_addition(other.section)
+                            && (with.is_empty() || with.contains(&other.section))
+                    };
+                    if u32::from(run.count) > count(heads.iter().filter(carries)) {
+                        return Err(Rejection::AdditionAlone { section });
+                    }
+                }
+                Role::Plain | Role::Pass { .. } | Role::Leg { .. } => {}
+            }
+        }
+        Ok(())
+    }
+}
+
+impl Seating {
+    /// Returns the heads of the tickets that places make, in their sequence.
+    #[inline]
+    pub(crate) fn heads<'a>(&self, places: &'a SeatRuns) -> Cow<'a, SeatRuns> {
+        match &self.roles {
+            None => Cow::Borrowed(places),
+            Some(roles) => Cow::Owned(SeatRuns::from_slice(&roles.heads(places.as_slice()))),
+        }
+    }
+
+    /// Returns how many tickets places make, additions included: each has a price and a code.
+    pub(crate) fn tickets_in(&self, places: &SeatRuns) -> u32 {
+        self.heads(places).seats()
+    }
+
+    #[inline]
+    pub(crate) fn weigh(&self, places: &SeatRuns) -> Weight {
+        match &self.roles {
+            None => Weight::of(places.seats()),
+            Some(roles) => roles.weigh(places.as_slice()),
+        }
+    }
+
+    /// Returns the trip of the places of a hold or an order.
+    pub(crate) fn trip_of(&self, places: &SeatRuns) -> Option<Trip> {
+        self.roles.as_ref()?.trip_of(places.as_slice())
+    }
+
+    /// Returns the trip that a ticket with its head in this section makes: that of its hold if the section is a leg.
+    pub(crate) fn trip_in(&self, section: u16, trip: Option<Trip>) -> Option<Trip> {
+        let roles = self.roles.as_ref()?;
+        trip.filter(|_| matches!(roles.role(section), Role::Leg { .. }))
+    }
+
+    /// Returns the section in which a ticket with its head in this section ends its trip, or stays.
+    pub(crate) fn last_section(&self, section: u16, trip: Option<Trip>) -> u16 {
+        let on_trip = self.roles.as_ref().zip(self.trip_in(section, trip));
+        let last = on_trip.and_then(|(roles, trip)| roles.sections_of(section, Some(trip)).pop());
+        last.unwrap_or(section)
+    }
+
+    /// Returns the multiple of the list price that a ticket costs.
+    pub(crate) fn fare(&self, section: u16, trip: Option<Trip>) -> u16 {
+        let line = (self.roles.as_ref()).and_then(|roles| roles.inventory.line.as_ref());
+        let fare = line.zip(self.trip_in(section, trip));
+        fare.map_or(1, |(line, trip)| line.fare(trip))
+    }
+
+    /// Returns all places of one ticket, its head first.
+    pub(crate) fn places_behind(&self, head: SeatRef, trip: Option<Trip>) -> Vec<SeatRef> {
+        let Some(roles) = &self.roles else {
+            return vec![head];
+        };
+        let sections = roles.sections_of(head.section, trip).into_iter();
+        sections
+            .map(|section| SeatRef { section, ..head })
+            .collect()
+    }
+
+    /// Checks that sorted places may be all that a hold or an order has.
+    pub(crate) fn check_whole(&self, places: &SeatRuns) -> Result<(), Rejection> {
+        let Some(roles) = &self.roles else {
+            return Ok(());
+        };
+        self.check_complete(places)?;
+        roles.check_heads(&roles.heads(places.as_slice()))
+    }
+
+    /// Checks that every ticket among sorted places has all its places.
+    pub(super) fn check_complete(&self, places: &SeatRuns) -> Result<(), Rejection> {
+        let (Some(roles), runs) = (&self.roles, places.as_slice()) else {
+            return Ok(());
+        };
+        let spread = roles.spread(&roles.heads(runs), roles.trip_of(runs));
+        let spread = self.seats.each_once(&spread)?;
+        let mut all = spread.iter().chain(runs);
+        let odd = all.find(|run| {
+            let is_in = |runs: &[SeatRun]| {
+                let at = runs.binary_search_by_key(&(run.section, run.first), |other| {
+                    (other.section, other.first)
+                });
+                at.is_ok_and(|at| runs.get(at) == Some(*run))
+            };
+            !is_in(&spread) || !is_in(runs)
+        });
+        odd.map_or(Ok(()), |run| {
+            Err(Rejection::NotWhole {
+                section: run.section,
+            })
+        })
+    }
+
+    /// Checks that each place is a ticket that may be sold and brought back by itself.
+    pub(crate) fn check_single(&self, places: &SeatRuns) -> Result<(), Rejection> {
+        let roles = self.roles.as_ref();
+        let mut sections = places.as_slice().iter().map(|run| run.section);
+        let is_composed =
+            |section: &u16| roles.is_some_and(|roles| *roles.role(*section) != Role::Plain);
+        let composed = sections.find(is_composed);
+        composed.map_or(Ok(()), |section| Err(Rejection::NotWhole { section }))
+    }
+}

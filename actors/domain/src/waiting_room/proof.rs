@@ -1,0 +1,35 @@
+//! What anybody can check a waiting room by: its evidence, and a visitor's own line in it.
+
+use crate::ids::{PartnerId, VisitorId};
+use crate::waiting_room::WaitingRoom;
+use crate::waiting_room::lane::Lane;
+use crate::waiting_room::merkle::Hash;
+use crate::waiting_room::shuffle::{self, Evidence};
+
+impl WaitingRoom {
+    /// What anybody needs to compute the sequence anew. The seed only once the lobby has closed.
+    pub fn evidence(&self) -> Evidence {
+        Evidence {
+            commitment: self.plan.seed.commitment(),
+            lobby_root: self.tree.root(),
+            lobby_len: self.tree.len(),
+            lane_lens: self.lanes.iter().map(Lane::lobby_len).collect(),
+            seed: self.shuffled_by.map(|_| self.plan.seed),
+            beacon: self.beacon,
+            removals: self.removals.clone(),
+        }
+    }
+
+    /// The path of a visitor's line to the lobby's root; `None` for who came later.
+    pub fn path(&self, visitor: VisitorId, partner: PartnerId) -> Option<(u32, Vec<Hash>)> {
+        let (number, _) = self.visitors.find(visitor, partner)?;
+        let leaf = |number: u64| self.leaf(number as u32);
+        Some((number, self.tree.path(u64::from(number), leaf)?))
+    }
+
+    fn leaf(&self, number: u32) -> Hash {
+        self.visitors.get(number).map_or([0; 32], |visitor| {
+            shuffle::leaf(number, visitor.id(), visitor.lane, visitor.party)
+        })
+    }
+}
