@@ -2,15 +2,6 @@
 
 use serde::Serialize;
 
-/// The codes of ISO 4217 with two decimals.
-const TWO: &str = "AED AFN ALL AMD AOA ARS AUD AWG AZN BAM BBD BDT BGN BMD BND BOB BRL BSD BTN BWP BYN BZD CAD CDF CHF \
-    CNY COP CRC CUP CVE CZK DKK DOP DZD EGP ERN ETB EUR FJD FKP GBP GEL GHS GIP GMD GTQ GYD HKD HNL HTG HUF IDR ILS INR \
-    IRR JMD KES KGS KHR KPW KYD KZT LAK LBP LKR LRD LSL MAD MDL MGA MKD MMK MNT MOP MRU MUR MVR MWK MXN MYR MZN NAD NGN \
-    NIO NOK NPR NZD PAB PEN PGK PHP PKR PLN QAR RON RSD RUB SAR SBD SCR SDG SEK SGD SHP SLE SOS SRD SSP STN SVC SYP SZL \
-    THB TJS TMT TOP TRY TTD TWD TZS UAH USD UYU UZS VES WST XCD XCG YER ZAR ZMW ZWG";
-const NONE: &str = "BIF CLP DJF GNF ISK JPY KMF KRW PYG RWF UGX UYI VND VUV XAF XOF XPF";
-const THREE: &str = "BHD IQD JOD KWD LYD OMR TND";
-
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Currency {
     /// Of ISO 4217.
@@ -25,10 +16,7 @@ impl Currency {
     /// Finds a currency by its code, in any case.
     pub fn of(code: &str) -> Option<Currency> {
         let code = code.trim().to_ascii_uppercase();
-        let lists = [(NONE, 0), (TWO, 2), (THREE, 3)];
-        let mut lists = lists.into_iter();
-        let is_listed = |list: &str| list.split_whitespace().any(|known| known == code);
-        let (_, exponent) = lists.find(|(list, _)| is_listed(list))?;
+        let exponent = units::currency::exponent(&code)?;
         Some(Currency {
             code,
             exponent,

@@ -1,13 +1,8 @@
 //! Reads and prints amounts without floating point.
 
-/// Returns the decimals of a currency by ISO 4217.
+/// Returns the decimals of a currency by ISO 4217. An unknown currency has two.
 pub fn decimals(currency: &str) -> usize {
-    match currency {
-        "BIF" | "CLP" | "DJF" | "GNF" | "ISK" | "JPY" | "KMF" | "KRW" | "PYG" | "RWF" | "UGX"
-        | "UYI" | "VND" | "VUV" | "XAF" | "XOF" | "XPF" => 0,
-        "BHD" | "IQD" | "JOD" | "KWD" | "LYD" | "OMR" | "TND" => 3,
-        _ => 2,
-    }
+    units::currency::exponent(currency).unwrap_or(2) as usize
 }
 
 pub fn currency(text: &str) -> Result<String, String> {
