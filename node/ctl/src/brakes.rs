@@ -84,11 +84,7 @@ pub fn classes(last: Option<Class>) -> String {
 
 /// Reads a time with its unit: a bare number could be meant as any.
 fn seconds(text: &str) -> Result<u32, String> {
-    let read = [('s', 1), ('m', 60), ('h', 3_600)].into_iter();
-    let mut read = read.filter_map(|(unit, seconds)| {
-        let count: u32 = text.strip_suffix(unit)?.parse().ok()?;
-        count.checked_mul(seconds)
-    });
-    read.next()
-        .ok_or_else(|| "must be a whole number with s, m or h, like 10m".into())
+    units::duration::seconds(text)
+        .and_then(|seconds| seconds.try_into().ok())
+        .ok_or_else(|| "must be a whole number with a unit, like 90s, 10min or 1d".into())
 }

@@ -14,7 +14,6 @@ use crate::{Currency, Faults, Moment};
 
 /// The longest policy. A sale keeps each version under which it has sold.
 const BYTES_MAX: usize = 128 << 10;
-const MINUTE_MS: u64 = 60_000;
 
 /// The names that a policy may use: those of its event and its cluster.
 #[derive(Clone, Debug, Default)]
@@ -215,20 +214,7 @@ impl Reading<'_> {
         else {
             return 0;
         };
-        let unit = text.trim_start_matches(|letter: char| letter.is_ascii_digit());
-        let count = text[..text.len() - unit.len()].parse::<u32>().ok();
-        let unit_ms = match unit.trim().to_lowercase().as_str() {
-            "" if count == Some(0) => Some(0),
-            "s" | "sec" | "second" | "seconds" => Some(1_000),
-            "min" | "mins" | "minute" | "minutes" => Some(MINUTE_MS),
-            "h" | "hour" | "hours" => Some(60 * MINUTE_MS),
-            "d" | "day" | "days" => Some(24 * 60 * MINUTE_MS),
-            "w" | "week" | "weeks" => Some(7 * 24 * 60 * MINUTE_MS),
-            _ => None,
-        };
-        let span_ms = count
-            .zip(unit_ms)
-            .map(|(count, unit_ms)| u64::from(count) * unit_ms);
+        let span_ms = units::duration::seconds(&text).map(|seconds| seconds * 1_000);
         if span_ms.is_none() {
             self.reader.fault(
                 value.span(),

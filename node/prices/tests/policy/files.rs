@@ -26,7 +26,10 @@ fn each_fault_is_named_with_its_line() {
         ),
         ("time_zone = \"Mars\"", "no time zone"),
         ("returns.ladder = { before = 30 }", "no span of time"),
-        ("returns.ladder = { before = \"1 m\" }", "no span of time"),
+        (
+            "returns.ladder = { before = \"1 month\" }",
+            "no span of time",
+        ),
         ("returns.ladder = { before = 0, percent = 101 }", "0 to 100"),
         (
             "returns.ladder = [{ before = \"1 d\" }, { before = \"24 h\" }]",

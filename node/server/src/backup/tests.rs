@@ -280,6 +280,7 @@ fn moments_are_read_as_people_spell_them() {
         "2026-09-01 10:15:00 +02:00",
         "10 minutes ago",
         "600s ago",
+        "10 mins ago",
     ] {
         assert_eq!(when::read(text, at_ms + 600_000), Some(at_ms), "{text}");
     }

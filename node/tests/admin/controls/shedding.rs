@@ -160,7 +160,7 @@ fn a_room_lets_nobody_in_while_polls_are_shed_and_goes_on_afterwards() {
         };
         until("a visitor joins", || shop.call::<_, ()>("join", &join).ok());
     }
-    shop.ctl("shed polls --for 10m").unwrap();
+    shop.ctl("shed polls --for 10min").unwrap();
     for node in shop.local.nodes() {
         until("each node sheds", || {
             let metrics = tools::local::api::metrics(&node.http_address).ok()?;

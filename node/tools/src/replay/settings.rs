@@ -211,15 +211,8 @@ fn rules_of(rules: &mut SaleRules, channel: u16) -> &mut ChannelRules {
 }
 
 fn time_ms(value: &str, least_s: u64) -> anyhow::Result<u32> {
-    let digits = value.trim_end_matches(|sign: char| !sign.is_ascii_digit());
-    let unit_s = match value[digits.len()..].trim() {
-        "" | "s" => Some(1),
-        "m" | "min" => Some(60),
-        "h" => Some(3_600),
-        _ => None,
-    };
-    let seconds = digits.parse::<u64>().ok().zip(unit_s);
-    let seconds = seconds.and_then(|(number, unit_s)| number.checked_mul(unit_s));
+    // In a replay setting, a number without a unit means seconds.
+    let seconds = units::duration::seconds(value).or_else(|| value.trim().parse().ok());
     let seconds = seconds.filter(|seconds| (least_s..=TIME_MAX_S).contains(seconds));
     let seconds =
         seconds.with_context(|| format!("{value:?} is no time from {least_s} s to 30 days"))?;
