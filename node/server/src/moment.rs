@@ -1,6 +1,7 @@
 //! Moments as commands repeat them: in UTC and by the clock of whoever typed them.
 
-use std::mem::MaybeUninit;
+use jiff::Timestamp;
+use jiff::tz::TimeZone;
 
 use crate::http::timestamp;
 
@@ -18,20 +19,8 @@ pub fn repeated(text: &str) -> String {
 
 /// By the time zone of this computer, or of `TZ`.
 fn here(unix_s: i64) -> Option<String> {
-    let unix_s = unix_s as libc::time_t;
-    let mut local = MaybeUninit::<libc::tm>::zeroed();
-    // SAFETY: localtime_r fills the struct it is given, or returns null.
-    let local = unsafe {
-        if libc::localtime_r(&unix_s, local.as_mut_ptr()).is_null() {
-            return None;
-        }
-        local.assume_init()
-    };
-    let (year, month) = (local.tm_year + 1900, local.tm_mon + 1);
-    let (day, hour, minute) = (local.tm_mday, local.tm_hour, local.tm_min);
-    Some(format!(
-        "{year:04}-{month:02}-{day:02} {hour:02}:{minute:02}"
-    ))
+    let local = TimeZone::system().to_datetime(Timestamp::from_second(unix_s).ok()?);
+    Some(local.strftime("%Y-%m-%d %H:%M").to_string())
 }
 
 #[cfg(test)]
