@@ -2,13 +2,13 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use der::asn1::{AnyRef, BitStringRef};
+use der::{Decode as _, Reader as _, SliceReader, Tag, TagNumber, Tagged as _};
 
-const BIT_STRING: u8 = 0x03;
-const SEQUENCE: u8 = 0x30;
-/// Before the fields of a certificate, from its second version on.
-const VERSION: u8 = 0xa0;
-/// Fields of a certificate between its version and its key: number, algorithm, issuer, life, subject.
-const BEFORE_KEY: usize = 5;
+const VERSION: Tag = Tag::ContextSpecific {
+    constructed: true,
+    number: TagNumber(0),
+};
 
 /// Returns the bytes of a PEM text. Its first and last line may be missing, as in Alipay's console.
 pub(super) fn decode(pem: &str) -> Option<Vec<u8>> {
@@ -28,78 +28,110 @@ pub(super) struct Certificate<'a> {
 }
 
 pub(super) fn certificate(der: &[u8]) -> Option<Certificate<'_>> {
-    let (whole, _) = take(der, SEQUENCE)?;
-    let (mut fields, rest) = take(whole, SEQUENCE)?;
-    let signed = &whole[..whole.len() - rest.len()];
-    let (_algorithm, rest) = take(rest, SEQUENCE)?;
-    let signature = take(rest, BIT_STRING)?.0.strip_prefix(&[0])?;
-    if fields.first() == Some(&VERSION) {
-        fields = take(fields, VERSION)?.1;
-    }
-    // Number, algorithm and issuer.
-    for _ in 0..3 {
-        fields = take(fields, *fields.first()?)?.1;
-    }
-    let (life, fields) = take(fields, SEQUENCE)?;
-    let (from, life) = take(life, *life.first()?)?;
-    let (until, _) = take(life, *life.first()?)?;
-    let time = |text: &[u8]| match String::from_utf8_lossy(text) {
-        text if text.len() == "YYMMDDhhmmssZ".len() => format!("20{text}"),
-        text => text.into_owned(),
-    };
+    let mut parts = fields(der)?;
+    let signed = parts.tlv_bytes().ok()?;
+    let _algorithm = sequence(&mut parts)?;
+    let mut rest = from_validity(signed)?;
+    let mut validity = fields(rest.tlv_bytes().ok()?)?;
     Some(Certificate {
         signed,
-        signature,
-        subject: take(fields, SEQUENCE)?.0,
-        life: [time(from), time(until)],
+        signature: bit_string(&mut parts)?,
+        subject: sequence(&mut rest)?,
+        life: [time(&mut validity)?, time(&mut validity)?],
     })
 }
 
 /// Returns the key as RFC 8017 writes it.
 pub(super) fn rsa_key(pem: &str) -> Option<Vec<u8>> {
     let der = decode(pem)?;
-    let info = match pem.contains("CERTIFICATE") {
-        true => of_certificate(&der)?,
-        false => take(&der, SEQUENCE)?.0,
+    let mut info = if pem.contains("CERTIFICATE") {
+        let mut rest = from_validity(fields(&der)?.tlv_bytes().ok()?)?;
+        let _validity = rest.tlv_bytes().ok()?;
+        let _subject = rest.tlv_bytes().ok()?;
+        fields(rest.tlv_bytes().ok()?)?
+    } else {
+        fields(&der)?
     };
-    let (_algorithm, rest) = take(info, SEQUENCE)?;
-    let (bits, _) = take(rest, BIT_STRING)?;
-    // The first byte says how many bits at the end are none.
-    match bits.split_first()? {
-        (0, key) => Some(key.to_vec()),
-        _ => None,
-    }
+    let _algorithm = sequence(&mut info)?;
+    bit_string(&mut info).map(Vec::from)
 }
 
-/// Returns what stands in a certificate's `subjectPublicKeyInfo`.
-fn of_certificate(der: &[u8]) -> Option<&[u8]> {
-    let (certificate, _) = take(der, SEQUENCE)?;
-    let (mut fields, _) = take(certificate, SEQUENCE)?;
-    if fields.first() == Some(&VERSION) {
-        fields = take(fields, VERSION)?.1;
+/// Returns the fields of a `TBSCertificate` (RFC 5280), starting at its validity.
+fn from_validity(signed: &[u8]) -> Option<SliceReader<'_>> {
+    let mut reader = fields(signed)?;
+    if Tag::peek(&reader).ok()? == VERSION {
+        reader.tlv_bytes().ok()?;
     }
-    for _ in 0..BEFORE_KEY {
-        fields = take(fields, *fields.first()?)?.1;
-    }
-    take(fields, SEQUENCE).map(|(info, _)| info)
+    let _serial = reader.tlv_bytes().ok()?;
+    let _algorithm = reader.tlv_bytes().ok()?;
+    let _issuer = reader.tlv_bytes().ok()?;
+    Some(reader)
 }
 
-/// Returns the contents of the first value, which has this tag, and what stands behind it.
-fn take(der: &[u8], tag: u8) -> Option<(&[u8], &[u8])> {
-    let (found, rest) = der.split_first()?;
-    let (first, rest) = rest.split_first()?;
-    let (len, rest) = match first {
-        0..=0x7f => (usize::from(*first), rest),
-        0x81..=0x84 => {
-            let (len, rest) = rest.split_at_checked(usize::from(first - 0x80))?;
-            let len = len
-                .iter()
-                .fold(0, |len, byte| len << 8 | usize::from(*byte));
-            (len, rest)
+/// Returns the fields of the first sequence. Whatever follows it, such as the rest of a chain, is ignored.
+fn fields(der: &[u8]) -> Option<SliceReader<'_>> {
+    SliceReader::new(sequence(&mut SliceReader::new(der).ok()?)?).ok()
+}
+
+fn sequence<'a>(reader: &mut SliceReader<'a>) -> Option<&'a [u8]> {
+    let value = AnyRef::decode(reader).ok()?;
+    (value.tag() == Tag::Sequence).then(|| value.value())
+}
+
+fn bit_string<'a>(reader: &mut SliceReader<'a>) -> Option<&'a [u8]> {
+    BitStringRef::decode(reader).ok()?.as_bytes()
+}
+
+fn time(reader: &mut SliceReader<'_>) -> Option<String> {
+    let text = String::from_utf8_lossy(AnyRef::decode(reader).ok()?.value());
+    let is_short = text.len() == "YYMMDDhhmmssZ".len();
+    Some(format!("{}{text}", if is_short { "20" } else { "" }))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Encodes a value of less than 128 bytes.
+    fn value(tag: u8, parts: &[&[u8]]) -> Vec<u8> {
+        let contents = parts.concat();
+        [vec![tag, contents.len() as u8], contents].concat()
+    }
+
+    /// Returns a certificate and its signed part.
+    fn sample(version: &[u8]) -> (Vec<u8>, Vec<u8>) {
+        let (serial, empty) = (value(2, &[&[0, 1]]), value(0x30, &[]));
+        let validity = value(0x30, &[b"\x17\x0d200101000000Z\x18\x0f20601231235959Z"]);
+        let subject = value(0x30, &[b"holder"]);
+        let key = value(0x30, &[&empty, &value(3, &[b"\0key"])]);
+        let signed = value(
+            0x30,
+            &[version, &serial, &empty, &empty, &validity, &subject, &key],
+        );
+        let signature = value(3, &[b"\0signature"]);
+        (value(0x30, &[&signed, &empty, &signature]), signed)
+    }
+
+    #[test]
+    fn first_certificate_of_a_chain_is_read_with_or_without_a_version() {
+        for version in [&[][..], &[0xa0, 3, 2, 1, 2]] {
+            let (der, signed) = sample(version);
+            let chain = der.repeat(2);
+            let read = certificate(&chain).unwrap();
+            assert_eq!(read.signed, signed);
+            assert_eq!(read.signature, b"signature");
+            assert_eq!(read.subject, b"holder");
+            assert_eq!(read.life, ["20200101000000Z", "20601231235959Z"]);
+            let pem = format!("-----BEGIN CERTIFICATE-----\n{}", STANDARD.encode(&chain));
+            assert_eq!(rsa_key(&pem).unwrap(), b"key");
         }
-        _ => return None,
-    };
-    (*found == tag)
-        .then(|| rest.split_at_checked(len))
-        .flatten()
+    }
+
+    #[test]
+    fn invalid_lengths_are_refused() {
+        let (der, _) = sample(&[]);
+        assert!((0..der.len()).all(|len| certificate(&der[..len]).is_none()));
+        assert!(certificate(&[&[0x30, 0x80], &der[2..], &[0, 0]].concat()).is_none());
+        assert!(certificate(&value(0x30, &[&[0x30, 0x88], &[0xff; 8]])).is_none());
+    }
 }
