@@ -1,6 +1,8 @@
 //! People whom somebody else vouches for: tokens of an OpenID Connect issuer, with a claim that names their role here.
 //! Its keys are fetched beside the calls, never for one of them; without the issuer they are good for an hour.
 
+mod provider;
+
 use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::Arc;
@@ -9,10 +11,7 @@ use std::time::Duration;
 use arc_swap::ArcSwap;
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use ring::signature::{
-    ECDSA_P256_SHA256_FIXED, ED25519, RSA_PKCS1_2048_8192_SHA256, RsaPublicKeyComponents,
-    UnparsedPublicKey,
-};
+use jsonwebtoken::{Algorithm, DecodingKey};
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 use serde_json::Value;
@@ -53,15 +52,9 @@ struct Issuer {
 
 #[derive(Default)]
 struct Known {
-    keys: Vec<(String, PublicKey)>,
+    keys: Vec<(String, DecodingKey)>,
     /// `None`: never.
     fetched: Option<Instant>,
-}
-
-enum PublicKey {
-    Rsa { n: Vec<u8>, e: Vec<u8> },
-    P256(Vec<u8>),
-    Ed25519(Vec<u8>),
 }
 
 #[derive(Deserialize)]
@@ -116,6 +109,7 @@ struct Claims {
 
 impl Issuers {
     pub fn new(configs: &[IssuerConfig]) -> Arc<Issuers> {
+        provider::install();
         let issuers = configs.iter().map(|config| {
             let issuer = Issuer {
                 config: config.clone(),
@@ -173,7 +167,7 @@ impl Issuers {
     }
 }
 
-fn read_keys(text: &str) -> anyhow::Result<Vec<(String, PublicKey)>> {
+fn read_keys(text: &str) -> anyhow::Result<Vec<(String, DecodingKey)>> {
     let set: KeySet = serde_json::from_str(text)?;
     let keys = set.keys.into_iter().take(KEYS_MAX);
     // Kinds that nobody here knows stand beside those that are meant.
@@ -182,44 +176,19 @@ fn read_keys(text: &str) -> anyhow::Result<Vec<(String, PublicKey)>> {
         .collect())
 }
 
-fn public(key: WebKey) -> Option<(String, PublicKey)> {
-    let bytes = |text: &str| URL_SAFE_NO_PAD.decode(text.trim_end_matches('=')).ok();
+fn public(key: WebKey) -> Option<(String, DecodingKey)> {
+    // Some issuers pad these, although RFC 7518 does not allow it.
+    let [n, e, x, y] = [&key.n, &key.e, &key.x, &key.y].map(|text| text.trim_end_matches('='));
     if key.purpose == "enc" {
         return None;
     }
     let public = match (key.kty.as_str(), key.crv.as_str()) {
-        ("RSA", _) => PublicKey::Rsa {
-            n: bytes(&key.n)?,
-            e: bytes(&key.e)?,
-        },
-        // An uncompressed point.
-        ("EC", "P-256") => PublicKey::P256([vec![4], bytes(&key.x)?, bytes(&key.y)?].concat()),
-        ("OKP", "Ed25519") => PublicKey::Ed25519(bytes(&key.x)?),
+        ("RSA", _) => DecodingKey::from_rsa_components(n, e),
+        ("EC", "P-256") => DecodingKey::from_ec_components(x, y),
+        ("OKP", "Ed25519") => DecodingKey::from_ed_components(x),
         _ => return None,
     };
-    Some((key.kid, public))
-}
-
-impl PublicKey {
-    fn has_signed(&self, algorithm: &str, signed: &[u8], signature: &[u8]) -> bool {
-        match (self, algorithm) {
-            (PublicKey::Rsa { n, e }, "RS256") => {
-                let key = RsaPublicKeyComponents { n, e };
-                key.verify(&RSA_PKCS1_2048_8192_SHA256, signed, signature)
-                    .is_ok()
-            }
-            (PublicKey::P256(point), "ES256") => {
-                let key = UnparsedPublicKey::new(&ECDSA_P256_SHA256_FIXED, point);
-                key.verify(signed, signature).is_ok()
-            }
-            (PublicKey::Ed25519(point), "EdDSA" | "Ed25519") => {
-                UnparsedPublicKey::new(&ED25519, point)
-                    .verify(signed, signature)
-                    .is_ok()
-            }
-            _ => false,
-        }
-    }
+    Some((key.kid, public.ok()?))
 }
 
 /// Returns the values of a claim, which may be one or a list. Dots lead into objects: `realm_access.roles`.
@@ -295,6 +264,9 @@ impl Issuer {
         ))
     }
 
+    /// Returns the claims if the signature is valid.
+    ///
+    /// `jsonwebtoken::decode` does not fit: it refuses the algorithm name `Ed25519` and reads the system clock.
     fn signed(&self, token: &str) -> Option<Claims> {
         if token.len() > TOKEN_LEN_MAX {
             return None;
@@ -306,7 +278,6 @@ impl Issuer {
         if crit.is_some() {
             return None;
         }
-        let signature = URL_SAFE_NO_PAD.decode(signature).ok()?;
         let known = self.keys.load();
         let is_fresh = known
             .fetched
@@ -320,7 +291,11 @@ impl Issuer {
             self.unknown_key.notify_one();
             return None;
         };
-        if !key.has_signed(&alg, signed.as_bytes(), &signature) {
+        let algorithm = match alg.as_str() {
+            "Ed25519" => Algorithm::EdDSA,
+            name => name.parse().ok()?,
+        };
+        if !jsonwebtoken::crypto::verify(signature, signed.as_bytes(), key, algorithm).ok()? {
             return None;
         }
         serde_json::from_slice(&URL_SAFE_NO_PAD.decode(body).ok()?).ok()
@@ -430,6 +405,16 @@ mod tests {
             claims(r#", "onsale_organiser": "City Theatre""#).replace("auditor", "Box Office");
         let known = house.read(ED, &organiser);
         assert_eq!(known, Ok((Role::BoxOffice, Some("City Theatre".into()))));
+    }
+
+    #[tokio::test]
+    async fn unusual_headers_are_accepted() {
+        for header in [
+            r#"{"alg": "Ed25519", "kid": "ed"}"#,
+            r#"{"alg": "EdDSA", "nonce": 7}"#,
+        ] {
+            assert!(House::new().read(header, &claims("")).is_ok(), "{header}");
+        }
     }
 
     #[tokio::test]
