@@ -43,14 +43,12 @@ impl Client {
         if !key.bytes().all(|byte| byte.is_ascii_graphic()) {
             bail!("--key has characters that no key has");
         }
-        let agent = Agent::config_builder()
-            .timeout_connect(Some(CONNECT_LIMIT))
-            .http_status_as_error(false);
-        let agent = match is_sealed {
-            true => agent.tls_config(trust.config()?),
-            false => agent,
+        let options = outbound::Options {
+            tls: is_sealed.then(|| trust.config()).transpose()?,
+            connect_timeout: Some(CONNECT_LIMIT),
+            ..Default::default()
         };
-        let agent = agent.build().new_agent();
+        let agent = outbound::agent(outbound::Destination::ClusterApi, options);
         Ok(Client {
             limit: CALL_LIMIT,
             agent,

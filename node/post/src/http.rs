@@ -8,7 +8,7 @@ use jiff::fmt::rfc2822::DateTimeParser;
 use ureq::http::{Response, StatusCode, Uri};
 use ureq::tls::{Certificate, RootCerts, TlsConfig, TlsProvider};
 use ureq::unversioned::resolver::{ResolvedSocketAddrs, Resolver};
-use ureq::unversioned::transport::{DefaultConnector, NextTimeout};
+use ureq::unversioned::transport::NextTimeout;
 use ureq::{Agent, Body};
 
 use crate::guard::Guard;
@@ -27,21 +27,14 @@ pub fn agent(config: &DestinationConfig, guard: Guard) -> Result<Agent, String> 
         .unversioned_rustls_crypto_provider(trust::cryptography())
         .root_certs(RootCerts::new_with_certs(&roots))
         .build();
-    let settings = Agent::config_builder()
-        .tls_config(tls)
-        .proxy(None)
-        .max_redirects(0)
-        .http_status_as_error(false)
-        .max_idle_connections(32)
-        .max_idle_connections_per_host(32)
-        .timeout_global(Some(Duration::from_millis(config.timeout_ms)))
-        .user_agent(concat!("onsale/", env!("CARGO_PKG_VERSION")))
-        .build();
-    Ok(Agent::with_parts(
-        settings,
-        DefaultConnector::default(),
-        guard,
-    ))
+    let options = outbound::Options {
+        tls: Some(tls),
+        timeout: Some(Duration::from_millis(config.timeout_ms)),
+        idle_connections: Some(32),
+        ..Default::default()
+    };
+    let destination = outbound::Destination::Notification(Box::new(guard));
+    Ok(outbound::agent(destination, options))
 }
 
 impl Resolver for Guard {

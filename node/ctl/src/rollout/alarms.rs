@@ -44,14 +44,18 @@ struct Rule {
 
 impl Alarms {
     pub fn new(url: &str, despite: &[String]) -> anyhow::Result<Alarms> {
-        let agent = Agent::config_builder().timeout_global(Some(CALL_LIMIT));
-        let agent = match url.split_once("://") {
-            Some(("https", _)) => agent.tls_config(Trust::default().config()?),
-            Some(("http", _)) => agent,
+        let tls = match url.split_once("://") {
+            Some(("https", _)) => Some(Trust::default().config()?),
+            Some(("http", _)) => None,
             _ => bail!("--prometheus must be like http://127.0.0.1:9090, is {url:?}"),
         };
+        let options = outbound::Options {
+            tls,
+            timeout: Some(CALL_LIMIT),
+            ..Default::default()
+        };
         Ok(Alarms {
-            agent: agent.build().new_agent(),
+            agent: outbound::agent(outbound::Destination::Prometheus, options),
             url: format!("{}/api/v1/rules?type=alert", url.trim_end_matches('/')),
             despite: despite.iter().map(|name| name.trim().to_owned()).collect(),
         })

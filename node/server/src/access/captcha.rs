@@ -75,17 +75,15 @@ pub struct Shown {
 
 impl Captcha {
     fn open(config: &CaptchaConfig, breaker: Breaker) -> anyhow::Result<Captcha> {
-        let settings = ureq::Agent::config_builder()
-            .tls_config(Trust::default().config()?)
-            .proxy(None)
-            .max_redirects(0)
-            .http_status_as_error(false)
-            .max_idle_connections(CHECKS_MAX)
-            .max_idle_connections_per_host(CHECKS_MAX)
-            .timeout_global(Some(Duration::from_millis(config.timeout_ms)));
+        let options = outbound::Options {
+            tls: Some(Trust::default().config()?),
+            timeout: Some(Duration::from_millis(config.timeout_ms)),
+            idle_connections: Some(CHECKS_MAX),
+            ..Default::default()
+        };
         Ok(Captcha {
             config: config.clone(),
-            agent: settings.build().into(),
+            agent: outbound::agent(outbound::Destination::Captcha, options),
             checks: Arc::new(Semaphore::new(CHECKS_MAX)),
             breaker,
             passed: Mutex::new(Generations::new(PASSED_MAX)),

@@ -53,13 +53,13 @@ pub fn accept(invitation: &str, from: &str, folder: &Path) -> anyhow::Result<usi
         .and_then(|text| text.split_once('.'));
     let (id, secret) =
         parts.context("this is no invitation: it begins with ons1. and has two parts more")?;
-    let agent = ureq::Agent::config_builder()
-        .timeout_global(Some(CALL_LIMIT))
-        .http_status_as_error(false)
-        // Sealed in itself. Who signs the nodes' certificates is what it tells.
-        .tls_config(outside::anybody())
-        .build()
-        .new_agent();
+    let options = outbound::Options {
+        // The response is encrypted with the secret, and the CA certificate is only known once it has arrived.
+        tls: Some(outside::anybody()),
+        timeout: Some(CALL_LIMIT),
+        ..Default::default()
+    };
+    let agent = outbound::agent(outbound::Destination::ClusterApi, options);
     let url = format!("{}/invitations/{id}", from.trim_end_matches('/'));
     let mut answer = agent
         .post(&url)

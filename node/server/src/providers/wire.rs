@@ -40,17 +40,14 @@ pub struct Https {
 
 impl Https {
     pub fn new(limit: Duration, connections: usize) -> anyhow::Result<Https> {
-        let settings = Agent::config_builder()
-            .tls_config(Trust::default().config()?)
-            .proxy(None)
-            .max_redirects(0)
-            .http_status_as_error(false)
-            .max_idle_connections(connections)
-            .max_idle_connections_per_host(connections)
-            .timeout_global(Some(limit))
-            .user_agent(concat!("onsale/", env!("CARGO_PKG_VERSION")));
+        let options = outbound::Options {
+            tls: Some(Trust::default().config()?),
+            timeout: Some(limit),
+            idle_connections: Some(connections),
+            ..Default::default()
+        };
         Ok(Https {
-            agent: settings.build().into(),
+            agent: outbound::agent(outbound::Destination::PaymentProvider, options),
             pauses: Mutex::default(),
         })
     }

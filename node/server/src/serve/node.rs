@@ -292,11 +292,12 @@ fn hops(components: &Components, tls: Option<&Arc<Tls>>) -> Arc<dyn Net> {
 
 /// The keys of an issuer; blocks.
 fn fetch(address: &str) -> anyhow::Result<String> {
-    let agent = ureq::Agent::config_builder()
-        .timeout_global(Some(FETCH_LIMIT))
-        .tls_config(Trust::default().config()?)
-        .build()
-        .new_agent();
+    let options = outbound::Options {
+        tls: Some(Trust::default().config()?),
+        timeout: Some(FETCH_LIMIT),
+        ..Default::default()
+    };
+    let agent = outbound::agent(outbound::Destination::IssuerKeys, options);
     let mut answer = agent.get(address).call()?;
     Ok(answer
         .body_mut()

@@ -585,13 +585,13 @@ fn idempotency_key() -> String {
 }
 
 fn agent(timeout: Duration) -> Agent {
-    Agent::config_builder()
-        .timeout_global(Some(timeout))
-        .http_status_as_error(false)
+    let options = outbound::Options {
         // Nodes of this machine, and nothing secret is asked of them that way.
-        .tls_config(onsale::outside::anybody())
-        .build()
-        .new_agent()
+        tls: Some(onsale::outside::anybody()),
+        timeout: Some(timeout),
+        ..Default::default()
+    };
+    outbound::agent(outbound::Destination::ClusterApi, options)
 }
 
 /// Whether the node at an HTTP address says that it is ready.

@@ -118,7 +118,8 @@ impl Running {
     /// Has a payment's dispute be `open`, `won` or `lost`.
     pub fn dispute(&self, payment: &str, state: &str) -> anyhow::Result<()> {
         let Provider { address, secret } = &self.provider;
-        ureq::post(format!("http://{address}/v1/payments/{payment}/dispute"))
+        sandbox_api()
+            .post(format!("http://{address}/v1/payments/{payment}/dispute"))
             .header("authorization", format!("Bearer {secret}"))
             .send_json(state)?;
         Ok(())
@@ -126,7 +127,8 @@ impl Running {
 
     pub fn statement_file(&self) -> anyhow::Result<String> {
         let Provider { address, secret } = &self.provider;
-        let asked = ureq::get(format!("http://{address}/v1/statement"))
+        let asked = sandbox_api()
+            .get(format!("http://{address}/v1/statement"))
             .header("authorization", format!("Bearer {secret}"))
             .call();
         let text = asked?
@@ -136,6 +138,10 @@ impl Running {
             .read_to_string()?;
         Ok(text)
     }
+}
+
+fn sandbox_api() -> ureq::Agent {
+    outbound::agent(outbound::Destination::SandboxApi, Default::default())
 }
 
 fn row(line: &str) -> anyhow::Result<Row> {
@@ -153,10 +159,11 @@ fn row(line: &str) -> anyhow::Result<Row> {
 
 /// Presses the button on a payment page. Whether money was taken, the order says.
 pub fn press(page: &str) -> anyhow::Result<()> {
-    let agent: ureq::Agent = (ureq::Agent::config_builder().http_status_as_error(false))
-        .timeout_global(Some(Duration::from_secs(10)))
-        .build()
-        .into();
+    let options = outbound::Options {
+        timeout: Some(Duration::from_secs(10)),
+        ..Default::default()
+    };
+    let agent = outbound::agent(outbound::Destination::PaymentPage, options);
     agent.post(page).send("do=pay")?;
     Ok(())
 }

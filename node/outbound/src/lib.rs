@@ -1,0 +1,97 @@
+//! Builds every blocking HTTP client. A caller names its [`Destination`], and one table decides how that destination
+//! may be reached. Forwarding between nodes and backups to S3 use asynchronous clients and do not pass through here.
+
+use std::time::Duration;
+
+use ureq::config::Config;
+use ureq::http::Uri;
+use ureq::tls::TlsConfig;
+use ureq::unversioned::resolver::{ResolvedSocketAddrs, Resolver};
+use ureq::unversioned::transport::{DefaultConnector, NextTimeout};
+use ureq::{Agent, Proxy};
+
+/// The kind of service that a client calls.
+#[derive(Debug)]
+pub enum Destination {
+    /// A webhook receiver or an SMS service. The client connects only to addresses that this SSRF guard returns.
+    Notification(Box<dyn Resolver>),
+    PaymentProvider,
+    Captcha,
+    /// The JWKS endpoint of an OpenID Connect issuer.
+    IssuerKeys,
+    /// A node's HTTP API, called by `ctl`, by the tools or to accept an invitation.
+    ClusterApi,
+    Prometheus,
+    /// The API of the payment sandbox.
+    SandboxApi,
+    /// A payment page, as a simulated buyer opens it.
+    PaymentPage,
+}
+
+/// The settings that a caller may choose. `None` means no timeout, or ureq's default.
+#[derive(Default)]
+pub struct Options {
+    pub tls: Option<TlsConfig>,
+    /// The time limit of a whole call.
+    pub timeout: Option<Duration>,
+    pub connect_timeout: Option<Duration>,
+    pub idle_connections: Option<usize>,
+}
+
+/// Builds a client. Destinations that allow a proxy take it from `ALL_PROXY`, `HTTPS_PROXY` or `HTTP_PROXY`.
+pub fn agent(destination: Destination, options: Options) -> Agent {
+    build(destination, options, Proxy::try_from_env())
+}
+
+fn build(destination: Destination, options: Options, proxy: Option<Proxy>) -> Agent {
+    #[rustfmt::skip]
+    let (proxy, redirects, guard, status_is_error, names_onsale) = match destination {
+        //                                   proxy  redirects  addresses    4xx and 5xx  Onsale's
+        //                                                     limited by   are errors   User-Agent
+        Destination::Notification(guard) => (None,  0,         Some(guard), false,       true),
+        Destination::PaymentProvider     => (None,  0,         None,        false,       true),
+        Destination::Captcha             => (None,  0,         None,        false,       false),
+        Destination::IssuerKeys          => (proxy, 10,        None,        true,        false),
+        Destination::ClusterApi          => (proxy, 10,        None,        false,       false),
+        Destination::Prometheus          => (proxy, 10,        None,        true,        false),
+        Destination::SandboxApi          => (proxy, 10,        None,        true,        false),
+        Destination::PaymentPage         => (proxy, 10,        None,        false,       false),
+    };
+    let mut config = Agent::config_builder()
+        .proxy(proxy)
+        .max_redirects(redirects)
+        .http_status_as_error(status_is_error)
+        .tls_config(options.tls.unwrap_or_default())
+        .timeout_global(options.timeout)
+        .timeout_connect(options.connect_timeout);
+    if names_onsale {
+        config = config.user_agent(concat!("onsale/", env!("CARGO_PKG_VERSION")));
+    }
+    if let Some(count) = options.idle_connections {
+        config = config
+            .max_idle_connections(count)
+            .max_idle_connections_per_host(count);
+    }
+    match guard {
+        Some(guard) => Agent::with_parts(config.build(), DefaultConnector::default(), Boxed(guard)),
+        None => config.build().new_agent(),
+    }
+}
+
+/// Adapts a boxed resolver, for which ureq does not implement the trait.
+#[derive(Debug)]
+struct Boxed(Box<dyn Resolver>);
+
+impl Resolver for Boxed {
+    fn resolve(
+        &self,
+        uri: &Uri,
+        config: &Config,
+        timeout: NextTimeout,
+    ) -> Result<ResolvedSocketAddrs, ureq::Error> {
+        self.0.resolve(uri, config, timeout)
+    }
+}
+
+#[cfg(test)]
+mod tests;

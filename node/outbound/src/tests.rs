@@ -1,0 +1,104 @@
+//! Checks each destination's rules against mock servers on the loopback interface.
+
+use std::io::{BufRead as _, BufReader, Write as _};
+use std::net::{TcpListener, TcpStream};
+
+use ureq::unversioned::resolver::DefaultResolver;
+
+use super::Destination::*;
+use super::*;
+
+/// Starts a server that also acts as a proxy, and returns its URL. It answers with its name and the request's headers.
+fn mock(name: &'static str) -> String {
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let url = format!("http://{}", listener.local_addr().unwrap());
+    std::thread::spawn(move || {
+        for stream in listener.incoming() {
+            answer(name, &stream.unwrap());
+        }
+    });
+    url
+}
+
+fn answer(name: &str, mut stream: &TcpStream) {
+    let lines = BufReader::new(stream).lines().map(Result::unwrap);
+    let head: String = lines.take_while(|line| !line.is_empty()).collect();
+    if head.starts_with("CONNECT") {
+        stream.write_all(b"HTTP/1.1 200 OK\r\n\r\n").unwrap();
+        return answer(name, stream);
+    }
+    let status = match head.split(' ').nth(1) {
+        Some("/moved") => "302 Found\r\nlocation: /",
+        Some("/missing") => "404 Not Found",
+        _ => "200 OK",
+    };
+    let response = format!("HTTP/1.1 {status}\r\nconnection: close\r\n\r\n{name} {head}");
+    stream.write_all(response.as_bytes()).unwrap();
+}
+
+fn text(agent: &Agent, url: &str) -> String {
+    let mut response = agent.get(url).call().unwrap();
+    response.body_mut().read_to_string().unwrap()
+}
+
+#[test]
+fn destinations_follow_their_rules() {
+    let (origin, proxy) = (mock("origin"), Proxy::new(&mock("proxy")).unwrap());
+    let notification = Notification(Box::new(DefaultResolver::default()));
+    for (destination, server, moved, missing, client) in [
+        (notification, "origin", 302, Ok(404), "onsale/"),
+        (PaymentProvider, "origin", 302, Ok(404), "onsale/"),
+        (Captcha, "origin", 302, Ok(404), "ureq/"),
+        (IssuerKeys, "proxy", 200, Err(404), "ureq/"),
+        (ClusterApi, "proxy", 200, Ok(404), "ureq/"),
+        (Prometheus, "proxy", 200, Err(404), "ureq/"),
+        (SandboxApi, "proxy", 200, Err(404), "ureq/"),
+        (PaymentPage, "proxy", 200, Ok(404), "ureq/"),
+    ] {
+        let name = format!("{destination:?}");
+        let agent = build(destination, Options::default(), Some(proxy.clone()));
+        let status = |path| match agent.get(format!("{origin}{path}")).call() {
+            Ok(response) => Ok(response.status().as_u16()),
+            Err(ureq::Error::StatusCode(status)) => Err(status),
+            Err(error) => panic!("{name}: {error}"),
+        };
+        let echo = text(&agent, &origin);
+        assert!(echo.starts_with(server), "{name}: {echo}");
+        assert!(echo.contains(client), "{name}: {echo}");
+        assert_eq!(status("/moved"), Ok(moved), "{name}");
+        assert_eq!(status("/missing"), missing, "{name}");
+    }
+}
+
+#[derive(Debug)]
+struct Only(Uri);
+
+impl Resolver for Only {
+    fn resolve(
+        &self,
+        _: &Uri,
+        config: &Config,
+        timeout: NextTimeout,
+    ) -> Result<ResolvedSocketAddrs, ureq::Error> {
+        DefaultResolver::default().resolve(&self.0, config, timeout)
+    }
+}
+
+#[test]
+fn notifications_connect_only_to_the_guards_addresses() {
+    let guard = Only(mock("allowed").parse().unwrap());
+    let agent = build(Notification(Box::new(guard)), Options::default(), None);
+    assert!(text(&agent, &mock("other")).starts_with("allowed"));
+}
+
+#[test]
+fn call_to_a_silent_server_times_out() {
+    let silent = TcpListener::bind("127.0.0.1:0").unwrap();
+    let url = format!("http://{}", silent.local_addr().unwrap());
+    let options = Options {
+        timeout: Some(Duration::from_millis(20)),
+        ..Options::default()
+    };
+    let result = build(Captcha, options, None).get(url).call();
+    assert!(matches!(result, Err(ureq::Error::Timeout(_))), "{result:?}");
+}
