@@ -1,39 +1,36 @@
 //! Ranges of addresses, and the border between the network and the internet. It does no I/O.
 
-use std::net::IpAddr;
+use std::net::{IpAddr, Ipv6Addr};
+
+use ipnet::Ipv6Net;
 
 /// A CIDR range. IPv4 is kept in its mapped IPv6 form.
 #[derive(Clone, Copy, Debug)]
-pub struct Range {
-    start: u128,
-    prefix: u32,
-}
+pub struct Range(Ipv6Net);
 
 impl Range {
     /// Reads `address` or `address/prefix`.
     pub fn read(text: &str) -> Option<Self> {
         let (address, prefix) = match text.split_once('/') {
-            Some((address, prefix)) => (address, Some(prefix.parse::<u32>().ok()?)),
+            Some((address, prefix)) => (address, Some(prefix.parse::<u8>().ok()?)),
             None => (text, None),
         };
+        // ipnet's own parser would accept leading zeros, which other programs read as octal.
         let start: IpAddr = address.parse().ok()?;
-        let width: u32 = if start.is_ipv4() { 32 } else { 128 };
+        let width: u8 = if start.is_ipv4() { 32 } else { 128 };
         let free = width.checked_sub(prefix.unwrap_or(width))?;
-        Some(Self {
-            start: bits(start),
-            prefix: 128 - free,
-        })
+        Ipv6Net::new(mapped(start), 128 - free).ok().map(Self)
     }
 
     pub fn contains(self, address: IpAddr) -> bool {
-        (self.start ^ bits(address)).leading_zeros() >= self.prefix
+        self.0.contains(&mapped(address))
     }
 }
 
-fn bits(address: IpAddr) -> u128 {
+fn mapped(address: IpAddr) -> Ipv6Addr {
     match address {
-        IpAddr::V4(address) => address.to_ipv6_mapped().to_bits(),
-        IpAddr::V6(address) => address.to_bits(),
+        IpAddr::V4(address) => address.to_ipv6_mapped(),
+        IpAddr::V6(address) => address,
     }
 }
 
@@ -79,6 +76,7 @@ mod tests {
     fn a_range_ends_at_its_prefix() {
         for (text, last, beyond) in [
             ("10.2.0.0/15", "10.3.255.255", "10.4.0.0"),
+            ("10.0.0.9/24", "::ffff:10.0.0.255", "::ffff:10.0.1.0"),
             ("10.0.0.2", "10.0.0.2", "10.0.0.3"),
             ("0.0.0.0/0", "255.255.255.255", "::1"),
             ("fd00::/120", "fd00::ff", "fd00::100"),
