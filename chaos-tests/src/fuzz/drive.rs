@@ -125,7 +125,7 @@ pub fn kept(name: &str) -> std::io::Result<Vec<Vec<u8>>> {
 
 /// Bytes as digits, and back.
 pub fn to_hex(bytes: &[u8]) -> String {
-    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
+    hex::encode(bytes)
 }
 
 /// `None` when it is not pairs of digits.

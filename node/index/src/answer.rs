@@ -122,8 +122,7 @@ impl Found<'_> {
 }
 
 fn token_of(place: &Place) -> String {
-    let bytes = place.to_bytes();
-    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
+    hex::encode(place.to_bytes())
 }
 
 fn place(token: &str) -> Option<Place> {

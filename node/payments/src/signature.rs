@@ -57,12 +57,6 @@ pub(crate) fn is_rsa_key(pem: &str) -> bool {
     der::rsa_key(pem).is_some()
 }
 
-pub(crate) fn hex(bytes: impl AsRef<[u8]>) -> String {
-    (bytes.as_ref().iter())
-        .map(|byte| format!("{byte:02x}"))
-        .collect()
-}
-
 pub(crate) fn base64(text: &str) -> Result<Vec<u8>, Fault> {
     STANDARD.decode(text).map_err(|_| Fault::Unreadable)
 }

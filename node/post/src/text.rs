@@ -31,9 +31,5 @@ pub fn token(id: &str) -> String {
         return id.to_owned();
     }
     let hash = digest(&SHA256, id.as_bytes());
-    let hex: String = hash.as_ref()[..20]
-        .iter()
-        .map(|byte| format!("{byte:02x}"))
-        .collect();
-    format!("+{hex}")
+    format!("+{}", hex::encode(&hash.as_ref()[..20]))
 }

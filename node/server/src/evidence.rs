@@ -306,7 +306,7 @@ fn bytes(value: &impl Serialize) -> Vec<u8> {
 }
 
 pub fn hex(bytes: &[u8]) -> String {
-    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
+    hex::encode(bytes)
 }
 
 pub fn unhex<const N: usize>(field: &'static str, text: &str) -> Result<[u8; N], Untrue> {

@@ -125,7 +125,7 @@ fn each_role_reads_the_records_of_what_it_may_read() {
         (&json!("organiser"), &json!(format!("{path}/prices")))
     );
     let hash = ring::digest::digest(&ring::digest::SHA256, PRICES.as_bytes());
-    assert_eq!(priced["body_sha256"], onsale::evidence::hex(hash.as_ref()));
+    assert_eq!(priced["body_sha256"], hex::encode(hash.as_ref()));
     assert_eq!(
         commands(&search(&auditor, "route=/close").json()),
         [""; 0],

@@ -101,14 +101,6 @@ impl Key {
     }
 }
 
-pub fn hex(bytes: impl AsRef<[u8]>) -> String {
-    bytes
-        .as_ref()
-        .iter()
-        .map(|byte| format!("{byte:02x}"))
-        .collect()
-}
-
 fn times(a: &[u8], b: &[u8]) -> Number {
     let mut carry = 0;
     let digit = |place: usize| {

@@ -6,7 +6,6 @@ use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use cluster::components::WallClock as _;
 use ed25519_dalek::{Signer as _, SigningKey};
-use onsale::evidence::hex;
 use onsale::http::bodies::TrustPurpose;
 use proto::channel::v1::{
     JoinManyRequest, JoinManyResponse, JoinRequest, RejectionReason, VisitorPhase,
@@ -164,7 +163,7 @@ pub async fn only_with_the_clubs_tokens(
 /// What a partner signs for a visitor, with one claim more.
 fn token(key: &SigningKey, event: u64, visitor: &Id, more: &str) -> String {
     let ends = MachineClock.now_ms() / 1000 + 600;
-    let sub = hex(visitor);
+    let sub = hex::encode(visitor);
     let body = format!(r#"{{"evt":{event},"sub":"{sub}","exp":{ends},{more}}}"#);
     let part = |text: &str| URL_SAFE_NO_PAD.encode(text);
     let signed = format!("{}.{}", part(r#"{"alg":"EdDSA","typ":"JWT"}"#), part(&body));

@@ -72,10 +72,6 @@ fn filled<const N: usize>(
     fields.map(|(name, text)| (name, value(text))).collect()
 }
 
-fn hex(bytes: &[u8]) -> String {
-    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
-}
-
 #[cfg(test)]
 mod tests {
     use std::io::Cursor;

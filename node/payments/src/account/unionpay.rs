@@ -13,7 +13,7 @@ use super::{Account, Begun, Date, Failure, Heard, Refunding, Shop, Terms, charge
 use crate::PaymentId;
 use crate::sandbox::{RefundState, Standing};
 use crate::signature::unionpay::{self, Fields, Issuer};
-use crate::signature::{Fault, Signer, base64, hex};
+use crate::signature::{Fault, Signer, base64};
 
 const TIME: &str = "%Y%m%d%H%M%S";
 const YUAN: &str = "156";
@@ -266,7 +266,7 @@ impl Unionpay {
 }
 
 fn order_number(Refunding { charge, number, .. }: &Refunding) -> String {
-    let hash = hex(digest(&SHA256, format!("{charge}/{number}").as_bytes()));
+    let hash = hex::encode(digest(&SHA256, format!("{charge}/{number}").as_bytes()));
     format!("R{}", &hash[..31])
 }
 

@@ -14,7 +14,7 @@ use super::{
 use crate::PaymentId;
 use crate::sandbox::{Refund, RefundState, Standing};
 use crate::signature::wechatpay::{self, Headers, Sealed};
-use crate::signature::{Fault, Signer, hex};
+use crate::signature::{Fault, Signer};
 
 const TRADES: &str = "/v3/pay/transactions/out-trade-no";
 const REFUNDS: &str = "/v3/refund/domestic/refunds";
@@ -158,7 +158,7 @@ impl Account for Wechatpay {
         if !answer.is_success() {
             return Err(answer.failure(&code(&answer)));
         }
-        let hash = hex(digest(&SHA1_FOR_LEGACY_USE_ONLY, &answer.message.body));
+        let hash = hex::encode(digest(&SHA1_FOR_LEGACY_USE_ONLY, &answer.message.body));
         if !hash.eq_ignore_ascii_case(word(&bill["hash_value"])) {
             return Err(Fault::Wrong.into());
         }
@@ -178,7 +178,7 @@ impl Wechatpay {
     fn send(&self, request: Request) -> Result<Answer, Failure> {
         let random =
             generate::<[u8; 16]>(&SystemRandom::new()).map_err(|_| missing("randomness"))?;
-        let (nonce, now_s) = (hex(random.expose()), self.shop.wire.now_s());
+        let (nonce, now_s) = (hex::encode(random.expose()), self.shop.wire.now_s());
         let (method, path) = (request.method, &request.url[self.api.len()..]);
         let head = format!("{method}\n{path}\n{now_s}\n{nonce}\n");
         let signature = self

@@ -9,7 +9,7 @@ use ring::signature::{
     RSA_PKCS1_2048_8192_SHA1_FOR_LEGACY_USE_ONLY, RSA_PKCS1_2048_8192_SHA256, UnparsedPublicKey,
 };
 
-use super::{Fault, check_rsa, der, hex};
+use super::{Fault, check_rsa, der};
 
 pub type Fields = BTreeMap<String, String>;
 
@@ -26,7 +26,7 @@ pub struct Issuer {
 
 /// Returns the text that RSA signs.
 pub fn signed_text(fields: &Fields) -> String {
-    hex(digest(&SHA256, joined(fields).as_bytes()))
+    hex::encode(digest(&SHA256, joined(fields).as_bytes()))
 }
 
 fn joined(fields: &Fields) -> String {

@@ -163,7 +163,7 @@ pub(super) fn call(
         .map_err(Undelivered::later)?
         .expose();
     let host = uri.authority().map_or("", |authority| authority.as_str());
-    let mut headers = headers(host, Timestamp::now(), hex(&nonce));
+    let mut headers = headers(host, Timestamp::now(), hex::encode(nonce));
     headers.push((
         "authorization",
         authorization(&config.user, &config.secret, &query, &headers),
@@ -198,16 +198,12 @@ fn authorization(id: &str, secret: &str, query: &str, headers: &[(&str, String)]
     let signature = hmac::sign(&key, format!("{ALGORITHM}\n{}", hash(&request)).as_bytes());
     format!(
         "{ALGORITHM} Credential={id},SignedHeaders={names},Signature={}",
-        hex(signature.as_ref())
+        hex::encode(signature.as_ref())
     )
 }
 
 fn hash(text: &str) -> String {
-    hex(digest(&SHA256, text.as_bytes()).as_ref())
-}
-
-fn hex(bytes: &[u8]) -> String {
-    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
+    hex::encode(digest(&SHA256, text.as_bytes()).as_ref())
 }
 
 pub(super) fn judge(answer: &Answer, said: &Value) -> Result<Receipt, Undelivered> {

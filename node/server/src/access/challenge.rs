@@ -41,7 +41,7 @@ impl ProofOfWork {
             .chain_update(visitor.0.to_be_bytes())
             .chain_update(slot.to_be_bytes())
             .finalize();
-        crate::evidence::hex(&hash[..16])
+        hex::encode(&hash[..16])
     }
 
     /// Zero bits that an answer's hash begins with.

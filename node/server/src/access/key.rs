@@ -44,10 +44,9 @@ pub fn parse(text: &str) -> Option<KeyText<'_>> {
 
 /// Makes a key from 36 random bytes: 4 for the id, 16 for the secret, 16 for the salt.
 pub fn make(random: [u8; 36]) -> NewKey {
-    let hex = |bytes: &[u8]| -> String { bytes.iter().map(|byte| format!("{byte:02x}")).collect() };
     let (key_id, rest) = random.split_at(4);
     let (secret, salt) = rest.split_at(16);
-    let (key_id, secret) = (hex(key_id), hex(secret));
+    let (key_id, secret) = (hex::encode(key_id), hex::encode(secret));
     NewKey {
         text: format!("{PREFIX}{key_id}_{secret}"),
         hash: hash(salt, &secret),

@@ -55,8 +55,7 @@ impl PassKey {
 
 /// A key is named by its first bytes.
 pub fn key_id_of(public: &[u8; 32]) -> String {
-    let bytes = public.iter().take(8).map(|byte| format!("{byte:02x}"));
-    bytes.collect()
+    hex::encode(&public[..8])
 }
 
 /// The keys there are at this moment, in the sequence of being made.

@@ -9,8 +9,6 @@ use domain::room::merkle::Hash;
 use ed25519_dalek::{Signature, Signer as _, SigningKey, VerifyingKey};
 use sha2::{Digest as _, Sha256};
 
-use crate::evidence::hex;
-
 /// The number of Ed25519 among the signature types.
 const ED25519: u8 = 1;
 
@@ -50,7 +48,10 @@ impl Signer {
     /// Makes the signer of a cluster. Its name is the origin of its checkpoints, and follows from the key.
     pub fn new(secret: &[u8; 32]) -> Signer {
         let public = SigningKey::from_bytes(secret).verifying_key();
-        Signer::named(format!("onsale/{}", hex(&public.as_bytes()[..8])), secret)
+        Signer::named(
+            format!("onsale/{}", hex::encode(&public.as_bytes()[..8])),
+            secret,
+        )
     }
 
     fn named(name: String, secret: &[u8; 32]) -> Signer {
@@ -124,7 +125,7 @@ impl Key {
 impl fmt::Display for Key {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let public = STANDARD.encode([&[ED25519][..], self.public.as_bytes()].concat());
-        write!(f, "{}+{}+{public}", self.name, hex(&self.id()))
+        write!(f, "{}+{}+{public}", self.name, hex::encode(self.id()))
     }
 }
 

@@ -14,7 +14,6 @@ use proto::cluster::v1::MapRejection;
 use proto::log::v1::{AuditRecord, Byline};
 
 use super::line::{Change, DONE, Leg, Line, Money, Seal, UNKNOWN};
-use crate::evidence::hex;
 use crate::http::timestamp;
 use crate::http::views::id_text;
 use crate::office::money::{account_name, cause_name, currency_name};
@@ -198,7 +197,7 @@ fn of_change(byline: Byline, command: &str, subject: &str, outcome: &str) -> Lin
         route: byline.route,
         object: byline.object,
         call: call.map(id_text).unwrap_or_default(),
-        body_sha256: unless_empty(&hex(&byline.body_sha256)),
+        body_sha256: unless_empty(&hex::encode(&byline.body_sha256)),
         command: unless_empty(command),
         subject: unless_empty(subject),
         outcome: outcome.to_owned(),

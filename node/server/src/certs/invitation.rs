@@ -37,9 +37,7 @@ pub fn make(
             files.insert(name, std::fs::read_to_string(file.path())?);
         }
     }
-    let hex =
-        |bytes: [u8; 16]| -> String { bytes.iter().map(|byte| format!("{byte:02x}")).collect() };
-    let (id, secret) = (hex(random()?), hex(random()?));
+    let (id, secret) = (hex::encode(random::<16>()?), hex::encode(random::<16>()?));
     let sealed = seal(&id, &secret, serde_json::to_vec(&files)?)?;
     let text = format!("{PREFIX}{id}.{secret}");
     Ok((id, STANDARD.encode(sealed), text))

@@ -248,11 +248,7 @@ fn coded(
         code,
         rotating: Some(RotatingCode {
             value_pattern: rotating.pattern,
-            key: rotating
-                .key
-                .iter()
-                .map(|byte| format!("{byte:02x}"))
-                .collect(),
+            key: hex::encode(rotating.key),
             period_ms: (PERIOD_S * 1_000) as u32,
         }),
         ..bare

@@ -29,15 +29,8 @@ pub struct MasterFile {
 pub(crate) fn read_key(path: &Path) -> anyhow::Result<[u8; 32]> {
     let text = fs::read(path)?;
     let digits = plan::encoding::utf8(&text);
-    let digits = digits.trim_ascii().iter();
-    let digits: Option<Vec<u32>> = digits
-        .map(|digit| char::from(*digit).to_digit(16))
-        .collect();
-    let digits = digits.filter(|digits| digits.len() == 64);
-    let digits = digits.context("it must hold 64 hexadecimal digits")?;
-    Ok(std::array::from_fn(|at| {
-        (digits[2 * at] << 4 | digits[2 * at + 1]) as u8
-    }))
+    let key = hex::FromHex::from_hex(digits.trim_ascii()).ok();
+    key.context("it must hold 64 hexadecimal digits")
 }
 
 impl MasterFile {
@@ -86,7 +79,7 @@ impl MasterFile {
 
     /// Nodes of one machine may do this at once: a link gives the name to one whole file only.
     fn make(&self) -> anyhow::Result<()> {
-        let digits: String = random::<32>()?.map(|byte| format!("{byte:02x}")).concat();
+        let digits = hex::encode(random::<32>()?);
         let draft = self
             .path
             .with_extension(format!("{:x}", u64::from_le_bytes(random()?)));

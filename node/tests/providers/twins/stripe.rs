@@ -9,7 +9,6 @@ use ring::hmac;
 use serde_json::{Value, json};
 
 use super::{Books, State, Trade, Twin, now_s, place};
-use crate::providers::keys::hex;
 use crate::providers::server::{Reply, Request};
 
 pub struct Stripe;
@@ -241,6 +240,9 @@ pub fn event(books: &Books, object: Value) -> Message {
         format!("{at}.{body}").as_bytes(),
     );
     Reply::json(0, body)
-        .header("Stripe-Signature", format!("t={at},v1={}", hex(tag)))
+        .header(
+            "Stripe-Signature",
+            format!("t={at},v1={}", hex::encode(tag)),
+        )
         .message
 }

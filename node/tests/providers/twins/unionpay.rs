@@ -14,7 +14,7 @@ use payments::sandbox::RefundState;
 use ring::digest::{SHA256, digest};
 
 use super::{Books, FRONT, State, Trade, Twin, beijing, file, is_order_number, place, zipped};
-use crate::providers::keys::{AUTHORITY, MERCHANT, PROVIDER, hex};
+use crate::providers::keys::{AUTHORITY, MERCHANT, PROVIDER};
 use crate::providers::server::{Reply, Request};
 
 type Fields = BTreeMap<String, String>;
@@ -135,7 +135,7 @@ pub fn joined(fields: &Fields) -> String {
 }
 
 fn summed(fields: &Fields) -> String {
-    hex(digest(&SHA256, joined(fields).as_bytes()))
+    hex::encode(digest(&SHA256, joined(fields).as_bytes()))
 }
 
 pub fn signed(books: &Books, mut said: Fields) -> Fields {

@@ -13,7 +13,7 @@ use ring::digest::{SHA1_FOR_LEGACY_USE_ONLY, digest};
 use serde_json::{Value, json};
 
 use super::{Books, FRONT, State, Trade, Twin, beijing, file, is_order_number, now_s, place, yuan};
-use crate::providers::keys::{MERCHANT, PROVIDER, hex};
+use crate::providers::keys::{MERCHANT, PROVIDER};
 use crate::providers::server::{Reply, Request};
 
 const KEY: &str = "0123456789abcdef0123456789abcdef";
@@ -93,7 +93,7 @@ impl Twin for Wechatpay {
             ["GET", "v3", "bill", "tradebill"] => {
                 let file = bill(books);
                 let reply = json!({
-                    "hash_type": "SHA1", "hash_value": hex(digest(&SHA1_FOR_LEGACY_USE_ONLY, file.as_bytes())),
+                    "hash_type": "SHA1", "hash_value": hex::encode(digest(&SHA1_FOR_LEGACY_USE_ONLY, file.as_bytes())),
                     "download_url": format!("{}/v3/billdownload/file?token=a%2Bb", books.api),
                 });
                 books.bill = file;

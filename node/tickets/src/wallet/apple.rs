@@ -9,7 +9,7 @@ use sha1::{Digest as _, Sha1};
 use zip::write::SimpleFileOptions;
 use zip::{CompressionMethod, ZipWriter};
 
-use super::{Face, filled, hex, icon};
+use super::{Face, filled, icon};
 
 /// The object identifier of CMS signed data, with its tag and length.
 const SIGNED_DATA: [u8; 11] = [6, 9, 0x2a, 0x86, 0x48, 0x86, 0xf7, 0x0d, 1, 7, 2];
@@ -53,7 +53,7 @@ impl Pass {
             .iter()
             .map(|image| (&*image.name, &*image.hash))
             .collect();
-        manifest["pass.json"] = hex(&Sha1::digest(&json)).into();
+        manifest["pass.json"] = hex::encode(Sha1::digest(&json)).into();
         Pass {
             json,
             manifest: manifest.to_string(),
@@ -197,7 +197,7 @@ impl Images {
 
     fn hashed(files: impl IntoIterator<Item = (String, Vec<u8>)>) -> Images {
         let images = files.into_iter().map(|(name, bytes)| Image {
-            hash: hex(&Sha1::digest(&bytes)),
+            hash: hex::encode(Sha1::digest(&bytes)),
             name,
             bytes,
         });

@@ -8,7 +8,7 @@ use ring::signature::{RSA_PKCS1_SHA256, RsaKeyPair};
 use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};
 
-use super::{Face, filled, hex};
+use super::{Face, filled};
 use crate::rotating::{DIGITS, PERIOD_S};
 
 /// The two resources, as the Wallet API takes them.
@@ -90,7 +90,7 @@ fn class(face: &Face, issuer_id: &str) -> Value {
         class["dateTime"] = json!({ "start": start });
     }
     // A save link never changes a class that exists, so an event with a new date needs a new one.
-    let print = hex(&Sha256::digest(class.to_string())[..4]);
+    let print = hex::encode(&Sha256::digest(class.to_string())[..4]);
     class["id"] = format!("{issuer_id}.{}-{print}", face.event_id).into();
     class
 }

@@ -198,10 +198,9 @@ pub fn audit(file: &[u8], joined: &[Id]) -> anyhow::Result<Admissions> {
     let evidence: Evidence = serde_json::from_slice(file).context("the evidence is unreadable")?;
     let Content { visitors, .. } = &evidence.content;
     let listed: HashSet<&str> = visitors.iter().map(|came| came.visitor.as_str()).collect();
-    let hex = |id: &Id| onsale::evidence::hex(id);
     let lost = joined
         .iter()
-        .filter(|id| !listed.contains(hex(id).as_str()))
+        .filter(|id| !listed.contains(hex::encode(id).as_str()))
         .count();
     let admitted = visitors.iter().filter(|came| came.released_as.is_some());
     Ok(Admissions {

@@ -9,7 +9,6 @@ use serde::de::DeserializeOwned;
 use ureq::Agent;
 
 use onsale::audit::export::{self, Signed};
-use onsale::evidence::hex;
 use onsale::http::bodies::{
     ArmQueue, MoveQueue, Note, QueueSettings, SeatList, Span, Trust, TrustPurpose,
 };
@@ -285,7 +284,7 @@ impl Api {
         let path = format!("/v1/events/{event}/queue/trust");
         let body = Trust {
             partner_id,
-            public_key: Some(hex(public_key)),
+            public_key: Some(hex::encode(public_key)),
             purpose,
         };
         self.persist_raw(Method::Put, &path, &serde_json::to_vec(&body)?)?;

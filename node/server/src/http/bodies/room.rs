@@ -154,10 +154,14 @@ pub struct Beacon {
     pub beacon: String,
 }
 
+fn hex_field(field: &str, text: &str) -> Result<[u8; 32], Problem> {
+    hex::FromHex::from_hex(text)
+        .map_err(|_| Problem::bad_request(format!("{field} is not 32 bytes in hexadecimal")))
+}
+
 impl Beacon {
     pub fn into_domain(self) -> Result<[u8; 32], Problem> {
-        crate::evidence::unhex("beacon", &self.beacon)
-            .map_err(|wrong| Problem::bad_request(wrong.to_string()))
+        hex_field("beacon", &self.beacon)
     }
 }
 
@@ -215,8 +219,7 @@ impl Trust {
             TrustPurpose::Enqueue => pass::Purpose::Enqueue,
         };
         let trust = self.public_key.map(|text| {
-            let key = crate::evidence::unhex("public_key", &text)
-                .map_err(|wrong| Problem::bad_request(wrong.to_string()))?;
+            let key = hex_field("public_key", &text)?;
             Ok(pass::Trust { key, purpose })
         });
         Ok((self.partner_id, trust.transpose()?))

@@ -16,7 +16,7 @@ use super::Admin;
 use super::refusals::{armed, map_failed, named, room_fault, times_fault};
 use crate::access::pass::{PassKey, PassKeys as _, Purpose, Trust};
 use crate::access::secret::random;
-use crate::evidence::{Evidence, hex};
+use crate::evidence::Evidence;
 use crate::http::api::{Answer, NewRoom};
 use crate::http::bodies::QueueLane;
 use crate::http::problem::{Problem, Reason};
@@ -120,7 +120,7 @@ impl Admin {
         let keys = self.parts.place.pass_keys();
         let keys = keys.iter().map(|key| views::PassKeyView {
             key_id: key.key_id.clone(),
-            public_key: hex(&key.public),
+            public_key: hex::encode(key.public),
             made_at: timestamp::show(key.made_at_ms as i64),
         });
         views::PassKeyList {
@@ -217,7 +217,7 @@ fn view(event_id: u64, report: &RoomReport, handle: &SaleHandle) -> views::Queue
         closed: room.is_closed,
         lobby_at: timestamp::show(room.lobby_at_ms as i64),
         opens_at: timestamp::show(room.open_at_ms as i64),
-        commitment: hex(&plan.seed.commitment()),
+        commitment: hex::encode(plan.seed.commitment()),
         beacon: plan.waits_for_beacon,
         joined: census.joined,
         waiting: census.waiting,

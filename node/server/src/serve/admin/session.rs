@@ -10,7 +10,6 @@ use super::log_in::Token;
 use crate::access::pass::PassKeys as _;
 use crate::access::secret::random;
 use crate::access::{Identity, key, stand_in};
-use crate::evidence::hex;
 use crate::http::api::Refusal;
 use crate::http::problem::{Problem, Reason};
 
@@ -47,7 +46,7 @@ impl FirstLink {
 impl Admin {
     /// Returns the secret of a link that signs in with this key.
     pub fn offer_link(&self, key_id: String) -> anyhow::Result<String> {
-        let secret = hex(&random::<16>()?);
+        let secret = hex::encode(random::<16>()?);
         let until_ms = self.now_ms() + LINK_LIFE_MS;
         *self.first_link.lock() = Some(Link {
             secret: secret.clone(),
