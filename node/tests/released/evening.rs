@@ -3,6 +3,7 @@
 
 use std::time::{Duration, Instant};
 
+use onsale::evidence::hex;
 use serde_json::{Value, json};
 use tools::load::call::Id;
 use tools::load::{Call, Line};
@@ -162,10 +163,10 @@ impl Evening<'_> {
         let mut last = came.iter().zip(places.expect("told"));
         let waits = last.find(|(_, place)| place.place.is_some_and(|place| place > 8));
         let (waits, _) = waits.expect("twenty came");
-        let removal = json!({"visitor": hex::encode(waits), "reason": 7});
+        let removal = json!({"visitor": hex(waits), "reason": 7});
         self.post(&format!("/v1/events/{event}/queue/removals"), &removal);
 
-        let public = hex::encode(shop::own_room().verifying_key().to_bytes());
+        let public = hex(&shop::own_room().verifying_key().to_bytes());
         let trust = json!({"partner_id": self.web_shop_id, "public_key": public});
         let path = format!("/v1/events/{event}/queue/trust");
         send(
@@ -227,8 +228,7 @@ impl Evening<'_> {
         visitors.join(event, &alone, 0).await.expect("come");
         let places = visitors.places(event, &came).await.expect("told");
         for (id, place) in came.iter().zip(places) {
-            let known =
-                json!({"event_id": event, "visitor": hex::encode(id), "number": place.number});
+            let known = json!({"event_id": event, "visitor": hex(id), "number": place.number});
             self.visitors.push(known);
         }
         came

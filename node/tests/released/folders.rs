@@ -9,7 +9,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use onsale::config::Config;
-use onsale::evidence::Evidence;
+use onsale::evidence::{Evidence, unhex};
 use proto::channel::v1::VisitorPhase;
 use serde_json::{Value, json};
 use tools::load::call::Id;
@@ -238,7 +238,7 @@ fn three_nodes_that_sold_out() {
             .as_str()
             .expect("is text")
             .replace('-', "");
-        let order = hex::FromHex::from_hex(&order).expect("is an id");
+        let order = unhex("order", &order).expect("is an id");
         let cancelled = shop.act(event, Call::CancelOrder { order }).await;
         cancelled.expect("is there");
     });
@@ -520,7 +520,7 @@ fn came(figures: &Value, event: u64) -> Vec<(Id, u32)> {
     let known = |visitor: &Value| {
         let id = visitor["visitor"].as_str().expect("is text");
         let number = visitor["number"].as_u64().expect("a number") as u32;
-        (hex::FromHex::from_hex(id).expect("is an id"), number)
+        (unhex("visitor", id).expect("is an id"), number)
     };
     here.map(known).collect()
 }

@@ -8,6 +8,7 @@ use std::time::{Duration, Instant};
 
 use cluster::components::WallClock as _;
 use onsale::config::Config;
+use onsale::evidence::hex;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use tools::load::connect::MachineClock;
@@ -436,7 +437,7 @@ impl Player {
             [("order", bought.order), ("hold", hold), ("buyer", [8; 16])]
         });
         for (name, id) in known {
-            self.known.insert(name.to_owned(), hex::encode(id).into());
+            self.known.insert(name.to_owned(), hex(&id).into());
         }
     }
 
@@ -460,11 +461,9 @@ impl Player {
             .block_on(shop.visitors.join(event, &visitors, 0));
         joined.expect("come");
         self.known
-            .insert("visitor".to_owned(), hex::encode(visitors[0].0).into());
-        self.known.insert(
-            "other_visitor".to_owned(),
-            hex::encode(visitors[1].0).into(),
-        );
+            .insert("visitor".to_owned(), hex(&visitors[0].0).into());
+        self.known
+            .insert("other_visitor".to_owned(), hex(&visitors[1].0).into());
     }
 }
 

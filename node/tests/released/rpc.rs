@@ -7,6 +7,7 @@ use std::io::Read as _;
 use std::path::Path;
 
 use bytes::{Buf as _, BufMut as _};
+use onsale::evidence::hex;
 use prost::Message;
 use prost::encoding::{decode_varint, encode_varint};
 use serde_json::{Value, json};
@@ -177,7 +178,7 @@ impl Partner {
             match field.kind {
                 MESSAGE => values.push(self.decode(&field.type_name, content)),
                 STRING => values.push(String::from_utf8_lossy(content).into()),
-                BYTES => values.push(hex::encode(content).into()),
+                BYTES => values.push(hex(content).into()),
                 _ => {
                     while !content.is_empty() {
                         values.push(scalar(field, varint(&mut content)));

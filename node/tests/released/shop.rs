@@ -7,6 +7,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use cluster::components::{Net, WallClock};
 use ed25519_dalek::{Signer as _, SigningKey};
+use onsale::evidence::hex;
 use proto::channel::v1::{RejectionReason, VisitorPhase};
 use tools::load::call::Id;
 use tools::load::connect::{Bearer, MachineClock, Tcp};
@@ -134,7 +135,7 @@ pub fn own_room() -> SigningKey {
 /// What such a partner signs for a visitor: three tickets.
 pub fn own_pass(event: u64, visitor: &Id) -> String {
     let ends_s = MachineClock.now_ms() / 1000 + 600;
-    let sub = hex::encode(visitor);
+    let sub = hex(visitor);
     let body = format!(r#"{{"evt":{event},"sub":"{sub}","exp":{ends_s},"max":3}}"#);
     let part = |text: &str| URL_SAFE_NO_PAD.encode(text);
     let signed = format!("{}.{}", part(r#"{"alg":"EdDSA","typ":"JWT"}"#), part(&body));
