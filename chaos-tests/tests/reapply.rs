@@ -7,7 +7,7 @@ use domain::command::{Command, Request};
 use domain::ids::{ChannelId, IdempotencyKey, OrderId, PartnerId};
 use domain::order::OrderState;
 use domain::{Sale, invariants};
-use onsale::backup::reapply::{Choices, Recording, Report};
+use onsale_backup::reapply::{Choices, Recording, Report};
 
 const SEEDS: u64 = 150;
 

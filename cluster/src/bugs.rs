@@ -36,7 +36,7 @@ macro_rules! deliberate_bugs {
                 PLANTED.set(bug);
             }
 
-            pub(crate) fn planted(bug: Bug) -> bool {
+            pub fn planted(bug: Bug) -> bool {
                 // A thread that is ending plants nothing any more.
                 PLANTED.try_with(Cell::get).is_ok_and(|planted| planted == Some(bug))
             }
@@ -45,11 +45,11 @@ macro_rules! deliberate_bugs {
         #[cfg(feature = "bugs")]
         pub use switch::plant;
         #[cfg(feature = "bugs")]
-        pub(crate) use switch::planted;
+        pub use switch::planted;
 
         #[cfg(not(feature = "bugs"))]
         #[inline(always)]
-        pub(crate) const fn planted(_: Bug) -> bool {
+        pub const fn planted(_: Bug) -> bool {
             false
         }
     };

@@ -19,23 +19,23 @@ pub struct Cli {
 #[derive(Subcommand, Debug)]
 pub enum Command {
     /// Run a node.
-    Serve(onsale::serve::Args),
+    Serve(onsale::commands::serve::Args),
     /// Manage a cluster from a shell.
     Ctl(Box<ctl::Args>),
     /// Scan tickets at a door, with or without a network: one code a line.
-    Gate(ctl::gate::Args),
+    Gate(ctl::check_in::Args),
     /// Watch three real nodes sell out a venue while their leader is killed.
     Demo(tools::demo::Args),
     /// Make and look at the certificates of a cluster's nodes and callers.
-    Certs(onsale::certs::Args),
+    Certs(onsale::commands::certs::Args),
     /// Make one node's data folder from a backup, as it was at any moment.
-    Restore(onsale::backup::restore::Args),
+    Restore(onsale::commands::restore::Args),
     /// Check a backup: no hole, checksums, and a replay that comes to the cluster's digests.
-    VerifyBackup(onsale::backup::verify::Args),
+    VerifyBackup(onsale::commands::verify_backup::Args),
     /// Restore a backup into a temporary folder: prints the orders, the seconds taken and the seconds lost.
-    BackupDrill(onsale::backup::drill::Args),
+    BackupDrill(onsale::commands::backup_drill::Args),
     /// Check an export of the audit trails against checkpoints that you kept.
-    VerifyAudit(onsale::verify_audit::Args),
+    VerifyAudit(onsale_audit::command::Args),
     /// Check a lobby's shuffle from its published evidence.
     VerifyQueue(ctl::verify_queue::Args),
     /// Measure the speed of three real nodes.
@@ -128,15 +128,15 @@ fn one_line(text: &str) -> String {
 impl Command {
     fn run(self) -> anyhow::Result<()> {
         match self {
-            Command::Serve(args) => onsale::serve::run(args),
+            Command::Serve(args) => onsale::commands::serve::run(args),
             Command::Ctl(args) => ctl::run(*args),
-            Command::Gate(args) => ctl::gate::run(args),
+            Command::Gate(args) => ctl::check_in::run(args),
             Command::Demo(args) => tools::demo::run(args),
-            Command::Certs(args) => onsale::certs::run(args),
-            Command::Restore(args) => onsale::backup::restore::run(args),
-            Command::VerifyBackup(args) => onsale::backup::verify::run(args),
-            Command::BackupDrill(args) => onsale::backup::drill::run(args),
-            Command::VerifyAudit(args) => onsale::verify_audit::run(args),
+            Command::Certs(args) => onsale::commands::certs::run(args),
+            Command::Restore(args) => onsale::commands::restore::run(args),
+            Command::VerifyBackup(args) => onsale::commands::verify_backup::run(args),
+            Command::BackupDrill(args) => onsale::commands::backup_drill::run(args),
+            Command::VerifyAudit(args) => onsale_audit::command::run(args),
             Command::VerifyQueue(args) => ctl::verify_queue::run(args),
             Command::Bench(args) => tools::bench::run(args),
             Command::SimulateCrowd(args) => tools::crowd::run(args),

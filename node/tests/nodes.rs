@@ -3,7 +3,7 @@
 use std::time::{Duration, Instant};
 
 use onsale::config::Config;
-use onsale::http::bodies::MoveQueue;
+use onsale_api::requests::MoveQueue;
 use tools::local::api::moment_in;
 use tools::local::{Api, Local, Profile, Settings};
 

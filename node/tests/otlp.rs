@@ -5,8 +5,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use cluster::production::SystemWall;
-use onsale::trace::otlp::Collector;
-use onsale::trace::{Settings, Tracer, Value, Visit, context};
+use onsale_engine::trace::otlp::Collector;
+use onsale_engine::trace::{Settings, Tracer, Value, Visit, context};
 use opentelemetry_proto::tonic::collector::trace::v1::trace_service_server::{
     TraceService, TraceServiceServer,
 };

@@ -16,8 +16,8 @@ use std::time::{Duration, Instant};
 
 use cluster::components::{Net, WallClock};
 use onsale::config::Config;
-use onsale::evidence::Evidence;
-use onsale::http::bodies::{ArmQueue, QueueLane};
+use onsale_api::requests::{ArmQueue, QueueLane};
+use onsale_audit::waiting_room::Evidence;
 use proto::channel::v1::RejectionReason;
 use proto::channel::v1::admission_service_client::AdmissionServiceClient;
 use proto::channel::v1::session_service_client::SessionServiceClient;

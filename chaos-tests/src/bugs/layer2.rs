@@ -11,7 +11,7 @@ use std::time::{Duration, Instant};
 use actors::bugs::Bug as Actors;
 use cluster::bugs::Bug as Replication;
 use domain::bugs::Bug as Domain;
-use onsale::bugs::Bug as Gateway;
+use onsale_auth::bugs::Bug as Gateway;
 
 use crate::bugs::{Case, Planted};
 use crate::sim::fault::Kind;
@@ -75,7 +75,7 @@ impl Bug {
             Bug::Domain(bug) => domain::bugs::plant(Some(bug)),
             Bug::Replication(bug) => cluster::bugs::plant(Some(bug)),
             Bug::Actors(bug) => actors::bugs::plant(Some(bug)),
-            Bug::Gateway(bug) => onsale::bugs::plant(Some(bug)),
+            Bug::Gateway(bug) => onsale_auth::bugs::plant(Some(bug)),
         }
     }
 

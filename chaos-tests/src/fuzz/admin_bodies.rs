@@ -2,13 +2,13 @@
 
 use bytes::Bytes;
 use domain::ids::IdempotencyKey;
-use onsale::http::bodies::{
+use onsale_api::problem::Problem;
+use onsale_api::requests::{
     self, AddKey, AddPartner, ArmQueue, Beacon, ChangeEvent, CreateEvent, CreateEventQuery,
     DecidePrices, Invite, Join, MoveQueue, Note, ProposePrices, QueueSettings, RefundCharge,
     RemoveVisitor, Replace, Rules, SEATS_MAX, SearchQuery, SeatList, TicketCode, Transfer, Trust,
 };
-use onsale::http::problem::Problem;
-use onsale::http::timestamp;
+use onsale_api::timestamp;
 use proto::channel::v1::SeatMap;
 use serde::Deserialize;
 
@@ -171,35 +171,41 @@ pub fn run(data: &[u8]) {
             assert_eq!(id.len(), 32);
             Ok(())
         }),
-        24 => told(read::<bodies::Redeem>(&body), |ask| ask.checked().map(drop)),
-        25 => told(read::<bodies::Upload>(&body), |ask| ask.checked().map(drop)),
-        26 => told(read::<bodies::TakeBack>(&body), |ask| {
-            bodies::places("places", &ask.places).map(drop)
+        24 => told(read::<requests::Redeem>(&body), |ask| {
+            ask.checked().map(drop)
         }),
-        27 => told(read::<bodies::ReportLease>(&body), |ask| {
-            bodies::places("sold", &ask.sold).map(drop)
+        25 => told(read::<requests::Upload>(&body), |ask| {
+            ask.checked().map(drop)
         }),
-        28 => told(read::<bodies::TakeLease>(&body), |ask| {
+        26 => told(read::<requests::TakeBack>(&body), |ask| {
+            requests::places("places", &ask.places).map(drop)
+        }),
+        27 => told(read::<requests::ReportLease>(&body), |ask| {
+            requests::places("sold", &ask.sold).map(drop)
+        }),
+        28 => told(read::<requests::TakeLease>(&body), |ask| {
             ask.until_ms(1).and(ask.runs(&SeatMap::default())).map(drop)
         }),
-        29 => told(read::<bodies::Period>(&body), |ask| ask.bounds().map(drop)),
-        30 => told(read::<bodies::BookTransfer>(&body), |ask| {
+        29 => told(read::<requests::Period>(&body), |ask| {
+            ask.bounds().map(drop)
+        }),
+        30 => told(read::<requests::BookTransfer>(&body), |ask| {
             ask.into_service(&prices::Currency::of("EUR").expect("is one"), None, None)
                 .map(drop)
         }),
-        31 => told(read::<bodies::Postpone>(&body), |ask| {
-            bodies::instant("starts_at", &ask.starts_at).map(drop)
+        31 => told(read::<requests::Postpone>(&body), |ask| {
+            requests::instant("starts_at", &ask.starts_at).map(drop)
         }),
-        32 => told(read::<bodies::CancelEvent>(&body), |_| Ok(())),
-        33 => told(read::<bodies::EndLease>(&body), |_| Ok(())),
-        34 => told(read::<bodies::Through>(&body), |_| Ok(())),
-        35 => told(read::<bodies::Receipt>(&body), |_| Ok(())),
-        36 => told(read::<bodies::Collected>(&body), |_| Ok(())),
-        37 => told(read::<bodies::CatalogueQuery>(&body), |ask| {
+        32 => told(read::<requests::CancelEvent>(&body), |_| Ok(())),
+        33 => told(read::<requests::EndLease>(&body), |_| Ok(())),
+        34 => told(read::<requests::Through>(&body), |_| Ok(())),
+        35 => told(read::<requests::Receipt>(&body), |_| Ok(())),
+        36 => told(read::<requests::Collected>(&body), |_| Ok(())),
+        37 => told(read::<requests::CatalogueQuery>(&body), |ask| {
             ask.into_request().map(drop)
         }),
         38 => told(read(&body), |listing| {
-            let media = bodies::listing(1, listing)?.media;
+            let media = requests::listing(1, listing)?.media;
             assert!(
                 media
                     .iter()
@@ -207,57 +213,59 @@ pub fn run(data: &[u8]) {
             );
             Ok(())
         }),
-        39 => told(read::<bodies::CounterHold>(&body), |ask| {
+        39 => told(read::<requests::CounterHold>(&body), |ask| {
             assert!(ask.into_request(1, key)?.lines.len() <= 100);
             Ok(())
         }),
-        40 => told(read::<bodies::CounterOrder>(&body), |ask| {
+        40 => told(read::<requests::CounterOrder>(&body), |ask| {
             ask.into_domain().map(drop)
         }),
-        41 => told(read::<bodies::OrderQuery>(&body), |ask| {
+        41 => told(read::<requests::OrderQuery>(&body), |ask| {
             assert!((1..=1_000).contains(&ask.filter().and(ask.page())?.0));
             Ok(())
         }),
-        42 => told(read::<bodies::ReportQuery>(&body), |ask| {
+        42 => told(read::<requests::ReportQuery>(&body), |ask| {
             ask.compared().map(drop)
         }),
-        43 => told(read::<bodies::FormatQuery>(&body), |_| Ok(())),
-        44 => told(read::<bodies::Holder>(&body), |ask| {
+        43 => told(read::<requests::FormatQuery>(&body), |_| Ok(())),
+        44 => told(read::<requests::Holder>(&body), |ask| {
             ask.into_person().map(drop)
         }),
-        45 => told(read::<bodies::OnePlace>(&body), |ask| {
-            bodies::places("place", ask.place.as_slice()).map(drop)
+        45 => told(read::<requests::OnePlace>(&body), |ask| {
+            requests::places("place", ask.place.as_slice()).map(drop)
         }),
-        46 => told(read::<bodies::Rehearsal>(&body), |_| Ok(())),
-        47 => told(read::<bodies::ChangePrivacy>(&body), |ask| {
+        46 => told(read::<requests::Rehearsal>(&body), |_| Ok(())),
+        47 => told(read::<requests::ChangePrivacy>(&body), |ask| {
             assert!(ask.onto(Default::default())?.is_sound());
             Ok(())
         }),
-        48 => told(read::<bodies::SubjectQuery>(&body), |ask| {
+        48 => told(read::<requests::SubjectQuery>(&body), |ask| {
             ask.wanted().map(drop)
         }),
-        49 => told(read::<bodies::ErasureQuery>(&body), |ask| {
+        49 => told(read::<requests::ErasureQuery>(&body), |ask| {
             ask.indexes().map(drop)
         }),
-        50 => told(read::<bodies::Reinstate>(&body), |ask| {
+        50 => told(read::<requests::Reinstate>(&body), |ask| {
             ask.checked().map(drop)
         }),
-        51 => told(read::<bodies::TakeOver>(&body), |ask| ask.loss().map(drop)),
-        52 => told(read::<bodies::MoveEvent>(&body), |_| Ok(())),
-        53 => told(read::<bodies::SetShedding>(&body), |ask| {
+        51 => told(read::<requests::TakeOver>(&body), |ask| {
+            ask.loss().map(drop)
+        }),
+        52 => told(read::<requests::MoveEvent>(&body), |_| Ok(())),
+        53 => told(read::<requests::SetShedding>(&body), |ask| {
             ask.checked().map(drop)
         }),
-        54 => told(read::<bodies::SetBreaker>(&body), |ask| {
+        54 => told(read::<requests::SetBreaker>(&body), |ask| {
             ask.checked().map(drop)
         }),
-        55 => told(read::<bodies::SetRelease>(&body), |ask| {
+        55 => told(read::<requests::SetRelease>(&body), |ask| {
             assert!(ask.onto(None, [0; 16])?.buckets <= 10_000);
             Ok(())
         }),
-        56 => told(read::<bodies::Recover>(&body), |_| Ok(())),
-        57 => told(read::<bodies::SetAddresses>(&body), |ask| ask.check()),
-        58 => told(read::<bodies::Reapply>(&body), |ask| {
-            ask.checked().map(drop)
+        56 => told(read::<requests::Recover>(&body), |_| Ok(())),
+        57 => told(read::<requests::SetAddresses>(&body), |ask| ask.check()),
+        58 => told(read::<requests::Reapply>(&body), |ask| {
+            onsale_backup::reapply::read_request(&ask).map(drop)
         }),
         _ => text(&body),
     }
@@ -285,8 +293,8 @@ fn text(body: &Bytes) {
     let Ok(text) = std::str::from_utf8(body) else {
         return;
     };
-    let _ = bodies::id("id", text);
-    let _ = onsale::access::key::parse(text);
+    let _ = requests::id("id", text);
+    let _ = onsale_auth::key::parse(text);
     if let Some(ms) = timestamp::read(text) {
         assert_eq!(timestamp::read(&timestamp::show(ms)), Some(ms), "{text}");
     }

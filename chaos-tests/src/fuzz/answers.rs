@@ -4,7 +4,7 @@ use actors::codec::answer::{self, Answer, At};
 use domain::ids::Revision;
 use domain::outcome::{Done, SeatRun, SeatRuns};
 use domain::rejection::{Packed, Rejection};
-use onsale::gateway::heads;
+use onsale_engine::answers::heads;
 use proto::channel::v1::FailureReason;
 use tools::load::packed::{Answers, Outcome};
 

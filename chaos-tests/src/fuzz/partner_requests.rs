@@ -7,7 +7,7 @@ use actors::codec::command::Scratch;
 use actors::codec::record::{self, Header, Records};
 use domain::command::{AskedBy, Request, Retry};
 use domain::ids::{ChannelId, PartnerId};
-use onsale::grpc::records::{Stamp, ToRecord};
+use onsale_grpc::records::{Stamp, ToRecord};
 use prost::Message;
 use proto::channel::v1 as pb;
 use proto::channel::v1::hold_line::Line;

@@ -6,9 +6,9 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use domain::ids::{ChannelId, PartnerId, SaleId, VisitorId};
 use domain::room::Token;
 use ed25519_dalek::{Signer as _, SigningKey};
-use onsale::access::enqueue::JoinPolicy;
-use onsale::access::pass::{Claims, PASS_LEN_MAX, PassKey, PassKeys, Purpose, Trust, check, sign};
-use onsale::access::token::read_token;
+use onsale_auth::enqueue::JoinPolicy;
+use onsale_auth::pass::{Claims, PASS_LEN_MAX, PassKey, PassKeys, Purpose, Trust, check, sign};
+use onsale_auth::token::read_token;
 use serde_json::Value;
 
 const EVENT: SaleId = SaleId(4_711);

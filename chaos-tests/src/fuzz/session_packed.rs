@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use actors::codec::record::{self, Records};
 use domain::command::AskedBy;
-use onsale::grpc::records::{ForSale, NoPassKeys, Splitter, count};
+use onsale_grpc::records::{ForSale, NoPassKeys, Splitter, count};
 use tools::load::call::{Call, Line};
 use tools::load::packed::{Answers, Head, Writer};
 

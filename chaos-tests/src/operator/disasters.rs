@@ -3,8 +3,8 @@
 //! Each one establishes the time before which everything must survive, and then kills the nodes in a rush.
 
 use anyhow::{Context as _, Result, ensure};
-use onsale::backup::Backup;
-use onsale::http::views::moment_text;
+use onsale_api::text::moment_text;
+use onsale_backup::Backup;
 use rand::RngExt as _;
 
 use super::fleet::{Fleet, SALE_GROUPS};

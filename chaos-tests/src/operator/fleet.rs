@@ -12,7 +12,8 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use anyhow::{Context as _, Result, bail, ensure};
 use onsale::config::Config;
-use onsale::http::views::{GroupList, GroupView, moment_text};
+use onsale_api::responses::{GroupList, GroupView};
+use onsale_api::text::moment_text;
 use rand::RngExt as _;
 use rand::rngs::StdRng;
 use serde::de::DeserializeOwned;

@@ -9,7 +9,7 @@ use cluster::Cluster;
 use cluster::disk::memory::MemoryDisk;
 use cluster::types::NodeId;
 use futures::future::BoxFuture;
-use onsale::gateway::Gateway;
+use onsale_engine::gateway::Gateway;
 use tokio::sync::mpsc;
 
 /// 2026-11-18, in Unix milliseconds: when every run begins.

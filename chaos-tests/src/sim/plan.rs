@@ -8,10 +8,9 @@ use actors::faults::Faults as LogicFaults;
 use cluster::Founder;
 use cluster::disk::memory::Faults;
 use cluster::types::{GroupId, NodeId};
-use onsale::access::risk::RiskLimits;
-use onsale::grpc;
-use onsale::providers::Providers;
-use onsale::serve::engine::Settings;
+use onsale::services::Settings;
+use onsale_auth::risk::RiskLimits;
+use onsale_engine::providers::Providers;
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
 
@@ -19,10 +18,9 @@ use super::components::{PARTNER_PORT, PEER_PORT};
 use super::computer::name;
 use super::deed::Deed;
 use super::fault::{DRAWN, DRAWN_APART, FOLDERS, Kind, PILL, odd_key};
-use super::inventory;
-use super::provider;
 use super::setup::room;
 use super::sites::{EAST, WEST};
+use super::{inventory, provider};
 
 /// Raft's times, in milliseconds.
 #[derive(Clone, Copy, Debug)]
@@ -639,16 +637,16 @@ impl Plan {
                 },
                 ..cluster::Config::default()
             },
-            partners: grpc::Config {
+            partners: onsale_grpc::Config {
                 risk: match self.is_wary() {
                     true => WARY,
-                    false => grpc::Config::default().risk,
+                    false => onsale_grpc::Config::default().risk,
                 },
                 providers: match self.has_payments() {
                     true => Providers::from(&provider::config()),
                     false => Providers::default(),
                 },
-                ..grpc::Config::default()
+                ..onsale_grpc::Config::default()
             },
             sales: actors::Config {
                 // Runs are short, and a sale is to move several times in one.

@@ -11,9 +11,11 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use books::Books;
 use cluster::types::NodeId;
-use onsale::config::{PaymentConfig, ProviderConfig};
-use onsale::http::forward::Forward;
+use news::News;
+use onsale_engine::forward::Forward;
+use onsale_engine::providers::{PaymentConfig, ProviderConfig};
 use payments::PaymentId;
 use payments::sandbox::{Ask, AskRefund, Charge, RefundState};
 use rand::rngs::StdRng;
@@ -26,8 +28,6 @@ use super::deed::{Counts, Deed};
 use super::http;
 use super::plan::Plan;
 use super::trace::Trace;
-use books::Books;
-use news::News;
 
 /// The provider's name on the simulated network, and in the nodes' configuration.
 pub const HOST: &str = "bank";
@@ -333,7 +333,7 @@ impl Desk {
 #[cfg(test)]
 mod tests {
     use domain::command::Command;
-    use onsale::providers::Providers;
+    use onsale_engine::providers::Providers;
     use payments::signature::standard::{self, Headers};
 
     use super::*;

@@ -4,8 +4,6 @@
 pub mod prices;
 pub mod room;
 
-pub use room::CLUB;
-
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -19,17 +17,18 @@ use domain::ids::{ChannelId, IdempotencyKey, PartnerId, SaleId};
 use domain::rejection::Rejection;
 use domain::rules::SaleRules;
 use domain::venue::{Attributes, RowPlan, SeatPlan, SectionPlan, Venue};
-use onsale::access::key::{self, NewKey};
+use onsale_auth::key::{self, NewKey};
 use proto::log::v1 as log;
 use proto::log::v1::map_change::Change;
 use tokio::sync::mpsc;
 
 use super::computer::Hands;
-use super::inventory;
 use super::plan::{Plan, THEATRE};
-use super::shop;
 use super::shop::wires::Bearers;
 use super::world::World;
+use super::{inventory, shop};
+
+pub use room::CLUB;
 
 const LIMIT: Duration = Duration::from_secs(30);
 /// One step of it, on one node.

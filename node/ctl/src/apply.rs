@@ -8,16 +8,17 @@ mod steps;
 use std::io::{IsTerminal as _, Write as _};
 
 use anyhow::{Context as _, bail};
+use onsale_api::requests::{Note, Rules};
+use onsale_api::responses::{Applied, EventEntry, EventList, EventSummary};
+use onsale_api::{local_time, timestamp};
 use serde::Serialize;
 use serde_json::json;
 
 use self::file::{EventFile, Wanted};
 use self::steps::{Plan, Step};
 use super::args::Apply;
-use super::{Client, Shown, events, moment};
-use onsale::http::bodies::{Note, Rules};
-use onsale::http::timestamp;
-use onsale::http::views::{Applied, EventEntry, EventList, EventSummary};
+use super::{Shown, events};
+use crate::client::Client;
 
 #[derive(Debug, Serialize)]
 struct Report {
@@ -125,7 +126,7 @@ fn find(client: &Client, wanted: &EventFile) -> anyhow::Result<(Option<EventSumm
             Some(starts_at) => format!(
                 "event {} at {}",
                 event.event_id,
-                moment::repeated(starts_at)
+                local_time::repeated(starts_at)
             ),
             None => format!("event {} at no known time", event.event_id),
         });

@@ -1,14 +1,14 @@
 //! The nouns and verbs of `onsale ctl` and their arguments.
 
 mod events;
-mod queue;
+mod waiting_room;
 
 use std::path::PathBuf;
 
 use clap::{Args as ClapArgs, Subcommand};
 
+pub use self::waiting_room::{Arm, Ceiling, Queue, SetQueue};
 pub use events::{Apply, Change, ChannelChange, Create, Events, RuleChanges, Seats, SetRules};
-pub use queue::{Arm, Ceiling, Queue, SetQueue};
 
 /// Manage a cluster through any of its nodes.
 #[derive(ClapArgs, Debug)]
@@ -74,10 +74,10 @@ pub enum Noun {
         verb: Payments,
     },
     #[command(flatten)]
-    Office(super::office::Office),
+    Office(crate::after_sale::Office),
     /// Books, settlement and reconciliation.
     #[command(subcommand)]
-    Money(super::money::Money),
+    Money(crate::ledger::Money),
     /// Who changed what, and signed checkpoints over it.
     #[command(subcommand)]
     Audit(super::audit::Audit),
@@ -129,12 +129,12 @@ pub enum Noun {
     Rollout(super::rollout::Rollout),
     /// Behaviours for a share of the buyers, from 1 %, with automatic return.
     #[command(subcommand)]
-    Release(super::release::Release),
+    Release(crate::feature_flags::Release),
     /// Have all nodes refuse classes of partners' calls for a time, or show what is shed.
-    Shed(super::brakes::Shed),
+    Shed(crate::shedding::Shed),
     /// Breakers of payment providers, CAPTCHA services and the destinations of letters.
     #[command(subcommand)]
-    Breakers(super::brakes::Breakers),
+    Breakers(crate::shedding::Breakers),
     /// Raft groups: the root group (0) and the sale groups.
     Groups {
         #[command(subcommand)]

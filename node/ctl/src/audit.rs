@@ -7,14 +7,15 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use clap::Subcommand;
+use onsale_api::ledger;
+use onsale_api::problem::Problem;
+use onsale_audit::export::{self, CHECKPOINTS_PATH, Signed};
+use onsale_audit::line::Line;
+use onsale_audit::search::{Page, Query};
 use serde_json::json;
 
-use super::{Client, Shown, tables};
-use onsale::audit::export::{self, CHECKPOINTS_PATH, Signed};
-use onsale::audit::line::Line;
-use onsale::audit::search::{Page, Query};
-use onsale::http::problem::Problem;
-use onsale::office::money;
+use super::{Shown, tables};
+use crate::client::Client;
 
 const ATTEMPTS: u32 = 40;
 const PAUSE: Duration = Duration::from_millis(250);
@@ -56,7 +57,7 @@ pub fn run(client: &Client, verb: Audit) -> anyhow::Result<Shown> {
                 let signed = client.post(CHECKPOINTS_PATH, &json!({}))?;
                 export::write(&signed, &|path| page(client, path), out)
             })?;
-            let verdict = onsale::verify_audit::check(&file, &[], None);
+            let verdict = onsale_audit::command::check(&file, &[], None);
             let name = file.display();
             let verdict =
                 verdict.with_context(|| format!("{name} is written, and is not sound"))?;
@@ -135,7 +136,7 @@ fn cells(line: &Line) -> [String; 4] {
         format!(
             "{} {}",
             leg.account,
-            money::shown(leg.amount, &leg.currency)
+            ledger::shown(leg.amount, &leg.currency)
         )
     });
     [

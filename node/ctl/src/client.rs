@@ -4,13 +4,12 @@
 use std::time::Duration;
 
 use anyhow::{anyhow, bail};
+use onsale_api::problem::Problem;
+use onsale_auth::trust::Trust;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use ureq::http::{Request, Response};
 use ureq::{Agent, Body};
-
-use onsale::http::problem::Problem;
-use onsale::outside::Trust;
 
 /// Above the server's own limit, so that its answer is heard.
 const CALL_LIMIT: Duration = Duration::from_secs(40);

@@ -3,24 +3,27 @@
 use std::path::Path;
 
 use anyhow::{Context as _, bail};
+use onsale_api::local_time;
+use onsale_api::requests::{
+    ChangeEvent, Channel, DecidePrices, MoveEvent, Note, ProposePrices, Rules, SeatList,
+};
+use onsale_api::responses::{
+    Applied, Blocked, EventEntry, EventList, EventSummary, Forecast, Layout, Moved, PriceDecision,
+    PriceProposal, RecommendationList,
+};
 use serde::Serialize;
 use serde_json::json;
 use serde_json::value::RawValue;
 
 use super::args::{Change, ChannelChange, Create, Events, RuleChanges, Seats, SetRules};
-use super::{Client, Shown, apply, moment, plans, tables, trouble};
-use onsale::http::bodies::{
-    ChangeEvent, Channel, DecidePrices, MoveEvent, Note, ProposePrices, Rules, SeatList,
-};
-use onsale::http::views::{
-    Applied, Blocked, EventEntry, EventList, EventSummary, Forecast, Layout, Moved, PriceDecision,
-    PriceProposal, RecommendationList,
-};
+use super::{Shown, apply, plans, tables};
+use crate::client::Client;
+use crate::problems;
 
 pub fn run(client: &Client, verb: Events) -> anyhow::Result<Shown> {
     match verb {
         Events::List { trouble: true } => {
-            let list = trouble::look(client)?;
+            let list = problems::look(client)?;
             Shown::new(&list, tables::trouble(&list))
         }
         Events::List { trouble: false } => {
@@ -143,7 +146,7 @@ struct Body<'a> {
 }
 
 /// An event to be created.
-pub(super) struct New<'a> {
+pub(crate) struct New<'a> {
     pub name: &'a str,
     pub venue: &'a str,
     pub organiser: &'a str,
@@ -156,7 +159,7 @@ pub(super) struct New<'a> {
 }
 
 /// Creates an event from a plan's file.
-pub(super) fn create(client: &Client, new: &New<'_>) -> anyhow::Result<EventSummary> {
+pub(crate) fn create(client: &Client, new: &New<'_>) -> anyhow::Result<EventSummary> {
     let file = new.plan.display();
     let text = plans::read(new.plan)?;
     let text = plan::encoding::utf8(&text);
@@ -193,7 +196,7 @@ fn created(client: &Client, new: Create) -> anyhow::Result<Shown> {
     )?;
     let mut table = tables::event(&summary);
     if let Some(starts_at) = &new.starts_at {
-        table += &format!("\nstarts at {}", moment::repeated(starts_at));
+        table += &format!("\nstarts at {}", local_time::repeated(starts_at));
     }
     Shown::new(&summary, table)
 }
@@ -215,7 +218,7 @@ fn described(client: &Client, change: Change) -> anyhow::Result<Shown> {
     let entry: EventEntry = client.patch(&format!("/v1/events/{event}"), &body)?;
     let starts_at = entry.starts_at.as_deref();
     let starts_at = starts_at.map_or("no time is known".into(), |at| {
-        format!("starts at {}", moment::repeated(at))
+        format!("starts at {}", local_time::repeated(at))
     });
     let said = format!("event {event}: {}, {starts_at}", entry.name);
     Shown::new(&entry, said)

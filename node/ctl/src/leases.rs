@@ -9,8 +9,9 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use super::operations::escape;
-use super::report::report;
-use super::{Client, Shown, files};
+use super::{Shown, files};
+use crate::client::Client;
+use crate::reports::report;
 
 #[derive(Subcommand, Debug)]
 pub enum Leases {

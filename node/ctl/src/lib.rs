@@ -1,48 +1,51 @@
 //! `onsale ctl`: the cluster API from a shell, as tables or as JSON. Knows only the HTTP API; the
 //! things it does without a node are to check seating plans and price lists, and to sell from a lease.
 
+mod after_sale;
 mod apply;
 mod args;
 mod audit;
-mod brakes;
+pub mod check_in;
 mod client;
+mod compat;
 mod events;
+mod feature_flags;
 mod files;
-pub mod gate;
 mod leases;
-mod membership;
-mod money;
-mod office;
+mod ledger;
+mod nodes;
 mod operations;
 mod payments;
 mod plans;
 mod prices;
 mod privacy;
-mod queue;
+mod problems;
 mod reinstate;
-mod release;
 mod replacement;
-mod report;
+mod reports;
 mod rollout;
+mod shedding;
 mod standby;
 mod tables;
 mod tickets;
 mod top;
-mod trouble;
 pub mod verify_queue;
+mod waiting_room;
 
 #[cfg(test)]
 mod tests;
 
-pub use args::Args;
+#[doc(hidden)]
+pub use compat::*;
 
 use std::io::Write as _;
 
-use onsale::moment;
-use onsale::outside::Trust;
+use onsale_auth::trust::Trust;
 use serde::Serialize;
 
 use self::client::Client;
+
+pub use args::Args;
 
 /// What a command has to show, in both forms.
 struct Shown {
@@ -88,23 +91,23 @@ pub fn run(args: Args) -> anyhow::Result<()> {
         args::Noun::Prices { verb } => prices::run(&client, verb)?,
         args::Noun::Tickets { verb } => tickets::run(&client, verb)?,
         args::Noun::Payments { verb } => payments::run(&client, verb)?,
-        args::Noun::Office(noun) => office::run(&client, noun)?,
-        args::Noun::Money(verb) => money::run(&client, verb, json)?,
+        args::Noun::Office(noun) => after_sale::run(&client, noun)?,
+        args::Noun::Money(verb) => ledger::run(&client, verb, json)?,
         args::Noun::Audit(verb) => audit::run(&client, verb)?,
         args::Noun::Leases(verb) => leases::run(&client, verb)?,
         args::Noun::Orders { verb } => operations::orders(&client, verb, json)?,
         args::Noun::Holds { verb } => operations::holds(&client, verb)?,
         args::Noun::Privacy(verb) => privacy::run(&client, verb)?,
-        args::Noun::Queue { verb } => queue::run(&client, verb)?,
+        args::Noun::Queue { verb } => waiting_room::run(&client, verb)?,
         args::Noun::Partners { verb } => operations::partners(&client, verb)?,
         args::Noun::Keys { verb } => operations::keys(&client, verb)?,
         args::Noun::Nodes { verb } => operations::nodes(&client, verb)?,
         args::Noun::Standby(verb) => standby::run(&client, verb)?,
         args::Noun::Upgrade { verb } => operations::upgrade(&client, verb)?,
         args::Noun::Rollout(asked) => rollout::run(&client, asked)?,
-        args::Noun::Release(verb) => release::run(&client, verb)?,
-        args::Noun::Shed(asked) => brakes::shed(&client, asked)?,
-        args::Noun::Breakers(verb) => brakes::breakers(&client, verb)?,
+        args::Noun::Release(verb) => feature_flags::run(&client, verb)?,
+        args::Noun::Shed(asked) => shedding::shed(&client, asked)?,
+        args::Noun::Breakers(verb) => shedding::breakers(&client, verb)?,
         args::Noun::Groups { verb } => operations::groups(&client, verb)?,
         args::Noun::Top(top) => top::run(&client, top, json)?,
         args::Noun::Observe { sale } => operations::observe(&client, sale)?,

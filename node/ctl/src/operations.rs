@@ -1,15 +1,17 @@
 //! `onsale ctl` for everything but events and plans: one call, one table each.
 
-use serde_json::{Value, json};
-
-use super::args::{self, Groups, Holds, InItsPartnersName, Keys, Nodes, Orders, Partners, Search};
-use super::{Client, Shown, membership, replacement, tables};
-use onsale::certs::invitation;
-use onsale::http::bodies::{AddKey, AddPartner, Invite, Join, Recover, SetAddresses, Transfer};
-use onsale::http::views::{
+use onsale_api::invitation;
+use onsale_api::requests::{AddKey, AddPartner, Invite, Join, Recover, SetAddresses, Transfer};
+use onsale_api::responses::{
     Applied, GroupList, HoldPage, HoldRow, KeyList, LogFilter, NewKey, NodeList, OrderPage,
     OrderRow, PartnerList, PartnerView, Sampling, Upgrade,
 };
+use serde_json::{Value, json};
+
+use super::args::{self, Groups, Holds, InItsPartnersName, Keys, Nodes, Orders, Partners, Search};
+use super::{Shown, replacement, tables};
+use crate::client::Client;
+use crate::nodes;
 
 pub fn orders(client: &Client, verb: Orders, json: bool) -> anyhow::Result<Shown> {
     match verb {
@@ -161,8 +163,8 @@ pub fn nodes(client: &Client, verb: Nodes) -> anyhow::Result<Shown> {
                 client.url()
             )))
         }
-        Nodes::Promote { node } => membership::promote(client, node),
-        Nodes::Drain { node } => membership::drain(client, node),
+        Nodes::Promote { node } => nodes::promote(client, node),
+        Nodes::Drain { node } => nodes::drain(client, node),
         Nodes::Replace { node, at } => replacement::replace(client, node, at),
         Nodes::SetAddress {
             node,
@@ -191,12 +193,12 @@ pub fn nodes(client: &Client, verb: Nodes) -> anyhow::Result<Shown> {
                 accept_data_loss,
                 lose_events: lose_event,
             };
-            membership::recover(client, &asked)
+            nodes::recover(client, &asked)
         }
         Nodes::Remove {
             node,
             accept_reduced_redundancy,
-        } => membership::remove(client, node, accept_reduced_redundancy),
+        } => nodes::remove(client, node, accept_reduced_redundancy),
         Nodes::LogFilter { node, filter } => {
             let path = format!("/v1/nodes/{node}/log-filter");
             let told: LogFilter = match filter {
@@ -294,7 +296,7 @@ fn query(search: &Search) -> String {
 }
 
 /// Percent-encodes all but what is never special in a URL.
-pub(super) fn escape(text: &str) -> String {
+pub(crate) fn escape(text: &str) -> String {
     text.bytes()
         .map(|byte| match byte {
             b'0'..=b'9' | b'a'..=b'z' | b'A'..=b'Z' | b'-' | b'_' | b'.' | b'~' => {

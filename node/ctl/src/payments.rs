@@ -1,10 +1,11 @@
 //! `onsale ctl payments …`: money that came through payment providers and is not at rest.
 
+use onsale_api::responses;
 use serde_json::json;
 
 use super::args::Payments;
-use super::{Client, Shown, tables};
-use onsale::http::views;
+use super::{Shown, tables};
+use crate::client::Client;
 
 pub fn run(client: &Client, verb: Payments) -> anyhow::Result<Shown> {
     match verb {
@@ -13,7 +14,7 @@ pub fn run(client: &Client, verb: Payments) -> anyhow::Result<Shown> {
                 Some(event) => format!("/v1/events/{event}/payments"),
                 None => "/v1/payments".to_owned(),
             };
-            let payments: views::Payments = client.get(&path)?;
+            let payments: responses::Payments = client.get(&path)?;
             Shown::new(&payments, tables::payments::payments(&payments))
         }
         Payments::Refund {
@@ -22,7 +23,7 @@ pub fn run(client: &Client, verb: Payments) -> anyhow::Result<Shown> {
             charge,
         } => {
             let path = format!("/v1/events/{event}/payments/{order}/refund");
-            let applied: views::Applied = client.post(&path, &json!({ "charge": charge }))?;
+            let applied: responses::Applied = client.post(&path, &json!({ "charge": charge }))?;
             Shown::new(&applied, format!("{charge} goes back"))
         }
     }

@@ -33,7 +33,7 @@ fn check(file: &Path, dedupe: bool, stage: Option<&str>) -> anyhow::Result<Shown
 }
 
 /// The file, or that it is longer than a plan may be: no more of it is read. A sketch comes back drawn.
-pub(super) fn read(file: &Path) -> anyhow::Result<Vec<u8>> {
+pub(crate) fn read(file: &Path) -> anyhow::Result<Vec<u8>> {
     let name = file.display();
     let unread = || format!("cannot read {name}");
     let max = plan::BYTES_MAX;

@@ -5,15 +5,16 @@ use std::path::Path;
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use anyhow::{Context as _, anyhow};
+use onsale_api::price_preview::{self, Question};
+use onsale_api::responses::{self, Applied, Earnings};
+use onsale_api::timestamp;
+use plan::Options;
+use prices::{BYTES_MAX, PriceList};
 use proto::channel::v1::SeatMap;
 
 use super::args::{Explain, Prices};
-use super::{Client, Shown, plans, tables};
-use onsale::http::timestamp;
-use onsale::http::views::{self, Applied, Earnings};
-use onsale::price_trial::{self, Question};
-use plan::Options;
-use prices::{BYTES_MAX, PriceList};
+use super::{Shown, plans, tables};
+use crate::client::Client;
 
 pub fn run(client: &Client, verb: Prices) -> anyhow::Result<Shown> {
     match verb {
@@ -45,7 +46,11 @@ fn put(client: &Client, event: u64, file: &Path) -> anyhow::Result<Shown> {
     Shown::new(&applied, table)
 }
 
-fn get_prices(client: &Client, event: u64, version: Option<u32>) -> anyhow::Result<views::Prices> {
+fn get_prices(
+    client: &Client,
+    event: u64,
+    version: Option<u32>,
+) -> anyhow::Result<responses::Prices> {
     let query = version.map_or(String::new(), |version| format!("?version={version}"));
     client.get(&format!("/v1/events/{event}/prices{query}"))
 }
@@ -73,7 +78,7 @@ fn read(file: &Path) -> anyhow::Result<PriceList> {
 fn check(file: &Path, plan: Option<&Path>) -> anyhow::Result<Shown> {
     let list = read(file)?;
     let map = plan.map(seat_map).transpose()?;
-    let report = price_trial::report(list, map.as_ref());
+    let report = price_preview::report(list, map.as_ref());
     Shown::new(&report, tables::prices(&report))
 }
 
@@ -111,6 +116,6 @@ fn explained(explain: Explain) -> anyhow::Result<Shown> {
         used,
     };
     let now_ms = SystemTime::now().duration_since(UNIX_EPOCH)?.as_millis() as i64;
-    let quote = price_trial::explain(&list, question, now_ms)?;
+    let quote = price_preview::explain(&list, question, now_ms)?;
     Shown::new(&quote, tables::quote(&quote, &list.currency()))
 }

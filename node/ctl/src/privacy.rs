@@ -4,9 +4,10 @@ use clap::{ArgGroup, Args, Subcommand};
 use serde::Serialize;
 use serde_json::{Value, json};
 
+use super::Shown;
 use super::operations::escape;
-use super::report::report;
-use super::{Client, Shown};
+use crate::client::Client;
+use crate::reports::report;
 
 const ERASURE: &str = "receipt is_complete scrubbed_nodes pending_nodes";
 

@@ -7,14 +7,15 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use anyhow::{Context as _, bail};
+use onsale_api::gap::{Gap, Line};
+use onsale_api::problem::Problem;
+use onsale_api::requests::{Acknowledged, Reinstate, ReinstatedSeats};
+use onsale_api::responses::Reinstated;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-use super::{Client, Shown, files};
-use onsale::backup::gap::{Gap, Line};
-use onsale::http::bodies::{Reinstate, ReinstatedSeats, Told};
-use onsale::http::problem::Problem;
-use onsale::http::views::Reinstated;
+use super::{Shown, files};
+use crate::client::Client;
 
 /// The attempts at one call while a leader changes or a move ends.
 const ATTEMPTS: u32 = 120;
@@ -82,7 +83,7 @@ pub fn run(client: &Client, args: &Args, json: bool) -> anyhow::Result<Shown> {
         let what = &line.what;
         (
             line.event_id,
-            what.told.min(Told::Confirmed),
+            what.told.min(Acknowledged::Confirmed),
             what.number.unwrap_or(u32::MAX),
         )
     });
@@ -149,7 +150,7 @@ fn note(client: &Client, line: &Line, outcome: Outcome, report: &mut Report) -> 
         .what
         .seats
         .iter()
-        .filter(|_| line.what.told == Told::Confirmed);
+        .filter(|_| line.what.told == Acknowledged::Confirmed);
     let last =
         |run: &ReinstatedSeats| (u64::from(run.first) + u64::from(run.count)).saturating_sub(1);
     let seats: Vec<String> = sold
@@ -191,7 +192,7 @@ fn note(client: &Client, line: &Line, outcome: Outcome, report: &mut Report) -> 
 
 /// Has the seats of a line blocked, if somebody has tickets for them.
 fn keep_seats(client: &Client, line: &Line) -> anyhow::Result<Reinstated> {
-    if line.what.told != Told::Confirmed {
+    if line.what.told != Acknowledged::Confirmed {
         return Ok(Reinstated::default());
     }
     // A fault in what has no bearing on the seats must not leave them on sale.
@@ -239,7 +240,7 @@ fn post<T: DeserializeOwned>(
 
 /// Returns whether the next line may succeed where this one was refused.
 fn is_about_the_line(problem: &Problem) -> bool {
-    use onsale::http::problem::Reason::{Forbidden, SaleFrozen, Unauthenticated};
+    use onsale_api::problem::Reason::{Forbidden, SaleFrozen, Unauthenticated};
     let is_about_the_caller = problem.is(Unauthenticated) || problem.is(Forbidden);
     problem.is(SaleFrozen)
         || (problem.status < 500 && !problem.is_passing() && !is_about_the_caller)

@@ -3,9 +3,11 @@
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
-use super::{Client, Shown};
-use onsale::http::bodies::Replace;
-use onsale::http::views::{GroupList, GroupView};
+use onsale_api::requests::Replace;
+use onsale_api::responses::{GroupList, GroupView};
+
+use super::Shown;
+use crate::client::Client;
 
 const LOOK_AGAIN: Duration = Duration::from_millis(500);
 /// Large sales come as snapshots; after this it goes on without anybody watching.
@@ -65,8 +67,9 @@ fn behind(groups: &GroupList, node: u64) -> BTreeSet<u32> {
 
 #[cfg(test)]
 mod tests {
+    use onsale_api::responses::MemberView;
+
     use super::*;
-    use onsale::http::views::MemberView;
 
     #[test]
     fn a_node_is_behind_until_its_replica_votes() {

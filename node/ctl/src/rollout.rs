@@ -3,7 +3,7 @@
 //! It keeps no state: each node reports its version, so the same command line goes on where another has stopped.
 //! `condition` judges the cluster, and `alarms` asks Prometheus.
 
-mod alarms;
+mod alerts;
 mod condition;
 
 use std::collections::BTreeSet;
@@ -13,11 +13,12 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, anyhow, bail, ensure};
 use clap::value_parser;
-
-use super::top::lookout::Lookout;
-use super::{Client, Shown};
-use alarms::Alarms;
 use condition::{Condition, Node, Version};
+
+use self::alerts::Alarms;
+use super::Shown;
+use crate::client::Client;
+use crate::top::poll::Lookout;
 
 const LOOK_EVERY: Duration = Duration::from_millis(500);
 /// Trouble that is over sooner, such as a change of leader, stops nothing.

@@ -3,12 +3,13 @@
 use std::time::{Duration, Instant};
 
 use anyhow::bail;
+use onsale_api::requests::TakeOver;
+use onsale_api::responses::{GroupList, GroupView, NodeList, Standby, TakenOver};
 use serde_json::json;
 
 use super::operations::escape;
-use super::{Client, Shown, tables};
-use onsale::http::bodies::TakeOver;
-use onsale::http::views::{GroupList, GroupView, NodeList, Standby, TakenOver};
+use super::{Shown, tables};
+use crate::client::Client;
 
 const LOOK_AGAIN: Duration = Duration::from_millis(250);
 /// How long a takeover is watched. It goes on without anybody watching.

@@ -6,21 +6,21 @@ pub mod payments;
 mod prices;
 mod seats;
 
-pub use forecast::{forecast, price_decision, price_proposal, recommendations};
-pub use prices::{earnings, prices, quote};
-pub use seats::{applied, blocked, layout, which};
-
 use comfy_table::presets::NOTHING;
 use comfy_table::{CellAlignment, ContentArrangement, Table};
-use serde_json::Value;
-
-use super::trouble::{TroubleList, Troubled};
-use onsale::http::bodies::Channel;
-use onsale::http::views::{
+use onsale_api::requests::Channel;
+use onsale_api::responses::{
     EventEntry, EventList, EventSummary, FatalZone, GroupList, HoldPage, KeyList, NodeList,
     NodeView, OrderPage, PartnerList, PassKeyList, Queue, Upgrade,
 };
 use plan::Report;
+use serde_json::Value;
+
+use crate::problems::{TroubleList, Troubled};
+
+pub use forecast::{forecast, price_decision, price_proposal, recommendations};
+pub use prices::{earnings, prices, quote};
+pub use seats::{applied, blocked, layout, which};
 
 pub fn events(list: &EventList) -> String {
     let mut table = with(&[
@@ -584,7 +584,7 @@ pub fn pass_keys(list: &PassKeyList) -> String {
     table.to_string()
 }
 
-pub(super) fn with(header: &[&str]) -> Table {
+pub(crate) fn with(header: &[&str]) -> Table {
     let mut table = Table::new();
     table
         .load_style(NOTHING)
@@ -595,7 +595,7 @@ pub(super) fn with(header: &[&str]) -> Table {
     table
 }
 
-pub(super) fn numbers(table: &mut Table, columns: &[usize]) {
+pub(crate) fn numbers(table: &mut Table, columns: &[usize]) {
     for column in columns {
         if let Some(column) = table.column_mut(*column) {
             column.set_cell_alignment(CellAlignment::Right);
@@ -603,7 +603,7 @@ pub(super) fn numbers(table: &mut Table, columns: &[usize]) {
     }
 }
 
-pub(super) fn number(value: Option<u64>) -> String {
+pub(crate) fn number(value: Option<u64>) -> String {
     value.map_or_else(|| "-".to_owned(), |value| value.to_string())
 }
 

@@ -2,16 +2,16 @@
 
 use anyhow::anyhow;
 use clap::{Command, CommandFactory as _, Parser};
+use onsale_api::requests::{Channel, Rules, Span};
+use onsale_api::responses::{
+    Blocked, EventEntry, EventList, EventSummary, GroupList, GroupView, Kept, MemberView,
+    OrderPage, Place, Queue, SeatCounts,
+};
 
 use super::args::{Args, Events, Noun, Seats};
 use super::operations::escape;
 use super::tables;
-use super::trouble::{self, TroubleList, Troubled};
-use onsale::http::bodies::{Channel, Rules, Span};
-use onsale::http::views::{
-    Blocked, EventEntry, EventList, EventSummary, GroupList, GroupView, Kept, MemberView,
-    OrderPage, Place, Queue, SeatCounts,
-};
+use crate::problems::{self, TroubleList, Troubled};
 
 #[derive(Parser)]
 struct Ctl {
@@ -238,7 +238,7 @@ fn an_event_in_trouble_says_what_it_is() {
         frozen: None,
         ..summary()
     };
-    let why = |entry: &EventEntry, summary, queue| trouble::why(entry, summary, queue).join("; ");
+    let why = |entry: &EventEntry, summary, queue| problems::why(entry, summary, queue).join("; ");
     assert_eq!(why(&entry(), Ok(sound()), Ok(None)), "");
     let frozen = why(&entry(), Ok(summary()), Err(anyhow!("frozen")));
     assert_eq!(frozen, "frozen: command 3 of entry 11");

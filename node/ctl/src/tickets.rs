@@ -1,10 +1,11 @@
 //! `onsale ctl tickets …`: whether a code opens the gate, and the key for scanners.
 
+use onsale_api::responses::{ScannerKey, TicketCheck};
 use serde_json::json;
 
+use super::Shown;
 use super::args::Tickets;
-use super::{Client, Shown};
-use onsale::http::views::{ScannerKey, TicketCheck};
+use crate::client::Client;
 
 pub fn run(client: &Client, verb: Tickets) -> anyhow::Result<Shown> {
     match verb {

@@ -2,8 +2,8 @@
 //!
 //! `lookout` asks the nodes, `board` makes figures of two looks, and `text` draws them.
 
-pub(super) mod board;
-pub(super) mod lookout;
+pub(crate) mod dashboard;
+pub(crate) mod poll;
 mod scrape;
 mod text;
 
@@ -16,10 +16,10 @@ use crossterm::queue;
 use crossterm::style::Print;
 use crossterm::terminal::{self, Clear, ClearType, DisableLineWrap, EnableLineWrap};
 
+use self::dashboard::Board;
+use self::poll::{EVENTS_MAX, Look, Lookout};
 use super::Shown;
 use super::client::Client;
-use board::Board;
-use lookout::{EVENTS_MAX, Look, Lookout};
 
 /// Arguments of the command.
 #[derive(clap::Args, Debug)]

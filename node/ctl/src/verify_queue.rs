@@ -5,11 +5,11 @@ use std::path::PathBuf;
 
 use anyhow::Context as _;
 use clap::Args as ClapArgs;
+use onsale_audit::waiting_room::Evidence;
+use onsale_auth::trust::Trust;
 
-use onsale::evidence::Evidence;
-use onsale::outside::Trust;
-
-use super::{Client, queue};
+use crate::client::Client;
+use crate::waiting_room;
 
 /// Check a lobby's shuffle from its published evidence. Fails if anything in it was changed.
 #[derive(ClapArgs, Debug)]
@@ -49,7 +49,7 @@ pub fn run(args: Args) -> anyhow::Result<()> {
         }
         (None, Some(event)) => {
             let client = Client::new(&url, &key, Trust::default(), None)?;
-            queue::evidence(&client, event)?
+            waiting_room::evidence(&client, event)?
         }
         (None, None) => anyhow::bail!("a file or --event is needed"),
     };

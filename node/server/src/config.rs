@@ -7,16 +7,19 @@ pub mod check;
 #[cfg(test)]
 mod tests;
 
-use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
+use onsale_auth::captcha::CaptchaConfig;
+use onsale_backup::BackupConfig;
+use onsale_engine::privacy::PrivacyConfig;
+use onsale_engine::shedding::SheddingConfig;
+use onsale_engine::wallets::WalletConfig;
 use serde::{Deserialize, Serialize};
 
-use crate::access::captcha::CaptchaConfig;
-use crate::backup::BackupConfig;
-use crate::privacy::PrivacyConfig;
-use crate::shed::SheddingConfig;
-use crate::wallets::WalletConfig;
+pub use onsale_auth::issuer::IssuerConfig;
+pub use onsale_engine::providers::{PaymentConfig, ProviderConfig};
+pub use onsale_engine::trace::TraceConfig;
+pub use onsale_grpc::PartnerConfig;
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
@@ -225,64 +228,6 @@ impl Default for SaleConfig {
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
-pub struct PartnerConfig {
-    /// Largest message of a partner.
-    pub message_kib: usize,
-    /// Calls outstanding on one session stream.
-    pub session_calls: usize,
-    /// Deadline of a call that brings none, milliseconds.
-    pub timeout_ms: u64,
-    /// A call that takes longer is logged, milliseconds; 0 is never.
-    pub slow_call_ms: u64,
-    /// Calls one partner may make per second on this node; 0 is no limit.
-    pub calls_per_s: u32,
-    /// Reads of events, seats and places that one partner may make per second; 0 is no limit.
-    pub reports_per_s: u32,
-    /// Calls of one partner's sessions that this node refuses per second; it reads no faster than that from
-    /// who is refused more; 0 is no limit.
-    pub refusals_per_s: u32,
-    /// Single joins to waiting rooms on this node, by visitor and by the address hash that partners
-    /// tell, a minute; by event and all, a second; 0 is no limit.
-    pub joins_per_visitor_min: u32,
-    pub joins_per_address_min: u32,
-    pub joins_per_event_s: u32,
-    pub joins_per_s: u32,
-    /// Joins from one address, and with one device, in a minute beyond which a challenge is asked for,
-    /// and beyond how many times of that a visitor is put into class 255; 0 is never.
-    pub welcome_per_address_min: u32,
-    pub welcome_per_device_min: u32,
-    pub slow_beyond: u32,
-    /// A challenge is asked from buyers who let at least so many holds go, by expiry or release, when
-    /// those were more than so many of a hundred; 0 is never.
-    pub holds_abandoned_least: u32,
-    pub holds_abandoned_per_100: u32,
-}
-
-impl Default for PartnerConfig {
-    fn default() -> Self {
-        PartnerConfig {
-            message_kib: 1024,
-            session_calls: 16_384,
-            timeout_ms: 5000,
-            slow_call_ms: 1000,
-            calls_per_s: 0,
-            reports_per_s: 0,
-            refusals_per_s: 100_000,
-            joins_per_visitor_min: 60,
-            joins_per_address_min: 600,
-            joins_per_event_s: 0,
-            joins_per_s: 0,
-            welcome_per_address_min: 20,
-            welcome_per_device_min: 10,
-            slow_beyond: 8,
-            holds_abandoned_least: 10,
-            holds_abandoned_per_100: 80,
-        }
-    }
-}
-
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-#[serde(deny_unknown_fields, default)]
 pub struct HttpConfig {
     /// Secret of the first operator; more are made through the API. Empty: none.
     pub operator_key: String,
@@ -321,66 +266,6 @@ impl Default for IndexConfig {
     }
 }
 
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-#[serde(deny_unknown_fields, default)]
-pub struct TraceConfig {
-    /// The share of partners' and operators' calls traced beside those whose caller asks, from 0 to 1.
-    pub ratio: f64,
-    /// Calls and messages traced in a second at most, whoever asks.
-    pub calls_per_s: u32,
-    /// Where spans go by OTLP over gRPC; empty: into the log.
-    pub otlp_endpoint: String,
-}
-
-impl Default for TraceConfig {
-    fn default() -> Self {
-        TraceConfig {
-            ratio: 0.0,
-            calls_per_s: 100,
-            otlp_endpoint: String::new(),
-        }
-    }
-}
-
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-#[serde(deny_unknown_fields, default)]
-pub struct PaymentConfig {
-    /// Where buyers can pay; the first is taken where a partner names none.
-    pub providers: Vec<ProviderConfig>,
-}
-
-/// A real provider if it has an `account`, or else one of the kind of `onsale sandbox-pay`.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub struct ProviderConfig {
-    /// Partners name it so, and its news come to `/payments/NAME/news`.
-    pub name: String,
-    /// Where buyers' browsers find it, like `https://pay.example`. With an account: where they and the provider find the nodes.
-    pub page: String,
-    /// Where nodes find a sandbox, `host:port`.
-    #[serde(default)]
-    pub address: String,
-    /// It signs links. A sandbox shares it, and signs its news with it.
-    pub secret: String,
-    /// Decimals that it has beyond those of ISO 4217, by currency; below 0: fewer.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub decimals: BTreeMap<String, i8>,
-    /// The name of the goods on a real provider's page; `None`: "Tickets".
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub title: Option<String>,
-    /// The time that one request to it may take; `None`: five seconds.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub timeout_ms: Option<u64>,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub account: Option<payments::account::AccountConfig>,
-}
-
-impl ProviderConfig {
-    pub fn timeout(&self) -> std::time::Duration {
-        std::time::Duration::from_millis(self.timeout_ms.unwrap_or(5_000))
-    }
-}
-
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct TlsConfig {
@@ -408,32 +293,6 @@ pub struct AccessConfig {
     pub captchas: Vec<CaptchaConfig>,
 }
 
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-#[serde(deny_unknown_fields, default)]
-pub struct IssuerConfig {
-    /// As its tokens name it.
-    pub issuer: String,
-    /// Whom its tokens must be for.
-    pub audience: String,
-    /// Where its public keys are: `https://…`.
-    pub keys: String,
-    /// The claims that say what somebody may do, and of whose events.
-    pub role_claim: String,
-    pub organiser_claim: String,
-}
-
-impl Default for IssuerConfig {
-    fn default() -> Self {
-        IssuerConfig {
-            issuer: String::new(),
-            audience: "onsale".into(),
-            keys: String::new(),
-            role_claim: "onsale_role".into(),
-            organiser_claim: "onsale_organiser".into(),
-        }
-    }
-}
-
 /// Why a configuration is not taken: the file, the key, the reason, on one line.
 #[derive(Debug, thiserror::Error)]
 pub enum ConfigError {
@@ -451,7 +310,10 @@ pub enum ConfigError {
         why: String,
     },
     #[error("{}: {fault}", file.display())]
-    Invalid { file: PathBuf, fault: check::Fault },
+    Invalid {
+        file: PathBuf,
+        fault: onsale_api::setting::Fault,
+    },
 }
 
 fn before(key: &str) -> String {

@@ -16,9 +16,9 @@ use std::process::Command;
 use std::time::Duration;
 
 use cluster::components::WallClock as _;
-use onsale::backup::{Backup, Store};
 use onsale::config::Config;
-use onsale::http::timestamp;
+use onsale_api::timestamp;
+use onsale_backup::{Backup, Store};
 use serde_json::{Value, json};
 use tools::load::connect::MachineClock;
 use tools::load::venue;

@@ -7,13 +7,14 @@ use std::collections::HashMap;
 use std::time::Duration;
 
 use domain::ids::VisitorId;
-use onsale::access::challenge::ProofOfWork;
 use onsale::config::Config;
+use onsale_auth::challenge::ProofOfWork;
 use proto::channel::v1 as pb;
 use proto::channel::v1::admission_service_client::AdmissionServiceClient;
 use proto::channel::v1::session_result::Result as Outcome;
 use proto::channel::v1::session_service_client::SessionServiceClient;
 use serde_json::json;
+use stand_in::{SECRET, StandIn};
 use tokio::runtime::Runtime;
 use tonic::Request;
 use tonic_types::StatusExt as _;
@@ -22,7 +23,6 @@ use tools::local::Local;
 use tools::local::api::{NewEvent, moment_in};
 
 use crate::admin::ask::until;
-use stand_in::{SECRET, StandIn};
 
 /// The services of the partners 1 and following, with their further settings. The next partner has none.
 const SHOPS: [(&str, &str); 8] = [

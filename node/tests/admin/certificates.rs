@@ -5,7 +5,8 @@ use std::process::Command;
 use std::sync::Arc;
 
 use cluster::components::{Net as _, WallClock as _};
-use onsale::config::{Config, ProviderConfig};
+use onsale::config::Config;
+use onsale_engine::providers::ProviderConfig;
 use payments::sandbox::{Ask, PAGE};
 use payments::signature::standard::Key;
 use tls::making::{Authorities, CALLER_KEY};

@@ -5,7 +5,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use cluster::components::{Net, WallClock};
-use onsale::config::{Config, ProviderConfig};
+use onsale::config::Config;
+use onsale_engine::providers::ProviderConfig;
 use payments::PaymentId;
 use payments::sandbox::{Ask, PAGE};
 use payments::signature::standard::{self, Key};

@@ -7,7 +7,7 @@ import { before, test } from "node:test";
 import { go, picture, press, require, rig, tab } from "./browser.mjs";
 import { read, until } from "./node.mjs";
 
-const FOLDER = "node/server/src/http/console";
+const FOLDER = "node/http/console";
 const texts = (language) => JSON.parse(read(`${FOLDER}/text/${language}.json`));
 
 /** By name: the page's address, and a call of the API that it cannot do without. */

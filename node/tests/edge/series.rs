@@ -7,7 +7,7 @@ use std::time::{Duration, SystemTime};
 
 use bytes::Bytes;
 use futures::StreamExt as _;
-use onsale::http::timestamp;
+use onsale_api::timestamp;
 use proto::channel::v1::JoinManyRequest;
 use proto::channel::v1::admission_service_client::AdmissionServiceClient;
 use tonic::codegen::http::uri::PathAndQuery;

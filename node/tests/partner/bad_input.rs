@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use onsale::grpc::Config;
+use onsale_grpc::Config;
 use proto::channel::v1::admission_service_client::AdmissionServiceClient;
 use proto::channel::v1::hold_line::Line;
 use proto::channel::v1::sales_service_client::SalesServiceClient;

@@ -16,11 +16,12 @@ use cluster::{Cluster, Config, Founder};
 use domain::ids::SaleId;
 use domain::rules::SaleRules;
 use futures::StreamExt as _;
-use onsale::access::{Door, key};
-use onsale::gateway::{self, Forwarding, Gateway, GatewayMetrics};
-use onsale::grpc::{self, Partners, RpcMetrics, Waits};
-use onsale::serve::place::Place;
-use onsale::trace::{self, Tracer};
+use onsale_auth::{Authenticator, key};
+use onsale_engine::gateway::{self, Forwarding, Gateway, GatewayMetrics};
+use onsale_engine::routing::ClusterRouter;
+use onsale_engine::trace::{self, Tracer};
+use onsale_engine::wait_times::WaitTimes;
+use onsale_grpc::{Partners, RpcMetrics};
 use proto::channel::v1::catalogue_service_client::CatalogueServiceClient;
 use proto::channel::v1::sales_service_client::SalesServiceClient;
 use proto::channel::v1::seats_service_client::SeatsServiceClient;
@@ -64,7 +65,7 @@ impl Node {
         )
         .await
         .expect("starts");
-        let view = Arc::new(Place::new(sales.clone()));
+        let view = Arc::new(ClusterRouter::new(sales.clone()));
         let config = Config {
             node_id: id,
             founders: founders.to_vec(),
@@ -82,8 +83,8 @@ impl Node {
         let told = Arc::new(ToldTraces::default());
         tracer.send_to(Arc::clone(&told) as _);
         let forwarding = Forwarding::service(view.clone(), &bounds, tracer.clone());
-        let waits = Arc::new(Waits::new(&registry).expect("registers"));
-        let reads = grpc::for_peers(view.clone(), Arc::clone(&waits));
+        let waits = Arc::new(WaitTimes::new(&registry).expect("registers"));
+        let reads = onsale_grpc::for_peers(view.clone(), Arc::clone(&waits));
         let services = reads.add_service(forwarding);
         let machines = Arc::new(SaleMachines(sales.clone()));
         let cluster = Cluster::start(config, components, machines, services, &registry)
@@ -94,8 +95,8 @@ impl Node {
         let gateway = Gateway::new(bounds, view.clone(), metrics);
         let (going_down, down) = watch::channel(false);
         let partners = Partners::new(
-            grpc::Config::default(),
-            Door::new(view.clone()),
+            onsale_grpc::Config::default(),
+            Authenticator::new(view.clone()),
             Arc::clone(&view) as _,
             gateway.clone(),
             view,
@@ -110,7 +111,7 @@ impl Node {
             .expect("binds");
         let address = listener.local_addr().expect("has one");
         let incoming = TcpListenerStream::new(listener).map(|io| io.map(Accepted::plain));
-        tokio::spawn(grpc::serve(partners, incoming));
+        tokio::spawn(onsale_grpc::serve(partners, incoming));
         let channel = Endpoint::from_shared(format!("http://{address}")).expect("an address");
         Node {
             cluster,
@@ -406,7 +407,7 @@ async fn a_change_of_leaders_fails_no_call() {
 async fn an_event_of_a_season_is_gone_only_if_the_root_group_says_so() {
     use actors::broker::Events as _;
     use domain::season::Heard;
-    use onsale::serve::other_events::{OtherEvents, Reach};
+    use onsale_engine::season::{OtherEvents, Reach};
 
     let town = Town::open(2, 1).await;
     let (unfinished, deleted) = (EVENT + 1, EVENT + 2);

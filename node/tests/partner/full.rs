@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use actors::codec::answer::Answer;
-use onsale::grpc::Config;
+use onsale_grpc::Config;
 use proto::channel::v1::sales_service_client::SalesServiceClient;
 use proto::channel::v1::seats_service_client::SeatsServiceClient;
 use proto::channel::v1::session_call::Call;

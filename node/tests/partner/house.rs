@@ -23,11 +23,13 @@ use domain::ids::{ChannelId, PartnerId, SaleId};
 use domain::rules::SaleRules;
 use domain::venue::{Attributes, RowPlan, SeatPlan, SectionPlan, Venue};
 use futures::StreamExt as _;
-use onsale::access::pass::{PassKey, PassKeys, Trust};
-use onsale::access::{Door, KeyRecord, Keys, PartnerRecord, key};
-use onsale::gateway::{self, Directory, Gateway, GatewayMetrics, PeerChannel, Route};
-use onsale::grpc::{self, EventEntry, Keeper, Partners, RpcMetrics, Waits, Whereabouts};
-use onsale::trace::{self, Sink, TraceMetrics, TracePart, Tracer};
+use onsale_auth::pass::{PassKey, PassKeys, Trust};
+use onsale_auth::{Authenticator, KeyRecord, Keys, PartnerRecord, key};
+use onsale_engine::gateway::{self, Directory, Gateway, GatewayMetrics, PeerChannel, Route};
+use onsale_engine::routing::{EventEntry, Owner, Router};
+use onsale_engine::trace::{self, Sink, TraceMetrics, TracePart, Tracer};
+use onsale_engine::wait_times::WaitTimes;
+use onsale_grpc::{Partners, RpcMetrics};
 use prost::Message as _;
 use proto::channel::v1 as pb;
 use tokio::sync::{mpsc, watch};
@@ -153,7 +155,7 @@ impl Directory for Town {
     }
 }
 
-impl Whereabouts for Town {
+impl Router for Town {
     fn event(&self, sale: SaleId) -> Option<EventEntry> {
         self.sales.get(sale).map(|_| EventEntry {
             sale,
@@ -185,11 +187,11 @@ impl Whereabouts for Town {
         self.caught_up.load(Ordering::SeqCst)
     }
 
-    fn keeper(&self, _: SaleId) -> Keeper {
+    fn keeper(&self, _: SaleId) -> Owner {
         if self.group.leads.load(Ordering::SeqCst) {
-            Keeper::Here
+            Owner::Here
         } else {
-            Keeper::Nobody
+            Owner::Nobody
         }
     }
 
@@ -295,14 +297,14 @@ pub struct House {
     pub told: Arc<ToldTraces>,
     registry: prometheus::Registry,
     going_down: watch::Sender<bool>,
-    serving: tokio::task::JoinHandle<Result<(), grpc::ServeFailure>>,
+    serving: tokio::task::JoinHandle<Result<(), onsale_grpc::ServeFailure>>,
 }
 
 impl House {
     /// Open for sale: one section of `rows` rows of ten seats, and one of `standing` places.
     pub async fn open(rows: usize, standing: u32) -> House {
         House::open_with(
-            grpc::Config::default(),
+            onsale_grpc::Config::default(),
             actors::Config::default(),
             rows,
             standing,
@@ -311,7 +313,7 @@ impl House {
     }
 
     pub async fn open_with(
-        config: grpc::Config,
+        config: onsale_grpc::Config,
         actors_config: actors::Config,
         rows: usize,
         standing: u32,
@@ -369,7 +371,7 @@ impl House {
         let (going_down, down) = watch::channel(false);
         let partners = Partners::new(
             config,
-            Door::new(keys.clone()),
+            Authenticator::new(keys.clone()),
             trusts.clone(),
             gateway.clone(),
             town.clone(),
@@ -377,14 +379,14 @@ impl House {
             down,
             RpcMetrics::new(&registry).expect("registers"),
             tracer.clone(),
-            Arc::new(Waits::new(&registry).expect("registers")),
+            Arc::new(WaitTimes::new(&registry).expect("registers")),
         );
         let listener = tokio::net::TcpListener::bind("127.0.0.1:0")
             .await
             .expect("binds");
         let address = listener.local_addr().expect("has one");
         let incoming = TcpListenerStream::new(listener).map(|io| io.map(Accepted::plain));
-        let serving = tokio::spawn(grpc::serve(partners, incoming));
+        let serving = tokio::spawn(onsale_grpc::serve(partners, incoming));
         let endpoint = Endpoint::from_shared(format!("http://{address}")).expect("an address");
         let house = House {
             channel: endpoint.connect().await.expect("connects"),

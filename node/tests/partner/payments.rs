@@ -5,9 +5,7 @@ use domain::command::{Command, PaymentReference};
 use domain::ids::OrderId;
 use domain::price::Word;
 use domain::{ChargeName, Money};
-use onsale::config::{PaymentConfig, ProviderConfig};
-use onsale::grpc;
-use onsale::providers::Providers;
+use onsale_engine::providers::{PaymentConfig, ProviderConfig, Providers};
 use proto::channel::v1::payments_service_client::PaymentsServiceClient;
 use proto::channel::v1::sales_service_client::SalesServiceClient;
 use proto::channel::v1::session_call::Call as Nested;
@@ -33,9 +31,9 @@ async fn house() -> House {
     let payment = PaymentConfig {
         providers: vec![provider],
     };
-    let config = grpc::Config {
+    let config = onsale_grpc::Config {
         providers: Providers::from(&payment),
-        ..grpc::Config::default()
+        ..onsale_grpc::Config::default()
     };
     with_prices(House::open_with(config, actors::Config::default(), 2, 50).await).await
 }

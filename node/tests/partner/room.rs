@@ -12,7 +12,7 @@ use domain::room::shuffle::Seed;
 use domain::room::{LaneRules, Plan};
 use domain::rules::SaleRules;
 use ed25519_dalek::{Signer as _, SigningKey};
-use onsale::access::pass::{Purpose, Trust};
+use onsale_auth::pass::{Purpose, Trust};
 use proto::channel::v1::admission_service_client::AdmissionServiceClient;
 use proto::channel::v1::sales_service_client::SalesServiceClient;
 use proto::channel::v1::session_call::Call;

@@ -6,7 +6,7 @@ use std::time::Duration;
 use actors::codec::answer::{Answer, decode};
 use bytes::Bytes;
 use domain::rejection::Rejection;
-use onsale::grpc::Config;
+use onsale_grpc::Config;
 use proto::channel::v1::seats_service_client::SeatsServiceClient;
 use proto::channel::v1::session_call::Call;
 use proto::channel::v1::session_result::Result as Outcome;

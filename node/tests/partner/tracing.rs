@@ -3,7 +3,7 @@
 use std::collections::{BTreeSet, HashMap};
 
 use domain::ids::SaleId;
-use onsale::trace::{Kind, Span, TracePart, Value, context};
+use onsale_engine::trace::{Kind, Span, TracePart, Value, context};
 use proto::channel::v1::sales_service_client::SalesServiceClient;
 use proto::channel::v1::session_service_client::SessionServiceClient;
 use proto::channel::v1::*;

@@ -114,7 +114,7 @@ async fn a_reader_too_far_behind_is_told_to_start_anew() {
         changes_kept: 4,
         ..actors::Config::default()
     };
-    let house = House::open_with(onsale::grpc::Config::default(), actors_config, 4, 5).await;
+    let house = House::open_with(onsale_grpc::Config::default(), actors_config, 4, 5).await;
     let mut sales = SalesServiceClient::new(house.channel.clone());
     for _ in 0..8 {
         sales

@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use onsale::config::{Config, PaymentConfig};
-use onsale::providers::Providers;
+use onsale::config::Config;
+use onsale_engine::providers::{PaymentConfig, Providers};
 use payments::account::wire::{Answer, Request, Wire};
 use payments::account::{Account, Failure, Heard, Refunding, Shop, Terms};
 use payments::sandbox::{DisputeState, RefundState};

@@ -9,9 +9,10 @@ use domain::Money;
 use domain::command::{Command, PaymentReference};
 use domain::ids::{OrderId, SaleId};
 use domain::sale::Due;
-use onsale::config::{PaymentConfig, ProviderConfig};
-use onsale::http::forward::Forward;
-use onsale::providers::{Outside, Provider, Providers, Wishes};
+use onsale_engine::forward::Forward;
+use onsale_engine::providers::{
+    PageOptions, PaymentConfig, Provider, ProviderClient, ProviderConfig, Providers,
+};
 use payments::PaymentId;
 use payments::account::wire::Message;
 use payments::account::{Begun, Failure, Heard, Terms};
@@ -29,7 +30,7 @@ pub struct Stage {
     pub config: ProviderConfig,
     pub folder: tempfile::TempDir,
     pub runtime: tokio::runtime::Runtime,
-    outside: Outside,
+    outside: ProviderClient,
     orders: AtomicU64,
     /// The time of every partial refund.
     opened_s: u64,
@@ -89,8 +90,11 @@ impl Stage {
 
     /// Returns the address that `StartPayment` gives.
     pub fn link(&self, terms: &Terms) -> Option<String> {
-        self.provider()
-            .page(terms.clone(), (now_s() + 600) * 1_000, &Wishes::default())
+        self.provider().page(
+            terms.clone(),
+            (now_s() + 600) * 1_000,
+            &PageOptions::default(),
+        )
     }
 
     pub fn begin(&self, terms: &Terms) -> Option<Begun> {
@@ -204,12 +208,12 @@ impl Stage {
     }
 }
 
-fn outside(config: &ProviderConfig) -> Outside {
+fn outside(config: &ProviderConfig) -> ProviderClient {
     let providers = Providers::from(&PaymentConfig {
         providers: vec![config.clone()],
     });
     providers.open().unwrap();
-    Outside {
+    ProviderClient {
         providers,
         forward: Forward::new(Arc::new(Tcp)),
     }

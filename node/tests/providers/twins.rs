@@ -13,7 +13,7 @@ use std::sync::Arc;
 
 use jiff::Timestamp;
 use jiff::tz::Offset;
-use onsale::config::ProviderConfig;
+use onsale_engine::providers::ProviderConfig;
 use payments::PaymentId;
 use payments::account::AccountConfig;
 use payments::account::wire::Message;

@@ -3,7 +3,7 @@
 use std::time::{Duration, Instant};
 
 use domain::ids::VisitorId;
-use onsale::access::challenge::ProofOfWork;
+use onsale_auth::challenge::ProofOfWork;
 use proto::channel::v1::session_result::Result as Told;
 use proto::channel::v1::{JoinRequest, SessionCall, SessionRequest, session_call};
 use tonic_types::StatusExt as _;

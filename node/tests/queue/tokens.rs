@@ -6,7 +6,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use cluster::components::WallClock as _;
 use ed25519_dalek::{Signer as _, SigningKey};
-use onsale::http::bodies::TrustPurpose;
+use onsale_api::requests::TrustPurpose;
 use proto::channel::v1::{
     JoinManyRequest, JoinManyResponse, JoinRequest, RejectionReason, VisitorPhase,
 };

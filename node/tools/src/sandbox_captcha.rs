@@ -12,8 +12,7 @@ use actix_web::http::{KeepAlive, StatusCode};
 use actix_web::web::{Data, Form, FormConfig, Path, post};
 use actix_web::{App, HttpResponse, HttpServer};
 use anyhow::Context as _;
-use onsale::access::captcha::{Service, TOKEN_BYTES_MAX};
-
+use onsale_auth::captcha::{Service, TOKEN_BYTES_MAX};
 use spent::Spent;
 use verdict::{Asked, Verdict};
 

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 use anyhow::{Context as _, bail, ensure};
 use onsale::config::Config;
-use onsale::providers::{Providers, Real, page};
+use onsale_engine::providers::{Providers, Real, page};
 use payments::PaymentId;
 use payments::account::{Begun, Date, Failure, Refunding, Terms};
 use payments::sandbox::{RefundState, Standing};

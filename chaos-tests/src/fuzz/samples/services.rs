@@ -44,7 +44,7 @@ pub fn policy(text: &str) -> Result<Policy, prices::Faults> {
         destinations: vec!["shop".into()],
         starts_at_ms: START_MS + 86_400_000,
     };
-    prices::policy::read(text, &known, onsale::http::timestamp::read)
+    prices::policy::read(text, &known, onsale_api::timestamp::read)
 }
 
 pub(super) fn charge() -> ChargeName {

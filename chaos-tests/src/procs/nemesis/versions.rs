@@ -3,7 +3,7 @@
 
 use std::path::{Path, PathBuf};
 
-use onsale::http::bodies::Span;
+use onsale_api::requests::Span;
 
 use super::operations::{LEAVES_WITHIN, UPGRADE_ATTEMPTS_MAX};
 use super::{Active, Stage};

@@ -5,7 +5,7 @@ use bytes::Bytes;
 use cluster::types::NodeId;
 use domain::rejection::Rejection;
 use hyper::Request;
-use onsale::providers::Provider;
+use onsale_engine::providers::Provider;
 use payments::signature::standard::Headers;
 
 use crate::sim::components::Links;

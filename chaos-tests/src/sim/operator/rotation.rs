@@ -2,10 +2,11 @@
 
 use std::time::Duration;
 
-use onsale::access::pass::PassKey;
+use onsale_auth::pass::PassKey;
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
-use tokio::sync::oneshot::{Receiver, error::TryRecvError};
+use tokio::sync::oneshot::Receiver;
+use tokio::sync::oneshot::error::TryRecvError;
 
 use super::{AGAIN, Kind, Operator, PATIENCE};
 use crate::sim::plan::Plan;

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use cluster::types::NodeId;
-use onsale::http::forward::{Forward, Hop};
+use onsale_engine::forward::{Forward, Hop};
 use payments::PaymentId;
 use payments::signature::standard;
 use rand::RngExt as _;

@@ -8,7 +8,7 @@ use domain::ids::ChannelId;
 use domain::room::pace::Ceilings;
 use domain::room::shuffle::Seed;
 use domain::room::{LaneRules, Plan as RoomPlan};
-use onsale::access::pass::PassKey;
+use onsale_auth::pass::PassKey;
 use proto::log::v1 as log;
 use proto::log::v1::map_change::Change;
 use rand::rngs::StdRng;

@@ -2,7 +2,7 @@
 //! operator trusts their keys. A token may say all that a pass says.
 
 use domain::ids::{ChannelId, PartnerId, SaleId, VisitorId};
-use onsale::access::pass::{Claims, PassKey, sign};
+use onsale_auth::pass::{Claims, PassKey, sign};
 use proto::channel::v1 as pb;
 use rand::rngs::StdRng;
 

@@ -3,14 +3,14 @@
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, anyhow, bail};
+use onsale_api::requests::{ArmQueue, Channel, Note, Rules};
+use onsale_api::{price_list, timestamp};
 use prices::PriceList;
 use proto::channel::v1::SeatMap;
 use serde::Deserialize;
 use toml::de::{DeTable, DeValue};
 
 use super::super::plans;
-use onsale::http::bodies::{ArmQueue, Channel, Note, Rules};
-use onsale::http::{price_list, timestamp};
 
 /// An event as its organiser writes it. What is left out stays as it is, or has its default.
 #[derive(Debug, Deserialize)]

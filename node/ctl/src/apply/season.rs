@@ -9,8 +9,9 @@ use domain::season::EVENTS_MAX;
 use serde::Deserialize;
 use serde_json::json;
 
-use super::super::{Client, Shown};
+use super::super::Shown;
 use super::file::{self, EventFile, Wanted};
+use crate::client::Client;
 
 /// One event of a season.
 #[derive(Clone, Debug, Deserialize)]

@@ -5,14 +5,14 @@ use std::fmt;
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use anyhow::bail;
+use onsale_api::requests::{ArmQueue, ChangeEvent, MoveQueue, Rules};
+use onsale_api::responses::{self, EventEntry, EventSummary, Queue};
+use onsale_api::{local_time, price_list, timestamp};
 use prices::PriceList;
 use proto::channel::v1::SeatMap;
 
-use super::super::{Client, moment};
 use super::file::{EventFile, Prices, Wanted};
-use onsale::http::bodies::{ArmQueue, ChangeEvent, MoveQueue, Rules};
-use onsale::http::views::{self, EventEntry, EventSummary, Queue};
-use onsale::http::{price_list, timestamp};
+use crate::client::Client;
 
 /// One thing that differs.
 #[derive(Debug)]
@@ -56,7 +56,7 @@ impl fmt::Display for Step {
             } => {
                 write!(f, "create the event with {places} places")?;
                 if let Some(starts_at) = starts_at {
-                    write!(f, ", starting at {}", moment::repeated(starts_at))?;
+                    write!(f, ", starting at {}", local_time::repeated(starts_at))?;
                 }
                 f.write_str(if *test_mode { ", in test mode" } else { "" })
             }
@@ -70,7 +70,7 @@ impl fmt::Display for Step {
                 let said = said
                     .iter()
                     .filter_map(|(what, to)| Some(format!("{what}: {}", to.as_ref()?)));
-                let time = starts_at.as_deref().map(moment::repeated);
+                let time = starts_at.as_deref().map(local_time::repeated);
                 let said = said.chain(time.map(|time| format!("starts at {time}")));
                 write!(f, "{}", said.collect::<Vec<_>>().join(", "))
             }
@@ -91,12 +91,12 @@ impl fmt::Display for Step {
             Step::Note(_) => write!(f, "leave the note for the box office"),
             Step::Arm(queue) => {
                 let (lobby, opens) = (&queue.lobby_at, &queue.opens_at);
-                let (lobby, opens) = (moment::repeated(lobby), moment::repeated(opens));
+                let (lobby, opens) = (local_time::repeated(lobby), local_time::repeated(opens));
                 write!(f, "open a waiting room at {lobby}, and the sale at {opens}")
             }
             Step::Move(times) => {
                 let (lobby, opens) = (&times.lobby_at, &times.opens_at);
-                let (lobby, opens) = (moment::repeated(lobby), moment::repeated(opens));
+                let (lobby, opens) = (local_time::repeated(lobby), local_time::repeated(opens));
                 write!(
                     f,
                     "move the waiting room to {lobby}, and the sale to {opens}"
@@ -184,7 +184,7 @@ pub fn differences(client: &Client, wanted: &Wanted, event: &EventSummary) -> an
         let what = format!("test mode is {is}: it is chosen when an event is created");
         plan.stays.push(what);
     }
-    let layout: views::Layout = client.get(&format!("/v1/events/{id}/layout"))?;
+    let layout: responses::Layout = client.get(&format!("/v1/events/{id}/layout"))?;
     if !is_same_plan(&wanted.map, &layout) {
         let what = "the plan, which has other categories, sections, rows or numbers than the file";
         plan.stays.push(what.to_owned());
@@ -200,7 +200,7 @@ pub fn differences(client: &Client, wanted: &Wanted, event: &EventSummary) -> an
     }
     if let Some(prices) = &wanted.prices {
         let path = format!("/v1/events/{id}/prices");
-        let known: Option<views::Prices> = client.get_unless("NO_PRICES", &path)?;
+        let known: Option<responses::Prices> = client.get_unless("NO_PRICES", &path)?;
         steps.extend(other_prices(prices, known.as_ref()));
     }
     if let Some(text) = &wanted.policy {
@@ -230,7 +230,7 @@ pub fn differences(client: &Client, wanted: &Wanted, event: &EventSummary) -> an
     Ok(plan)
 }
 
-fn is_same_plan(map: &SeatMap, layout: &views::Layout) -> bool {
+fn is_same_plan(map: &SeatMap, layout: &responses::Layout) -> bool {
     let categories = map.categories.iter().map(|category| &category.name);
     let mut sections = map.sections.iter().zip(&layout.sections);
     categories.eq(layout.categories.iter().map(|category| &category.name))
@@ -273,7 +273,7 @@ fn description(wanted: &EventFile, known: &EventEntry) -> Option<ChangeEvent> {
     changes.then_some(change)
 }
 
-fn other_prices(wanted: &Prices, known: Option<&views::Prices>) -> Option<Step> {
+fn other_prices(wanted: &Prices, known: Option<&responses::Prices>) -> Option<Step> {
     let text = wanted.text.clone();
     let Some(known) = known else {
         let changes = Vec::new();

@@ -3,8 +3,7 @@
 use std::path::PathBuf;
 
 use clap::{Args as ClapArgs, Subcommand};
-
-use onsale::http::bodies::{PricedCategory, Span};
+use onsale_api::requests::{PricedCategory, Span};
 
 #[derive(Subcommand, Debug)]
 pub enum Events {

@@ -2,12 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use onsale::backup::gap::{Line, Recorded};
-use onsale::http::bodies::Reapply;
-use onsale::http::views::{Reapplied, Reinstated, id_text};
+use onsale_api::gap::{Line, Recorded};
+use onsale_api::requests::Reapply;
+use onsale_api::responses::{Reapplied, Reinstated};
+use onsale_api::text::id_text;
 
 use super::{Args, NEW_CODES, Remark, Report, note, post};
-use crate::Client;
+use crate::client::Client;
 
 /// The IDs that stay as they are in all events, each with the event that is the cause. A season ticket has one ID in all
 /// its events, and must come back in all or in none.

@@ -5,10 +5,10 @@ use std::fmt;
 use std::str::FromStr;
 
 use anyhow::{Context as _, bail, ensure};
+use onsale_api::responses::{GroupView, NodeView};
 
-use crate::top::board;
-use crate::top::lookout::Look;
-use onsale::http::views::{GroupView, NodeView};
+use crate::top::dashboard;
+use crate::top::poll::Look;
 
 /// Entries that a voter may be behind: a busy group always has some under way.
 const LAG_MAX: u64 = 100;
@@ -68,7 +68,7 @@ pub struct Condition {
 impl Condition {
     pub fn of(look: &Look) -> Condition {
         let groups = look.groups.groups.clone();
-        let mut troubles = board::cluster_faults(look);
+        let mut troubles = dashboard::cluster_faults(look);
         if troubles.is_empty() {
             troubles.extend(groups.iter().flat_map(stragglers));
         }
@@ -175,8 +175,9 @@ fn stragglers(group: &GroupView) -> Vec<String> {
 
 #[cfg(test)]
 mod tests {
+    use onsale_api::responses::MemberView;
+
     use super::*;
-    use onsale::http::views::MemberView;
 
     fn cluster() -> Condition {
         let node = |id| Node {

@@ -1,9 +1,10 @@
 //! Forecasts, price proposals and recommendations.
 
-use super::{numbers, with};
-use onsale::http::views::{
+use onsale_api::responses::{
     Band, Forecast, PriceDecision, PriceProposal, PriceSuggestion, RecommendationList, Recommended,
 };
+
+use super::{numbers, with};
 
 pub fn forecast(forecast: &Forecast) -> String {
     let Forecast {

@@ -1,9 +1,9 @@
 //! Payments that are not at rest.
 
 use comfy_table::CellAlignment;
+use onsale_api::responses::{Charge, Payment, Payments};
 
 use super::with;
-use onsale::http::views::{Charge, Payment, Payments};
 
 pub fn payments(list: &Payments) -> String {
     let Payments {

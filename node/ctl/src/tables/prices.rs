@@ -1,11 +1,11 @@
 //! Price lists and quotes.
 
 use comfy_table::CellAlignment;
+use onsale_api::price_preview::Report;
+use onsale_api::responses::Earnings;
 use prices::{Currency, Quote};
 
 use super::with;
-use onsale::http::views::Earnings;
-use onsale::price_trial::Report;
 
 /// Categories against types.
 pub fn prices(report: &Report) -> String {

@@ -1,8 +1,9 @@
 //! Seats in tables: what a command did to them, which are blocked, and how a plan names and numbers them.
 
+use onsale_api::requests::Span;
+use onsale_api::responses::{Applied, Blocked, Layout, Place, Seat};
+
 use super::{numbers, with};
-use onsale::http::bodies::Span;
-use onsale::http::views::{Applied, Blocked, Layout, Place, Seat};
 
 pub fn applied(applied: &Applied) -> String {
     let Applied {

@@ -2,9 +2,11 @@
 
 use std::time::UNIX_EPOCH;
 
-use super::board::{Board, EventRow, NodeRow};
+use onsale_api::responses::SeatCounts;
+use onsale_api::text::moment_text;
+
+use super::dashboard::{Board, EventRow, NodeRow};
 use crate::tables::{number, numbers, with};
-use onsale::http::views::{SeatCounts, moment_text};
 
 const BAR_CELLS: u64 = 12;
 const NAME_CHARACTERS: usize = 24;

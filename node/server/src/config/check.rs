@@ -5,33 +5,15 @@ use std::net::{IpAddr, SocketAddr};
 use std::ops::RangeInclusive;
 use std::path::Path;
 
+use onsale_api::setting::fault;
+
 use super::{Config, Founder, TlsConfig};
+
+pub use onsale_api::setting::{Fault, check_address};
 
 const NAME_MAX: usize = 20;
 /// Whoever guesses the secret of a provider has paid for all orders.
 const SECRET_MIN: usize = 16;
-
-/// A key whose value cannot be used.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Fault {
-    pub key: String,
-    pub why: String,
-}
-
-impl fmt::Display for Fault {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}: {}", self.key, self.why)
-    }
-}
-
-impl std::error::Error for Fault {}
-
-fn fault(key: &str, why: impl Into<String>) -> Fault {
-    Fault {
-        key: key.to_owned(),
-        why: why.into(),
-    }
-}
 
 fn range<T>(key: &str, value: T, allowed: RangeInclusive<T>) -> Result<(), Fault>
 where
@@ -470,25 +452,6 @@ fn check_addresses(addresses: &[(&str, &String)]) -> Result<(), Fault> {
         }
     }
     Ok(())
-}
-
-/// Stands in no host's name: blanks, and what a URL has before or behind it.
-fn is_foreign(letter: char) -> bool {
-    letter.is_whitespace() || letter == '/'
-}
-
-pub fn check_address(key: &str, address: &str) -> Result<(), Fault> {
-    let port = address
-        .rsplit_once(':')
-        .filter(|(host, _)| !host.is_empty() && !host.contains(is_foreign))
-        .and_then(|(_, port)| port.parse::<u16>().ok());
-    match port {
-        Some(port) if port > 0 => Ok(()),
-        _ => Err(fault(
-            key,
-            format!("must be host:port with a port from 1 to 65535, is {address:?}"),
-        )),
-    }
 }
 
 fn ip(address: &str) -> Option<IpAddr> {

@@ -169,7 +169,7 @@ fn a_gate_and_a_box_office_work_while_they_are_cut_off() {
         )
         .unwrap();
     let times = ["earlier_at", "at"].map(|field| {
-        onsale::http::timestamp::read(told["conflicts"][0][field].as_str().unwrap()).unwrap()
+        onsale_api::timestamp::read(told["conflicts"][0][field].as_str().unwrap()).unwrap()
     });
     assert!(times[0] > clock_ms as i64 + 60_000, "{told}");
 

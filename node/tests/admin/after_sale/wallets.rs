@@ -4,7 +4,7 @@ use std::time::{SystemTime, UNIX_EPOCH};
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use onsale::wallets::{Unsigned, WalletConfig, Wallets};
+use onsale_engine::wallets::{Unsigned, WalletConfig, Wallets};
 use serde_json::json;
 use tickets::rotating;
 use tonic_types::StatusExt as _;

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use cluster::components::{Net, WallClock};
-use onsale::config::ProviderConfig;
+use onsale_engine::providers::ProviderConfig;
 use tools::load::connect::{Bearer, Tcp};
 use tools::load::keys::Keys;
 use tools::load::{Answer, Call, Client, Line, Payments};

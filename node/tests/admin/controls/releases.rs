@@ -3,7 +3,7 @@
 use std::cell::RefCell;
 
 use domain::ids::VisitorId;
-use onsale::access::challenge::ProofOfWork;
+use onsale_auth::challenge::ProofOfWork;
 
 use super::*;
 use crate::admin::matrix::house::now_ms;

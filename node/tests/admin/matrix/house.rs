@@ -4,7 +4,9 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use bytes::Bytes;
 use cluster::components::WallClock as _;
-use onsale::config::{Config, IssuerConfig, ProviderConfig};
+use onsale::config::Config;
+use onsale_auth::issuer::IssuerConfig;
+use onsale_engine::providers::ProviderConfig;
 use proto::channel::v1 as pb;
 use serde_json::{Value, json};
 use tokio::runtime::Runtime;
@@ -49,7 +51,7 @@ pub fn now_ms() -> u64 {
 }
 
 pub fn moment(at_ms: u64) -> String {
-    onsale::http::timestamp::show(at_ms as i64)
+    onsale_api::timestamp::show(at_ms as i64)
 }
 
 /// Returns a number that no other call has had.

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use onsale::audit::line::Line;
-use onsale::audit::verify::verify;
-use onsale::http::{Recording, policies};
+use onsale_audit::line::Line;
+use onsale_audit::verify::verify;
+use onsale_http::{Recording, policies};
 
 use super::house::House;
 use super::{DONE, success};

@@ -1,8 +1,8 @@
 //! The HTTP routes as rows of the matrix, each with a request that succeeds.
 
 use actors::codec::snapshot;
-use onsale::backup::reapply::Recording;
-use onsale::http::Policy;
+use onsale_backup::reapply::Recording;
+use onsale_http::Policy;
 use prost::Message as _;
 use proto::log::v1::SaleSnapshot;
 use serde_json::{Value, json};
@@ -34,7 +34,7 @@ pub fn rows() -> impl Iterator<Item = Box<dyn Row>> {
         path,
         policy,
     };
-    let mut routes: Vec<_> = onsale::http::policies().into_iter().map(route).collect();
+    let mut routes: Vec<_> = onsale_http::policies().into_iter().map(route).collect();
     // Nodes that are taken in and never start would hold up an upgrade.
     routes.sort_by_key(|route| {
         (

@@ -1,6 +1,6 @@
 //! The partners' rpcs as rows of the matrix, each with a request that succeeds.
 
-use onsale::grpc::policy::{POLICIES, Policy, Scope};
+use onsale_grpc::policy::{POLICIES, Policy, Scope};
 use proto::channel::v1 as pb;
 use tonic::Code;
 use tonic_types::StatusExt as _;

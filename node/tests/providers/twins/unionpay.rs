@@ -114,7 +114,10 @@ fn page(books: &mut Books, asked: &Fields, key: String) -> Reply {
         .status
     {
         // The buyer returns by a form.
-        303 => Reply::text(200, onsale::providers::page::form(&asked["frontUrl"], &[])),
+        303 => Reply::text(
+            200,
+            onsale_engine::providers::page::form(&asked["frontUrl"], &[]),
+        ),
         status => Reply::text(status, ""),
     }
 }

@@ -8,8 +8,9 @@ use std::time::Duration;
 use anyhow::{Context as _, bail};
 use bytes::Bytes;
 use cluster::components::Net;
-use futures::stream::FuturesUnordered;
-use futures::{StreamExt as _, TryStreamExt as _, stream};
+use futures::stream::{self, FuturesUnordered};
+use futures::{StreamExt as _, TryStreamExt as _};
+use onsale_api::requests::{ArmQueue, MoveQueue};
 use proto::channel::v1::admission_service_client::AdmissionServiceClient;
 use proto::channel::v1::session_call::Call;
 use proto::channel::v1::session_result::Result as Told;
@@ -30,7 +31,6 @@ use crate::load::session::Stream;
 use crate::load::venue;
 use crate::local::Local;
 use crate::local::api::{self, NewEvent, moment_in};
-use onsale::http::bodies::{ArmQueue, MoveQueue};
 
 /// Joins under way on a connection.
 const OUTSTANDING: usize = 8192;

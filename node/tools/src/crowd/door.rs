@@ -5,7 +5,7 @@
 use std::time::Duration;
 
 use domain::ids::{SaleId, VisitorId};
-use onsale::access::risk::{Comer, RiskScorer as _, Rules, Verdict};
+use onsale_auth::risk::{Arrival, RiskScorer as _, Rules, Verdict};
 use tokio::time::Instant;
 
 use super::people::Entrant;
@@ -21,7 +21,7 @@ pub struct Door {
 impl Door {
     /// Returns the door of nodes with the default configuration.
     pub fn new() -> Door {
-        let limits = onsale::grpc::Config::default().risk;
+        let limits = onsale_grpc::Config::default().risk;
         Door {
             nodes: std::array::from_fn(|_| Rules::new(limits)),
             joins: 0,
@@ -36,7 +36,7 @@ impl Door {
         }
         self.joins += 1;
         let node = &self.nodes[self.joins % self.nodes.len()];
-        let comer = Comer {
+        let comer = Arrival {
             event: SaleId(1),
             partner: entrant.shop,
             visitor: VisitorId(entrant.key),
@@ -57,7 +57,7 @@ impl Door {
             }
             // The join that brings the answer is counted and judged as well.
             let now = comer.now + Duration::from_millis(100);
-            verdict = node.judge(&Comer { now, ..comer });
+            verdict = node.judge(&Arrival { now, ..comer });
         }
         Some(match verdict {
             Verdict::Slow { .. } => SLOW,

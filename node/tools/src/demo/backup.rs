@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use anyhow::{Context as _, bail, ensure};
 use cluster::components::WallClock as _;
-use onsale::backup::Backup;
+use onsale_backup::Backup;
 use tokio::time::{Instant, sleep};
 
 use super::Args;

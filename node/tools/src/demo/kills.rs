@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use onsale::audit::export::Signed;
+use onsale_audit::export::Signed;
 use rand::RngExt as _;
 use rand::rngs::StdRng;
 use tokio::time::Instant;

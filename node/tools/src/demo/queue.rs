@@ -7,6 +7,8 @@ use std::time::Duration;
 
 use anyhow::{Context as _, bail};
 use futures::{StreamExt as _, TryStreamExt as _, stream};
+use onsale_api::requests::ArmQueue;
+use onsale_audit::waiting_room::{Came, Content, Evidence};
 use proto::channel::v1::{Place, VisitorPhase};
 use tokio::sync::mpsc;
 use tokio::time::Instant;
@@ -16,8 +18,6 @@ use crate::load::call::Id;
 use crate::load::visitors::BATCH;
 use crate::load::{GaveUp, Pass, Visitors};
 use crate::local::api::moment_in;
-use onsale::evidence::{Came, Content, Evidence};
-use onsale::http::bodies::ArmQueue;
 
 /// Joins under way at a time, of each partner.
 const JOINS_AT_ONCE: usize = 8;

@@ -3,11 +3,10 @@
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
+use onsale_api::responses::{Earned, Earnings};
+use onsale_audit::verify::Verdict;
 use proto::channel::v1::RejectionReason;
 use serde::Serialize;
-
-use onsale::audit::verify::Verdict;
-use onsale::http::views::{Earned, Earnings};
 
 use super::audit::Findings;
 use super::doors::Doors;

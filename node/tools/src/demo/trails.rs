@@ -2,8 +2,8 @@
 
 use std::path::Path;
 
-use onsale::audit::export::Signed;
-use onsale::audit::verify::Verdict;
+use onsale_audit::export::Signed;
+use onsale_audit::verify::Verdict;
 
 use crate::local::api::Api;
 
@@ -21,6 +21,6 @@ pub fn verify(
         std::fs::write(&file, &kept.checkpoint)?;
         checkpoints.push(file);
     }
-    let verdict = onsale::verify_audit::check(&export, &checkpoints, kept.map(|kept| &*kept.key));
+    let verdict = onsale_audit::command::check(&export, &checkpoints, kept.map(|kept| &*kept.key));
     Ok(verdict.map_err(|fault| format!("{fault:#}")))
 }

@@ -4,16 +4,15 @@
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, anyhow, bail};
+use onsale_api::requests::{
+    ArmQueue, MoveQueue, Note, QueueSettings, SeatList, Span, Trust, TrustPurpose,
+};
+use onsale_api::responses::{Applied, Blocked, Earnings, Payments, Queue, Upgrade};
+use onsale_api::timestamp;
+use onsale_audit::export::{self, Signed};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use ureq::Agent;
-
-use onsale::audit::export::{self, Signed};
-use onsale::http::bodies::{
-    ArmQueue, MoveQueue, Note, QueueSettings, SeatList, Span, Trust, TrustPurpose,
-};
-use onsale::http::timestamp;
-use onsale::http::views::{Applied, Blocked, Earnings, Payments, Queue, Upgrade};
 
 /// One call, its answer included.
 const CALL_MAX: Duration = Duration::from_secs(10);
@@ -586,7 +585,7 @@ fn idempotency_key() -> String {
 fn agent(timeout: Duration) -> Agent {
     let options = outbound::Options {
         // Nodes of this machine, and nothing secret is asked of them that way.
-        tls: Some(onsale::outside::anybody()),
+        tls: Some(onsale_auth::trust::anybody()),
         timeout: Some(timeout),
         ..Default::default()
     };

@@ -9,7 +9,7 @@ use std::process::{Child, Command, ExitStatus, Stdio};
 use std::sync::{OnceLock, mpsc};
 use std::time::{Duration, Instant};
 
-use onsale::observe::usage::{cpu_of_stat, resident_of_statm};
+use onsale_engine::monitoring::usage::{cpu_of_stat, resident_of_statm};
 
 /// A child process. Dropping it kills the child.
 pub struct Process {

@@ -5,7 +5,8 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, bail};
-use onsale::config::{Config, ProviderConfig};
+use onsale::config::Config;
+use onsale_engine::providers::ProviderConfig;
 
 use super::process::Process;
 use super::{Local, ports, secret};

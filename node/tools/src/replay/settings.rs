@@ -8,7 +8,7 @@ use anyhow::{Context as _, anyhow, bail, ensure};
 use domain::PriceList;
 use domain::ids::ChannelId;
 use domain::rules::{ChannelRules, SaleRules};
-use onsale::http::price_list;
+use onsale_api::price_list;
 
 use super::real::Real;
 use super::source::Source;

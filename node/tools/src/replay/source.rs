@@ -6,7 +6,7 @@ use anyhow::{Context as _, bail, ensure};
 use bytes::Bytes;
 use cluster::map::{Map, SaleEntry};
 use cluster::types::{GroupId, ROOT_GROUP};
-use onsale::backup::{Backup, Item};
+use onsale_backup::{Backup, Item};
 use serde::Serialize;
 
 use super::log::{Origin, SaleLog, Sieve, Stay};

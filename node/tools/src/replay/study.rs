@@ -66,7 +66,7 @@ impl Study {
             event_id: source.event.sale_id,
             event: printable(&source.event.name),
             venue: printable(&source.event.venue),
-            opened_at: opened_at.map(onsale::http::timestamp::show),
+            opened_at: opened_at.map(onsale_api::timestamp::show),
             currency: real.night.currency.clone(),
             channels: channels
                 .map(|(id, names)| (*id, names.join(", ")))

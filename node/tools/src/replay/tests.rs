@@ -5,7 +5,7 @@ mod pieces;
 
 use std::time::Instant;
 
-use onsale::backup::Item;
+use onsale_backup::Item;
 
 use self::evening::{BUYER, Evening, SHOP, Terms, price_file, source_of};
 use super::settings::Settings;

@@ -9,7 +9,7 @@ use cluster::machine::{Committed, Machine, Machines as _};
 use cluster::types::GroupId;
 use domain::Sale;
 use domain::ids::SaleId;
-use onsale::backup::{Leaderless, idle_sales};
+use onsale_backup::{Leaderless, idle_sales};
 use tokio::runtime::Runtime;
 
 use super::log::FROZEN;

@@ -1,7 +1,7 @@
 //! The sandbox's answer to one token, in the form of each service.
 
 use actix_web::http::StatusCode;
-use onsale::access::captcha::Service;
+use onsale_auth::captcha::Service;
 use serde::Deserialize;
 use serde_json::{Value, json};
 

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use cluster::types::NodeId;
-use onsale::http::forward::{Forward, Hop};
+use onsale_engine::forward::{Forward, Hop};
 use proto::channel::v1 as pb;
 use proto::channel::v1::after_sale_service_client::AfterSaleServiceClient;
 use proto::channel::v1::payments_service_client::PaymentsServiceClient;

@@ -210,7 +210,7 @@ fn an_erasure_reaches_the_group_that_an_event_has_left() {
     ada.must_be_gone_from(&folder);
     // The trail was sealed in the old group and is exported from the new one.
     let export = api.audit_export().unwrap();
-    let verdict = onsale::audit::verify::verify(&export[..], &[], None).expect("is true");
+    let verdict = onsale_audit::verify::verify(&export[..], &[], None).expect("is true");
     assert!(verdict.trails > 2, "{}", verdict.trails);
 }
 

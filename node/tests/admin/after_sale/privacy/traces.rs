@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use domain::stored::Stored as _;
 use domain::vault::Envelope;
-use onsale::privacy::Master;
+use onsale_engine::privacy::Master;
 use ring::{aead, hmac};
 
 /// All that one person has left: texts, keys (wrapped and bare), ciphertexts and keyed hashes.

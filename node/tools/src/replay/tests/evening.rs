@@ -20,10 +20,11 @@ use domain::room::shuffle::Seed;
 use domain::room::{LaneRules, Plan};
 use domain::rules::SaleRules;
 use domain::{ChargeName, PriceList, Sale, Stage};
-use onsale::backup::Item;
-use onsale::http::price_list;
+use onsale_api::price_list;
+use onsale_backup::Item;
 use prost::Message as _;
-use proto::log::v1::{self as pb, part::Body};
+use proto::log::v1 as pb;
+use proto::log::v1::part::Body;
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
 

@@ -1,0 +1,122 @@
+//! A buyer's way to a real payment provider and back, and that provider's callbacks. Any node serves them.
+
+use std::sync::Arc;
+
+use domain::ids::{OrderId, SaleId};
+use domain::{Payment, Stage};
+use onsale_api::problem::{Problem, Reason};
+use onsale_engine::providers::{self, Provider, Real};
+use payments::PaymentId;
+use payments::account::wire::Message;
+use payments::account::{Begun, Failure, Heard, Terms};
+use payments::link::Link;
+
+use crate::Admin;
+
+const LOG_TARGET: &str = "onsale::serve::admin::checkout";
+
+/// A provider with its account.
+#[derive(Clone)]
+pub struct Checkout {
+    provider: Arc<Provider>,
+    pub real: Arc<Real>,
+}
+
+/// The state of a payment in this node's copy of its sale.
+enum Seen {
+    Awaited(Terms),
+    /// A payment is never awaited again, so this is true even if the copy lags.
+    Ended,
+    /// The node has no copy, or one that lags.
+    Not,
+}
+
+impl Admin {
+    /// Finds a real provider by its name.
+    pub fn checkout(&self, name: &str) -> Option<Checkout> {
+        let provider = self
+            .outside
+            .providers
+            .find(name)
+            .filter(|_| !name.is_empty())?;
+        Some(Checkout {
+            real: Arc::clone(provider.real()?),
+            provider: Arc::clone(provider),
+        })
+    }
+
+    /// Returns where the buyer of a link pays.
+    pub async fn send_on(&self, at: &Checkout, link: &Link) -> Result<Begun, Problem> {
+        let is_late = self.now_ms() / 1_000 >= link.until_s;
+        if is_late || matches!(self.see(link.terms.id).await, Seen::Ended) {
+            return Ok(Begun::Ended);
+        }
+        if !link.code.is_empty() {
+            return Ok(Begun::Code(link.code.clone()));
+        }
+        let begun = at.real.begin(link.terms.clone(), link.until_s).await;
+        begun.map_err(|why| at.failed(&why))
+    }
+
+    /// Asks about the payment of a buyer who has come back, so that the shop finds the order paid.
+    pub async fn take_back(&self, at: &Checkout, terms: Terms) -> Result<(), Problem> {
+        // Asking may capture, so without a copy of the sale it is left to the sale's cashier.
+        if !matches!(self.see(terms.id).await, Seen::Awaited(_)) {
+            return Ok(());
+        }
+        let standing = at.real.ask_after_buyer(terms).await;
+        let standing = standing.map_err(|why| at.failed(&why))?;
+        self.record_standing(&at.provider, standing).await
+    }
+
+    /// Records a callback, and returns the status and the text that its sender wants.
+    pub async fn take_callback(
+        &self,
+        at: &Checkout,
+        news: Message,
+    ) -> Result<(u16, &'static str), Problem> {
+        let (heard, receipt) = at.real.hear(news).await.map_err(|why| match why {
+            Failure::Signature(fault) => Problem::new(Reason::Unauthenticated, fault.to_string()),
+            why => at.failed(&why),
+        })?;
+        match heard {
+            Heard::Stands(standing) => self.record_standing(&at.provider, standing).await?,
+            Heard::Approved(payment) => {
+                // Without a copy of the sale it is left to the sale's cashier.
+                if let Seen::Awaited(terms) = self.see(payment).await {
+                    self.take_back(at, terms).await?;
+                }
+            }
+            Heard::Nothing => {}
+        }
+        Ok(receipt)
+    }
+
+    async fn see(&self, id: PaymentId) -> Seen {
+        match self.local_payment(id).await {
+            Some(payment) if payment.stage == Stage::Awaiting => {
+                Seen::Awaited(providers::terms(id, payment.money, payment.asked_at_ms))
+            }
+            Some(_) => Seen::Ended,
+            None => Seen::Not,
+        }
+    }
+
+    /// Reads a payment from this node's replica, which may lag or be missing.
+    pub(crate) async fn local_payment(&self, id: PaymentId) -> Option<Payment> {
+        let copy = self.parts.place.sales.get(SaleId(id.event))?;
+        let read = copy.read(move |sale| sale.payment(OrderId(id.order)).cloned());
+        tokio::time::timeout(SEE_LIMIT, read).await.ok()?.ok()?
+    }
+}
+
+const SEE_LIMIT: std::time::Duration = std::time::Duration::from_secs(2);
+
+impl Checkout {
+    fn failed(&self, why: &Failure) -> Problem {
+        let provider = self.provider.name.as_str();
+        tracing::warn!(target: LOG_TARGET, provider, %why, "a call to a payment provider has failed");
+        let detail = format!("the payment provider {provider:?} does not answer, or refuses");
+        Problem::new(Reason::NodeUnreachable, detail)
+    }
+}

@@ -1,0 +1,265 @@
+//! Operators' commands: one record each, through the gateway to the sale's owner, like partners'. One that is
+//! longer than a record may be goes into the log as a document (`documents`).
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use actors::calls::{Answers, Calls};
+use actors::codec::answer::{self, Answer as Decided};
+use actors::codec::record;
+use bytes::Bytes;
+use domain::command::{Command, Request};
+use domain::ids::{ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, SaleId};
+use domain::outcome::SeatRuns;
+use domain::rejection::Rejection;
+use domain::rules::SaleRules;
+use domain::sale::HoldNow;
+use onsale_api::operation::Answer;
+use onsale_api::problem::{Problem, Reason};
+use onsale_api::responses;
+use onsale_engine::trace;
+use tokio::sync::mpsc;
+use tokio::time::{Instant, timeout_at};
+
+use crate::Admin;
+use crate::refusals::floors_beyond;
+
+/// How long a command is tried, and how long its answer is then still waited for.
+pub(crate) const TRY_LIMIT: Duration = Duration::from_secs(10);
+pub(crate) const ANSWER_GRACE: Duration = Duration::from_secs(2);
+
+/// Commands of operators are no partner's.
+pub(crate) const OPERATOR: PartnerId = PartnerId(0);
+pub(crate) const NO_CHANNEL: ChannelId = ChannelId(0);
+
+/// The answer to a command that was carried out, and the seats it was about.
+pub(crate) struct Carried {
+    pub applied: responses::Applied,
+    pub seats: SeatRuns,
+}
+
+impl Admin {
+    /// Has the event's sale decide a command, whichever node leads it.
+    pub async fn command(
+        &self,
+        event_id: u64,
+        key: IdempotencyKey,
+        command: Command<'_>,
+    ) -> Answer<responses::Applied> {
+        Ok(self.carry_out(event_id, key, command).await?.applied)
+    }
+
+    /// Has the event's sale decide a command; says which seats it was about, too.
+    pub(crate) async fn carry_out(
+        &self,
+        event_id: u64,
+        key: IdempotencyKey,
+        command: Command<'_>,
+    ) -> Answer<Carried> {
+        let operator = (OPERATOR, NO_CHANNEL);
+        self.command_as(operator, event_id, key, command).await
+    }
+
+    /// Cancels an order in the name of the partner that sold it.
+    pub async fn cancel_order(
+        &self,
+        event_id: u64,
+        key: IdempotencyKey,
+        order: OrderId,
+    ) -> Answer<responses::Applied> {
+        let sold = self.leading_replica(event_id)?.order(order).await;
+        let sold = sold.map_err(|failure| self.read_failed(failure))?;
+        let sold = sold.ok_or_else(|| Problem::rejected(Rejection::UnknownOrder))?;
+        let partner = (sold.partner, sold.channel);
+        let cancel = Command::CancelOrder { order };
+        let cancelled = self.command_as(partner, event_id, key, cancel).await?;
+        Ok(self.with_places(cancelled).await)
+    }
+
+    /// Lets a hold go in the name of the partner that placed it.
+    pub async fn release_hold(
+        &self,
+        event_id: u64,
+        key: IdempotencyKey,
+        hold: HoldId,
+    ) -> Answer<responses::Applied> {
+        let held = self.leading_replica(event_id)?.hold(hold).await;
+        let partner = match held.map_err(|failure| self.read_failed(failure))? {
+            HoldNow::Held(held) => (held.partner, held.channel),
+            HoldNow::Ordered(_) => return Err(Problem::rejected(Rejection::HoldConfirmed).into()),
+            // A retry gets the answer that the sale remembers under the partner's name.
+            HoldNow::Gone(why) => {
+                let partner = self.placed_by(hold).await;
+                partner.ok_or_else(|| Problem::rejected(why))?
+            }
+        };
+        let release = Command::ReleaseHold { hold };
+        let released = self.command_as(partner, event_id, key, release).await?;
+        Ok(self.with_places(released).await)
+    }
+
+    pub(crate) async fn command_as(
+        &self,
+        (partner, channel): (PartnerId, ChannelId),
+        event_id: u64,
+        key: IdempotencyKey,
+        command: Command<'_>,
+    ) -> Answer<Carried> {
+        // A new event may be known to its owner before this node's map has it, never the reverse.
+        self.entry(event_id)?;
+        self.must_have_reached(command.kind().about().level)?;
+        let request = Request {
+            partner,
+            channel,
+            key,
+            hash: 0,
+            command,
+        };
+        let mut records = Vec::new();
+        let encoded = record::encode(&request, &mut records).ok();
+        match encoded.and_then(|()| self.with_byline(records.into())) {
+            Some(record) => Ok(self.submit(event_id, key, record).await?),
+            None => self.decide_document(event_id, &request).await,
+        }
+    }
+
+    pub async fn open(&self, event_id: u64, key: IdempotencyKey) -> Answer<responses::Applied> {
+        self.entry(event_id)?;
+        self.must_be_finished(event_id).await?;
+        self.must_not_be_armed(event_id).await?;
+        self.command(event_id, key, Command::OpenSale).await
+    }
+
+    /// Whether the event is in test mode stays as it was created.
+    pub async fn set_rules(
+        &self,
+        event_id: u64,
+        key: IdempotencyKey,
+        rules: SaleRules,
+    ) -> Answer<responses::Applied> {
+        let test_mode = self.entry(event_id)?.test_mode;
+        let rules = SaleRules { test_mode, ..rules };
+        self.must_know(&rules)?;
+        self.must_have_floors(event_id, &rules).await?;
+        let set = Command::SetRules(Box::new(rules));
+        self.command(event_id, key, set).await
+    }
+
+    /// The sale says no to floors beyond its seats, too, but not how many there are of what.
+    async fn must_have_floors(&self, event_id: u64, rules: &SaleRules) -> Answer<()> {
+        let summary = self.replica(event_id)?.summary().await;
+        let counts = summary.map_err(|failure| self.read_failed(failure))?.counts;
+        let seats = [counts.free, counts.held, counts.sold, counts.blocked];
+        match floors_beyond(rules, seats.into_iter().map(u64::from).sum()) {
+            Some(problem) => Err(problem.into()),
+            None => Ok(()),
+        }
+    }
+
+    pub(crate) async fn decide(
+        &self,
+        event_id: u64,
+        key: IdempotencyKey,
+        record: Bytes,
+    ) -> Result<Carried, Problem> {
+        let record = self.with_byline(record).ok_or_else(too_long)?;
+        self.submit(event_id, key, record).await
+    }
+
+    /// Has several records decided in a row, each by itself, and returns their answers. Another call can come between
+    /// them only where they fall into two entries.
+    pub(crate) async fn decide_in_a_row(
+        &self,
+        event_id: u64,
+        records: Vec<Bytes>,
+    ) -> Result<Vec<Decided>, Problem> {
+        let (count, mut all) = (records.len(), Vec::new());
+        for record in records {
+            all.extend_from_slice(&self.with_byline(record).ok_or_else(too_long)?);
+        }
+        let deadline = Instant::now() + TRY_LIMIT;
+        let (sender, mut answers) = mpsc::channel(count.max(1));
+        let calls = Calls {
+            records: all.into(),
+            call_ids: (0..count as u32).collect(),
+            deadline,
+            answers: Arc::new(EachAnswer(sender)),
+            trace: None,
+        };
+        let (gateway, traced) = (&self.parts.gateway, trace::current());
+        gateway.submit_traced(SaleId(event_id), calls, traced);
+        let mut decided: Vec<Decided> = (0..count).map(|_| Decided::Unknown).collect();
+        for _ in 0..count {
+            match timeout_at(deadline + ANSWER_GRACE, answers.recv()).await {
+                Ok(Some((call, answer))) => decided[call as usize] = answer,
+                Ok(None) | Err(_) => break,
+            }
+        }
+        Ok(decided)
+    }
+
+    /// Adds the byline of the person who asks, if one does; `None`: the record has no room for it.
+    fn with_byline(&self, record: Bytes) -> Option<Bytes> {
+        match self.byline() {
+            Some(byline) => record::with_byline(&record, &byline).map(Bytes::from),
+            None => Some(record),
+        }
+    }
+
+    async fn submit(
+        &self,
+        event_id: u64,
+        key: IdempotencyKey,
+        records: Bytes,
+    ) -> Result<Carried, Problem> {
+        let deadline = Instant::now() + TRY_LIMIT;
+        let (calls, reply) = Calls::one(records, deadline);
+        let (gateway, traced) = (&self.parts.gateway, trace::current());
+        gateway.submit_traced(SaleId(event_id), calls, traced);
+        let decided = reply.by(deadline + ANSWER_GRACE).await;
+        carried(event_id, key, decided)
+    }
+}
+
+/// Passes answers on with their calls' ids. Its channel has room for all of them.
+struct EachAnswer(mpsc::Sender<(u32, Decided)>);
+
+impl Answers for EachAnswer {
+    fn answer(&self, packed: Bytes, _count: u32) {
+        for answer in answer::decode(&packed) {
+            // The caller may have given up.
+            let _ = self.0.try_send(answer);
+        }
+    }
+}
+
+pub(crate) fn too_long() -> Problem {
+    Problem::new(Reason::TooLarge, "the command names too much at once")
+}
+
+/// What the sale decided, in the words of the API.
+pub(crate) fn carried(
+    event_id: u64,
+    key: IdempotencyKey,
+    decided: Decided,
+) -> Result<Carried, Problem> {
+    match decided {
+        Decided::Done { log_index, done } => Ok(Carried {
+            applied: responses::Applied {
+                event_id,
+                revision: done.revision.0,
+                log_index,
+                idempotency_key: onsale_api::text::id_text(key.0),
+                seats: done.seats.seats(),
+                places: Vec::new(),
+            },
+            seats: done.seats,
+        }),
+        Decided::Rejected { at: _, rejection } => Err(Problem::rejected(rejection)),
+        Decided::Failed {
+            reason,
+            retry_after_ms,
+        } => Err(Problem::failed(reason, retry_after_ms)),
+        Decided::Unknown => Err(Problem::unknown_outcome()),
+    }
+}

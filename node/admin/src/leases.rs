@@ -1,0 +1,114 @@
+//! Blocks of seats that a box office sells without a network.
+
+use domain::Sale;
+use domain::command::Service;
+use domain::ids::{ChannelId, IdempotencyKey, OrderId, PartnerId};
+use domain::office::LeaseStage;
+use onsale_api::operation::{Answer, Refusal};
+use onsale_api::problem::Problem;
+use onsale_api::requests::TakeLease;
+use onsale_api::timestamp;
+use serde_json::{Value, json};
+
+use crate::Admin;
+
+impl Admin {
+    /// Leases the seats and returns their tickets with the codes. The call's key is the lease's id.
+    pub async fn take_lease(
+        &self,
+        event_id: u64,
+        key: IdempotencyKey,
+        ask: TakeLease,
+    ) -> Answer<Value> {
+        let venue = self.venue(&self.leading_replica(event_id)?, key).await?;
+        let partner = self
+            .parts
+            .cluster
+            .map()
+            .partners
+            .get(&ask.partner_id)
+            .cloned();
+        let partner =
+            partner.ok_or_else(|| Problem::bad_request("partner_id: there is no such partner"))?;
+        let (order, until_ms) = (OrderId(key.0), ask.until_ms(self.now_ms())?);
+        let lease = Service::LeaseSeats {
+            order,
+            seats: ask.runs(&venue.map)?,
+            until_ms,
+        };
+        self.command_as(
+            (PartnerId(partner.id), ChannelId(partner.channel)),
+            event_id,
+            key,
+            lease.into(),
+        )
+        .await
+        .map_err(|refusal| match refusal {
+            Refusal::Problem(problem) => crate::seats::with_name(problem, &venue.map).into(),
+            elsewhere => elsewhere,
+        })?;
+        // The seats are leased by now, so the caller has to come again under the same key.
+        let unknown = |_| {
+            Problem::unknown_outcome().with("idempotency_key", onsale_api::text::id_text(key.0))
+        };
+        let whole = self.whole_order(event_id, order).await.map_err(unknown)?;
+        let mut told = whole.json(&venue.map, Some(&venue.key));
+        Ok(json!({
+            "event_id": event_id,
+            "lease_id": told["order_id"].take(),
+            "made_at_ms": self.now_ms(),
+            "until_ms": until_ms,
+            "currency": told["currency"].take(),
+            "tax_is_added": whole.priced.is_some_and(|priced| !priced.by.list.taxes.included),
+            "tickets": told["tickets"].take(),
+        }))
+    }
+
+    /// Reports on a lease or ends it, and returns how it stands afterwards.
+    pub async fn change_lease(
+        &self,
+        event_id: u64,
+        key: IdempotencyKey,
+        order: OrderId,
+        change: Service,
+    ) -> Answer<Value> {
+        self.leading_replica(event_id)?;
+        self.serve(event_id, key, change).await?;
+        self.report(
+            event_id,
+            move |sale, now_ms| json!({ "leases": [row(sale, order, now_ms)] }),
+        )
+        .await
+    }
+
+    pub async fn leases(&self, event_id: u64) -> Answer<Value> {
+        let report = self.report(event_id, |sale, now_ms| {
+            let rows = sale
+                .desk()
+                .leases
+                .iter()
+                .filter_map(|order| row(sale, *order, now_ms));
+            json!({ "leases": rows.collect::<Value>() })
+        });
+        report.await
+    }
+}
+
+fn row(sale: &Sale, order: OrderId, now_ms: u64) -> Option<Value> {
+    let lease = sale.lease(order).ok()?;
+    Some(json!({
+        "lease_id": onsale_api::text::id_text(order.0),
+        "partner_id": sale.order(order)?.partner.0,
+        "state": match lease.stage {
+            LeaseStage::Open if now_ms < lease.until_ms => "selling",
+            LeaseStage::Open => "overdue",
+            LeaseStage::Reported => "reported",
+            LeaseStage::Forced => "ended without report",
+        },
+        "until": timestamp::show(lease.until_ms as i64),
+        "leased": sale.issued(order),
+        "reported_sold": lease.sold.len(),
+        "unreported": sale.unreported(order).len(),
+        "lost": lease.lost.iter().map(|place| place + 1).collect::<Value>(),
+    }))
+}

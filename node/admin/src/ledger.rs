@@ -1,0 +1,151 @@
+//! The books of an event. Reports are worked out from a copy, beside the sale.
+
+mod movements;
+
+use std::sync::Arc;
+
+use domain::ids::{IdempotencyKey, PartnerId};
+use domain::price::Word;
+use domain::rejection::Rejection;
+use onsale_api::operation::Answer;
+use onsale_api::problem::{Problem, Reason};
+use onsale_api::requests::{BookTransfer, Collected, Period};
+use onsale_api::{ledger, responses, timestamp};
+use serde_json::{Value, json};
+
+use self::movements::Collector;
+use crate::Admin;
+use crate::check_in::LOOKED_AT;
+use crate::payments::ROWS_MAX;
+
+pub(crate) async fn apart<T: Send + 'static>(
+    work: impl FnOnce() -> T + Send + 'static,
+) -> Result<T, Problem> {
+    let done = tokio::task::spawn_blocking(work).await;
+    done.map_err(|fault| Problem::new(Reason::Internal, fault.to_string()))
+}
+
+impl Admin {
+    pub(crate) async fn books(&self, event_id: u64) -> Answer<(domain::books::Books, Vec<u64>)> {
+        self.report(event_id, |sale, _| {
+            (sale.books().clone(), sale.desk().closed_ms.clone())
+        })
+        .await
+    }
+
+    pub async fn balances(&self, event_id: u64) -> Answer<Value> {
+        let (books, closed_ms) = self.books(event_id).await?;
+        let closed: Value = closed_ms
+            .iter()
+            .map(|end_ms| timestamp::show(*end_ms as i64))
+            .collect();
+        let balances = ledger::legs(&books, books.balances());
+        Ok(json!({ "imbalance": books.imbalance(), "closed": closed, "balances": balances }))
+    }
+
+    pub async fn postings(&self, event_id: u64, after: u32) -> Answer<Value> {
+        let (books, _) = self.books(event_id).await?;
+        let rows = (after..u32::MAX)
+            .take(ROWS_MAX)
+            .map_while(|number| ledger::posting(&books, number));
+        Ok(json!({ "postings": rows.collect::<Value>() }))
+    }
+
+    /// Settles a period. It begins by default where the closed one before it ends.
+    pub async fn settlement(&self, event_id: u64, period: Period) -> Answer<Value> {
+        let (from_ms, until_ms) = period.bounds()?;
+        let (books, closed_ms) = self.books(event_id).await?;
+        let end_ms = until_ms.unwrap_or(u64::MAX);
+        let from_ms = from_ms.or(closed_ms.iter().copied().rfind(|closed| *closed < end_ms));
+        let parties =
+            apart(move || ledger::settlement(&books, from_ms.unwrap_or(0)..end_ms)).await?;
+        let shown = |at_ms: Option<u64>| at_ms.map(|at_ms| timestamp::show(at_ms as i64));
+        Ok(json!({
+            "event_id": event_id,
+            "organiser": self.entry(event_id)?.organiser,
+            "from": shown(from_ms),
+            "until": shown(until_ms),
+            "is_closed": closed_ms.last().is_some_and(|closed| end_ms <= *closed),
+            "parties": parties,
+        }))
+    }
+
+    pub async fn book_transfer(
+        &self,
+        event_id: u64,
+        key: IdempotencyKey,
+        ask: BookTransfer,
+    ) -> Answer<responses::Applied> {
+        let list = self.report(event_id, |sale, _| sale.price_list()).await?;
+        let currency = list.and_then(|(_, known)| prices::Currency::of(&known.list.currency));
+        let currency = currency.ok_or_else(|| Problem::rejected(Rejection::NoPrices))?;
+        let provider = ask
+            .provider
+            .as_deref()
+            .map(|name| self.provider(name))
+            .transpose()?;
+        let partner = ask.partner_id.map(|id| self.partner_id(id)).transpose()?;
+        self.serve(
+            event_id,
+            key,
+            ask.into_service(&currency, provider, partner)?,
+        )
+        .await
+    }
+
+    fn provider(&self, name: &str) -> Result<Word, Problem> {
+        let providers = &self.outside.providers;
+        let unknown = || {
+            Problem::bad_request(format!(
+                "provider: the nodes know [{}]",
+                providers.names().join(", ")
+            ))
+        };
+        providers
+            .find(name)
+            .map(|provider| provider.name)
+            .ok_or_else(unknown)
+    }
+
+    fn partner_id(&self, id: u32) -> Result<PartnerId, Problem> {
+        let is_known = self.parts.cluster.map().partners.contains_key(&id);
+        is_known
+            .then_some(PartnerId(id))
+            .ok_or_else(|| Problem::bad_request("partner_id: there is no such partner"))
+    }
+
+    /// Returns our side of a reconciliation, an order a line.
+    pub async fn movements(&self, event_id: u64, by: Collected) -> Answer<Vec<u8>> {
+        let collector = match (by.partner_id, by.provider) {
+            (Some(_), Some(_)) => {
+                return Err(
+                    Problem::bad_request("name a provider or a partner_id, not both").into(),
+                );
+            }
+            (Some(id), None) => Collector::Partner(self.partner_id(id)?),
+            (None, name) => Collector::Provider(
+                self.provider(&name.unwrap_or_default())?
+                    .as_str()
+                    .to_owned(),
+            ),
+        };
+        let (replica, (books, _)) = (self.proved(event_id).await?, self.books(event_id).await?);
+        let times = Arc::new(apart(move || movements::times(&books)).await?);
+        let mut lines = Vec::new();
+        for first in (0..).step_by(LOOKED_AT as usize) {
+            let (collector, times) = (collector.clone(), Arc::clone(&times));
+            let page = self.look(&replica, move |sale, _| {
+                let orders = (first..first + LOOKED_AT)
+                    .filter_map(|place| collector.order_at((event_id, sale), place, &times));
+                (first < collector.places(sale)).then(|| orders.collect::<Vec<_>>())
+            });
+            let Some(orders) = page.await? else { break };
+            for order in orders {
+                serde_json::to_writer(&mut lines, &order)
+                    .map_err(|fault| Problem::new(Reason::Internal, fault.to_string()))?;
+                lines.push(b'\n');
+            }
+        }
+        Ok(lines)
+    }
+}

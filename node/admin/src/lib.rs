@@ -1,0 +1,238 @@
+//! The use cases of operators, organisers and box offices, one file for each feature. Knows no HTTP.
+//!
+//! [`Admin`] turns a call into reads of this node's replicas, changes of the cluster map, and commands that pass the
+//! gateway like a partner's. If only another node can do the work, it names that node.
+
+mod after_sale;
+pub mod attention;
+mod audit;
+mod box_office;
+mod catalogue;
+mod check_in;
+mod checkout;
+mod commands;
+mod describe;
+mod documents;
+mod events;
+mod feature_flags;
+mod forecast;
+mod invitations;
+mod leases;
+mod ledger;
+pub mod logging;
+mod login;
+mod moves;
+mod nodes;
+pub mod notifications;
+mod order_details;
+mod order_list;
+mod partners;
+mod payments;
+mod policy;
+mod price_preview;
+mod prices;
+mod privacy;
+mod reads;
+mod real_names;
+mod reapply;
+mod refusals;
+mod rehearsal;
+mod reinstate;
+mod reports;
+pub(crate) mod retention;
+mod search;
+mod seats;
+mod session;
+mod shedding;
+mod standby;
+mod tickets;
+mod unmatched_payments;
+mod upgrade;
+mod waiting_room;
+
+use std::sync::Arc;
+
+use cluster::Cluster;
+use cluster::components::Components;
+use index::Index;
+use onsale_api::operation::{Health, Operator};
+use onsale_api::problem::{Problem, Reason};
+use onsale_auth::password::Passwords;
+use onsale_auth::{Authenticator, Identity, Refused};
+use onsale_engine::forecast::ForecastStore;
+use onsale_engine::forecast::price::Proposals;
+use onsale_engine::forward::Forward;
+use onsale_engine::gateway::Gateway;
+use onsale_engine::providers::{ProviderClient, Providers};
+use onsale_engine::recommend::Recommendations;
+use onsale_engine::routing::ClusterRouter;
+use onsale_engine::trace::Tracer;
+use subtle::ConstantTimeEq as _;
+use tokio::sync::{Mutex, Semaphore, watch};
+
+use self::logging::Logs;
+
+pub use self::audit::Sealed;
+pub use self::checkout::Checkout;
+pub use self::order_list::OrderWalk;
+
+/// The parts of a node's configuration that the use cases read.
+pub struct Settings {
+    /// `http.operator_key`; empty if there is none.
+    pub operator_key: String,
+    pub cluster_secret: String,
+    pub has_tls: bool,
+    pub retention_every_s: u32,
+    pub payment: onsale_engine::providers::PaymentConfig,
+    pub destinations: Vec<post::DestinationConfig>,
+}
+
+/// What a node's administration works with.
+pub struct Parts {
+    pub cluster: Cluster,
+    pub place: Arc<ClusterRouter>,
+    pub gateway: Gateway,
+    pub mover: Arc<actors::moves::Mover>,
+    pub shedder: Arc<onsale_engine::shedding::Shedder>,
+    pub breakers: onsale_auth::breaker::Breakers,
+    pub door: Authenticator,
+    /// `None`: switched off.
+    pub index: Option<Index>,
+    pub forecasts: Arc<ForecastStore>,
+    pub components: Components,
+    pub settings: Settings,
+    /// True when the node is about to stop.
+    pub leaving: watch::Receiver<bool>,
+    pub courier: Arc<notifications::Dispatcher>,
+    pub logs: Logs,
+    pub tracer: Tracer,
+}
+
+pub struct Admin {
+    parts: Parts,
+    /// Plans are large: one is read at a time.
+    importing: Semaphore,
+    /// New partners get their numbers one after the other.
+    numbering: Mutex<()>,
+    /// A price list is put as long as its event starts when it did: one or the other changes at a time.
+    pricing: Mutex<()>,
+    /// Price proposals that wait for a decision.
+    desk: Proposals,
+    recommendations: Recommendations,
+    outside: ProviderClient,
+    trees: audit::TreesByGroup,
+    passwords: Passwords,
+    names: onsale_engine::seat_names::SeatNames,
+    venues: check_in::Venues,
+    catalogue: onsale_engine::catalogue::Catalogue,
+    first_link: session::FirstLink,
+    rehearsals: Arc<Semaphore>,
+}
+
+fn known(identity: Identity) -> Operator {
+    Operator {
+        key_id: identity.key_id.to_string(),
+        role: identity.role,
+        organiser: identity.organiser,
+        sells_as: identity
+            .partner
+            .map(|partner| (partner.id, partner.channel)),
+    }
+}
+
+pub(crate) fn refused(refused: Refused) -> Problem {
+    let reason = match refused {
+        Refused::Unknown => Reason::NotReady,
+        _ => Reason::Unauthenticated,
+    };
+    Problem::new(reason, refused.to_string())
+}
+
+impl Admin {
+    pub fn new(parts: Parts) -> Admin {
+        Admin {
+            outside: ProviderClient {
+                providers: Providers::behind(&parts.settings.payment, &parts.breakers),
+                forward: Forward::new(Arc::clone(&parts.components.net)),
+            },
+            parts,
+            importing: Semaphore::new(1),
+            numbering: Mutex::new(()),
+            pricing: Mutex::new(()),
+            desk: Proposals::default(),
+            recommendations: Recommendations::default(),
+            trees: Default::default(),
+            passwords: Passwords::default(),
+            names: Default::default(),
+            venues: Default::default(),
+            catalogue: Default::default(),
+            first_link: Default::default(),
+            rehearsals: Arc::new(Semaphore::new(rehearsal::AT_ONCE)),
+        }
+    }
+
+    pub fn health(&self) -> Health {
+        let cluster = &self.parts.cluster;
+        Health {
+            node_id: cluster.node_id(),
+            is_ready: !*self.parts.leaving.borrow() && cluster.ready(),
+            stranger: cluster.stranger().map(|why| why.to_string()),
+            stopped_groups: cluster.stopped_groups(),
+            disputed_groups: cluster.disputed_groups(),
+        }
+    }
+
+    pub fn authorize(&self, token: &str) -> Result<Operator, Problem> {
+        let first = self.parts.settings.operator_key.as_bytes();
+        if !first.is_empty() && bool::from(first.ct_eq(token.as_bytes())) {
+            return Ok(known(Identity::first_operator()));
+        }
+        let identity = self.parts.door.identify(Some(&format!("Bearer {token}")));
+        let identity =
+            identity.or_else(|refused| self.session_of_first_operator(token).ok_or(refused));
+        let identity = identity.map_err(refused)?;
+        self.first_link.end();
+        Ok(known(identity))
+    }
+
+    /// Whoever a certificate has named.
+    pub fn authorize_certified(&self, key_id: &str) -> Result<Operator, Problem> {
+        self.parts
+            .door
+            .certified(key_id)
+            .map(known)
+            .map_err(refused)
+    }
+
+    /// Checks once more what `Call::credentials` has returned.
+    pub fn authorize_again(&self, (header, value): &(String, String)) -> Result<Operator, Problem> {
+        match value.trim_start().split_once(' ') {
+            Some((_bearer, token)) if header == "authorization" => self.authorize(token.trim()),
+            _ => self.authorize_certified(value),
+        }
+    }
+
+    /// Returns whether a node belongs to the cluster. A removed one still has its certificate.
+    pub fn is_member(&self, node_id: u64) -> bool {
+        self.parts.cluster.map().nodes.contains_key(&node_id)
+    }
+
+    /// Refuses an event of another organiser as one that there is not.
+    pub fn must_be_of(&self, event_id: u64, organiser: &str) -> Result<(), Problem> {
+        match self.entry(event_id)?.organiser == organiser {
+            true => Ok(()),
+            false => Err(Problem::unknown_event(event_id)),
+        }
+    }
+
+    /// Returns whether a node that asks to join with this token knows the cluster's secret.
+    pub fn knows_secret(&self, token: &str) -> bool {
+        let secret = self.parts.settings.cluster_secret.as_bytes();
+        !secret.is_empty() && bool::from(secret.ct_eq(token.as_bytes()))
+    }
+
+    /// Returns Unix milliseconds: the time of a key made at the edge.
+    pub fn now_ms(&self) -> u64 {
+        self.parts.components.wall.now_ms()
+    }
+}

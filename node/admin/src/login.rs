@@ -1,0 +1,86 @@
+//! Tokens that stand for keys: for people who know a password, and for programs that would rather not send their key
+//! with each call.
+
+use std::time::Duration;
+
+use onsale_api::operation::Refusal;
+use onsale_api::problem::{Problem, Reason};
+use onsale_auth::Refused;
+use onsale_auth::password::NotLooked;
+
+use crate::{Admin, refused};
+
+/// A token and its end, Unix milliseconds.
+pub(crate) type Token = (String, u64);
+
+pub(crate) fn not_looked(why: NotLooked) -> Problem {
+    match why {
+        NotLooked::Busy => {
+            Problem::new(Reason::Busy, "too many log in at once").retry_after_ms(1000)
+        }
+        NotLooked::TooOften(over) => Problem::new(Reason::Busy, "this name was tried too often")
+            .retry_after_ms(over.retry_after.as_millis() as u32),
+    }
+}
+
+impl Admin {
+    pub async fn log_in(
+        &self,
+        name: String,
+        password: String,
+        life: Duration,
+    ) -> Result<Token, Problem> {
+        let name = name.trim().to_lowercase();
+        let known = self.parts.door.password(&name);
+        match self.passwords.are_right(&name, password, known).await {
+            Ok(true) => self.stand_in(&name, life).await,
+            // One answer for both: who is known here is nobody's business.
+            Ok(false) => Err(Problem::new(
+                Reason::Unauthenticated,
+                "name or password is wrong",
+            )),
+            Err(why) => Err(not_looked(why)),
+        }
+    }
+
+    /// A token for who shows a key, by its id and itself or its secret part.
+    pub async fn exchange(
+        &self,
+        key_id: &str,
+        secret: &str,
+        life: Duration,
+    ) -> Result<Token, Problem> {
+        let text = match secret.starts_with("onsale_") {
+            true => secret.to_owned(),
+            false => format!("onsale_{key_id}_{secret}"),
+        };
+        let identity = self
+            .parts
+            .door
+            .identify(Some(&format!("Bearer {text}")))
+            .map_err(refused)?;
+        if *identity.key_id != *key_id {
+            return Err(refused(Refused::Invalid));
+        }
+        self.stand_in(key_id, life).await
+    }
+
+    pub(crate) async fn stand_in(&self, key_id: &str, life: Duration) -> Result<Token, Problem> {
+        let door = &self.parts.door;
+        if let Some(token) = door.stand_in(key_id, life) {
+            return Ok(token);
+        }
+        // The first token of a cluster that never had a waiting room: there is nothing to sign it with.
+        match self.make_pass_key().await {
+            Ok(_) | Err(Refusal::Elsewhere { .. }) => {}
+            Err(Refusal::Problem(problem)) => return Err(problem),
+        }
+        let signed = door.stand_in(key_id, life);
+        signed.ok_or_else(|| {
+            Problem::new(
+                Reason::NotReady,
+                "there is no key yet to sign with: ask again",
+            )
+        })
+    }
+}

@@ -1,0 +1,285 @@
+//! Decides which news a kind of destination gets, and writes the letter.
+
+use std::sync::Arc;
+
+use domain::Sale;
+use domain::ids::{OrderId, PartnerId};
+use domain::office::{Fate, News, What};
+use domain::rejection::Rejection;
+use domain::vault::Envelope;
+use onsale_api::privacy::Person;
+use onsale_api::text::id_text;
+use onsale_api::{ledger, timestamp};
+use onsale_engine::privacy::Decryptor;
+use onsale_engine::seat_names::ticket_place;
+use post::{About, Carries, Letter, Notice, NoticeTicket};
+use proto::channel::v1::SeatMap;
+use serde_json::{Value, json};
+use tickets::EventKey;
+
+use crate::order_details::WholeOrder;
+
+/// A mail has pictures of at most this many codes.
+const DRAWN_MAX: usize = 50;
+
+/// The facts for one letter, as the sale has them now.
+pub struct Draft {
+    /// The place of the news, counted from 1.
+    pub sequence: u32,
+    news: News,
+    subject: Subject,
+    /// Empty until `open`.
+    pub to: Person,
+}
+
+enum Subject {
+    Order(Box<WholeOrder>),
+    Reminder(Arc<Envelope>),
+    Posting(Value),
+}
+
+/// The facts that all letters of an event share.
+pub struct Letterhead<'a> {
+    pub event_id: u64,
+    pub name: &'a str,
+    pub trials: u32,
+    pub fate: Fate,
+    pub opens_at_ms: u64,
+    pub map: &'a SeatMap,
+    pub key: Option<EventKey>,
+}
+
+/// Returns the buyer's address for a kind of destination; `None`: it needs none.
+fn address(carries: Carries, contact: &Person) -> Option<&String> {
+    match carries {
+        Carries::Orders | Carries::Accounting => None,
+        Carries::Mail => Some(&contact.mail),
+        Carries::Sms => Some(&contact.phone),
+        Carries::Paper => Some(&contact.paper_to),
+        Carries::Invoices => Some(&contact.invoice_to),
+    }
+}
+
+/// Returns whether a buyer has the address that a kind of destination needs.
+fn is_reachable(carries: Carries, contact: Option<&Arc<Envelope>>) -> bool {
+    let tags = contact.map(|contact| &contact.tags);
+    match carries {
+        Carries::Orders | Carries::Accounting => true,
+        Carries::Mail => tags.is_some_and(|tags| tags.mail != 0),
+        Carries::Sms => tags.is_some_and(|tags| tags.phone != 0),
+        Carries::Paper => tags.is_some_and(|tags| tags.paper_to != 0),
+        Carries::Invoices => tags.is_some_and(|tags| tags.invoice_to != 0),
+    }
+}
+
+fn is_for(carries: Carries, what: What) -> bool {
+    match (carries, what) {
+        (Carries::Accounting, what) => what == What::Posting,
+        (_, What::Posting) => false,
+        (Carries::Orders, what) => !matches!(what, What::Addressed { .. } | What::Reminder),
+        (Carries::Paper, what) => matches!(what, What::Addressed { paper: true, .. }),
+        (Carries::Invoices, What::Returned { amount, credit }) => amount + credit > 0,
+        (_, What::Returned { amount, .. }) => amount > 0,
+        (Carries::Invoices, what) => matches!(what, What::Addressed { invoice: true, .. }),
+        (Carries::Mail | Carries::Sms, what) => {
+            !matches!(what, What::Placed | What::PaymentChanged)
+        }
+    }
+}
+
+impl Draft {
+    /// Returns `None` if the news is nothing for this destination.
+    pub fn of(
+        sale: &Sale,
+        number: u32,
+        carries: Carries,
+        only: Option<PartnerId>,
+    ) -> Option<Draft> {
+        let news = sale
+            .news(number)
+            .filter(|news| is_for(carries, news.what))?;
+        let is_meant = |partner: PartnerId, contact: Option<&Arc<Envelope>>| {
+            only.is_none_or(|only| only == partner) && is_reachable(carries, contact)
+        };
+        let subject = match news.what {
+            What::Posting => {
+                let mut posting = ledger::posting(sale.books(), news.subject)?;
+                // A partner learns only of its own account.
+                let legs = posting["legs"].as_array_mut()?;
+                legs.retain(|leg| {
+                    only.is_none_or(|partner| leg["account"] == format!("partner:{}", partner.0))
+                });
+                (!legs.is_empty()).then_some(Subject::Posting(posting))?
+            }
+            What::Reminder => {
+                let kept = sale.reminder(news.subject)?;
+                is_meant(kept.partner, Some(&kept.envelope))
+                    .then(|| Subject::Reminder(Arc::clone(&kept.envelope)))?
+            }
+            what => {
+                let whole = WholeOrder::of(sale, sale.nth_order(news.subject)?)?;
+                let is_empty = matches!(what, What::Addressed { .. } | What::Reissued)
+                    && matches!(carries, Carries::Mail | Carries::Sms | Carries::Paper)
+                    && !whole.tickets.iter().any(|ticket| ticket.is_buyers);
+                (is_meant(whole.order.partner, whole.contact.as_ref()) && !is_empty)
+                    .then(|| Subject::Order(Box::new(whole)))?
+            }
+        };
+        Some(Draft {
+            sequence: number + 1,
+            news,
+            subject,
+            to: Person::default(),
+        })
+    }
+
+    /// Opens the personal data that the letter needs.
+    pub fn open(&mut self, sight: &Decryptor) -> Result<(), Rejection> {
+        self.to = match &mut self.subject {
+            Subject::Order(whole) => {
+                whole.open_holders(sight)?;
+                sight.open(whole.contact.as_ref())?
+            }
+            Subject::Reminder(contact) => sight.open(Some(contact))?,
+            Subject::Posting(_) => Person::default(),
+        };
+        Ok(())
+    }
+
+    pub fn order(&self) -> Option<OrderId> {
+        match &self.subject {
+            Subject::Order(whole) => Some(whole.order.id),
+            _ => None,
+        }
+    }
+
+    pub fn write(
+        &self,
+        head: &Letterhead<'_>,
+        to: &post::DestinationConfig,
+        previous: u32,
+    ) -> Letter {
+        let (carries, contact) = (to.carries, &self.to);
+        let is_notice = matches!(carries, Carries::Mail | Carries::Sms);
+        let mut data = match &self.subject {
+            Subject::Posting(posting) => posting.clone(),
+            Subject::Order(whole) if !is_notice => whole.json(
+                head.map,
+                head.key.as_ref().filter(|_| carries == Carries::Paper),
+            ),
+            Subject::Order(_) | Subject::Reminder(_) => json!({}),
+        };
+        data["event_id"] = head.event_id.into();
+        if let What::Returned { amount, credit } = self.news.what {
+            (data["amount"], data["credit"]) = (amount.into(), credit.into());
+        }
+        let address = address(carries, contact).cloned().unwrap_or_default();
+        if !address.is_empty() {
+            (data["name"], data["to"]) = (contact.name.clone().into(), address.clone().into());
+        }
+        let order = self
+            .order()
+            .map(|order| id_text(order.0))
+            .unwrap_or_default();
+        Letter {
+            id: format!(
+                "{}-{}-{}-{}",
+                to.name, head.event_id, head.trials, self.sequence
+            ),
+            kind: format!("onsale.{}", self.kind(carries)),
+            source: format!("/v1/events/{}", head.event_id),
+            subject: order.clone(),
+            at_ms: self.news.at_ms,
+            sequence: self.sequence.into(),
+            previous: previous.into(),
+            data,
+            notice: is_notice.then(|| Notice {
+                to: address,
+                name: contact.name.clone(),
+                language: contact.language.clone(),
+                event: head.name.to_owned(),
+                order,
+                about: self.about(head, carries),
+            }),
+        }
+    }
+
+    fn kind(&self, carries: Carries) -> &'static str {
+        match (carries, self.news.what) {
+            (Carries::Paper, _) => "paper.requested",
+            (Carries::Invoices, What::Returned { .. }) => "invoice.credited",
+            (Carries::Invoices, _) => "invoice.requested",
+            (_, What::Placed | What::Addressed { .. }) => "order.placed",
+            (_, What::Reissued) => "order.reissued",
+            (_, What::Returned { .. }) => "order.returned",
+            (_, What::PaymentChanged) => "order.payment_changed",
+            (_, What::EventMoved) => "event.moved",
+            (_, What::EventCancelled) => "event.cancelled",
+            (_, What::Reminder) => "event.opening_soon",
+            (_, What::Posting) => "books.posted",
+        }
+    }
+
+    fn about(&self, head: &Letterhead<'_>, carries: Carries) -> About {
+        let moment = |at_ms: u64| {
+            timestamp::show((at_ms - at_ms % 60_000) as i64)
+                .replace('T', " ")
+                .replace(":00Z", " UTC")
+        };
+        let Subject::Order(whole) = &self.subject else {
+            return About::OpeningSoon {
+                at: moment(head.opens_at_ms),
+            };
+        };
+        let (total, currency) = whole.priced.as_ref().map_or((0, ""), |priced| {
+            (priced.price.total, &priced.by.list.currency)
+        });
+        let tickets = whole
+            .tickets
+            .iter()
+            .filter(|ticket| ticket.is_buyers)
+            .enumerate()
+            .map(|(at, ticket)| {
+                let code = head
+                    .key
+                    .as_ref()
+                    .map(|key| ticket.code(key))
+                    .unwrap_or_default();
+                let is_drawn = carries == Carries::Mail && at < DRAWN_MAX;
+                let svg = if is_drawn {
+                    tickets::svg(&code).unwrap_or_default()
+                } else {
+                    String::new()
+                };
+                NoticeTicket {
+                    place: ticket_place(head.map, ticket.ticket.place, ticket.ticket.last_section),
+                    code,
+                    svg,
+                }
+            });
+        match (self.news.what, head.fate) {
+            (What::Returned { amount, .. }, _) => About::Refund {
+                amount: ledger::shown(amount, currency),
+            },
+            (
+                What::EventMoved,
+                Fate::Postponed {
+                    starts_at_ms,
+                    answer_until_ms,
+                    ..
+                },
+            ) => About::Moved {
+                to: moment(starts_at_ms),
+                answer_until: moment(answer_until_ms),
+            },
+            (What::EventMoved | What::EventCancelled, _) => About::Cancelled,
+            (What::Addressed { .. }, _) if !currency.is_empty() => About::Order {
+                total: ledger::shown(total, currency),
+                tickets: tickets.collect(),
+            },
+            _ => About::Tickets {
+                tickets: tickets.collect(),
+            },
+        }
+    }
+}

@@ -1,0 +1,140 @@
+//! An order with its tickets, taken from the sale in one look and put into words afterwards.
+
+use std::sync::Arc;
+
+use domain::ids::OrderId;
+use domain::office::Case;
+use domain::order::{Order, OrderState};
+use domain::rejection::Rejection;
+use domain::sale::Priced;
+use domain::vault::Envelope;
+use domain::{Sale, Ticket};
+use onsale_api::prices::price_message;
+use onsale_api::text::id_text;
+use onsale_engine::privacy::Decryptor;
+use onsale_engine::seat_names::ticket_place;
+use proto::channel::v1::SeatMap;
+use serde_json::{Value, json};
+use tickets::kit::Listed;
+use tickets::{EventKey, TicketId};
+
+pub struct WholeOrder {
+    pub order: Order,
+    pub case: Case,
+    pub contact: Option<Arc<Envelope>>,
+    pub priced: Option<Priced>,
+    pub tickets: Vec<WholeTicket>,
+    is_disputed: bool,
+    /// The sums that its provider still has to refund, and has refunded.
+    refunds: (i64, i64),
+}
+
+pub struct WholeTicket {
+    pub ticket: Ticket,
+    /// Without the holder's name until `WholeOrder::open_holders`.
+    pub listed: Listed,
+    holder: Option<Arc<Envelope>>,
+    /// It is neither given away nor on offer, so its code may be sent to the buyer.
+    pub is_buyers: bool,
+}
+
+impl WholeTicket {
+    pub fn code(&self, key: &EventKey) -> String {
+        key.code(TicketId::from(&self.ticket), self.ticket.kind.unwrap_or(0))
+    }
+}
+
+impl WholeOrder {
+    pub fn of(sale: &Sale, id: OrderId) -> Option<WholeOrder> {
+        let order = sale.order(id)?;
+        let tickets = sale
+            .tickets(id)
+            .into_iter()
+            .flatten()
+            .map(|ticket| WholeTicket {
+                ticket,
+                listed: Listed::of(sale, &ticket),
+                holder: sale.holder(ticket.number).cloned(),
+                is_buyers: sale
+                    .stub(ticket.number)
+                    .is_none_or(|stub| !stub.is_given && stub.offer.is_none()),
+            });
+        let payment = actors::codec::payment::told(sale, id, order.partner).unwrap_or_default();
+        Some(WholeOrder {
+            order,
+            case: sale.case(id).cloned().unwrap_or_default(),
+            contact: sale.contact(id).cloned(),
+            priced: sale.price_of_order(id),
+            tickets: tickets.collect(),
+            is_disputed: sale.is_disputed(id),
+            refunds: (payment.refund_due, payment.refunded),
+        })
+    }
+
+    /// Fills in the holders' names. Returns whether there are any.
+    pub fn open_holders(&mut self, sight: &Decryptor) -> Result<bool, Rejection> {
+        for ticket in &mut self.tickets {
+            ticket.listed.holder = sight.open(ticket.holder.as_ref())?.name;
+        }
+        Ok(self.tickets.iter().any(|ticket| ticket.holder.is_some()))
+    }
+
+    /// Writes the order without the buyer's addresses. With a key it has the codes that are the buyer's.
+    pub fn json(&self, map: &SeatMap, key: Option<&EventKey>) -> Value {
+        let WholeOrder { order, case, .. } = self;
+        let price = self
+            .priced
+            .as_ref()
+            .map(|priced| price_message(priced, order.channel))
+            .unwrap_or_default();
+        let tickets = self.tickets.iter().enumerate().map(|(at, whole)| {
+            let kind = self
+                .priced
+                .as_ref()
+                .and_then(|priced| priced.by.list.types.get(usize::from(whole.ticket.kind?)));
+            let mut ticket = json!({
+                "number": TicketId::short(whole.ticket.number),
+                "ticket_type": whole.listed.kind,
+                "place": ticket_place(map, whole.ticket.place, whole.ticket.last_section),
+                "price": price.tickets.get(at).map(|ticket| ticket.price),
+                "tax_ppm": kind.map(|kind| kind.tax_ppm),
+                "holder": whole.listed.holder,
+                "is_blocked": whole.listed.is_blocked,
+                "entries": whole.listed.scans.iter().filter(|scan| !scan.exit).count(),
+            });
+            if let Some(key) = key.filter(|_| whole.is_buyers) {
+                ticket["code"] = whole.code(key).into();
+            }
+            ticket
+        });
+        let fees = price
+            .fees
+            .iter()
+            .map(|fee| json!({ "name": fee.name, "amount": fee.amount }));
+        let receipts = case
+            .receipts
+            .iter()
+            .map(|(name, text)| json!({ "destination": name, "text": text }));
+        json!({
+            "order_id": id_text(order.id.0),
+            "partner_id": order.partner.0,
+            "state": match order.state {
+                OrderState::Cancelled => "cancelled",
+                OrderState::Paid if case.gone.is_empty() => "paid",
+                OrderState::Paid => "partly returned",
+            },
+            "payment_reference": String::from_utf8_lossy(order.payment.as_bytes()),
+            "currency": price.currency,
+            "total": price.total,
+            "tax": price.tax,
+            "fees": fees.collect::<Value>(),
+            "returned": case.returned,
+            "refund_due": self.refunds.0,
+            "refunded": self.refunds.1,
+            "resale_profit": case.profit,
+            "is_disputed": self.is_disputed,
+            "tickets": tickets.collect::<Value>(),
+            "receipts": receipts.collect::<Value>(),
+        })
+    }
+}

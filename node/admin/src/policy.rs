@@ -1,0 +1,213 @@
+//! An event's policy, and its fate: postponed or cancelled.
+
+use std::sync::Arc;
+
+use domain::command::Service;
+use domain::ids::{IdempotencyKey, PartnerId};
+use domain::office::Fate;
+use domain::policy::Policy;
+use domain::rejection::Rejection;
+use onsale_api::operation::{Answer, EventChange};
+use onsale_api::problem::{Problem, Reason};
+use onsale_api::{responses, timestamp};
+use prices::policy::Known;
+use serde_json::{Value, json};
+
+use crate::Admin;
+use crate::after_sale::step;
+use crate::notifications::dispatcher::serves;
+
+impl Admin {
+    /// Sets the policy. Only a caller who `keeps_books` may change which discounts the platform bears.
+    pub async fn set_policy(
+        &self,
+        event_id: u64,
+        key: IdempotencyKey,
+        file: &[u8],
+        keeps_books: bool,
+    ) -> Answer<responses::Applied> {
+        let source = String::from_utf8(plan::encoding::utf8(file).into_owned());
+        let source = source.map_err(|_| {
+            Problem::bad_request("the policy is neither UTF-8 nor UTF-16: save it as UTF-8")
+        })?;
+        let replica = self.proved(event_id).await?;
+        let _turn = self.pricing.lock().await;
+        // Letters carry codes, so the event has to have its secret.
+        let venue = self.venue(&replica, key).await?;
+        let (prices, before) = self
+            .look(&replica, |sale, _| {
+                (sale.price_list(), Arc::clone(sale.policy()))
+            })
+            .await?;
+        let (event, list) = (
+            self.entry(event_id)?,
+            prices.as_ref().map(|(_, known)| &known.list),
+        );
+        let destinations = self
+            .parts
+            .settings
+            .destinations
+            .iter()
+            .filter(|one| serves(one, &event.organiser));
+        let known = Known {
+            currency: list.and_then(|list| prices::Currency::of(&list.currency)),
+            types: list
+                .iter()
+                .flat_map(|list| &list.types)
+                .map(|kind| kind.id.clone())
+                .collect(),
+            rules: list
+                .iter()
+                .flat_map(|list| &list.limits)
+                .map(|rule| rule.id.clone())
+                .collect(),
+            sections: venue
+                .map
+                .sections
+                .iter()
+                .map(|section| section.name.clone())
+                .collect(),
+            seats: (venue.map.sections.iter())
+                .map(|section| section.rows.iter().map(|row| row.seats.len() as u32).sum())
+                .map(|seats: u32| (seats > 0).then_some(seats))
+                .collect(),
+            partners: self
+                .parts
+                .cluster
+                .map()
+                .partners
+                .values()
+                .map(|one| (PartnerId(one.id), one.name.clone()))
+                .collect(),
+            destinations: destinations.map(|one| one.name.clone()).collect(),
+            starts_at_ms: u64::try_from(event.starts_at_ms).unwrap_or(0),
+        };
+        let read = prices::policy::read(&source, &known, timestamp::read);
+        let policy = Arc::new(
+            read.map_err(|faults| Problem::bad_request(faults.to_string().replace('\n', "; ")))?,
+        );
+        if !keeps_books && policy.platform_pays != before.platform_pays {
+            return Err(Problem::new(
+                Reason::Forbidden,
+                "platform_pays: only an operator changes it",
+            )
+            .into());
+        }
+        self.serve(event_id, key, Service::SetPolicy { policy })
+            .await
+    }
+
+    /// Has the ladder of returns count back from the event's new start.
+    pub(crate) async fn move_policy(
+        &self,
+        event_id: u64,
+        key: IdempotencyKey,
+        starts_at_ms: i64,
+    ) -> Answer<()> {
+        let known = self
+            .report(event_id, |sale, _| sale.desk().policies.last().cloned())
+            .await?;
+        if let (Some((_, known)), Ok(starts_at_ms @ 1..)) = (known, u64::try_from(starts_at_ms)) {
+            let policy = Arc::new(Policy {
+                starts_at_ms,
+                ..Policy::clone(&known)
+            });
+            self.serve(event_id, step(key, 2), Service::SetPolicy { policy })
+                .await?;
+        }
+        Ok(())
+    }
+
+    /// Moves the event's start and asks its buyers. If it breaks off, repeating it finishes it.
+    pub async fn postpone(
+        &self,
+        event_id: u64,
+        key: IdempotencyKey,
+        starts_at_ms: u64,
+        answer_until_ms: u64,
+    ) -> Answer<Value> {
+        if !(self.now_ms()..=starts_at_ms).contains(&answer_until_ms) {
+            return Err(Problem::bad_request(
+                "answer_until: must lie between now and the new start",
+            )
+            .into());
+        }
+        let (fate, policy) = self
+            .report(event_id, |sale, _| {
+                (sale.desk().fate, Arc::clone(sale.policy()))
+            })
+            .await?;
+        if fate == Fate::Cancelled {
+            return Err(Problem::rejected(Rejection::EventCancelled).into());
+        }
+        if policy
+            .entry
+            .ways
+            .iter()
+            .any(|way| (1..starts_at_ms).contains(&way.until_ms))
+        {
+            let why =
+                "an entry rule ends before the new start: set a policy with the new hours first";
+            return Err(Problem::new(Reason::Conflict, why).into());
+        }
+        let change = EventChange {
+            starts_at_ms: Some(starts_at_ms as i64),
+            ..EventChange::default()
+        };
+        self.change(event_id, key, change).await?;
+        self.serve(
+            event_id,
+            step(key, 3),
+            Service::PostponeEvent {
+                starts_at_ms,
+                answer_until_ms,
+            },
+        )
+        .await?;
+        self.returns(event_id).await
+    }
+
+    /// Cancels the event, if the caller has its name right: nothing undoes this.
+    pub async fn cancel_event(
+        &self,
+        event_id: u64,
+        key: IdempotencyKey,
+        name: &str,
+    ) -> Answer<Value> {
+        self.leading_replica(event_id)?;
+        let known = self.entry(event_id)?.name;
+        if known.trim().to_lowercase() != name.trim().to_lowercase() {
+            return Err(Problem::bad_request(format!(
+                "name: event {event_id} is called {known:?}"
+            ))
+            .into());
+        }
+        self.serve(event_id, key, Service::CancelEvent).await?;
+        self.returns(event_id).await
+    }
+
+    /// Reports the tickets that came back, and how far a cancellation has got.
+    pub async fn returns(&self, event_id: u64) -> Answer<Value> {
+        let report = self.report(event_id, |sale, _| {
+            let (fate, answer_until) = match sale.desk().fate {
+                Fate::AsPlanned => ("as planned", None),
+                Fate::Postponed {
+                    answer_until_ms, ..
+                } => ("postponed", Some(timestamp::show(answer_until_ms as i64))),
+                Fate::Cancelled => ("cancelled", None),
+            };
+            let tally = sale.desk().tally;
+            json!({
+                "fate": fate,
+                "answer_until": answer_until,
+                "orders": sale.orders_placed(),
+                "orders_to_go": sale.unswept(),
+                "refunds_under_way": sale.payment_counts().owing,
+                "returned_tickets": tally.returned,
+                "exchanged": tally.exchanged,
+                "resold": tally.resold,
+            })
+        });
+        report.await
+    }
+}

@@ -1,0 +1,287 @@
+//! What the cluster and the sales refuse, in the words of the HTTP API; and which node to ask
+//! instead.
+
+use actors::sale::{ReadFailure, RoomView};
+use actors::sales::CreateFailure;
+use cluster::group::BarrierFailure;
+use cluster::map::MapRejection;
+use cluster::node::{AdminFailure, MapFailure};
+use cluster::types::{GroupId, NodeId};
+use domain::rejection::Rejection;
+use domain::room::{LaneRules, Plan, RoomPhase};
+use domain::rules::SaleRules;
+use onsale_api::operation::{Answer, Refusal};
+use onsale_api::problem::{Problem, Reason};
+use onsale_api::{rejection, responses, timestamp};
+
+use crate::Admin;
+
+impl Admin {
+    /// The node to ask instead of this one.
+    pub(crate) fn elsewhere(&self, node: NodeId) -> Refusal {
+        let map = self.parts.cluster.map();
+        match map.nodes.get(&node) {
+            Some(entry) if node != self.parts.cluster.node_id() => Refusal::Elsewhere {
+                node,
+                address: entry.http_address.clone(),
+            },
+            _ => no_leader(),
+        }
+    }
+
+    /// The leader of a group, when it is another node.
+    pub(crate) fn at_leader(&self, group: GroupId) -> Refusal {
+        match self.parts.cluster.leader(group) {
+            Some(node) => self.elsewhere(node),
+            None => no_leader(),
+        }
+    }
+
+    pub(crate) fn read_failed(&self, failure: ReadFailure) -> Refusal {
+        match failure {
+            ReadFailure::Frozen => Problem::new(
+                Reason::SaleFrozen,
+                "the sale was frozen after a fault and is being looked at",
+            )
+            .into(),
+            ReadFailure::Unproved(BarrierFailure::NotLeader { leader: Some(node) }) => {
+                self.elsewhere(node)
+            }
+            ReadFailure::Stopped | ReadFailure::Unproved(_) => no_leader(),
+        }
+    }
+
+    pub(crate) fn create_failed(&self, failure: CreateFailure, group: GroupId) -> Refusal {
+        match failure {
+            CreateFailure::Invalid(why) => Problem::new(Reason::InvalidPlan, why).into(),
+            CreateFailure::NotLeader => self.at_leader(group),
+            CreateFailure::DiskFull => Problem::new(
+                Reason::DiskFull,
+                "the disk of the group's leader is full; nothing was created",
+            )
+            .into(),
+            CreateFailure::TooLarge { bytes, bytes_max } => too_large(bytes, bytes_max).into(),
+            CreateFailure::Busy => Problem::new(Reason::Busy, "the group's queue is full").into(),
+            CreateFailure::Unknown => Problem::unknown_outcome().into(),
+        }
+    }
+
+    pub(crate) fn admin_failed(&self, failure: AdminFailure) -> Refusal {
+        match failure {
+            AdminFailure::UnknownGroup(group) => self.at_leader(group),
+            AdminFailure::NoLeader(group) => {
+                Problem::new(Reason::NoLeader, format!("group {group} has no leader"))
+                    .with("group_id", group)
+                    .into()
+            }
+            AdminFailure::Refused(why) => Problem::new(Reason::Conflict, why).into(),
+            AdminFailure::Map(failure) => map_failed(failure),
+        }
+    }
+}
+
+/// A plan that no entry of the log can hold.
+pub(crate) fn too_large(bytes: usize, bytes_max: usize) -> Problem {
+    Problem::new(
+        Reason::TooLarge,
+        "the plan is longer than an entry of the log may be: shorter texts, or a larger \
+         log.segment_mib on every node",
+    )
+    .with("bytes", bytes)
+    .with("max", bytes_max)
+}
+
+pub(crate) fn no_leader() -> Refusal {
+    Problem::new(
+        Reason::NoLeader,
+        "nobody leads the event's group at the moment; nothing was tried",
+    )
+    .into()
+}
+
+/// Its creation broke off, and may be taken up again.
+pub(crate) fn unfinished(event_id: u64) -> Problem {
+    Problem::new(
+        Reason::Conflict,
+        "its creation has not come to its end: repeat it with its Idempotency-Key",
+    )
+    .with("event_id", event_id)
+}
+
+/// What the rules' own body cannot tell: more seats are kept for channels than the venue has.
+pub(crate) fn floors_beyond(rules: &SaleRules, seats: u64) -> Option<Problem> {
+    let floors: u64 = rules.channels.iter().map(|of| u64::from(of.floor)).sum();
+    if floors <= seats {
+        return None;
+    }
+    let problem = Problem::rejected(Rejection::RulesInvalid)
+        .because("rules.channels: the floors add up to more seats than the venue has");
+    Some(problem.with("floors", floors).with("seats", seats))
+}
+
+/// The refusal to open a sale that its waiting room is to open.
+pub(crate) fn armed(room: &RoomView) -> Option<Problem> {
+    let opens_at = timestamp::show(room.open_at_ms as i64);
+    let why = match room.phase {
+        RoomPhase::Open => return None,
+        RoomPhase::AwaitsBeacon => {
+            "its waiting room opens the event once `onsale ctl queue beacon` has given the outside value".into()
+        }
+        RoomPhase::Gathering => format!(
+            "its waiting room opens the event at {opens_at}; `onsale ctl queue move` changes that time"
+        ),
+    };
+    let phase = room.sale_phase;
+    let problem = Problem::rejected(Rejection::PhaseForbids { phase }).because(why);
+    Some(problem.with("opens_at", opens_at))
+}
+
+/// Says what is wrong with a room's plan, where the sale says only that something is.
+pub(crate) fn named(
+    answer: Answer<responses::Applied>,
+    fault: Option<String>,
+) -> Answer<responses::Applied> {
+    let invalid = rejection::name(Rejection::RoomPlanInvalid);
+    match (answer, fault) {
+        (Err(Refusal::Problem(problem)), Some(fault)) if problem.reason == invalid => {
+            Err(problem.because(fault).into())
+        }
+        (answer, _) => answer,
+    }
+}
+
+/// Finds what no waiting room can have.
+pub(crate) fn room_fault(plan: &Plan, now_ms: u64) -> Option<String> {
+    let for_everybody = |lane: &LaneRules| lane.channel.is_none() && lane.class.is_none();
+    times_fault(plan.lobby_at_ms, plan.open_at_ms, now_ms).or_else(|| {
+        let fault = if plan.pass_tickets == 0 || plan.pass_life_ms == 0 {
+            "pass_tickets and pass_life_s: must be at least 1"
+        } else if plan.lanes.iter().any(|lane| lane.weight == 0) {
+            "lanes: each needs a weight of at least 1"
+        } else if !plan.lanes.iter().any(for_everybody) {
+            "lanes: one must be for everybody, like *:*:1"
+        } else {
+            return None;
+        };
+        Some(fault.to_owned())
+    })
+}
+
+pub(crate) fn times_fault(lobby_at_ms: u64, open_at_ms: u64, now_ms: u64) -> Option<String> {
+    let show = |at_ms: u64| timestamp::show(at_ms as i64);
+    if open_at_ms <= now_ms {
+        let (opens_at, now) = (show(open_at_ms), show(now_ms / 1000 * 1000));
+        return Some(format!("opens_at: {opens_at} is in the past, it is {now}"));
+    }
+    (open_at_ms < lobby_at_ms).then(|| {
+        let (lobby_at, opens_at) = (show(lobby_at_ms), show(open_at_ms));
+        format!("lobby_at: {lobby_at} is after opens_at, {opens_at}")
+    })
+}
+
+pub(crate) fn map_failed(failure: MapFailure) -> Refusal {
+    match failure {
+        MapFailure::Rejected(rejection) => rejected(rejection).into(),
+        MapFailure::NoLeader => Problem::new(
+            Reason::NoLeader,
+            "nobody leads the root group at the moment; nothing was tried",
+        )
+        .into(),
+        MapFailure::Unknown => Problem::unknown_outcome().into(),
+    }
+}
+
+fn rejected(rejection: MapRejection) -> Problem {
+    let reason = match rejection {
+        MapRejection::Empty | MapRejection::BadValue => Reason::BadRequest,
+        MapRejection::UnknownNode => {
+            let why = "it is not a member of the cluster: see `onsale ctl nodes list`";
+            return Problem::new(Reason::UnknownNode, why);
+        }
+        MapRejection::UnknownGroup => Reason::UnknownGroup,
+        MapRejection::UnknownSale => Reason::UnknownEvent,
+        MapRejection::UnknownPartner => Reason::UnknownPartner,
+        MapRejection::UnknownKey => Reason::UnknownKey,
+        MapRejection::SaleExists | MapRejection::KeyExists => Reason::AlreadyExists,
+        MapRejection::TooManyStrays | MapRejection::TooManyInvitations => Reason::Busy,
+        MapRejection::UnknownInvitation => Reason::UnknownInvitation,
+        MapRejection::NodeInUse
+        | MapRejection::EpochMoved
+        | MapRejection::BadPlacement
+        | MapRejection::BadSaleState => Reason::Conflict,
+    };
+    Problem::new(reason, rejection.to_string())
+}
+
+#[cfg(test)]
+mod tests {
+    use domain::room::pace::Ceilings;
+    use onsale_engine::example::open_room;
+
+    use super::*;
+
+    const NOW_MS: u64 = 1_800_000_000_000;
+    const MINUTE_MS: u64 = 60_000;
+
+    fn plan() -> Plan {
+        let everybody = LaneRules {
+            channel: None,
+            class: None,
+            weight: 1,
+        };
+        Plan {
+            lobby_at_ms: NOW_MS,
+            open_at_ms: NOW_MS + MINUTE_MS,
+            seed: domain::room::shuffle::Seed([0; 32]),
+            waits_for_beacon: false,
+            pass_life_ms: 1,
+            pass_tickets: 1,
+            ceilings: Ceilings::default(),
+            lanes: vec![everybody],
+        }
+    }
+
+    #[test]
+    fn a_room_that_cannot_be_says_which_field_is_wrong() {
+        assert_eq!(room_fault(&plan(), NOW_MS), None);
+        let says = |change: fn(&mut Plan), said: &str| {
+            let mut plan = plan();
+            change(&mut plan);
+            let fault = room_fault(&plan, NOW_MS).unwrap_or_default();
+            assert!(fault.starts_with(said), "{fault}, not {said}");
+        };
+        says(
+            |plan| plan.open_at_ms = NOW_MS - MINUTE_MS,
+            "opens_at: 2027-01-15T07:59:00Z is in the past",
+        );
+        says(
+            |plan| plan.lobby_at_ms += 2 * MINUTE_MS,
+            "lobby_at: 2027-01-15T08:02:00Z is after opens_at",
+        );
+        says(|plan| plan.pass_tickets = 0, "pass_tickets");
+        says(
+            |plan| plan.lanes[0].weight = 0,
+            "lanes: each needs a weight",
+        );
+        says(
+            |plan| plan.lanes[0].class = Some(1),
+            "lanes: one must be for everybody",
+        );
+    }
+
+    #[test]
+    fn an_armed_event_says_what_opens_it() {
+        let said = |phase| {
+            let room = RoomView {
+                phase,
+                ..open_room()
+            };
+            armed(&room)
+                .map(|problem| problem.detail)
+                .unwrap_or_default()
+        };
+        assert_eq!(said(RoomPhase::Open), "");
+        assert!(said(RoomPhase::Gathering).contains("queue move"));
+        assert!(said(RoomPhase::AwaitsBeacon).contains("queue beacon"));
+    }
+}

@@ -1,0 +1,64 @@
+//! Has the sales that this node leads erase personal data whose retention has ended.
+//!
+//! It is no duty of the sale's actor, because only the cluster map knows when every event starts.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use domain::Sale;
+use domain::command::Service;
+use domain::ids::IdempotencyKey;
+use onsale_api::operation::{Answer, Refusal};
+use onsale_engine::archive::ArchiveNote;
+
+use crate::Admin;
+
+const LOG_TARGET: &str = "onsale::serve::admin::retention";
+
+/// The commands for one event in one round. The next round goes on.
+const PIECES_MAX: usize = 200;
+
+impl Admin {
+    pub async fn keep_retention(self: Arc<Self>) {
+        let every = Duration::from_secs(self.parts.settings.retention_every_s.into());
+        loop {
+            tokio::time::sleep(every).await;
+            for sale in self.parts.place.sales.all() {
+                let event_id = sale.id().0;
+                let leads = self.parts.cluster.ready() && self.leading_replica(event_id).is_ok();
+                if leads && let Err(Refusal::Problem(problem)) = self.expire(event_id).await {
+                    let why = problem.detail;
+                    tracing::warn!(
+                        target: LOG_TARGET,
+                        event_id,
+                        why,
+                        "the retention of personal data is not kept yet"
+                    );
+                }
+            }
+        }
+    }
+
+    async fn expire(&self, event_id: u64) -> Answer<()> {
+        for _ in 0..PIECES_MAX {
+            let starts_at_ms = self.entry(event_id)?.starts_at_ms.try_into().unwrap_or(0);
+            let replica = self.leading_replica(event_id)?;
+            let is_due = move |sale: &Sale, now_ms| {
+                let ends_ms = sale.ends_ms(starts_at_ms);
+                sale.vault().overdue(ends_ms, now_ms).next().is_some()
+            };
+            // The note can only say no: the sale's own time decides.
+            let now_ms = self.now_ms();
+            let noted = move |noted: &ArchiveNote| {
+                (!noted.expiries.are_due(starts_at_ms, now_ms)).then_some(false)
+            };
+            let is_due = replica.read_or_note(is_due, noted).await;
+            if !is_due.map_err(|failure| self.read_failed(failure))? {
+                break;
+            }
+            let expire = Service::ExpireEnvelopes { starts_at_ms };
+            self.serve(event_id, IdempotencyKey(0), expire).await?;
+        }
+        Ok(())
+    }
+}

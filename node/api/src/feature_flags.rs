@@ -1,0 +1,57 @@
+//! What a feature flag can change, and the counts by which it is judged.
+
+use std::ops::RangeInclusive;
+
+use onsale_auth::risk::HARDNESS_MAX;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+const NAME_MAX: usize = 40;
+
+/// The meaning of a release, which follows from its name.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Behaviour {
+    /// Holds that name no time last `value` seconds.
+    HoldTime,
+    /// Visitors who join a waiting room meet a challenge: their shop's CAPTCHA, or work of `value` bits.
+    JoinChallenge,
+    /// A shop's own, of which it learns through `GetFlags`.
+    Shop,
+}
+
+impl Behaviour {
+    pub const NAMES: &str =
+        "hold-time, join-challenge, or shop- and up to 35 small letters, digits and hyphens";
+
+    pub fn of(name: &str) -> Option<Behaviour> {
+        let is_plain = |byte| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'-');
+        match name {
+            "hold-time" => Some(Behaviour::HoldTime),
+            "join-challenge" => Some(Behaviour::JoinChallenge),
+            _ => {
+                let own = name.strip_prefix("shop-").filter(|own| !own.is_empty())?;
+                (name.len() <= NAME_MAX && own.bytes().all(is_plain)).then_some(Behaviour::Shop)
+            }
+        }
+    }
+
+    /// Returns the values that it takes, and their meaning.
+    pub fn values(self) -> (RangeInclusive<u32>, &'static str) {
+        match self {
+            Behaviour::HoldTime => (1..=86_400, "the seconds of a hold"),
+            Behaviour::JoinChallenge => (1..=HARDNESS_MAX.into(), "the bits of work"),
+            Behaviour::Shop => (0..=u32::MAX, "a number for the shop"),
+        }
+    }
+}
+
+/// The calls of one side in one window.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[schemars(rename = "ReleaseSide")]
+pub struct Side {
+    pub calls: u64,
+    /// Holds that were rejected or not decided, and challenges that were not met.
+    pub failed: u64,
+    /// Holds that were answered after more than 250 ms.
+    pub slow: u64,
+}

@@ -1,0 +1,27 @@
+//! The types of the cluster API, shared by the node and by `ctl`. This crate serves nothing and holds no state.
+//!
+//! [`requests`] are checked and become the values in [`operation`]; [`responses`] and [`problem`] go back. Their names and
+//! doc comments appear in the OpenAPI document, so a renamed type needs `#[schemars(rename)]`.
+
+pub mod feature_flags;
+pub mod forecast;
+pub mod gap;
+pub mod invitation;
+pub mod ledger;
+pub mod listing;
+pub mod local_time;
+pub mod operation;
+pub mod price_list;
+pub mod price_preview;
+pub mod prices;
+pub mod privacy;
+pub mod problem;
+pub mod rejection;
+pub mod reports;
+pub mod requests;
+pub mod responses;
+pub mod setting;
+pub mod shedding;
+pub mod text;
+pub mod time_zone;
+pub mod timestamp;

@@ -1,0 +1,37 @@
+//! Moments as commands repeat them: in UTC and by the clock of whoever typed them.
+
+use jiff::Timestamp;
+use jiff::tz::TimeZone;
+
+use crate::timestamp;
+
+/// `2027-06-01T10:00:00Z (2027-06-01 12:00 here)`. What is no moment is repeated as it is.
+pub fn repeated(text: &str) -> String {
+    let Some(unix_ms) = timestamp::read(text) else {
+        return text.to_owned();
+    };
+    let utc = timestamp::show(unix_ms);
+    match here(unix_ms.div_euclid(1000)) {
+        Some(here) => format!("{utc} ({here} here)"),
+        None => utc,
+    }
+}
+
+/// By the time zone of this computer, or of `TZ`.
+fn here(unix_s: i64) -> Option<String> {
+    let local = TimeZone::system().to_datetime(Timestamp::from_second(unix_s).ok()?);
+    Some(local.strftime("%Y-%m-%d %H:%M").to_string())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::repeated;
+
+    #[test]
+    fn a_moment_is_repeated_in_utc_first() {
+        let said = repeated("2027-06-01T12:00+0200");
+        assert!(said.starts_with("2027-06-01T10:00:00Z ("), "{said}");
+        assert!(said.ends_with(" here)"), "{said}");
+        assert_eq!(repeated("soon"), "soon");
+    }
+}

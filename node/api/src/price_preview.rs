@@ -1,0 +1,144 @@
+//! Tries a price list without selling by it: what it says, and what tickets would cost. Shared by `onsale ctl prices`
+//! and the HTTP API; reads no file and no clock.
+
+use anyhow::{Context as _, bail};
+use domain::price::TICKETS_MAX;
+use prices::{Ask, Asked, Event, PriceList, Quote, Unmatched};
+use proto::channel::v1::SeatMap;
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use crate::timestamp;
+
+/// The contents of a price list.
+#[derive(Debug, Serialize, JsonSchema)]
+#[schemars(rename = "PriceListReport")]
+pub struct Report {
+    pub currency: String,
+    pub types: Vec<String>,
+    /// The tax of each type, in percent.
+    pub taxes: Vec<String>,
+    /// Each with its prices by type, as text; none where the type is not sold.
+    pub categories: Vec<(String, Vec<Option<String>>)>,
+    pub fees: Vec<String>,
+    pub rules: Vec<String>,
+    /// Categories of the plan without prices, and prices of categories that it does not have.
+    pub without_price: Vec<String>,
+    pub not_in_plan: Vec<String>,
+    /// Where rules name sections that the plan does not have.
+    pub unknown_sections: Vec<String>,
+}
+
+/// Sums a list up, and compares it with a seating plan if there is one.
+pub fn report(list: PriceList, map: Option<&SeatMap>) -> Report {
+    let (unmatched, unknown_sections) = map.map(|map| beside(&list, map)).unwrap_or_default();
+    let currency = list.currency();
+    let show = |price: &Option<i64>| price.map(|price| currency.show(price));
+    let PriceList {
+        list, categories, ..
+    } = list;
+    let rows = categories.into_iter().zip(&list.prices);
+    Report {
+        currency: list.currency.clone(),
+        types: list.types.iter().map(|kind| kind.id.clone()).collect(),
+        taxes: (list.types.iter())
+            .map(|kind| percent(kind.tax_ppm))
+            .collect(),
+        categories: rows
+            .map(|(name, prices)| (name, prices.iter().map(show).collect()))
+            .collect(),
+        fees: list.fees.iter().map(|fee| fee.name.clone()).collect(),
+        rules: list.limits.iter().map(|rule| rule.id.clone()).collect(),
+        without_price: unmatched.without_price,
+        not_in_plan: unmatched.not_in_plan,
+        unknown_sections,
+    }
+}
+
+/// Compares a list with a seating plan. Returns also what there is to say of sections.
+fn beside(list: &PriceList, map: &SeatMap) -> (Unmatched, Vec<String>) {
+    let categories = map.categories.iter().map(|known| known.name.as_str());
+    let sections = map.sections.iter().map(|known| known.name.as_str());
+    let event = Event {
+        categories: &categories.collect::<Vec<_>>(),
+        sections: &sections.collect::<Vec<_>>(),
+        starts_at_ms: None,
+    };
+    let (_, unmatched) = list.for_event(&event);
+    let unknown = unmatched.told_sections(&event);
+    (unmatched, unknown)
+}
+
+/// Millionths as `19` or `5.5`.
+fn percent(ppm: u32) -> String {
+    let (whole, part) = (ppm / 10_000, ppm % 10_000);
+    let text = format!("{whole}.{part:04}");
+    text.trim_end_matches('0').trim_end_matches('.').to_owned()
+}
+
+/// An order to be priced, in the words of `onsale ctl prices explain`.
+#[derive(Debug, Default, JsonSchema)]
+pub struct Question {
+    /// Each is `CATEGORY[:TYPE[:COUNT[:SECTION]]]`.
+    #[schemars(rename = "ticket")]
+    pub tickets: Vec<String>,
+    pub at: Option<String>,
+    pub starts_at: Option<String>,
+    pub channel: Option<u16>,
+    pub member: Option<String>,
+    #[schemars(rename = "code", default)]
+    pub codes: Vec<String>,
+    #[schemars(default)]
+    pub sold: u32,
+    #[schemars(default)]
+    pub used: u32,
+}
+
+/// Prices an order; `now_ms` counts where the question names no time.
+pub fn explain(list: &PriceList, question: Question, now_ms: i64) -> anyhow::Result<Quote> {
+    let Question {
+        tickets,
+        at,
+        starts_at,
+        channel,
+        member,
+        codes,
+        sold,
+        used,
+    } = question;
+    let moment =
+        |text: String| timestamp::read(&text).with_context(|| format!("{text:?} is no moment"));
+    let starts_at_ms = starts_at.map(moment).transpose()?;
+    let now_ms = at.map(moment).transpose()?.unwrap_or(now_ms);
+    let mut asked = Vec::new();
+    for text in &tickets {
+        let mut parts = text.splitn(4, ':');
+        let (category, kind, count) = (parts.next().unwrap_or(text), parts.next(), parts.next());
+        let count: usize = match count {
+            None => 1,
+            Some(count) => count
+                .parse()
+                .with_context(|| format!("{text:?}: {count:?} is no number"))?,
+        };
+        if count > TICKETS_MAX - asked.len() {
+            bail!("{text:?}: an order has at most {TICKETS_MAX} tickets");
+        }
+        let ticket = Asked {
+            category,
+            kind: kind.filter(|kind| !kind.is_empty()),
+            section: parts.next(),
+        };
+        asked.extend(std::iter::repeat_n(ticket, count));
+    }
+    let quote = list.quote(&Ask {
+        tickets: asked,
+        now_ms: u64::try_from(now_ms).unwrap_or(0),
+        starts_at_ms,
+        channel,
+        member: member.as_deref(),
+        codes,
+        sold,
+        used,
+    })?;
+    Ok(quote)
+}

@@ -1,0 +1,277 @@
+//! Every "no" of the HTTP API as `application/problem+json` (RFC 9457): the sale's rejections, the failures on the
+//! way, and what the edge itself refuses.
+
+#[cfg(feature = "actix")]
+mod response;
+
+use std::collections::BTreeMap;
+use std::fmt;
+
+use domain::rejection::{Class, Rejection, Retry};
+use proto::channel::v1::FailureReason;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::rejection;
+
+/// A problem as it is answered, and as `onsale ctl` reads it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Problem {
+    /// A URN made of the reason.
+    #[serde(rename = "type")]
+    pub kind: String,
+    pub title: String,
+    pub status: u16,
+    /// One sentence for a person.
+    pub detail: String,
+    /// For programs; the same word as in gRPC's ErrorInfo.
+    pub reason: String,
+    /// What is in the way, by name.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub in_the_way: BTreeMap<String, String>,
+    /// never, later or with_other_seats.
+    pub retry: String,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub retry_after_ms: Option<u32>,
+}
+
+/// What is refused outside the sale.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Reason {
+    BadRequest,
+    Unauthenticated,
+    Forbidden,
+    UnknownPath,
+    UnknownEvent,
+    UnknownOrder,
+    UnknownHold,
+    UnknownPartner,
+    UnknownKey,
+    UnknownInvitation,
+    UnknownNode,
+    UnknownGroup,
+    NoReplicaHere,
+    MethodNotAllowed,
+    AlreadyExists,
+    UpgradeUnfinished,
+    Conflict,
+    Compacted,
+    TooLarge,
+    InvalidPlan,
+    Busy,
+    DiskFull,
+    Internal,
+    NodeUnreachable,
+    NoLeader,
+    NotReady,
+    SaleFrozen,
+    IndexOff,
+    DeadlinePassed,
+    UnknownOutcome,
+}
+
+impl Reason {
+    /// Status, the word, the title, and whether waiting helps.
+    fn row(self) -> (u16, &'static str, &'static str, Retry) {
+        use Retry::{Later, Never};
+        match self {
+            Reason::BadRequest => (400, "BAD_REQUEST", "Malformed request", Never),
+            Reason::Unauthenticated => (401, "UNAUTHENTICATED", "No valid key", Never),
+            Reason::Forbidden => (403, "FORBIDDEN", "Not for this key", Never),
+            Reason::UnknownPath => (404, "UNKNOWN_PATH", "No such path", Never),
+            Reason::UnknownEvent => (404, "UNKNOWN_EVENT", "No such event", Never),
+            Reason::UnknownOrder => (404, "UNKNOWN_ORDER", "No such order", Never),
+            Reason::UnknownHold => (404, "UNKNOWN_HOLD", "No such hold", Never),
+            Reason::UnknownPartner => (404, "UNKNOWN_PARTNER", "No such partner", Never),
+            Reason::UnknownKey => (404, "UNKNOWN_KEY", "No such key", Never),
+            Reason::UnknownInvitation => (404, "UNKNOWN_INVITATION", "No such invitation", Never),
+            Reason::UnknownNode => (404, "UNKNOWN_NODE", "No such node", Never),
+            Reason::UnknownGroup => (404, "UNKNOWN_GROUP", "No such group", Never),
+            Reason::NoReplicaHere => (404, "NO_REPLICA_HERE", "No replica on this node", Never),
+            Reason::MethodNotAllowed => (405, "METHOD_NOT_ALLOWED", "Wrong method", Never),
+            Reason::AlreadyExists => (409, "ALREADY_EXISTS", "It exists already", Never),
+            Reason::UpgradeUnfinished => (
+                409,
+                "UPGRADE_UNFINISHED",
+                "The upgrade is not finished",
+                Never,
+            ),
+            Reason::Conflict => (409, "CONFLICT", "Not possible at the moment", Later),
+            Reason::Compacted => (410, "COMPACTED", "Too far behind", Never),
+            Reason::TooLarge => (413, "TOO_LARGE", "Too large", Never),
+            Reason::InvalidPlan => (422, "INVALID_PLAN", "The seating plan is not usable", Never),
+            Reason::Busy => (429, "BUSY", "Busy", Later),
+            Reason::Internal => (500, "INTERNAL", "Internal error", Never),
+            Reason::NodeUnreachable => (502, "NODE_UNREACHABLE", "A node did not answer", Later),
+            Reason::NoLeader => (503, "NO_LEADER", "No leader at the moment", Later),
+            Reason::NotReady => (503, "NOT_READY", "The node is not ready", Later),
+            Reason::SaleFrozen => (503, "SALE_FROZEN", "The sale is frozen", Later),
+            Reason::IndexOff => (503, "INDEX_OFF", "No index on this node", Never),
+            Reason::DiskFull => (507, "DISK_FULL", "A disk is full", Later),
+            Reason::DeadlinePassed => (504, "DEADLINE_PASSED", "Too late", Later),
+            Reason::UnknownOutcome => (504, "UNKNOWN_OUTCOME", "The outcome is not known", Later),
+        }
+    }
+}
+
+impl Problem {
+    /// Returns whether a call that may be repeated freely can succeed in a moment: a leader changes, or a node is busy.
+    pub fn is_passing(&self) -> bool {
+        use Reason::{Busy, NoLeader, NodeUnreachable, UnknownOutcome};
+        let passing = [Busy, NoLeader, NodeUnreachable, UnknownOutcome];
+        passing.iter().any(|reason| reason.row().1 == self.reason)
+    }
+
+    pub fn is(&self, reason: Reason) -> bool {
+        self.reason == reason.row().1
+    }
+
+    pub fn new(reason: Reason, detail: impl Into<String>) -> Problem {
+        let (status, word, title, retry) = reason.row();
+        Problem {
+            kind: urn(word),
+            title: title.into(),
+            status,
+            detail: detail.into(),
+            reason: word.into(),
+            in_the_way: BTreeMap::new(),
+            retry: rejection::retry_name(retry).into(),
+            retry_after_ms: matches!(retry, Retry::Later).then_some(RETRY_AFTER_MS),
+        }
+    }
+
+    pub fn with(mut self, name: &str, value: impl ToString) -> Problem {
+        self.in_the_way.insert(name.into(), value.to_string());
+        self
+    }
+
+    /// The same problem in words that say more.
+    pub fn because(mut self, detail: impl Into<String>) -> Problem {
+        self.detail = detail.into();
+        self
+    }
+
+    pub fn retry_after_ms(mut self, delay_ms: u32) -> Problem {
+        self.retry_after_ms = Some(delay_ms);
+        self
+    }
+
+    pub fn bad_request(detail: impl Into<String>) -> Problem {
+        Problem::new(Reason::BadRequest, detail)
+    }
+
+    pub fn unknown_event(event_id: u64) -> Problem {
+        Problem::new(
+            Reason::UnknownEvent,
+            format!("there is no event {event_id}"),
+        )
+        .with("event_id", event_id)
+    }
+
+    /// The command may still happen.
+    pub fn unknown_outcome() -> Problem {
+        Problem::new(
+            Reason::UnknownOutcome,
+            "it may still happen: repeat it with the same Idempotency-Key",
+        )
+    }
+
+    /// The call was not decided by the sale, certainly without effect.
+    pub fn failed(reason: FailureReason, retry_after_ms: u32) -> Problem {
+        let (reason, detail) = match reason {
+            FailureReason::Unspecified => (Reason::Internal, "the sale gave no reason"),
+            FailureReason::BadRequest => (Reason::BadRequest, "the command was malformed"),
+            FailureReason::UnknownEvent => (Reason::UnknownEvent, "there is no such event"),
+            FailureReason::Busy => (Reason::Busy, "the sale's queue is full; nothing was tried"),
+            FailureReason::NoLeader => (
+                Reason::NoLeader,
+                "the event's group has no leader; nothing was tried",
+            ),
+            FailureReason::DeadlinePassed => (
+                Reason::DeadlinePassed,
+                "the call's time was over; nothing was tried",
+            ),
+            FailureReason::SaleFrozen => (
+                Reason::SaleFrozen,
+                "the sale was frozen after a fault and is being looked at",
+            ),
+            FailureReason::DiskFull => (
+                Reason::DiskFull,
+                "the disk of the event's leader is full; nothing was tried",
+            ),
+            FailureReason::Forbidden => (Reason::Forbidden, "this key may not do that"),
+        };
+        let problem = Problem::new(reason, detail);
+        match retry_after_ms {
+            0 => problem,
+            delay_ms => problem.retry_after_ms(delay_ms),
+        }
+    }
+
+    /// The sale said no, replicated and with what is in the way.
+    pub fn rejected(rejection: Rejection) -> Problem {
+        let about = rejection.about();
+        let word = rejection::name(rejection);
+        let in_the_way = rejection::in_the_way(rejection).into_iter();
+        let retry = rejection.retry();
+        let after_ms = matches!(retry, Retry::Later).then_some(RETRY_AFTER_MS);
+        Problem {
+            kind: urn(word),
+            title: title(word),
+            status: status(about.class),
+            detail: rejection::sentence(rejection).into_owned(),
+            reason: word.into(),
+            in_the_way: in_the_way
+                .map(|(name, value)| (name.to_owned(), value))
+                .collect(),
+            retry: rejection::retry_name(retry).into(),
+            retry_after_ms: after_ms,
+        }
+    }
+}
+
+/// How long to wait when nothing better is known: about an election of the fast profile.
+const RETRY_AFTER_MS: u32 = 500;
+
+fn status(class: Class) -> u16 {
+    match class {
+        Class::Forbidden => 403,
+        Class::Unknown => 404,
+        Class::Taken | Class::Conflict | Class::UsedUp => 409,
+        Class::Unusable | Class::Outdated => 422,
+        Class::Fault => 500,
+    }
+}
+
+fn urn(word: &str) -> String {
+    format!(
+        "urn:onsale:problem:{}",
+        word.to_ascii_lowercase().replace('_', "-")
+    )
+}
+
+/// `SEAT_TAKEN` as "Seat taken".
+fn title(word: &str) -> String {
+    let lower = word.to_ascii_lowercase().replace('_', " ");
+    let (first, rest) = lower.split_at(1);
+    first.to_ascii_uppercase() + rest
+}
+
+impl fmt::Display for Problem {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}: {}", self.title, self.detail)?;
+        for (position, (name, value)) in self.in_the_way.iter().enumerate() {
+            let before = if position == 0 { " (" } else { ", " };
+            write!(f, "{before}{name} {value}")?;
+        }
+        if !self.in_the_way.is_empty() {
+            f.write_str(")")?;
+        }
+        Ok(())
+    }
+}
+
+impl std::error::Error for Problem {}
+
+#[cfg(test)]
+mod tests;

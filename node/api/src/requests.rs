@@ -1,0 +1,116 @@
+//! What callers send: JSON bodies and query strings, checked and turned into the words of
+//! `api`. Unknown fields are refused, so that a misspelt limit is not silently no limit.
+
+mod after_sale;
+mod box_office;
+mod catalogue;
+mod check_in;
+mod events;
+mod feature_flags;
+mod ledger;
+mod nodes;
+mod partners;
+mod payments;
+mod prices;
+mod privacy;
+mod reinstate;
+mod reports;
+mod rules;
+mod search;
+mod seats;
+mod shedding;
+mod tickets;
+mod waiting_room;
+
+use crate::problem::Problem;
+use crate::timestamp;
+
+pub use self::after_sale::{
+    CancelEvent, EndLease, OnePlace, Postpone, Receipt, ReportLease, TakeBack, TakeLease, Through,
+    places,
+};
+pub use self::box_office::{CounterHold, CounterOrder, Holder, Rehearsal};
+pub use self::catalogue::{CatalogueQuery, listing};
+pub use self::check_in::{Redeem, UPLOAD_MAX, Upload};
+pub use self::events::{ChangeEvent, CreateEvent, CreateEventQuery};
+pub use self::feature_flags::SetRelease;
+pub use self::ledger::{BookTransfer, Collected, Period};
+pub use self::nodes::{
+    Invite, Join, MoveEvent, Recover, Replace, SetAddresses, TakeOver, Transfer,
+};
+pub use self::partners::{AddKey, AddPartner};
+pub use self::payments::RefundCharge;
+pub use self::prices::{DecidePrices, PricedCategory, ProposePrices};
+pub use self::privacy::{ChangePrivacy, ErasureQuery, SubjectQuery};
+pub use self::reinstate::{
+    Acknowledged, Lost, Reapply, Reinstate, ReinstatedPrice, ReinstatedSeats,
+};
+pub use self::reports::{FormatQuery, OrderQuery, ReportQuery};
+pub use self::rules::{Channel, Rules};
+pub use self::search::SearchQuery;
+pub use self::seats::{Note, RECORD_SEATS_MAX, SEATS_MAX, SeatList, Span};
+pub use self::shedding::{SetBreaker, SetShedding};
+pub use self::tickets::TicketCode;
+pub use self::waiting_room::{
+    ArmQueue, Beacon, MoveQueue, QueueLane, QueueSettings, RemoveVisitor, Trust, TrustPurpose,
+};
+
+const TEXT_CHARS_MAX: usize = 200;
+
+/// A 16-byte id: a UUID, with or without hyphens.
+pub fn id(field: &str, text: &str) -> Result<u128, Problem> {
+    uuid::Uuid::try_parse(text)
+        .map(|id| id.as_u128())
+        .map_err(|_| Problem::bad_request(format!("{field}: {text:?} is not a UUID")))
+}
+
+/// A key that a partner chose for a buyer or a visitor: as the partner gave it, up to 16 bytes, or as a UUID. One that
+/// has blanks at its ends is found by its UUID alone.
+pub fn chosen_key(field: &str, text: &str) -> Result<u128, Problem> {
+    let text = text.trim();
+    if let Ok(id) = id(field, text) {
+        return Ok(id);
+    }
+    let mut bytes = [0; 16];
+    match bytes.get_mut(..text.len()) {
+        Some(start) if !text.is_empty() => start.copy_from_slice(text.as_bytes()),
+        _ => {
+            let why = format!("{field}: {text:?} is neither a key of up to 16 bytes nor a UUID");
+            return Err(Problem::bad_request(why));
+        }
+    }
+    Ok(u128::from_be_bytes(bytes))
+}
+
+pub fn instant(field: &str, text: &str) -> Result<u64, Problem> {
+    moment(field, text).map(|ms| u64::try_from(ms).unwrap_or(0))
+}
+
+/// RFC 3339 as Unix milliseconds.
+pub fn moment(field: &str, text: &str) -> Result<i64, Problem> {
+    timestamp::read(text).ok_or_else(|| {
+        Problem::bad_request(format!(
+            "{field}: {text:?} is not a moment like 2026-09-01T19:30:00Z"
+        ))
+    })
+}
+
+/// A name people read: not longer than a line, without control characters.
+pub fn text(field: &str, text: &str, required: bool) -> Result<(), Problem> {
+    let why = if required && text.trim().is_empty() {
+        "must not be empty"
+    } else if text.chars().count() > TEXT_CHARS_MAX {
+        "must be 200 characters or fewer"
+    } else if text.chars().any(char::is_control) {
+        "must not have control characters"
+    } else {
+        return Ok(());
+    };
+    Err(Problem::bad_request(format!("{field}: {why}")))
+}
+
+fn milliseconds(field: &str, seconds: u32) -> Result<u32, Problem> {
+    seconds
+        .checked_mul(1000)
+        .ok_or_else(|| Problem::bad_request(format!("{field}: {seconds} s is too long")))
+}

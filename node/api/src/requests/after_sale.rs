@@ -1,0 +1,145 @@
+//! Bodies about orders after their purchase: returns, the event's fate, leases and post. Places count from 1.
+
+use std::collections::BTreeMap;
+
+use domain::outcome::SeatRun;
+use domain::price::TICKETS_MAX;
+use proto::channel::v1::SeatMap;
+use schemars::JsonSchema;
+use serde::Deserialize;
+
+use super::instant;
+use crate::problem::Problem;
+
+#[derive(Debug, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct TakeBack {
+    /// Empty: all tickets.
+    #[serde(default)]
+    pub places: Vec<u16>,
+    /// Written to the operators' log.
+    pub reason: String,
+}
+
+#[derive(Debug, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct OnePlace {
+    /// Without it: all tickets.
+    pub place: Option<u16>,
+}
+
+#[derive(Debug, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct CancelEvent {
+    pub name: String,
+}
+
+#[derive(Debug, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct Postpone {
+    pub starts_at: String,
+    pub answer_until: String,
+}
+
+#[derive(Debug, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct TakeLease {
+    pub partner_id: u32,
+    pub until: String,
+    /// Seats by name: `Stalls/A/5-8`.
+    #[serde(default)]
+    pub seats: Vec<String>,
+    /// Standing places by section.
+    #[serde(default)]
+    pub standing: BTreeMap<String, u16>,
+}
+
+#[derive(Debug, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct ReportLease {
+    pub sold: Vec<u16>,
+    #[serde(default)]
+    pub is_last: bool,
+}
+
+#[derive(Debug, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct EndLease {
+    /// The number of tickets that may have been sold, and whose codes die.
+    pub accept_unreported: u32,
+}
+
+/// A place in a list whose rows count from 1: all up to it are dealt with.
+#[derive(Debug, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct Through {
+    pub through: u32,
+}
+
+#[derive(Debug, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct Receipt {
+    pub destination: String,
+    pub text: String,
+}
+
+/// Counts the places of tickets from 0.
+pub fn places(field: &str, from_one: &[u16]) -> Result<Vec<u16>, Problem> {
+    let places: Option<Vec<u16>> = from_one.iter().map(|place| place.checked_sub(1)).collect();
+    let wrong = || {
+        Problem::bad_request(format!(
+            "{field}: must be at most 1,000 places, counted from 1"
+        ))
+    };
+    places
+        .filter(|places| places.len() <= TICKETS_MAX)
+        .ok_or_else(wrong)
+}
+
+impl TakeLease {
+    pub fn until_ms(&self, now_ms: u64) -> Result<u64, Problem> {
+        let until_ms = instant("until", &self.until)?;
+        (until_ms > now_ms)
+            .then_some(until_ms)
+            .ok_or_else(|| Problem::bad_request("until: is in the past"))
+    }
+
+    pub fn runs(&self, map: &SeatMap) -> Result<Vec<SeatRun>, Problem> {
+        if self.seats.len() + self.standing.len() > TICKETS_MAX {
+            return Err(Problem::bad_request(
+                "a lease has at most 1,000 places: take several",
+            ));
+        }
+        let seats = self.seats.iter().map(|name| {
+            let by_number = super::Span::read(name).map(|span| plan::names::Numbered {
+                section: span.section,
+                first: span.seat,
+                count: span.count,
+            });
+            let named = by_number
+                .or_else(|_| plan::names::numbered(map, name))
+                .map_err(|fault| Problem::bad_request(format!("seats: {fault}")))?;
+            let count = u16::try_from(named.count).unwrap_or(u16::MAX);
+            Ok(SeatRun {
+                section: named.section,
+                first: named.first,
+                count,
+            })
+        });
+        let standing = self.standing.iter().map(|(name, &count)| {
+            let mut sections = map.sections.iter();
+            let found = sections.position(|one| {
+                one.rows.is_empty() && one.name.to_lowercase() == name.trim().to_lowercase()
+            });
+            let section = found.ok_or_else(|| {
+                Problem::bad_request(format!("standing: {name:?} is no standing area"))
+            })?;
+            Ok(SeatRun {
+                section: section as u16,
+                first: 0,
+                count,
+            })
+        });
+        seats.chain(standing).collect()
+    }
+}

@@ -1,0 +1,98 @@
+//! The messages of scanners.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use tickets::kit::Passed;
+use tickets::{Claim, Fault, TicketId};
+
+use super::text;
+use crate::problem::{Problem, Reason};
+
+pub const UPLOAD_MAX: usize = 1_000;
+const GATE_BYTES_MAX: usize = 64;
+
+/// A visitor at a gate, known by exactly one of code, number, medium and name.
+#[derive(Clone, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
+pub struct Redeem {
+    pub gate: String,
+    pub code: Option<String>,
+    pub number: Option<String>,
+    pub medium: Option<String>,
+    pub name: Option<String>,
+    /// The number of the document that the visitor shows. It is compared with the holder's and not kept.
+    pub document: Option<String>,
+    pub exit: bool,
+    /// Makes a retry safe, and a later upload of the same scan.
+    pub scan_id: Option<u64>,
+}
+
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct Upload {
+    /// The scanner's clock at this moment, by which the times of its scans are corrected.
+    pub clock_ms: Option<u64>,
+    pub scans: Vec<Passed>,
+}
+
+fn check_gate(name: &str) -> Result<(), Problem> {
+    if name.len() > GATE_BYTES_MAX {
+        return Err(Problem::bad_request("gate: must be 64 bytes or fewer"));
+    }
+    text("gate", name, true)
+}
+
+impl Redeem {
+    pub fn checked(self) -> Result<Redeem, Problem> {
+        check_gate(&self.gate)?;
+        self.document
+            .iter()
+            .try_for_each(|number| text("document", number, true))?;
+        if [&self.code, &self.number, &self.medium, &self.name]
+            .into_iter()
+            .flatten()
+            .count()
+            != 1
+        {
+            return Err(Problem::bad_request(
+                "give one of code, number, medium and name",
+            ));
+        }
+        Ok(self)
+    }
+
+    /// Returns the gate's name as doors are compared with it.
+    pub fn gate_name(&self) -> String {
+        prices::lower(self.gate.trim())
+    }
+
+    pub fn claim(
+        &self,
+        read_code: impl FnOnce(&str) -> Result<Claim, Fault>,
+    ) -> Result<Claim, Fault> {
+        match (&self.number, &self.medium, &self.name) {
+            (Some(number), _, _) => TicketId::read_short(number)
+                .map(Claim::Number)
+                .ok_or(Fault::NoNumber),
+            (_, Some(medium), _) => Ok(Claim::Medium(medium.clone())),
+            (_, _, Some(name)) => Ok(Claim::Name(name.clone())),
+            _ => read_code(self.code.as_deref().unwrap_or_default()),
+        }
+    }
+}
+
+impl Upload {
+    pub fn checked(mut self) -> Result<Upload, Problem> {
+        if self.scans.len() > UPLOAD_MAX {
+            return Err(Problem::new(
+                Reason::TooLarge,
+                "scans: one call may bring 1,000: make several",
+            ));
+        }
+        for Passed { passage, .. } in &mut self.scans {
+            check_gate(&passage.gate)?;
+            passage.gate = prices::lower(passage.gate.trim());
+        }
+        Ok(self)
+    }
+}

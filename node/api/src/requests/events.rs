@@ -1,0 +1,190 @@
+//! Bodies of the calls that create an event: one JSON body with the plan inside, or the plan as the
+//! body and the rest in the query string.
+
+use bytes::Bytes;
+use domain::ids::IdempotencyKey;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use serde_json::value::RawValue;
+
+use super::{Rules, moment, text};
+use crate::operation::{EventChange, NewEvent};
+use crate::problem::{Problem, Reason};
+
+/// An event to be created, with its plan inside.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct CreateEvent<'a> {
+    pub name: String,
+    #[serde(default)]
+    pub venue: String,
+    #[serde(default)]
+    pub organiser: String,
+    /// RFC 3339.
+    pub starts_at: Option<String>,
+    #[serde(default)]
+    pub test_mode: bool,
+    #[serde(default)]
+    pub rules: Rules,
+    /// Left as text: the plan's own reader says what is wrong with it, and where.
+    #[serde(borrow)]
+    pub plan: &'a RawValue,
+    #[serde(default)]
+    pub dedupe: bool,
+    /// What best seats are close to, where it is not what the plan calls a stage: a name in the plan, or `X,Y`.
+    pub stage: Option<String>,
+}
+
+/// The same when the whole body is the plan.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct CreateEventQuery {
+    pub name: Option<String>,
+    #[serde(default)]
+    pub venue: String,
+    #[serde(default)]
+    pub organiser: String,
+    pub starts_at: Option<String>,
+    #[serde(default)]
+    pub test_mode: bool,
+    pub hold_ttl_s: Option<u32>,
+    pub buyer_limit: Option<u32>,
+    #[serde(default)]
+    pub dedupe: bool,
+    /// What best seats are close to, where it is not what the plan calls a stage: a name in the plan, or `X,Y`.
+    pub stage: Option<String>,
+}
+
+/// What people read of an event; what is absent stays as it is.
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct ChangeEvent {
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub name: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub venue: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub organiser: Option<String>,
+    /// RFC 3339; an empty text takes the time away.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub starts_at: Option<String>,
+}
+
+impl ChangeEvent {
+    pub fn into_change(self) -> Result<EventChange, Problem> {
+        let ChangeEvent {
+            name,
+            venue,
+            organiser,
+            starts_at,
+        } = self;
+        let texts = [
+            ("name", &name),
+            ("venue", &venue),
+            ("organiser", &organiser),
+        ];
+        for (field, given) in texts {
+            if let Some(given) = given {
+                text(field, given, field == "name")?;
+            }
+        }
+        if texts.iter().all(|(_, given)| given.is_none()) && starts_at.is_none() {
+            return Err(Problem::bad_request(
+                "nothing is to be changed: give name, venue, organiser or starts_at",
+            ));
+        }
+        let starts_at_ms = match starts_at.as_deref() {
+            None => None,
+            Some("") => Some(0),
+            given => Some(starts_at_ms(given)?),
+        };
+        Ok(EventChange {
+            name,
+            venue,
+            organiser,
+            starts_at_ms,
+        })
+    }
+}
+
+impl CreateEvent<'_> {
+    /// `body` is what this was read from: the plan stays a part of it. The query may ask to dedupe too.
+    pub fn into_event(
+        self,
+        key: IdempotencyKey,
+        body: &Bytes,
+        dedupe: bool,
+    ) -> Result<NewEvent, Problem> {
+        let plan = plan_of(body, self.plan);
+        let rules = self.rules.into_domain(self.test_mode)?;
+        checked(NewEvent {
+            key,
+            name: self.name,
+            venue: self.venue,
+            organiser: self.organiser,
+            starts_at_ms: starts_at_ms(self.starts_at.as_deref())?,
+            rules,
+            plan,
+            dedupe: dedupe || self.dedupe,
+            stage: self.stage,
+        })
+    }
+}
+
+impl CreateEventQuery {
+    pub fn into_event(self, key: IdempotencyKey, plan: &Bytes) -> Result<NewEvent, Problem> {
+        let mut rules = Rules::default();
+        rules.hold_ttl_s = self.hold_ttl_s.unwrap_or(rules.hold_ttl_s);
+        rules.buyer_limit = self.buyer_limit.unwrap_or(rules.buyer_limit);
+        if plan.is_empty() {
+            return Err(Problem::new(
+                Reason::InvalidPlan,
+                "the body must be a seating plan",
+            ));
+        }
+        checked(NewEvent {
+            key,
+            name: self.name.unwrap_or_default(),
+            venue: self.venue,
+            organiser: self.organiser,
+            starts_at_ms: starts_at_ms(self.starts_at.as_deref())?,
+            rules: rules.into_domain(self.test_mode)?,
+            plan: Bytes::clone(plan),
+            dedupe: self.dedupe,
+            stage: self.stage,
+        })
+    }
+}
+
+fn checked(event: NewEvent) -> Result<NewEvent, Problem> {
+    text("name", &event.name, true)?;
+    text("venue", &event.venue, false)?;
+    text("organiser", &event.organiser, false)?;
+    Ok(event)
+}
+
+fn starts_at_ms(text: Option<&str>) -> Result<i64, Problem> {
+    text.map_or(Ok(0), |text| moment("starts_at", text))
+}
+
+/// The part of `body` that `raw` was read from, without a copy.
+fn plan_of(body: &Bytes, raw: &RawValue) -> Bytes {
+    body.slice_ref(raw.get().as_bytes())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_plan_is_the_bytes_that_were_sent() {
+        let body =
+            Bytes::from_static(br#"{"name": "Aida", "plan": {"name": "plan",  "zones": []}}"#);
+        let create: CreateEvent<'_> = serde_json::from_slice(&body).expect("is a body");
+        let event = create.into_event(IdempotencyKey(1), &body, false);
+        assert_eq!(
+            event.expect("is one").plan,
+            r#"{"name": "plan",  "zones": []}"#
+        );
+    }
+}

@@ -1,0 +1,134 @@
+//! Bodies and queries about the books.
+
+use domain::command::{Service, Transfer};
+use domain::entry::folded;
+use domain::ids::PartnerId;
+use domain::office::voucher_key;
+use domain::price::Word;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use super::{instant, text};
+use crate::problem::Problem;
+
+/// A shorter code could be guessed.
+const VOUCHER_LETTERS_LEAST: usize = 12;
+
+/// Money that has moved outside any order.
+#[derive(Debug, Serialize, Deserialize, clap::Args, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct BookTransfer {
+    /// provider_fee, provider_payout, organiser_paid, partner_paid, commission_back, tax_paid, resale_profit_paid or
+    /// voucher_sold.
+    pub kind: String,
+    /// Like 12.50. A negative amount goes the other way.
+    #[arg(allow_hyphen_values = true)]
+    pub amount: String,
+    /// The bank's or the provider's name for it. Each is posted once.
+    #[arg(long)]
+    pub reference: String,
+    /// The provider of a fee, a payout or a voucher.
+    #[arg(long)]
+    pub provider: Option<String>,
+    /// The partner's number.
+    #[arg(long = "partner")]
+    pub partner_id: Option<u32>,
+    /// The rate of the tax, in percent.
+    #[arg(long)]
+    pub rate: Option<String>,
+    /// The voucher's code: at least 12 letters and digits.
+    #[arg(long)]
+    pub code: Option<String>,
+}
+
+#[derive(Debug, Serialize, Deserialize, clap::Args, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct Period {
+    /// The period's first moment, like 2026-09-01T00:00+02:00.
+    #[arg(long)]
+    pub from: Option<String>,
+    /// The first moment after it.
+    #[arg(long)]
+    pub until: Option<String>,
+}
+
+#[derive(Debug, Serialize, Deserialize, clap::Args, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct Collected {
+    /// The provider that took the money. The default is the nodes' first.
+    #[arg(long)]
+    pub provider: Option<String>,
+    /// Instead, the number of a partner that collects by itself.
+    #[arg(long = "partner")]
+    pub partner_id: Option<u32>,
+}
+
+impl Period {
+    pub fn bounds(&self) -> Result<(Option<u64>, Option<u64>), Problem> {
+        let read = |field, text: &Option<String>| {
+            text.as_deref().map(|text| instant(field, text)).transpose()
+        };
+        match (read("from", &self.from)?, read("until", &self.until)?) {
+            (from, Some(until)) if until <= from.unwrap_or(0) => {
+                Err(Problem::bad_request("until: must be after from"))
+            }
+            bounds => Ok(bounds),
+        }
+    }
+}
+
+impl BookTransfer {
+    pub fn into_service(
+        self,
+        currency: &prices::Currency,
+        provider: Option<Word>,
+        partner: Option<PartnerId>,
+    ) -> Result<Service, Problem> {
+        text("reference", &self.reference, true)?;
+        let rate = self.rate.as_deref().map(prices::percent).transpose();
+        let rate = rate.map_err(|why| Problem::bad_request(format!("rate: {why}")))?;
+        let kind = self.kind.to_lowercase().replace(['-', ' '], "_");
+        let transfer = match (kind.as_str(), provider, partner, rate, &self.code) {
+            ("provider_fee", Some(provider), None, None, None) => {
+                Transfer::ProviderFee { provider }
+            }
+            ("provider_payout", Some(provider), None, None, None) => {
+                Transfer::ProviderPayout { provider }
+            }
+            ("organiser_paid", None, None, None, None) => Transfer::OrganiserPaid,
+            ("resale_profit_paid", None, None, None, None) => Transfer::ResaleProfitPaid,
+            ("partner_paid", None, Some(partner), None, None) => Transfer::PartnerPaid { partner },
+            ("commission_back", None, Some(partner), None, None) => {
+                Transfer::CommissionBack { partner }
+            }
+            ("tax_paid", None, None, Some(rate_ppm), None) => Transfer::TaxPaid { rate_ppm },
+            ("voucher_sold", provider, None, None, Some(code))
+                if folded(code).len() >= VOUCHER_LETTERS_LEAST =>
+            {
+                Transfer::VoucherSold {
+                    key: voucher_key(code),
+                    provider,
+                }
+            }
+            _ => {
+                return Err(Problem::bad_request(
+                    "kind: must be organiser_paid or resale_profit_paid alone, provider_fee or provider_payout with a \
+                     provider, partner_paid or commission_back with a partner, tax_paid with a rate, or voucher_sold with a \
+                     code of at least 12 letters and digits",
+                ));
+            }
+        };
+        let (sign, digits) = self
+            .amount
+            .trim()
+            .strip_prefix('-')
+            .map_or((1, self.amount.as_str()), |digits| (-1, digits));
+        let amount = prices::amount(digits, currency)
+            .map_err(|why| Problem::bad_request(format!("amount: {why}")))?;
+        Ok(Service::RecordTransfer {
+            reference: self.reference.trim().to_owned(),
+            transfer,
+            amount: sign * amount,
+        })
+    }
+}

@@ -1,0 +1,24 @@
+//! Money that fits no order, to be sent back.
+
+use domain::command::PaymentReference;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use super::text;
+use crate::problem::Problem;
+
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct RefundCharge {
+    /// The provider's name for it.
+    pub charge: String,
+}
+
+impl RefundCharge {
+    pub fn into_reference(self) -> Result<PaymentReference, Problem> {
+        let charge = self.charge.trim();
+        text("charge", charge, true)?;
+        let reference = PaymentReference::new(charge.as_bytes());
+        reference.ok_or_else(|| Problem::bad_request("charge: is too long"))
+    }
+}

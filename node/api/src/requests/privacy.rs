@@ -1,0 +1,130 @@
+//! Bodies about personal data. A person is named in a body, never in a path or a query, which proxies log.
+
+use cluster::node::Indexes;
+use domain::ids::PartnerId;
+use domain::vault::{KEEP_DAYS_MAX, Terms};
+use schemars::JsonSchema;
+use serde::Deserialize;
+
+use super::text;
+use crate::privacy::{Field, Wanted, receipt};
+use crate::problem::Problem;
+
+/// Whatever is left out stays as it is.
+#[derive(Default, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
+pub struct ChangePrivacy {
+    /// A holder is named with a document number, and gates ask for it.
+    real_names: Option<bool>,
+    contact: ChangeTerm,
+    admission: ChangeTerm,
+    reminder: ChangeTerm,
+}
+
+#[derive(Default, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
+struct ChangeTerm {
+    /// The purpose in the organiser's words.
+    statement: Option<String>,
+    #[schemars(range(max = 4000))]
+    keep_days: Option<u16>,
+}
+
+/// A person, known by exactly one of subject, mail, phone, document, entry and name.
+#[derive(Default, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
+pub struct SubjectQuery {
+    /// Only what this partner has given; 0 is the house. A subject needs it.
+    partner_id: Option<u32>,
+    /// The partner's number for the person.
+    subject: Option<String>,
+    mail: Option<String>,
+    phone: Option<String>,
+    document: Option<String>,
+    /// The id of one entry.
+    entry: Option<String>,
+    /// For a search only, because people share names.
+    name: Option<String>,
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct ErasureQuery {
+    /// The receipt of one erasure. The default is all erasures so far.
+    receipt: Option<String>,
+}
+
+impl ChangePrivacy {
+    pub fn onto(self, mut terms: Terms) -> Result<Terms, Problem> {
+        terms.real_names = self.real_names.unwrap_or(terms.real_names);
+        for (change, term) in [
+            (self.contact, &mut terms.contact),
+            (self.admission, &mut terms.admission),
+            (self.reminder, &mut terms.reminder),
+        ] {
+            term.keep_days = change.keep_days.unwrap_or(term.keep_days);
+            if term.keep_days > KEEP_DAYS_MAX {
+                return Err(Problem::bad_request(format!(
+                    "keep_days: must be {KEEP_DAYS_MAX} or fewer"
+                )));
+            }
+            if let Some(statement) = change.statement {
+                text("statement", &statement, false)?;
+                term.statement = statement.trim().into();
+            }
+        }
+        Ok(terms)
+    }
+}
+
+impl SubjectQuery {
+    pub fn partner(&self) -> Option<PartnerId> {
+        self.partner_id.map(PartnerId)
+    }
+
+    pub fn wanted(&self) -> Result<Wanted, Problem> {
+        let ways = [
+            ("subject", &self.subject, self.partner().map(Field::Subject)),
+            ("mail", &self.mail, Some(Field::Mail)),
+            ("phone", &self.phone, Some(Field::PhoneTail)),
+            ("document", &self.document, Some(Field::Document)),
+            ("name", &self.name, Some(Field::Name)),
+        ];
+        let given = ways
+            .into_iter()
+            .filter_map(|(name, given, field)| Some((name, given.as_ref()?, field)));
+        match (&given.collect::<Vec<_>>()[..], &self.entry) {
+            ([], Some(id)) => Wanted::entry(id)
+                .ok_or_else(|| Problem::bad_request("entry: must be an entry's id, like 12.3")),
+            ([(name, given, Some(field))], None) => {
+                text(name, given, true).map(|()| Wanted::Text(*field, (*given).clone()))
+            }
+            ([_], None) => Err(Problem::bad_request(
+                "subject: needs partner_id, because each partner has its own numbers",
+            )),
+            _ => Err(Problem::bad_request(
+                "give one of subject, mail, phone, document, entry and name",
+            )),
+        }
+    }
+
+    pub fn must_be_one_person(&self) -> Result<(), Problem> {
+        match self.name {
+            Some(_) => Err(Problem::bad_request(
+                "name: people share names: search by it, then give an entry",
+            )),
+            None => Ok(()),
+        }
+    }
+}
+
+impl ErasureQuery {
+    pub fn indexes(&self) -> Result<Option<Indexes>, Problem> {
+        let unreadable =
+            || Problem::bad_request("receipt: must be one that an erasure has returned");
+        self.receipt
+            .as_deref()
+            .map(|text| receipt::read(text).ok_or_else(unreadable))
+            .transpose()
+    }
+}

@@ -1,0 +1,221 @@
+//! One thing that a partner was told and a restore has lost, to be made true again.
+
+use domain::command::PaymentReference;
+use domain::ids::{BuyerId, ChannelId, HoldId, OrderId, PartnerId};
+use domain::outcome::SeatRun;
+use domain::price::{TicketWish, Wishes, Word};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use super::{chosen_key, id};
+use crate::problem::Problem;
+
+/// The most tickets of one order.
+const TICKETS_MAX: usize = domain::price::TICKETS_MAX;
+
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct Reinstate {
+    pub told: Acknowledged,
+    pub partner_id: u32,
+    pub channel: u16,
+    pub hold_id: String,
+    /// Needed unless a hold was released.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub order_id: Option<String>,
+    /// The number that the order had in its event, from 1 on. Its tickets' codes depend on it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub number: Option<u32>,
+    /// For whoever reads the list. The order gets the present time.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub placed_at: Option<String>,
+    pub buyer: String,
+    #[serde(default)]
+    pub payment_reference: String,
+    #[serde(default)]
+    pub seats: Vec<ReinstatedSeats>,
+    /// How often each ticket has got a new code; empty: none has.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub reissues: Vec<u16>,
+    /// The two stops of a trip; empty for other tickets.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub trip: Vec<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub price: Option<ReinstatedPrice>,
+    /// Blocks the free seats of a confirmed order instead of making the order. A later call without this takes them.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub only_keep_seats: bool,
+    /// Refuses an order that would get another `number`, and so new ticket codes.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub keep_codes: bool,
+}
+
+/// The recorded results of what happened to an event's orders after a restore point.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct Reapply {
+    /// The event's `recording` in the file gap.json.
+    pub recording: String,
+    /// The IDs of orders and holds that stay as they are.
+    #[serde(default)]
+    pub skip: Vec<String>,
+    /// Gives an order whose number is taken another one, and so new ticket codes.
+    #[serde(default)]
+    pub allow_new_codes: bool,
+    /// Reports the result and changes nothing.
+    #[serde(default)]
+    pub dry_run: bool,
+}
+
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
+)]
+#[serde(rename_all = "snake_case")]
+#[schemars(rename = "Told")]
+pub enum Acknowledged {
+    Released,
+    Cancelled,
+    Shrunk,
+    Given,
+    Confirmed,
+    ConfirmedAndCancelled,
+}
+
+/// Seats side by side, or so many standing places.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct ReinstatedSeats {
+    pub section: u16,
+    pub first: u32,
+    pub count: u16,
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct ReinstatedPrice {
+    /// In minor units.
+    pub total: i64,
+    pub currency: String,
+    /// One for each ticket, in the sequence of the seats.
+    #[serde(default)]
+    pub ticket_types: Vec<String>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub codes: Vec<String>,
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub member: String,
+    /// The provider that took the money, under the payment reference. Absent: the partner did.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub provider: Option<String>,
+    /// Takes the order at the present price if that is another. Not possible where a provider took the money.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub may_differ: bool,
+}
+
+/// A `Reinstate` that was checked.
+#[derive(Clone, Debug)]
+pub struct Lost {
+    pub told: Acknowledged,
+    pub seller: (PartnerId, ChannelId),
+    pub hold: HoldId,
+    pub order: OrderId,
+    pub number: Option<u32>,
+    pub buyer: BuyerId,
+    pub payment: PaymentReference,
+    pub seats: Vec<SeatRun>,
+    pub reissues: Vec<u16>,
+    pub wishes: Option<Wishes>,
+    /// The total and currency that it must come to; `None`: any will do.
+    pub price: Option<(i64, String)>,
+    pub provider: Option<Word>,
+    pub only_keeps_seats: bool,
+    pub keeps_codes: bool,
+}
+
+impl Reinstate {
+    pub fn checked(self) -> Result<Lost, Problem> {
+        let bad = |why: &str| Problem::bad_request(why);
+        let order = match (&self.order_id, self.told) {
+            (_, Acknowledged::Shrunk | Acknowledged::Given) => {
+                return Err(bad("told: only the partner can repeat that"));
+            }
+            (Some(order), _) => id("order_id", order)?,
+            (None, Acknowledged::Released) => 0,
+            (None, _) => return Err(bad("order_id: is missing")),
+        };
+        if self.only_keep_seats && self.told != Acknowledged::Confirmed {
+            return Err(bad(
+                "only_keep_seats: only a confirmed order has seats to keep",
+            ));
+        }
+        let tickets: usize = self.seats.iter().map(|run| usize::from(run.count)).sum();
+        let is_sound = |run: &ReinstatedSeats| {
+            run.count > 0 && run.first.checked_add(run.count.into()).is_some()
+        };
+        let needs_seats = self.told >= Acknowledged::Confirmed;
+        if needs_seats && !((1..=TICKETS_MAX).contains(&tickets) && self.seats.iter().all(is_sound))
+        {
+            return Err(bad("seats: must name 1 to 1000 places"));
+        }
+        if self
+            .reissues
+            .iter()
+            .map(|count| usize::from(*count))
+            .sum::<usize>()
+            > TICKETS_MAX
+        {
+            return Err(bad("reissues: must be 1000 at most in all"));
+        }
+        let seats = self.seats.iter().map(|run| SeatRun {
+            section: run.section,
+            count: run.count,
+            first: run.first,
+        });
+        let payment = PaymentReference::new(self.payment_reference.as_bytes());
+        let provider = self.price.as_ref().and_then(|it| it.provider.as_deref());
+        let price = self.price.as_ref();
+        let price = price.filter(|price| !price.may_differ || provider.is_some());
+        Ok(Lost {
+            told: self.told,
+            only_keeps_seats: self.only_keep_seats,
+            keeps_codes: self.keep_codes,
+            seller: (PartnerId(self.partner_id), ChannelId(self.channel)),
+            hold: HoldId(id("hold_id", &self.hold_id)?),
+            order: OrderId(order),
+            number: self.number,
+            buyer: BuyerId(chosen_key("buyer", &self.buyer)?),
+            payment: payment.ok_or_else(|| bad("payment_reference: is too long"))?,
+            seats: seats.collect(),
+            reissues: self.reissues.clone(),
+            wishes: self.wishes()?,
+            price: price.map(|price| (price.total, price.currency.clone())),
+            provider: provider
+                .map(|name| word("price.provider", name))
+                .transpose()?,
+        })
+    }
+
+    fn wishes(&self) -> Result<Option<Wishes>, Problem> {
+        let mut wishes = Wishes::default();
+        match self.trip.as_slice() {
+            [] => {}
+            [from, to] => wishes.trip = Some((word("trip", from)?, word("trip", to)?)),
+            _ => return Err(Problem::bad_request("trip: must be two stops")),
+        }
+        if let Some(price) = &self.price {
+            for same in price.ticket_types.chunk_by(|one, next| one == next) {
+                wishes.tickets.push(TicketWish {
+                    kind: word("price.ticket_types", &same[0])?,
+                    count: u16::try_from(same.len()).unwrap_or(u16::MAX),
+                });
+            }
+            let codes = price.codes.iter().map(|code| word("price.codes", code));
+            wishes.codes = codes.collect::<Result<_, _>>()?;
+            wishes.member = word("price.member", &price.member)?;
+        }
+        Ok((wishes != Wishes::default()).then_some(wishes))
+    }
+}
+
+fn word(field: &str, text: &str) -> Result<Word, Problem> {
+    Word::new(text).ok_or_else(|| Problem::bad_request(format!("{field}: {text:?} is too long")))
+}

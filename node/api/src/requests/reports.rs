@@ -1,0 +1,120 @@
+//! The query strings of reports and lists.
+
+use domain::order::OrderState;
+use schemars::JsonSchema;
+use serde::Deserialize;
+
+use super::instant;
+use crate::problem::Problem;
+use crate::reports::{Filter, Format, Step};
+
+const COMPARED_MAX: usize = 5;
+const PAGE_SIZE_MAX: usize = 1_000;
+const WORDS_BYTES_MAX: usize = 400;
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct FormatQuery {
+    /// Without it the answer is JSON.
+    pub format: Option<Format>,
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct ReportQuery {
+    /// Without it the answer is JSON.
+    pub format: Option<Format>,
+    /// For sales. Without it the step suits the length of the sale.
+    pub step: Option<Step>,
+    /// For pace: the ids of up to five events, with commas between. Without it: the organiser's last three at this venue.
+    compare: Option<String>,
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct OrderQuery {
+    /// Words of a name or mail address, or a phone number (these and holders need personal:read);
+    /// or a whole order or ticket number, ticket code, holder's name, seat
+    /// (Stalls/A/5), payment reference, buyer's key, or id of an order or a hold.
+    #[serde(default)]
+    q: String,
+    pub event: Option<u64>,
+    state: Option<ListedState>,
+    partner: Option<u32>,
+    /// Placed at or after this moment.
+    from: Option<String>,
+    /// Placed before this moment.
+    until: Option<String>,
+    /// A file has all rows. Without it the answer is one page of JSON.
+    pub format: Option<Format>,
+    page: Option<String>,
+    /// Orders, 1 to 1,000; 100 without it.
+    page_size: Option<usize>,
+}
+
+#[derive(Clone, Copy, Deserialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+enum ListedState {
+    Paid,
+    Cancelled,
+}
+
+impl ReportQuery {
+    pub fn compared(&self) -> Result<Option<Vec<u64>>, Problem> {
+        let read = |text: &String| {
+            let ids = text.split(',').map(str::trim).filter(|id| !id.is_empty());
+            let ids: Option<Vec<u64>> = ids.map(|id| id.parse().ok()).collect();
+            let wrong = || {
+                Problem::bad_request(
+                    "compare: must be the ids of up to five events, with commas between",
+                )
+            };
+            ids.filter(|ids| ids.len() <= COMPARED_MAX)
+                .ok_or_else(wrong)
+        };
+        self.compare.as_ref().map(read).transpose()
+    }
+}
+
+impl OrderQuery {
+    pub fn filter(&self) -> Result<Filter, Problem> {
+        if self.q.len() > WORDS_BYTES_MAX {
+            return Err(Problem::bad_request(format!(
+                "q: must be {WORDS_BYTES_MAX} bytes or fewer"
+            )));
+        }
+        let at = |field, text: &Option<String>, none| {
+            text.as_deref()
+                .map_or(Ok(none), |text| instant(field, text))
+        };
+        Ok(Filter {
+            words: self.q.clone(),
+            state: self.state.map(|state| match state {
+                ListedState::Paid => OrderState::Paid,
+                ListedState::Cancelled => OrderState::Cancelled,
+            }),
+            partner: self.partner,
+            placed_ms: at("from", &self.from, 0)?..at("until", &self.until, u64::MAX)?,
+        })
+    }
+
+    /// Returns the page's size, and the event and the order number below which it begins.
+    pub fn page(&self) -> Result<(usize, Option<(u64, u32)>), Problem> {
+        if self.format.is_some() && (self.page.is_some() || self.page_size.is_some()) {
+            return Err(Problem::bad_request("page: a file has all rows"));
+        }
+        let size = self.page_size.unwrap_or(100);
+        if !(1..=PAGE_SIZE_MAX).contains(&size) {
+            return Err(Problem::bad_request(format!(
+                "page_size: must be 1 to {PAGE_SIZE_MAX}, is {size}"
+            )));
+        }
+        let start = self.page.as_ref().map(|token| {
+            let start = token
+                .split_once('.')
+                .and_then(|(event, below)| Some((event.parse().ok()?, below.parse().ok()?)));
+            start.ok_or_else(|| Problem::bad_request("page: is not from an answer before"))
+        });
+        Ok((size, start.transpose()?))
+    }
+}

@@ -1,0 +1,97 @@
+//! The query string of the searches for orders and holds.
+
+use schemars::JsonSchema;
+use serde::Deserialize;
+
+use super::{chosen_key, instant};
+use crate::operation::Search;
+use crate::problem::Problem;
+
+const PAGE_SIZE: usize = 100;
+const PAGE_SIZE_MAX: usize = 1_000;
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct SearchQuery {
+    event: Option<u64>,
+    partner: Option<u32>,
+    buyer: Option<String>,
+    state: Option<String>,
+    from: Option<String>,
+    to: Option<String>,
+    page: Option<String>,
+    page_size: Option<usize>,
+}
+
+impl SearchQuery {
+    /// `states` are those the kind of row can be in.
+    pub fn into_search(self, states: &[&str]) -> Result<Search, Problem> {
+        if let Some(state) = &self.state
+            && !states.contains(&state.as_str())
+        {
+            return Err(Problem::bad_request(format!(
+                "state: must be one of {}, is {state:?}",
+                states.join(", ")
+            )));
+        }
+        let page_size = self.page_size.unwrap_or(PAGE_SIZE);
+        if !(1..=PAGE_SIZE_MAX).contains(&page_size) {
+            return Err(Problem::bad_request(format!(
+                "page_size: must be 1 to {PAGE_SIZE_MAX}, is {page_size}"
+            )));
+        }
+        let buyer = self.buyer.map(|text| chosen_key("buyer", &text));
+        Ok(Search {
+            event: self.event,
+            partner: self.partner,
+            buyer: buyer.transpose()?,
+            state: self.state,
+            from_ms: self.from.map(|text| instant("from", &text)).transpose()?,
+            to_ms: self.to.map(|text| instant("to", &text)).transpose()?,
+            page: self.page,
+            page_size,
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_search_says_all_that_must_match() {
+        let query = "partner=3&buyer=00000000-0000-0000-0000-0000000000ff&state=paid&event=100\
+                     &from=1970-01-02&to=1970-01-03&page=x";
+        let query = actix_web::web::Query::<SearchQuery>::from_query(query).expect("is a query");
+        let search = query.into_inner().into_search(&["paid"]).expect("is one");
+        let wanted = Search {
+            event: Some(100),
+            partner: Some(3),
+            buyer: Some(0xff),
+            state: Some("paid".into()),
+            from_ms: Some(86_400_000),
+            to_ms: Some(172_800_000),
+            page: Some("x".into()),
+            page_size: PAGE_SIZE,
+        };
+        assert_eq!(search, wanted);
+    }
+
+    #[test]
+    fn a_buyer_is_found_by_the_key_that_the_partner_chose() {
+        let key = |text| chosen_key("buyer", text).map(crate::text::key_text).ok();
+        assert_eq!(key("1001"), Some(Some("1001".into())));
+        assert_eq!(key("31303031-0000-0000-0000-000000000000"), key("1001"));
+        assert_eq!(
+            key("a key of 16 byte"),
+            Some(Some("a key of 16 byte".into()))
+        );
+        assert_eq!(key("a key of 17 bytes"), None);
+        assert_eq!(key(""), None);
+        assert_eq!(key(" 1001\t"), key("1001"));
+        let blank = key("31303031-2000-0000-0000-000000000000");
+        assert_eq!(blank, Some(None), "is told as a UUID, by which it is found");
+        // Bytes that are no text are told as a UUID only.
+        assert_eq!(key("00000000-0000-0000-0000-0000000000ff"), Some(None));
+    }
+}

@@ -1,0 +1,21 @@
+//! A ticket's code as a scanner read it.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use super::text;
+use crate::problem::Problem;
+
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct TicketCode {
+    pub code: String,
+}
+
+impl TicketCode {
+    pub fn into_text(self) -> Result<String, Problem> {
+        let code = self.code.trim().to_owned();
+        text("code", &code, true)?;
+        Ok(code)
+    }
+}

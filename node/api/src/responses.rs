@@ -1,0 +1,63 @@
+//! What the HTTP API says, as JSON: one struct per object. `onsale ctl` reads the same structs, so
+//! a field has one name in both. No behaviour beyond the formats of ids and moments.
+
+mod after_sale;
+mod box_office;
+mod catalogue;
+mod check_in;
+mod events;
+mod feature_flags;
+mod forecast;
+mod leases;
+mod ledger;
+mod moves;
+mod nodes;
+mod partners;
+mod payments;
+mod prices;
+mod privacy;
+mod reinstate;
+mod search;
+mod seats;
+mod shedding;
+mod standby;
+mod tickets;
+mod upgrade;
+mod waiting_room;
+
+use futures::stream::BoxStream;
+
+use crate::responses;
+
+pub use self::after_sale::*;
+pub use self::box_office::*;
+pub use self::catalogue::*;
+pub use self::check_in::*;
+pub use self::events::{Applied, EventEntry, EventList, EventSummary, SeatCounts};
+pub use self::feature_flags::*;
+pub use self::forecast::{
+    Band, Forecast, PriceDecision, PriceProposal, PriceSuggestion, RecommendationList, Recommended,
+};
+pub use self::leases::*;
+pub use self::ledger::*;
+pub use self::moves::{Moved, Moving};
+pub use self::nodes::{GroupList, GroupView, LogFilter, MemberView, NodeList, NodeView, Sampling};
+pub use self::partners::{KeyList, KeyView, LoggedIn, NewKey, PartnerList, PartnerView};
+pub use self::payments::{Charge, Payment, Payments};
+pub use self::prices::{Earned, Earnings, Prices};
+pub use self::privacy::*;
+pub use self::reinstate::{Reapplied, Reinstated};
+pub use self::search::{HoldPage, HoldRow, OrderPage, OrderRow};
+pub use self::seats::{
+    Blocked, Category, Changes, Kept, Layout, Place, Row, Seat, Seats, SeatsChange, Section,
+    SectionSeats,
+};
+pub use self::shedding::*;
+pub use self::standby::{FatalZone, Standby, StandbyGroup, TakenOver};
+pub use self::tickets::{ScannerKey, TicketCheck};
+pub use self::upgrade::{Upgrade, UpgradedNode};
+pub use self::waiting_room::{PassKeyList, PassKeyView, Queue, QueueLaneView};
+
+/// The changes of one event after a revision, as soon as there are any. It ends when it is too far behind, or the
+/// replica has gone: a new snapshot is needed.
+pub type Feed = BoxStream<'static, responses::Changes>;

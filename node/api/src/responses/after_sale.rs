@@ -1,0 +1,129 @@
+//! The shapes of answers that `serve::admin` and `office` write as plain JSON. They exist for the OpenAPI document; the
+//! matrix of routes (`node/tests/admin/matrix.rs`) holds each answer to them.
+
+use schemars::JsonSchema;
+
+/// What one replica of a sale believes.
+#[derive(JsonSchema)]
+pub struct Belief {
+    pub node_id: u64,
+    pub event_id: u64,
+    pub phase: String,
+    pub leads_in_term: Option<u64>,
+    pub revision: u64,
+    pub applied_index: u64,
+    pub digest: String,
+    pub log_time: String,
+    pub next_deadline: Option<String>,
+    pub waiting_commands: u64,
+    pub proposals_in_flight: u64,
+    pub free: u32,
+    pub held: u32,
+    pub sold: u32,
+    pub blocked: u32,
+    pub holds: u64,
+    pub orders: u64,
+    pub remembered_keys: u64,
+    pub frozen: Option<String>,
+}
+
+#[derive(JsonSchema)]
+pub struct PolicyFile {
+    /// TOML; empty while no policy was set.
+    pub source: String,
+}
+
+#[derive(JsonSchema)]
+pub struct Returns {
+    /// as planned, postponed or cancelled.
+    pub fate: String,
+    pub answer_until: Option<String>,
+    pub orders: u32,
+    /// Orders that the postponement or the cancellation has not reached yet.
+    pub orders_to_go: u32,
+    pub refunds_under_way: u32,
+    pub returned_tickets: u32,
+    pub exchanged: u32,
+    pub resold: u32,
+}
+
+/// An order with the tickets that it still has.
+#[derive(JsonSchema)]
+pub struct Case {
+    pub order_id: String,
+    pub partner_id: u32,
+    /// paid, partly returned or cancelled.
+    pub state: String,
+    pub payment_reference: String,
+    pub currency: String,
+    pub total: i64,
+    /// Within the total.
+    pub tax: i64,
+    pub fees: Vec<NamedAmount>,
+    /// The sum that went back to the buyer, or is on its way.
+    pub returned: i64,
+    pub refund_due: i64,
+    pub refunded: i64,
+    pub resale_profit: i64,
+    pub is_disputed: bool,
+    pub tickets: Vec<CaseTicket>,
+    pub receipts: Vec<CaseReceipt>,
+}
+
+#[derive(serde::Serialize, JsonSchema)]
+pub struct NamedAmount {
+    pub name: String,
+    pub amount: i64,
+}
+
+#[derive(JsonSchema)]
+pub struct CaseTicket {
+    pub number: String,
+    pub ticket_type: String,
+    pub place: String,
+    pub price: Option<i64>,
+    pub tax_ppm: Option<u32>,
+    pub holder: String,
+    pub is_blocked: bool,
+    pub entries: u32,
+    /// Only in a lease.
+    #[schemars(skip_serializing_if = "Option::is_none")]
+    pub code: Option<String>,
+}
+
+#[derive(JsonSchema)]
+pub struct CaseReceipt {
+    pub destination: String,
+    pub text: String,
+}
+
+#[derive(JsonSchema)]
+pub struct PostReport {
+    pub destinations: Vec<Destination>,
+}
+
+#[derive(JsonSchema)]
+pub struct Destination {
+    pub destination: String,
+    pub through: u32,
+    pub waiting: u32,
+    pub waiting_since: Option<String>,
+    pub set_aside: Vec<u32>,
+    pub last_trouble: Option<String>,
+}
+
+#[derive(JsonSchema)]
+pub struct UnusualList {
+    pub waiting: u32,
+    pub orders: Vec<UnusualOrder>,
+}
+
+#[derive(JsonSchema)]
+pub struct UnusualOrder {
+    pub number: u32,
+    pub order_id: String,
+    pub at: String,
+    /// paid_slowly, many_tries or shared_address.
+    pub reason: String,
+    pub detail: String,
+}

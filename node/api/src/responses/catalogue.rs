@@ -1,0 +1,125 @@
+//! Events as the catalogue shows them, and what needs attention.
+
+use proto::channel::v1 as pb;
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use super::SeatCounts;
+use crate::listing::Listing;
+use crate::text::moment_text;
+
+#[derive(Debug, Serialize, JsonSchema)]
+pub struct CataloguePage {
+    pub events: Vec<CatalogueEvent>,
+    /// Give it back as `page` for more.
+    pub next_page: Option<String>,
+    /// The events that match, on all pages.
+    pub total: u32,
+    /// Events whose figures cannot be read at the moment.
+    pub events_unread: u32,
+}
+
+/// An event with figures that may be two seconds old.
+#[derive(Debug, Serialize, JsonSchema)]
+pub struct CatalogueEvent {
+    pub event_id: u64,
+    pub name: String,
+    pub venue: String,
+    pub organiser: String,
+    /// With the offset of the venue's clocks.
+    pub starts_at: Option<String>,
+    pub test_mode: bool,
+    pub listing: Listing,
+    /// announced, open, paused, closed or cancelled; unknown while the sale cannot be read.
+    pub phase: &'static str,
+    pub seats: Option<SeatCounts>,
+    pub prices: Option<PriceRange>,
+    /// Orders of the last 24 hours, plus the visitors who wait now.
+    pub popularity: u64,
+    pub sale_opens_at: Option<String>,
+    pub takes_reminders: bool,
+    /// No ticket is left, held or in a batch to come, though places may be free.
+    pub sold_out: bool,
+}
+
+/// The cheapest and the dearest list price of a ticket that anybody may buy, without fees.
+#[derive(Debug, Serialize, JsonSchema)]
+pub struct PriceRange {
+    pub currency: String,
+    pub decimals: u32,
+    pub least: i64,
+    pub most: i64,
+}
+
+/// Two fields of the body that creates an event with the same hall.
+#[derive(Debug, Serialize, JsonSchema)]
+pub struct PlanFile {
+    pub plan: Box<serde_json::value::RawValue>,
+    /// The point that best seats are close to, as X,Y. Null where the hall has no seats.
+    pub stage: Option<String>,
+}
+
+#[derive(Debug, Default, Serialize, JsonSchema)]
+pub struct Attention {
+    /// The most urgent first, 100 at most.
+    pub matters: Vec<Matter>,
+    pub matters_in_all: usize,
+    /// Events that were not looked at, because this node has no current replica of them.
+    pub events_elsewhere: usize,
+}
+
+#[derive(Debug, Serialize, JsonSchema)]
+pub struct Matter {
+    /// frozen, unmatched_money, refunds_owed, post_set_aside, overdue_leases, unusual_orders, room_shut or paused.
+    pub what: &'static str,
+    pub count: u64,
+    pub event_id: u64,
+    pub name: String,
+}
+
+impl From<pb::Event> for CatalogueEvent {
+    fn from(event: pb::Event) -> CatalogueEvent {
+        CatalogueEvent {
+            phase: match event.phase() {
+                _ if event.cancelled => "cancelled",
+                pb::EventPhase::Unspecified => "unknown",
+                pb::EventPhase::Announced => "announced",
+                pb::EventPhase::Open => "open",
+                pb::EventPhase::Paused => "paused",
+                pb::EventPhase::Closed => "closed",
+            },
+            event_id: event.event_id,
+            name: event.name,
+            venue: event.venue,
+            organiser: event.organiser,
+            starts_at: Some(event.starts_at_local).filter(|text| !text.is_empty()),
+            test_mode: event.test_mode,
+            listing: event.listing.map(Listing::from).unwrap_or_default(),
+            seats: event.seats.map(|seats| SeatCounts {
+                total: seats.total.into(),
+                free: seats.free.into(),
+                held: seats.held.into(),
+                sold: seats.sold.into(),
+                blocked: seats.blocked.into(),
+            }),
+            prices: event.prices.map(
+                |pb::PriceRange {
+                     currency,
+                     decimals,
+                     least,
+                     most,
+                 }| PriceRange {
+                    currency,
+                    decimals,
+                    least,
+                    most,
+                },
+            ),
+            popularity: event.popularity,
+            sale_opens_at: (event.sale_opens_at_ms != 0)
+                .then(|| moment_text(event.sale_opens_at_ms)),
+            takes_reminders: event.takes_reminders,
+            sold_out: event.sold_out,
+        }
+    }
+}

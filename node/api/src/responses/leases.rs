@@ -1,0 +1,35 @@
+//! Seats that a box office sells offline.
+
+use schemars::JsonSchema;
+
+use super::after_sale::CaseTicket;
+
+#[derive(JsonSchema)]
+pub struct Leased {
+    pub event_id: u64,
+    pub lease_id: String,
+    pub made_at_ms: u64,
+    pub until_ms: u64,
+    pub currency: String,
+    pub tax_is_added: bool,
+    pub tickets: Vec<CaseTicket>,
+}
+
+#[derive(JsonSchema)]
+pub struct LeaseList {
+    pub leases: Vec<Option<Lease>>,
+}
+
+#[derive(JsonSchema)]
+pub struct Lease {
+    pub lease_id: String,
+    pub partner_id: u32,
+    /// selling, overdue, reported, or ended without report.
+    pub state: String,
+    pub until: String,
+    pub leased: u32,
+    pub reported_sold: u32,
+    pub unreported: u32,
+    /// Places that were reported as sold after they had been taken back.
+    pub lost: Vec<u32>,
+}

@@ -1,0 +1,59 @@
+//! Partners, keys and logins.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct PartnerView {
+    pub partner_id: u32,
+    pub name: String,
+    pub channel: u16,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct PartnerList {
+    pub partners: Vec<PartnerView>,
+}
+
+/// A key without its secret.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct KeyView {
+    pub key_id: String,
+    pub partner_id: u32,
+    pub operator: bool,
+    #[serde(default)]
+    pub role: String,
+    /// Of whose events; empty: of all.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub organiser: String,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub from: Option<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub until: Option<String>,
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub holder: String,
+    /// Whether it is a person who logs in with a password: then `key_id` is their name.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub logs_in: bool,
+}
+
+/// A token that stands for a key until its end.
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct LoggedIn {
+    pub token: String,
+    pub ends_at: String,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct KeyList {
+    pub keys: Vec<KeyView>,
+}
+
+/// A new key: the only time its secret is shown.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct NewKey {
+    #[serde(flatten)]
+    pub view: KeyView,
+    /// The key, or a person's new password.
+    pub key: String,
+}

@@ -1,0 +1,63 @@
+//! The classes of partners' calls, in the order in which a node sheds them.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+/// A class of partners' calls, in the sequence in which they are shed.
+#[derive(
+    Clone,
+    Copy,
+    Debug,
+    PartialEq,
+    Eq,
+    PartialOrd,
+    Ord,
+    Serialize,
+    Deserialize,
+    JsonSchema,
+    clap::ValueEnum,
+)]
+#[serde(rename_all = "lowercase")]
+#[schemars(rename = "ShedClass")]
+pub enum Class {
+    /// Catalogue, seat maps, prices and quotes.
+    Browsing,
+    /// The states of seats, and streams of seats and orders.
+    Watching,
+    /// Places in waiting rooms, asked for or watched.
+    Polls,
+    /// Joining a waiting room, claiming a pass, and new holds.
+    Holds,
+    /// Payments that begin at a provider.
+    Payments,
+}
+
+impl Class {
+    pub const ALL: [Class; 5] = [
+        Class::Browsing,
+        Class::Watching,
+        Class::Polls,
+        Class::Holds,
+        Class::Payments,
+    ];
+
+    pub fn name(self) -> &'static str {
+        match self {
+            Class::Browsing => "browsing",
+            Class::Watching => "watching",
+            Class::Polls => "polls",
+            Class::Holds => "holds",
+            Class::Payments => "payments",
+        }
+    }
+
+    /// Returns how many classes are shed when this is the last of them.
+    pub fn depth(self) -> u8 {
+        self as u8 + 1
+    }
+
+    /// Returns the last of this many classes; `None` of none.
+    pub fn at(depth: u32) -> Option<Class> {
+        Class::ALL.into_iter().take(depth as usize).next_back()
+    }
+}

@@ -1,0 +1,148 @@
+//! Moments by the clocks of an event's venue. The zones are those that were built in, so that nodes do not differ.
+
+use std::fmt;
+
+use jiff::tz::{TimeZone, TimeZoneDatabase};
+use jiff::{Timestamp, ToSpan as _};
+
+use crate::timestamp;
+
+#[derive(Clone, Debug)]
+pub struct Zone(TimeZone);
+
+/// A moment with the offset that its venue's clocks had then.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Local {
+    pub unix_ms: i64,
+    pub offset_s: i32,
+}
+
+impl Zone {
+    /// Finds a zone by its name in any letter case. An empty name is UTC.
+    pub fn find(name: &str) -> Option<Zone> {
+        match name.trim() {
+            "" => Some(Zone::default()),
+            name => TimeZoneDatabase::bundled()
+                .get(name)
+                .ok()
+                .filter(|zone| zone.iana_name().is_some())
+                .map(Zone),
+        }
+    }
+
+    pub fn name(&self) -> &str {
+        self.0.iana_name().unwrap_or("UTC")
+    }
+
+    pub fn local(&self, unix_ms: i64) -> Local {
+        let offset = Timestamp::from_millisecond(unix_ms).map(|at| self.0.to_offset(at));
+        // RFC 3339 has no seconds in an offset; local mean times before 1900 have.
+        let offset_s = offset.map_or(0, |offset| offset.seconds() / 60 * 60);
+        Local { unix_ms, offset_s }
+    }
+
+    /// Returns the beginning of the day in which a moment lies, or of its week's Monday.
+    pub fn day_start(&self, unix_ms: i64, of_week: bool) -> i64 {
+        let start = || {
+            let date = self
+                .0
+                .to_datetime(Timestamp::from_millisecond(unix_ms).ok()?)
+                .date();
+            let back = if of_week {
+                date.weekday().to_monday_zero_offset()
+            } else {
+                0
+            };
+            let date = date.checked_sub(back.days()).ok()?;
+            Some(
+                self.0
+                    .to_timestamp(date.at(0, 0, 0, 0))
+                    .ok()?
+                    .as_millisecond(),
+            )
+        };
+        start().unwrap_or(unix_ms)
+    }
+}
+
+impl Default for Zone {
+    fn default() -> Zone {
+        Zone(TimeZone::UTC)
+    }
+}
+
+impl Local {
+    /// Returns what the clocks show, as milliseconds since they showed 1970.
+    pub fn clock_ms(self) -> i64 {
+        self.unix_ms.saturating_add(i64::from(self.offset_s) * 1000)
+    }
+
+    /// Returns the beginning of the minute, quarter or hour that the clocks are in.
+    pub fn floor(self, step_ms: i64) -> i64 {
+        self.unix_ms - self.clock_ms().rem_euclid(step_ms)
+    }
+}
+
+/// RFC 3339 in whole seconds: `2027-02-01T19:30:00+01:00`.
+impl fmt::Display for Local {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let clock = timestamp::show(self.clock_ms().div_euclid(1000) * 1000);
+        let (sign, minutes) = (
+            if self.offset_s < 0 { '-' } else { '+' },
+            self.offset_s.abs() / 60,
+        );
+        write!(
+            f,
+            "{}{sign}{:02}:{:02}",
+            clock.trim_end_matches('Z'),
+            minutes / 60,
+            minutes % 60
+        )
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn at(text: &str) -> i64 {
+        timestamp::read(text).unwrap()
+    }
+
+    #[test]
+    fn a_zone_is_found_in_any_case_and_keeps_its_own_spelling() {
+        assert_eq!(
+            Zone::find(" europe/BERLIN").unwrap().name(),
+            "Europe/Berlin"
+        );
+        assert_eq!(Zone::find("").unwrap().name(), "UTC");
+        assert!(Zone::find("Berlin").is_none());
+        assert!(Zone::find("Etc/Unknown").is_none());
+    }
+
+    #[test]
+    fn days_and_hours_are_those_of_the_venue() {
+        let berlin = Zone::find("Europe/Berlin").unwrap();
+        let shown = |unix_ms| berlin.local(unix_ms).to_string();
+        // The clocks go back on this Sunday.
+        let evening = at("2026-10-25T22:59:59Z");
+        assert_eq!(shown(evening), "2026-10-25T23:59:59+01:00");
+        assert_eq!(
+            shown(berlin.day_start(evening, false)),
+            "2026-10-25T00:00:00+02:00"
+        );
+        assert_eq!(
+            shown(berlin.day_start(evening, true)),
+            "2026-10-19T00:00:00+02:00"
+        );
+
+        let newfoundland = Zone::find("America/St_Johns").unwrap();
+        let hour = newfoundland
+            .local(at("2027-01-01T00:10:00Z"))
+            .floor(3_600_000);
+        assert_eq!(
+            newfoundland.local(hour).to_string(),
+            "2026-12-31T20:00:00-03:30"
+        );
+    }
+}

@@ -1,0 +1,55 @@
+//! `onsale verify-audit`: checks an export of the audit trails. Needs no cluster.
+
+use std::fs::File;
+use std::io::{BufReader, Write as _};
+use std::path::{Path, PathBuf};
+
+use anyhow::Context as _;
+
+use crate::note::{Key, as_signed};
+use crate::verify::{Kept, Verdict, verify};
+
+/// Check an export of the audit trails. Fails, and names the record, if anything in it was changed.
+#[derive(clap::Args, Debug)]
+pub struct Args {
+    /// The export, as written by `onsale ctl audit export`.
+    pub export: PathBuf,
+    /// A checkpoint that you kept earlier: the export must continue it. May be given several times.
+    #[arg(long, value_name = "FILE")]
+    pub checkpoint: Vec<PathBuf>,
+    /// The public key that must have signed the export, as `onsale ctl audit checkpoint` printed it.
+    #[arg(long, value_name = "NAME+ID+KEY")]
+    pub key: Option<String>,
+    /// Print JSON instead of sentences.
+    #[arg(long)]
+    pub json: bool,
+}
+
+pub fn run(args: Args) -> anyhow::Result<()> {
+    let verdict = check(&args.export, &args.checkpoint, args.key.as_deref())?;
+    let text = if args.json {
+        serde_json::to_string_pretty(&verdict)?
+    } else {
+        verdict.to_string()
+    };
+    match writeln!(std::io::stdout(), "{text}") {
+        // The reader has seen enough: `| head`.
+        Err(error) if error.kind() == std::io::ErrorKind::BrokenPipe => Ok(()),
+        written => Ok(written?),
+    }
+}
+
+/// Checks the files as the command does.
+pub fn check(export: &Path, kept: &[PathBuf], key: Option<&str>) -> anyhow::Result<Verdict> {
+    let unreadable = |file: &Path| format!("cannot read {}", file.display());
+    let key = key.map(|key| key.trim().parse::<Key>());
+    let key = key.transpose().context("--key")?;
+    let kept = kept.iter().map(|file| {
+        let saved = std::fs::read(file).with_context(|| unreadable(file))?;
+        let (name, note) = (file.display().to_string(), as_signed(&saved));
+        Ok(Kept { name, note })
+    });
+    let kept = kept.collect::<anyhow::Result<Vec<_>>>()?;
+    let file = File::open(export).with_context(|| unreadable(export))?;
+    Ok(verify(BufReader::new(file), &kept, key.as_ref())?)
+}

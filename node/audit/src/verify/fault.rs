@@ -1,0 +1,71 @@
+//! The faults of an export. Names that come from the file are quoted, because a forger chose them.
+
+use crate::export::FIRST_LINE;
+use crate::note::NoteFault;
+
+#[derive(Debug, thiserror::Error)]
+pub enum Fault {
+    #[error("the export cannot be read: {0}")]
+    Unreadable(#[from] std::io::Error),
+    #[error("line 1 is not {FIRST_LINE:?}: this is no file of `onsale ctl audit export`")]
+    NoExport,
+    #[error("the export was saved as UTF-16: save it as UTF-8")]
+    Utf16,
+    #[error("line 2 is not the signer's key")]
+    NoKey,
+    #[error("the export is signed by {found:?}, not by {wanted:?}")]
+    AnotherSigner { wanted: String, found: String },
+    #[error("{0} {1}")]
+    Note(String, NoteFault),
+    #[error(
+        "the kept checkpoint {name} covers {kept_size} records of the cluster's trail and the export has {size}: \
+         the export is older than the checkpoint, or history was cut off"
+    )]
+    Behind {
+        name: String,
+        size: u64,
+        kept_size: u64,
+    },
+    #[error("record {number} of {trail:?} was changed: line {line} does not fit its hash")]
+    Changed {
+        trail: String,
+        number: u64,
+        line: u64,
+    },
+    #[error(
+        "record {number} of {trail:?} was removed or moved: line {line} has {found:?} in its place"
+    )]
+    Misplaced {
+        trail: String,
+        number: u64,
+        line: u64,
+        found: String,
+    },
+    #[error("record {number} of {trail:?} was added: nothing signed covers line {line}")]
+    Added {
+        trail: String,
+        number: u64,
+        line: u64,
+    },
+    #[error(
+        "record {number} of {trail:?} is missing: the trail is cut off, {size} records were signed"
+    )]
+    Cut {
+        trail: String,
+        number: u64,
+        size: u64,
+    },
+    #[error(
+        "records {first} to {last} of {trail:?} do not fit {said_by}: at least one was written anew"
+    )]
+    Rewritten {
+        trail: String,
+        first: u64,
+        last: u64,
+        said_by: String,
+    },
+    #[error("the trail {0:?} was signed and is missing")]
+    Dropped(String),
+    #[error("line {line} begins the trail {trail:?}, which was never sealed or is there twice")]
+    Unsealed { trail: String, line: u64 },
+}

@@ -1,0 +1,323 @@
+//! Breakers for outside services: payment providers, CAPTCHA services and the destinations of letters.
+//!
+//! A breaker only says whether to call now. Money and letters stay due in their sale, so a call that is not made is
+//! deferred and never lost. Each node has its own; `shed/watch.rs` applies what operators set for all.
+
+use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use proto::log::v1::PutBrake;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use tokio::time::{Instant, sleep};
+
+const LOG_TARGET: &str = "onsale::breaker";
+
+/// Failures in a row that open a breaker.
+const FAILURES_MAX: u32 = 5;
+/// The time between a failure and the next probe.
+const PAUSE: Duration = Duration::from_secs(3);
+/// Older failures say nothing of a service. Longer than any caller's back-off.
+const FORGOTTEN: Duration = Duration::from_secs(600);
+const PROBE_POLL: Duration = Duration::from_millis(50);
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Kind {
+    Payment,
+    Captcha,
+    Post,
+}
+
+impl Kind {
+    pub const ALL: [Kind; 3] = [Kind::Payment, Kind::Captcha, Kind::Post];
+
+    pub fn name(self) -> &'static str {
+        match self {
+            Kind::Payment => "payment",
+            Kind::Captcha => "captcha",
+            Kind::Post => "post",
+        }
+    }
+}
+
+/// The state of a breaker.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+#[schemars(rename = "BreakerState")]
+pub enum Standing {
+    /// Calls are made.
+    Closed,
+    /// The service has failed, and no call is made.
+    Open,
+    /// One call at a time probes the service.
+    HalfOpen,
+    /// An operator has opened it, and no call is made.
+    HeldOpen,
+}
+
+/// The breaker of one service. Clones share it. The default is none, and lets every call pass.
+#[derive(Clone, Debug, Default)]
+pub struct Breaker(Option<Arc<Shared>>);
+
+#[derive(Debug)]
+struct Shared {
+    name: String,
+    state: Mutex<State>,
+    deferred: AtomicU64,
+}
+
+#[derive(Debug, Default)]
+struct State {
+    failures: u32,
+    failed_at: Option<Instant>,
+    is_probing: bool,
+    is_held_open: bool,
+    /// The time of the operator's last setting, Unix milliseconds.
+    set_at_ms: u64,
+}
+
+/// The call is not to be made now.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("its breaker is open")]
+pub struct Deferred;
+
+/// The permission for one call. Dropped without `settle`, it says nothing of the service.
+#[derive(Debug)]
+pub struct Permit {
+    breaker: Breaker,
+    is_probe: bool,
+}
+
+impl Breaker {
+    pub fn admit(&self) -> Result<Permit, Deferred> {
+        let mut is_probe = false;
+        if let Some(shared) = &self.0 {
+            let mut state = shared.lock();
+            if state.is_shut() {
+                shared.deferred.fetch_add(1, Ordering::Relaxed);
+                return Err(Deferred);
+            }
+            is_probe = state.standing() == Standing::HalfOpen;
+            state.is_probing |= is_probe;
+        }
+        Ok(Permit {
+            breaker: self.clone(),
+            is_probe,
+        })
+    }
+
+    /// Waits for the end of a probe that is under way, then as `admit`. So a backlog follows a good probe at once.
+    pub async fn admit_behind_probe(&self) -> Result<Permit, Deferred> {
+        while self.read(|state| state.is_probing) {
+            sleep(PROBE_POLL).await;
+        }
+        self.admit()
+    }
+
+    pub fn standing(&self) -> Standing {
+        let standing = self.read(|state| Some(state.standing()));
+        standing.unwrap_or(Standing::Closed)
+    }
+
+    /// Returns the failures in a row.
+    pub fn failures(&self) -> u32 {
+        self.read(State::failures)
+    }
+
+    /// Returns the calls that were deferred since the node started.
+    pub fn deferred(&self) -> u64 {
+        let shared = self.0.as_ref();
+        shared.map_or(0, |shared| shared.deferred.load(Ordering::Relaxed))
+    }
+
+    /// Applies an operator's last setting. A new one forgets the failures before it.
+    pub fn follow(&self, brake: Option<&PutBrake>, now_ms: u64) {
+        let Some(shared) = &self.0 else { return };
+        let (set_at_ms, until_ms) = brake.map_or((0, 0), |it| (it.set_at_ms, it.until_ms));
+        let mut state = shared.lock();
+        if std::mem::replace(&mut state.set_at_ms, set_at_ms) != set_at_ms && set_at_ms != 0 {
+            state.failures = 0;
+        }
+        state.is_held_open = now_ms < until_ms;
+    }
+
+    fn read<T: Default>(&self, read: impl FnOnce(&State) -> T) -> T {
+        let shared = self.0.as_ref();
+        shared.map_or_else(T::default, |shared| read(&shared.lock()))
+    }
+}
+
+impl PartialEq for Breaker {
+    fn eq(&self, other: &Breaker) -> bool {
+        self.0.as_ref().map(Arc::as_ptr) == other.0.as_ref().map(Arc::as_ptr)
+    }
+}
+
+impl Eq for Breaker {}
+
+impl Permit {
+    /// Notes whether the service has answered. A refusal is an answer.
+    pub fn settle(self, has_answered: bool) {
+        let Some(shared) = &self.breaker.0 else {
+            return;
+        };
+        let (breaker, mut state) = (shared.name.as_str(), shared.lock());
+        let before = state.failures();
+        if has_answered {
+            state.failures = 0;
+        } else {
+            state.failures = before.saturating_add(1);
+            state.failed_at = Some(Instant::now());
+        }
+        match (before >= FAILURES_MAX, state.failures >= FAILURES_MAX) {
+            (false, true) => {
+                tracing::warn!(target: LOG_TARGET, breaker, "a breaker opens: its service fails")
+            }
+            (true, false) => {
+                tracing::info!(target: LOG_TARGET, breaker, "a breaker closes: its service answers")
+            }
+            _ => {}
+        }
+    }
+}
+
+impl Drop for Permit {
+    fn drop(&mut self) {
+        if let Some(shared) = self.breaker.0.as_ref().filter(|_| self.is_probe) {
+            shared.lock().is_probing = false;
+        }
+    }
+}
+
+impl Shared {
+    fn lock(&self) -> MutexGuard<'_, State> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl State {
+    fn has_failed_within(&self, time: Duration) -> bool {
+        self.failed_at.is_some_and(|at| at.elapsed() < time)
+    }
+
+    fn failures(&self) -> u32 {
+        if self.has_failed_within(FORGOTTEN) {
+            self.failures
+        } else {
+            0
+        }
+    }
+
+    fn standing(&self) -> Standing {
+        if self.is_held_open {
+            Standing::HeldOpen
+        } else if self.failures() < FAILURES_MAX {
+            Standing::Closed
+        } else if self.has_failed_within(PAUSE) {
+            Standing::Open
+        } else {
+            Standing::HalfOpen
+        }
+    }
+
+    fn is_shut(&self) -> bool {
+        match self.standing() {
+            Standing::Closed => false,
+            Standing::HalfOpen => self.is_probing,
+            Standing::Open | Standing::HeldOpen => true,
+        }
+    }
+}
+
+/// All breakers of a node, by names like `payment:stripe`. Clones share them.
+#[derive(Clone, Default)]
+pub struct Breakers(Arc<Mutex<BTreeMap<String, (Kind, Breaker)>>>);
+
+impl Breakers {
+    /// Returns the breaker of a service, which is made at the first call.
+    pub fn of(&self, kind: Kind, service: &str) -> Breaker {
+        let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let entry = all.entry(format!("{}:{service}", kind.name()));
+        let (_, breaker) = entry.or_insert_with_key(|name| {
+            let shared = Shared {
+                name: name.clone(),
+                state: Mutex::default(),
+                deferred: AtomicU64::new(0),
+            };
+            (kind, Breaker(Some(Arc::new(shared))))
+        });
+        breaker.clone()
+    }
+
+    pub fn all(&self) -> BTreeMap<String, (Kind, Breaker)> {
+        let all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        all.clone()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use tokio::time::advance;
+
+    use super::*;
+
+    fn failing(times: u32) -> Breaker {
+        let breaker = Breakers::default().of(Kind::Payment, "stripe");
+        fail(&breaker, times);
+        breaker
+    }
+
+    fn fail(breaker: &Breaker, times: u32) {
+        (0..times).for_each(|_| breaker.admit().expect("may call").settle(false));
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn only_failures_in_a_row_open_it_and_one_good_probe_closes_it() {
+        let breaker = failing(FAILURES_MAX - 1);
+        breaker.admit().expect("is closed").settle(true);
+        fail(&breaker, FAILURES_MAX);
+        assert_eq!(breaker.admit().err(), Some(Deferred));
+        advance(PAUSE).await;
+        fail(&breaker, 1);
+        assert_eq!(breaker.standing(), Standing::Open);
+        advance(PAUSE).await;
+        drop(breaker.admit().expect("a probe that is given up"));
+        let probe = breaker.admit().expect("the next probe");
+        assert!(breaker.admit().is_err(), "one probe at a time");
+        let mut behind = Box::pin(breaker.admit_behind_probe());
+        assert!(futures::poll!(&mut behind).is_pending());
+        probe.settle(true);
+        assert!(behind.await.is_ok());
+        assert_eq!(
+            (breaker.standing(), breaker.deferred()),
+            (Standing::Closed, 2)
+        );
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn held_open_it_makes_no_probe_and_closing_it_counts_once() {
+        let breaker = failing(FAILURES_MAX);
+        let set = |set_at_ms, until_ms| {
+            let brake = PutBrake {
+                set_at_ms,
+                until_ms,
+                ..PutBrake::default()
+            };
+            breaker.follow(Some(&brake), 5);
+        };
+        set(1, 6);
+        advance(2 * PAUSE).await;
+        assert!(breaker.admit().is_err());
+        set(2, 0);
+        fail(&breaker, FAILURES_MAX);
+        set(2, 0);
+        assert_eq!(breaker.standing(), Standing::Open);
+        advance(FORGOTTEN).await;
+        assert_eq!(
+            (breaker.standing(), breaker.failures()),
+            (Standing::Closed, 0)
+        );
+    }
+}

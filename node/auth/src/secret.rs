@@ -1,0 +1,23 @@
+//! Random bytes of which secrets are made.
+
+use std::fs;
+use std::path::Path;
+
+use anyhow::Context as _;
+use rand::TryRng as _;
+use rand::rngs::SysRng;
+
+/// Secrets come from the operating system, never from a seed.
+pub fn random<const N: usize>() -> anyhow::Result<[u8; N]> {
+    let mut bytes = [0; N];
+    SysRng.try_fill_bytes(&mut bytes)?;
+    Ok(bytes)
+}
+
+/// Reads a file that holds a key of 256 bits in hexadecimal.
+pub fn read_key(path: &Path) -> anyhow::Result<[u8; 32]> {
+    let text = fs::read(path)?;
+    let digits = plan::encoding::utf8(&text);
+    let key = hex::FromHex::from_hex(digits.trim_ascii()).ok();
+    key.context("it must hold 64 hexadecimal digits")
+}

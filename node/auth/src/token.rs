@@ -1,0 +1,235 @@
+//! Tokens that a partner signs for its visitors, with a key that the operator trusts: JSON web tokens as common
+//! libraries make them. Whose they are is decided here; what they are good for, by the callers.
+
+use domain::ids::{SaleId, VisitorId};
+use domain::rejection::PassFault;
+use domain::room::Token;
+use serde::Deserialize;
+use serde::de::{DeserializeOwned, IgnoredAny};
+
+use crate::pass::Parts;
+
+/// RFC 9864 gives the algorithm a name of its own; most libraries still use the older one.
+const ALGORITHMS: [&str; 2] = ["EdDSA", "Ed25519"];
+
+/// How far the clock of whoever signs may be ahead.
+const AHEAD_MAX_MS: u64 = 10_000;
+
+#[derive(Deserialize)]
+struct Header<'a> {
+    alg: &'a str,
+    /// Extensions that a reader must understand; there are none here.
+    crit: Option<IgnoredAny>,
+}
+
+/// Claims that every token needs; others are skipped.
+#[derive(Deserialize)]
+struct Claims<M> {
+    evt: u64,
+    /// The visitor's 16 bytes in any spelling of a UUID.
+    sub: String,
+    exp: Moment,
+    nbf: Option<Moment>,
+    #[serde(flatten)]
+    more: M,
+}
+
+/// Seconds since 1970, whole or not (RFC 7519, section 2).
+#[derive(Clone, Copy, Deserialize)]
+#[serde(try_from = "f64")]
+struct Moment {
+    ms: u64,
+}
+
+impl TryFrom<f64> for Moment {
+    type Error = &'static str;
+
+    fn try_from(seconds: f64) -> Result<Moment, Self::Error> {
+        match seconds.is_finite() && seconds >= 0.0 {
+            // Larger ones become the largest.
+            true => Ok(Moment {
+                ms: (seconds * 1000.0) as u64,
+            }),
+            false => Err("is no moment"),
+        }
+    }
+}
+
+#[derive(Deserialize)]
+struct Tickets {
+    #[serde(default = "one")]
+    max: u16,
+}
+
+fn one() -> u16 {
+    1
+}
+
+/// Reads a token of a partner's own waiting room. The sale looks at its end: a retry after that still gets the first
+/// answer. `latest_ms` is that of `PassKeys`.
+pub fn read_token(
+    key: &[u8; 32],
+    token: &[u8],
+    event: SaleId,
+    visitor: VisitorId,
+    latest_ms: u64,
+) -> Result<Token, PassFault> {
+    let (ends_ms, Tickets { max }) = read(key, token, event, visitor, latest_ms)?;
+    Ok(Token {
+        ends_ms,
+        tickets: max,
+    })
+}
+
+/// Reads a token of this visitor at this event: when it ends, and what else it says.
+pub(crate) fn read<M: DeserializeOwned>(
+    key: &[u8; 32],
+    token: &[u8],
+    event: SaleId,
+    visitor: VisitorId,
+    latest_ms: u64,
+) -> Result<(u64, M), PassFault> {
+    let claims: Claims<M> = signed(key, token)?;
+    let Claims {
+        evt,
+        sub,
+        exp,
+        nbf,
+        more,
+    } = claims;
+    let is_theirs = uuid::Uuid::try_parse(&sub).is_ok_and(|sub| sub.as_u128() == visitor.0);
+    let has_begun = nbf.is_none_or(|nbf| nbf.ms <= latest_ms.saturating_add(AHEAD_MAX_MS));
+    if evt != event.0 {
+        Err(PassFault::AnotherEvent)
+    } else if !is_theirs {
+        Err(PassFault::AnotherVisitor)
+    } else if !has_begun {
+        Err(PassFault::NotYet)
+    } else {
+        Ok((exp.ms, more))
+    }
+}
+
+fn signed<T: DeserializeOwned>(key: &[u8; 32], token: &[u8]) -> Result<T, PassFault> {
+    let parts = Parts::of(token).ok_or(PassFault::Unreadable)?;
+    let header = serde_json::from_slice(&parts.header);
+    let Header { alg, crit } = header.map_err(|_| PassFault::Unreadable)?;
+    if !ALGORITHMS.contains(&alg) || crit.is_some() {
+        return Err(PassFault::Unreadable);
+    }
+    let body = parts.body_signed_by(key).ok_or(PassFault::BadSignature)?;
+    serde_json::from_slice(&body).map_err(|_| PassFault::ClaimMissing)
+}
+
+#[cfg(test)]
+mod tests {
+    use base64::Engine as _;
+    use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+    use ed25519_dalek::{Signer as _, SigningKey};
+
+    use super::*;
+
+    const NOW_MS: u64 = 1_800_000_000_000;
+    const NOW_S: u64 = NOW_MS / 1000;
+    const VISITOR: VisitorId = VisitorId(0x0190_aaaa_bbbb_7ccc_8ddd_0000_0000_0001);
+
+    fn token(header: &str, body: &str) -> String {
+        let key = SigningKey::from_bytes(&[3; 32]);
+        let signed = format!(
+            "{}.{}",
+            URL_SAFE_NO_PAD.encode(header),
+            URL_SAFE_NO_PAD.encode(body)
+        );
+        let signature = key.sign(signed.as_bytes()).to_bytes();
+        format!("{signed}.{}", URL_SAFE_NO_PAD.encode(signature))
+    }
+
+    fn read(header: &str, body: &str) -> Result<Token, PassFault> {
+        let public = SigningKey::from_bytes(&[3; 32]).verifying_key().to_bytes();
+        let token = token(header, body);
+        read_token(&public, token.as_bytes(), SaleId(7), VISITOR, NOW_MS)
+    }
+
+    const EDDSA: &str = r#"{"alg":"EdDSA","kid":"x"}"#;
+
+    fn body(sub: &str, more: &str) -> String {
+        format!(r#"{{"evt":7,"sub":"{sub}","iss":"club"{more}}}"#)
+    }
+
+    #[test]
+    fn tokens_are_read_as_common_libraries_make_them() {
+        let plain = "0190aaaabbbb7ccc8ddd000000000001";
+        let exp = format!(r#","exp":{NOW_S}"#);
+        let good = |header: &str, sub: &str, more: &str| read(header, &body(sub, more));
+        let said = Token {
+            ends_ms: NOW_MS,
+            tickets: 1,
+        };
+        assert_eq!(good(EDDSA, plain, &exp), Ok(said));
+        assert_eq!(
+            good(r#"{"typ":"JWT","alg":"Ed25519"}"#, plain, &exp),
+            Ok(said)
+        );
+        for sub in [
+            "0190AAAABBBB7CCC8DDD000000000001",
+            "0190aaaa-bbbb-7ccc-8ddd-000000000001",
+        ] {
+            assert_eq!(good(EDDSA, sub, &exp), Ok(said), "{sub}");
+        }
+        let fraction = good(EDDSA, plain, r#","exp":1800000000.6161394,"max":4"#);
+        let said = Token {
+            ends_ms: NOW_MS + 616,
+            tickets: 4,
+        };
+        assert_eq!(fraction, Ok(said));
+    }
+
+    #[test]
+    fn a_token_is_not_good_before_its_time() {
+        let plain = "0190aaaabbbb7ccc8ddd000000000001";
+        let begins = |nbf: u64| {
+            let times = format!(r#","exp":{},"nbf":{nbf}"#, NOW_S + 900);
+            read(EDDSA, &body(plain, &times)).is_ok()
+        };
+        assert!(begins(NOW_S - 1) && begins(NOW_S + 10));
+        assert!(!begins(NOW_S + 11));
+    }
+
+    #[test]
+    fn anything_else_is_forged() {
+        let plain = "0190aaaabbbb7ccc8ddd000000000001";
+        let exp = format!(r#","exp":{NOW_S}"#);
+        let wrong = [
+            read(EDDSA, &body("0190aaaabbbb7ccc8ddd000000000002", &exp)),
+            read(EDDSA, &body("", &exp)),
+            read(EDDSA, &body(plain, &exp).replace("7,", "8,")),
+            read(EDDSA, &body(plain, "")),
+            read(EDDSA, &body(plain, r#","exp":-1"#)),
+            read(EDDSA, &body(plain, r#","exp":"soon""#)),
+            read(r#"{"alg":"none"}"#, &body(plain, &exp)),
+            read(
+                r#"{"alg":"EdDSA","crit":["b64"],"b64":false}"#,
+                &body(plain, &exp),
+            ),
+        ];
+        let faults = [
+            PassFault::AnotherVisitor,
+            PassFault::AnotherVisitor,
+            PassFault::AnotherEvent,
+            PassFault::ClaimMissing,
+            PassFault::ClaimMissing,
+            PassFault::ClaimMissing,
+            PassFault::Unreadable,
+            PassFault::Unreadable,
+        ];
+        assert_eq!(wrong, faults.map(Err));
+        let other = read_token(
+            &[9; 32],
+            token(EDDSA, &body(plain, &exp)).as_bytes(),
+            SaleId(7),
+            VISITOR,
+            NOW_MS,
+        );
+        assert_eq!(other, Err(PassFault::BadSignature));
+    }
+}

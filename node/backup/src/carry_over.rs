@@ -1,0 +1,372 @@
+//! Turns a cut into the state that a restored cluster begins with.
+//!
+//! Some of what came later must not be undone: erasures, revoked keys, replaced codes of tickets, releases that were
+//! switched off. And what the world has seen since must not come again with another meaning: revisions, positions in feeds,
+//! numbers of partners.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use actors::codec::snapshot;
+use anyhow::{Context as _, anyhow};
+use cluster::map::{Map, PassKey, SaleState};
+use cluster::types::GroupId;
+use domain::Sale;
+use domain::command::{Command, Request, Service};
+use domain::ids::{ChannelId, HoldId, IdempotencyKey, PartnerId};
+use domain::office::Fate;
+use domain::order::OrderState;
+use domain::outcome::Outcome;
+use domain::rejection::Phase;
+use domain::vault::AT_ONCE_MAX;
+use onsale_api::gap::{Line, Recorded};
+use onsale_auth::pass;
+use onsale_auth::secret::random;
+use proto::log::v1 as log;
+use proto::log::v1::map_change::Change;
+
+use crate::cut::{Cut, unpack};
+use crate::{earlier, gap, now_ms};
+
+/// Revisions go on this far beyond the last that the backup knows. A watcher's old one is then refused as too old.
+const REVISION_JUMP: u64 = 1_000_000_000;
+
+/// Holds that became orders later last this long after the restore.
+const PAID_HOLD_MS: u64 = 86_400_000;
+
+/// What was found and done.
+#[derive(Debug, Default)]
+pub struct CarriedOver {
+    /// The orders of each event, cancelled ones included.
+    pub orders: BTreeMap<u64, usize>,
+    /// The entries of personal data that were erased again, and those that are left.
+    pub erased: usize,
+    pub sealed: u64,
+    pub revoked: usize,
+    /// What partners were told after the cut.
+    pub gap: Vec<Line>,
+    pub recordings: Vec<Recorded>,
+    /// What an operator has to look at.
+    pub notes: Vec<String>,
+}
+
+pub fn mend(cut: &mut Cut) -> anyhow::Result<CarriedOver> {
+    let mut mended = CarriedOver::default();
+    let homes = homes(&cut.map, &cut.groups);
+    // The logs end at different times, so the map may still name the group that a sale has left. A move raises its index.
+    let mut later = BTreeMap::<u64, &log::SaleSnapshot>::new();
+    for sale in cut.later_groups.values().flat_map(|state| &state.sales) {
+        let newest = later.entry(sale.sale_id).or_insert(sale);
+        if sale.applied_index > newest.applied_index {
+            *newest = sale;
+        }
+    }
+
+    let in_flight = earlier::seasons_in_flight(&cut.groups)?;
+    let mut begun = BTreeSet::new();
+    for (group, state) in &mut cut.groups {
+        let level = cluster::level::read(state.log_level.as_ref())?;
+        // The pieces of a move cannot be mended. The group that they came from still has the sale, and takes it back.
+        state.arrivals.clear();
+        // The new directory has never held erased data.
+        state.erased_index = 0;
+        for stored in &mut state.sales {
+            let event = stored.sale_id;
+            let mut sale = unpack(stored)?;
+            let changed = later.get(&event).filter(|last| **last != stored);
+            let mut changed = changed.map(|last| unpack(last)).transpose()?;
+            let last = changed.as_ref().or(later.get(&event).map(|_| &sale));
+            let mut gone = gone_envelopes(&sale, last);
+            let unreached = cut.seen.erased.get(&event).into_iter().flatten();
+            gone.extend(unreached.filter(|number| sale.vault().get(**number).is_some()));
+            let paid_later = changed.as_ref().map(|last| paid_later(&sale, last));
+            if homes.get(&event) == Some(group) {
+                mended.orders.insert(event, sale.counts().orders);
+                mended.erased += gone.len();
+                mended.sealed += u64::from(sale.vault().held()) - gone.len() as u64;
+            }
+            erase(&mut sale, gone);
+            begun.extend((sale.phase() != Phase::Announced).then_some(event));
+            let is_cancelled = |sale: &Sale| sale.desk().fate == Fate::Cancelled;
+            if changed.as_ref().is_some_and(is_cancelled) && !is_cancelled(&sale) {
+                apply(&mut sale, PartnerId(0), Command::PauseSale);
+                mended.notes.push(format!(
+                    "event {event} was cancelled later. If it was on sale, it is paused. Run `orders reinstate` first, and only then cancel it again or resume it"
+                ));
+            }
+            let mut state = carry_on(&sale, changed.as_ref(), &paid_later.unwrap_or_default())?;
+            if let Some(last) = changed
+                .as_mut()
+                .filter(|_| homes.get(&event) == Some(group))
+            {
+                erase(
+                    last,
+                    cut.seen.erased.get(&event).cloned().unwrap_or_default(),
+                );
+                let lines = gap::between(event, Some(&sale), last, &cut.seen);
+                mended.add_later(event, &mut state, last.export(), lines, &in_flight)?;
+            }
+            let written = snapshot::write(&state, level);
+            (stored.contents, stored.chapters) = (written.contents, written.chapters);
+            if let Some(frozen) = &mut stored.frozen {
+                frozen.journal.clear();
+            }
+        }
+    }
+    for (event, last) in later.iter().filter(|(event, _)| !homes.contains_key(event)) {
+        mended.notes.push(format!(
+            "event {event} was created later and is not restored"
+        ));
+        let lines = gap::between(*event, None, &unpack(last)?, &cut.seen);
+        mended.gap.extend(lines);
+    }
+
+    reconcile(cut, &homes, &begun, &mut mended.notes)?;
+    cut.map
+        .stays
+        .values_mut()
+        .for_each(|stay| stay.traces.clear());
+    for (id, key) in &cut.later_map.keys {
+        if cut.map.keys.get(id) != Some(key) {
+            let owner = cut.later_map.partners.get(&key.partner);
+            let staff = if key.operator { "an operator" } else { "staff" };
+            let owner = owner.map_or(staff, |partner| &partner.name);
+            mended.notes.push(format!(
+                "key {id} of {owner} was made later and is not restored: make a new one"
+            ));
+        }
+    }
+    mended.revoked = mend_access(cut)?;
+    mend_releases(cut, &mut mended.notes);
+    Ok(mended)
+}
+
+impl CarriedOver {
+    /// Lists and records what happened to an event after the restore point.
+    fn add_later(
+        &mut self,
+        event: u64,
+        state: &mut domain::state::SaleState,
+        last: domain::state::SaleState,
+        lines: Vec<Line>,
+        in_flight: &BTreeSet<u128>,
+    ) -> anyhow::Result<()> {
+        let lost = earlier::lost_settings(state, &last).join(", ");
+        if !lost.is_empty() {
+            self.notes
+                .push(format!("event {event} loses these later changes: {lost}"));
+        }
+        if let Some(recording) = earlier::record(state, last, in_flight) {
+            self.recordings.push(Recorded {
+                event_id: event,
+                ids: lines.iter().map(Line::id).collect(),
+                recording: recording.encode()?,
+            });
+        }
+        self.gap.extend(lines);
+        Ok(())
+    }
+}
+
+/// Returns the group of each sale. While a sale moves two groups have it: the one that the map names counts.
+fn homes(map: &Map, groups: &BTreeMap<GroupId, log::GroupSnapshot>) -> BTreeMap<u64, GroupId> {
+    let mut homes = BTreeMap::new();
+    for (group, state) in groups {
+        for event in state.sales.iter().map(|sale| sale.sale_id) {
+            let is_named = map.sales.get(&event).map(|entry| entry.group) == Some(*group);
+            if is_named || !homes.contains_key(&event) {
+                homes.insert(event, *group);
+            }
+        }
+    }
+    homes
+}
+
+/// Returns the envelopes of a sale that it no longer has at last. A sale that was deleted has none.
+fn gone_envelopes(sale: &Sale, last: Option<&Sale>) -> BTreeSet<u32> {
+    let has = |sale: &Sale, number: u32| sale.vault().get(number).is_some();
+    let kept = (0..sale.vault().taken()).filter(|number| has(sale, *number));
+    kept.filter(|number| !last.is_some_and(|last| has(last, *number)))
+        .collect()
+}
+
+fn erase(sale: &mut Sale, numbers: BTreeSet<u32>) {
+    for numbers in Vec::from_iter(numbers).chunks(AT_ONCE_MAX) {
+        let numbers = numbers.to_vec();
+        apply(
+            sale,
+            PartnerId(0),
+            Service::EraseEnvelopes { numbers }.into(),
+        );
+    }
+}
+
+/// Applies a command at the sale's own time, so that no hold expires.
+pub fn apply(sale: &mut Sale, partner: PartnerId, command: Command<'_>) -> Outcome {
+    // A UUIDv7 of that time. The digest differs after every command, so the key does too.
+    let key = u128::from(sale.now_ms()) << 80 | 7 << 76 | 2 << 62 | u128::from(sale.digest() >> 2);
+    let request = Request {
+        partner,
+        channel: ChannelId(0),
+        key: IdempotencyKey(key),
+        hash: 0,
+        command,
+    };
+    sale.apply(sale.now_ms(), &request, &mut Vec::new())
+}
+
+/// Returns the holds of a sale that are paid orders at last.
+fn paid_later(sale: &Sale, last: &Sale) -> BTreeSet<HoldId> {
+    let paid = last
+        .orders()
+        .filter(|order| order.state == OrderState::Paid);
+    let waiting =
+        paid.filter(|order| sale.hold(order.hold).is_some() && sale.order(order.id).is_none());
+    waiting.map(|order| order.hold).collect()
+}
+
+/// Returns the sale's state with what it takes over from its last one.
+fn carry_on(
+    sale: &Sale,
+    last: Option<&Sale>,
+    paid_later: &BTreeSet<HoldId>,
+) -> anyhow::Result<domain::state::SaleState> {
+    let mut state = sale.image().state();
+    // If these ended, their seats would be sold again, and a provider's money for them would be sent back as too late.
+    let until_ms = now_ms() + PAID_HOLD_MS;
+    for hold in state
+        .holds
+        .iter_mut()
+        .filter(|hold| paid_later.contains(&hold.id))
+    {
+        let latest_ms = hold.placed_at_ms + u64::from(u32::MAX);
+        hold.deadline_ms = hold.deadline_ms.max(until_ms.min(latest_ms));
+    }
+    state.holds.sort_by_key(|hold| (hold.deadline_ms, hold.id));
+    let newest = last.unwrap_or(sale);
+    state.revision.0 = newest.revision().0.saturating_add(REVISION_JUMP);
+    if state.level > cluster::level::FIRST {
+        // Whoever follows the orders is sent to their beginning, and letters get ids that were never used.
+        state.feed.trials = newest.trials().saturating_add(1);
+    }
+    state.gate.secret = state.gate.secret.or(newest.ticket_secret());
+    if let Some(last) = last.filter(|last| last.trials() == sale.trials()) {
+        let reissued = Arc::unwrap_or_clone(last.image().state().gate.reissued).into_iter();
+        let reissued = reissued.filter(|known| (known.ticket.order as usize) < state.orders.len());
+        state.gate.reissued = Arc::new(reissued.collect());
+    }
+    // Better now than when the node starts.
+    let checked = Sale::restore(state.clone());
+    checked.map_err(|fault| anyhow!("a restored sale would be unsound: {fault}"))?;
+    Ok(state)
+}
+
+/// Makes the map and the groups agree where the cut fell into the creation or deletion of an event.
+fn reconcile(
+    cut: &mut Cut,
+    homes: &BTreeMap<u64, GroupId>,
+    begun: &BTreeSet<u64>,
+    notes: &mut Vec<String>,
+) -> anyhow::Result<()> {
+    for group in cut.map.groups.keys() {
+        let carries = cut.map.sales.values().any(|sale| sale.group == *group);
+        anyhow::ensure!(
+            cut.groups.contains_key(group) || !carries,
+            "the backup has nothing of group {group}, which carries events"
+        );
+        cut.groups.entry(*group).or_default();
+    }
+    cut.groups
+        .retain(|group, _| cut.map.groups.contains_key(group));
+    for (event, entry) in &mut cut.map.sales {
+        if !homes.contains_key(event) {
+            entry.state = SaleState::Reserved;
+            cut.map.stays.remove(event);
+            notes.push(format!(
+                "event {event} was being created or deleted: repeat that"
+            ));
+        }
+    }
+    for (event, group) in homes {
+        if cut.map.sales.contains_key(event) {
+            continue;
+        }
+        let unnamed = || log::ReserveSale {
+            sale_id: *event,
+            name: format!("event {event}"),
+            ..Default::default()
+        };
+        let later = cut.later_map.sales.get(event);
+        let mut reserve = later.map_or_else(unnamed, |entry| entry.reserve());
+        reserve.group_id = *group;
+        let listed = cut.map.apply(&Change::ReserveSale(reserve));
+        listed.with_context(|| format!("event {event} cannot be listed"))?;
+        if !begun.contains(event) {
+            notes.push(format!("event {event} was being created: repeat that"));
+        } else if later.is_none() {
+            notes.push(format!(
+                "event {event} has lost its name and its organiser: `events change` sets them"
+            ));
+        }
+    }
+    // Only an event whose creation was finished can have gone on sale.
+    for (event, entry) in &mut cut.map.sales {
+        if entry.state == SaleState::Reserved && begun.contains(event) {
+            entry.state = SaleState::Opened;
+        }
+    }
+    Ok(())
+}
+
+/// Repeats what took a release back later: its removal, its return, or a smaller share. Nothing is switched on or widened.
+fn mend_releases(cut: &mut Cut, notes: &mut Vec<String>) {
+    cut.map.releases.retain(|name, release| {
+        let (last, before) = (cut.later_map.releases.get(name), release.clone());
+        let unreached = cut.seen.releases.iter().filter(|put| put.name == *name);
+        let later: Vec<_> = last.into_iter().chain(unreached).collect();
+        if last.is_none() || later.iter().any(|put| put.is_removed) {
+            notes.push(format!(
+                "release {name} was removed later, and is removed again"
+            ));
+            return false;
+        }
+        for put in later {
+            release.buckets = release.buckets.min(put.buckets);
+            if !put.returned.is_empty() {
+                release.returned.clone_from(&put.returned);
+            }
+        }
+        if *release != before {
+            notes.push(format!(
+                "release {name} was switched off, lowered or returned later, and stays so"
+            ));
+        }
+        true
+    });
+}
+
+/// Repeats revocations, keeps later partners without their keys, and replaces the keys that sign passes. Returns the
+/// number of keys revoked.
+fn mend_access(cut: &mut Cut) -> anyhow::Result<usize> {
+    let (map, later) = (&mut cut.map, &cut.later_map);
+    let before = map.keys.len();
+    map.keys
+        .retain(|id, key| later.keys.get(id) == Some(key) && !cut.seen.revoked.contains(id));
+    map.trusts
+        .retain(|of, trust| later.trusts.get(of) == Some(trust));
+    // Each can be taken once, and may have been.
+    map.invitations.clear();
+    for (id, partner) in &later.partners {
+        map.partners.entry(*id).or_insert_with(|| partner.clone());
+    }
+    if !map.pass_keys.is_empty() {
+        let made = pass::PassKey::new(random()?, now_ms());
+        map.pass_keys = vec![PassKey {
+            key_id: made.key_id,
+            secret: made.secret,
+            public: made.public,
+            made_at_ms: made.made_at_ms,
+        }];
+    }
+    Ok(before - map.keys.len())
+}

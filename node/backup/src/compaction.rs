@@ -1,0 +1,78 @@
+//! Merges small chunks. A group that sells steadily writes one with every round, and a restore pays for each.
+//!
+//! A merged chunk is an ordinary one that contains others. Readers prefer it, and `upkeep` deletes the others later.
+
+use std::collections::BTreeMap;
+
+use bytes::Bytes;
+use cluster::types::GroupId;
+use proto::log::v1::{BackupChunk, BackupDigest, BackupEntry};
+
+use crate::layout::{self, Chunk, Object};
+use crate::read_ahead::read_chunk;
+use crate::{Entries, History, Item, Store};
+
+/// The newest chunks keep their names. Under steady sales that is ten minutes.
+const RECENT_CHUNKS: usize = 300;
+/// Larger chunks are left as they are.
+const SMALL_BYTES_MAX: u64 = 256 << 10;
+const MERGED_BYTES_MAX: u64 = 4 << 20;
+const MERGED_CHUNKS_MAX: usize = 1_000;
+/// The newest run waits until it has this many chunks, so that no entry is rewritten often.
+const OPEN_RUN_MIN: usize = 100;
+
+/// Returns the runs of chunks to merge, newest first. None spans a snapshot, which would keep its old entries from retention.
+pub fn runs(history: &History) -> Vec<Vec<(Chunk, u64)>> {
+    let mut chunks = history.outer_chunks();
+    chunks.truncate(chunks.len().saturating_sub(RECENT_CHUNKS));
+    let (mut runs, mut run, mut run_bytes) = (Vec::new(), Vec::<(Chunk, u64)>::new(), 0);
+    for (chunk, bytes) in chunks {
+        let continues = run.last().is_some_and(|(last, last_bytes)| {
+            let mut bases = history.bases.iter();
+            chunk.first <= last.last + 1
+                && bytes.max(*last_bytes) <= SMALL_BYTES_MAX
+                && run_bytes + bytes <= MERGED_BYTES_MAX
+                && run.len() < MERGED_CHUNKS_MAX
+                && !bases.any(|base| (last.first..chunk.last).contains(&base.index))
+        });
+        if !continues {
+            runs.push(std::mem::take(&mut run));
+            run_bytes = 0;
+        }
+        run.push((chunk, bytes));
+        run_bytes += bytes;
+    }
+    if run.len() >= OPEN_RUN_MIN {
+        runs.push(run);
+    }
+    runs.into_iter().filter(|run| run.len() > 1).rev().collect()
+}
+
+/// Reads a run, which is not empty. Returns the name and the bytes of the chunk that contains it.
+pub fn merge(
+    store: &Store,
+    group: GroupId,
+    run: Vec<(Chunk, u64)>,
+) -> anyhow::Result<(String, Bytes)> {
+    let (first, newest) = (run[0].0.first, run[run.len() - 1].0);
+    let mut merged = BackupChunk {
+        first_index: first,
+        entries: Vec::new(),
+        digests: Vec::new(),
+        ..read_chunk(store, group, newest)?
+    };
+    for item in Entries::new(store, group, run, BTreeMap::new(), first..newest.last + 1) {
+        match item? {
+            Item::Entry { entry, written_ms } => merged.entries.push(BackupEntry {
+                index: entry.index,
+                term: entry.term,
+                payload: entry.payload,
+                written_ms,
+            }),
+            Item::Digest { index, digest } => merged.digests.push(BackupDigest { index, digest }),
+        }
+    }
+    let name = Object::Chunk(Chunk { first, ..newest }).name(group);
+    let bytes = layout::seal(&name, &merged);
+    Ok((name, bytes))
+}

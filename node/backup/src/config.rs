@@ -1,0 +1,91 @@
+//! The section `[backup]` of a node's configuration.
+
+use std::path::{Path, PathBuf};
+
+use serde::{Deserialize, Serialize};
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields, default)]
+pub struct BackupConfig {
+    /// A folder, or `s3://BUCKET/PREFIX`. Empty: no backup.
+    pub to: String,
+    /// The time between two shipments of a group.
+    pub every_ms: u64,
+    /// The days back to which any moment can be restored.
+    pub keep_days: u32,
+    /// The least time for which the log keeps an entry.
+    pub patience_s: u32,
+    /// Of an object store. Empty ones are taken from the usual `AWS_*` variables.
+    pub endpoint: String,
+    pub region: String,
+    pub access_key_id: String,
+    pub secret_access_key: String,
+    /// Takes temporary credentials from the role of the pod, task or instance.
+    pub use_role: bool,
+    /// Names the bucket in the host, as `BUCKET.ENDPOINT`, instead of in the path.
+    pub virtual_hosted: bool,
+    /// A file with 64 hexadecimal digits that encrypts the backup. Empty: no encryption.
+    pub key_file: PathBuf,
+}
+
+impl Default for BackupConfig {
+    fn default() -> Self {
+        BackupConfig {
+            to: String::new(),
+            every_ms: 2_000,
+            keep_days: 14,
+            patience_s: 60,
+            endpoint: String::new(),
+            region: String::new(),
+            access_key_id: String::new(),
+            secret_access_key: String::new(),
+            use_role: false,
+            virtual_hosted: false,
+            key_file: PathBuf::new(),
+        }
+    }
+}
+
+impl BackupConfig {
+    pub fn is_on(&self) -> bool {
+        !self.to.is_empty()
+    }
+
+    /// Returns the time for which purges of the log wait.
+    pub fn purge_delay_ms(&self) -> u64 {
+        if self.is_on() {
+            u64::from(self.patience_s) * 1_000
+        } else {
+            0
+        }
+    }
+
+    /// Returns the key that cannot be used, and why.
+    pub fn check(&self, data_dir: &Path) -> Result<(), (&'static str, &'static str)> {
+        let whole = |path: &Path| std::path::absolute(path).unwrap_or_else(|_| path.into());
+        let is_folder = self.is_on() && !self.to.contains("://");
+        if is_folder && whole(self.to.as_ref()).starts_with(whole(data_dir)) {
+            return Err(("backup.to", "must be outside node.data_dir"));
+        }
+        if !(50..=60_000).contains(&self.every_ms) {
+            return Err(("backup.every_ms", "must be 50 to 60000"));
+        }
+        if !(1..=36_500).contains(&self.keep_days) {
+            return Err(("backup.keep_days", "must be 1 to 36500"));
+        }
+        if self.patience_s > 3_600 {
+            return Err(("backup.patience_s", "must be 0 to 3600"));
+        }
+        if self.access_key_id.is_empty() != self.secret_access_key.is_empty() {
+            let why = "needs backup.secret_access_key beside it, and the other way round";
+            return Err(("backup.access_key_id", why));
+        }
+        if self.use_role && !self.access_key_id.is_empty() {
+            return Err((
+                "backup.use_role",
+                "cannot be combined with backup.access_key_id",
+            ));
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,293 @@
+//! Ends the rounds of season tickets that the ends of the logs have torn, with the commands that a leader would send.
+//!
+//! A part that is sold or cancelled proves the decision, so the other events follow it. A purchase that some event's log
+//! knows too little of is undone in all of them. Undecided rounds are left to the running cluster.
+
+use std::collections::btree_map::Entry;
+use std::collections::{BTreeMap, BTreeSet};
+
+use actors::codec::snapshot;
+use cluster::types::GroupId;
+use domain::command::Service;
+use domain::ids::{OrderId, PartnerId, SaleId};
+use domain::outcome::SeatRun;
+use domain::rejection::Rejection;
+use domain::season::{PURCHASE, Refusal, Season, Stage, Standing, Terms};
+use domain::{Money, Sale};
+use onsale_api::text::id_text;
+use proto::log::v1::GroupSnapshot;
+
+use crate::carry_over::apply;
+use crate::cut::unpack;
+
+/// One season ticket, and the events that may have a part of it.
+struct Ticket<'a> {
+    sales: &'a mut BTreeMap<SaleId, Sale>,
+    order: OrderId,
+    terms: Terms,
+    others: BTreeSet<SaleId>,
+}
+
+/// Returns a note for each season ticket that could not be completed.
+pub fn settle(groups: &mut BTreeMap<GroupId, GroupSnapshot>) -> anyhow::Result<Vec<String>> {
+    let stored = groups.values().flat_map(|state| &state.sales);
+    let stored = stored.filter(|sale| sale.frozen.is_none());
+    let stored: BTreeMap<_, _> = stored.map(|sale| (SaleId(sale.sale_id), sale)).collect();
+    let (mut sales, mut tickets) = (BTreeMap::new(), BTreeMap::new());
+    for (event, packed) in stored
+        .iter()
+        .filter(|(_, sale)| snapshot::chapters::has_seasons(&sale.chapters))
+    {
+        let sale = unpack(packed)?;
+        for (order, season) in sale.image().state().seasons {
+            let ticket = tickets.entry((season.terms.first, order));
+            let (terms, others) = ticket.or_insert_with(|| (season.terms.clone(), BTreeSet::new()));
+            others.extend(
+                season
+                    .others
+                    .iter()
+                    .chain([event])
+                    .filter(|other| **other != terms.first),
+            );
+        }
+        sales.insert(*event, sale);
+    }
+    let (mut notes, mut changed) = (Vec::new(), BTreeSet::new());
+    for ((first, order), (terms, mut others)) in tickets {
+        for event in others.iter().chain([&first]) {
+            if let (Entry::Vacant(place), Some(packed)) = (sales.entry(*event), stored.get(event)) {
+                place.insert(unpack(packed)?);
+            }
+        }
+        // A deleted or frozen event takes no part.
+        others.retain(|event| sales.contains_key(event));
+        let has_first = sales.contains_key(&first);
+        let mut ticket = Ticket {
+            sales: &mut sales,
+            order,
+            terms,
+            others,
+        };
+        if has_first && !ticket.is_in_step() {
+            notes.extend(ticket.settle());
+            changed.extend(ticket.events());
+        }
+    }
+    for state in groups.values_mut() {
+        let level = cluster::level::read(state.log_level.as_ref())?;
+        for stored in state
+            .sales
+            .iter_mut()
+            .filter(|it| changed.contains(&SaleId(it.sale_id)))
+        {
+            let written = snapshot::write(&sales[&SaleId(stored.sale_id)].image().state(), level);
+            (stored.contents, stored.chapters) = (written.contents, written.chapters);
+        }
+    }
+    Ok(notes)
+}
+
+impl Ticket<'_> {
+    fn events(&self) -> Vec<SaleId> {
+        [&self.terms.first]
+            .into_iter()
+            .chain(&self.others)
+            .copied()
+            .collect()
+    }
+
+    fn part(&self, event: SaleId) -> Option<Season> {
+        let part = self.sales[&event].season(self.order);
+        part.filter(|part| part.terms == self.terms).cloned()
+    }
+
+    fn standing(&self, event: SaleId) -> Standing {
+        self.part(event)
+            .map_or(Standing::Unsold, |part| part.standing)
+    }
+
+    fn any_is(&self, standing: Standing) -> bool {
+        self.events()
+            .into_iter()
+            .any(|event| self.standing(event) == standing)
+    }
+
+    fn is_in_step(&self) -> bool {
+        let round = self.part(self.terms.first).map(|first| first.round);
+        let mut parts = self.events().into_iter().map(|event| self.part(event));
+        parts.all(|part| part.is_some_and(|part| part.is_at_rest() && Some(part.round) == round))
+    }
+
+    fn settle(&mut self) -> Option<String> {
+        let first = self.terms.first;
+        let mut note = None;
+        if self.any_is(Standing::Cancelled) {
+            if !self.cancel() {
+                note =
+                    Some("was cancelled, but some events still have their part: take those back");
+            }
+        } else if self.any_is(Standing::Sold) && !self.sell() {
+            note = Some(if self.cancel() {
+                "was sold in the last seconds, but only some events have it, so it is cancelled: tell its buyer"
+            } else {
+                "is sold in only some of its events: take those parts back, or sell the others"
+            });
+        }
+        // No decision will come for a round that the first event has ended, or has never heard of.
+        let open_round = self
+            .part(first)
+            .filter(|it| !it.is_at_rest())
+            .map(|it| it.round);
+        for event in self.others.clone() {
+            if let Some(part) = self
+                .part(event)
+                .filter(|it| it.is_pinned() && Some(it.round) != open_round)
+            {
+                self.follow(event, part.round, false);
+            }
+        }
+        note.map(|note| {
+            format!(
+                "season ticket {} of event {} {note}",
+                id_text(self.order.0),
+                first.0
+            )
+        })
+    }
+
+    /// Completes the purchase in all events. Returns false, and sells nothing, if one cannot have its part.
+    fn sell(&mut self) -> bool {
+        let (order, first) = (self.order, self.terms.first);
+        let Some(decider) = self.part(first) else {
+            return false;
+        };
+        let money = self.sales[&first]
+            .payment(order)
+            .map(|payment| payment.money);
+        for event in self.others.clone() {
+            let hold = self.sales[&event].hold(self.terms.hold);
+            let seats = hold.map_or_else(Vec::new, |hold| hold.seats.as_slice().to_vec());
+            let kept = decider.kept.iter().find(|(known, _)| *known == event);
+            let paid = kept
+                .zip(money)
+                .map(|(&(_, amount), money)| (event, Money { amount, ..money }));
+            self.pin(event, PURCHASE, seats, paid);
+        }
+        let is_ready = |part: Season| part.standing == Standing::Sold || part.is_pinned();
+        if !self
+            .events()
+            .into_iter()
+            .all(|event| self.part(event).is_some_and(is_ready))
+        {
+            return false;
+        }
+        self.send(
+            first,
+            Service::DecideSeason {
+                order,
+                round: PURCHASE,
+                refusal: None,
+            },
+        );
+        for event in self.others.clone() {
+            self.follow(event, PURCHASE, true);
+        }
+        true
+    }
+
+    /// Leaves no event with a part. Returns false if an event's policy refuses that.
+    fn cancel(&mut self) -> bool {
+        let (order, first) = (self.order, self.terms.first);
+        if self.standing(first) == Standing::Sold {
+            self.finish();
+            self.send_as(self.terms.partner, first, Service::CancelSeason { order });
+        }
+        if let Some(Season { round, .. }) = self.part(first) {
+            let why = Rejection::SeasonTimedOut;
+            let refusal = (round == PURCHASE).then_some(Refusal { event: first, why });
+            self.send(
+                first,
+                Service::DecideSeason {
+                    order,
+                    round,
+                    refusal,
+                },
+            );
+        }
+        let round = self.part(first).map_or(PURCHASE, |part| part.round);
+        for event in self.others.clone() {
+            let Some(part) = self
+                .part(event)
+                .filter(|part| part.standing == Standing::Sold)
+            else {
+                continue;
+            };
+            let round = if part.is_pinned() {
+                part.round
+            } else {
+                round.max(part.round + 1)
+            };
+            self.pin(event, round, Vec::new(), None);
+            self.follow(event, round, true);
+        }
+        self.finish();
+        !self.any_is(Standing::Sold)
+    }
+
+    /// Ends the first event's decided round, so that its leader sends nothing more.
+    fn finish(&mut self) {
+        let (order, first) = (self.order, self.terms.first);
+        if let Some(Season {
+            round,
+            stage: Stage::Decided,
+            ..
+        }) = self.part(first)
+        {
+            self.send(first, Service::FinishSeason { order, round });
+        }
+    }
+
+    fn pin(
+        &mut self,
+        event: SaleId,
+        round: u32,
+        seats: Vec<SeatRun>,
+        paid: Option<(SaleId, Money)>,
+    ) {
+        let (order, terms) = (self.order, self.terms.clone());
+        self.send(
+            event,
+            Service::PinSeason {
+                order,
+                round,
+                terms,
+                seats,
+                paid,
+            },
+        );
+    }
+
+    fn follow(&mut self, event: SaleId, round: u32, is_agreed: bool) {
+        let (order, terms) = (self.order, self.terms.clone());
+        self.send(
+            event,
+            Service::SettleSeason {
+                order,
+                round,
+                terms,
+                is_agreed,
+            },
+        );
+    }
+
+    fn send(&mut self, event: SaleId, command: Service) {
+        self.send_as(PartnerId(0), event, command);
+    }
+
+    /// A refusal needs no answer: each step looks at the parts afterwards.
+    fn send_as(&mut self, partner: PartnerId, event: SaleId, command: Service) {
+        if let Some(sale) = self.sales.get_mut(&event) {
+            apply(sale, partner, command.into());
+        }
+    }
+}

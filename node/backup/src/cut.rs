@@ -1,0 +1,262 @@
+//! The cluster at one moment, and as the backup knows it last.
+//!
+//! Each log is cut before its first entry that was stamped later. What causes an entry in another group was committed
+//! before that one was stamped, so the cut keeps no effect without its cause, as far as the clocks agree.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
+
+use actors::codec::command::Scratch;
+use actors::codec::record::{self, Records};
+use actors::codec::snapshot;
+use anyhow::Context as _;
+use cluster::machine::Committed;
+use cluster::map::{Map, SaleState, Trail};
+use cluster::types::{GroupId, ROOT_GROUP};
+use domain::Sale;
+use domain::command::{Command, CommandKind, Service};
+use domain::ids::HoldId;
+use domain::price::Wishes;
+use prost::Message as _;
+use proto::log::v1 as log;
+use proto::log::v1::map_change::Change;
+
+use crate::entries::stamp_ms;
+use crate::playback::Playback;
+use crate::read_ahead::ReadAhead;
+use crate::{Backup, moment};
+
+#[derive(Default)]
+pub struct Cut {
+    pub map: Map,
+    pub trail: Trail,
+    pub groups: BTreeMap<GroupId, log::GroupSnapshot>,
+    pub later_map: Map,
+    pub later_groups: BTreeMap<GroupId, log::GroupSnapshot>,
+    pub seen: Seen,
+    /// The digests that were compared on the way.
+    pub digests: u64,
+}
+
+/// What entries say and states do not.
+#[derive(Default)]
+pub struct Seen {
+    /// The codes, classes and trips that holds were asked with, by event.
+    pub wishes: BTreeMap<(u64, HoldId), Wishes>,
+    /// By event, the envelopes that entries behind a missing object erase. No state includes those entries.
+    pub erased: BTreeMap<u64, BTreeSet<u32>>,
+    /// The keys that such entries revoke.
+    pub revoked: BTreeSet<String>,
+    /// The changes of releases in such entries.
+    pub releases: Vec<log::PutRelease>,
+}
+
+impl Cut {
+    /// Replays all groups. The backup must cover the moment.
+    pub async fn at(backup: &Backup, at_ms: u64) -> anyhow::Result<Cut> {
+        let mut cut = Cut::default();
+        for group in backup.groups() {
+            cut.take_group(backup, group, at_ms).await?;
+            cut.seen.read_unreachable(backup, group)?;
+        }
+        Ok(cut)
+    }
+
+    /// Replays every group to the end of its log. The logs end at different times: see `converge`.
+    pub async fn latest(backup: &Backup) -> anyhow::Result<Cut> {
+        let mut cut = Cut::default();
+        for group in backup.groups() {
+            let start = backup.history(group)?.starts().pop();
+            let start =
+                start.with_context(|| format!("the backup has nothing of group {group} yet"))?;
+            let mut playback = Playback::begin(backup, group, &start).await?;
+            playback.play(|_, _| false, |_| ()).await?;
+            cut.digests += playback.digests;
+            if group == ROOT_GROUP {
+                (cut.map, cut.trail) = playback.root.state();
+            } else {
+                cut.groups.insert(group, playback.sales().await?);
+            }
+        }
+        (cut.later_map, cut.later_groups) = (cut.map.clone(), cut.groups.clone());
+        Ok(cut)
+    }
+
+    /// Finds the sales that have left one group's log before the other's shows them arriving. They would count as deleted.
+    /// Their last state is that of `complete_ms`, a moment that all groups have.
+    pub async fn find_moved(&mut self, backup: &Backup, complete_ms: u64) -> anyhow::Result<()> {
+        let listed = self.later_map.sales.values();
+        let listed = listed.filter(|entry| entry.state != SaleState::Reserved);
+        let mut missing: BTreeSet<u64> = listed.map(|entry| entry.sale_id).collect();
+        for state in self.later_groups.values() {
+            let deleted = state.retired.iter().map(|sale| sale.sale_id);
+            for event in state.sales.iter().map(|sale| sale.sale_id).chain(deleted) {
+                missing.remove(&event);
+            }
+        }
+        if missing.is_empty() || !backup.spans().iter().any(|span| span.contains(complete_ms)) {
+            return Ok(());
+        }
+        for (group, mut state) in Cut::at(backup, complete_ms).await?.groups {
+            state.sales.retain(|sale| missing.contains(&sale.sale_id));
+            let later = self.later_groups.entry(group).or_default();
+            later.sales.extend(state.sales);
+            state.moved.retain(|sale| missing.contains(&sale.sale_id));
+            later.moved.extend(state.moved);
+        }
+        Ok(())
+    }
+
+    async fn take_group(
+        &mut self,
+        backup: &Backup,
+        group: GroupId,
+        at_ms: u64,
+    ) -> anyhow::Result<()> {
+        let starts = backup.history(group)?.starts();
+        let mut covering = starts.iter();
+        let start = covering.rfind(|start| start.span.is_some_and(|span| span.contains(at_ms)));
+        let start = start.with_context(|| format!("group {group} lacks {}", moment(at_ms)))?;
+        let mut playback = Playback::begin(backup, group, start).await?;
+        // An entry cannot be younger than its copy, whatever the clock that stamped it said.
+        let is_later =
+            |entry: &Committed, written_ms| written_ms > at_ms && stamp_ms(entry) > at_ms;
+        let seen = &mut self.seen;
+        let mut goes_on = playback.play(is_later, |entry| seen.note(entry)).await?;
+        if group == ROOT_GROUP {
+            (self.map, self.trail) = playback.root.state();
+        } else {
+            self.groups.insert(group, playback.sales().await?);
+        }
+
+        if let Some(newest) = starts.last().filter(|newest| *newest != start) {
+            self.digests += playback.digests;
+            let skipped = playback.index + 1..newest.first();
+            each_entry(backup, group, skipped, |entry| {
+                seen.note(entry);
+                Ok(())
+            })?;
+            (playback, goes_on) = (Playback::begin(backup, group, newest).await?, true);
+        }
+        playback
+            .play(|_, _| false, |entry| seen.note(entry))
+            .await?;
+        self.digests += playback.digests;
+        if group == ROOT_GROUP {
+            self.later_map = playback.root.state().0;
+        } else if goes_on {
+            self.later_groups.insert(group, playback.sales().await?);
+        } else {
+            self.later_groups.insert(group, self.groups[&group].clone());
+        }
+        Ok(())
+    }
+}
+
+impl Seen {
+    fn note(&mut self, entry: &Committed) {
+        if entry.group == ROOT_GROUP {
+            return;
+        }
+        let mut scratch = Scratch::default();
+        each_record(&entry.payload, |event, bytes| {
+            // Only records that came after the first release can have wishes.
+            if record::split(bytes).is_some_and(|(header, _)| header.says_from > 0)
+                && let Ok(request) = record::decode(bytes, &mut scratch)
+                && let Command::PlaceHold(ask) = request.command
+                && let Some(wishes) = ask.wishes
+                && (!wishes.codes.is_empty() || !wishes.member.is_empty() || wishes.trip.is_some())
+            {
+                self.wishes.insert((event, ask.hold), wishes.clone());
+            }
+        });
+    }
+
+    /// Reads the erasures, revocations and releases in chunks that no replay reaches.
+    fn read_unreachable(&mut self, backup: &Backup, group: GroupId) -> anyhow::Result<()> {
+        let history = backup.history(group)?;
+        let end = history.starts().last().map_or(0, |start| start.end);
+        let mut scratch = Scratch::default();
+        each_entry(backup, group, end..u64::MAX, |entry| {
+            if group == ROOT_GROUP {
+                for change in log::MapEntry::decode(entry.payload.clone())?.changes {
+                    match change.change {
+                        Some(Change::RevokeKey(revoke)) => {
+                            self.revoked.insert(revoke.key_id);
+                        }
+                        Some(Change::PutRelease(put)) => self.releases.push(put),
+                        _ => {}
+                    }
+                }
+                return Ok(());
+            }
+            each_record(&entry.payload, |event, bytes| {
+                if record::kind_number(bytes) == CommandKind::EraseEnvelopes as u8
+                    && let Ok(request) = record::decode(bytes, &mut scratch)
+                    && let Command::Service(service) = request.command
+                    && let Service::EraseEnvelopes { numbers } = *service
+                {
+                    self.erased.entry(event).or_default().extend(numbers);
+                }
+            });
+            Ok(())
+        })
+    }
+}
+
+/// Shows the entries of all chunks that reach into a range of indexes, without a replay and across holes.
+fn each_entry(
+    backup: &Backup,
+    group: GroupId,
+    range: Range<u64>,
+    mut see: impl FnMut(&Committed) -> anyhow::Result<()>,
+) -> anyhow::Result<()> {
+    let mut chunks = backup.history(group)?.outer_chunks();
+    chunks.retain(|(chunk, _)| chunk.last >= range.start && chunk.first < range.end);
+    for (_, chunk) in ReadAhead::new(&backup.store, group, chunks) {
+        for entry in chunk?.entries {
+            see(&Committed {
+                group,
+                term: entry.term,
+                index: entry.index,
+                payload: entry.payload,
+            })?;
+        }
+    }
+    Ok(())
+}
+
+/// Shows each command record of an entry, with its event.
+fn each_record(payload: &bytes::Bytes, mut see: impl FnMut(u64, &[u8])) {
+    for part in log::Entry::decode(payload.clone())
+        .unwrap_or_default()
+        .parts
+    {
+        if let Some(log::part::Body::Commands(commands)) = &part.body {
+            Records::new(&commands.records).for_each(|bytes| see(part.sale_id, bytes));
+        }
+    }
+}
+
+/// Restores a sale. Of a frozen one it is the state before the command that broke it.
+pub fn unpack(stored: &log::SaleSnapshot) -> anyhow::Result<Sale> {
+    let sale = snapshot::read(stored.contents.as_ref(), &stored.chapters);
+    let mut sale = sale.with_context(|| format!("event {}", stored.sale_id))?;
+    let (mut scratch, mut changes) = (Scratch::default(), Vec::new());
+    for entry in stored.frozen.iter().flat_map(|frozen| &frozen.journal) {
+        for bytes in Records::new(&entry.records) {
+            let Ok(request) = record::decode(bytes, &mut scratch) else {
+                continue;
+            };
+            changes.clear();
+            // A command that its owner rejected as a bug fails here in the same way, and changes as little.
+            let _outcome = std::panic::catch_unwind(std::panic::AssertUnwindSafe(|| {
+                match record::byline(bytes) {
+                    [] => sale.apply(entry.at_ms, &request, &mut changes),
+                    byline => sale.apply_by(entry.at_ms, &request, byline, &mut changes),
+                }
+            }));
+        }
+    }
+    Ok(sale)
+}

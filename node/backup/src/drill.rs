@@ -1,0 +1,127 @@
+//! `onsale backup-drill`: restores the latest moment into a temporary folder, starts a cluster of one on it, counts its
+//! orders, and verifies the rest of the backup. A drill that succeeds leaves its time in the store, where the nodes read it.
+//!
+//! It is a process of its own, for a timer: it needs the memory of all events, which a selling node must not risk. The
+//! cluster that it starts has no partners, providers or destinations, and knows no other node.
+
+use std::path::Path;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use actors::SaleMachines;
+use anyhow::{Context as _, ensure};
+use bytes::Bytes;
+use cluster::Cluster;
+use domain::ids::SaleId;
+use onsale_auth::secret::random;
+use prometheus::Registry;
+use proto::log::v1::BackupDrill;
+
+use crate::playback::{block_on, idle_sales};
+use crate::restore::{Options, Restored, restore};
+use crate::verify::verify;
+use crate::{Backup, layout, now_ms, print};
+
+const READY_WITHIN: Duration = Duration::from_secs(600);
+
+/// Runs a drill in a temporary directory below `scratch`, and prints its result. Its time includes opening the backup.
+pub fn drill(
+    open: impl FnOnce() -> anyhow::Result<Backup>,
+    scratch: &Path,
+    max_loss_s: u64,
+) -> anyhow::Result<()> {
+    let (begun, at_ms) = (Instant::now(), now_ms());
+    let backup = open()?;
+    let temporary = tempfile::Builder::new()
+        .prefix("onsale-drill-")
+        .tempdir_in(scratch);
+    let temporary = temporary.with_context(|| format!("--in {}", scratch.display()))?;
+    let folder = temporary.path().join("data");
+    block_on(async {
+        let restored = async {
+            let restored = restore(&backup, &Options::default(), &folder).await?;
+            start_on(&folder, &restored)
+                .await
+                .context("the restored folder")?;
+            anyhow::Ok(restored)
+        };
+        let (restored, taken) = (restored.await, begun.elapsed());
+        let verdict = verify(&backup).await?;
+        for group in &verdict.repairs {
+            backup
+                .store
+                .put(&format!("{}/{group}", layout::REPAIRS), Bytes::new())?;
+            print(format_args!(
+                "group {group}: its leader is asked for a new snapshot"
+            ))?;
+        }
+        let restored = restored?;
+        let drill = BackupDrill {
+            at_ms,
+            orders: restored.orders() as u64,
+            taken_ms: taken.as_millis() as u64,
+            lost_ms: at_ms.saturating_sub(restored.at_ms),
+        };
+        print(format_args!(
+            "{} orders restored in {:.1} s; {:.1} s would have been lost",
+            drill.orders,
+            drill.taken_ms as f64 / 1e3,
+            drill.lost_ms as f64 / 1e3
+        ))?;
+        print(verdict)?;
+        ensure!(
+            drill.lost_ms <= max_loss_s.saturating_mul(1_000),
+            "the backup is more than {} s behind (--max-loss-s). Check that every node has the same backup.to and reaches it",
+            max_loss_s
+        );
+        let sealed = layout::seal(layout::DRILL, &drill);
+        backup.store.put(layout::DRILL, sealed)
+    })
+}
+
+/// Starts the replicas of a restored folder, and checks that they have the orders.
+async fn start_on(folder: &Path, restored: &Restored) -> anyhow::Result<()> {
+    let config = cluster::Config {
+        node_id: restored.node.id,
+        listen_address: "127.0.0.1:0".into(),
+        secret: format!("{:032x}", u128::from_le_bytes(random()?)),
+        sale_groups: 0,
+        election_min_ms: 300,
+        election_max_ms: 500,
+        heartbeat_ms: 50,
+        sync_max_ms: 600_000,
+        ..Default::default()
+    };
+    let (components, registry) = (cluster::production::production(folder)?, Registry::new());
+    let sales = idle_sales().await?;
+    let machines = Arc::new(SaleMachines(Arc::clone(&sales)));
+    let cluster =
+        Cluster::start(config, components, machines, Default::default(), &registry).await?;
+    let checked = async {
+        let until = Instant::now() + READY_WITHIN;
+        while !cluster.ready() {
+            ensure!(Instant::now() < until, "its node does not become ready");
+            tokio::time::sleep(Duration::from_millis(20)).await;
+        }
+        for (event, orders) in &restored.mended.orders {
+            let sale = sales.get(SaleId(*event));
+            // The moment fell into the pause of a move. A node lifts the fence; nothing here does.
+            if sale.is_none() && sales.has_whole_copy(SaleId(*event)).await {
+                continue;
+            }
+            let summary = sale
+                .with_context(|| format!("event {event} is missing"))?
+                .summary()
+                .await?;
+            let found = summary.counts.orders;
+            ensure!(
+                found == *orders || summary.frozen.is_some(),
+                "event {event} has {found} orders, not {orders}"
+            );
+        }
+        Ok(())
+    };
+    let checked = checked.await;
+    cluster.shutdown().await;
+    checked
+}

@@ -1,0 +1,197 @@
+//! What a restore to an earlier point does so that later orders can be reapplied under their numbers.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use actors::codec::snapshot;
+use cluster::map::MOVES_LEVEL;
+use cluster::types::GroupId;
+use domain::Sale;
+use domain::office::{Desk, Fate, OfficeState};
+use domain::rejection::Phase;
+use domain::season::PURCHASE;
+use domain::state::SaleState;
+use domain::vault::VaultState;
+use proto::log::v1 as log;
+
+use crate::cut::{Cut, unpack};
+use crate::reapply::{Choices, Recording, vacated};
+
+/// Adds the events that were created later and have orders: with their last settings, without orders, and not on sale.
+pub fn add_later_events(cut: &mut Cut, notes: &mut Vec<String>) -> anyhow::Result<()> {
+    let known = cut.groups.values().flat_map(|state| &state.sales);
+    let mut known: BTreeSet<u64> = known.map(|sale| sale.sale_id).collect();
+    for (group, later) in &cut.later_groups {
+        for stored in later.sales.iter().filter(|sale| known.insert(sale.sale_id)) {
+            let event = stored.sale_id;
+            let group = cut
+                .map
+                .sales
+                .get(&event)
+                .map_or(*group, |entry| entry.group);
+            let last = unpack(stored)?.export();
+            let Some(state) = cut
+                .groups
+                .get_mut(&group)
+                .filter(|_| !last.orders.is_empty())
+            else {
+                continue;
+            };
+            let level = cluster::level::read(state.log_level.as_ref())?;
+            if level < last.level || !cut.map.groups.contains_key(&group) {
+                continue;
+            }
+            state.sales.push(log::SaleSnapshot {
+                sale_id: event,
+                layout: stored.layout.clone(),
+                ..snapshot::write(&settings_of(last)?, level)
+            });
+            notes.push(format!(
+                "event {event} was created later. It is restored without orders, waiting room or listing, and is not on sale"
+            ));
+        }
+    }
+    Ok(())
+}
+
+fn settings_of(last: SaleState) -> anyhow::Result<SaleState> {
+    let mut state = SaleState {
+        phase: if last.phase == Phase::Open {
+            Phase::Paused
+        } else {
+            last.phase
+        },
+        now_ms: last.now_ms,
+        level: last.level,
+        planes: vacated(&last.planes),
+        purposes: last.purposes,
+        note: last.note,
+        ..Sale::new(&last.venue, last.rules, last.hash_seed)?.export()
+    };
+    state.feed.trials = last.feed.trials;
+    state.prices.lists = last.prices.lists;
+    state.office = last.office.map(|OfficeState { mut desk, .. }| {
+        for position in &mut desk.positions {
+            (position.next, position.previous, position.set_aside) = Default::default();
+        }
+        let desk = Desk {
+            policies: Vec::from_iter(desk.policies.pop().map(|(_, policy)| (0, policy))),
+            positions: desk.positions,
+            ..Desk::default()
+        };
+        OfficeState {
+            desk,
+            ..OfficeState::default()
+        }
+    });
+    state.vault = last.vault.map(|mut last| {
+        let mut vault = VaultState::default();
+        vault
+            .ledger
+            .terms
+            .extend(last.ledger.terms.pop().map(|(_, terms)| (0, terms)));
+        vault
+    });
+    Ok(state)
+}
+
+/// Returns the season tickets that are being bought at the restore point.
+pub fn seasons_in_flight(
+    groups: &BTreeMap<GroupId, log::GroupSnapshot>,
+) -> anyhow::Result<BTreeSet<u128>> {
+    let mut orders = BTreeSet::new();
+    for stored in groups.values().flat_map(|state| &state.sales) {
+        if snapshot::chapters::has_seasons(&stored.chapters) {
+            let seasons = snapshot::chapters::read(&stored.chapters)?
+                .seasons
+                .into_iter();
+            let open =
+                seasons.filter(|(_, season)| season.round == PURCHASE && !season.is_at_rest());
+            orders.extend(open.map(|(order, _)| order.0));
+        }
+    }
+    Ok(orders)
+}
+
+/// Records what came later. Whatever would become an order by itself would take a later order's number, so season tickets
+/// in flight end as recorded, and open payments are left to the recording.
+pub fn record(
+    state: &mut SaleState,
+    last: SaleState,
+    in_flight: &BTreeSet<u128>,
+) -> Option<Recording> {
+    if state.level < MOVES_LEVEL || last.level > state.level {
+        return None;
+    }
+    let recording = Recording::new(state.clone(), last.clone()).filter(Recording::has_changes)?;
+    if last
+        .seasons
+        .iter()
+        .any(|(order, _)| in_flight.contains(&order.0))
+    {
+        let choices = Choices {
+            skipped: &recording.ids() - in_flight,
+            allows_new_codes: false,
+        };
+        // One that does not fit alone is left to the running cluster.
+        if let Ok((sale, _)) = recording.merge(state, &choices) {
+            *state = sale.export();
+        }
+    }
+    let ids = |state: &SaleState| Vec::from_iter(state.orders.iter().map(|order| order.id));
+    if ids(state) != ids(&last) {
+        state
+            .payments
+            .retain(|it| !it.is_open || !it.charges.is_empty());
+    }
+    Recording::new(state.clone(), last)
+}
+
+/// Names the later changes to an event that nothing brings back.
+pub fn lost_settings(then: &SaleState, last: &SaleState) -> Vec<&'static str> {
+    let desks = [then, last].map(|state| state.office.as_ref().map(|office| &office.desk));
+    let policies = desks.map(|desk| Some(&desk?.policies.last()?.1));
+    let fates = desks.map(|desk| desk.map(|desk| desk.fate));
+    let closed = desks.map(|desk| desk?.closed_ms.last());
+    let changes = [
+        ("closed settlement periods", closed[0] != closed[1]),
+        (
+            "price list",
+            then.prices.lists.last() != last.prices.lists.last(),
+        ),
+        ("policy", policies[0] != policies[1]),
+        ("rules", then.rules != last.rules),
+        (
+            "blocked seats",
+            vacated(&then.planes) != vacated(&last.planes),
+        ),
+        (
+            "postponement",
+            fates[0] != fates[1] && matches!(fates[1], Some(Fate::Postponed { .. })),
+        ),
+        (
+            "end of the sale",
+            then.phase != Phase::Closed && last.phase == Phase::Closed,
+        ),
+    ];
+    changes
+        .into_iter()
+        .filter_map(|(name, is_changed)| is_changed.then_some(name))
+        .collect()
+}
+
+/// Gives a cluster with one sale group a second: a recording is installed by a move.
+pub fn ensure_two_groups(cut: &mut Cut) {
+    if let [only] = Vec::from_iter(cut.map.groups.keys().copied())[..] {
+        cut.map
+            .groups
+            .insert(only + 1, cut.map.groups[&only].clone());
+        let log_level = cut.groups[&only].log_level.clone();
+        cut.groups.insert(
+            only + 1,
+            log::GroupSnapshot {
+                log_level,
+                ..Default::default()
+            },
+        );
+    }
+}

@@ -1,0 +1,160 @@
+//! The names and bytes of a backup's objects.
+//!
+//! ```text
+//! cluster                         when the backup began, the folders of the nodes of that time, the last forced takeover
+//! nodes/NODE-LIFE                 those that came later
+//! heads/NODE                      a BackupHead; replaced with every round
+//! drill                           a BackupDrill: the last one that succeeded
+//! repairs/G                       empty: a drill has found damage that a new snapshot of the group would repair
+//! diverged                        why nothing more is written here: the cluster went back to older data
+//! group-G/log-FIRST-LAST-AS_OF    a BackupChunk; a merged one contains others for a while
+//! group-G/snapshot-INDEX-AT       a node's snapshot file, which existed at that time
+//! group-G/mark-INDEX-AS_OF        empty: how far the log before a hole is good
+//! ```
+//!
+//! Times are Unix milliseconds. Everything that a group had acknowledged before AS_OF stands at or before the index.
+//! So a listing alone tells which moments can be restored. A message is stored behind `MAGIC` and an XXH3 of it, which is
+//! seeded by the object's name.
+
+use std::fmt;
+
+use bytes::Bytes;
+use cluster::types::GroupId;
+use prost::Message;
+use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
+
+pub const CLUSTER: &str = "cluster";
+pub const NODES: &str = "nodes";
+pub const HEADS: &str = "heads";
+pub const DRILL: &str = "drill";
+pub const REPAIRS: &str = "repairs";
+pub const DIVERGED: &str = "diverged";
+
+const MAGIC: &[u8; 8] = b"ONSALEB1";
+const HEADER_BYTES: usize = 16;
+
+/// A piece of a group's log.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Chunk {
+    pub first: u64,
+    pub last: u64,
+    /// 0: its writer had no proof yet.
+    pub as_of_ms: u64,
+}
+
+/// A snapshot, from which a replay can begin.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Base {
+    pub index: u64,
+    pub at_ms: u64,
+}
+
+/// A moment, and an index that covers everything acknowledged before it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Mark {
+    pub index: u64,
+    pub as_of_ms: u64,
+}
+
+/// An object in a group's folder.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Object {
+    Chunk(Chunk),
+    Base(Base),
+    Mark(Mark),
+}
+
+impl Object {
+    /// Returns its name in the store.
+    pub fn name(self, group: GroupId) -> String {
+        format!("{}/{}", folder(group), self.file_name())
+    }
+
+    fn file_name(self) -> String {
+        match self {
+            Object::Chunk(Chunk {
+                first,
+                last,
+                as_of_ms,
+            }) => format!("log-{first:020}-{last:020}-{as_of_ms}"),
+            Object::Base(Base { index, at_ms }) => format!("snapshot-{index:020}-{at_ms}"),
+            Object::Mark(Mark { index, as_of_ms }) => format!("mark-{index:020}-{as_of_ms}"),
+        }
+    }
+
+    /// Reads a name in a group's folder; `None`: it is no name that is given here.
+    pub fn read(file_name: &str) -> Option<Object> {
+        let (kind, numbers) = file_name.split_once('-')?;
+        // Small enough to be added to.
+        let number = |text: &str| u64::try_from(text.parse::<i64>().ok()?).ok();
+        let numbers: Vec<u64> = numbers.split('-').map(number).collect::<Option<_>>()?;
+        let object = match (kind, numbers.as_slice()) {
+            ("log", &[first, last, as_of_ms]) if first <= last => Object::Chunk(Chunk {
+                first,
+                last,
+                as_of_ms,
+            }),
+            ("snapshot", &[index, at_ms]) => Object::Base(Base { index, at_ms }),
+            ("mark", &[index, as_of_ms]) => Object::Mark(Mark { index, as_of_ms }),
+            _ => return None,
+        };
+        (object.file_name() == file_name).then_some(object)
+    }
+}
+
+/// Returns a name that sorts before the chunks from an index on, and before all marks and snapshots.
+pub fn before_chunk(first: u64) -> String {
+    format!("log-{first:020}")
+}
+
+pub fn folder(group: GroupId) -> String {
+    format!("group-{group}")
+}
+
+pub fn group_of(folder: &str) -> Option<GroupId> {
+    folder.strip_prefix("group-")?.parse().ok()
+}
+
+/// Returns the bytes of the object `name` that holds a message.
+pub fn seal(name: &str, message: &impl Message) -> Bytes {
+    let body = message.encode_to_vec();
+    let checksum = checksum(name, &body).to_le_bytes();
+    [MAGIC, &checksum, body.as_slice()].concat().into()
+}
+
+/// Checks the object `name` and returns its message.
+pub fn unseal<M: Message + Default>(name: &str, bytes: &Bytes) -> Result<M, Damage> {
+    let damage = |why| Damage::new(name, why);
+    let parts = bytes.split_at_checked(HEADER_BYTES);
+    let (header, body) = parts.ok_or_else(|| damage("it is cut short"))?;
+    if !header.starts_with(MAGIC) {
+        return Err(damage(
+            "its header is unknown, or a later version of onsale wrote it",
+        ));
+    }
+    if !header.ends_with(&checksum(name, body).to_le_bytes()) {
+        return Err(damage("its checksum does not match"));
+    }
+    M::decode(bytes.slice(HEADER_BYTES..)).map_err(|error| Damage::new(name, error))
+}
+
+fn checksum(name: &str, body: &[u8]) -> u64 {
+    xxh3_64_with_seed(body, xxh3_64(name.as_bytes()))
+}
+
+/// An object that cannot be used, however often it is read.
+#[derive(Clone, Debug, thiserror::Error)]
+#[error("{name} is damaged: {why}")]
+pub(crate) struct Damage {
+    pub name: String,
+    pub why: String,
+}
+
+impl Damage {
+    pub fn new(name: &str, why: impl fmt::Display) -> Damage {
+        Damage {
+            name: name.into(),
+            why: why.to_string(),
+        }
+    }
+}

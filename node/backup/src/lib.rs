@@ -1,0 +1,75 @@
+//! Continuous backup, and the way back from it. `config/backup.md` is the operator's manual.
+//!
+//! ```text
+//! shipping ─┬─ shipper    one group's log and snapshots, on its leader
+//!           ├─ claim      which cluster a place belongs to
+//!           ├─ lag        what the store has, against what is committed
+//!           └─ maintenance ── compaction, retention   merges small chunks; deletes what no restore point needs
+//! drill ────┬─ verify     replays everything, through `playback`
+//!           └─ restore ─┬─ cut, converge   the state at one time, or at the ends of all logs
+//!                       ├─ carry_over, gap   later decisions that stay; what was acknowledged later
+//!                       ├─ earlier         prepares for `reapply`, which merges later orders into an event
+//!                       └─ target          the data directory that is made
+//! reader ───── history, entries, read_ahead   which moments of a group a backup covers; its log
+//! layout, store           the names and bytes of the objects; a directory or a bucket
+//! ```
+//!
+//! Everything here blocks. In a node it runs on threads of its own, and no sale waits for it.
+
+mod carry_over;
+mod claim;
+mod compaction;
+mod config;
+mod converge;
+mod cut;
+pub mod drill;
+mod earlier;
+mod entries;
+pub mod gap;
+mod history;
+mod lag;
+mod layout;
+mod metrics;
+pub mod playback;
+mod read_ahead;
+mod reader;
+pub mod reapply;
+pub mod restore;
+pub mod restore_point;
+mod retention;
+mod shipping;
+mod store;
+mod target;
+#[cfg(test)]
+mod tests;
+pub mod verify;
+
+use cluster::components::WallClock as _;
+use cluster::production::SystemWall;
+
+pub use self::config::BackupConfig;
+pub use self::entries::{Entries, Item};
+pub use self::history::{History, Span, Start};
+pub use self::playback::{Leaderless, idle_sales};
+pub use self::reader::{Backup, Snapshot};
+pub use self::shipping::Shipping;
+pub use self::store::Store;
+pub use self::target::must_be_whole;
+
+pub fn now_ms() -> u64 {
+    SystemWall.now_ms()
+}
+
+/// Spells Unix milliseconds for people.
+fn moment(unix_ms: u64) -> String {
+    onsale_api::timestamp::show(unix_ms.min(domain::sale::TIME_MAX_MS) as i64)
+}
+
+/// Prints a command's result. A reader that has closed the pipe has seen enough.
+pub fn print(text: impl std::fmt::Display) -> anyhow::Result<()> {
+    use std::io::Write as _;
+    match writeln!(std::io::stdout(), "{text}") {
+        Err(error) if error.kind() == std::io::ErrorKind::BrokenPipe => Ok(()),
+        written => Ok(written?),
+    }
+}

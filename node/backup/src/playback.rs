@@ -1,0 +1,146 @@
+//! Plays a group's log from a backup into the machine that a node would use, and compares every recorded digest.
+//!
+//! The machine never leads, so it proposes nothing and calls nobody.
+
+use std::sync::Arc;
+
+use actors::clock::DisciplinedClock;
+use actors::faults::Faults;
+use actors::metrics::SaleMetrics;
+use actors::{SaleMachines, Sales};
+use anyhow::{Context as _, ensure};
+use async_trait::async_trait;
+use bytes::Bytes;
+use cluster::group::{BarrierFailure, Group, Leadership, ProposeReply};
+use cluster::machine::{Committed, Machine, Machines as _};
+use cluster::restore::LoneRoot;
+use cluster::types::{GroupId, ROOT_GROUP, Term};
+use prometheus::Registry;
+use prost::Message as _;
+use proto::log::v1 as log;
+
+use crate::{Backup, Entries, Item, Start};
+
+pub struct Playback {
+    group: GroupId,
+    machine: Arc<dyn Machine>,
+    /// Has the map, if this is the root group.
+    pub root: LoneRoot,
+    items: std::iter::Peekable<Entries>,
+    /// The index of the last entry or snapshot that the machine was given.
+    pub index: u64,
+    pub entries: u64,
+    /// The digests that were compared.
+    pub digests: u64,
+}
+
+/// Starts sale actors whose clock is never set, so that they decide nothing by themselves.
+pub async fn idle_sales() -> anyhow::Result<Arc<Sales>> {
+    let (clock, metrics) = (
+        DisciplinedClock::new(0),
+        SaleMetrics::new(&Registry::new())?,
+    );
+    let config = actors::Config::default();
+    let starting = Sales::start(config, Arc::new(clock), metrics, Faults::default(), 0);
+    Ok(starting.await?)
+}
+
+/// Runs an offline command on a runtime of its own.
+pub fn block_on<T>(work: impl Future<Output = anyhow::Result<T>>) -> anyhow::Result<T> {
+    let runtime = tokio::runtime::Runtime::new().context("cannot start the runtime")?;
+    let outcome = runtime.block_on(work);
+    // Threads of a log may still sleep by its timers.
+    std::mem::forget(runtime);
+    outcome
+}
+
+impl Playback {
+    /// Loads the state at a start.
+    pub async fn begin(backup: &Backup, group: GroupId, start: &Start) -> anyhow::Result<Playback> {
+        let root = LoneRoot::default();
+        let machine = match group {
+            ROOT_GROUP => root.machine(),
+            _ => SaleMachines(idle_sales().await?).machine(group, Arc::new(Leaderless(group))),
+        };
+        let mut index = 0;
+        if let Some(snapshot) = backup.snapshot(group, start)? {
+            index = snapshot.index;
+            let restored = machine.restore(snapshot.state).await;
+            restored.with_context(|| format!("group {group} at entry {index}"))?;
+        }
+        Ok(Playback {
+            group,
+            machine,
+            root,
+            items: backup.items(group, start.first()..start.end)?.peekable(),
+            index,
+            entries: 0,
+            digests: 0,
+        })
+    }
+
+    /// Plays entries up to the first that `is_beyond`, which is given the time at which it went into the backup.
+    /// `see` is shown each that is played. Returns whether entries are left.
+    pub async fn play(
+        &mut self,
+        is_beyond: impl Fn(&Committed, u64) -> bool,
+        mut see: impl FnMut(&Committed),
+    ) -> anyhow::Result<bool> {
+        let group = self.group;
+        let is_due = |item: &anyhow::Result<Item>| match item {
+            Ok(Item::Entry { entry, written_ms }) => !is_beyond(entry, *written_ms),
+            Ok(Item::Digest { .. }) | Err(_) => true,
+        };
+        while let Some(item) = self.items.next_if(is_due) {
+            match item? {
+                Item::Entry { entry, .. } => {
+                    see(&entry);
+                    (self.index, self.entries) = (entry.index, self.entries + 1);
+                    let delivered = self.machine.deliver(entry).await;
+                    delivered.with_context(|| format!("group {group}"))?;
+                }
+                Item::Digest { index, digest } => {
+                    let found = self.digest().await?;
+                    ensure!(
+                        found == digest,
+                        "group {group} after entry {index}: the replay has the digest {found:016x}, the cluster had {digest:016x}"
+                    );
+                    self.digests += 1;
+                }
+            }
+        }
+        Ok(self.items.peek().is_some())
+    }
+
+    pub async fn digest(&self) -> anyhow::Result<u64> {
+        Ok(self.machine.digest().await?.await?)
+    }
+
+    /// Returns the state of a sale group.
+    pub async fn sales(&self) -> anyhow::Result<log::GroupSnapshot> {
+        let encode = self.machine.snapshot().await?.await?;
+        Ok(log::GroupSnapshot::decode(encode())?)
+    }
+}
+
+/// A group that nobody leads.
+pub struct Leaderless(pub GroupId);
+
+#[async_trait]
+impl Group for Leaderless {
+    fn id(&self) -> GroupId {
+        self.0
+    }
+
+    fn propose(&self, _: Term, _: Bytes, reply: ProposeReply) -> Result<(), ProposeReply> {
+        Err(reply)
+    }
+
+    async fn read_barrier(&self) -> Result<u64, BarrierFailure> {
+        Err(BarrierFailure::NotLeader { leader: None })
+    }
+
+    fn leadership(&self) -> Leadership {
+        Leadership::default()
+    }
+}

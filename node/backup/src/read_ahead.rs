@@ -1,0 +1,79 @@
+//! Fetches chunks ahead of their reader, so that a store's latency is paid once for many objects.
+
+use std::collections::VecDeque;
+use std::io;
+use std::thread::{Builder, JoinHandle};
+
+use anyhow::anyhow;
+use cluster::types::GroupId;
+use proto::log::v1::BackupChunk;
+
+use crate::Store;
+use crate::layout::{self, Chunk, Object};
+use crate::store::PARALLEL_REQUESTS;
+
+/// No further fetch begins while this many bytes are on their way or waiting.
+const AHEAD_BYTES_MAX: u64 = 64 << 20;
+
+type Fetch = io::Result<JoinHandle<anyhow::Result<BackupChunk>>>;
+
+/// Yields the chunks in the order in which they were given, each with its content or its error.
+pub(crate) struct ReadAhead {
+    store: Store,
+    group: GroupId,
+    /// Each with its length in bytes.
+    waiting: VecDeque<(Chunk, u64)>,
+    begun: VecDeque<(Chunk, u64, Fetch)>,
+}
+
+impl ReadAhead {
+    pub fn new(store: &Store, group: GroupId, chunks: Vec<(Chunk, u64)>) -> ReadAhead {
+        ReadAhead {
+            store: store.clone(),
+            group,
+            waiting: chunks.into(),
+            begun: VecDeque::new(),
+        }
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.waiting.is_empty() && self.begun.is_empty()
+    }
+
+    pub fn stop(&mut self) {
+        self.waiting.clear();
+        self.begun.clear();
+    }
+}
+
+impl Iterator for ReadAhead {
+    type Item = (Chunk, anyhow::Result<BackupChunk>);
+
+    fn next(&mut self) -> Option<Self::Item> {
+        while self.begun.len() < PARALLEL_REQUESTS
+            && self.begun.iter().map(|(_, bytes, _)| bytes).sum::<u64>() < AHEAD_BYTES_MAX
+            && let Some((chunk, bytes)) = self.waiting.pop_front()
+        {
+            let (store, group) = (self.store.clone(), self.group);
+            let thread = Builder::new().name("backup-read".into());
+            let fetch = thread.spawn(move || read_chunk(&store, group, chunk));
+            self.begun.push_back((chunk, bytes, fetch));
+        }
+        let (chunk, _, fetch) = self.begun.pop_front()?;
+        let wait = || {
+            fetch?
+                .join()
+                .map_err(|_| anyhow!("a read of the backup panicked"))?
+        };
+        Some((chunk, wait()))
+    }
+}
+
+pub(crate) fn read_chunk(
+    store: &Store,
+    group: GroupId,
+    chunk: Chunk,
+) -> anyhow::Result<BackupChunk> {
+    let name = Object::Chunk(chunk).name(group);
+    Ok(layout::unseal(&name, &store.read(&name)?)?)
+}

@@ -1,0 +1,265 @@
+//! Reads a backup: its groups, their snapshots, their entries in sequence. Checks every object that it reads, and that
+//! chunks which overlap say the same. A cluster may go on writing meanwhile.
+
+use std::collections::BTreeMap;
+
+use anyhow::{Context as _, bail, ensure};
+use bytes::Bytes;
+use cluster::machine::Committed;
+use cluster::map::Map;
+use cluster::restore::{LoneRoot, unpack_snapshot};
+use cluster::types::{GroupId, ROOT_GROUP};
+use futures::FutureExt as _;
+use prost::Message as _;
+use proto::log::v1::map_change::Change;
+use proto::log::v1::{BackupHead, BackupMark, MapEntry};
+
+use crate::entries::Item;
+use crate::history::{History, Span, Start};
+use crate::layout::{self, Base, Damage, Object};
+use crate::{BackupConfig, Entries, Store};
+
+/// A backup as it was when it was opened.
+#[derive(Clone)]
+pub struct Backup {
+    pub(crate) store: Store,
+    pub(crate) groups: BTreeMap<GroupId, History>,
+    /// What is wrong with the heads that were left out. They only make recent moments known.
+    pub(crate) damaged_heads: Vec<String>,
+}
+
+/// A group's state, as `Machine::restore` takes it.
+#[derive(Clone, Debug)]
+pub struct Snapshot {
+    /// The last entry that it includes.
+    pub index: u64,
+    pub state: Bytes,
+}
+
+impl Backup {
+    /// Opens a folder or `s3://BUCKET/PREFIX`; the latter with the usual `AWS_*` variables. `ONSALE_BACKUP_KEY_FILE`
+    /// names the key of an encrypted backup.
+    pub fn open(from: &str) -> anyhow::Result<Backup> {
+        Backup::of(Store::open(&BackupConfig {
+            to: from.to_owned(),
+            key_file: std::env::var_os("ONSALE_BACKUP_KEY_FILE")
+                .unwrap_or_default()
+                .into(),
+            ..BackupConfig::default()
+        })?)
+    }
+
+    pub fn of(store: Store) -> anyhow::Result<Backup> {
+        // A reader needs nothing of the claim, which is the first object that a lifecycle rule deletes.
+        let is_backup = store.get(layout::CLUSTER)?.is_some() || crate::claim::has_parts(&store)?;
+        ensure!(is_backup, "there is no backup at {store}");
+        // Heads first: whatever they name is in the listings that follow.
+        let (heads, damaged_heads) = read_heads(&store)?;
+        let folders = store.folders()?;
+        let named = folders.iter().filter_map(|name| layout::group_of(name));
+        let named = named.chain(heads.iter().map(|mark| mark.group_id));
+        let mut groups = BTreeMap::new();
+        for group in named.chain([ROOT_GROUP]) {
+            if let std::collections::btree_map::Entry::Vacant(place) = groups.entry(group) {
+                place.insert(read_history(&store, group, &heads)?);
+            }
+        }
+        Ok(Backup {
+            store,
+            groups,
+            damaged_heads,
+        })
+    }
+
+    /// Leaves out the object whose damage has caused an error. Returns whether another attempt may get further.
+    pub(crate) fn set_aside(&mut self, error: &anyhow::Error) -> bool {
+        let mut set_aside = || {
+            let damage = error.downcast_ref::<Damage>()?;
+            let (folder, name) = damage.name.split_once('/')?;
+            let history = self.groups.get_mut(&layout::group_of(folder)?)?;
+            Some(history.set_aside(Object::read(name)?, damage.clone()))
+        };
+        set_aside().unwrap_or(false)
+    }
+
+    /// Describes each object that is known to be damaged.
+    pub(crate) fn damage(&self) -> impl Iterator<Item = String> {
+        let objects = self.groups.values().flat_map(|history| &history.damaged);
+        let heads = self.damaged_heads.iter().cloned();
+        heads.chain(objects.map(|(_, damage)| damage.to_string()))
+    }
+
+    /// Returns the groups of which it has anything, the root group first.
+    pub fn groups(&self) -> Vec<GroupId> {
+        self.groups.keys().copied().collect()
+    }
+
+    pub fn history(&self, group: GroupId) -> anyhow::Result<&History> {
+        let history = self.groups.get(&group);
+        history.with_context(|| format!("the backup has nothing of group {group}"))
+    }
+
+    /// Returns the moments to which all groups can be restored, sorted.
+    pub fn spans(&self) -> Vec<Span> {
+        let groups = self.groups.values().map(History::spans);
+        let common = groups.reduce(|all, spans| {
+            let with = |one: Span| spans.iter().filter_map(move |other| one.common(*other));
+            all.into_iter().flat_map(with).collect()
+        });
+        common.unwrap_or_default()
+    }
+
+    /// Works like `spans`, but begins where the cluster had its groups, and fails if there is no such moment.
+    pub(crate) fn moments(&self) -> anyhow::Result<Vec<Span>> {
+        let mut spans = self.spans();
+        if let Some(first) = spans.first_mut().filter(|first| first.from_ms == 0) {
+            let root = self.history(ROOT_GROUP)?.starts();
+            let end = root.first().map_or(0, |start| start.end);
+            for item in self.items(ROOT_GROUP, 0..end)? {
+                if let Item::Entry { entry, .. } = item?
+                    && places_a_group(&entry)
+                {
+                    first.from_ms = crate::entries::stamp_ms(&entry);
+                    break;
+                }
+            }
+        }
+        spans.retain(|span| (1..=span.until_ms).contains(&span.from_ms));
+        if spans.is_empty() {
+            let mut groups = self.groups.iter();
+            let missing = groups.find_map(|(group, history)| history.missing(*group));
+            bail!(missing.unwrap_or("the backup covers no moment of all groups yet".into()));
+        }
+        Ok(spans)
+    }
+
+    /// Returns the latest moment to which all groups can be restored.
+    pub fn covered_until_ms(&self) -> Option<u64> {
+        self.spans().last().map(|span| span.until_ms)
+    }
+
+    /// Returns the state that `entries` follow; `None`: they begin with the group's log.
+    pub fn oldest_snapshot(&self, group: GroupId) -> anyhow::Result<Option<Snapshot>> {
+        self.snapshot(group, &self.oldest(group)?)
+    }
+
+    /// Returns all entries of a group behind `oldest_snapshot`, each once and in sequence. Fails at a hole.
+    pub fn entries(
+        &self,
+        group: GroupId,
+    ) -> anyhow::Result<impl Iterator<Item = anyhow::Result<Committed>> + use<>> {
+        let first = self.oldest(group)?.first();
+        let items = self.items(group, first..self.history(group)?.end())?;
+        Ok(items.filter_map(|item| match item {
+            Ok(Item::Entry { entry, .. }) => Some(Ok(entry)),
+            Ok(Item::Digest { .. }) => None,
+            Err(error) => Some(Err(error)),
+        }))
+    }
+
+    /// Returns the newest cluster map.
+    pub fn map(&self) -> anyhow::Result<Map> {
+        let start = self.history(ROOT_GROUP)?.starts().pop();
+        let start = start.context("the backup has no cluster map yet")?;
+        let root = LoneRoot::default();
+        let machine = root.machine();
+        let waits = "the root group's machine waits for nothing";
+        if let Some(snapshot) = self.snapshot(ROOT_GROUP, &start)? {
+            let restored = machine.restore(snapshot.state).now_or_never();
+            restored.context(waits)??;
+        }
+        for item in self.items(ROOT_GROUP, start.first()..start.end)? {
+            if let Item::Entry { entry, .. } = item? {
+                machine.deliver(entry).now_or_never().context(waits)??;
+            }
+        }
+        Ok(root.state().0)
+    }
+
+    /// Returns the state at a start; `None` at the beginning of the log.
+    pub fn snapshot(&self, group: GroupId, start: &Start) -> anyhow::Result<Option<Snapshot>> {
+        let read = |base| read_base(&self.store, group, base);
+        start.base.map(read).transpose()
+    }
+
+    /// Returns the entries in a range of indexes, with the digests that were recorded among them.
+    pub fn items(&self, group: GroupId, range: std::ops::Range<u64>) -> anyhow::Result<Entries> {
+        let history = self.history(group)?;
+        let mut chunks = history.outer_chunks();
+        chunks.retain(|(chunk, _)| chunk.last >= range.start && chunk.first < range.end);
+        let heads = history.heads.iter();
+        let heads = heads.filter_map(|head| Some((head.index, head.digest?)));
+        Ok(Entries::new(
+            &self.store,
+            group,
+            chunks,
+            heads.collect(),
+            range,
+        ))
+    }
+
+    fn oldest(&self, group: GroupId) -> anyhow::Result<Start> {
+        let oldest = self.history(group)?.starts().first().copied();
+        oldest.with_context(|| format!("group {group} has no snapshot, and its log no beginning"))
+    }
+}
+
+fn places_a_group(entry: &Committed) -> bool {
+    let changes = MapEntry::decode(entry.payload.clone())
+        .unwrap_or_default()
+        .changes;
+    let mut changes = changes.iter();
+    changes.any(|change| matches!(change.change, Some(Change::PutGroup(_))))
+}
+
+pub(crate) fn read_base(store: &Store, group: GroupId, base: Base) -> anyhow::Result<Snapshot> {
+    let name = Object::Base(base).name(group);
+    let unpacked = unpack_snapshot(group, &store.read(&name)?);
+    let (index, state) = unpacked.map_err(|error| Damage::new(&name, error))?;
+    ensure!(
+        index == base.index,
+        Damage::new(&name, format_args!("it holds the state at {index}"))
+    );
+    Ok(Snapshot { index, state })
+}
+
+/// Returns the marks of all sound heads, and what is wrong with the others.
+pub(crate) fn read_heads(store: &Store) -> anyhow::Result<(Vec<BackupMark>, Vec<String>)> {
+    let (mut marks, mut damaged) = (Vec::new(), Vec::new());
+    for (node, _) in store.list(layout::HEADS)? {
+        let name = format!("{}/{node}", layout::HEADS);
+        if node.parse::<u64>().is_ok() {
+            match read_head(store, &name) {
+                Ok(head) => marks.extend(head.marks),
+                Err(error) => damaged.push(error.downcast::<Damage>()?.to_string()),
+            }
+        }
+    }
+    Ok((marks, damaged))
+}
+
+pub(crate) fn read_head(store: &Store, name: &str) -> anyhow::Result<BackupHead> {
+    Ok(layout::unseal(name, &store.read(name)?)?)
+}
+
+pub(crate) fn read_history(
+    store: &Store,
+    group: GroupId,
+    heads: &[BackupMark],
+) -> anyhow::Result<History> {
+    let list = || {
+        anyhow::Ok(History::new(
+            group,
+            &store.list(&layout::folder(group))?,
+            heads,
+        ))
+    };
+    let first = list()?;
+    if first.missing(group).is_none() {
+        return Ok(first);
+    }
+    // A listing beside a writer may show a chunk without the one before it. The next listing has that one.
+    let (mut again, end) = (list()?, first.end());
+    again.chunks.retain(|(chunk, _)| chunk.first < end);
+    Ok(again)
+}

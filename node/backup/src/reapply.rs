@@ -1,0 +1,201 @@
+//! Reapplies what happened to an event's orders after a restore point. Pure.
+//!
+//! Nothing is bought again. It is a three-way merge, order by order, of the event as it was restored (`base`), as the
+//! backup knows it last (`recorded`), and as it is now (`current`). Settings stay as they are now.
+//!
+//! `record` splits a state into orders, `family` finds those that stand or fall together, `plan` decides which come
+//! back, with `seats`, and `assemble` makes the new state.
+
+mod assemble;
+mod family;
+mod plan;
+mod record;
+mod seats;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::io::{Read as _, Write as _};
+
+use actors::codec::snapshot::chapters;
+use anyhow::{Context as _, bail, ensure};
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use domain::ids::{HoldId, OrderId};
+use domain::state::SaleState;
+use domain::{Sale, invariants};
+use onsale_api::problem::Problem;
+use onsale_api::requests::{Reapply, id};
+use prost::Message as _;
+use proto::log::v1 as log;
+
+use self::record::Versions;
+
+pub(crate) use self::seats::vacated;
+
+/// Seats that wait for a lost order are blocked for this purpose, followed by the order's ID.
+pub const KEPT_FOR: &str = "lost order ";
+
+/// The limit of a recording after decompression.
+const RECORDING_BYTES_MAX: u64 = 1 << 30;
+
+/// An event at the restore point and at the end of the backup. A hash takes the place of its ticket secret.
+pub struct Recording {
+    base: SaleState,
+    recorded: SaleState,
+}
+
+/// The operator's choices.
+#[derive(Clone, Debug, Default)]
+pub struct Choices {
+    /// The IDs of orders and holds that stay as they are.
+    pub skipped: BTreeSet<u128>,
+    /// Also takes orders that get new ticket codes, because their number is taken or the ticket secret was lost.
+    pub allows_new_codes: bool,
+}
+
+/// What a merge does.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Report {
+    /// The orders and payments that change. ID 0 stands for transfers and vouchers.
+    pub changed: BTreeSet<OrderId>,
+    /// The orders that have new ticket codes.
+    pub renumbered: BTreeSet<OrderId>,
+    pub released: BTreeSet<HoldId>,
+    /// The orders that cannot come back, each with the reason.
+    pub unfit: BTreeMap<OrderId, String>,
+    /// Personal data comes back that an erasure since the restore could not have found.
+    pub has_missed_erasures: bool,
+}
+
+impl Report {
+    pub fn changes_nothing(&self) -> bool {
+        self.changed.is_empty() && self.released.is_empty()
+    }
+}
+
+impl Recording {
+    /// Returns `None` if `recorded` does not continue `base`.
+    pub fn new(base: SaleState, recorded: SaleState) -> Option<Recording> {
+        let [base, recorded] = [base, recorded].map(|mut state| {
+            state.gate.secret = state.gate.secret.map(record::fingerprint);
+            SaleState {
+                successes: Vec::new(),
+                rejections: Vec::new(),
+                trail: Vec::new(),
+                room: None,
+                ..state
+            }
+        });
+        continues(&base, &recorded).then_some(Recording { base, recorded })
+    }
+
+    /// Returns whether any order, payment or ticket has changed.
+    pub fn has_changes(&self) -> bool {
+        record::split(&self.base) != record::split(&self.recorded)
+    }
+
+    /// Returns the event with the recorded results in it. Merging again changes nothing.
+    pub fn merge(&self, current: &SaleState, choices: &Choices) -> anyhow::Result<(Sale, Report)> {
+        ensure!(
+            continues(&self.base, current),
+            "the recording is not of this event, or of a later restore point than this cluster's"
+        );
+        let versions = Versions::new(&self.base, &self.recorded, current);
+        let mut plan = plan::make(&versions, choices);
+        let state = assemble::state(&versions, &mut plan);
+        let sale = Sale::restore(state).context(
+            "the recorded orders do not fit the event. If its inventory changed after the restore point, set that policy again",
+        )?;
+        self.check(&sale, current)?;
+        Ok((sale, plan.report))
+    }
+
+    /// Refuses a result that breaks an invariant which both sides keep.
+    fn check(&self, merged: &Sale, current: &SaleState) -> anyhow::Result<()> {
+        let mut broken = invariants::check(merged);
+        // Both sides may have given the last of a discount away, and every buyer keeps their price.
+        broken.retain(|it| it.invariant != "no discount gives away more than it may");
+        for side in [&self.recorded, current] {
+            if !broken.is_empty() {
+                let known = invariants::check(&Sale::restore(side.clone())?);
+                broken.retain(|it| known.iter().all(|known| known.invariant != it.invariant));
+            }
+        }
+        if let Some(broken) = broken.first() {
+            bail!(
+                "the recorded orders contradict what happened since the restore (expected: {})",
+                broken.invariant
+            );
+        }
+        Ok(())
+    }
+
+    /// Returns the IDs of all orders, payments and holds that a merge could change.
+    pub(crate) fn ids(&self) -> BTreeSet<u128> {
+        let orders = record::split(&self.recorded).into_keys().map(|id| id.0);
+        let holds = self.base.holds.iter().map(|hold| hold.id.0);
+        orders.chain(holds).collect()
+    }
+
+    /// Writes both states as a group's snapshot would, compressed and in Base64.
+    pub fn encode(&self) -> std::io::Result<String> {
+        let sales = [&self.base, &self.recorded].map(|state| log::SaleSnapshot {
+            chapters: chapters::write(state),
+            ..Default::default()
+        });
+        let both = log::GroupSnapshot {
+            sales: sales.into(),
+            ..Default::default()
+        };
+        let bytes = both.encode_to_vec();
+        let mut encoder = zstd::Encoder::new(Vec::new(), 3)?;
+        // The second state repeats most of the first.
+        encoder.long_distance_matching(true)?;
+        encoder.set_pledged_src_size(Some(bytes.len() as u64))?;
+        encoder.write_all(&bytes)?;
+        Ok(STANDARD.encode(encoder.finish()?))
+    }
+
+    pub fn decode(text: &str) -> anyhow::Result<Recording> {
+        let (compressed, mut bytes) = (STANDARD.decode(text)?, Vec::new());
+        let decoder = zstd::Decoder::new(compressed.as_slice())?;
+        decoder.take(RECORDING_BYTES_MAX).read_to_end(&mut bytes)?;
+        let both = log::GroupSnapshot::decode(bytes::Bytes::from(bytes))?;
+        let [base, recorded] = both.sales.as_slice() else {
+            bail!("it does not have two states");
+        };
+        let read = |stored: &log::SaleSnapshot| {
+            let state = chapters::read(&stored.chapters)?;
+            Sale::restore(state.clone())?;
+            anyhow::Ok(state)
+        };
+        let (base, recorded) = (read(base)?, read(recorded)?);
+        ensure!(continues(&base, &recorded), "its states are of two events");
+        Ok(Recording { base, recorded })
+    }
+}
+
+/// Returns whether `later` is the same event and still has every order of `base` under its number.
+fn continues(base: &SaleState, later: &SaleState) -> bool {
+    let mut pairs = base.orders.iter().zip(&later.orders);
+    (base.hash_seed, &base.venue) == (later.hash_seed, &later.venue)
+        && base.orders.len() <= later.orders.len()
+        && pairs.all(|(then, now)| then.id == now.id || record::is_placeholder(then))
+}
+
+/// Checks and decodes a request. Takes as long as reading a snapshot of the event.
+pub fn read_request(request: &Reapply) -> Result<(Recording, Choices), Problem> {
+    let skipped = request.skip.iter().map(|text| id("skip", text));
+    let choices = Choices {
+        skipped: skipped.collect::<Result<_, _>>()?,
+        allows_new_codes: request.allow_new_codes,
+    };
+    let damaged = |why| {
+        Problem::bad_request(format!(
+            "recording: is not as the restore wrote it: {why:#}"
+        ))
+    };
+    Ok((
+        Recording::decode(&request.recording).map_err(damaged)?,
+        choices,
+    ))
+}

@@ -1,0 +1,300 @@
+//! Decides which orders come back, and what each of them is afterwards.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use domain::books::Posting;
+use domain::ids::{HoldId, OrderId};
+use onsale_api::text::id_text;
+
+use super::record::{self, PricedHold, Record, Records, Versions, pick};
+use super::seats::Occupancy;
+use super::{Choices, Report, family};
+
+#[derive(Default)]
+pub struct Plan {
+    /// The records that change. Their postings are only those to be added.
+    pub records: Records,
+    /// The holds that stay and belong to no record.
+    pub holds: BTreeMap<HoldId, PricedHold>,
+    /// Nothing was skipped or refused.
+    pub is_complete: bool,
+    pub report: Report,
+}
+
+/// The order that keeps its family from coming back, and the reason.
+type Obstacle = (OrderId, String);
+
+pub fn make(versions: &Versions<'_>, choices: &Choices) -> Plan {
+    let mut plan = Plan {
+        is_complete: true,
+        ..Plan::default()
+    };
+    let mut families = Vec::new();
+    for family in family::all(versions) {
+        match merge_family(versions, &family, choices) {
+            Ok(records) => families.push(records),
+            Err(obstacle) => plan.refuse(versions, family, &obstacle, choices),
+        }
+    }
+    // A family that is refused keeps the seats that it would have freed, which may stop others.
+    loop {
+        let changed = families.iter().flatten().map(|(id, _)| *id);
+        plan.report.changed = changed.collect();
+        plan.keep_holds(versions, &families, choices);
+        let mut occupancy = Occupancy::of_the_rest(versions, &plan.report.changed, &plan.holds);
+        let before = families.len();
+        families.retain(|records| {
+            let Err(obstacle) = occupancy.add(records) else {
+                return true;
+            };
+            plan.refuse(
+                versions,
+                records.iter().map(|(id, _)| *id),
+                &obstacle,
+                choices,
+            );
+            false
+        });
+        if families.len() == before {
+            break;
+        }
+    }
+    let mut next = versions
+        .current
+        .state
+        .orders
+        .len()
+        .max(versions.recorded.state.orders.len()) as u32;
+    for (id, mut record) in families.into_iter().flatten() {
+        if let Some((number, _)) = &mut record.order
+            && is_number_taken(versions, id, *number)
+        {
+            (*number, next) = (next, next + 1);
+            plan.report
+                .renumbered
+                .extend((!record.is_cancelled()).then_some(id));
+        }
+        plan.records.insert(id, record);
+    }
+    if versions.has_lost_secret() {
+        // Orders that were never lost may have had their codes from that secret too.
+        let recorded = versions.recorded.records.iter();
+        for (id, _) in recorded.filter(|(_, it)| it.order.is_some()) {
+            let record = plan.records.get(id).unwrap_or(versions.of(*id)[2]);
+            if record.order.is_some() && !record.is_cancelled() {
+                plan.report.renumbered.insert(*id);
+            }
+        }
+    }
+    plan
+}
+
+impl Plan {
+    fn refuse(
+        &mut self,
+        versions: &Versions<'_>,
+        family: impl IntoIterator<Item = OrderId>,
+        (culprit, why): &Obstacle,
+        choices: &Choices,
+    ) {
+        self.is_complete = false;
+        for id in family {
+            let [base, recorded, current] = versions.of(id);
+            if choices.skipped.contains(&id.0) {
+                // Its next refund would reuse this one's number, and the provider would take it for a retry.
+                if current.order.is_some() && recorded.refunded() > current.refunded() {
+                    let why = "it is left out, but its provider has paid the refund, which cannot be undone: put its line back";
+                    self.report.unfit.insert(id, why.into());
+                }
+            } else if id == *culprit {
+                self.report.unfit.insert(id, format!("it {why}"));
+            } else if base != recorded {
+                let why = format!("it depends on order {}, which {why}", id_text(culprit.0));
+                self.report.unfit.insert(id, why);
+            }
+        }
+    }
+
+    /// Holds from before the restore point end or shrink as they did. That of a refused order goes on keeping its seats.
+    fn keep_holds(
+        &mut self,
+        versions: &Versions<'_>,
+        families: &[Vec<(OrderId, Record)>],
+        choices: &Choices,
+    ) {
+        let (base, recorded) = (
+            record::holds(versions.base.state),
+            record::holds(versions.recorded.state),
+        );
+        self.holds = record::holds(versions.current.state);
+        let changed = families.iter().flatten().map(|(_, record)| record);
+        for (hold, _) in versions
+            .current
+            .records
+            .values()
+            .chain(changed.clone())
+            .flat_map(|it| &it.hold)
+        {
+            self.holds.remove(&hold.id);
+        }
+        for (_, order) in changed.flat_map(|it| &it.order) {
+            if versions.of(order.id)[2].order.is_none() {
+                self.holds.remove(&order.hold);
+            }
+        }
+        let refused = self
+            .report
+            .unfit
+            .keys()
+            .flat_map(|id| &versions.of(*id)[1].order);
+        let needed: BTreeSet<HoldId> = refused.map(|(_, order)| order.hold).collect();
+        self.report.released.clear();
+        self.holds.retain(|id, (hold, price)| {
+            let is_same = |(other, _): &&PricedHold| other.placed_at_ms == hold.placed_at_ms;
+            let is_untouched = base
+                .get(id)
+                .filter(is_same)
+                .is_some_and(|(then, _)| then.seats == hold.seats);
+            if !is_untouched || needed.contains(id) || choices.skipped.contains(&id.0) {
+                return true;
+            }
+            let Some((later, later_price)) = recorded.get(id).filter(is_same) else {
+                self.report.released.insert(*id);
+                return false;
+            };
+            (hold.seats, *price) = (later.seats.clone(), later_price.clone());
+            true
+        });
+    }
+}
+
+fn is_number_taken(versions: &Versions<'_>, id: OrderId, number: u32) -> bool {
+    let holder = versions.current.state.orders.get(number as usize);
+    holder.is_some_and(|order| order.id != id && !record::is_placeholder(order))
+}
+
+/// Returns the records of a family that change.
+fn merge_family(
+    versions: &Versions<'_>,
+    family: &[OrderId],
+    choices: &Choices,
+) -> Result<Vec<(OrderId, Record)>, Obstacle> {
+    let members = || family.iter().map(|id| (*id, versions.of(*id)));
+    let is_ahead = members().any(|(_, [_, recorded, current])| {
+        recorded.is_ahead_of(current) || current.is_early_report_of(recorded)
+    });
+    let overtaken = members().find(|(_, [_, recorded, current])| {
+        current.is_ahead_of(recorded) && !current.is_early_report_of(recorded)
+    });
+    if let Some((id, _)) = overtaken.filter(|_| is_ahead) {
+        return Err((id, "has changed in another way since the restore".into()));
+    }
+    let is_untouched = members().all(|(_, [base, _, current])| {
+        (&base.payment, &base.season, &base.hold)
+            == (&current.payment, &current.season, &current.hold)
+    });
+    let takes_money = is_ahead || (is_untouched && overtaken.is_none());
+    let mut records = Vec::new();
+    for (id, sides @ [_, recorded, current]) in members() {
+        if is_ahead && current.hold.is_some() && *recorded == Record::default() {
+            return Err((id, "is being paid for with the same hold".into()));
+        }
+        let mut merged = merge_record(sides, takes_money, is_ahead);
+        let postings = missing_postings(recorded, current);
+        if merged == *current && postings.is_empty() {
+            continue;
+        }
+        if choices.skipped.contains(&id.0) {
+            return Err((id, "is left out".into()));
+        }
+        if let Some(number) = merged
+            .number()
+            .filter(|number| is_number_taken(versions, id, *number))
+            && !merged.is_cancelled()
+            && !choices.allows_new_codes
+        {
+            let why = format!(
+                "would get new ticket codes, because number {} was given out again after the restore (see --allow-new-codes)",
+                number + 1
+            );
+            return Err((id, why));
+        }
+        let comes_back =
+            current.order.is_none() && merged.order.is_some() && !merged.is_cancelled();
+        if comes_back && !choices.allows_new_codes && versions.has_lost_secret() {
+            let why = "would get new ticket codes, because the event's ticket secret was lost (see --allow-new-codes)";
+            return Err((id, why.into()));
+        }
+        merged.postings = postings;
+        records.push((id, merged));
+    }
+    Ok(records)
+}
+
+/// Merges everything but the postings. `is_ahead`: the backup has sales, returns or money that the family lacks now.
+fn merge_record(sides: [&Record; 3], takes_money: bool, is_ahead: bool) -> Record {
+    let [_, recorded, current] = sides;
+    let mut merged = current.clone();
+    if takes_money {
+        merged.payment.clone_from(&recorded.payment);
+        merged.season.clone_from(&recorded.season);
+        merged.hold.clone_from(&recorded.hold);
+    }
+    if is_ahead {
+        let order = recorded.order.clone();
+        merged.order = order.map(|(number, order)| (current.number().unwrap_or(number), order));
+        merged.price.clone_from(&recorded.price);
+        merged.case = recorded.case.clone().or(merged.case);
+    } else if !current.is_ahead_of(recorded) {
+        merged.case.clone_from(pick(sides.map(|it| &it.case)));
+    }
+    if let Some(case) = &mut merged.case {
+        case.contact = pick(sides.map(|it| it.case.as_ref()?.contact));
+    }
+    for (place, generation) in &recorded.generations {
+        let newest = merged.generations.entry(*place).or_default();
+        *newest = (*newest).max(*generation);
+    }
+    for (place, later) in &recorded.stubs {
+        let stubs = sides.map(|it| it.stubs.get(place));
+        let mut stub = pick(stubs).cloned().unwrap_or_default();
+        stub.holder = pick(stubs.map(|stub| stub?.holder));
+        stub.is_given |= later.is_given;
+        for scan in &later.scans {
+            if !stub
+                .scans
+                .iter()
+                .any(|known| (known.id, &known.gate) == (scan.id, &scan.gate))
+            {
+                let after = stub
+                    .scans
+                    .partition_point(|known| known.at_ms <= scan.at_ms);
+                stub.scans.insert(after, scan.clone());
+            }
+        }
+        merged.stubs.insert(*place, stub);
+    }
+    let mut stubs = std::mem::take(&mut merged.stubs);
+    for (_, stub) in stubs
+        .iter_mut()
+        .filter(|(place, _)| merged.has_lost(**place))
+    {
+        (stub.offer, stub.medium) = (None, String::new());
+    }
+    Record { stubs, ..merged }
+}
+
+/// Returns the recorded postings that the ledger lacks, and the reversal of money that is no longer unmatched.
+fn missing_postings(recorded: &Record, current: &Record) -> Vec<(usize, Posting)> {
+    let mut postings = recorded.postings_beyond(current);
+    if current.is_early_report_of(recorded) {
+        for (_, mut posting) in current.postings_beyond(recorded) {
+            posting
+                .legs
+                .iter_mut()
+                .for_each(|leg| leg.amount = leg.amount.wrapping_neg());
+            postings.push((usize::MAX, posting));
+        }
+    }
+    postings
+}

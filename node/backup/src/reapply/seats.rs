@@ -1,0 +1,146 @@
+//! Which places are available to the orders that come back, and the seat planes afterwards.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use domain::SectionPlanes;
+use domain::SectionPlanes::{General, Seated};
+use domain::ids::{HoldId, OrderId};
+use domain::order::OrderState;
+use domain::outcome::SeatRun;
+use domain::state::SaleState;
+
+use super::KEPT_FOR;
+use super::record::{PricedHold, Record, Versions};
+
+/// Planes in which every place that somebody has counts as sold.
+pub struct Occupancy(Vec<SectionPlanes>);
+
+impl Occupancy {
+    /// Starts with all that a plan leaves as it is. Only blocks since the restore count, except those for lost orders.
+    pub fn of_the_rest(
+        versions: &Versions<'_>,
+        changed: &BTreeSet<OrderId>,
+        holds: &BTreeMap<HoldId, PricedHold>,
+    ) -> Occupancy {
+        let mut planes = vacated(&versions.current.state.planes);
+        for pair in planes.iter_mut().zip(&versions.base.state.planes) {
+            if let (Seated { blocked, .. }, Seated { blocked: old, .. }) = pair {
+                blocked
+                    .iter_mut()
+                    .zip(old)
+                    .for_each(|(word, old)| *word &= !old);
+            }
+        }
+        let purposes = versions.current.state.purposes.iter();
+        for run in purposes
+            .filter(|it| it.name.starts_with(KEPT_FOR))
+            .flat_map(|it| &it.seats)
+        {
+            if let Seated { blocked, .. } = &mut planes[usize::from(run.section)] {
+                bits(run).for_each(|(word, bit)| blocked[word] &= !bit);
+            }
+        }
+        let staying = versions
+            .current
+            .records
+            .iter()
+            .filter(|(id, _)| !changed.contains(id));
+        let held = holds.values().flat_map(|(hold, _)| hold.seats.as_slice());
+        for run in staying.flat_map(|(_, record)| record.seats()).chain(held) {
+            occupy(&mut planes, run, true);
+        }
+        Occupancy(planes)
+    }
+
+    /// Adds the places of a family, or names an order whose places are not available.
+    pub fn add(&mut self, family: &[(OrderId, Record)]) -> Result<(), (OrderId, String)> {
+        for (id, record) in family {
+            for run in record.seats() {
+                let is_available = match &self.0[usize::from(run.section)] {
+                    General { capacity, sold, .. } => sold + u32::from(run.count) <= *capacity,
+                    Seated { sold, blocked, .. } => {
+                        bits(run).all(|(word, bit)| (sold[word] | blocked[word]) & bit == 0)
+                    }
+                };
+                if !is_available {
+                    return Err((*id, "has places that are now held, sold or blocked".into()));
+                }
+                occupy(&mut self.0, run, true);
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Makes a state's planes and purposes follow its holds and orders.
+pub fn redraw(state: &mut SaleState) {
+    let mut planes = vacated(&state.planes);
+    let paid = state
+        .orders
+        .iter()
+        .filter(|order| order.state == OrderState::Paid);
+    let held = state.holds.iter().map(|hold| (&hold.seats, false));
+    for (seats, is_sold) in paid.map(|order| (&order.seats, true)).chain(held) {
+        seats
+            .as_slice()
+            .iter()
+            .for_each(|run| occupy(&mut planes, run, is_sold));
+    }
+    for purpose in &mut state.purposes {
+        for run in std::mem::take(&mut purpose.seats) {
+            let Seated { blocked, .. } = &planes[usize::from(run.section)] else {
+                continue;
+            };
+            let left = (run.first..)
+                .zip(bits(&run))
+                .filter(|(_, (word, bit))| blocked[*word] & bit != 0);
+            let left: Vec<u32> = left.map(|(seat, _)| seat).collect();
+            let runs = left.chunk_by(|one, next| one + 1 == *next);
+            purpose.seats.extend(runs.map(|seats| SeatRun {
+                first: seats[0],
+                count: seats.len() as u16,
+                ..run
+            }));
+        }
+    }
+    state.purposes.retain(|purpose| !purpose.seats.is_empty());
+    state.planes = planes;
+}
+
+/// Returns the planes with nothing held or sold.
+pub fn vacated(planes: &[SectionPlanes]) -> Vec<SectionPlanes> {
+    let mut planes = planes.to_vec();
+    for section in &mut planes {
+        match section {
+            General { held, sold, .. } => (*held, *sold) = (0, 0),
+            Seated { held, sold, .. } => {
+                held.fill(0);
+                sold.fill(0);
+            }
+        }
+    }
+    planes
+}
+
+fn occupy(planes: &mut [SectionPlanes], run: &SeatRun, is_sold: bool) {
+    match &mut planes[usize::from(run.section)] {
+        General { held, sold, .. } => *(if is_sold { sold } else { held }) += u32::from(run.count),
+        Seated {
+            held,
+            sold,
+            blocked,
+            ..
+        } => {
+            let plane = if is_sold { sold } else { held };
+            for (word, bit) in bits(run) {
+                plane[word] |= bit;
+                blocked[word] &= !bit;
+            }
+        }
+    }
+}
+
+/// Returns the word and the bit of each seat.
+fn bits(run: &SeatRun) -> impl Iterator<Item = (usize, u64)> + use<> {
+    (run.first..run.first + u32::from(run.count)).map(|seat| (seat as usize / 64, 1 << (seat % 64)))
+}

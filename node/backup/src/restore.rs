@@ -1,0 +1,288 @@
+//! `onsale restore`: makes the folder of one node out of a backup, offline. The backup is only read.
+
+use std::fmt;
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context as _, bail, ensure};
+use cluster::map::{Expelled, Map, NodeEntry, NodeState, Seizure};
+use cluster::restore::Contents;
+use onsale_api::gap::Gap;
+use onsale_api::requests::Acknowledged;
+use prost::Message as _;
+
+use crate::carry_over::{CarriedOver, mend};
+use crate::cut::Cut;
+use crate::gap::{self, GAP_FILE};
+use crate::target::Target;
+use crate::{Backup, claim, converge, earlier, moment, now_ms};
+
+pub struct Options {
+    /// The restore point; `None`: everything that the backup has.
+    pub at_ms: Option<u64>,
+    /// The node that will run on the directory; `None`: the backed-up cluster's first.
+    pub node: Option<NodeEntry>,
+    /// That node's `log.segment_mib`.
+    pub segment_mib: u64,
+    /// Whether that node stops the nodes of the backed-up cluster for good.
+    pub fences: bool,
+}
+
+impl Default for Options {
+    fn default() -> Options {
+        Options {
+            at_ms: None,
+            node: None,
+            segment_mib: cluster::log::Config::default().segment_bytes >> 20,
+            fences: false,
+        }
+    }
+}
+
+/// A folder that was made.
+pub struct Restored {
+    pub folder: PathBuf,
+    pub node: NodeEntry,
+    pub at_ms: u64,
+    pub mended: CarriedOver,
+    pub gap: Gap,
+    pub digests: u64,
+    /// The nodes that the restored one fences off.
+    pub fenced: Vec<Expelled>,
+}
+
+/// Restores a backup into an empty directory.
+pub async fn restore(
+    backup: &Backup,
+    options: &Options,
+    folder: &Path,
+) -> anyhow::Result<Restored> {
+    let target = Target::begin(folder)?;
+    let mut backup = backup.clone();
+    let (mut cut, complete_ms) = loop {
+        match replay(&backup, options.at_ms).await {
+            Err(error) if backup.set_aside(&error) => {}
+            replayed => break replayed?,
+        }
+    };
+    let at_ms = options.at_ms.unwrap_or(complete_ms);
+    let node = match &options.node {
+        Some(node) => node.clone(),
+        None => {
+            let mut nodes = cut.later_map.nodes.values();
+            let first = nodes.find(|node| node.state == NodeState::Active);
+            first
+                .context("the backup names no node: give --config")?
+                .clone()
+        }
+    };
+    let mut notes: Vec<String> = backup
+        .damage()
+        .map(|damage| format!("left out: {damage}"))
+        .collect();
+    notes.extend(converge::sales(&mut cut.later_groups)?);
+    if options.at_ms.is_none() {
+        cut.groups.clone_from(&cut.later_groups);
+    } else {
+        let holes = backup
+            .groups
+            .iter()
+            .filter_map(|(group, history)| history.missing(*group));
+        notes.extend(
+            holes.map(|hole| {
+                format!("{hole}. Orders and refunds from there on are NOT in {GAP_FILE}")
+            }),
+        );
+        earlier::add_later_events(&mut cut, &mut notes)?;
+    }
+    let mut mended = mend(&mut cut)?;
+    if options.at_ms.is_none() {
+        converge::map(&mut cut);
+    } else if !mended.recordings.is_empty() {
+        earlier::ensure_two_groups(&mut cut);
+    }
+    let mut fenced = Vec::new();
+    cut.map.seizure = Seizure::default();
+    if options.fences {
+        fenced = predecessors(&backup, &cut.later_map, &mut notes)?;
+        cut.map.seizure = cut.later_map.seizure.with(&fenced);
+    }
+    mended.notes.extend(notes);
+    let gap = gap::by_channel(
+        std::mem::take(&mut mended.gap),
+        std::mem::take(&mut mended.recordings),
+        &cut.map,
+        at_ms,
+        complete_ms,
+    );
+    let ends = backup.groups.values().map(|history| history.end());
+    let states = cut.groups.into_iter();
+    let contents = Contents {
+        node: node.clone(),
+        map: cut.map,
+        trail: cut.trail,
+        states: states
+            .map(|(group, state)| (group, state.encode_to_vec().into()))
+            .collect(),
+        index: cluster::restore::first_index_after(ends.max().unwrap_or(0)),
+    };
+    let written = target.write(contents, options.segment_mib, &gap).await;
+    written.with_context(|| format!("cannot make {}", folder.display()))?;
+    Ok(Restored {
+        folder: folder.to_owned(),
+        node,
+        at_ms,
+        mended,
+        gap,
+        digests: cut.digests,
+        fenced,
+    })
+}
+
+/// Returns the state to restore, and the time until which the backup has everything.
+async fn replay(backup: &Backup, at_ms: Option<u64>) -> anyhow::Result<(Cut, u64)> {
+    let ends = backup.groups.values().map(|history| history.spans().pop());
+    let ends_ms = ends.map(|span| span.map_or(0, |span| span.until_ms));
+    let complete_ms = ends_ms.fold(now_ms(), u64::min);
+    let mut groups = backup.groups.iter();
+    let mut cut = match (
+        at_ms,
+        groups.find_map(|(group, history)| history.missing(*group)),
+    ) {
+        (None, None) => Cut::latest(backup).await?,
+        (None, Some(missing)) => bail!("{missing}. With --at you can restore {}", covered(backup)?),
+        (Some(at_ms), _) => {
+            let is_covered = backup.moments()?.iter().any(|span| span.contains(at_ms));
+            let at = moment(at_ms);
+            ensure!(
+                is_covered,
+                "{at} cannot be restored: the backup covers {}",
+                covered(backup)?
+            );
+            Cut::at(backup, at_ms).await?
+        }
+    };
+    cut.find_moved(backup, complete_ms).await?;
+    Ok((cut, complete_ms))
+}
+
+/// Describes the restore points.
+fn covered(backup: &Backup) -> anyhow::Result<String> {
+    let spans = backup.moments()?.into_iter();
+    let spans = spans.map(|span| format!("{} to {}", moment(span.from_ms), moment(span.until_ms)));
+    Ok(spans.collect::<Vec<_>>().join(", and "))
+}
+
+/// Returns the data directories of the backed-up cluster's nodes.
+fn predecessors(
+    backup: &Backup,
+    map: &Map,
+    notes: &mut Vec<String>,
+) -> anyhow::Result<Vec<Expelled>> {
+    let known = claim::incarnations(&backup.store)?;
+    let mut folders = Vec::new();
+    for node in map.nodes.values() {
+        let before = folders.len();
+        folders.extend(
+            known
+                .range((node.id, 0)..=(node.id, u64::MAX))
+                .map(|&(_, life)| Expelled {
+                    node: node.id,
+                    life,
+                    peer_address: node.peer_address.clone(),
+                }),
+        );
+        if folders.len() == before {
+            notes.push(format!(
+                "old node {} cannot be fenced off, because the backup does not identify it: keep it switched off",
+                node.id
+            ));
+        }
+    }
+    Ok(folders)
+}
+
+impl Restored {
+    pub fn orders(&self) -> usize {
+        self.mended.orders.values().sum()
+    }
+}
+
+impl fmt::Display for Restored {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let (mended, node, folder) = (&self.mended, &self.node, self.folder.display());
+        let at = onsale_api::local_time::repeated(&moment(self.at_ms));
+        let (events, orders) = (mended.orders.len(), self.orders());
+        writeln!(
+            f,
+            "restored to {at}: {events} events, {orders} orders; {} digests were equal",
+            self.digests
+        )?;
+        writeln!(
+            f,
+            "repeated from later: {} entries of personal data erased, {} keys revoked",
+            mended.erased, mended.revoked
+        )?;
+        for note in &mended.notes {
+            writeln!(f, "{note}")?;
+        }
+        for channel in &self.gap.channels {
+            let count = |kinds: &[Acknowledged]| {
+                let lines = channel.lines.iter();
+                lines.filter(|line| kinds.contains(&line.what.told)).count()
+            };
+            writeln!(
+                f,
+                "told later to {} (channel {}): {} orders confirmed, {} cancelled, {} shrunk, {} holds released",
+                channel.partner,
+                channel.channel,
+                count(&[Acknowledged::Confirmed, Acknowledged::ConfirmedAndCancelled]),
+                count(&[Acknowledged::Cancelled, Acknowledged::ConfirmedAndCancelled]),
+                count(&[Acknowledged::Shrunk]),
+                count(&[Acknowledged::Released])
+            )?;
+        }
+        writeln!(
+            f,
+            "next: start node {} on {folder} with node.peer_address {} and a new, empty place as backup.to",
+            node.id, node.peer_address
+        )?;
+        if mended.sealed > 0 {
+            writeln!(
+                f,
+                "  give it the old privacy.master_key: {} entries are sealed under it",
+                mended.sealed
+            )?;
+        }
+        if !self.gap.channels.is_empty() || !self.gap.recordings.is_empty() {
+            writeln!(
+                f,
+                "  before partners call: onsale ctl orders reinstate {folder}/{GAP_FILE}\n  \
+                 until then, seats that were sold later are on sale, and tickets that were refunded or used later are valid"
+            )?;
+        }
+        writeln!(
+            f,
+            "  ask the partners what they were told after {}",
+            self.gap.complete_until
+        )?;
+        if !self.fenced.is_empty() {
+            let mut old: Vec<String> = self
+                .fenced
+                .iter()
+                .map(|it| format!("{} ({})", it.node, it.peer_address))
+                .collect();
+            old.dedup();
+            writeln!(
+                f,
+                "  it stops these old nodes for good when it reaches them: {}\n  old nodes that it cannot reach can sell \
+                 the same seats: keep them switched off until their data directories are empty",
+                old.join(", ")
+            )?;
+        }
+        write!(
+            f,
+            "  the others start on empty directories, with their old cluster.founders or cluster.join = {:?}",
+            node.http_address
+        )
+    }
+}

@@ -1,0 +1,166 @@
+//! The place where a backup lies: named objects, each written whole or not at all. Knows nothing of what they mean.
+
+mod bucket;
+mod cipher;
+mod directory;
+
+use std::fmt;
+use std::sync::Arc;
+
+use anyhow::{Context as _, anyhow, bail, ensure};
+use bytes::Bytes;
+
+use self::cipher::Cipher;
+use crate::BackupConfig;
+use crate::layout::{CLUSTER, Damage};
+
+/// The most requests that one reader or one deletion has open.
+pub(crate) const PARALLEL_REQUESTS: usize = 32;
+
+/// A folder or a bucket. Cheap to clone. Its calls block, and its errors name the object.
+#[derive(Clone)]
+pub struct Store {
+    objects: Arc<dyn Objects>,
+    place: Arc<str>,
+    cipher: Option<Arc<Cipher>>,
+}
+
+/// An object's name, and its length in bytes.
+pub(crate) type Listed = (String, u64);
+
+/// Names are `NAME` or `FOLDER/NAME`.
+trait Objects: Send + Sync {
+    fn get(&self, name: &str) -> anyhow::Result<Option<Bytes>>;
+    /// Returns when the object is durable. With `replace` false, one that is there already stays.
+    fn put(&self, name: &str, bytes: Bytes, replace: bool) -> anyhow::Result<()>;
+    /// Lists the objects in a folder whose names sort behind `after`, without the folder's name.
+    fn list(&self, folder: &str, after: &str) -> anyhow::Result<Vec<Listed>>;
+    /// Lists the folders.
+    fn folders(&self) -> anyhow::Result<Vec<String>>;
+    /// An object that is not there counts as deleted.
+    fn delete(&self, name: &str) -> anyhow::Result<()>;
+}
+
+impl Store {
+    /// Opens the store that `to` names; `None`: it names none. Nothing is read or written yet.
+    pub fn configured(config: &BackupConfig) -> anyhow::Result<Option<Store>> {
+        config.is_on().then(|| Store::open(config)).transpose()
+    }
+
+    pub fn open(config: &BackupConfig) -> anyhow::Result<Store> {
+        let place = config.to.as_str();
+        let objects: Arc<dyn Objects> = match place.split_once("://") {
+            None if place.is_empty() => bail!("no backup is named"),
+            None => Arc::new(directory::Folder(place.into())),
+            Some(("s3", bucket)) => {
+                let variable = |name: &str| std::env::var(name).ok();
+                Arc::new(bucket::Bucket::open(bucket, config, variable)?)
+            }
+            Some((scheme, _)) => {
+                bail!("{scheme}:// is not known: name a folder, or s3://BUCKET/PREFIX")
+            }
+        };
+        let key_file = Some(&config.key_file).filter(|path| !path.as_os_str().is_empty());
+        Ok(Store {
+            objects,
+            place: place.into(),
+            cipher: key_file
+                .map(|path| Cipher::read(path).map(Arc::new))
+                .transpose()?,
+        })
+    }
+
+    pub(crate) fn get(&self, name: &str) -> anyhow::Result<Option<Bytes>> {
+        let got = self.objects.get(name);
+        let got = got.with_context(|| format!("cannot read {self}/{name}"))?;
+        got.map(|object| self.decrypt(name, object)).transpose()
+    }
+
+    /// The claim is read before anything else, so it tells a wrong key from damage.
+    fn decrypt(&self, name: &str, object: Bytes) -> anyhow::Result<Bytes> {
+        let is_encrypted = cipher::is_encrypted(&object);
+        let Some(cipher) = &self.cipher else {
+            ensure!(
+                !is_encrypted,
+                "{self} is encrypted: name its key as backup.key_file, or with --key-file"
+            );
+            return Ok(object);
+        };
+        match cipher.decrypt(name, &object) {
+            Some(bytes) => Ok(bytes),
+            None if name != CLUSTER => Err(Damage::new(name, "it cannot be decrypted").into()),
+            None if is_encrypted => bail!("{self} was encrypted with another key"),
+            None => bail!(
+                "{self} is not encrypted: use it without a key. An encrypted backup needs an empty place"
+            ),
+        }
+    }
+
+    /// Reads an object that was listed.
+    pub(crate) fn read(&self, name: &str) -> anyhow::Result<Bytes> {
+        Ok(self
+            .get(name)?
+            .ok_or_else(|| Damage::new(name, "it is gone"))?)
+    }
+
+    pub(crate) fn put(&self, name: &str, bytes: Bytes) -> anyhow::Result<()> {
+        self.write(name, bytes, true)
+    }
+
+    /// Writes an object unless there is one. Of two that try at once, one wins.
+    pub(crate) fn put_if_absent(&self, name: &str, bytes: Bytes) -> anyhow::Result<()> {
+        self.write(name, bytes, false)
+    }
+
+    fn write(&self, name: &str, bytes: Bytes, replace: bool) -> anyhow::Result<()> {
+        let object = match &self.cipher {
+            Some(cipher) => cipher.encrypt(name, &bytes),
+            None => Ok(bytes),
+        };
+        let put = object.and_then(|object| self.objects.put(name, object, replace));
+        put.with_context(|| format!("cannot write {self}/{name}"))
+    }
+
+    pub(crate) fn list(&self, folder: &str) -> anyhow::Result<Vec<Listed>> {
+        self.list_after(folder, "")
+    }
+
+    pub(crate) fn list_after(&self, folder: &str, after: &str) -> anyhow::Result<Vec<Listed>> {
+        let listed = self.objects.list(folder, after);
+        listed.with_context(|| format!("cannot list {self}/{folder}"))
+    }
+
+    pub(crate) fn folders(&self) -> anyhow::Result<Vec<String>> {
+        let listed = self.objects.folders();
+        listed.with_context(|| format!("cannot list {self}"))
+    }
+
+    pub(crate) fn delete(&self, name: &str) -> anyhow::Result<()> {
+        let deleted = self.objects.delete(name);
+        deleted.with_context(|| format!("cannot delete {self}/{name}"))
+    }
+
+    /// Deletes objects, several at a time and roughly in order.
+    pub(crate) fn delete_all(&self, names: &[String]) -> anyhow::Result<()> {
+        names.chunks(PARALLEL_REQUESTS).try_for_each(|names| {
+            std::thread::scope(|scope| {
+                let spawn = |name| {
+                    std::thread::Builder::new().spawn_scoped(scope, move || self.delete(name))
+                };
+                let deletions: Vec<_> = names.iter().map(|name| spawn(name)).collect();
+                let mut deletions = deletions.into_iter();
+                deletions.try_for_each(|deletion| {
+                    deletion?
+                        .join()
+                        .map_err(|_| anyhow!("a deletion panicked"))?
+                })
+            })
+        })
+    }
+}
+
+impl fmt::Display for Store {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(self.place.trim_end_matches('/'))
+    }
+}

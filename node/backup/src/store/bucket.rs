@@ -1,0 +1,297 @@
+//! A store in a bucket of S3, or of a server that speaks like it.
+//!
+//! Credentials come from the configuration or the environment. Only with `backup.use_role` does the client ask a metadata
+//! service for them.
+
+use std::sync::{Arc, OnceLock, mpsc};
+use std::time::Duration;
+
+use anyhow::{Context as _, anyhow, ensure};
+use bytes::Bytes;
+use futures::TryStreamExt as _;
+use object_store::aws::{AmazonS3, AmazonS3Builder, AmazonS3ConfigKey};
+use object_store::path::Path;
+use object_store::{
+    ClientOptions, Error, ObjectStore as _, ObjectStoreExt as _, PutMode, RetryConfig,
+};
+use tokio::runtime::Runtime;
+
+use super::{Listed, Objects};
+use crate::BackupConfig;
+
+/// A request for a small object that takes longer is given up, so that a dead connection costs little.
+const SMALL_LIMIT: Duration = Duration::from_secs(20);
+/// Larger ones get a second more for each of so many bytes.
+const BYTES_PER_S_MIN: usize = 256 << 10;
+/// The time that a download or a listing may take.
+const LONG_LIMIT: Duration = Duration::from_secs(3_600);
+
+/// The time in which a rival's unconditional write is assumed to arrive.
+const RIVAL_WITHIN: Duration = Duration::from_secs(2);
+
+/// The variables by which AWS tells a process where the credentials of its role are.
+const ROLE_VARIABLES: [(&str, AmazonS3ConfigKey); 8] = [
+    (
+        "AWS_WEB_IDENTITY_TOKEN_FILE",
+        AmazonS3ConfigKey::WebIdentityTokenFile,
+    ),
+    ("AWS_ROLE_ARN", AmazonS3ConfigKey::RoleArn),
+    ("AWS_ROLE_SESSION_NAME", AmazonS3ConfigKey::RoleSessionName),
+    ("AWS_ENDPOINT_URL_STS", AmazonS3ConfigKey::StsEndpoint),
+    (
+        "AWS_CONTAINER_CREDENTIALS_RELATIVE_URI",
+        AmazonS3ConfigKey::ContainerCredentialsRelativeUri,
+    ),
+    (
+        "AWS_CONTAINER_CREDENTIALS_FULL_URI",
+        AmazonS3ConfigKey::ContainerCredentialsFullUri,
+    ),
+    (
+        "AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE",
+        AmazonS3ConfigKey::ContainerAuthorizationTokenFile,
+    ),
+    (
+        "AWS_EC2_METADATA_SERVICE_ENDPOINT",
+        AmazonS3ConfigKey::MetadataEndpoint,
+    ),
+];
+
+pub(super) struct Bucket {
+    client: Arc<AmazonS3>,
+    prefix: Path,
+}
+
+impl Bucket {
+    /// `place` is `BUCKET/PREFIX`. `variable` reads the environment.
+    pub fn open(
+        place: &str,
+        config: &BackupConfig,
+        variable: impl Fn(&str) -> Option<String>,
+    ) -> anyhow::Result<Bucket> {
+        let (bucket, prefix) = place.split_once('/').unwrap_or((place, ""));
+        let is_plain = |letter: char| letter.is_ascii_alphanumeric() || "-._".contains(letter);
+        ensure!(
+            !bucket.is_empty() && bucket.chars().all(is_plain),
+            "{bucket:?} is no name of a bucket: write s3://BUCKET/PREFIX"
+        );
+        let given = |value: &str| (!value.is_empty()).then(|| value.to_owned());
+        let variable = |name: &str| given(variable(name)?.trim());
+        let region = given(&config.region).or_else(|| variable("AWS_REGION"));
+        let region = region.or_else(|| variable("AWS_DEFAULT_REGION"));
+        let region = region.unwrap_or_else(|| "us-east-1".into());
+        // The client puts it into a header, and would panic.
+        ensure!(
+            region.chars().all(is_plain),
+            "{region:?} is not a valid region"
+        );
+
+        let options = ClientOptions::new().with_timeout_disabled();
+        let retry = RetryConfig {
+            max_retries: 2,
+            ..RetryConfig::default()
+        };
+        let builder = AmazonS3Builder::new()
+            .with_client_options(options)
+            .with_retry(retry)
+            .with_bucket_name(bucket)
+            .with_region(region)
+            .with_virtual_hosted_style_request(config.virtual_hosted)
+            // Some stores lack the bulk delete, and objects are deleted one by one anyway.
+            .with_disable_bulk_delete(true);
+        let mut builder = with_credentials(builder, config, &variable)?;
+        if let Some(endpoint) = given(&config.endpoint).or_else(|| variable("AWS_ENDPOINT_URL")) {
+            let uri = endpoint.parse::<ureq::http::Uri>().ok();
+            ensure!(
+                uri.is_some_and(|uri| matches!(uri.scheme_str(), Some("http" | "https"))),
+                "the endpoint must be like https://store.example:9000, is {endpoint:?}"
+            );
+            let is_plain_text = endpoint.starts_with("http://");
+            let in_host = format!("://{bucket}.");
+            let endpoint = if config.virtual_hosted && !endpoint.contains(&in_host) {
+                endpoint.trim_end_matches('/').replacen("://", &in_host, 1)
+            } else {
+                endpoint
+            };
+            builder = builder
+                .with_allow_http(is_plain_text)
+                .with_endpoint(endpoint);
+        }
+        // The HTTP client takes the process's cryptography. It is the same if it was installed before.
+        let _installed = Arc::unwrap_or_clone(tls::cryptography()).install_default();
+        Ok(Bucket {
+            client: Arc::new(builder.build()?),
+            prefix: Path::parse(prefix)?,
+        })
+    }
+
+    fn path(&self, name: &str) -> Path {
+        Path::from_iter(self.prefix.parts().chain(name.split('/').map(Into::into)))
+    }
+
+    /// Runs a request on the stores' own thread, and waits for it.
+    fn ask<T: Send + 'static, F>(
+        &self,
+        limit: Duration,
+        request: impl FnOnce(Arc<AmazonS3>) -> F,
+    ) -> anyhow::Result<T>
+    where
+        F: Future<Output = Result<T, Error>> + Send + 'static,
+    {
+        static RUNTIME: OnceLock<std::io::Result<Runtime>> = OnceLock::new();
+        let runtime = RUNTIME.get_or_init(|| {
+            let mut builder = tokio::runtime::Builder::new_multi_thread();
+            builder.worker_threads(2).thread_name("backup-store");
+            builder.enable_all().build()
+        });
+        let runtime = runtime.as_ref().map_err(|error| anyhow!("{error}"))?;
+        let (reply, answer) = mpsc::sync_channel(1);
+        let request = request(Arc::clone(&self.client));
+        let task = runtime.spawn(async move { reply.send(request.await).is_ok() });
+        let answer = answer.recv_timeout(limit);
+        task.abort();
+        Ok(answer.context("the store does not answer")??)
+    }
+}
+
+fn with_credentials(
+    mut builder: AmazonS3Builder,
+    config: &BackupConfig,
+    variable: &dyn Fn(&str) -> Option<String>,
+) -> anyhow::Result<AmazonS3Builder> {
+    if config.use_role {
+        for (name, key) in ROLE_VARIABLES {
+            if let Some(value) = variable(name) {
+                builder = builder.with_config(key, value);
+            }
+        }
+        return Ok(builder);
+    }
+    let (id, secret, token) = if config.access_key_id.is_empty() {
+        let keys = variable("AWS_ACCESS_KEY_ID").zip(variable("AWS_SECRET_ACCESS_KEY"));
+        let (id, secret) = keys.context(
+            "an object store needs credentials: backup.access_key_id and backup.secret_access_key, \
+             AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or backup.use_role",
+        )?;
+        (id, secret, variable("AWS_SESSION_TOKEN"))
+    } else {
+        (
+            config.access_key_id.clone(),
+            config.secret_access_key.clone(),
+            None,
+        )
+    };
+    // The client puts these into headers, and would panic.
+    let is_printable = |text: &String| text.bytes().all(|byte| byte.is_ascii_graphic());
+    ensure!(
+        [&id].into_iter().chain(&token).all(is_printable),
+        "the access key ID or its session token contains spaces or unprintable characters"
+    );
+    if let Some(token) = token {
+        builder = builder.with_token(token);
+    }
+    Ok(builder
+        .with_access_key_id(id)
+        .with_secret_access_key(secret))
+}
+
+/// Returns whether a store has refused a request for a feature that it lacks.
+fn is_unsupported(error: &anyhow::Error) -> bool {
+    let text = format!("{error:#}");
+    text.contains("NotImplemented") || text.contains("Not Implemented")
+}
+
+/// Returns the time that an object of so many bytes may take.
+fn limit_for(bytes: usize) -> Duration {
+    SMALL_LIMIT + Duration::from_secs((bytes / BYTES_PER_S_MIN) as u64)
+}
+
+impl Objects for Bucket {
+    fn get(&self, name: &str) -> anyhow::Result<Option<Bytes>> {
+        let path = self.path(name);
+        let found = self.ask(SMALL_LIMIT, |client| async move {
+            match client.get(&path).await {
+                Err(Error::NotFound { .. }) => Ok(None),
+                found => found.map(Some),
+            }
+        })?;
+        let download = |found: object_store::GetResult| {
+            self.ask(limit_for(found.meta.size as usize), |_| found.bytes())
+        };
+        found.map(download).transpose()
+    }
+
+    fn put(&self, name: &str, bytes: Bytes, replace: bool) -> anyhow::Result<()> {
+        let path = self.path(name);
+        let mode = if replace {
+            PutMode::Overwrite
+        } else {
+            PutMode::Create
+        };
+        let payload = bytes.clone().into();
+        let put = self.ask(limit_for(bytes.len()), |client| async move {
+            match client.put_opts(&path, payload, mode.into()).await {
+                Err(Error::AlreadyExists { .. }) if !replace => Ok(()),
+                put => put.map(drop),
+            }
+        });
+        if replace || !put.as_ref().is_err_and(is_unsupported) {
+            return put;
+        }
+        // Without conditional writes the last of several rivals wins. After the pause they all read the same.
+        if self.get(name)?.is_none() {
+            self.put(name, bytes, true)?;
+        }
+        std::thread::sleep(RIVAL_WITHIN);
+        Ok(())
+    }
+
+    fn list(&self, folder: &str, after: &str) -> anyhow::Result<Vec<Listed>> {
+        let prefix = self.path(folder);
+        let mut objects = match after {
+            "" => self.client.list(Some(&prefix)),
+            _ => (self.client)
+                .list_with_offset(Some(&prefix), &self.path(&format!("{folder}/{after}"))),
+        };
+        self.ask(LONG_LIMIT, |_| async move {
+            let mut listed = Vec::new();
+            loop {
+                let next = tokio::time::timeout(SMALL_LIMIT, objects.try_next()).await;
+                let silent = |elapsed| Error::Generic {
+                    store: "S3",
+                    source: Box::new(elapsed),
+                };
+                let Some(object) = next.map_err(silent)?? else {
+                    return Ok(listed);
+                };
+                listed.extend(
+                    object
+                        .location
+                        .filename()
+                        .map(|name| (name.to_owned(), object.size)),
+                );
+            }
+        })
+    }
+
+    fn folders(&self) -> anyhow::Result<Vec<String>> {
+        let prefix = self.prefix.clone();
+        let listed = self.ask(SMALL_LIMIT, |client| async move {
+            client.list_with_delimiter(Some(&prefix)).await
+        })?;
+        let names = listed.common_prefixes.iter().filter_map(Path::filename);
+        Ok(names.map(str::to_owned).collect())
+    }
+
+    fn delete(&self, name: &str) -> anyhow::Result<()> {
+        let path = self.path(name);
+        self.ask(SMALL_LIMIT, |client| async move {
+            match client.delete(&path).await {
+                Err(Error::NotFound { .. }) => Ok(()),
+                deleted => deleted,
+            }
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests;

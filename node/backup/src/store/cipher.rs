@@ -1,0 +1,64 @@
+//! Encrypts a backup's objects with AES-256-GCM. Names and sizes stay visible.
+//!
+//! An object is `MAGIC`, a random nonce, and the ciphertext with its tag. Its name is authenticated too, so no object
+//! can take another's place.
+
+use std::path::Path;
+
+use anyhow::{Context as _, anyhow};
+use bytes::Bytes;
+use onsale_auth::secret::random;
+use ring::aead::{AES_256_GCM, Aad, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
+
+const MAGIC: &[u8; 8] = b"ONSALEE1";
+
+pub(super) struct Cipher(LessSafeKey);
+
+pub(super) fn is_encrypted(bytes: &[u8]) -> bool {
+    bytes.starts_with(MAGIC)
+}
+
+impl Cipher {
+    pub fn read(key_file: &Path) -> anyhow::Result<Cipher> {
+        let key = onsale_auth::secret::read_key(key_file);
+        let key = key
+            .with_context(|| format!("cannot use the backup's key file {}", key_file.display()))?;
+        let key =
+            UnboundKey::new(&AES_256_GCM, &key).map_err(|_| anyhow!("the key is too short"))?;
+        Ok(Cipher(LessSafeKey::new(key)))
+    }
+
+    pub fn encrypt(&self, name: &str, bytes: &[u8]) -> anyhow::Result<Bytes> {
+        let nonce: [u8; NONCE_LEN] = random()?;
+        let mut object =
+            Vec::with_capacity(MAGIC.len() + NONCE_LEN + bytes.len() + AES_256_GCM.tag_len());
+        for part in [&MAGIC[..], &nonce, bytes] {
+            object.extend_from_slice(part);
+        }
+        let (nonce, body) = (
+            Nonce::assume_unique_for_key(nonce),
+            &mut object[MAGIC.len() + NONCE_LEN..],
+        );
+        let tag = self
+            .0
+            .seal_in_place_separate_tag(nonce, Aad::from(name), body);
+        object.extend_from_slice(
+            tag.map_err(|_| anyhow!("it is too large to encrypt"))?
+                .as_ref(),
+        );
+        Ok(object.into())
+    }
+
+    /// Returns `None` if the object was changed, or was not encrypted with this key under this name.
+    pub fn decrypt(&self, name: &str, object: &[u8]) -> Option<Bytes> {
+        let (nonce, body) = object.strip_prefix(MAGIC)?.split_first_chunk()?;
+        let (nonce, mut body) = (Nonce::assume_unique_for_key(*nonce), body.to_vec());
+        let length = self
+            .0
+            .open_in_place(nonce, Aad::from(name), &mut body)
+            .ok()?
+            .len();
+        body.truncate(length);
+        Some(body.into())
+    }
+}

@@ -1,0 +1,110 @@
+//! `onsale verify-backup`: reads every object, replays every log, and compares with the digests that the cluster recorded
+//! and with each later snapshot. Needs no cluster and writes nothing.
+
+use std::fmt;
+
+use anyhow::ensure;
+use cluster::types::GroupId;
+
+use crate::playback::Playback;
+use crate::{Backup, Span, Start, moment};
+
+/// What was found in a backup.
+#[derive(Clone, Debug, Default)]
+pub struct Verdict {
+    pub groups: usize,
+    pub entries: u64,
+    pub snapshots: u64,
+    pub digests: u64,
+    pub spans: Vec<Span>,
+    /// Damaged objects and missing entries, in words.
+    pub holes: Vec<String>,
+    /// The groups that a new snapshot would repair.
+    pub repairs: Vec<GroupId>,
+}
+
+/// Reports damage and holes. Fails at a digest that differs.
+pub async fn verify(backup: &Backup) -> anyhow::Result<Verdict> {
+    let (mut backup, mut verdict) = (backup.clone(), Verdict::default());
+    for group in backup.groups() {
+        let before = verdict.clone();
+        while let Err(error) = verify_group(&backup, group, &mut verdict).await {
+            if !backup.set_aside(&error) {
+                return Err(error);
+            }
+            verdict = before.clone();
+        }
+        verdict.groups += 1;
+        let history = backup.history(group)?;
+        verdict.holes.extend(history.missing(group));
+        verdict
+            .repairs
+            .extend(history.needs_snapshot().then_some(group));
+    }
+    verdict.holes.extend(backup.damage());
+    match backup.moments() {
+        Ok(spans) => verdict.spans = spans,
+        Err(error) if verdict.holes.is_empty() => return Err(error),
+        Err(_) => {}
+    }
+    Ok(verdict)
+}
+
+async fn verify_group(
+    backup: &Backup,
+    group: GroupId,
+    verdict: &mut Verdict,
+) -> anyhow::Result<()> {
+    let history = backup.history(group)?;
+    let starts = history.starts();
+    // The digest that the replay so far has come to, where the next start is.
+    let mut reached = None;
+    for (at, start) in starts.iter().enumerate() {
+        let next = starts.get(at + 1).map(Start::first);
+        let mut stretch = *start;
+        stretch.end = next.map_or(start.end, |next| next.min(start.end));
+        let mut playback = Playback::begin(backup, group, &stretch).await?;
+        if let Some(reached) = reached.take() {
+            ensure!(
+                playback.digest().await? == reached,
+                "group {group}: the snapshot at entry {} is not the state that the log leads to",
+                playback.index
+            );
+            verdict.digests += 1;
+        }
+        playback.play(|_, _| false, |_| ()).await?;
+        verdict.snapshots += u64::from(start.base.is_some());
+        verdict.entries += playback.entries;
+        verdict.digests += playback.digests;
+        match next {
+            Some(next) if next > start.end => {
+                let (first, last) = (start.end, next - 1);
+                let cause = if history.marks.iter().any(|mark| mark.index + 1 == first) {
+                    "the store was away for too long"
+                } else {
+                    "objects are missing or damaged"
+                };
+                verdict.holes.push(format!(
+                    "group {group} lacks its entries {first} to {last}: {cause}"
+                ));
+            }
+            _ => reached = Some(playback.digest().await?),
+        }
+    }
+    Ok(())
+}
+
+impl fmt::Display for Verdict {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(
+            f,
+            "{} groups, {} snapshots and {} entries replayed; {} digests are equal to the cluster's",
+            self.groups, self.snapshots, self.entries, self.digests
+        )?;
+        for span in &self.spans {
+            let (from, until) = (moment(span.from_ms), moment(span.until_ms));
+            write!(f, "\ncan be restored: {from} to {until}")?;
+        }
+        self.holes.iter().try_for_each(|hole| write!(f, "\n{hole}"))
+    }
+}

@@ -1,0 +1,319 @@
+//! `onsale gate`: a scanner for a shell or a USB reader, a code a line.
+//!
+//! It asks the cluster while that answers, and otherwise decides by its kit. A second thread uploads what was decided alone
+//! and renews the kit. The gate asks the cluster again only when the cluster knows all that the gate did.
+
+mod booth;
+
+use std::io::{BufRead as _, IsTerminal as _, Write as _};
+use std::path::PathBuf;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::{Duration, Instant};
+
+use anyhow::Context as _;
+use domain::rejection::Rejection;
+use onsale_api::problem::Problem;
+use onsale_api::requests::{Redeem, Upload};
+use onsale_auth::secret::random;
+use onsale_auth::trust::Trust;
+use serde_json::{Value, json};
+use tickets::Verdict;
+
+use self::booth::Booth;
+use crate::client::Client;
+use crate::files;
+
+/// A visitor waits this long for the cluster before the gate decides alone.
+const PATIENCE: Duration = Duration::from_millis(1_500);
+const RETRY_EVERY: Duration = Duration::from_secs(2);
+const RENEW_EVERY: Duration = Duration::from_secs(120);
+
+#[derive(clap::Args, Debug)]
+pub struct Args {
+    /// The event's number.
+    event: u64,
+    /// This gate's name, like north-1.
+    #[arg(long)]
+    name: String,
+    /// The kind of text on each line. Use number and name only where staff type them.
+    #[arg(long, value_parser = ["code", "medium", "number", "name"], default_value = "code")]
+    by: String,
+    /// Scan people out.
+    #[arg(long)]
+    exit: bool,
+    /// The folder for the kit and the scans. The default is gate-EVENT-NAME.
+    #[arg(long, value_name = "DIR")]
+    folder: Option<PathBuf>,
+    /// HTTP addresses of nodes, separated by commas.
+    #[arg(
+        long,
+        env = "ONSALE_URL",
+        value_delimiter = ',',
+        default_value = "http://127.0.0.1:7200"
+    )]
+    url: Vec<String>,
+    /// A scanner's key.
+    #[arg(long, env = "ONSALE_KEY", hide_env_values = true, default_value = "")]
+    key: String,
+    /// The authority that signed the nodes' certificates, like certs/nodes.pem.
+    #[arg(long, env = "ONSALE_AUTHORITY", value_name = "FILE")]
+    authority: Option<PathBuf>,
+    /// Print a line of JSON for each scan.
+    #[arg(long)]
+    json: bool,
+}
+
+/// A longer line is the next ticket's code.
+const DOCUMENT_BYTES_MAX: usize = 24;
+/// Begins a line with a document number. Only a code can be told from one without it.
+const DOCUMENT_MARK: char = '+';
+
+struct Gate {
+    path: String,
+    nodes: Vec<Client>,
+    booth: Mutex<Booth>,
+    /// The time of the last kit. The lock keeps two contacts from running at once.
+    renewed: Mutex<Option<Instant>>,
+}
+
+pub fn run(args: Args) -> anyhow::Result<()> {
+    args.ask("")?;
+    let trust = Trust {
+        authority: args.authority.as_deref(),
+        shows: None,
+    };
+    let nodes = args
+        .url
+        .iter()
+        .map(|url| Client::new(url.trim(), &args.key, trust, None));
+    let usual = || {
+        format!(
+            "gate-{}-{}",
+            args.event,
+            crate::operations::escape(&args.name)
+        )
+        .into()
+    };
+    let gate = Arc::new(Gate {
+        path: format!("/v1/events/{}/gate", args.event),
+        nodes: nodes.collect::<Result<_, _>>()?,
+        booth: Mutex::new(Booth::open(
+            args.folder.clone().unwrap_or_else(usual),
+            args.event,
+        )?),
+        renewed: Mutex::default(),
+    });
+    match gate.contact() {
+        Ok(()) => {}
+        // A gate whose key is refused would stay offline for ever.
+        Err(why)
+            if why
+                .downcast_ref::<Problem>()
+                .is_some_and(|problem| matches!(problem.status, 401 | 403)) =>
+        {
+            return Err(why);
+        }
+        Err(why) if gate.booth().has_kit() => eprintln!("offline, deciding by the kit: {why:#}"),
+        Err(why) => return Err(why).context("a gate needs the cluster once, for its kit"),
+    }
+    let beside = Arc::clone(&gate);
+    std::thread::spawn(move || {
+        loop {
+            std::thread::sleep(RETRY_EVERY);
+            // The next scan says so if the cluster is away.
+            let _away = beside.contact();
+        }
+    });
+    // The scan whose visitor was asked for a document.
+    let mut waiting: Option<Redeem> = None;
+    for line in std::io::stdin().lock().split(b'\n') {
+        let line = String::from_utf8_lossy(&line?).into_owned();
+        for text in line
+            .trim_start_matches('\u{feff}')
+            .split('\r')
+            .map(str::trim)
+            .filter(|text| !text.is_empty())
+        {
+            let ask = match waiting.take().zip(args.document(text)) {
+                Some((ask, number)) => Redeem {
+                    document: Some(number.into()),
+                    ..ask
+                },
+                None => args.ask(text)?,
+            };
+            let (mut verdict, is_offline) = gate.scan(&ask)?;
+            let asks =
+                [tickets::DOCUMENT_NEEDED, tickets::DOCUMENT_DIFFERS].contains(&&*verdict.reason);
+            if asks && args.by != "code" {
+                verdict.advice += &format!(" (type {DOCUMENT_MARK} before the number)");
+            }
+            waiting = asks.then_some(ask);
+            writeln!(std::io::stdout(), "{}", args.line(&verdict, is_offline))?;
+        }
+    }
+    let is_behind = !gate.booth().unsent().is_empty();
+    if is_behind && gate.contact().is_err() {
+        eprintln!("some scans are not uploaded: start this gate again when it has a network");
+    }
+    Ok(())
+}
+
+/// Returns the refusal of a node that cannot open the ticket's holder. The kit would let any document pass.
+fn refusal_for_key(why: &anyhow::Error) -> Option<Verdict> {
+    let problem = why.downcast_ref::<Problem>()?;
+    let reasons = [Rejection::NoMasterKey, Rejection::OtherMasterKey]
+        .map(|why| Problem::rejected(why).reason);
+    reasons.contains(&problem.reason).then(|| Verdict {
+        reason: problem.reason.to_lowercase(),
+        advice: "this node cannot check the holder: call the operator".into(),
+        ..Verdict::default()
+    })
+}
+
+impl Args {
+    /// Returns the document number in a line, unless the line may be the next visitor's ticket.
+    fn document<'a>(&self, text: &'a str) -> Option<&'a str> {
+        let unmarked = (self.by == "code").then_some(text);
+        let number = text.strip_prefix(DOCUMENT_MARK).or(unmarked)?.trim();
+        let fits = (1..=DOCUMENT_BYTES_MAX).contains(&number.len());
+        (fits && !number.contains(char::is_control)).then_some(number)
+    }
+
+    fn ask(&self, text: &str) -> anyhow::Result<Redeem> {
+        let by = |kind: &str| (self.by == kind).then(|| text.to_owned());
+        let ask = Redeem {
+            gate: self.name.clone(),
+            code: by("code"),
+            number: by("number"),
+            medium: by("medium"),
+            name: by("name"),
+            document: None,
+            exit: self.exit,
+            scan_id: Some(u64::from_le_bytes(random()?) >> 11),
+        };
+        Ok(ask.checked()?)
+    }
+
+    fn line(&self, verdict: &Verdict, is_offline: bool) -> String {
+        if self.json {
+            let mut json = json!(verdict);
+            json["is_offline"] = is_offline.into();
+            return json.to_string();
+        }
+        let (word, colour) = match (verdict.passes, self.exit) {
+            (true, false) => ("ENTER", "\x1b[1;42m"),
+            (true, true) => ("LEAVE", "\x1b[1;42m"),
+            (false, _) => ("STOP ", "\x07\x1b[1;41m"),
+        };
+        let Verdict {
+            reason,
+            advice,
+            holder,
+            ticket_type,
+            place,
+            ..
+        } = verdict;
+        let parts: [&str; 6] = [
+            reason,
+            advice,
+            holder,
+            ticket_type,
+            place,
+            if is_offline { "offline" } else { "" },
+        ];
+        let parts: Vec<&str> = parts.into_iter().filter(|part| !part.is_empty()).collect();
+        let text = parts.join(" | ").replace(char::is_control, " ");
+        if std::io::stdout().is_terminal() {
+            format!("{colour} {word} \x1b[0m {text}")
+        } else {
+            format!("{word} {text}")
+        }
+    }
+}
+
+impl Gate {
+    fn booth(&self) -> MutexGuard<'_, Booth> {
+        self.booth.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Returns the verdict, and whether the gate made it alone.
+    fn scan(&self, ask: &Redeem) -> anyhow::Result<(Verdict, bool)> {
+        let mut booth = self.booth();
+        if let Some(node) = booth.node {
+            match self.nodes[node]
+                .within(PATIENCE)
+                .post(&format!("{}/redeem", self.path), ask)
+            {
+                Ok(verdict) => return booth.keep(ask, &verdict, false).map(|()| (verdict, false)),
+                Err(why) => match refusal_for_key(&why) {
+                    Some(refusal) => return Ok((refusal, false)),
+                    None => eprintln!("offline, deciding by the kit: {why:#}"),
+                },
+            }
+            booth.node = None;
+        }
+        let verdict = booth.judge(ask)?;
+        booth.keep(ask, &verdict, true).map(|()| (verdict, true))
+    }
+
+    /// Tries the nodes in turn, if the gate is offline or its kit is old.
+    fn contact(&self) -> anyhow::Result<()> {
+        let mut renewed = self.renewed.lock().unwrap_or_else(PoisonError::into_inner);
+        if self.booth().node.is_some() && renewed.is_some_and(|at| at.elapsed() < RENEW_EVERY) {
+            return Ok(());
+        }
+        let mut outcome = Ok(());
+        for node in 0..self.nodes.len() {
+            outcome = self.catch_up(node);
+            if outcome.is_ok() {
+                *renewed = Some(Instant::now());
+                break;
+            }
+        }
+        outcome
+    }
+
+    fn catch_up(&self, node: usize) -> anyhow::Result<()> {
+        self.upload(node)?;
+        let kit = self.nodes[node].get(&format!("{}/kit", self.path))?;
+        let folder = self.booth().folder.clone();
+        let stored = booth::store(&folder, kit)?;
+        self.booth().take_kit(stored);
+        Ok(())
+    }
+
+    /// Uploads until nothing is left, and then goes online. An empty upload proves that the node serves this gate.
+    fn upload(&self, node: usize) -> anyhow::Result<()> {
+        loop {
+            let upload = Upload {
+                scans: self.booth().unsent(),
+                clock_ms: Some(files::now_ms()),
+            };
+            let limit = PATIENCE * 2 + Duration::from_millis(10) * upload.scans.len() as u32;
+            let told: Value = self.nodes[node]
+                .within(limit)
+                .post(&format!("{}/scans", self.path), &upload)?;
+            if told["unknown"] != 0 {
+                eprintln!(
+                    "{} scans are of tickets that the event does not have",
+                    told["unknown"]
+                );
+            }
+            if told["conflicts"].get(0).is_some() {
+                let columns = ("conflicts", "ticket reason gate at earlier_gate earlier_at");
+                eprintln!(
+                    "conflicts:\n{}",
+                    crate::reports::report(told, "", &[columns]).table
+                );
+            }
+            let mut booth = self.booth();
+            booth.sent += upload.scans.len();
+            if booth.unsent().is_empty() {
+                if booth.node.replace(node).is_none() {
+                    eprintln!("online at {}", self.nodes[node].url());
+                }
+                return Ok(());
+            }
+        }
+    }
+}

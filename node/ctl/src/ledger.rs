@@ -1,0 +1,232 @@
+//! `onsale ctl money …`: books, settlement and reconciliation.
+
+use std::collections::BTreeMap;
+use std::io::{self, BufRead as _, Write as _};
+use std::path::PathBuf;
+
+use clap::{Args, Subcommand};
+use onsale_api::requests::{BookTransfer, Collected, Period};
+use onsale_api::responses::EventList;
+use serde_json::{Value, json};
+
+use crate::Shown;
+use crate::client::Client;
+use crate::reports::report;
+
+#[derive(Subcommand, Debug)]
+pub enum Money {
+    /// Show the balance of each account. Plus is a debit, minus a credit.
+    Balances {
+        /// The event's number.
+        event: u64,
+    },
+    /// List 1,000 postings.
+    Postings {
+        /// The event's number.
+        event: u64,
+        /// Begin after the posting with this number.
+        #[arg(long, default_value_t = 0)]
+        after: u32,
+    },
+    /// Show what organisers, partners and the tax office are owed. The default period is the one that is open.
+    Settle {
+        /// An event's number, several like 1,2, or `all`.
+        events: String,
+        #[command(flatten)]
+        period: Period,
+    },
+    /// Close a settlement period. Whatever happens later falls into the next.
+    Close {
+        /// An event's number, several like 1,2, or `all`.
+        events: String,
+        /// The period's end. The default is now.
+        #[arg(long)]
+        until: Option<String>,
+    },
+    /// Record money that moved outside any order: a payout, a fee, a voucher.
+    Book {
+        /// The event's number.
+        event: u64,
+        #[command(flatten)]
+        transfer: BookTransfer,
+    },
+    /// Compare a provider's statements with orders and tickets. Fails if anything differs.
+    Reconcile(Reconcile),
+}
+
+#[derive(Args, Debug)]
+pub struct Reconcile {
+    /// An event's number, several like 1,2, or `all`.
+    events: String,
+    /// Statements of Stripe, PayPal, Alipay, WeChat Pay, UnionPay, a bank (camt.053) or the sandbox.
+    #[arg(required = true)]
+    files: Vec<PathBuf>,
+    #[command(flatten)]
+    by: Collected,
+    #[command(flatten)]
+    period: Period,
+    /// The zone of times that name none, like Europe/Berlin. The default is UTC.
+    #[arg(long)]
+    time_zone: Option<String>,
+    /// The column of a Stripe report that has the payment reference.
+    #[arg(long)]
+    reference_column: Option<String>,
+}
+
+pub fn run(client: &Client, verb: Money, as_json: bool) -> anyhow::Result<Shown> {
+    Ok(match verb {
+        Money::Balances { event } => report(
+            client.get(&path(event, ""))?,
+            "imbalance closed",
+            &[("balances", "account amount")],
+        ),
+        Money::Postings { event, after } => {
+            let json: Value = client.get(&path(event, &format!("/postings?after={after}")))?;
+            let mut legs = Vec::new();
+            for posting in rows(&json["postings"]) {
+                for (at, leg) in rows(&posting["legs"]).enumerate() {
+                    let mut row = if at == 0 { posting.clone() } else { json!({}) };
+                    ["account", "currency", "amount"]
+                        .iter()
+                        .for_each(|field| row[field] = leg[field].clone());
+                    legs.push(row);
+                }
+            }
+            let columns = ("postings", "number at cause order_id account amount");
+            Shown {
+                json,
+                ..report(json!({ "postings": legs }), "", &[columns])
+            }
+        }
+        Money::Settle { events, period } => settle(client, &numbers(client, &events)?, &period)?,
+        Money::Close { events, until } => {
+            let mut closed = Vec::new();
+            for event in numbers(client, &events)? {
+                client.order("POST", &path(event, "/close"), &json!({ "until": until }))?;
+                let books: Value = client.get(&path(event, ""))?;
+                closed.push(
+                    json!({ "event_id": event, "closed_until": rows(&books["closed"]).last() }),
+                );
+            }
+            report(
+                json!({ "events": closed }),
+                "",
+                &[("events", "event_id closed_until")],
+            )
+        }
+        Money::Book { event, transfer } => {
+            client.order("POST", &path(event, "/transfers"), &transfer)?;
+            run(client, Money::Balances { event }, as_json)?
+        }
+        Money::Reconcile(ask) => reconcile(client, ask, as_json)?,
+    })
+}
+
+fn path(event: u64, rest: &str) -> String {
+    format!("/v1/events/{event}/books{rest}")
+}
+
+fn rows(list: &Value) -> impl Iterator<Item = &Value> {
+    list.as_array().into_iter().flatten()
+}
+
+/// Reads `1,2`, or finds all events that are not trials.
+fn numbers(client: &Client, events: &str) -> anyhow::Result<Vec<u64>> {
+    if events.eq_ignore_ascii_case("all") {
+        let all = client.get::<EventList>("/v1/events")?.events.into_iter();
+        return Ok(all
+            .filter(|event| !event.test_mode && event.state != "reserved")
+            .map(|event| event.event_id)
+            .collect());
+    }
+    let numbers: Result<std::collections::BTreeSet<u64>, _> =
+        events.split(',').map(|one| one.trim().parse()).collect();
+    numbers
+        .map(Vec::from_iter)
+        .map_err(|_| anyhow::anyhow!("{events:?} is neither numbers of events like 1,2 nor `all`"))
+}
+
+/// Adds up the settlements of events by party.
+fn settle(client: &Client, events: &[u64], period: &Period) -> anyhow::Result<Shown> {
+    const SUMS: &str = "before sold returned transferred owed";
+    let query = format!("/settlement?{}", serde_urlencoded::to_string(period)?);
+    let told = events.iter().map(|event| client.get(&path(*event, &query)));
+    let told: Vec<Value> = told.collect::<Result<_, _>>()?;
+    let mut parties = BTreeMap::new();
+    for event in &told {
+        for row in rows(&event["parties"]) {
+            let account = match (
+                row["account"].as_str().unwrap_or_default(),
+                event["organiser"].as_str(),
+            ) {
+                ("organiser", Some(name)) if !name.is_empty() => format!("organiser:{name}"),
+                (account, _) => account.to_owned(),
+            };
+            let first = json!({ "account": account, "currency": row["currency"] });
+            let party = parties.entry(first.to_string()).or_insert(first);
+            for field in SUMS.split(' ') {
+                party[field] = [&party[field], &row[field]]
+                    .iter()
+                    .filter_map(|sum| sum.as_i64())
+                    .sum::<i64>()
+                    .into();
+            }
+        }
+    }
+    let json = json!({ "events": told, "parties": parties.into_values().collect::<Value>() });
+    Ok(report(
+        json,
+        "",
+        &[
+            ("events", "event_id from until is_closed"),
+            ("parties", &format!("account {SUMS}")),
+        ],
+    ))
+}
+
+/// Prints each difference as it is found: there may be millions.
+fn reconcile(client: &Client, ask: Reconcile, as_json: bool) -> anyhow::Result<Shown> {
+    let events = numbers(client, &ask.events)?;
+    let (from_ms, until_ms) = ask.period.bounds()?;
+    // A provider's statement has the payments of other events too.
+    let is_part = ask.by.partner_id.is_none() && !ask.events.eq_ignore_ascii_case("all");
+    let options = statements::Options {
+        from_ms,
+        until_ms,
+        prefixes: events
+            .iter()
+            .filter(|_| is_part)
+            .map(|event| format!("{event}-"))
+            .collect(),
+        time_zone: ask.time_zone,
+        reference_column: ask.reference_column,
+        ..statements::Options::default()
+    };
+    let query = format!("/movements?{}", serde_urlencoded::to_string(&ask.by)?);
+    let lines = events.iter().flat_map(|event| {
+        let (lines, failure) = match client.get_bytes(&path(*event, &query)) {
+            Ok(lines) => (lines, None),
+            Err(why) => (Vec::new(), Some(Err(io::Error::other(why)))),
+        };
+        io::Cursor::new(lines).lines().chain(failure)
+    });
+    let orders = lines.map(|line| Ok(serde_json::from_str(&line?)?));
+    // A reader that has closed the pipe has seen enough.
+    let print = |json: Value, text: String| {
+        drop(writeln!(
+            io::stdout(),
+            "{}",
+            if as_json { json.to_string() } else { text }
+        ))
+    };
+    let summary = statements::reconcile(&ask.files, orders, &options, |found| {
+        print(json!(found), found.to_string())
+    })?;
+    match summary.differences.values().sum::<u64>() {
+        0 => Shown::new(&summary, summary.to_string()),
+        differences => {
+            print(json!(summary), summary.to_string());
+            anyhow::bail!("differences between the statements and the books: {differences}")
+        }
+    }
+}

@@ -1,0 +1,68 @@
+//! Shows a report of the API as lines and tables, with amounts in major units.
+
+use onsale_api::ledger;
+use serde_json::Value;
+
+use crate::Shown;
+
+const AMOUNTS: [&str; 12] = [
+    "amount",
+    "price",
+    "total",
+    "tax",
+    "before",
+    "sold",
+    "returned",
+    "transferred",
+    "owed",
+    "refund_due",
+    "refunded",
+    "resale_profit",
+];
+
+/// Shows the fields named in `lines`, and for each of `tables` a list with its columns. Names are separated by blanks.
+pub fn report(json: Value, lines: &str, tables: &[(&str, &str)]) -> Shown {
+    let cell = |row: &Value, field: &str| {
+        let currency = row["currency"].as_str().or(json["currency"].as_str());
+        match (row[field].as_i64(), currency) {
+            (Some(amount), Some(currency)) if AMOUNTS.contains(&field) => {
+                ledger::shown(amount, currency)
+            }
+            _ => plain(&row[field]),
+        }
+    };
+    let title = |field: &str| field.trim_start_matches("is_").replace('_', " ");
+    let lines = lines
+        .split_whitespace()
+        .map(|field| (title(field), cell(&json, field)));
+    let lines = lines.filter(|(_, text)| !text.is_empty());
+    let mut parts: Vec<String> = lines
+        .map(|(title, text)| format!("{title}: {text}"))
+        .collect();
+    for (list, columns) in tables {
+        let Some(rows) = json[list].as_array().filter(|rows| !rows.is_empty()) else {
+            parts.push(format!("no {list}"));
+            continue;
+        };
+        let titles: Vec<String> = columns.split_whitespace().map(title).collect();
+        let mut table = crate::tables::with(&titles.iter().map(String::as_str).collect::<Vec<_>>());
+        for row in rows {
+            table.add_row(columns.split_whitespace().map(|field| cell(row, field)));
+        }
+        parts.push(table.trim_fmt());
+    }
+    Shown {
+        table: parts.join("\n"),
+        json,
+    }
+}
+
+fn plain(value: &Value) -> String {
+    match value {
+        Value::Null => String::new(),
+        Value::Bool(flag) => if *flag { "yes" } else { "no" }.into(),
+        Value::String(text) => text.replace(char::is_control, " "),
+        Value::Array(items) => items.iter().map(plain).collect::<Vec<_>>().join(", "),
+        other => other.to_string(),
+    }
+}

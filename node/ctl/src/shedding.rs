@@ -1,0 +1,92 @@
+//! `onsale ctl shed` and `onsale ctl breakers`.
+
+use clap::{Args, Subcommand};
+use onsale_api::local_time;
+use onsale_api::requests::{SetBreaker, SetShedding};
+use onsale_api::responses::Shedding;
+use onsale_api::shedding::Class;
+use serde_json::Value;
+
+use crate::Shown;
+use crate::client::Client;
+use crate::reports::report;
+
+#[derive(Args, Debug)]
+pub struct Shed {
+    /// The last class to shed; those before it are shed as well. Without it: show what is shed.
+    #[arg(value_enum, requires = "time")]
+    class: Option<Class>,
+    /// For how long, like 90s, 10m or 2h; a day at most.
+    #[arg(long = "for", value_name = "TIME", value_parser = seconds, requires = "class")]
+    time: Option<u32>,
+    /// End the shedding by hand now. Nodes under pressure go on shedding by themselves.
+    #[arg(long, conflicts_with_all = ["class", "time"])]
+    off: bool,
+}
+
+#[derive(Subcommand, Debug)]
+pub enum Breakers {
+    /// List the breakers of the node at --url.
+    List,
+    /// Stop the calls to a service on all nodes. Money and letters wait.
+    Open {
+        /// The breaker, as `breakers list` shows it.
+        name: String,
+        /// For how long, like 90s, 10m or 2h; a day at most.
+        #[arg(long = "for", value_name = "TIME", value_parser = seconds)]
+        time: u32,
+    },
+    /// Let all nodes call a service again. The breaker opens anew if it still fails.
+    Close {
+        /// The breaker, as `breakers list` shows it.
+        name: String,
+    },
+}
+
+pub fn shed(client: &Client, Shed { class, time, off }: Shed) -> anyhow::Result<Shown> {
+    let shedding: Shedding = if off || class.is_some() {
+        let asked = SetShedding {
+            through: class,
+            for_s: time,
+        };
+        client.put("/v1/shedding", &asked)?
+    } else {
+        client.get("/v1/shedding")?
+    };
+    let until = shedding.until.as_deref().map(local_time::repeated);
+    let text = format!(
+        "by hand, on all nodes: {}{}\nby pressure, on node {}: {}",
+        classes(shedding.by_hand),
+        until.map_or_else(String::new, |until| format!(", until {until}")),
+        shedding.node_id,
+        classes(shedding.by_pressure),
+    );
+    Shown::new(&shedding, text)
+}
+
+pub fn breakers(client: &Client, verb: Breakers) -> anyhow::Result<Shown> {
+    let set = |name, open_for_s| client.put("/v1/breakers", &SetBreaker { name, open_for_s });
+    let list: Value = match verb {
+        Breakers::List => client.get("/v1/breakers")?,
+        Breakers::Open { name, time } => set(name, Some(time))?,
+        Breakers::Close { name } => set(name, None)?,
+    };
+    let columns = "name state until failures deferred";
+    Ok(report(list, "node_id", &[("breakers", columns)]))
+}
+
+/// Names all classes up to the last one that is shed.
+pub fn classes(last: Option<Class>) -> String {
+    let Some(last) = last else {
+        return "nothing".into();
+    };
+    let shed = Class::ALL.into_iter().filter(|class| *class <= last);
+    shed.map(Class::name).collect::<Vec<_>>().join(", ")
+}
+
+/// Reads a time with its unit: a bare number could be meant as any.
+fn seconds(text: &str) -> Result<u32, String> {
+    units::duration::seconds(text)
+        .and_then(|seconds| seconds.try_into().ok())
+        .ok_or_else(|| "must be a whole number with a unit, like 90s, 10min or 1d".into())
+}

@@ -1,0 +1,326 @@
+//! The figures of one board, and what needs attention. A figure that is not known is `None`, never zero.
+
+use onsale_api::responses::{GroupList, NodeView, SeatCounts};
+use onsale_api::shedding::Class;
+use serde::{Serialize, Serializer};
+
+use super::poll::{Event, Look};
+use super::scrape::{Interval, Scrape};
+use crate::shedding::classes;
+
+const ANSWERED: &str = "onsale_gateway_answered_calls_total";
+
+/// The threshold of the alert `BackupBehind`.
+const BACKUP_LAG_S_MAX: f64 = 20.0;
+
+/// Metrics of a node that should be zero, and what it means when they are not.
+const FAULTS: [(&str, &str); 5] = [
+    (
+        "onsale_cluster_underreplicated_groups",
+        "has groups with reduced redundancy",
+    ),
+    ("onsale_sale_oversold_seats", "has oversold seats"),
+    ("onsale_sale_frozen", "has a frozen sale"),
+    (
+        "onsale_office_ledger_imbalance",
+        "has books that do not balance",
+    ),
+    ("onsale_log_disk_full", "has a full disk"),
+];
+
+#[derive(Serialize)]
+pub struct Board {
+    pub url: String,
+    pub attention: Vec<String>,
+    pub nodes: Vec<NodeRow>,
+    pub events: Vec<EventRow>,
+    /// Events that are not closed and not shown.
+    pub other_events: usize,
+}
+
+#[derive(Serialize)]
+pub struct NodeRow {
+    pub node_id: u64,
+    pub state: String,
+    pub leads: u32,
+    /// Entries by which its slowest replica is behind.
+    pub lag: Option<u64>,
+    pub calls_per_s: Option<f64>,
+    pub rejected_per_s: Option<f64>,
+    pub undecided_per_s: Option<f64>,
+    #[serde(serialize_with = "bound")]
+    pub answer_p99_s: Option<f64>,
+    #[serde(serialize_with = "bound")]
+    pub sync_p99_s: Option<f64>,
+    /// Processors that it kept busy.
+    pub cpus: Option<f64>,
+    pub resident_bytes: Option<f64>,
+    pub disk_free_bytes: Option<f64>,
+}
+
+#[derive(Serialize)]
+pub struct EventRow {
+    pub event_id: u64,
+    pub name: String,
+    pub phase: Option<String>,
+    pub seats: Option<SeatCounts>,
+    pub orders_per_s: Option<f64>,
+    /// Visitors in its waiting room.
+    pub waiting: Option<u64>,
+}
+
+/// Writes the last bucket's bound as Prometheus does: JSON would make it `null`, as if nothing had been observed.
+fn bound<S: Serializer>(seconds: &Option<f64>, to: S) -> Result<S::Ok, S::Error> {
+    if seconds.is_some_and(f64::is_infinite) {
+        to.serialize_str("+Inf")
+    } else {
+        seconds.serialize(to)
+    }
+}
+
+impl Board {
+    /// Rates are of the time since `before`.
+    pub fn new(before: Option<&Look>, now: &Look) -> Board {
+        let nodes = now.nodes.nodes.iter();
+        let mut attention = cluster_faults(now);
+        attention.extend(controls(now));
+        attention.extend(backup_lag(now));
+        for Event { entry, trouble, .. } in &now.events {
+            let id = entry.event_id;
+            attention.extend(trouble.iter().map(|why| format!("event {id}: {why}")));
+        }
+        let events = now.events.iter();
+        Board {
+            url: now.url.clone(),
+            attention,
+            nodes: nodes.map(|node| node_row(node, before, now)).collect(),
+            events: events.map(|event| event_row(event, before)).collect(),
+            other_events: now.other_events,
+        }
+    }
+}
+
+fn scrape(look: &Look, node: u64) -> Option<&Scrape> {
+    look.metrics.get(&node)?.as_ref().ok()
+}
+
+fn node_row(node: &NodeView, before: Option<&Look>, now: &Look) -> NodeRow {
+    let node_id = node.node_id;
+    let latest = scrape(now, node_id);
+    let interval = before.and_then(|before| Interval::new(scrape(before, node_id)?, latest?));
+    let per_s = |counter, label| Some(interval.as_ref()?.per_s(counter, label));
+    let members = now.groups.groups.iter().flat_map(|group| &group.members);
+    let replicas = members.filter(|member| member.node_id == node_id);
+    let lag = replicas.map(|replica| replica.lag.unwrap_or(0)).max();
+    let is_silent = now.groups.silent_nodes.contains(&node_id);
+    let has_cpu = latest.and_then(|latest| latest.sum("process_cpu_seconds_total"));
+    NodeRow {
+        node_id,
+        state: if is_silent { "silent" } else { &node.state }.to_owned(),
+        leads: node.leads,
+        lag: lag.filter(|_| !is_silent),
+        calls_per_s: per_s(ANSWERED, ""),
+        rejected_per_s: per_s(ANSWERED, "outcome=\"rejected\""),
+        undecided_per_s: per_s(ANSWERED, "outcome=\"undecided\""),
+        answer_p99_s: (interval.as_ref()).and_then(|of| of.p99("onsale_gateway_answer_seconds")),
+        sync_p99_s: (interval.as_ref()).and_then(|of| of.p99("onsale_log_fsync_seconds")),
+        cpus: has_cpu.and(per_s("process_cpu_seconds_total", "")),
+        resident_bytes: latest.and_then(|latest| latest.sum("process_resident_memory_bytes")),
+        disk_free_bytes: latest.and_then(|latest| latest.sum("onsale_node_disk_free_bytes")),
+    }
+}
+
+fn event_row(event: &Event, before: Option<&Look>) -> EventRow {
+    let event_id = event.entry.event_id;
+    let orders_per_s = || {
+        let mut earlier = before?.events.iter();
+        let earlier = earlier.find(|earlier| earlier.entry.event_id == event_id)?;
+        let (now, then) = (event.summary.as_ref()?, earlier.summary.as_ref()?);
+        let placed = now.orders.checked_sub(then.orders)?;
+        Some(placed as f64 / (event.at - earlier.at).as_secs_f64())
+    };
+    EventRow {
+        event_id,
+        name: event.entry.name.clone(),
+        phase: event.summary.as_ref().map(|summary| summary.phase.clone()),
+        seats: event.summary.as_ref().map(|summary| summary.seats),
+        orders_per_s: orders_per_s(),
+        waiting: event.queue.as_ref().map(|queue| queue.waiting),
+    }
+}
+
+/// Names what is wrong with nodes and groups.
+pub fn cluster_faults(look: &Look) -> Vec<String> {
+    let nodes = look.nodes.nodes.iter();
+    let of_nodes = nodes.flat_map(|node| faults(node, look));
+    of_nodes.chain(group_faults(&look.groups)).collect()
+}
+
+/// Reports the largest lag that any node measures. It does not stop a rollout.
+fn backup_lag(look: &Look) -> Option<String> {
+    let scrapes = look.metrics.values().flatten();
+    let lag_s = scrapes
+        .filter_map(|it| it.sum("onsale_backup_lag_seconds"))
+        .fold(0.0, f64::max);
+    (lag_s > BACKUP_LAG_S_MAX).then(|| format!("the backup is {lag_s:.0} s behind"))
+}
+
+/// Names what is shed, open or returned. None of it stops a rollout, which may be the remedy.
+fn controls(look: &Look) -> Vec<String> {
+    let (mut found, mut by_hand, mut returned) = (Vec::new(), 0, 0);
+    for id in look.metrics.keys() {
+        let Some(scrape) = scrape(look, *id) else {
+            continue;
+        };
+        let count = |name, label| scrape.sum_with(name, label) as u32;
+        by_hand = by_hand.max(count("onsale_shed_classes", "hand"));
+        returned = returned.max(count("onsale_releases", "returned"));
+        if let last @ Some(_) = Class::at(count("onsale_shed_classes", "pressure")) {
+            found.push(format!("node {id} sheds by pressure: {}", classes(last)));
+        }
+        if count("onsale_breakers_open", "") > 0 {
+            found.push(format!(
+                "node {id} has an open breaker: `onsale ctl breakers list`"
+            ));
+        }
+    }
+    if let last @ Some(_) = Class::at(by_hand) {
+        found.push(format!(
+            "shed by hand: {}; `onsale ctl shed` shows the end",
+            classes(last)
+        ));
+    }
+    if returned > 0 {
+        found.push("a release was returned: `onsale ctl release list`".into());
+    }
+    found
+}
+
+fn faults(node: &NodeView, look: &Look) -> Vec<String> {
+    let id = node.node_id;
+    let mut found = Vec::new();
+    let is_silent = look.groups.silent_nodes.contains(&id);
+    if node.lost_folder {
+        found.push("runs on another folder than the cluster counts on".to_owned());
+    } else if is_silent {
+        found.push("does not answer".to_owned());
+    }
+    match look.metrics.get(&id) {
+        Some(Ok(scrape)) => {
+            if scrape.sum("onsale_node_ready") == Some(0.0) {
+                found.push("is not ready".to_owned());
+            }
+            let is_set = |name: &str| scrape.sum(name).is_some_and(|sum| sum != 0.0);
+            let faults = FAULTS.iter().filter(|(name, _)| is_set(name));
+            found.extend(faults.map(|(_, words)| (*words).to_owned()));
+            // Every node misses one that is gone: saying so would bury the cause.
+            if look.groups.silent_nodes.is_empty() && is_set("onsale_cluster_silent_peers") {
+                found.push("does not hear a peer".to_owned());
+            }
+        }
+        Some(Err(error)) if !is_silent => found.push(format!("shows no metrics: {error}")),
+        _ => {}
+    }
+    let said = found.iter().map(|fault| format!("node {id} {fault}"));
+    said.collect()
+}
+
+fn group_faults(list: &GroupList) -> Vec<String> {
+    let leaderless = list.groups.iter().filter(|group| group.leader.is_none());
+    let leaderless: Vec<String> = leaderless.map(|group| group.group_id.to_string()).collect();
+    let mut found = Vec::new();
+    if !leaderless.is_empty() {
+        found.push(format!(
+            "groups without a leader: {}",
+            leaderless.join(", ")
+        ));
+    }
+    for group in &list.groups {
+        for member in &group.members {
+            let fault = match (member.digest.as_str(), member.state.as_str()) {
+                ("differs", _) => "differs from the others",
+                ("disputed", _) => "is disputed",
+                (_, "stopped") => "has stopped",
+                _ => continue,
+            };
+            let (group, node) = (group.group_id, member.node_id);
+            found.push(format!("group {group}: the replica on node {node} {fault}"));
+        }
+    }
+    found
+}
+
+#[cfg(test)]
+mod tests {
+    use std::time::Instant;
+
+    use onsale_api::responses::{GroupView, MemberView, NodeList};
+
+    use super::*;
+
+    #[test]
+    fn faults_of_nodes_and_groups_are_named() {
+        let node = |node_id| NodeView {
+            node_id,
+            peer_address: String::new(),
+            partner_address: String::new(),
+            http_address: String::new(),
+            state: "active".into(),
+            site: String::new(),
+            zone: String::new(),
+            absent: false,
+            groups: 1,
+            leads: 0,
+            answering: false,
+            lost_folder: false,
+            silent: false,
+            knows_log_level: None,
+        };
+        let group = GroupView {
+            group_id: 4,
+            members: vec![MemberView {
+                node_id: 1,
+                digest: "differs".into(),
+                ..MemberView::default()
+            }],
+            ..GroupView::default()
+        };
+        let metrics = "onsale_node_ready 0\nonsale_sale_frozen 0\nonsale_log_disk_full 1\nonsale_cluster_silent_peers 1\n\
+                       onsale_backup_lag_seconds 30.2\n";
+        let refused = || Err(anyhow::anyhow!("refused"));
+        let look = Look {
+            at: Instant::now(),
+            url: String::new(),
+            nodes: NodeList {
+                underreplicated_groups: Vec::new(),
+                nodes: (1..=3).map(node).collect(),
+                fatal_zones: Vec::new(),
+                log_level: 2,
+            },
+            groups: GroupList {
+                groups: vec![group],
+                silent_nodes: vec![2],
+            },
+            metrics: [
+                (1, Ok(Scrape::read(metrics))),
+                (2, refused()),
+                (3, refused()),
+            ]
+            .into(),
+            events: Vec::new(),
+            other_events: 0,
+        };
+        let expected = [
+            "node 1 is not ready",
+            "node 1 has a full disk",
+            "node 2 does not answer",
+            "node 3 shows no metrics: refused",
+            "groups without a leader: 4",
+            "group 4: the replica on node 1 differs from the others",
+            "the backup is 30 s behind",
+        ];
+        let board = Board::new(None, &look);
+        assert_eq!(board.attention, expected);
+        assert_eq!(board.nodes[1].state, "silent");
+    }
+}

@@ -1,0 +1,86 @@
+//! The files of resting events. Each is sealed with a key of its own that only this process has, so one that a crash or a
+//! failed removal leaves behind holds nothing that an erasure would have to reach. Nothing is synced: a restart has the
+//! events from snapshots and the log.
+
+use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::{fs, io};
+
+use actors::shelf::Shelved;
+use onsale_auth::secret::random;
+use ring::aead::{AES_256_GCM, Aad, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
+
+const LOG_TARGET: &str = "onsale::resting::files";
+
+#[derive(Debug)]
+pub struct Folder {
+    path: PathBuf,
+    next: AtomicU64,
+}
+
+/// Is removed when it is dropped.
+pub struct File {
+    path: PathBuf,
+    secret: [u8; 32],
+}
+
+impl Folder {
+    pub fn open(path: &Path) -> io::Result<Folder> {
+        match fs::remove_dir_all(path) {
+            Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),
+            _ => Ok(Folder {
+                path: path.to_owned(),
+                next: AtomicU64::new(1),
+            }),
+        }
+    }
+
+    pub fn put(&self, mut bytes: Vec<u8>) -> io::Result<File> {
+        let number = self.next.fetch_add(1, Ordering::Relaxed);
+        let file = File {
+            path: self.path.join(format!("{number}.sealed")),
+            secret: random().map_err(io::Error::other)?,
+        };
+        let (key, nonce) = file.key()?;
+        bytes.reserve_exact(AES_256_GCM.tag_len());
+        let sealed = key.seal_in_place_append_tag(nonce, Aad::empty(), &mut bytes);
+        sealed.map_err(|_| io::Error::other("the event is too large to be sealed"))?;
+        fs::create_dir_all(&self.path)?;
+        fs::write(&file.path, bytes)?;
+        Ok(file)
+    }
+}
+
+impl File {
+    /// The key seals one message, so the nonce may be constant.
+    fn key(&self) -> io::Result<(LessSafeKey, Nonce)> {
+        let key = UnboundKey::new(&AES_256_GCM, &self.secret);
+        let key = key.map_err(|_| io::Error::other("the key has the wrong length"))?;
+        Ok((
+            LessSafeKey::new(key),
+            Nonce::assume_unique_for_key([0; NONCE_LEN]),
+        ))
+    }
+}
+
+impl Shelved for File {
+    fn read(&self) -> io::Result<Vec<u8>> {
+        let named = |why: &dyn std::fmt::Display| {
+            io::Error::other(format!("{}: {why}", self.path.display()))
+        };
+        let mut bytes = fs::read(&self.path).map_err(|error| named(&error))?;
+        let (key, nonce) = self.key()?;
+        let opened = key.open_in_place(nonce, Aad::empty(), &mut bytes);
+        let len = opened.map_err(|_| named(&"it is damaged"))?.len();
+        bytes.truncate(len);
+        Ok(bytes)
+    }
+}
+
+impl Drop for File {
+    fn drop(&mut self) {
+        if let Err(error) = fs::remove_file(&self.path) {
+            tracing::debug!(target: LOG_TARGET, %error, "the file of a resting event stays until the next start");
+        }
+    }
+}

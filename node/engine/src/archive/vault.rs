@@ -1,0 +1,47 @@
+//! What stays in memory of an archived event's personal data, so that most searches need not load it.
+
+use std::collections::BTreeSet;
+
+use domain::rejection::Rejection;
+use domain::stored::Stored as _;
+use domain::vault::{Tag, Vault};
+use proto::cluster::v1::{FindEnvelopesRequest, FindEnvelopesResponse};
+
+/// `None`: the leader was not reached, or the sale is frozen.
+pub(crate) type Page = Option<Result<FindEnvelopesResponse, Rejection>>;
+
+/// What answers a search of a resting event in which nothing would be found.
+pub struct VaultNote {
+    master: Option<u64>,
+    has_taken_any: bool,
+    /// The low bits of all tags, sorted. Tags are keyed hashes, so few others share them.
+    tags: Box<[u32]>,
+}
+
+impl VaultNote {
+    pub fn of(vault: &Vault) -> VaultNote {
+        let tags: BTreeSet<u32> = vault.tags().map(|tag| tag as u32).collect();
+        VaultNote {
+            master: vault.master(),
+            has_taken_any: vault.taken() > 0,
+            tags: tags.into_iter().collect(),
+        }
+    }
+
+    /// Returns `None` if the event has to be loaded.
+    pub(crate) fn answer(&self, request: &FindEnvelopesRequest) -> Page {
+        if self.master.is_some_and(|master| master != request.master) {
+            return Some(Err(Rejection::OtherMasterKey));
+        }
+        let may_find = match Tag::from_bytes(&request.tag) {
+            Some(tag) => self.tags.binary_search(&(tag as u32)).is_ok(),
+            None => request.from != u32::MAX && self.master.is_some(),
+        };
+        (!may_find).then(|| {
+            Ok(FindEnvelopesResponse {
+                has_taken_any: self.has_taken_any,
+                ..FindEnvelopesResponse::default()
+            })
+        })
+    }
+}

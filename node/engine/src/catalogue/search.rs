@@ -1,0 +1,286 @@
+//! Which events a search of the catalogue matches, and in which sequence.
+
+use std::ops::RangeInclusive;
+
+use proto::channel::v1::{EventOrder, EventPhase, SearchEventsRequest};
+
+use crate::routing::EventEntry;
+use crate::summary::SaleSummary;
+
+const PAGE_DEFAULT: usize = 100;
+const PAGE_MAX: usize = 1_000;
+const WORDS_BYTES_MAX: usize = 200;
+
+/// A field of a search that cannot be taken, and why.
+#[derive(Debug, PartialEq, Eq)]
+pub struct Fault(pub &'static str, pub String);
+
+pub struct Search {
+    words: Vec<String>,
+    kind: String,
+    place: String,
+    starts_ms: Option<RangeInclusive<i64>>,
+    /// The currency, and the range in its minor units.
+    price: Option<(String, RangeInclusive<i64>)>,
+    order: EventOrder,
+    pub skip: usize,
+    pub page_size: usize,
+}
+
+fn folded(text: &str) -> String {
+    text.trim().to_lowercase()
+}
+
+impl Search {
+    pub fn read(request: &SearchEventsRequest) -> Result<Search, Fault> {
+        let SearchEventsRequest {
+            words,
+            kind,
+            place,
+            from_ms,
+            until_ms,
+            price_least,
+            price_most,
+            currency,
+            order,
+            page_size,
+            page_token,
+        } = request;
+        if words.len() > WORDS_BYTES_MAX {
+            return Err(Fault(
+                "words",
+                format!("must be {WORDS_BYTES_MAX} bytes or fewer"),
+            ));
+        }
+        let currency = currency.trim().to_uppercase();
+        if currency.is_empty() && price_least.or(*price_most).is_some() {
+            return Err(Fault("currency", "is needed beside a price".into()));
+        }
+        let last_ms = if *until_ms == 0 {
+            i64::MAX
+        } else {
+            until_ms.saturating_sub(1)
+        };
+        Ok(Search {
+            words: words.split_whitespace().map(folded).collect(),
+            kind: folded(kind),
+            place: folded(place),
+            starts_ms: (*from_ms != 0 || *until_ms != 0).then_some(*from_ms..=last_ms),
+            price: (!currency.is_empty()).then(|| {
+                (
+                    currency,
+                    price_least.unwrap_or(0)..=price_most.unwrap_or(i64::MAX),
+                )
+            }),
+            order: EventOrder::try_from(*order)
+                .map_err(|_| Fault("order", "is not known here".into()))?,
+            skip: match page_token.as_str() {
+                "" => 0,
+                token => token
+                    .parse()
+                    .map_err(|_| Fault("page_token", "is not from an answer before".into()))?,
+            },
+            page_size: match *page_size as usize {
+                0 => PAGE_DEFAULT,
+                size @ ..=PAGE_MAX => size,
+                _ => return Err(Fault("page_size", format!("must be at most {PAGE_MAX}"))),
+            },
+        })
+    }
+
+    pub fn fits_description(&self, entry: &EventEntry) -> bool {
+        let listing = entry.listing.as_deref();
+        let (kind, city) = listing.map_or(("", ""), |listing| (&listing.kind, &listing.city));
+        let has_words = || {
+            let texts = listing.iter().flat_map(|listing| &listing.texts);
+            let texts = texts.flat_map(|text| [text.title.as_str(), &text.description]);
+            let all: Vec<String> = [&entry.name, &entry.venue, kind, city]
+                .into_iter()
+                .chain(texts)
+                .map(folded)
+                .collect();
+            self.words
+                .iter()
+                .all(|word| all.iter().any(|text| text.contains(word)))
+        };
+        let starts = |range: &RangeInclusive<i64>| {
+            entry.starts_at_ms != 0 && range.contains(&entry.starts_at_ms)
+        };
+        (self.kind.is_empty() || self.kind == kind)
+            && self.starts_ms.as_ref().is_none_or(starts)
+            && (self.place.is_empty()
+                || [city, &entry.venue]
+                    .iter()
+                    .any(|place| folded(place).contains(&self.place)))
+            && (self.words.is_empty() || has_words())
+    }
+
+    pub fn fits_figures(&self, figures: Option<&SaleSummary>) -> bool {
+        let is_affordable = self.price.as_ref().is_none_or(|(currency, range)| {
+            let prices = figures.and_then(|figures| figures.prices.as_ref());
+            prices.is_some_and(|is| {
+                is.currency == *currency && is.least <= *range.end() && is.most >= *range.start()
+            })
+        });
+        let live = figures.filter(|figures| !figures.cancelled);
+        is_affordable
+            && match self.order {
+                EventOrder::Hot => live.is_some_and(|figures| match figures.phase {
+                    EventPhase::Announced => figures.popularity > 0,
+                    phase => phase == EventPhase::Open,
+                }),
+                EventOrder::Upcoming => {
+                    live.is_some_and(|figures| figures.phase == EventPhase::Announced)
+                }
+                EventOrder::Unspecified | EventOrder::Start | EventOrder::Price => true,
+            }
+    }
+
+    /// Returns the key by which events are sorted. What is not known comes last, and the start settles ties.
+    pub fn rank(&self, entry: &EventEntry, figures: Option<&SaleSummary>) -> impl Ord + use<> {
+        let first = figures.and_then(|figures| match self.order {
+            EventOrder::Unspecified | EventOrder::Start => None,
+            EventOrder::Price => figures
+                .prices
+                .as_ref()
+                .map(|prices| (prices.currency.clone(), prices.least)),
+            EventOrder::Hot => Some((String::new(), -(figures.popularity as i64))),
+            EventOrder::Upcoming => (figures.sale_opens_at_ms != 0)
+                .then(|| (String::new(), figures.sale_opens_at_ms as i64)),
+        });
+        (
+            first.is_none(),
+            first,
+            entry.starts_at_ms == 0,
+            entry.starts_at_ms,
+            entry.sale,
+        )
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::Arc;
+
+    use domain::ids::SaleId;
+    use proto::channel::v1::PriceRange;
+    use proto::log::v1::{ListedText, PutListing};
+
+    use super::*;
+
+    fn season() -> Vec<(EventEntry, Option<SaleSummary>)> {
+        let event =
+            |id, name: &str, (kind, city, title): (&str, &str, &str), starts_at_ms| EventEntry {
+                sale: SaleId(id),
+                name: name.into(),
+                venue: "Große Halle".into(),
+                organiser: String::new(),
+                starts_at_ms,
+                test_mode: false,
+                listing: Some(Arc::new(PutListing {
+                    kind: kind.into(),
+                    city: city.into(),
+                    texts: vec![ListedText {
+                        title: title.into(),
+                        ..ListedText::default()
+                    }],
+                    ..PutListing::default()
+                })),
+            };
+        let figures = |phase,
+                       (currency, least, most): (&str, _, _),
+                       popularity,
+                       sale_opens_at_ms| SaleSummary {
+            phase,
+            prices: Some(PriceRange {
+                currency: currency.into(),
+                decimals: 2,
+                least,
+                most,
+            }),
+            popularity,
+            sale_opens_at_ms,
+            ..SaleSummary::default()
+        };
+        use EventPhase::{Announced, Open};
+        vec![
+            (
+                event(1, "Aida", ("opera", "Köln", "阿依达"), 300),
+                Some(figures(Open, ("EUR", 40, 90), 5, 0)),
+            ),
+            (
+                event(2, "Derby", ("sport", "Berlin", ""), 100),
+                Some(figures(Open, ("EUR", 10, 30), 70, 0)),
+            ),
+            (
+                event(3, "Tosca", ("opera", "Berlin", ""), 0),
+                Some(figures(Announced, ("USD", 5, 20), 0, 9)),
+            ),
+            (
+                event(4, "Gala", ("opera", "Wien", ""), 200),
+                Some(figures(Announced, ("EUR", 50, 60), 900, 7)),
+            ),
+            (event(5, "Unread", ("talk", "Wien", ""), 400), None),
+        ]
+    }
+
+    fn found(change: impl FnOnce(&mut SearchEventsRequest)) -> Result<Vec<u64>, &'static str> {
+        let mut request = SearchEventsRequest::default();
+        change(&mut request);
+        let search = Search::read(&request).map_err(|Fault(field, _)| field)?;
+        let mut events = season();
+        events.retain(|(entry, figures)| {
+            search.fits_description(entry) && search.fits_figures(figures.as_ref())
+        });
+        events.sort_by_key(|(entry, figures)| search.rank(entry, figures.as_ref()));
+        Ok(events.iter().map(|(entry, _)| entry.sale.0).collect())
+    }
+
+    #[test]
+    fn all_that_is_given_must_match() {
+        assert_eq!(found(|ask| ask.words = "KÖLN  aida".into()), Ok(vec![1]));
+        assert_eq!(found(|ask| ask.words = "依达".into()), Ok(vec![1]));
+        assert_eq!(found(|ask| ask.words = "aida berlin".into()), Ok(vec![]));
+        assert_eq!(
+            found(|ask| (ask.kind, ask.place) = ("Opera".into(), "berl".into())),
+            Ok(vec![3])
+        );
+        assert_eq!(
+            found(|ask| (ask.from_ms, ask.until_ms) = (100, 300)),
+            Ok(vec![2, 4])
+        );
+        assert_eq!(
+            found(|ask| (ask.currency, ask.price_most) = ("eur".into(), Some(40))),
+            Ok(vec![2, 1])
+        );
+        assert_eq!(
+            found(|ask| (ask.currency, ask.price_least) = ("EUR".into(), Some(61))),
+            Ok(vec![1])
+        );
+    }
+
+    #[test]
+    fn each_order_puts_the_unknown_last_or_leaves_it_out() {
+        assert_eq!(found(|_| ()), Ok(vec![2, 4, 1, 5, 3]));
+        assert_eq!(
+            found(|ask| ask.set_order(EventOrder::Price)),
+            Ok(vec![2, 1, 4, 3, 5])
+        );
+        assert_eq!(
+            found(|ask| ask.set_order(EventOrder::Hot)),
+            Ok(vec![4, 2, 1])
+        );
+        assert_eq!(
+            found(|ask| ask.set_order(EventOrder::Upcoming)),
+            Ok(vec![4, 3])
+        );
+    }
+
+    #[test]
+    fn a_refusal_names_its_field() {
+        assert_eq!(found(|ask| ask.price_most = Some(1)), Err("currency"));
+        assert_eq!(found(|ask| ask.page_size = 1_001), Err("page_size"));
+        assert_eq!(found(|ask| ask.page_token = "x".into()), Err("page_token"));
+        assert_eq!(found(|ask| ask.order = 99), Err("order"));
+    }
+}

@@ -1,0 +1,130 @@
+//! Keeps a node's releases as the cluster map has them, judges them, and returns a bad one for the whole cluster.
+
+use std::time::Duration;
+
+use cluster::Cluster;
+use cluster::author::{self, Author};
+use onsale_api::feature_flags::Side;
+use prometheus::{
+    IntCounterVec, IntGaugeVec, Registry, register_int_counter_vec_with_registry,
+    register_int_gauge_vec_with_registry,
+};
+use proto::log::v1::map_change::Change;
+use proto::log::v1::{Byline, PutRelease};
+
+use crate::feature_flags::FeatureFlag;
+use crate::gateway::Gateway;
+
+const LOG_TARGET: &str = "onsale::release::watch";
+
+/// The shortest window.
+const JUDGE_EVERY: Duration = Duration::from_secs(5);
+
+pub struct Watch {
+    gateway: Gateway,
+    cluster: Cluster,
+    states: IntGaugeVec,
+    calls: IntCounterVec,
+    faults: IntCounterVec,
+}
+
+impl Watch {
+    pub fn new(
+        gateway: Gateway,
+        cluster: Cluster,
+        registry: &Registry,
+    ) -> prometheus::Result<Watch> {
+        let watch = Watch {
+            gateway,
+            cluster,
+            states: register_int_gauge_vec_with_registry!(
+                "onsale_releases",
+                "Behaviours that are released to some buyers (on), or that a node has switched off (returned).",
+                &["state"],
+                registry
+            )?,
+            calls: register_int_counter_vec_with_registry!(
+                "onsale_release_calls_total",
+                "Calls in the judged windows of all releases, of buyers with (on) and without (off) the behaviour.",
+                &["side"],
+                registry
+            )?,
+            faults: register_int_counter_vec_with_registry!(
+                "onsale_release_bad_calls_total",
+                "Calls in those windows that failed or were slow.",
+                &["side", "fault"],
+                registry
+            )?,
+        };
+        watch.observe_window(Default::default());
+        Ok(watch)
+    }
+
+    /// Runs as long as the cluster does.
+    pub async fn run(self) {
+        tokio::select! {
+            () = self.follow() => {}
+            () = self.judge() => {}
+        }
+    }
+
+    async fn follow(&self) {
+        let mut versions = self.cluster.map_version();
+        loop {
+            let (map, releases) = (self.cluster.map(), self.gateway.releases());
+            releases.follow(&map);
+            let returned = map.releases.values().filter(|put| !put.returned.is_empty());
+            for (state, count) in [("on", releases.all().len()), ("returned", returned.count())] {
+                self.states.with_label_values(&[state]).set(count as i64);
+            }
+            drop(map);
+            if versions.changed().await.is_err() {
+                return;
+            }
+        }
+    }
+
+    async fn judge(&self) {
+        loop {
+            tokio::time::sleep(JUDGE_EVERY).await;
+            for release in self.gateway.releases().all().iter() {
+                let window = release.trial().judge(release.put.tolerance);
+                self.observe_window(window.unwrap_or_default());
+                let finding = release.trial().finding.clone();
+                if let Some(finding) = finding {
+                    self.send_back(release, finding).await;
+                }
+            }
+        }
+    }
+
+    /// Switches a release off in the map. A failure is tried again with the next window, unless the release has changed.
+    async fn send_back(&self, release: &FeatureFlag, finding: String) {
+        let (name, node) = (release.put.name.as_str(), self.cluster.node_id());
+        let change = Change::PutRelease(PutRelease {
+            returned: format!("on node {node}, {finding}"),
+            ..release.put.clone()
+        });
+        let author = Author::new(&Byline {
+            actor: format!("node {node}"),
+            route: "automatic return".into(),
+            object: "/v1/releases".into(),
+            ..Byline::default()
+        });
+        match author::within(Some(author), self.cluster.change_map(change)).await {
+            Ok(_) => tracing::warn!(target: LOG_TARGET, name, finding, "a release is returned"),
+            Err(why) => {
+                tracing::warn!(target: LOG_TARGET, name, finding, %why, "this node could not return a release")
+            }
+        }
+    }
+
+    fn observe_window(&self, window: [Side; 2]) {
+        for (side, counts) in ["off", "on"].into_iter().zip(window) {
+            self.calls.with_label_values(&[side]).inc_by(counts.calls);
+            for (fault, calls) in [("failed", counts.failed), ("slow", counts.slow)] {
+                self.faults.with_label_values(&[side, fault]).inc_by(calls);
+            }
+        }
+    }
+}

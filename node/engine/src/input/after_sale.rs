@@ -1,0 +1,239 @@
+//! The commands that the messages of `AfterSaleService` ask for.
+
+use domain::TicketNumber;
+use domain::command::{Command, MakeDeal, Payer, PaymentReference, Service};
+use domain::ids::{BuyerId, HoldId, OrderId};
+use domain::office::{Deal, TEXT_MAX, voucher_key};
+use domain::price::{TICKETS_MAX, Word};
+use proto::channel::v1 as pb;
+use proto::channel::v1::make_deal_request::Deal as Asked;
+use proto::channel::v1::{
+    AskReminderRequest, DescribeOrderRequest, DescribeTicketRequest, GiveTicketRequest,
+    JoinGroupRequest, MakeDealRequest, OfferTicketRequest, ReturnTicketsRequest,
+};
+use tickets::TicketId;
+
+use super::{Lists, Personal as _, ToRecord, Violations};
+
+impl Violations {
+    pub(super) fn place(&mut self, field: &str, place: u32) -> u16 {
+        let from_zero = u16::try_from(place)
+            .ok()
+            .and_then(|place| place.checked_sub(1));
+        if from_zero.is_none() {
+            self.add(
+                field,
+                "must be the ticket's place in its order, counted from 1",
+            );
+        }
+        from_zero.unwrap_or(0)
+    }
+
+    pub fn places(&mut self, field: &str, places: &[u32]) -> Vec<u16> {
+        let from_zero = places
+            .iter()
+            .map(|place| u16::try_from(*place).ok()?.checked_sub(1));
+        let from_zero: Option<Vec<u16>> = from_zero.collect();
+        if from_zero.is_none() || places.len() > TICKETS_MAX {
+            self.add(
+                field,
+                "must be at most 1,000 places of tickets in their order, counted from 1",
+            );
+        }
+        from_zero.unwrap_or_default()
+    }
+
+    pub fn ticket(&mut self, field: &str, text: &str) -> TicketNumber {
+        TicketId::read_short(text).unwrap_or_else(|| {
+            self.add(field, "must be a ticket's number, like 1042-3");
+            TicketNumber::default()
+        })
+    }
+
+    fn exchange(&mut self, asked: &pb::Exchange) -> Deal {
+        let old = OrderId(self.uuid("exchange.order_id", &asked.order_id));
+        let places = self.places("exchange.places", &asked.places);
+        if asked.seats.is_empty() {
+            return Deal::Exchange { old, places };
+        }
+        // One run more than may be named is enough for the sale to refuse.
+        let seats = asked
+            .seats
+            .iter()
+            .take(TICKETS_MAX + 1)
+            .map(|run| domain::outcome::SeatRun {
+                section: self.section("exchange.seats", run.section),
+                count: self.quantity("exchange.seats", run.count),
+                first: run.first,
+            });
+        Deal::Move {
+            old,
+            places,
+            seats: seats.collect(),
+        }
+    }
+
+    pub fn line(&mut self, field: &str, text: &str) -> String {
+        let text = text.trim();
+        if text.len() > TEXT_MAX || text.chars().any(char::is_control) {
+            self.add(
+                field,
+                format!("must be at most {TEXT_MAX} bytes, without control characters"),
+            );
+        }
+        text.to_owned()
+    }
+}
+
+/// Implements `ToRecord` for a message that names an event, a key and an order.
+macro_rules! about_order {
+    ($message:ty, |$asked:ident, $check:ident, $order:ident| $service:expr) => {
+        impl ToRecord for $message {
+            fn event_id(&self) -> u64 {
+                self.event_id
+            }
+
+            fn key(&self) -> Option<&[u8]> {
+                Some(&self.idempotency_key)
+            }
+
+            fn command<'a>(
+                &'a self,
+                _: u128,
+                $check: &mut Violations,
+                _: &'a mut Lists,
+            ) -> Command<'a> {
+                let ($asked, $order) = (self, OrderId($check.uuid("order_id", &self.order_id)));
+                Command::from($service)
+            }
+        }
+    };
+}
+
+about_order!(ReturnTicketsRequest, |asked, check, order| {
+    Service::ReturnTickets {
+        order,
+        places: check.places("places", &asked.places),
+        refund_least: asked.refund_least,
+    }
+});
+about_order!(GiveTicketRequest, |asked, check, order| {
+    Service::GiveTicket {
+        order,
+        place: check.place("place", asked.place),
+        holder: asked.unsealed(check),
+    }
+});
+about_order!(OfferTicketRequest, |asked, check, order| {
+    Service::OfferTicket {
+        order,
+        place: check.place("place", asked.place),
+        price: asked.price,
+    }
+});
+about_order!(DescribeTicketRequest, |asked, check, order| {
+    Service::DescribeTicket {
+        order,
+        place: check.place("place", asked.place),
+        holder: asked.unsealed(check),
+        medium: asked.medium.as_ref().map(|text| check.line("medium", text)),
+        by_staff: false,
+    }
+});
+about_order!(JoinGroupRequest, |asked, check, order| {
+    Service::JoinGroup {
+        order,
+        name: check.line("group", &asked.group),
+    }
+});
+about_order!(DescribeOrderRequest, |asked, check, order| {
+    Service::DescribeOrder {
+        order,
+        contact: asked.unsealed(check),
+        referral: prices::lower(&check.line("referral", &asked.referral)),
+    }
+});
+
+impl ToRecord for AskReminderRequest {
+    fn event_id(&self) -> u64 {
+        self.event_id
+    }
+
+    fn key(&self) -> Option<&[u8]> {
+        None
+    }
+
+    fn command<'a>(&'a self, _: u128, check: &mut Violations, _: &'a mut Lists) -> Command<'a> {
+        let contact = self.unsealed(check).unwrap_or_default();
+        Command::from(Service::AskReminder { contact })
+    }
+}
+
+impl ToRecord for MakeDealRequest {
+    fn event_id(&self) -> u64 {
+        self.order.as_ref().map_or(0, |order| order.event_id)
+    }
+
+    fn key(&self) -> Option<&[u8]> {
+        Some(
+            self.order
+                .as_ref()
+                .map_or(&[], |order| &order.idempotency_key),
+        )
+    }
+
+    fn command<'a>(&'a self, key: u128, check: &mut Violations, _: &'a mut Lists) -> Command<'a> {
+        let new = self.order.clone().unwrap_or_default();
+        let order = OrderId(check.uuid_or("order.order_id", &new.order_id, key));
+        let (hold, buyer) = match &self.deal {
+            Some(Asked::Resale(resale)) => (order.0, check.padded("resale.buyer", &resale.buyer)),
+            Some(Asked::Exchange(old)) if !old.seats.is_empty() => {
+                if !new.hold_id.is_empty() {
+                    check.add(
+                        "exchange.seats",
+                        "stand in place of a hold: leave one of the two empty",
+                    );
+                }
+                (order.0, 0)
+            }
+            _ => (check.uuid("order.hold_id", &new.hold_id), 0),
+        };
+        let deal = match &self.deal {
+            Some(Asked::Exchange(asked)) => check.exchange(asked),
+            Some(Asked::Resale(resale)) => Deal::Resale {
+                ticket: check.ticket("resale.ticket", &resale.ticket),
+                price: resale.price,
+            },
+            Some(Asked::Voucher(code)) => Deal::Voucher {
+                key: voucher_key(code),
+            },
+            None => {
+                check.add("deal", "must be an exchange, a voucher or a resale");
+                Deal::Voucher { key: 0 }
+            }
+        };
+        let reference =
+            PaymentReference::new(self.payment_reference.as_bytes()).unwrap_or_else(|| {
+                check.add("payment_reference", "must be at most 255 bytes");
+                PaymentReference::default()
+            });
+        let payer = if self.payment_reference.is_empty() {
+            Payer::Provider {
+                provider: Word::new(&new.provider).unwrap_or_default(),
+            }
+        } else {
+            Payer::Partner {
+                reference,
+                most: self.collected_most,
+            }
+        };
+        let ask = MakeDeal {
+            order,
+            hold: HoldId(hold),
+            buyer: BuyerId(buyer),
+            deal,
+            payer,
+        };
+        Command::from(Service::MakeDeal { ask })
+    }
+}

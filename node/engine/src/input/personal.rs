@@ -1,0 +1,124 @@
+//! The personal data in partners' messages. A message's own command has a blank envelope in its place, which every sale
+//! refuses; `Sealed` puts the real one there. So no way from a message to a record copies plain text.
+
+use std::sync::Arc;
+
+use domain::command::Command;
+use domain::entry::folded;
+use domain::vault::Envelope;
+use onsale_api::privacy::Person;
+use proto::channel::v1 as pb;
+use proto::channel::v1::{
+    AskReminderRequest, DescribeOrderRequest, DescribeTicketRequest, GiveTicketRequest,
+};
+
+use super::{Lists, ToRecord, Violations};
+
+/// A message that may bring personal data.
+pub trait Personal: ToRecord {
+    /// Reads the person, and notes each field that cannot be taken.
+    fn person(&self, check: &mut Violations) -> Option<Person>;
+
+    /// Checks the person, and returns the blank envelope that stands for one.
+    fn unsealed(&self, check: &mut Violations) -> Option<Arc<Envelope>> {
+        self.person(check).map(|_| Arc::default())
+    }
+}
+
+/// A message with the envelope of its person.
+pub struct Sealed<M>(pub M, pub Option<Arc<Envelope>>);
+
+impl<M: Personal> ToRecord for Sealed<M> {
+    fn event_id(&self) -> u64 {
+        self.0.event_id()
+    }
+
+    fn key(&self) -> Option<&[u8]> {
+        self.0.key()
+    }
+
+    fn command<'a>(
+        &'a self,
+        key: u128,
+        check: &mut Violations,
+        lists: &'a mut Lists,
+    ) -> Command<'a> {
+        let mut command = self.0.command(key, check, lists);
+        if let Command::Service(service) = &mut command
+            && let Some((blank, sealed)) = service.envelope_mut().zip(self.1.as_ref())
+        {
+            *blank = Arc::clone(sealed);
+        }
+        command
+    }
+}
+
+impl Violations {
+    fn contact(&mut self, contact: &pb::Contact) -> Person {
+        let pb::Contact {
+            name,
+            language,
+            mail,
+            phone,
+            paper_to,
+            invoice_to,
+            subject,
+        } = contact;
+        if !mail.trim().is_empty() && !mail.contains('@') {
+            self.add("contact.mail", "must be a mail address");
+        }
+        let joined = |address: &str| address.lines().collect::<Vec<_>>().join(", ");
+        Person {
+            subject: self.line("contact.subject", subject),
+            name: self.line("contact.name", name),
+            language: self.line("contact.language", language),
+            mail: self.line("contact.mail", mail),
+            phone: self.line("contact.phone", phone),
+            paper_to: self.line("contact.paper_to", &joined(paper_to)),
+            invoice_to: self.line("contact.invoice_to", &joined(invoice_to)),
+            document: String::new(),
+        }
+    }
+
+    fn holder(&mut self, name: &str, document: &str, subject: &str) -> Option<Person> {
+        let person = Person {
+            name: self.line("holder", name),
+            document: self.line("document", document),
+            subject: self.line("subject", subject),
+            ..Person::default()
+        };
+        let is_given = person != Person::default();
+        if is_given && folded(&person.name).is_empty() {
+            self.add("holder", "must be a name");
+        }
+        is_given.then_some(person)
+    }
+}
+
+impl Personal for GiveTicketRequest {
+    fn person(&self, check: &mut Violations) -> Option<Person> {
+        check.holder(&self.holder, &self.document, &self.subject)
+    }
+}
+
+impl Personal for DescribeTicketRequest {
+    fn person(&self, check: &mut Violations) -> Option<Person> {
+        check.holder(self.holder(), &self.document, &self.subject)
+    }
+}
+
+impl Personal for DescribeOrderRequest {
+    fn person(&self, check: &mut Violations) -> Option<Person> {
+        self.contact.as_ref().map(|contact| check.contact(contact))
+    }
+}
+
+impl Personal for AskReminderRequest {
+    fn person(&self, check: &mut Violations) -> Option<Person> {
+        let person = check.contact(&self.contact.clone().unwrap_or_default());
+        if person.mail.is_empty() && person.phone.is_empty() {
+            check.add("contact", "must have a mail address or a phone number");
+        }
+        Some(person)
+    }
+}

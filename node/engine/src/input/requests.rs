@@ -1,0 +1,242 @@
+//! What each of a partner's messages asks of a sale.
+
+use actors::codec::command::place_hold::SEATS_MAX;
+use domain::command::{Command, PaymentReference, PlaceHold};
+use domain::ids::{BuyerId, HoldId, OrderId};
+use domain::outcome::{SeatRun, SeatRuns};
+use domain::price::Word;
+use onsale_auth::captcha::TOKEN_BYTES_MAX;
+use proto::channel::v1::{
+    CancelOrderRequest, ConfirmHoldRequest, ExtendHoldRequest, JoinRequest, LeaveRequest,
+    PlaceHoldRequest, ReissueTicketRequest, ReleaseHoldRequest, ReleaseSeatsRequest,
+    StartPaymentRequest,
+};
+
+use super::{Lists, ToRecord, Violations};
+
+const PROOF_MAX: usize = 32;
+
+impl ToRecord for PlaceHoldRequest {
+    fn event_id(&self) -> u64 {
+        self.event_id
+    }
+
+    fn key(&self) -> Option<&[u8]> {
+        Some(&self.idempotency_key)
+    }
+
+    fn command<'a>(
+        &'a self,
+        key: u128,
+        check: &mut Violations,
+        lists: &'a mut Lists,
+    ) -> Command<'a> {
+        let hold = HoldId(check.uuid_or("hold_id", &self.hold_id, key));
+        let buyer = BuyerId(check.padded("buyer", &self.buyer));
+        lists.read(&self.lines, check);
+        let is_picky = lists.wish(self, check);
+        Command::PlaceHold(PlaceHold {
+            token: None,
+            wishes: is_picky.then_some(&lists.wishes),
+            hold,
+            buyer,
+            ttl_ms: self.ttl_s.saturating_mul(1000),
+            lines: &lists.lines,
+            seats: &lists.seats,
+            sections: &lists.sections,
+        })
+    }
+
+    fn pass(&self) -> &[u8] {
+        self.pass_token.as_bytes()
+    }
+}
+
+impl ToRecord for ExtendHoldRequest {
+    fn event_id(&self) -> u64 {
+        self.event_id
+    }
+
+    fn key(&self) -> Option<&[u8]> {
+        Some(&self.idempotency_key)
+    }
+
+    fn command<'a>(&'a self, _: u128, check: &mut Violations, _: &'a mut Lists) -> Command<'a> {
+        Command::ExtendHold {
+            hold: HoldId(check.uuid("hold_id", &self.hold_id)),
+            ttl_ms: self.ttl_s.saturating_mul(1000),
+        }
+    }
+}
+
+impl ToRecord for ReleaseHoldRequest {
+    fn event_id(&self) -> u64 {
+        self.event_id
+    }
+
+    fn key(&self) -> Option<&[u8]> {
+        Some(&self.idempotency_key)
+    }
+
+    fn command<'a>(&'a self, _: u128, check: &mut Violations, _: &'a mut Lists) -> Command<'a> {
+        let hold = HoldId(check.uuid("hold_id", &self.hold_id));
+        Command::ReleaseHold { hold }
+    }
+}
+
+impl ToRecord for ReleaseSeatsRequest {
+    fn event_id(&self) -> u64 {
+        self.event_id
+    }
+
+    fn key(&self) -> Option<&[u8]> {
+        Some(&self.idempotency_key)
+    }
+
+    fn command<'a>(&'a self, _: u128, check: &mut Violations, _: &'a mut Lists) -> Command<'a> {
+        let hold = HoldId(check.uuid("hold_id", &self.hold_id));
+        if self.seats.is_empty() || self.seats.len() > SEATS_MAX {
+            let many = self.seats.len();
+            check.add(
+                "seats",
+                format!("must be 1 to {SEATS_MAX} runs, are {many}"),
+            );
+            return Command::ReleaseHold { hold };
+        }
+        let runs: Vec<SeatRun> = (self.seats.iter())
+            .map(|run| SeatRun {
+                section: check.section("seats.section", run.section),
+                count: u16::try_from(run.count).unwrap_or(u16::MAX),
+                first: run.first,
+            })
+            .collect();
+        let seats = SeatRuns::from_slice(&runs);
+        Command::ReleaseSeats { hold, seats }
+    }
+}
+
+impl ToRecord for ConfirmHoldRequest {
+    fn event_id(&self) -> u64 {
+        self.event_id
+    }
+
+    fn key(&self) -> Option<&[u8]> {
+        Some(&self.idempotency_key)
+    }
+
+    fn command<'a>(&'a self, key: u128, check: &mut Violations, _: &'a mut Lists) -> Command<'a> {
+        let hold = HoldId(check.uuid("hold_id", &self.hold_id));
+        let order = OrderId(check.uuid_or("order_id", &self.order_id, key));
+        let payment = PaymentReference::new(self.payment_reference.as_bytes());
+        if (payment.as_ref()).is_none_or(|payment| payment.as_bytes().is_empty()) {
+            let most = PaymentReference::LEN_MAX;
+            check.add("payment_reference", format!("must be 1 to {most} bytes"));
+        }
+        Command::ConfirmHold {
+            hold,
+            order,
+            payment: payment.unwrap_or_default(),
+        }
+    }
+}
+
+impl ToRecord for StartPaymentRequest {
+    fn event_id(&self) -> u64 {
+        self.event_id
+    }
+
+    fn key(&self) -> Option<&[u8]> {
+        Some(&self.idempotency_key)
+    }
+
+    fn command<'a>(&'a self, key: u128, check: &mut Violations, _: &'a mut Lists) -> Command<'a> {
+        let hold = HoldId(check.uuid("hold_id", &self.hold_id));
+        let order = OrderId(check.uuid_or("order_id", &self.order_id, key));
+        let provider = Word::new(&self.provider).unwrap_or_else(|| {
+            check.add("provider", "is too long");
+            Word::default()
+        });
+        Command::StartPayment {
+            hold,
+            order,
+            provider,
+        }
+    }
+}
+
+impl ToRecord for CancelOrderRequest {
+    fn event_id(&self) -> u64 {
+        self.event_id
+    }
+
+    fn key(&self) -> Option<&[u8]> {
+        Some(&self.idempotency_key)
+    }
+
+    fn command<'a>(&'a self, _: u128, check: &mut Violations, _: &'a mut Lists) -> Command<'a> {
+        let order = OrderId(check.uuid("order_id", &self.order_id));
+        Command::CancelOrder { order }
+    }
+}
+
+impl ToRecord for ReissueTicketRequest {
+    fn event_id(&self) -> u64 {
+        self.event_id
+    }
+
+    fn key(&self) -> Option<&[u8]> {
+        Some(&self.idempotency_key)
+    }
+
+    fn command<'a>(&'a self, _: u128, check: &mut Violations, _: &'a mut Lists) -> Command<'a> {
+        let order = OrderId(check.uuid("order_id", &self.order_id));
+        let place = check.place("place", self.place);
+        Command::ReissueTicket { order, place }
+    }
+}
+
+impl ToRecord for JoinRequest {
+    fn event_id(&self) -> u64 {
+        self.event_id
+    }
+
+    fn key(&self) -> Option<&[u8]> {
+        None
+    }
+
+    fn command<'a>(&'a self, _: u128, check: &mut Violations, _: &'a mut Lists) -> Command<'a> {
+        let visitor = check.visitor("visitor", &self.visitor);
+        check.padded("address_hash", &self.address_hash);
+        check.padded("device_hash", &self.device_hash);
+        if self.proof_of_work.len() > PROOF_MAX {
+            check.add(
+                "proof_of_work",
+                format!("must be at most {PROOF_MAX} bytes"),
+            );
+        }
+        if self.captcha_token.len() > TOKEN_BYTES_MAX {
+            let why = format!("must be at most {TOKEN_BYTES_MAX} bytes");
+            check.add("captcha_token", why);
+        }
+        Command::JoinRoom {
+            visitor,
+            class: check.byte("priority_class", self.priority_class),
+            party: check.byte("party_size", self.party_size.max(1)),
+        }
+    }
+}
+
+impl ToRecord for LeaveRequest {
+    fn event_id(&self) -> u64 {
+        self.event_id
+    }
+
+    fn key(&self) -> Option<&[u8]> {
+        None
+    }
+
+    fn command<'a>(&'a self, _: u128, check: &mut Violations, _: &'a mut Lists) -> Command<'a> {
+        let visitor = check.visitor("visitor", &self.visitor);
+        Command::LeaveRoom { visitor }
+    }
+}

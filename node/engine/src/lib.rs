@@ -1,0 +1,41 @@
+//! What a node does for both transports: it finds an event's owner, brings commands there, and calls outside services.
+//!
+//! ```text
+//! a command   input ── gateway ── answers           routing finds the owner; shedding and feature_flags act on the way
+//! reads       catalogue, summary, seat_names, privacy_search, wait_times, forecast, recommend
+//! outside     providers, wallets, forward
+//! background  archive, clock_sync, hold_outcomes, moves, season
+//! telemetry   monitoring, trace
+//! ```
+//!
+//! It decides nothing about seats; the sale actors do.
+
+pub mod answers;
+pub mod archive;
+pub mod attention;
+pub mod catalogue;
+pub mod clock_sync;
+#[doc(hidden)]
+pub mod example;
+pub mod feature_flag_watch;
+pub mod feature_flags;
+pub mod forecast;
+pub mod forward;
+pub mod gateway;
+pub mod hold_outcomes;
+pub mod input;
+pub mod monitoring;
+pub mod moves;
+pub mod privacy;
+pub mod privacy_search;
+pub mod providers;
+pub mod recommend;
+pub mod routing;
+pub mod season;
+pub mod seat_names;
+pub mod shedding;
+pub mod summary;
+pub mod throttle;
+pub mod trace;
+pub mod wait_times;
+pub mod wallets;

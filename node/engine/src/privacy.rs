@@ -1,0 +1,14 @@
+//! Personal data at the node's edge: sealed before it enters the log, opened only for a caller who may see it.
+//!
+//! Sales keep the envelopes (`domain::vault`), and `cluster` scrubs the files after an erasure. The manual is
+//! `config/privacy.md`.
+
+mod config;
+mod decryptor;
+mod master;
+mod master_file;
+
+pub use self::config::PrivacyConfig;
+pub use self::decryptor::Decryptor;
+pub use self::master::Master;
+pub use self::master_file::MasterFile;

@@ -1,0 +1,50 @@
+//! Opens one event's envelopes for tickets, letters and lists. None of these ever gets a document number.
+
+use std::sync::Arc;
+
+use domain::rejection::Rejection;
+use domain::vault::Envelope;
+use onsale_api::privacy::Person;
+
+use super::MasterFile;
+
+#[derive(Clone)]
+pub struct Decryptor {
+    file: Arc<MasterFile>,
+    event_id: u64,
+    is_masked: bool,
+}
+
+impl Decryptor {
+    pub fn clear(file: Arc<MasterFile>, event_id: u64) -> Decryptor {
+        Decryptor {
+            file,
+            event_id,
+            is_masked: false,
+        }
+    }
+
+    pub fn masked_if(self, is_masked: bool) -> Decryptor {
+        Decryptor { is_masked, ..self }
+    }
+
+    pub fn is_masked(&self) -> bool {
+        self.is_masked
+    }
+
+    /// Returns a person without any text where there is no envelope. That needs no master key.
+    pub fn open(&self, envelope: Option<&Arc<Envelope>>) -> Result<Person, Rejection> {
+        let Some(envelope) = envelope else {
+            return Ok(Person::default());
+        };
+        let person = Person {
+            document: String::new(),
+            ..self.file.open()?.open(self.event_id, envelope)?
+        };
+        Ok(if self.is_masked {
+            person.masked()
+        } else {
+            person
+        })
+    }
+}

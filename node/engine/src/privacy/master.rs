@@ -1,0 +1,202 @@
+//! Seals and opens envelopes, and computes their tags.
+//!
+//! Each envelope has a random key of its own (AES-256-GCM), so a node seals without reading the sale first. That key is
+//! wrapped under a key derived from the master key, with the event as associated data. Tags are HMAC-SHA256, cut to 128
+//! bits. They include the event, so equal texts in two events cannot be linked without the master key.
+
+use std::fmt;
+
+use domain::ids::PartnerId;
+use domain::rejection::Rejection;
+use domain::vault::{Envelope, Tag, Tags, WORDS_MAX};
+use onsale_api::privacy::{Field, Person, spelling};
+use onsale_auth::secret::random;
+use ring::aead::{AES_256_GCM, Aad, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
+use ring::hmac;
+
+/// Sealed texts are padded to a multiple of this, so that their length says little.
+const PADDED_BYTES: usize = 64;
+/// An envelope's key encrypts one message only, so its nonce may be fixed.
+const ONLY_NONCE: [u8; NONCE_LEN] = [0; NONCE_LEN];
+
+pub struct Master {
+    id: u64,
+    wrapping: LessSafeKey,
+    hashing: hmac::Key,
+}
+
+fn cipher(key: &[u8]) -> Option<LessSafeKey> {
+    UnboundKey::new(&AES_256_GCM, key)
+        .ok()
+        .map(LessSafeKey::new)
+}
+
+impl Master {
+    pub fn new(secret: &[u8; 32]) -> Master {
+        let root = hmac::Key::new(hmac::HMAC_SHA256, secret);
+        let derived = |label: &str| hmac::sign(&root, label.as_bytes());
+        let id = derived("onsale master id");
+        Master {
+            // Never 0, which stands for a node without a key.
+            id: u64::from_le_bytes(std::array::from_fn(|at| id.as_ref()[at])) | 1,
+            wrapping: cipher(derived("onsale wrapping").as_ref()).expect("SHA-256 gives 32 bytes"),
+            hashing: hmac::Key::new(hmac::HMAC_SHA256, derived("onsale hashing").as_ref()),
+        }
+    }
+
+    pub fn id(&self) -> u64 {
+        self.id
+    }
+
+    pub fn seal(
+        &self,
+        event_id: u64,
+        partner: PartnerId,
+        person: &Person,
+    ) -> Result<Envelope, Rejection> {
+        let encrypt = |cipher: &LessSafeKey, nonce, mut bytes: Vec<u8>| {
+            let (nonce, event) = (
+                Nonce::assume_unique_for_key(nonce),
+                Aad::from(event_id.to_le_bytes()),
+            );
+            cipher
+                .seal_in_place_append_tag(nonce, event, &mut bytes)
+                .ok()?;
+            Some(bytes)
+        };
+        let mut texts = person.to_bytes();
+        let print = self.hash(event_id, "print", &texts);
+        texts.resize(texts.len().next_multiple_of(PADDED_BYTES), 0);
+        let sealed = || {
+            let (key, nonce) = (random::<32>().ok()?, random::<NONCE_LEN>().ok()?);
+            let wrapped = encrypt(&self.wrapping, nonce, key.to_vec())?;
+            Some(Envelope {
+                master: self.id,
+                key: [&nonce[..], &wrapped].concat(),
+                sealed: encrypt(&cipher(&key)?, ONLY_NONCE, texts)?,
+                print,
+                tags: self.tags(event_id, partner, person),
+            })
+        };
+        sealed().ok_or(Rejection::NotSealed)
+    }
+
+    pub fn open(&self, event_id: u64, envelope: &Envelope) -> Result<Person, Rejection> {
+        if envelope.master != self.id {
+            return Err(Rejection::OtherMasterKey);
+        }
+        let decrypt = |cipher: &LessSafeKey, nonce, bytes: &[u8]| {
+            let (nonce, event) = (
+                Nonce::assume_unique_for_key(nonce),
+                Aad::from(event_id.to_le_bytes()),
+            );
+            Some(
+                cipher
+                    .open_in_place(nonce, event, &mut bytes.to_vec())
+                    .ok()?
+                    .to_vec(),
+            )
+        };
+        let opened = || {
+            let (nonce, wrapped) = envelope.key.split_first_chunk()?;
+            let key = decrypt(&self.wrapping, *nonce, wrapped)?;
+            Person::from_bytes(&decrypt(&cipher(&key)?, ONLY_NONCE, &envelope.sealed)?)
+        };
+        opened().ok_or(Rejection::NotSealed)
+    }
+
+    /// Returns the tag of a text however it is spelt; 0 if nothing is left of it.
+    pub fn tag(&self, event_id: u64, field: Field, text: &str) -> Tag {
+        let (label, form) = match field {
+            Field::Subject(partner) => (&*format!("subject {}", partner.0), text.trim().into()),
+            Field::Name => ("name", spelling::bare(text)),
+            Field::Mail => ("mail", spelling::mail(text)),
+            Field::Phone => ("phone", spelling::phone(text)),
+            Field::PhoneTail => ("phone tail", spelling::phone_tail(text)),
+            Field::Address => ("address", spelling::bare(text)),
+            Field::Document => ("document", spelling::bare(text)),
+            Field::Word => ("word", spelling::bare(text)),
+        };
+        if form.is_empty() {
+            return 0;
+        }
+        self.hash(event_id, label, form.as_bytes())
+    }
+
+    /// Returns the tags of a text's first words.
+    pub fn word_tags(&self, event_id: u64, text: &str) -> Vec<Tag> {
+        let words = spelling::words(text).take(WORDS_MAX - 1);
+        words
+            .map(|word| self.tag(event_id, Field::Word, &word))
+            .collect()
+    }
+
+    fn tags(&self, event_id: u64, partner: PartnerId, person: &Person) -> Tags {
+        let tag = |field, text| self.tag(event_id, field, text);
+        let mut words = self.word_tags(event_id, &format!("{} {}", person.name, person.mail));
+        words.extend(Some(tag(Field::PhoneTail, &person.phone)).filter(|tag| *tag != 0));
+        Tags {
+            subject: tag(Field::Subject(partner), &person.subject),
+            name: tag(Field::Name, &person.name),
+            mail: tag(Field::Mail, &person.mail),
+            mailbox: tag(Field::Address, &person.mail),
+            phone: tag(Field::Phone, &person.phone),
+            paper_to: tag(Field::Address, &person.paper_to),
+            invoice_to: tag(Field::Address, &person.invoice_to),
+            document: tag(Field::Document, &person.document),
+            words,
+        }
+    }
+
+    fn hash(&self, event_id: u64, label: &str, bytes: &[u8]) -> Tag {
+        let mut hash = hmac::Context::with_key(&self.hashing);
+        for part in [&event_id.to_le_bytes()[..], label.as_bytes(), &[0], bytes] {
+            hash.update(part);
+        }
+        let hash = hash.sign();
+        u128::from_le_bytes(std::array::from_fn(|at| hash.as_ref()[at]))
+    }
+}
+
+impl fmt::Debug for Master {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Master")
+            .field("id", &self.id)
+            .finish_non_exhaustive()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_envelope_opens_only_unchanged_in_its_event_under_its_master_key() {
+        let (master, shop) = (Master::new(&[1; 32]), PartnerId(1));
+        let ada = Person {
+            subject: "7".into(),
+            name: "Ada Byron".into(),
+            ..Person::default()
+        };
+        let [one, again] = [(); 2].map(|()| master.seal(5, shop, &ada).unwrap());
+        assert!(master.open(5, &one) == Ok(ada.clone()));
+        assert!(one.key != again.key && one.sealed != again.sealed);
+        assert_eq!((one.print, &one.tags), (again.print, &again.tags));
+        assert_eq!(one.tags.name, master.tag(5, Field::Name, " ada  BYRON"));
+
+        let of_other_shop = master.seal(5, PartnerId(2), &ada).unwrap();
+        assert_ne!(one.tags.subject, of_other_shop.tags.subject);
+        assert_ne!(one.tags.name, master.tag(6, Field::Name, &ada.name));
+        let refusal = |master: &Master, event, envelope| master.open(event, envelope).err();
+        assert_eq!(
+            refusal(&Master::new(&[2; 32]), 5, &one),
+            Some(Rejection::OtherMasterKey)
+        );
+        assert_eq!(refusal(&master, 6, &one), Some(Rejection::NotSealed));
+        let mixed = Envelope {
+            key: again.key,
+            ..one.clone()
+        };
+        assert_eq!(refusal(&master, 5, &mixed), Some(Rejection::NotSealed));
+    }
+}

@@ -1,0 +1,464 @@
+//! Payment providers as the nodes are configured with them: where buyers pay, what their news say, and what a sale's
+//! cashier does there. The sandbox is called from here, and real providers through [`Real`].
+
+mod config;
+pub mod page;
+mod real;
+mod refunds;
+mod wire;
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use actors::cashier;
+use async_trait::async_trait;
+use bytes::Bytes;
+use domain::command::{Command, PaymentReference, Service};
+use domain::ids::{OrderId, SaleId};
+use domain::price::Word;
+use domain::sale::Due;
+use domain::{ChargeName, Dispute, DisputeStage, Money};
+use onsale_auth::breaker::{Breaker, Breakers, Kind, Standing as BreakerStanding};
+use payments::account::{Failure, Refunding, Terms};
+use payments::link::Link;
+use payments::sandbox::{
+    Ask, AskRefund, DisputeState, PAGE, PAYMENTS, REFUNDS, Refund, RefundState, Standing,
+};
+use payments::signature::Fault;
+use payments::signature::standard::{self, Headers, Key};
+use payments::units::Units;
+use payments::{NoPaymentId, PaymentId};
+use tokio::time::timeout;
+
+use crate::forward::{Forward, Hop};
+
+pub use self::config::PaymentConfig;
+pub use self::config::ProviderConfig;
+pub use self::real::Real;
+
+const LOG_TARGET: &str = "onsale::providers";
+
+/// Longer answers are none.
+const ANSWER_BYTES_MAX: usize = 1 << 20;
+
+#[derive(Clone, PartialEq, Eq)]
+pub struct Provider {
+    pub name: Word,
+    /// Where buyers' browsers find it.
+    page: String,
+    /// Where nodes do: `host:port`.
+    address: String,
+    key: Key,
+    secret: String,
+    units: Units,
+    /// The time that a sandbox may take to answer.
+    answer_limit: Duration,
+    /// `None`: it is a sandbox.
+    real: Option<Arc<Real>>,
+    breaker: Breaker,
+}
+
+impl std::fmt::Debug for Provider {
+    /// Without its secret.
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "{:?} at {}", self.name, self.address)
+    }
+}
+
+/// What a buyer's page is to say beside the price.
+#[derive(Clone, Debug, Default)]
+pub struct PageOptions {
+    pub back: String,
+    /// As `name=value&…`.
+    pub options: String,
+}
+
+/// In the sequence in which they are configured.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Providers(Vec<Arc<Provider>>);
+
+impl From<&PaymentConfig> for Providers {
+    /// Makes them without breakers.
+    fn from(config: &PaymentConfig) -> Providers {
+        Providers::new(config, |_| Breaker::default())
+    }
+}
+
+impl Providers {
+    /// Makes them with the node's breakers.
+    pub fn behind(config: &PaymentConfig, breakers: &Breakers) -> Providers {
+        Providers::new(config, |name| breakers.of(Kind::Payment, name))
+    }
+
+    fn new(config: &PaymentConfig, breaker_of: impl Fn(&str) -> Breaker) -> Providers {
+        let provider = |config: &ProviderConfig| {
+            let breaker = breaker_of(&config.name);
+            Arc::new(Provider {
+                name: Word::new(&config.name).unwrap_or_default(),
+                page: config.page.trim_end_matches('/').to_owned(),
+                address: config.address.clone(),
+                key: Key::read(&config.secret),
+                secret: config.secret.clone(),
+                units: Units(config.decimals.clone()),
+                answer_limit: config.timeout(),
+                real: Real::of(config, &breaker).map(Arc::new),
+                breaker,
+            })
+        };
+        Providers(config.providers.iter().map(provider).collect())
+    }
+
+    /// Finds a provider by its name; without one the first.
+    pub fn find(&self, name: &str) -> Option<&Arc<Provider>> {
+        let is_meant = |provider: &&Arc<Provider>| name.is_empty() || provider.name.is(name);
+        self.0.iter().find(is_meant)
+    }
+
+    /// Reads the keys of all accounts, so that a node with a wrong file does not start.
+    pub fn open(&self) -> anyhow::Result<()> {
+        self.0.iter().try_for_each(|provider| provider.open())
+    }
+
+    pub fn names(&self) -> Vec<&str> {
+        let names = self.0.iter().map(|provider| provider.name.as_str());
+        names.collect()
+    }
+}
+
+/// Why news of a provider are not taken.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum NotTaken {
+    #[error("{0}")]
+    Signature(#[from] Fault),
+    #[error("they do not say how a payment stands")]
+    Unreadable,
+    #[error("{0}")]
+    NotOurs(#[from] NoPaymentId),
+}
+
+impl Provider {
+    pub fn real(&self) -> Option<&Arc<Real>> {
+        self.real.as_ref()
+    }
+
+    /// Returns whether an operator has opened its breaker: no payment is to begin there.
+    pub fn is_held_off(&self) -> bool {
+        self.breaker.standing() == BreakerStanding::HeldOpen
+    }
+
+    /// Reads the keys of its account, if it has one.
+    pub fn open(&self) -> anyhow::Result<()> {
+        match self.real.as_ref().map(|real| real.account()) {
+            Some(Err(why)) => anyhow::bail!("payment provider {}: {why}", self.name.as_str()),
+            _ => Ok(()),
+        }
+    }
+
+    /// Returns the address of the page on which an order is paid; `None`: the provider cannot take such an amount.
+    pub fn page(&self, terms: Terms, until_ms: u64, wishes: &PageOptions) -> Option<String> {
+        if let Some(real) = &self.real {
+            let link = Link {
+                terms,
+                until_s: until_ms / 1_000,
+                back: wishes.back.clone(),
+                code: String::new(),
+            };
+            return real.takes(&link.terms).then(|| real.page(&link));
+        }
+        let ask = Ask {
+            payment: terms.id.to_string(),
+            amount: self.units.to_provider(&terms.currency, terms.amount)?,
+            currency: terms.currency,
+            until_s: until_ms / 1_000,
+            back: wishes.back.clone(),
+            options: wishes.options.clone(),
+        };
+        let query = ask.to_query(self.key.secret());
+        Some(format!("{}{PAGE}?{query}", self.page))
+    }
+
+    /// Reads the news of a sandbox, if they are its own.
+    pub fn read(
+        &self,
+        headers: Headers<'_>,
+        body: &[u8],
+        now_ms: u64,
+    ) -> Result<(PaymentId, Vec<Command<'static>>), NotTaken> {
+        self.commands(&self.verify(headers, body, now_ms)?)
+    }
+
+    /// Checks the signature of a sandbox's webhook, and parses it.
+    pub fn verify(
+        &self,
+        headers: Headers<'_>,
+        body: &[u8],
+        now_ms: u64,
+    ) -> Result<Standing, NotTaken> {
+        standard::check(&self.key, headers, body, now_ms / 1_000)?;
+        serde_json::from_slice(body).map_err(|_| NotTaken::Unreadable)
+    }
+
+    /// Says what a sale has to record of a payment. Refunds go by their numbers alone: see [`Provider::check_refunds`].
+    pub fn commands(
+        &self,
+        standing: &Standing,
+    ) -> Result<(PaymentId, Vec<Command<'static>>), NotTaken> {
+        let id: PaymentId = standing.payment.parse()?;
+        let order = OrderId(id.order);
+        let mut commands = Vec::with_capacity(1);
+        for (left, charge) in (0..standing.charges.len()).rev().zip(&standing.charges) {
+            let reference = PaymentReference::new(charge.id.as_bytes());
+            let reference = reference.ok_or(NotTaken::Unreadable)?;
+            let amount = self.units.from_provider(&charge.currency, charge.amount);
+            let money = match amount {
+                Some(amount) => Money::new(&charge.currency, amount),
+                // No whole number of ours, so it fits no price.
+                None => Money::new("", charge.amount),
+            };
+            let name = Box::new(ChargeName {
+                provider: self.name,
+                reference,
+            });
+            commands.push(Command::RecordCharge {
+                order,
+                charge: name.clone(),
+                money,
+                // Nobody asks about a payment that is closed: only the last charge closes it, so that none is missed when
+                // recording breaks off.
+                is_open: standing.is_open || left > 0,
+            });
+            let ended =
+                charge
+                    .refunds
+                    .iter()
+                    .filter_map(|Refund { number, state, .. }| match state {
+                        RefundState::Pending => None,
+                        RefundState::Done => Some((*number, true)),
+                        RefundState::Failed => Some((*number, false)),
+                    });
+            commands.extend(ended.map(|(number, is_done)| Command::RecordRefund {
+                order,
+                charge: name.clone(),
+                number,
+                is_done,
+            }));
+            if let Some(told) = charge.dispute {
+                let ours = |amount| {
+                    self.units
+                        .from_provider(&charge.currency, amount)
+                        .ok_or(NotTaken::Unreadable)
+                };
+                let stage = match told.state {
+                    DisputeState::Open => DisputeStage::Open,
+                    DisputeState::Won => DisputeStage::Won,
+                    DisputeState::Lost => DisputeStage::Lost,
+                };
+                let dispute = Dispute {
+                    stage,
+                    amount: ours(told.amount)?,
+                    fee: ours(told.fee)?,
+                };
+                commands.push(
+                    Service::RecordDispute {
+                        order,
+                        charge: *name,
+                        dispute,
+                    }
+                    .into(),
+                );
+            }
+        }
+        if !standing.is_open && standing.charges.is_empty() {
+            let provider = self.name;
+            commands.push(Command::ClosePayment { order, provider });
+        }
+        Ok((id, commands))
+    }
+}
+
+/// Calls providers for the cashiers of the sales that this node leads.
+pub struct ProviderClient {
+    pub providers: Providers,
+    pub forward: Forward,
+}
+
+impl ProviderClient {
+    async fn ask(
+        &self,
+        provider: &Provider,
+        method: &str,
+        path: String,
+        body: Bytes,
+    ) -> Option<Standing> {
+        let asked = path.clone();
+        let hop = Hop {
+            method: method.to_owned(),
+            path_and_query: path,
+            headers: vec![
+                (
+                    "authorization".into(),
+                    format!("Bearer {}", provider.secret),
+                ),
+                ("content-type".into(), "application/json".into()),
+            ],
+            body,
+        };
+        let permit = provider.breaker.admit_behind_probe().await.ok()?;
+        let mut has_answered = false;
+        let whole = async {
+            let mut passed = self.forward.send(&provider.address, hop).await.ok()?;
+            let mut text = Vec::new();
+            while let Some(part) = passed.body.recv().await {
+                text.extend_from_slice(&part);
+                if text.len() > ANSWER_BYTES_MAX {
+                    return None;
+                }
+            }
+            has_answered = wire::is_up(passed.status);
+            if passed.status != 200 {
+                let (provider, status) = (provider.name.as_str(), passed.status);
+                tracing::warn!(target: LOG_TARGET, provider, status, asked, "a payment provider refuses");
+                return None;
+            }
+            serde_json::from_slice(&text).ok()
+        };
+        let standing = timeout(provider.answer_limit, whole).await.ok().flatten();
+        permit.settle(has_answered);
+        standing
+    }
+}
+
+#[async_trait]
+impl cashier::Providers for ProviderClient {
+    async fn settle(
+        &self,
+        sale: SaleId,
+        due: &Due,
+        told: cashier::Terms,
+    ) -> Option<Vec<Command<'static>>> {
+        let provider = self.providers.find(due.provider().as_str())?;
+        let order = due.order().0;
+        let payment = PaymentId {
+            event: sale.0,
+            order,
+        };
+        let mut standing = match self.call(provider, payment, due, told).await? {
+            Reply::Stands(standing) => standing,
+            // A refusal is an answer, so other payments go on at full pace. This step stays due.
+            Reply::Refused => return Some(Vec::new()),
+        };
+        for charge in &mut standing.charges {
+            let paid = self.paid_refund(provider, payment, due, told, charge).await;
+            // Every other refund that is owed has a step of its own, which knows its amount.
+            refunds::keep_paid(charge, |refund| Some(refund.number) == paid);
+        }
+        Some(provider.commands(&standing).ok()?.1)
+    }
+}
+
+enum Reply {
+    Stands(Standing),
+    Refused,
+}
+
+impl ProviderClient {
+    /// Takes one step at a provider. Returns `None` without a usable answer.
+    async fn call(
+        &self,
+        provider: &Provider,
+        payment: PaymentId,
+        due: &Due,
+        told: cashier::Terms,
+    ) -> Option<Reply> {
+        if let Some(real) = &provider.real {
+            // Gives the permit back: the step takes its own.
+            drop(provider.breaker.admit_behind_probe().await.ok()?);
+            return match settle_at(real, payment, due, told).await {
+                Ok(standing) => Some(Reply::Stands(standing)),
+                Err(why) => {
+                    let provider = provider.name.as_str();
+                    tracing::warn!(target: LOG_TARGET, provider, %payment, %why, "a call to a payment provider has failed");
+                    matches!(why, Failure::Refused(_)).then_some(Reply::Refused)
+                }
+            };
+        }
+        let standing = match due {
+            Due::Ask { is_over, .. } => {
+                let path = format!("{PAYMENTS}/{payment}");
+                match is_over {
+                    false => self.ask(provider, "GET", path, Bytes::new()).await?,
+                    true => {
+                        let path = format!("{path}/close");
+                        self.ask(provider, "POST", path, Bytes::new()).await?
+                    }
+                }
+            }
+            Due::Refund {
+                reference,
+                number,
+                money,
+                is_part,
+                ..
+            } => {
+                let ask = AskRefund {
+                    payment: payment.to_string(),
+                    charge: String::from_utf8_lossy(reference.as_bytes()).into_owned(),
+                    number: *number,
+                    amount: if *is_part {
+                        Some(provider.units.to_provider(money.currency(), money.amount)?)
+                    } else {
+                        None
+                    },
+                };
+                let body = serde_json::to_vec(&ask).ok()?;
+                self.ask(provider, "POST", REFUNDS.to_owned(), body.into())
+                    .await?
+            }
+        };
+        (standing.payment.parse() == Ok(payment)).then_some(Reply::Stands(standing))
+    }
+}
+
+async fn settle_at(
+    real: &Real,
+    payment: PaymentId,
+    due: &Due,
+    told: cashier::Terms,
+) -> Result<Standing, Failure> {
+    let terms = terms(payment, told.money, told.started_ms);
+    match due {
+        Due::Ask { is_over: false, .. } => real.ask(terms).await,
+        Due::Ask { is_over: true, .. } => real.close(terms).await,
+        Due::Refund {
+            reference,
+            number,
+            money,
+            ..
+        } => {
+            let refund = Refunding {
+                terms,
+                charge: String::from_utf8_lossy(reference.as_bytes()).into_owned(),
+                number: *number,
+                amount: money.amount,
+                numbered_s: told.numbered_ms / 1_000,
+            };
+            real.refund(refund).await
+        }
+    }
+}
+
+/// Returns a payment as providers are told it.
+pub fn terms(id: PaymentId, money: Money, started_ms: u64) -> Terms {
+    Terms {
+        id,
+        amount: money.amount,
+        currency: money.currency().to_owned(),
+        started_s: started_ms / 1_000,
+    }
+}
+
+/// Options of a payment as a page takes them.
+pub fn options(named: &BTreeMap<&str, &str>) -> String {
+    serde_urlencoded::to_string(named).unwrap_or_default()
+}

@@ -1,0 +1,66 @@
+//! Reads that one node passes on to another on behalf of a partner.
+
+use domain::ids::{ChannelId, PartnerId, SaleId};
+use onsale_auth::{Bound, Caller};
+use proto::channel::v1::catalogue_service_client::CatalogueServiceClient;
+use proto::channel::v1::{Event, GetEventRequest};
+use tokio::time::Instant;
+use tonic::Request;
+use tonic::metadata::MetadataValue;
+
+use crate::gateway::PeerChannel;
+
+/// Who reads: what a read may show depends on it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Reader {
+    pub partner: PartnerId,
+    pub channel: ChannelId,
+    /// Whose events are theirs to know of.
+    pub bound: Bound,
+}
+
+impl Reader {
+    pub fn of(caller: &Caller) -> Reader {
+        Reader {
+            partner: caller.partner,
+            channel: caller.channel,
+            bound: caller.bound(),
+        }
+    }
+}
+
+/// The metadata by which a peer names the partner it reads for.
+pub const READER: &str = "x-onsale-reader";
+
+/// The request as it goes to another node: for whom it reads, and how long he still waits.
+pub fn passed_on<T>(message: T, reader: Reader, until: Option<Instant>) -> Request<T> {
+    let mut request = Request::new(message);
+    // Whether the event is theirs to know of was looked at here.
+    let Reader {
+        partner,
+        channel,
+        bound: _,
+    } = reader;
+    if let Ok(value) = MetadataValue::try_from(format!("{}/{}", partner.0, channel.0)) {
+        request.metadata_mut().insert(READER, value);
+    }
+    if let Some(until) = until {
+        request.set_timeout(until.duration_since(Instant::now()));
+    }
+    request
+}
+
+/// Asks the node that leads a sale for its event.
+pub async fn event_at_peer(channel: PeerChannel, sale: SaleId, until: Instant) -> Option<Event> {
+    // The answer is the same for every partner.
+    let reader = Reader {
+        partner: PartnerId(0),
+        channel: ChannelId(0),
+        bound: Bound::default(),
+    };
+    let request = self::passed_on(GetEventRequest { event_id: sale.0 }, reader, Some(until));
+    let answer = CatalogueServiceClient::new(channel)
+        .get_event(request)
+        .await;
+    answer.ok()?.into_inner().event
+}

@@ -1,0 +1,161 @@
+//! The figures that only an event's sale knows: phase, seats, prices, popularity.
+
+use std::collections::BTreeSet;
+
+use domain::Sale;
+use domain::office::Fate;
+use domain::rejection::Phase;
+use domain::venue::SectionPlan;
+use proto::channel::v1::{Event, EventPhase, PriceRange, SeatCounts, WaitingRoom};
+
+const DAY_MS: u64 = 86_400_000;
+
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct SaleSummary {
+    pub phase: EventPhase,
+    pub seats: SeatCounts,
+    pub waiting_room: Option<WaitingRoom>,
+    pub prices: Option<PriceRange>,
+    pub popularity: u64,
+    pub sale_opens_at_ms: u64,
+    pub takes_reminders: bool,
+    pub cancelled: bool,
+    pub sold_out: bool,
+}
+
+impl SaleSummary {
+    pub fn of(sale: &Sale, now_ms: u64) -> SaleSummary {
+        let (counts, room, policy) = (sale.counts(), sale.room(), sale.policy());
+        let cancelled = sale.desk().fate == Fate::Cancelled;
+        SaleSummary {
+            phase: match sale.phase() {
+                Phase::Announced => EventPhase::Announced,
+                Phase::Open => EventPhase::Open,
+                Phase::Paused => EventPhase::Paused,
+                Phase::Closed => EventPhase::Closed,
+            },
+            seats: SeatCounts {
+                total: counts.free + counts.held + counts.sold + counts.blocked,
+                free: counts.free,
+                held: counts.held,
+                sold: counts.sold,
+                blocked: counts.blocked,
+            },
+            waiting_room: room.map(|room| WaitingRoom {
+                lobby_at_ms: room.plan().lobby_at_ms,
+                opens_at_ms: room.plan().open_at_ms,
+                closed: room.is_closed(),
+            }),
+            prices: prices(sale, now_ms),
+            popularity: u64::from(orders_since(sale, now_ms.saturating_sub(DAY_MS)))
+                + room.map_or(0, |room| room.census().waiting),
+            sale_opens_at_ms: room.map_or(policy.opens_at_ms, |room| room.plan().open_at_ms),
+            takes_reminders: policy.remind_at_ms != 0 && now_ms < policy.opens_at_ms && !cancelled,
+            cancelled,
+            sold_out: counts.held == 0 && sale.tickets_left(now_ms) == (0, 0),
+        }
+    }
+
+    pub fn add_to(self, event: Event) -> Event {
+        let SaleSummary {
+            phase,
+            seats,
+            waiting_room,
+            prices,
+            popularity,
+            sale_opens_at_ms,
+            takes_reminders,
+            cancelled,
+            sold_out,
+        } = self;
+        Event {
+            phase: phase.into(),
+            seats: Some(seats),
+            waiting_room,
+            prices,
+            popularity,
+            sale_opens_at_ms,
+            takes_reminders,
+            cancelled,
+            sold_out,
+            ..event
+        }
+    }
+}
+
+impl From<Event> for SaleSummary {
+    fn from(event: Event) -> SaleSummary {
+        SaleSummary {
+            phase: event.phase(),
+            seats: event.seats.unwrap_or_default(),
+            waiting_room: event.waiting_room,
+            prices: event.prices,
+            popularity: event.popularity,
+            sale_opens_at_ms: event.sale_opens_at_ms,
+            takes_reminders: event.takes_reminders,
+            cancelled: event.cancelled,
+            sold_out: event.sold_out,
+        }
+    }
+}
+
+/// Leaves out the types that need a code or a membership, those whose time is over, and additions.
+fn prices(sale: &Sale, now_ms: u64) -> Option<PriceRange> {
+    let (_, known) = sale.price_list()?;
+    let list = &known.list;
+    let of_additions = categories_of_additions(sale);
+    let rows = (0..=u16::MAX).zip(&list.prices);
+    let rows = rows.filter(|(category, _)| !of_additions.contains(category));
+    let offered = rows.flat_map(|(_, row)| list.types.iter().zip(row));
+    let offered = offered.filter(|(kind, _)| {
+        kind.who == Default::default() && !(1..=now_ms).contains(&kind.until_ms)
+    });
+    let prices = offered.filter_map(|(_, price)| *price);
+    let line = sale.inventory().line.iter();
+    let fares = line.flat_map(|line| line.fares.iter().flatten().copied().map(i64::from));
+    Some(PriceRange {
+        currency: list.currency.clone(),
+        decimals: list.decimals.into(),
+        least: prices
+            .clone()
+            .min()?
+            .saturating_mul(fares.clone().min().unwrap_or(1)),
+        most: prices.max()?.saturating_mul(fares.max().unwrap_or(1)),
+    })
+}
+
+/// Returns the categories that additions have, and no other standing section.
+fn categories_of_additions(sale: &Sale) -> BTreeSet<u16> {
+    let additions = &sale.inventory().additions;
+    if additions.is_empty() {
+        return BTreeSet::new();
+    }
+    let (mut theirs, mut others) = (BTreeSet::new(), BTreeSet::new());
+    for (section, plan) in (0..=u16::MAX).zip(&sale.venue().sections) {
+        if let SectionPlan::General { category, .. } = plan {
+            let is_addition = additions.iter().any(|one| one.section == section);
+            let set = if is_addition {
+                &mut theirs
+            } else {
+                &mut others
+            };
+            set.insert(*category);
+        }
+    }
+    &theirs - &others
+}
+
+/// Counts by bisection: orders stand in the sequence of log time.
+fn orders_since(sale: &Sale, from_ms: u64) -> u32 {
+    let (mut low, mut high) = (0, sale.orders_placed());
+    while low < high {
+        let middle = low + (high - low) / 2;
+        let order = sale.nth_order(middle).and_then(|id| sale.order(id));
+        if order.is_some_and(|order| order.placed_at_ms < from_ms) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    sale.orders_placed() - low
+}

@@ -1,0 +1,92 @@
+//! Checks who calls an rpc against its policy, before a byte of the message is read: a caller without a key can
+//! make the node neither wait nor buffer, and a call that is shed costs no more. Services find the [`Caller`] among the request's extensions.
+
+use std::future::{Ready, ready};
+use std::sync::Arc;
+use std::task::{Context, Poll};
+
+use cluster::components::Certified;
+use futures::future::Either;
+use onsale_auth::{Authenticator, Caller, Refused};
+use onsale_engine::shedding::Shedder;
+use tonic::Status;
+use tonic::codegen::http;
+use tower::{Layer, Service};
+
+use crate::metrics::Method;
+use crate::policy::{Policy, Scope};
+use crate::status;
+
+/// Identifies a caller by key or token, or else by the certificate of the connection.
+pub fn identify<B>(door: &Authenticator, request: &http::Request<B>) -> Result<Caller, Refused> {
+    let shown = request.headers().get(http::header::AUTHORIZATION);
+    match (shown, request.extensions().get()) {
+        (None, Some(Certified::Key(key_id))) => door.certified_partner(key_id),
+        _ => door.partner(shown.and_then(|value| value.to_str().ok())),
+    }
+}
+
+fn admit<B>(guard: &Guard, request: &http::Request<B>, policy: Policy) -> Result<Caller, Status> {
+    let Guard { door, shedder } = guard;
+    let caller = identify(door, request).map_err(status::unauthenticated)?;
+    if !caller.role.may(policy.right) {
+        let (right, role) = (policy.right, caller.role);
+        return Err(status::forbidden(&format!(
+            "this needs {right}, which is not for the role {role}"
+        )));
+    }
+    if policy.scope == Scope::Cluster && caller.organiser.is_some() {
+        return Err(status::forbidden(
+            "this rpc serves events of all organisers, and this key is for one: use the unary calls",
+        ));
+    }
+    shedder.admit(policy.class).map_err(status::shed)?;
+    Ok(caller)
+}
+
+#[derive(Clone)]
+pub struct Guard {
+    pub door: Authenticator,
+    pub shedder: Arc<Shedder>,
+}
+
+impl<S> Layer<S> for Guard {
+    type Service = Guarded<S>;
+
+    fn layer(&self, inner: S) -> Guarded<S> {
+        Guarded {
+            inner,
+            guard: self.clone(),
+        }
+    }
+}
+
+#[derive(Clone)]
+pub struct Guarded<S> {
+    inner: S,
+    guard: Guard,
+}
+
+impl<S, Q, B> Service<http::Request<Q>> for Guarded<S>
+where
+    S: Service<http::Request<Q>, Response = http::Response<B>>,
+    B: Default,
+{
+    type Response = S::Response;
+    type Error = S::Error;
+    type Future = Either<S::Future, Ready<Result<S::Response, S::Error>>>;
+
+    fn poll_ready(&mut self, cx: &mut Context<'_>) -> Poll<Result<(), S::Error>> {
+        self.inner.poll_ready(cx)
+    }
+
+    fn call(&mut self, mut request: http::Request<Q>) -> Self::Future {
+        if let Some(policy) = Method::of(request.uri().path()).policy() {
+            match admit(&self.guard, &request, policy) {
+                Ok(caller) => request.extensions_mut().insert(caller),
+                Err(refused) => return Either::Right(ready(Ok(refused.into_http()))),
+            };
+        }
+        Either::Left(self.inner.call(request))
+    }
+}

@@ -1,0 +1,145 @@
+//! Answers `GetInventory` and `GetGroup` from a sale, and names the trips of tickets.
+
+use domain::ids::{ChannelId, PartnerId, SaleId};
+use domain::inventory::{Inventory, Trip};
+use domain::office::GroupStage;
+use domain::price::Wishes;
+use domain::rejection::Rejection;
+use domain::{Availability, Sale};
+use onsale_engine::input::{Violations, read_trip};
+use proto::channel::v1 as pb;
+use proto::channel::v1::SectionKind;
+use proto::channel::v1::seats_service_client::SeatsServiceClient;
+use tonic::{Request, Response, Status};
+
+use crate::reads::{self, Consistency, Location};
+use crate::{Entrance, Lane, output, status};
+
+pub(crate) async fn get(
+    entrance: &Entrance,
+    request: Request<pb::GetInventoryRequest>,
+) -> Result<Response<pb::GetInventoryResponse>, Status> {
+    let (reader, until) = reads::read(entrance, Lane::Selling, &request)?;
+    let message = request.into_inner();
+    let mut check = Violations::default();
+    let wishes = Wishes {
+        trip: read_trip(message.trip.as_ref(), &mut check),
+        ..Wishes::default()
+    };
+    check.none(()).map_err(status::bad_request)?;
+    let sale = SaleId(message.event_id);
+    let replica = match reads::find(entrance, reader, sale, Consistency::Any, until).await? {
+        Location::Here(replica) => replica,
+        Location::There(channel) => {
+            let request = onsale_engine::routing::peer::passed_on(message, reader, Some(until));
+            let mut client = SeatsServiceClient::new(channel);
+            return reads::told_in_time(until, client.get_inventory(request)).await;
+        }
+    };
+    let read = replica.read_now(move |sale, now_ms| offers(sale, reader.channel, &wishes, now_ms));
+    let told = reads::in_time(until, read).await?;
+    told.map(Response::new)
+        .map_err(|why| status::rejected(why, 0))
+}
+
+fn offers(
+    sale: &Sale,
+    channel: ChannelId,
+    wishes: &Wishes,
+    now_ms: u64,
+) -> Result<pb::GetInventoryResponse, Rejection> {
+    let (inventory, trip) = (sale.inventory(), sale.trip(wishes)?);
+    let line = inventory.line.as_ref();
+    let offer = |one: Availability| pb::SectionOffer {
+        section: one.section.into(),
+        kind: SectionKind::Single.into(),
+        tickets: one.tickets,
+        is_on_sale: one.is_on_sale,
+        next_batch_ms: one.next_batch_ms,
+        ..Default::default()
+    };
+    let available = sale.availability(channel, trip, now_ms);
+    let mut sections: Vec<pb::SectionOffer> = available.into_iter().map(offer).collect();
+    describe(inventory, &mut sections);
+    Ok(pb::GetInventoryResponse {
+        sections,
+        stops: line.map(|line| line.stops.clone()).unwrap_or_default(),
+        fare: line
+            .zip(trip)
+            .map_or(0, |(line, trip)| line.fare(trip).into()),
+        groups: sale.policy().groups.as_ref().map(|groups| pb::GroupTerms {
+            ticket_types: groups.types.clone(),
+            buyers: groups.buyers.into(),
+            within_ms: groups.within_ms,
+        }),
+    })
+}
+
+/// Adds what the inventory says of sections, which are sorted.
+fn describe(inventory: &Inventory, offers: &mut [pb::SectionOffer]) {
+    let find = |offers: &[pb::SectionOffer], section: u16| {
+        (offers.binary_search_by_key(&section.into(), |offer| offer.section)).ok()
+    };
+    let passes =
+        (inventory.passes.iter()).map(|one| (one.section, SectionKind::Pass, &one.includes[..]));
+    let additions =
+        (inventory.additions.iter()).map(|one| (one.section, SectionKind::Addition, &one.with[..]));
+    let tables = (inventory.tables.iter()).map(|one| (*one, SectionKind::Tables, &[][..]));
+    let legs = inventory.line.iter().flat_map(|line| line.coaches.concat());
+    let legs = legs.map(|one| (one, SectionKind::Leg, &[][..]));
+    for (section, kind, related) in passes.chain(additions).chain(tables).chain(legs) {
+        if let Some(at) = find(offers, section) {
+            offers[at].kind = kind.into();
+            offers[at].related = related.iter().map(|one| u32::from(*one)).collect();
+        }
+    }
+    for slot in &inventory.slots {
+        if let Some(at) = find(offers, slot.section) {
+            (offers[at].starts_ms, offers[at].sold_until_ms) = (slot.starts_ms, slot.sold_until_ms);
+        }
+    }
+}
+
+pub(crate) fn group(
+    sale: &Sale,
+    asked: pb::GetGroupRequest,
+    partner: PartnerId,
+    now_ms: u64,
+) -> Result<pb::GetGroupResponse, Status> {
+    let mut check = Violations::default();
+    let name = check.line("group", &asked.group);
+    check.none(()).map_err(status::bad_request)?;
+    let group = sale.group(partner, &name, now_ms);
+    let group = group.ok_or_else(|| status::rejected(Rejection::UnknownGroup, now_ms))?;
+    let state = match group.stage {
+        GroupStage::Waiting => pb::GroupState::Waiting,
+        GroupStage::Complete => pb::GroupState::Complete,
+        GroupStage::LetGo => pb::GroupState::LetGo,
+    };
+    Ok(pb::GetGroupResponse {
+        state: state.into(),
+        until_ms: group.until_ms,
+        buyers_needed: group.buyers_needed.into(),
+        order_ids: group
+            .orders
+            .iter()
+            .map(|order| output::id(order.0))
+            .collect(),
+    })
+}
+
+/// Returns a trip by the names of its stops.
+pub(crate) fn trip_message(sale: &Sale, Trip { from, to }: Trip) -> Option<pb::Trip> {
+    let stop = |at: u16| {
+        sale.inventory()
+            .line
+            .as_ref()?
+            .stops
+            .get(usize::from(at))
+            .cloned()
+    };
+    Some(pb::Trip {
+        from_stop: stop(from)?,
+        to_stop: stop(to)?,
+    })
+}

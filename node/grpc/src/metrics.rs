@@ -1,0 +1,288 @@
+//! Rate, errors and duration of what partners call. Labels are closed sets: the methods there are,
+//! and gRPC's codes. Sessions are counted by message, never by call.
+
+use std::sync::OnceLock;
+use std::time::Duration;
+
+use prometheus::{
+    Histogram, HistogramVec, IntCounter, IntCounterVec, IntGauge, Registry,
+    register_histogram_vec_with_registry, register_int_counter_vec_with_registry,
+    register_int_counter_with_registry, register_int_gauge_vec_with_registry,
+    register_int_gauge_with_registry,
+};
+use proto::{PARTNER_METHODS, partner_method};
+use tonic::Code;
+
+use crate::policy::{POLICIES, Policy};
+
+/// Calls of health checks, and all that nobody offers.
+const HEALTH_PATH: &str = "/grpc.health.v1.Health/Check";
+const OTHERS: [&str; 2] = ["health", "other"];
+const METHOD_COUNT: usize = PARTNER_METHODS.len() + OTHERS.len();
+
+/// In the sequence of their numbers.
+const CODES: [&str; 17] = [
+    "OK",
+    "CANCELLED",
+    "UNKNOWN",
+    "INVALID_ARGUMENT",
+    "DEADLINE_EXCEEDED",
+    "NOT_FOUND",
+    "ALREADY_EXISTS",
+    "PERMISSION_DENIED",
+    "RESOURCE_EXHAUSTED",
+    "FAILED_PRECONDITION",
+    "ABORTED",
+    "OUT_OF_RANGE",
+    "UNIMPLEMENTED",
+    "INTERNAL",
+    "UNAVAILABLE",
+    "DATA_LOSS",
+    "UNAUTHENTICATED",
+];
+
+/// The objective for holds, 250 ms, is a border: how many kept it is then known and not guessed.
+const SECONDS: [f64; 12] = [
+    0.000_5, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1.0, 5.0,
+];
+
+/// Services and rpcs that many nodes never serve. Their durations, 15 series a method, appear with the first call.
+const RARE_SERVICES: [&str; 3] = [
+    "/onsale.channel.v1.CatalogueService/GetFlags",
+    "/onsale.channel.v1.AfterSaleService/",
+    "/onsale.channel.v1.SeasonService/",
+];
+
+/// What was called: the place in `PARTNER_METHODS`, or behind them in `OTHERS`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Method(usize);
+
+impl Method {
+    pub const WATCH_SEATS: Method = Method(partner_method::WATCH_SEATS);
+    pub const WATCH_ORDERS: Method = Method(partner_method::WATCH_ORDERS);
+    pub const SESSION: Method = Method(partner_method::SESSION);
+    pub const WATCH_PLACE: Method = Method(partner_method::WATCH_PLACE);
+    const HEALTH: Method = Method(PARTNER_METHODS.len());
+    const OTHER: Method = Method(METHOD_COUNT - 1);
+
+    pub fn of(path: &str) -> Method {
+        let found = PARTNER_METHODS.iter().position(|known| known.path == path);
+        found.map_or_else(
+            || match path {
+                HEALTH_PATH => Method::HEALTH,
+                _ => Method::OTHER,
+            },
+            Method,
+        )
+    }
+
+    /// Returns `None` for health, reflection and unknown methods, which need no key.
+    pub fn policy(self) -> Option<Policy> {
+        POLICIES.get(self.0).copied()
+    }
+
+    /// Of the partners' services.
+    pub fn is_partners(self) -> bool {
+        self.0 < PARTNER_METHODS.len()
+    }
+
+    /// Counted when the stream ends and not when it is answered.
+    pub fn is_stream(self) -> bool {
+        PARTNER_METHODS
+            .get(self.0)
+            .is_some_and(|method| method.is_stream)
+    }
+
+    fn is_rare(self) -> bool {
+        let path = PARTNER_METHODS.get(self.0).map_or("", |method| method.path);
+        RARE_SERVICES.iter().any(|rare| path.starts_with(rare))
+    }
+
+    pub(crate) fn label(self) -> &'static str {
+        match PARTNER_METHODS.get(self.0) {
+            Some(method) => method.label,
+            None => OTHERS[self.0 - PARTNER_METHODS.len()],
+        }
+    }
+}
+
+/// The form in which calls came in a session.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Form {
+    Packed,
+    Nested,
+}
+
+/// Handles, made once from the node's registry.
+pub struct RpcMetrics {
+    requests: IntCounterVec,
+    /// By method and code, each looked up when first counted.
+    counters: [[OnceLock<IntCounter>; CODES.len()]; METHOD_COUNT],
+    durations: HistogramVec,
+    seconds: [OnceLock<Histogram>; METHOD_COUNT],
+    in_flight: [IntGauge; METHOD_COUNT],
+    connections: IntGauge,
+    session_messages: IntCounter,
+    packed_calls: IntCounter,
+    nested_calls: IntCounter,
+    refused_calls: IntCounter,
+}
+
+impl RpcMetrics {
+    pub fn new(registry: &Registry) -> prometheus::Result<RpcMetrics> {
+        let seconds = register_histogram_vec_with_registry!(
+            "onsale_rpc_seconds",
+            "Time from a call's headers to the answer's, in seconds. Streams count until they are open.",
+            &["method"],
+            SECONDS.to_vec(),
+            registry
+        )?;
+        let in_flight = register_int_gauge_vec_with_registry!(
+            "onsale_rpc_in_flight",
+            "Calls and streams in progress.",
+            &["method"],
+            registry
+        )?;
+        let calls = register_int_counter_vec_with_registry!(
+            "onsale_session_calls_total",
+            "Calls received in sessions and passed to their sales.",
+            &["form"],
+            registry
+        )?;
+        let labels: [&str; METHOD_COUNT] = std::array::from_fn(|at| Method(at).label());
+        Ok(RpcMetrics {
+            requests: register_int_counter_vec_with_registry!(
+                "onsale_rpc_requests_total",
+                "Calls and streams of partners that have ended.",
+                &["method", "code"],
+                registry
+            )?,
+            counters: std::array::from_fn(|_| Default::default()),
+            seconds: std::array::from_fn(|at| {
+                if Method(at).is_rare() {
+                    return OnceLock::new();
+                }
+                seconds.with_label_values(&[labels[at]]).into()
+            }),
+            durations: seconds,
+            in_flight: labels.map(|label| in_flight.with_label_values(&[label])),
+            connections: register_int_gauge_with_registry!(
+                "onsale_rpc_connections",
+                "Open connections of partners.",
+                registry
+            )?,
+            session_messages: register_int_counter_with_registry!(
+                "onsale_session_messages_total",
+                "Messages received in sessions.",
+                registry
+            )?,
+            packed_calls: calls.with_label_values(&["packed"]),
+            nested_calls: calls.with_label_values(&["nested"]),
+            refused_calls: register_int_counter_with_registry!(
+                "onsale_session_refused_calls_total",
+                "Calls received in sessions and refused at once: malformed, or beyond a limit.",
+                registry
+            )?,
+        })
+    }
+
+    pub fn observe_connect(&self) {
+        self.connections.inc();
+    }
+
+    pub fn observe_disconnect(&self) {
+        self.connections.dec();
+    }
+
+    pub fn observe_begin(&self, method: Method) {
+        self.in_flight[method.0].inc();
+    }
+
+    pub fn observe_answer(&self, method: Method, took: Duration) {
+        self.seconds[method.0]
+            .get_or_init(|| self.durations.with_label_values(&[method.label()]))
+            .observe(took.as_secs_f64());
+    }
+
+    /// `None`: it goes on as a stream, which is counted when that ends.
+    pub fn observe_end(&self, method: Method, code: Option<Code>) {
+        self.in_flight[method.0].dec();
+        let Some(code) = code else { return };
+        let code = code as usize;
+        self.counters[method.0][code]
+            .get_or_init(|| {
+                self.requests
+                    .with_label_values(&[method.label(), CODES[code]])
+            })
+            .inc();
+    }
+
+    pub fn observe_session_message(&self) {
+        self.session_messages.inc();
+    }
+
+    pub fn observe_session_calls(&self, form: Form, calls: usize) {
+        let counter = match form {
+            Form::Packed => &self.packed_calls,
+            Form::Nested => &self.nested_calls,
+        };
+        counter.inc_by(calls as u64);
+    }
+
+    pub fn observe_session_refusals(&self, calls: u32) {
+        self.refused_calls.inc_by(calls.into());
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_method_that_partners_may_call_has_a_label_of_its_own() {
+        let mut labels: Vec<_> = (0..METHOD_COUNT).map(|at| Method(at).label()).collect();
+        labels.sort_unstable();
+        labels.dedup();
+        assert_eq!(labels.len(), METHOD_COUNT, "{labels:?}");
+        let label = |path| Method::of(path).label();
+        assert_eq!(
+            label("/onsale.channel.v1.SeatsService/GetSeats"),
+            "get_seats"
+        );
+        assert_eq!(label(HEALTH_PATH), "health");
+        assert_eq!(label("/a.b/C"), "other");
+        let session = Method::of("/onsale.channel.v1.SessionService/Session");
+        assert!(session.is_stream() && !Method::HEALTH.is_stream());
+    }
+
+    #[test]
+    fn whatever_is_called_the_series_are_few() {
+        let registry = Registry::new();
+        let metrics = RpcMetrics::new(&registry).expect("registers");
+        let count = |method, number| {
+            metrics.observe_begin(method);
+            metrics.observe_answer(method, Duration::ZERO);
+            metrics.observe_end(method, Some(Code::from_i32(number)));
+        };
+        for number in 0..500_000 {
+            count(Method::of(&format!("/odd.v{number}/Call{number}")), number);
+        }
+        for method in (0..METHOD_COUNT).map(Method) {
+            (0..17).for_each(|code| count(method, code));
+        }
+        let text = prometheus::TextEncoder::new()
+            .encode_to_string(&registry.gather())
+            .expect("is text");
+        let series = text.lines().filter(|line| !line.starts_with('#')).count();
+        assert!(series <= METHOD_COUNT * 34 + 10, "{series}");
+    }
+
+    #[test]
+    fn codes_have_the_names_of_their_numbers() {
+        for (number, name) in (0..).zip(CODES) {
+            let code = format!("{:?}", Code::from_i32(number));
+            let plain = name.replace('_', "").to_lowercase();
+            assert_eq!(code.to_lowercase(), plain);
+        }
+    }
+}

@@ -1,0 +1,175 @@
+//! `WatchOrders`: a partner's orders as they are placed and change, from any position on.
+
+use std::time::Duration;
+
+use actors::SaleHandle;
+use domain::OrderMark;
+use domain::ids::SaleId;
+use domain::order::Order;
+use domain::sale::Priced;
+use futures::stream::BoxStream;
+use futures::{StreamExt as _, TryStreamExt as _};
+use onsale_api::prices::price_message;
+use onsale_engine::input::Violations;
+use onsale_engine::routing::peer::Reader;
+use proto::channel::v1::sales_service_client::SalesServiceClient;
+use proto::channel::v1::{
+    GetOrderResponse, NamedSeats, OrderState, WatchOrdersRequest, WatchOrdersResponse,
+};
+use tokio::time::sleep;
+use tonic::{Request, Status};
+
+use crate::ending::{ending, timed_out};
+use crate::meter::Counted;
+use crate::metrics::Method;
+use crate::reads::{self, Consistency, Location};
+use crate::seats::until_ended;
+use crate::{Entrance, Lane, deadline, output, status};
+
+/// What is looked through for one message.
+const LOOKED_AT: usize = 500;
+/// Between two looks that found nothing: twice as long each time, as long as nothing happens.
+const PAUSE_LEAST: Duration = Duration::from_millis(10);
+const PAUSE_MOST: Duration = Duration::from_millis(250);
+
+pub type Orders = BoxStream<'static, Result<WatchOrdersResponse, Status>>;
+
+pub async fn watch(
+    entrance: &Entrance,
+    request: Request<WatchOrdersRequest>,
+) -> Result<Orders, Status> {
+    let reader = entrance.reader(Lane::Reporting, &request)?;
+    let ends_after = deadline::timeout(request.metadata())?;
+    let ending = match entrance {
+        Entrance::Partners(partners) => {
+            let caller = partners.caller(&request)?;
+            futures::FutureExt::boxed(ending(partners, Method::WATCH_ORDERS, caller, ends_after))
+        }
+        Entrance::Peers(_) => futures::FutureExt::boxed(timed_out(ends_after)),
+    };
+    let until = deadline::of_call(request.metadata(), entrance.timeout())?;
+    let message = request.into_inner();
+    let sale = SaleId(message.event_id);
+    let mark = read(sale, &message.position)?;
+    let orders = match reads::find(entrance, reader, sale, Consistency::Any, until).await? {
+        Location::Here(replica) => follow(replica, reader, mark),
+        Location::There(channel) => {
+            let request = onsale_engine::routing::peer::passed_on(message, reader, None);
+            let mut client = SalesServiceClient::new(channel);
+            let followed = reads::told_in_time(until, client.watch_orders(request)).await?;
+            followed.into_inner().map_err(reads::of_peer).boxed()
+        }
+    };
+    let watched = until_ended(orders, ending);
+    let Entrance::Partners(partners) = entrance else {
+        return Ok(watched);
+    };
+    let mut counted = Counted::begin(&partners.metrics, Method::WATCH_ORDERS);
+    let watched = watched.inspect_err(move |status| counted.ended(status.code()));
+    Ok(watched.boxed())
+}
+
+fn follow(replica: SaleHandle, reader: Reader, mark: OrderMark) -> Orders {
+    let following = (replica, mark);
+    futures::stream::try_unfold(following, move |(replica, mut mark)| async move {
+        let mut pause = PAUSE_LEAST;
+        loop {
+            let look = replica.read(move |sale| {
+                let news = sale.orders_after(mark, LOOKED_AT);
+                let orders = news.orders.iter().filter_map(|id| {
+                    let order = sale
+                        .order(*id)
+                        .filter(|order| order.partner == reader.partner)?;
+                    Some((order, sale.price_of_order(*id)))
+                });
+                (orders.collect::<Vec<_>>(), news.next)
+            });
+            let (orders, next) = look.await.map_err(reads::read_failed)?;
+            let has_moved = next != mark;
+            mark = next;
+            if !orders.is_empty() {
+                let orders = orders.into_iter();
+                let told = WatchOrdersResponse {
+                    orders: orders
+                        .map(|(order, priced)| order_message(order, Vec::new(), priced))
+                        .collect(),
+                    position: show(replica.id(), mark),
+                };
+                return Ok(Some((told, (replica, mark))));
+            }
+            if !has_moved {
+                sleep(pause).await;
+                pause = PAUSE_MOST.min(2 * pause);
+            }
+        }
+    })
+    .boxed()
+}
+
+fn show(SaleId(event): SaleId, mark: OrderMark) -> String {
+    let OrderMark {
+        trials,
+        placed,
+        changed,
+    } = mark;
+    format!("{event}.{trials}.{placed}.{changed}")
+}
+
+fn read(SaleId(event): SaleId, position: &str) -> Result<OrderMark, Status> {
+    if position.is_empty() {
+        return Ok(OrderMark::default());
+    }
+    let numbers: Vec<u64> = (position.split('.'))
+        .map_while(|part| part.parse().ok())
+        .collect();
+    let narrow = |number: u64| u32::try_from(number).unwrap_or(u32::MAX);
+    match numbers[..] {
+        [of, trials, placed, changed] if of == event => Ok(OrderMark {
+            trials: narrow(trials),
+            placed: narrow(placed),
+            changed: narrow(changed),
+        }),
+        _ => {
+            let mut violations = Violations::default();
+            violations.add(
+                "position",
+                "must be as a message about this event had it, or empty",
+            );
+            let violations = violations.none(()).err().unwrap_or_default();
+            Err(status::bad_request(violations))
+        }
+    }
+}
+
+pub(crate) fn order_message(
+    order: Order,
+    names: Vec<NamedSeats>,
+    priced: Option<Priced>,
+) -> GetOrderResponse {
+    let Order {
+        id,
+        hold,
+        buyer,
+        partner: _,
+        channel,
+        payment,
+        placed_at_ms,
+        seats,
+        state,
+    } = order;
+    let state = match state {
+        domain::order::OrderState::Paid => OrderState::Paid,
+        domain::order::OrderState::Cancelled => OrderState::Cancelled,
+    };
+    GetOrderResponse {
+        order_id: output::id(id.0),
+        hold_id: output::id(hold.0),
+        buyer: output::id(buyer.0),
+        state: state.into(),
+        payment_reference: String::from_utf8_lossy(payment.as_bytes()).into_owned(),
+        placed_at_ms,
+        seats: output::runs(&seats),
+        names,
+        price: priced.map(|priced| price_message(&priced, channel)),
+    }
+}

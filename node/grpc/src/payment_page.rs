@@ -1,0 +1,139 @@
+//! The page on which an order is paid: what a partner may say of it, and its address.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use domain::Money;
+use onsale_engine::input::Violations;
+use onsale_engine::providers::{self, PageOptions, Provider, Providers};
+use payments::PaymentId;
+use proto::channel::v1::{Payment, PaymentState, StartPaymentRequest};
+use tonic::Status;
+use tonic_types::FieldViolation;
+
+use crate::status;
+
+const LOG_TARGET: &str = "onsale::grpc::payment_page";
+
+const URL_BYTES_MAX: usize = 1_000;
+const OPTIONS_MAX: usize = 20;
+const OPTION_BYTES_MAX: usize = 200;
+
+/// What the page of one payment is to be like.
+pub struct Page {
+    provider: Arc<Provider>,
+    event_id: u64,
+    wishes: PageOptions,
+}
+
+impl Page {
+    /// Reads it off a request, which is given the full name of the provider that it means.
+    pub fn of(
+        request: &mut StartPaymentRequest,
+        providers: &Providers,
+    ) -> Result<Page, Vec<FieldViolation>> {
+        let mut violations = Violations::default();
+        let wishes = wishes(request, &mut violations);
+        let provider = providers.find(&request.provider);
+        if provider.is_none() {
+            let why = match providers.names().as_slice() {
+                [] => {
+                    "no payment provider is configured: see [payment] in config/default.toml".into()
+                }
+                names => format!("there is no such provider, only {}", names.join(", ")),
+            };
+            violations.add("provider", why);
+        }
+        let provider = violations.none(provider)?.ok_or_else(Vec::new)?;
+        provider.name.as_str().clone_into(&mut request.provider);
+        Ok(Page {
+            provider: Arc::clone(provider),
+            event_id: request.event_id,
+            wishes,
+        })
+    }
+
+    /// Refuses a payment at a provider whose breaker an operator holds open.
+    pub fn must_be_offered(&self) -> Result<(), Status> {
+        if self.provider.is_held_off() {
+            return Err(status::provider_held_off(self.provider.name.as_str()));
+        }
+        Ok(())
+    }
+
+    /// Puts the page's address into a payment that is awaited.
+    pub fn put_into(&self, mut payment: Payment) -> Payment {
+        let order = payment
+            .order_id
+            .as_ref()
+            .try_into()
+            .map(u128::from_be_bytes);
+        let (PaymentState::Awaiting, Ok(order)) = (payment.state(), order) else {
+            return payment;
+        };
+        let id = PaymentId {
+            event: self.event_id,
+            order,
+        };
+        let money = Money::new(&payment.currency, payment.amount);
+        let terms = providers::terms(id, money, payment.started_at_ms);
+        let page = self
+            .provider
+            .page(terms, payment.pay_until_ms, &self.wishes);
+        payment.url = page.unwrap_or_else(|| {
+            let provider = self.provider.name.as_str();
+            let (amount, currency) = (payment.amount, &payment.currency);
+            tracing::error!(
+                target: LOG_TARGET,
+                provider,
+                amount,
+                currency,
+                "the provider cannot take such an amount"
+            );
+            String::new()
+        });
+        payment
+    }
+}
+
+fn wishes(request: &StartPaymentRequest, violations: &mut Violations) -> PageOptions {
+    let StartPaymentRequest {
+        return_url,
+        options,
+        ..
+    } = request;
+    if return_url.len() > URL_BYTES_MAX {
+        violations.add(
+            "return_url",
+            format!("must be at most {URL_BYTES_MAX} bytes"),
+        );
+    }
+    let is_web = |url: &str| {
+        let scheme = url.split_once("://").map_or("", |(scheme, _)| scheme);
+        scheme.eq_ignore_ascii_case("https") || scheme.eq_ignore_ascii_case("http")
+    };
+    if !return_url.is_empty() && !is_web(return_url) {
+        violations.add("return_url", "must begin with https:// or http://");
+    }
+    if return_url
+        .chars()
+        .any(|letter| letter.is_control() || letter.is_whitespace())
+    {
+        violations.add("return_url", "must not have blanks or control characters");
+    }
+    let is_long = |text: &String| text.len() > OPTION_BYTES_MAX;
+    let mut texts = options.iter().flat_map(|(name, value)| [name, value]);
+    if options.len() > OPTIONS_MAX || texts.any(is_long) {
+        let most =
+            format!("may be {OPTIONS_MAX}, names and values of {OPTION_BYTES_MAX} bytes each");
+        violations.add("options", most);
+    }
+    // Sorted, so that a link is the same when it is asked for again.
+    let named: BTreeMap<&str, &str> = (options.iter())
+        .map(|(name, value)| (name.as_str(), value.as_str()))
+        .collect();
+    PageOptions {
+        back: return_url.clone(),
+        options: providers::options(&named),
+    }
+}

@@ -1,0 +1,99 @@
+//! `PaymentsService`: orders that are paid on a provider's page.
+
+use actors::codec::answer::Told;
+use actors::codec::payment;
+use domain::ids::{OrderId, SaleId};
+use domain::rejection::Rejection;
+use onsale_engine::routing::peer::Reader;
+use proto::channel::v1::payments_service_client::PaymentsServiceClient;
+use proto::channel::v1::payments_service_server::PaymentsService;
+use proto::channel::v1::{
+    GetPaymentRequest, GetPaymentResponse, Payment, StartPaymentRequest, StartPaymentResponse,
+};
+use tokio::time::Instant;
+use tonic::{Request, Response, Status};
+
+use crate::payment_page::Page;
+use crate::reads::{self, Consistency, Location};
+use crate::sales::{Sales, read_id};
+use crate::{Entrance, Lane, status};
+
+#[derive(Clone)]
+pub struct Payments {
+    entrance: Entrance,
+    sales: Sales,
+}
+
+impl Payments {
+    pub(crate) fn new(entrance: Entrance) -> Payments {
+        Payments {
+            sales: Sales::new(entrance.clone()),
+            entrance,
+        }
+    }
+
+    /// Reads how a payment stands where the sale's leader is.
+    async fn read(
+        &self,
+        message: GetPaymentRequest,
+        reader: Reader,
+        until: Instant,
+    ) -> Result<Payment, Status> {
+        let id = OrderId(read_id("order_id", &message.order_id)?);
+        let sale = SaleId(message.event_id);
+        let replica = match reads::find(&self.entrance, reader, sale, Consistency::Leaders, until)
+            .await?
+        {
+            Location::Here(replica) => replica,
+            Location::There(channel) => {
+                let request = onsale_engine::routing::peer::passed_on(message, reader, Some(until));
+                let mut client = PaymentsServiceClient::new(channel);
+                let told = reads::told_in_time(until, client.get_payment(request)).await?;
+                return Ok(told.into_inner().payment.unwrap_or_default());
+            }
+        };
+        let read = async {
+            replica.prove().await?;
+            let told = replica.read(move |sale| payment::told(sale, id, reader.partner));
+            told.await
+        };
+        let found = reads::in_time(until, read).await?;
+        found.map_err(|why| status::rejected(why, 0))
+    }
+}
+
+#[tonic::async_trait]
+impl PaymentsService for Payments {
+    async fn start_payment(
+        &self,
+        request: Request<StartPaymentRequest>,
+    ) -> Result<Response<StartPaymentResponse>, Status> {
+        let Entrance::Partners(partners) = &self.entrance else {
+            return Err(Status::unimplemented("peers forward commands"));
+        };
+        let mut request = request;
+        let page = Page::of(request.get_mut(), &partners.config.providers);
+        let page = page.map_err(status::bad_request)?;
+        page.must_be_offered()?;
+        let decided = self.sales.decide_for(request).await?;
+        match decided.told {
+            Some(Told::Payment(payment)) => Ok(Response::new(StartPaymentResponse {
+                payment: Some(page.put_into(*payment)),
+                log_index: decided.log_index,
+            })),
+            // It was over so long ago that it is forgotten.
+            _ => Err(status::rejected(Rejection::UnknownPayment, 0)),
+        }
+    }
+
+    async fn get_payment(
+        &self,
+        request: Request<GetPaymentRequest>,
+    ) -> Result<Response<GetPaymentResponse>, Status> {
+        let (reader, until) = reads::read(&self.entrance, Lane::Selling, &request)?;
+        let payment = self.read(request.into_inner(), reader, until).await?;
+        Ok(Response::new(GetPaymentResponse {
+            payment: Some(payment),
+        }))
+    }
+}

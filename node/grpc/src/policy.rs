@@ -1,0 +1,141 @@
+//! The policy of each partner rpc, one row each. An rpc of the protocol files without a row does not compile.
+
+use domain::command::CommandKind;
+use onsale_api::shedding::Class;
+use onsale_api::shedding::Class::{Browsing, Holds, Payments, Polls, Watching};
+use onsale_auth::role::Right;
+use proto::channel::v1::session_call::Call;
+use proto::{PARTNER_METHODS, partner_method as rpc};
+
+/// The conditions for calling an rpc.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Policy {
+    pub right: Right,
+    pub scope: Scope,
+    /// The class with which it is shed; `None`: never.
+    pub class: Option<Class>,
+}
+
+/// The meaning of an rpc for a caller who is bound to one organiser.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Scope {
+    /// The message names an event; another organiser's is not found.
+    Event,
+    /// The answer lists only what the caller may know of.
+    Listing,
+    /// The caller is refused.
+    Cluster,
+}
+
+/// The core chain, which is never shed. A call that is shed may be the retry of one that was done. So every call that
+/// makes an order, moves money or changes a ticket is here, and so are the reads that tell what an earlier attempt did.
+/// Calls in a session go by their own rows.
+const CORE: Option<Class> = None;
+
+const fn row(method: usize) -> Policy {
+    let (right, scope, class) = match method {
+        rpc::JOIN => (Right::Sell, Scope::Event, Some(Holds)),
+        rpc::JOIN_MANY => (Right::Sell, Scope::Event, Some(Holds)),
+        rpc::STATUS => (Right::Sell, Scope::Event, Some(Polls)),
+        rpc::STATUS_MANY => (Right::Sell, Scope::Event, Some(Polls)),
+        rpc::WATCH_PLACE => (Right::Sell, Scope::Event, Some(Polls)),
+        rpc::LEAVE => (Right::Sell, Scope::Event, CORE),
+        rpc::CLAIM => (Right::Sell, Scope::Event, Some(Holds)),
+        rpc::PROOF => (Right::Sell, Scope::Event, Some(Browsing)),
+        rpc::LIST_PASS_KEYS => (Right::Sell, Scope::Listing, CORE),
+        rpc::LIST_EVENTS => (Right::Sell, Scope::Listing, Some(Browsing)),
+        rpc::SEARCH_EVENTS => (Right::Sell, Scope::Listing, Some(Browsing)),
+        rpc::GET_EVENT => (Right::Sell, Scope::Event, Some(Browsing)),
+        rpc::GET_SEAT_MAP => (Right::Sell, Scope::Event, Some(Browsing)),
+        rpc::GET_FLAGS => (Right::Sell, Scope::Event, CORE),
+        rpc::START_PAYMENT => (Right::Sell, Scope::Event, Some(Payments)),
+        rpc::GET_PAYMENT => (Right::Sell, Scope::Event, CORE),
+        rpc::GET_PRICE_LIST => (Right::Sell, Scope::Event, Some(Browsing)),
+        rpc::QUOTE_TICKETS => (Right::Sell, Scope::Event, Some(Browsing)),
+        rpc::PLACE_HOLD => (Right::Sell, Scope::Event, Some(Holds)),
+        rpc::EXTEND_HOLD => (Right::Sell, Scope::Event, CORE),
+        rpc::RELEASE_HOLD => (Right::Sell, Scope::Event, CORE),
+        rpc::RELEASE_SEATS => (Right::Sell, Scope::Event, CORE),
+        rpc::CONFIRM_HOLD => (Right::Sell, Scope::Event, CORE),
+        rpc::CANCEL_ORDER => (Right::Sell, Scope::Event, CORE),
+        rpc::GET_HOLD => (Right::Sell, Scope::Event, CORE),
+        rpc::GET_ORDER => (Right::Sell, Scope::Event, CORE),
+        rpc::WATCH_ORDERS => (Right::Sell, Scope::Event, Some(Watching)),
+        rpc::GET_SEATS => (Right::Sell, Scope::Event, Some(Watching)),
+        rpc::GET_INVENTORY => (Right::Sell, Scope::Event, Some(Browsing)),
+        rpc::WATCH_SEATS => (Right::Sell, Scope::Event, Some(Watching)),
+        rpc::SESSION => (Right::Sell, Scope::Cluster, CORE),
+        rpc::GET_TICKETS => (Right::Sell, Scope::Event, CORE),
+        rpc::BUY_TICKETS => (Right::Sell, Scope::Event, CORE),
+        rpc::REISSUE_TICKET => (Right::Sell, Scope::Event, CORE),
+        rpc::GET_GOOGLE_PASS => (Right::Sell, Scope::Event, Some(Browsing)),
+        rpc::GET_APPLE_PASS => (Right::Sell, Scope::Event, Some(Browsing)),
+        rpc::QUOTE_RETURN => (Right::Sell, Scope::Event, CORE),
+        rpc::RETURN_TICKETS => (Right::Sell, Scope::Event, CORE),
+        rpc::MAKE_DEAL => (Right::Sell, Scope::Event, CORE),
+        rpc::GIVE_TICKET => (Right::Sell, Scope::Event, CORE),
+        rpc::OFFER_TICKET => (Right::Sell, Scope::Event, CORE),
+        rpc::LIST_OFFERS => (Right::Sell, Scope::Event, Some(Browsing)),
+        rpc::DESCRIBE_TICKET => (Right::Sell, Scope::Event, CORE),
+        rpc::DESCRIBE_ORDER => (Right::Sell, Scope::Event, CORE),
+        rpc::JOIN_GROUP | rpc::GET_GROUP => (Right::Sell, Scope::Event, CORE),
+        rpc::GET_CASE => (Right::Sell, Scope::Event, CORE),
+        rpc::ASK_REMINDER => (Right::Sell, Scope::Event, CORE),
+        rpc::EXPORT_SUBJECT => (Right::Sell, Scope::Listing, Some(Browsing)),
+        rpc::ERASE_SUBJECT | rpc::GET_ERASURE => (Right::Sell, Scope::Listing, CORE),
+        rpc::HOLD_SEASON => (Right::Sell, Scope::Event, Some(Holds)),
+        rpc::RELEASE_SEASON => (Right::Sell, Scope::Event, CORE),
+        rpc::CONFIRM_SEASON => (Right::Sell, Scope::Event, CORE),
+        rpc::START_SEASON_PAYMENT => (Right::Sell, Scope::Event, Some(Payments)),
+        rpc::CANCEL_SEASON => (Right::Sell, Scope::Event, CORE),
+        rpc::GET_SEASON => (Right::Sell, Scope::Event, CORE),
+        _ => panic!("an rpc has no row in grpc/policy.rs"),
+    };
+    Policy {
+        right,
+        scope,
+        class,
+    }
+}
+
+/// The policies in the sequence of `PARTNER_METHODS`, worked out by the compiler.
+pub static POLICIES: [Policy; PARTNER_METHODS.len()] = {
+    let mut policies = [row(0); PARTNER_METHODS.len()];
+    let mut method = 1;
+    while method < policies.len() {
+        policies[method] = row(method);
+        method += 1;
+    }
+    policies
+};
+
+/// Returns the class of a packed call: that of its rpc.
+pub(crate) fn class_of_packed(kind: CommandKind) -> Option<Class> {
+    let method = match kind {
+        CommandKind::PlaceHold | CommandKind::PlaceHoldWithPass => rpc::PLACE_HOLD,
+        CommandKind::ExtendHold => rpc::EXTEND_HOLD,
+        CommandKind::ReleaseHold => rpc::RELEASE_HOLD,
+        CommandKind::ConfirmHold => rpc::CONFIRM_HOLD,
+        CommandKind::CancelOrder => rpc::CANCEL_ORDER,
+        CommandKind::JoinRoom => rpc::JOIN,
+        CommandKind::LeaveRoom => rpc::LEAVE,
+        _ => rpc::SESSION,
+    };
+    POLICIES[method].class
+}
+
+/// Returns the class of a call in a session's message: that of its rpc.
+pub(crate) fn class_of_nested(call: &Call) -> Option<Class> {
+    let method = match call {
+        Call::PlaceHold(_) => rpc::PLACE_HOLD,
+        Call::ExtendHold(_) => rpc::EXTEND_HOLD,
+        Call::ReleaseHold(_) => rpc::RELEASE_HOLD,
+        Call::ConfirmHold(_) => rpc::CONFIRM_HOLD,
+        Call::CancelOrder(_) => rpc::CANCEL_ORDER,
+        Call::Join(_) => rpc::JOIN,
+        Call::Leave(_) => rpc::LEAVE,
+        Call::Status(_) => rpc::STATUS_MANY,
+        Call::StartPayment(_) => rpc::START_PAYMENT,
+    };
+    POLICIES[method].class
+}

@@ -1,0 +1,195 @@
+//! `PricesService`: what tickets cost and why; and prices of holds and orders in partners' words.
+
+use domain::PriceList;
+use domain::ids::{BuyerId, ChannelId, SaleId};
+use domain::price::{FeePer, Skip, Spot, Step, TICKETS_MAX, Wishes};
+use domain::rejection::Rejection;
+use domain::sale::Enquiry;
+use onsale_api::prices::price_message;
+use onsale_engine::input::{Violations, read_buyer, read_trip, read_types};
+use proto::channel::v1::prices_service_client::PricesServiceClient;
+use proto::channel::v1::prices_service_server::PricesService;
+use proto::channel::v1::{
+    CategoryPrices, Fee, GetPriceListRequest, GetPriceListResponse, QuoteTicketsRequest,
+    QuoteTicketsResponse, SkipReason, SkippedRule, TicketType, TypePrice,
+};
+use tonic::{Request, Response, Status};
+
+use crate::reads::{self, Consistency, Location};
+use crate::{Entrance, Lane, status};
+
+#[derive(Clone)]
+pub struct Prices(pub(crate) Entrance);
+
+#[tonic::async_trait]
+impl PricesService for Prices {
+    async fn get_price_list(
+        &self,
+        request: Request<GetPriceListRequest>,
+    ) -> Result<Response<GetPriceListResponse>, Status> {
+        let (reader, until) = reads::read(&self.0, Lane::Reporting, &request)?;
+        let message = request.into_inner();
+        let sale = SaleId(message.event_id);
+        let replica = match reads::find(&self.0, reader, sale, Consistency::Any, until).await? {
+            Location::Here(replica) => replica,
+            Location::There(channel) => {
+                let request = onsale_engine::routing::peer::passed_on(message, reader, Some(until));
+                let mut client = PricesServiceClient::new(channel);
+                return reads::told_in_time(until, client.get_price_list(request)).await;
+            }
+        };
+        let known = reads::in_time(until, replica.read(|sale| sale.price_list())).await?;
+        let (version, known) = known.ok_or_else(|| status::rejected(Rejection::NoPrices, 0))?;
+        Ok(Response::new(list_message(version, &known, reader.channel)))
+    }
+
+    async fn quote_tickets(
+        &self,
+        request: Request<QuoteTicketsRequest>,
+    ) -> Result<Response<QuoteTicketsResponse>, Status> {
+        let (reader, until) = reads::read(&self.0, Lane::Selling, &request)?;
+        let message = request.into_inner();
+        let Asked {
+            spots,
+            wishes,
+            buyer,
+        } = read_quote(&message).map_err(status::bad_request)?;
+        let sale = SaleId(message.event_id);
+        let replica = match reads::find(&self.0, reader, sale, Consistency::Any, until).await? {
+            Location::Here(replica) => replica,
+            Location::There(channel) => {
+                let request = onsale_engine::routing::peer::passed_on(message, reader, Some(until));
+                let mut client = PricesServiceClient::new(channel);
+                return reads::told_in_time(until, client.quote_tickets(request)).await;
+            }
+        };
+        let channel = reader.channel;
+        let quoted = replica.read_now(move |sale, now_ms| {
+            let mut skipped = Vec::new();
+            let tell = |step| {
+                if let Step::Skipped { rule, why } = step {
+                    skipped.push((rule, why));
+                }
+            };
+            let enquiry = Enquiry {
+                now_ms,
+                partner: reader.partner,
+                channel,
+                buyer,
+                wishes: &wishes,
+                spots: &spots,
+            };
+            let quoted = sale.quote(&enquiry, tell);
+            quoted.map(|priced| (priced, skipped))
+        });
+        let quoted = reads::in_time(until, quoted).await?;
+        let (priced, skipped) = quoted.map_err(|why| status::rejected(why, 0))?;
+        let limits = &priced.by.list.limits;
+        let skipped = skipped.into_iter().map(|(rule, why)| SkippedRule {
+            name: limits[usize::from(rule)].id.clone(),
+            reason: reason(why).into(),
+        });
+        Ok(Response::new(QuoteTicketsResponse {
+            price: Some(price_message(&priced, channel)),
+            skipped: skipped.collect(),
+        }))
+    }
+}
+
+/// What the price of tickets depends on.
+struct Asked {
+    /// One for each ticket.
+    spots: Vec<Spot>,
+    wishes: Wishes,
+    buyer: BuyerId,
+}
+
+fn read_quote(message: &QuoteTicketsRequest) -> Result<Asked, Vec<tonic_types::FieldViolation>> {
+    let mut check = Violations::default();
+    let (mut spots, mut wishes) = (Vec::new(), Wishes::default());
+    for (index, line) in message.lines.iter().take(TICKETS_MAX + 1).enumerate() {
+        let field = format!("lines[{index}]");
+        let Some(tickets) = &line.tickets else {
+            check.add(&field, "says no tickets");
+            continue;
+        };
+        let category = u16::try_from(line.category).unwrap_or_else(|_| {
+            check.add(&field, "there is no such category");
+            0
+        });
+        let section = (line.section).map(|section| check.section(&field, section));
+        let of_line = std::slice::from_ref(tickets);
+        let named = wishes.tickets.len();
+        read_types(of_line, &field, &mut wishes.tickets, &mut check);
+        let count = wishes.tickets.get(named).map_or(0, |wish| wish.count);
+        if spots.len() <= TICKETS_MAX {
+            let spot = Spot { category, section };
+            spots.extend(std::iter::repeat_n(spot, count.into()));
+        }
+    }
+    if !(1..=TICKETS_MAX).contains(&spots.len()) {
+        check.add("lines", format!("must be 1 to {TICKETS_MAX} tickets"));
+    }
+    read_buyer(&message.codes, &message.member, &mut wishes, &mut check);
+    wishes.trip = read_trip(message.trip.as_ref(), &mut check);
+    let buyer = BuyerId(check.padded("buyer", &message.buyer));
+    check.none(Asked {
+        spots,
+        wishes,
+        buyer,
+    })
+}
+
+fn list_message(version: u32, known: &PriceList, channel: ChannelId) -> GetPriceListResponse {
+    let list = &known.list;
+    let types = list.types.iter().map(|kind| TicketType {
+        ticket_type: kind.id.clone(),
+        names: kind.names.iter().cloned().collect(),
+        most: kind.most.into(),
+        from_ms: kind.from_ms,
+        until_ms: kind.until_ms,
+        restricted: kind.who != Default::default(),
+    });
+    let prices = list.prices.iter().map(|row| {
+        let sold = list.types.iter().zip(row);
+        let sold = sold.filter_map(|(kind, price)| {
+            Some(TypePrice {
+                ticket_type: kind.id.clone(),
+                price: (*price)?,
+            })
+        });
+        CategoryPrices {
+            prices: sold.collect(),
+        }
+    });
+    let fees = list.fees_in(channel).map(|fee| Fee {
+        name: fee.name.clone(),
+        amount: fee.amount,
+        per_order: fee.per == FeePer::Order,
+    });
+    GetPriceListResponse {
+        list_version: version,
+        currency: list.currency.clone(),
+        decimals: list.decimals.into(),
+        without_tax: !list.taxes.included,
+        ticket_types: types.collect(),
+        categories: prices.collect(),
+        fees: fees.collect(),
+    }
+}
+
+fn reason(why: Skip) -> SkipReason {
+    match why {
+        Skip::NotOpen => SkipReason::NotOpen,
+        Skip::Time => SkipReason::Time,
+        Skip::Slot => SkipReason::Slot,
+        Skip::Section => SkipReason::Section,
+        Skip::UsesPerBuyer => SkipReason::UsedUpByBuyer,
+        Skip::MinCount => SkipReason::TooFewTickets,
+        Skip::MinTotal => SkipReason::TotalTooSmall,
+        Skip::Budget => SkipReason::UsedUp,
+        Skip::Incomplete => SkipReason::Incomplete,
+        Skip::BestOf => SkipReason::AnotherIsBetter,
+        Skip::Floor => SkipReason::NothingLeft,
+    }
+}

@@ -1,0 +1,105 @@
+//! A season ticket and its refusals in the partners' messages.
+
+use domain::rejection::{Packed, Rejection};
+use domain::season::{Refusal, Season, Stage, Standing, Terms};
+use proto::channel::v1 as pb;
+use proto::channel::v1::SeasonState;
+use tonic::Status;
+use tonic_types::StatusExt as _;
+
+use crate::{output, status};
+
+pub fn season(season: Season) -> pb::GetSeasonResponse {
+    let is_undecided = season.is_pinned();
+    let Season {
+        terms:
+            Terms {
+                first,
+                partner: _,
+                hold,
+                payment,
+            },
+        others,
+        standing,
+        round: _,
+        stage,
+        refusal,
+        share: _,
+        kept: _,
+    } = season;
+    let state = match standing {
+        Standing::Unsold if is_undecided => SeasonState::Confirming,
+        Standing::Unsold => SeasonState::Refused,
+        Standing::Sold if is_undecided => SeasonState::Cancelling,
+        Standing::Sold => SeasonState::Sold,
+        Standing::Cancelled => SeasonState::Cancelled,
+    };
+    let parts = [first]
+        .into_iter()
+        .chain(others)
+        .map(|event| pb::SeasonPart {
+            event_id: event.0,
+            order: None,
+        });
+    pb::GetSeasonResponse {
+        state: state.into(),
+        settled: stage == Stage::AtRest,
+        hold_id: output::id(hold.0),
+        payment_reference: String::from_utf8_lossy(payment.as_bytes()).into_owned(),
+        parts: parts.collect(),
+        refusal: refusal.map(refusal_message),
+    }
+}
+
+fn refusal_message(Refusal { event, why }: Refusal) -> pb::SeasonRefusal {
+    let Packed {
+        reason,
+        section,
+        seat,
+        a,
+        b,
+    } = why.pack();
+    pb::SeasonRefusal {
+        event_id: event.0,
+        reason: reason.into(),
+        facts: vec![section.into(), seat.into(), a, b],
+    }
+}
+
+/// Returns the status for the refusal of a season ticket's last round.
+pub fn refused(seen: &pb::GetSeasonResponse) -> Status {
+    let read = || {
+        let refusal = seen.refusal.as_ref()?;
+        let [section, seat, a, b] = refusal.facts[..] else {
+            return None;
+        };
+        let why = Rejection::unpack(Packed {
+            reason: refusal.reason.try_into().ok()?,
+            section: section.try_into().ok()?,
+            seat: seat.try_into().ok()?,
+            a,
+            b,
+        })?;
+        Some(at_event(refusal.event_id, status::rejected(why, 0)))
+    };
+    read().unwrap_or_else(|| status::internal("the refusal of a season ticket cannot be read"))
+}
+
+/// Adds to a status the event that it comes from.
+pub fn at_event(event_id: u64, told: Status) -> Status {
+    let mut details = told.get_error_details();
+    let Some(mut info) = details.error_info().cloned() else {
+        return told;
+    };
+    info.metadata
+        .insert("event_id".into(), event_id.to_string());
+    details.set_error_info(info.reason, info.domain, info.metadata);
+    let message = format!("event {event_id}: {}", told.message());
+    Status::with_error_details(told.code(), message, details)
+}
+
+/// Returns whether an event has decided against a request, so that sending it again would not help.
+pub fn is_rejection(told: &Status) -> bool {
+    let info = told.get_details_error_info();
+    info.is_some_and(|info| info.metadata.contains_key("retry"))
+}

@@ -1,0 +1,204 @@
+//! Packed calls become the records they mean, whatever else is in the message.
+
+use actors::codec::answer::{self, Answer};
+use actors::codec::command::Scratch;
+use actors::codec::command::place_hold::BODY_LENS;
+use actors::codec::record::Records;
+use domain::command::Command;
+use domain::ids::{ChannelId, HoldId, IdempotencyKey, PartnerId};
+use onsale_auth::pass::NoPassKeys;
+use proptest::prelude::*;
+
+use super::*;
+
+const STAMP: Stamp = Stamp {
+    partner: PartnerId(7),
+    channel: ChannelId(3),
+};
+
+fn call(kind: CommandKind, call_id: u32, sale: u64, body: &[u8]) -> Vec<u8> {
+    let mut call = Vec::new();
+    call.extend(((CALL_HEADER_LEN + body.len()) as u16).to_le_bytes());
+    call.extend([kind as u8, 0]);
+    call.extend(call_id.to_le_bytes());
+    call.extend(sale.to_le_bytes());
+    call.extend([call_id as u8; 16]);
+    call.extend(body);
+    call
+}
+
+fn release(call_id: u32, sale: u64) -> Vec<u8> {
+    call(CommandKind::ReleaseHold, call_id, sale, &[9; 16])
+}
+
+fn refused(splitter: &mut Splitter) -> Vec<(u32, FailureReason)> {
+    let Some((packed, count)) = splitter.take_refused() else {
+        return vec![];
+    };
+    let refused: Vec<_> = answer::decode(&packed)
+        .map(|(call_id, answer)| match answer {
+            Answer::Failed { reason, .. } => (call_id, reason),
+            other => panic!("{other:?}"),
+        })
+        .collect();
+    assert_eq!(refused.len(), count as usize);
+    refused
+}
+
+#[test]
+fn calls_of_many_sales_are_kept_apart_and_in_sequence() {
+    let mut splitter = Splitter::new(STAMP, Arc::new(NoPassKeys));
+    for round in 0..3 {
+        let sales = 1 + round * FEW as u64;
+        let packed: Vec<u8> = (0..60)
+            .flat_map(|call_id| release(call_id, u64::from(call_id) % sales))
+            .collect();
+        assert_eq!(splitter.packed(&packed, 100, 50), Ok(60));
+        assert_eq!(refused(&mut splitter), []);
+        let mut seen = 0;
+        for ForSale {
+            sale,
+            records,
+            call_ids,
+        } in splitter.take_sales()
+        {
+            assert!(call_ids.iter().is_sorted());
+            let mut scratch = Scratch::default();
+            let mut all = Records::new(&records);
+            for call_id in call_ids.iter() {
+                assert_eq!(u64::from(call_id) % sales, sale.0);
+                let read = record::decode(all.next().unwrap(), &mut scratch).expect("a record");
+                assert_eq!((read.partner, read.channel), (STAMP.partner, STAMP.channel));
+                let key = u128::from_be_bytes([call_id as u8; 16]);
+                assert_eq!(read.key, IdempotencyKey(key));
+                let hold = HoldId(u128::from_be_bytes([9; 16]));
+                assert_eq!(read.command, Command::ReleaseHold { hold });
+                seen += 1;
+            }
+            assert!(all.next().is_none() && all.rest().is_empty());
+        }
+        assert_eq!(seen, 60);
+    }
+}
+
+#[test]
+fn a_malformed_call_is_answered_and_the_next_goes_on() {
+    let mut splitter = Splitter::new(STAMP, Arc::new(NoPassKeys));
+    let mut reserved = release(3, 1);
+    reserved[3] = 1;
+    let mut unknown = release(8, 1);
+    unknown[2] = 0;
+    let packed = [
+        release(1, 1),
+        call(CommandKind::OpenSale, 2, 1, &[]),
+        reserved,
+        call(CommandKind::ReleaseHold, 4, 1, &[9; 15]),
+        call(CommandKind::PlaceHold, 5, 1, &[9; 36]),
+        call(CommandKind::ConfirmHold, 6, 1, &[0; 33]),
+        call(CommandKind::ExpireHolds, 7, 1, &[]),
+        unknown,
+        release(9, 1),
+    ]
+    .concat();
+    assert_eq!(splitter.packed(&packed, 100, 50), Ok(2));
+    let expected: Vec<_> = (2..=8).map(|id| (id, FailureReason::BadRequest)).collect();
+    assert_eq!(refused(&mut splitter), expected);
+    let sales = splitter.take_sales();
+    assert_eq!(sales.len(), 1);
+    assert!(sales[0].call_ids.iter().eq([1, 9]));
+}
+
+#[test]
+fn a_hold_longer_than_one_may_be_is_refused_before_it_is_queued() {
+    let pass = |len: u16, body: Vec<u8>| [&len.to_le_bytes()[..], &body].concat();
+    for (body, is_refused) in [
+        (vec![0; *BODY_LENS.end()], false),
+        (vec![0; *BODY_LENS.end() + 1], true),
+        (vec![0; 65_000], true),
+        (vec![0; *BODY_LENS.start() - 1], true),
+    ] {
+        let len = body.len();
+        for (kind, body) in [
+            (CommandKind::PlaceHold, body.clone()),
+            (CommandKind::PlaceHoldWithPass, pass(0, body)),
+        ] {
+            let hold = call(kind, 1, 1, &body);
+            assert_eq!(sound_kind(&hold).is_none(), is_refused, "{kind:?} {len}");
+        }
+    }
+    let longer_than_the_call = call(CommandKind::PlaceHoldWithPass, 1, 1, &pass(60, vec![0; 50]));
+    assert_eq!(sound_kind(&longer_than_the_call), None);
+}
+
+#[test]
+fn a_call_that_says_nothing_sound_never_reaches_a_sale() {
+    let mut splitter = Splitter::new(STAMP, Arc::new(NoPassKeys));
+    // One line, of a kind that there is not.
+    let mut body = vec![9; *BODY_LENS.start()];
+    body[36] = 1;
+    let packed = [call(CommandKind::PlaceHold, 1, 1, &body), release(2, 1)].concat();
+    assert_eq!(splitter.packed(&packed, 100, 50), Ok(1));
+    assert_eq!(refused(&mut splitter), [(1, FailureReason::BadRequest)]);
+    assert!(splitter.take_sales()[0].call_ids.iter().eq([2]));
+}
+
+#[test]
+fn a_wrong_length_ends_the_message_with_an_answer() {
+    for wrong in [0_u16, 31, 49, u16::MAX] {
+        let mut splitter = Splitter::new(STAMP, Arc::new(NoPassKeys));
+        let mut packed = [release(1, 1), release(2, 1)].concat();
+        packed[48..50].copy_from_slice(&wrong.to_le_bytes());
+        assert_eq!(splitter.packed(&packed, 100, 50), Ok(1));
+        assert_eq!(refused(&mut splitter), [(2, FailureReason::BadRequest)]);
+    }
+    let mut splitter = Splitter::new(STAMP, Arc::new(NoPassKeys));
+    assert_eq!(splitter.packed(&release(1, 1)[..7], 100, 50), Err(CutOff));
+}
+
+#[test]
+fn calls_beyond_the_room_are_busy() {
+    let mut splitter = Splitter::new(STAMP, Arc::new(NoPassKeys));
+    let packed: Vec<u8> = (0..5).flat_map(|call_id| release(call_id, 1)).collect();
+    assert_eq!(splitter.packed(&packed, 3, 50), Ok(3));
+    assert_eq!(
+        refused(&mut splitter),
+        [(3, FailureReason::Busy), (4, FailureReason::Busy)]
+    );
+}
+
+proptest! {
+    #[test]
+    fn any_bytes_are_split_without_panic(
+        bytes in proptest::collection::vec(any::<u8>(), 0..400),
+        room in 0..8_usize,
+    ) {
+        let mut splitter = Splitter::new(STAMP, Arc::new(NoPassKeys));
+        let taken = splitter.packed(&bytes, room, 50).unwrap_or(0);
+        prop_assert!(taken <= room);
+        let whole = splitter.take_sales().iter().all(|split| {
+            Records::new(&split.records).count() == split.call_ids.len()
+        });
+        prop_assert!(whole);
+    }
+
+    /// Real calls with one byte changed anywhere: every record that comes out is whole, and every
+    /// call is either taken or answered unless a length broke the frame.
+    #[test]
+    fn a_changed_byte_never_breaks_a_record(at in 0..(48 * 4_usize), to in any::<u8>()) {
+        let mut packed: Vec<u8> = (0..4).flat_map(|call_id| release(call_id, 1)).collect();
+        packed[at] = to;
+        let mut splitter = Splitter::new(STAMP, Arc::new(NoPassKeys));
+        let Ok(taken) = splitter.packed(&packed, 100, 50) else { return Ok(()) };
+        let records: usize = splitter
+            .take_sales()
+            .iter()
+            .map(|split| {
+                assert_eq!(Records::new(&split.records).count(), split.call_ids.len());
+                split.call_ids.len()
+            })
+            .sum();
+        prop_assert_eq!(records, taken);
+        let refused = splitter.take_refused().map_or(0, |(_, count)| count as usize);
+        prop_assert!(at % 48 < 2 || taken + refused == 4);
+    }
+}

@@ -1,0 +1,238 @@
+//! Handlers for what follows a purchase: policy, returns, the event's fate, leases, post and unusual orders.
+
+use actix_web::HttpResponse;
+use domain::command::Service;
+use domain::ids::OrderId;
+use onsale_admin::logging::OPERATORS;
+use onsale_api::problem::Problem;
+use onsale_api::requests::{
+    self, CancelEvent, EndLease, OnePlace, Postpone, Receipt, ReportLease, TakeBack, TakeLease,
+    Through,
+};
+use onsale_api::responses::{self, Applied};
+use onsale_auth::role::Right::*;
+use serde_json::json;
+
+use crate::call::Call;
+use crate::policy::needs;
+use crate::route_table::RouteTable;
+
+type Response = Result<HttpResponse, Problem>;
+
+#[rustfmt::skip] // A table.
+pub fn rows(rows: &mut RouteTable) {
+    rows.put("/v1/events/{event_id}/policy", needs(ManageEvents), set_policy)
+        .takes_file("text/plain").answers::<Applied>()
+        .says("Sets the rules of entry, refunds, resale, commission and notices, from a TOML file.");
+    rows.get("/v1/events/{event_id}/policy", needs(ReadMoney), policy)
+        .answers::<responses::PolicyFile>()
+        .says("Returns the policy as it was set.");
+    rows.post("/v1/events/{event_id}/cancel", needs(Refund), cancel)
+        .takes::<CancelEvent>().answers::<responses::Returns>()
+        .says("Cancels the event and refunds all orders. Nothing undoes this.");
+    rows.post("/v1/events/{event_id}/postpone", needs(ManageEvents), postpone)
+        .takes::<Postpone>().answers::<responses::Returns>()
+        .says("Moves the event's start and asks its buyers.");
+    rows.get("/v1/events/{event_id}/returns", needs(ReadEvents), returns)
+        .answers::<responses::Returns>()
+        .says("Returns how many tickets came back, and how far a cancellation has got.");
+    rows.get("/v1/events/{event_id}/orders/{order_id}", needs(ReadOrders), case)
+        .answers::<responses::Case>()
+        .says("Returns an order with its tickets and its money.");
+    rows.get("/v1/events/{event_id}/orders/{order_id}/take-back", needs(ReadOrders), quote_take_back)
+        .asks::<OnePlace>().answers::<responses::Worth>()
+        .says("Returns what taking a ticket or the whole order back would refund.");
+    rows.post("/v1/events/{event_id}/orders/{order_id}/take-back", needs(Refund), take_back)
+        .takes::<TakeBack>().answers::<Applied>()
+        .says("Takes tickets back for all that they cost, whatever the policy says.");
+    rows.post("/v1/events/{event_id}/orders/{order_id}/receipts", needs(ManageOrders), receipt)
+        .takes::<Receipt>().answers::<Applied>()
+        .says("Notes a tracking or an invoice number.");
+    rows.get("/v1/events/{event_id}/leases", needs(ReadOrders), leases)
+        .answers::<responses::LeaseList>()
+        .says("Lists the blocks of seats that box offices sell without a network.");
+    rows.post("/v1/events/{event_id}/leases", needs(ManageEvents), take_lease)
+        .takes::<TakeLease>().answers::<responses::Leased>()
+        .says("Leases seats to a box office, and returns their tickets.");
+    rows.post("/v1/events/{event_id}/leases/{order_id}/report", needs(ManageOrders), report_lease)
+        .takes::<ReportLease>().answers::<responses::LeaseList>()
+        .says("Reports what was sold of a lease.");
+    rows.post("/v1/events/{event_id}/leases/{order_id}/end", needs(ManageEvents), end_lease)
+        .takes::<EndLease>().answers::<responses::LeaseList>()
+        .says("Ends a lease without its last report.");
+    rows.get("/v1/events/{event_id}/post", needs(ReadEvents), post)
+        .answers::<responses::PostReport>()
+        .says("Returns how far each destination has been through the event's news.");
+    rows.post("/v1/events/{event_id}/post/{destination}/rewind", needs(ManageEvents), rewind)
+        .takes::<Through>().answers::<Applied>()
+        .says("Sends a destination's news again from a place on.");
+    rows.get("/v1/events/{event_id}/unusual", needs(ReadOrders), unusual)
+        .answers::<responses::UnusualList>()
+        .says("Lists unusual orders that nobody has looked at.");
+    rows.post("/v1/events/{event_id}/unusual/review", needs(ManageOrders), review)
+        .takes::<Through>().answers::<Applied>()
+        .says("Marks unusual orders as looked at.");
+}
+
+pub(crate) async fn serve(call: &Call, service: Service) -> Response {
+    let (event_id, key) = (call.number("event_id")?, call.key);
+    call.answer(move |admin| async move { admin.serve(event_id, key, service).await })
+        .await
+}
+
+fn order(call: &Call) -> Result<OrderId, Problem> {
+    requests::id("order_id", call.text("order_id")).map(OrderId)
+}
+
+async fn set_policy(call: Call) -> Response {
+    let (event_id, key, file) = (call.number("event_id")?, call.key, call.body.clone());
+    let keeps_books = call.operator()?.role.may(KeepBooks);
+    call.answer(
+        move |admin| async move { admin.set_policy(event_id, key, &file, keeps_books).await },
+    )
+    .await
+}
+
+async fn policy(call: Call) -> Response {
+    let event_id = call.number("event_id")?;
+    let source = |sale: &domain::Sale, _| json!({ "source": sale.policy().source });
+    call.answer(move |admin| async move { admin.report(event_id, source).await })
+        .await
+}
+
+async fn cancel(call: Call) -> Response {
+    let (event_id, key, CancelEvent { name }) = (call.number("event_id")?, call.key, call.json()?);
+    call.answer(move |admin| async move { admin.cancel_event(event_id, key, &name).await })
+        .await
+}
+
+async fn postpone(call: Call) -> Response {
+    let (event_id, key, ask) = (call.number("event_id")?, call.key, call.json::<Postpone>()?);
+    let start_ms = requests::instant("starts_at", &ask.starts_at)?;
+    let until_ms = requests::instant("answer_until", &ask.answer_until)?;
+    call.answer(move |admin| async move { admin.postpone(event_id, key, start_ms, until_ms).await })
+        .await
+}
+
+async fn case(call: Call) -> Response {
+    let (event_id, order) = (call.number("event_id")?, order(&call)?);
+    let by = call.operator()?;
+    call.answer(move |admin| async move { admin.case(&by, event_id, order).await })
+        .await
+}
+
+async fn quote_take_back(call: Call) -> Response {
+    let (event_id, order, OnePlace { place }) =
+        (call.number("event_id")?, order(&call)?, call.query()?);
+    let places = requests::places("place", place.as_slice())?;
+    call.answer(move |admin| async move {
+        let quote = admin.report(event_id, move |sale, _| {
+            sale.quote_take_back(order, &places)
+        });
+        Ok(responses::Worth {
+            refund: quote.await?.map_err(Problem::rejected)?,
+        })
+    })
+    .await
+}
+
+async fn take_back(call: Call) -> Response {
+    let (order, TakeBack { places, reason }) = (order(&call)?, call.json()?);
+    requests::text("reason", &reason, true)?;
+    let (operator, path) = (call.operator()?.key_id, call.request.path());
+    tracing::info!(target: OPERATORS, operator, path, ?places, reason, "asked to take tickets back");
+    serve(
+        &call,
+        Service::TakeBack {
+            order,
+            places: requests::places("places", &places)?,
+        },
+    )
+    .await
+}
+
+async fn receipt(call: Call) -> Response {
+    let (order, Receipt { destination, text }) = (order(&call)?, call.json()?);
+    requests::text("destination", &destination, true)?;
+    requests::text("text", &text, true)?;
+    serve(
+        &call,
+        Service::RecordReceipt {
+            order,
+            destination,
+            text,
+        },
+    )
+    .await
+}
+
+async fn take_lease(call: Call) -> Response {
+    let (event_id, key, ask) = (
+        call.number("event_id")?,
+        call.key,
+        call.json::<TakeLease>()?,
+    );
+    call.answer(move |admin| async move { admin.take_lease(event_id, key, ask).await })
+        .await
+}
+
+async fn report_lease(call: Call) -> Response {
+    let (order, ReportLease { sold, is_last }) = (order(&call)?, call.json()?);
+    change_lease(
+        &call,
+        Service::ReportLease {
+            order,
+            sold: requests::places("sold", &sold)?,
+            is_last,
+        },
+    )
+    .await
+}
+
+async fn end_lease(call: Call) -> Response {
+    let (order, unreported) = (order(&call)?, call.json::<EndLease>()?.accept_unreported);
+    change_lease(&call, Service::EndLease { order, unreported }).await
+}
+
+async fn change_lease(call: &Call, change: Service) -> Response {
+    let (event_id, key, order) = (call.number("event_id")?, call.key, order(call)?);
+    call.answer(move |admin| async move { admin.change_lease(event_id, key, order, change).await })
+        .await
+}
+
+async fn rewind(call: Call) -> Response {
+    let (destination, next) = (
+        call.text("destination").to_owned(),
+        call.json::<Through>()?.through,
+    );
+    serve(&call, Service::RewindPost { destination, next }).await
+}
+
+async fn review(call: Call) -> Response {
+    let up_to = call.json::<Through>()?.through;
+    serve(&call, Service::ReviewUnusual { up_to }).await
+}
+
+async fn returns(call: Call) -> Response {
+    let event_id = call.number("event_id")?;
+    call.answer(move |admin| async move { admin.returns(event_id).await })
+        .await
+}
+
+async fn leases(call: Call) -> Response {
+    let event_id = call.number("event_id")?;
+    call.answer(move |admin| async move { admin.leases(event_id).await })
+        .await
+}
+
+async fn post(call: Call) -> Response {
+    let event_id = call.number("event_id")?;
+    call.answer(move |admin| async move { admin.post_report(event_id).await })
+        .await
+}
+
+async fn unusual(call: Call) -> Response {
+    let event_id = call.number("event_id")?;
+    call.answer(move |admin| async move { admin.unusual(event_id).await })
+        .await
+}

@@ -1,0 +1,107 @@
+//! Handlers of the counter: selling to somebody who stands there, and the tickets of any order. Also the rehearsal of a sale.
+
+use actix_web::HttpResponse;
+use domain::command::Command;
+use domain::ids::OrderId;
+use onsale_api::problem::Problem;
+use onsale_api::requests::{self, CounterHold, CounterOrder, Holder, Rehearsal};
+use onsale_api::responses::{Cart, PrintedOrder, Tariff};
+use onsale_auth::role::Right::*;
+
+use crate::call::Call;
+use crate::policy::needs;
+use crate::route_table::RouteTable;
+
+type Response = Result<HttpResponse, Problem>;
+
+#[rustfmt::skip] // A table.
+pub fn rows(rows: &mut RouteTable) {
+    rows.get("/v1/events/{event_id}/tariff", needs(ReadEvents), tariff)
+        .answers::<Tariff>()
+        .says("Returns the ticket types and their list prices.");
+    rows.post("/v1/events/{event_id}/counter/holds", needs(SellAtCounter), hold)
+        .takes::<CounterHold>().answers::<Cart>()
+        .says("Holds places and explains their price. A box office sells as its partner, other staff as partner 0, the house.");
+    rows.post("/v1/events/{event_id}/counter/orders", needs(SellAtCounter), sell)
+        .takes::<CounterOrder>().answers::<PrintedOrder>()
+        .says("Makes a hold an order whose money the clerk has taken, and returns its tickets. The order's id is the call's key.");
+    rows.get("/v1/events/{event_id}/orders/{order_id}/tickets", needs(SellAtCounter), print)
+        .answers::<PrintedOrder>()
+        .says("Returns an order's tickets with their codes.");
+    rows.post("/v1/events/{event_id}/orders/{order_id}/tickets/{place}/reissue", needs(SellAtCounter), reissue)
+        .answers::<PrintedOrder>()
+        .says("Gives a lost ticket a new code; the old one opens no gate any more. Places count from 1.");
+    rows.put("/v1/events/{event_id}/orders/{order_id}/tickets/{place}/holder", needs(SellAtCounter), name)
+        .takes::<Holder>().answers::<PrintedOrder>()
+        .says("Names a ticket's holder, once.");
+    rows.post("/v1/events/{event_id}/rehearsal", needs(ManageEvents), rehearse)
+        .takes::<Rehearsal>()
+        .says("Brings simulated visitors to an event in test mode. They come within 20 seconds, wait if there is a room, and buy.");
+}
+
+fn order(call: &Call) -> Result<OrderId, Problem> {
+    requests::id("order_id", call.text("order_id")).map(OrderId)
+}
+
+fn place(call: &Call) -> Result<u16, Problem> {
+    let place = call.number::<u16>("place")?.checked_sub(1);
+    place.ok_or_else(|| Problem::bad_request("place: counts from 1"))
+}
+
+async fn tariff(call: Call) -> Response {
+    let event_id = call.number("event_id")?;
+    call.answer(move |admin| async move { admin.tariff(event_id).await })
+        .await
+}
+
+async fn hold(call: Call) -> Response {
+    let (key, by) = (call.key, call.operator()?);
+    let request = call
+        .json::<CounterHold>()?
+        .into_request(call.number("event_id")?, key)?;
+    call.answer(move |admin| async move { admin.hold_at_counter(&by, key, request).await })
+        .await
+}
+
+async fn sell(call: Call) -> Response {
+    let (event_id, key, by) = (call.number("event_id")?, call.key, call.operator()?);
+    let asked = call.json::<CounterOrder>()?.into_domain()?;
+    call.answer(move |admin| async move { admin.sell_at_counter(&by, event_id, key, asked).await })
+        .await
+}
+
+async fn print(call: Call) -> Response {
+    let (event_id, key, order) = (call.number("event_id")?, call.key, order(&call)?);
+    call.answer(move |admin| async move { admin.print_order(event_id, key, order).await })
+        .await
+}
+
+async fn reissue(call: Call) -> Response {
+    let (order, place) = (order(&call)?, place(&call)?);
+    change(&call, order, Command::ReissueTicket { order, place }).await
+}
+
+async fn name(call: Call) -> Response {
+    let (event_id, key) = (call.number("event_id")?, call.key);
+    let (ticket, holder) = (
+        (order(&call)?, place(&call)?),
+        call.json::<Holder>()?.into_person()?,
+    );
+    call.answer(move |admin| async move { admin.name_holder(event_id, key, ticket, holder).await })
+        .await
+}
+
+async fn change(call: &Call, order: OrderId, command: Command<'static>) -> Response {
+    let (event_id, key) = (call.number("event_id")?, call.key);
+    call.answer(
+        move |admin| async move { admin.change_ticket(event_id, key, order, command).await },
+    )
+    .await
+}
+
+async fn rehearse(call: Call) -> Response {
+    let (event_id, key, Rehearsal { visitors }) =
+        (call.number("event_id")?, call.key, call.json()?);
+    call.done(move |admin| async move { admin.rehearse(event_id, key, visitors).await })
+        .await
+}

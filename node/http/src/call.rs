@@ -1,0 +1,541 @@
+//! The way in: who calls, how much may be sent, under which key; then the hand-over from actix's
+//! workers to the main runtime, and to another node when only that one can answer. Decides nothing
+//! about events.
+
+pub(crate) mod recording;
+
+use std::any::Any;
+use std::future::Future;
+use std::pin::Pin;
+use std::sync::Arc;
+use std::time::Duration;
+
+use actix_web::dev::Payload;
+use actix_web::http::header::{AUTHORIZATION, ContentType, HeaderName, HeaderValue};
+use actix_web::{FromRequest, HttpMessage as _, HttpRequest, HttpResponse, web};
+use bytes::{Bytes, BytesMut};
+use cluster::author;
+use cluster::components::Certified;
+use domain::ids::IdempotencyKey;
+use futures::StreamExt as _;
+use futures::future::{BoxFuture, LocalBoxFuture};
+use onsale_admin::Admin;
+use onsale_api::operation::{Answer, Operator, Refusal};
+use onsale_api::problem::{Problem, Reason};
+use onsale_auth::role::Role;
+use onsale_engine::forward::{CALLER_HEADER, HOP_HEADER, Hop, HopFailure};
+use onsale_engine::trace::{CallSpan, TRACE_HEADER, within};
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+
+use self::recording::Recorder;
+use crate::policy::Policy;
+use crate::state::AppState;
+
+/// Largest body of a call that carries no plan.
+const SMALL_BODY_BYTES: usize = 1 << 20;
+
+/// The same of whoever has shown no key, and how long they may take.
+const UNKNOWN_BODY_BYTES: usize = 256 << 10;
+const UNKNOWN_BODY_LIMIT: Duration = Duration::from_secs(10);
+
+/// Time for a body to arrive, and for a call to be answered.
+const BODY_LIMIT: Duration = Duration::from_secs(60);
+const CALL_LIMIT: Duration = Duration::from_secs(30);
+
+/// The name of a joining node in logs and hops. No key and no person can have it.
+const JOINING: &str = "a node that joins";
+
+/// A call of an operator: authorized, its body read.
+pub struct Call {
+    pub(crate) door: Arc<AppState>,
+    pub(crate) request: HttpRequest,
+    pub(crate) body: Bytes,
+    /// Given by the caller or made here; travels over the hop.
+    pub(crate) key: IdempotencyKey,
+}
+
+/// Where a call was answered.
+pub enum Reached<T> {
+    Here(T),
+    There(HttpResponse),
+}
+
+/// A call's answer to come. Boxed, so that the way to it is compiled once and not for each of the routes.
+type Pending<'a, T> = LocalBoxFuture<'a, Result<T, Problem>>;
+
+type AnyResult = Box<dyn Any + Send>;
+
+impl FromRequest for Call {
+    type Error = Problem;
+    type Future = Pin<Box<dyn Future<Output = Result<Call, Problem>>>>;
+
+    fn from_request(request: &HttpRequest, payload: &mut Payload) -> Self::Future {
+        let request = request.clone();
+        let payload = payload.take();
+        Box::pin(async move {
+            let call = Call::unread(&request)?;
+            let operator = call.authorize()?;
+            call.must_be_allowed(&operator)?;
+            request.extensions_mut().insert(operator);
+            let body = call.read(payload).await?;
+            let call = Call { body, ..call };
+            recording::open(&call)?;
+            Ok(call)
+        })
+    }
+}
+
+impl Call {
+    fn unread(request: &HttpRequest) -> Result<Call, Problem> {
+        let door = request
+            .app_data::<web::Data<AppState>>()
+            .map(|door| Arc::clone(door))
+            .ok_or_else(|| Problem::new(Reason::Internal, "the server has no door"))?;
+        let key = match header(request, "idempotency-key") {
+            None => door.make_key(),
+            Some(text) => read_key(text)?,
+        };
+        Ok(Call {
+            door,
+            request: request.clone(),
+            body: Bytes::new(),
+            key,
+        })
+    }
+
+    pub(crate) fn policy(&self) -> Result<Policy, Problem> {
+        // Each row has one.
+        Policy::of(&self.request)
+            .ok_or_else(|| Problem::new(Reason::Internal, "the route has no policy"))
+    }
+
+    fn authorize(&self) -> Result<Operator, Problem> {
+        let admin = &self.door.admin;
+        let shown = header(&self.request, AUTHORIZATION.as_str());
+        let joins = || Operator {
+            key_id: JOINING.into(),
+            role: Role::Operator,
+            organiser: None,
+            sells_as: None,
+        };
+        if let Some(token) = self.session() {
+            crate::cookie::must_be_meant(&self.request)?;
+            return admin.authorize(token);
+        }
+        let lets_nodes_join = self.policy()?.lets_nodes_join;
+        match self.request.conn_data::<Certified>() {
+            Some(Certified::Key(key_id)) if shown.is_none() => {
+                return admin.authorize_certified(key_id);
+            }
+            Some(Certified::Node(node)) => match header(&self.request, CALLER_HEADER) {
+                None | Some(JOINING) if lets_nodes_join => return Ok(joins()),
+                // That node has verified the caller's certificate.
+                Some(key_id) if admin.is_member(*node) => return admin.authorize_certified(key_id),
+                _ => {}
+            },
+            _ => {}
+        }
+        let token = bearer(&self.request)?;
+        if lets_nodes_join && admin.knows_secret(token) {
+            return Ok(joins());
+        }
+        admin.authorize(token)
+    }
+
+    /// Returns the token of a browser's session, unless the call names its own key.
+    fn session(&self) -> Option<&str> {
+        if self.request.headers().contains_key(AUTHORIZATION) {
+            return None;
+        }
+        crate::cookie::cookie(&self.request, &self.door.admin)
+    }
+
+    /// What callers of one organiser may not know of is not there; then their role counts.
+    fn must_be_allowed(&self, operator: &Operator) -> Result<(), Problem> {
+        let policy = self.policy()?;
+        if let Some(own) = &operator.organiser {
+            let event = self.request.match_info().get("event_id");
+            match event.map(str::parse) {
+                Some(Ok(event_id)) => self.door.admin.must_be_of(event_id, own)?,
+                // Says itself what is wrong with it.
+                Some(Err(_)) => {}
+                None if policy.knows_organisers => {}
+                None => {
+                    let why = format!(
+                        "this is for the whole cluster, and this key is for events of {own:?}"
+                    );
+                    return Err(Problem::new(Reason::Forbidden, why));
+                }
+            }
+        }
+        if operator.role.may(policy.right) {
+            return Ok(());
+        }
+        let why = match operator.role {
+            Role::Partner => "this is a partner's key".into(),
+            role => format!(
+                "this needs {}, which is not for the role {role}",
+                policy.right
+            ),
+        };
+        Err(Problem::new(Reason::Forbidden, why).with("right", policy.right))
+    }
+
+    /// Who calls.
+    pub fn operator(&self) -> Result<Operator, Problem> {
+        let operator = self.request.extensions().get::<Operator>().cloned();
+        operator.ok_or_else(|| Problem::new(Reason::Internal, "nobody has looked who calls"))
+    }
+
+    /// At most as much as the route takes, within a time limit.
+    async fn read(&self, payload: Payload) -> Result<Bytes, Problem> {
+        let max = match self.policy()?.takes_plan {
+            true => self.door.plan_bytes_max,
+            false => SMALL_BODY_BYTES,
+        };
+        read(&self.request, payload, max, BODY_LIMIT).await
+    }
+
+    /// The body as JSON.
+    pub fn json<'a, T: serde::Deserialize<'a>>(&'a self) -> Result<T, Problem> {
+        if self.body.is_empty() {
+            return Err(Problem::bad_request("a JSON body is needed"));
+        }
+        serde_json::from_slice(&self.body)
+            .map_err(|error| Problem::bad_request(format!("body: {error}")))
+    }
+
+    pub fn query<T: DeserializeOwned>(&self) -> Result<T, Problem> {
+        web::Query::<T>::from_query(self.request.query_string())
+            .map(web::Query::into_inner)
+            .map_err(|error| Problem::bad_request(format!("query: {error}")))
+    }
+
+    /// A number in the path.
+    pub fn number<T: std::str::FromStr>(&self, name: &str) -> Result<T, Problem> {
+        let text = self.text(name);
+        text.parse()
+            .map_err(|_| Problem::bad_request(format!("{name}: {text:?} is not a number")))
+    }
+
+    /// A text in the path.
+    pub fn text(&self, name: &str) -> &str {
+        self.request.match_info().get(name).unwrap_or("")
+    }
+
+    /// Returns the header that names the caller to another node: its key, its session's token, or its certificate's key id.
+    pub fn credentials(&self) -> (String, String) {
+        let named = self
+            .request
+            .extensions()
+            .get::<Operator>()
+            .map(|operator| operator.key_id.clone());
+        let shown = header(&self.request, AUTHORIZATION.as_str()).map(str::to_owned);
+        match shown.or_else(|| Some(format!("Bearer {}", self.session()?))) {
+            Some(shown) => ("authorization".into(), shown),
+            None => (CALLER_HEADER.into(), named.unwrap_or_default()),
+        }
+    }
+
+    pub fn came_over_a_hop(&self) -> bool {
+        header(&self.request, HOP_HEADER).is_some()
+    }
+
+    fn changes_something(&self) -> bool {
+        self.request.method() != actix_web::http::Method::GET
+    }
+
+    /// Does the work on the main runtime and answers with its JSON.
+    pub fn answer<T, W, F>(&self, work: W) -> Pending<'_, HttpResponse>
+    where
+        T: Serialize + Send + 'static,
+        W: FnOnce(Arc<Admin>) -> F,
+        F: Future<Output = Answer<T>> + Send + 'static,
+    {
+        let work = work(Arc::clone(&self.door.admin));
+        self.answer_json(Box::pin(async move {
+            let json = serde_json::to_vec(&work.await?);
+            Ok(json.map_err(|error| Problem::new(Reason::Internal, error.to_string()))?)
+        }))
+    }
+
+    fn answer_json(&self, work: BoxFuture<'static, Answer<Vec<u8>>>) -> Pending<'_, HttpResponse> {
+        Box::pin(async move {
+            Ok(match self.run_boxed(work).await? {
+                Reached::Here(json) => HttpResponse::Ok()
+                    .content_type(ContentType::json())
+                    .body(json),
+                Reached::There(response) => response,
+            })
+        })
+    }
+
+    /// The same for work that has nothing to say.
+    pub async fn done<W, F>(&self, work: W) -> Result<HttpResponse, Problem>
+    where
+        W: FnOnce(Arc<Admin>) -> F,
+        F: Future<Output = Answer<()>> + Send + 'static,
+    {
+        Ok(match self.run(work).await? {
+            Reached::Here(()) => HttpResponse::NoContent().finish(),
+            Reached::There(response) => response,
+        })
+    }
+
+    /// Does the work on the main runtime: workers have runtimes of their own, where connections
+    /// made for everybody must not live.
+    pub fn run<T, W, F>(&self, work: W) -> Pending<'_, Reached<T>>
+    where
+        T: Send + 'static,
+        W: FnOnce(Arc<Admin>) -> F,
+        F: Future<Output = Answer<T>> + Send + 'static,
+    {
+        self.run_boxed(Box::pin(work(Arc::clone(&self.door.admin))))
+    }
+
+    /// Hides the type of the result, because each type would be compiled as a task of its own.
+    fn run_boxed<T: Send + 'static>(
+        &self,
+        work: BoxFuture<'static, Answer<T>>,
+    ) -> Pending<'_, Reached<T>> {
+        let work = async move { Ok(Box::new(work.await?) as AnyResult) };
+        let reached: Pending<'_, _> = Box::pin(self.run_any(Box::pin(work)));
+        Box::pin(async move {
+            Ok(match reached.await? {
+                Reached::Here(any) => Reached::Here(*any.downcast().expect("it was boxed as a T")),
+                Reached::There(response) => Reached::There(response),
+            })
+        })
+    }
+
+    async fn run_any(
+        &self,
+        work: BoxFuture<'static, Answer<AnyResult>>,
+    ) -> Result<Reached<AnyResult>, Problem> {
+        let work = within(self.traced(), work);
+        let work = author::within(recording::author(&self.request), work);
+        let recorder = Recorder::of(&self.request);
+        let task = self.door.runtime.spawn(async move {
+            let answer = work.await;
+            if let Some(recorder) = recorder {
+                if answer.is_ok() {
+                    recorder.done().await?;
+                } else if matches!(&answer, Err(Refusal::Problem(it)) if it.is(Reason::UnknownOutcome)) {
+                    recorder.unknown();
+                }
+            }
+            answer
+        });
+        let abort = task.abort_handle();
+        let ended = actix_web::rt::time::timeout(CALL_LIMIT, task).await;
+        if !matches!(ended, Ok(Ok(_)))
+            && self.changes_something()
+            && let Some(recorder) = Recorder::of(&self.request)
+        {
+            recorder.unknown();
+        }
+        match ended {
+            Ok(Ok(Ok(value))) => Ok(Reached::Here(value)),
+            Ok(Ok(Err(Refusal::Problem(problem)))) => Err(problem),
+            Ok(Ok(Err(Refusal::Elsewhere { node, address }))) => {
+                self.pass(node, address).await.map(Reached::There)
+            }
+            Ok(Err(_panicked)) if self.changes_something() => Err(Problem::unknown_outcome()),
+            Ok(Err(_panicked)) => Err(Problem::new(Reason::Internal, "the call broke off")),
+            Err(_) => {
+                abort.abort();
+                Err(if self.changes_something() {
+                    self.unknown()
+                } else {
+                    Problem::new(Reason::DeadlinePassed, "no answer in 30 s")
+                })
+            }
+        }
+    }
+
+    /// The span of this call, where it is traced.
+    fn traced(&self) -> Option<Arc<CallSpan>> {
+        self.request.extensions().get().cloned()
+    }
+
+    fn unknown(&self) -> Problem {
+        Problem::unknown_outcome().with("idempotency_key", onsale_api::text::id_text(self.key.0))
+    }
+
+    /// Sends the request on to the node that can answer it, once.
+    async fn pass(&self, node: u64, address: String) -> Result<HttpResponse, Problem> {
+        if self.came_over_a_hop() || address.is_empty() {
+            return Err(Problem::new(
+                Reason::NoLeader,
+                format!("node {node} should answer this, but leadership is moving"),
+            )
+            .with("node_id", node));
+        }
+        if let Some(author) = recording::author(&self.request) {
+            // By the node that does the work, which checks the caller again.
+            author.set_recorded();
+        }
+        let headers = self.request.headers().iter();
+        let mut headers = Hop::keep(
+            headers.filter_map(|(name, value)| Some((name.as_str(), value.to_str().ok()?))),
+        );
+        headers.retain(|(name, _)| name != "idempotency-key");
+        headers.push((
+            "idempotency-key".into(),
+            onsale_api::text::id_text(self.key.0),
+        ));
+        headers.retain(|(name, _)| name != "authorization");
+        headers.push(self.credentials());
+        if let Some(traced) = self.traced() {
+            headers.retain(|(name, _)| name != TRACE_HEADER);
+            headers.push((TRACE_HEADER.into(), traced.traceparent()));
+        }
+        let hop = Hop {
+            method: self.request.method().to_string(),
+            path_and_query: self
+                .request
+                .uri()
+                .path_and_query()
+                .map_or("/", |path| path.as_str())
+                .to_owned(),
+            headers,
+            body: self.body.clone(),
+        };
+        let forward = self.door.forward.clone();
+        let sent = self
+            .door
+            .runtime
+            .spawn(async move { forward.send(&address, hop).await })
+            .await
+            .unwrap_or_else(|error| Err(HopFailure::BrokeOff(error.to_string())));
+        match sent {
+            Ok(passed) => {
+                let status = actix_web::http::StatusCode::from_u16(passed.status)
+                    .unwrap_or(actix_web::http::StatusCode::BAD_GATEWAY);
+                let mut response = HttpResponse::build(status);
+                for (name, value) in &passed.headers {
+                    let name = HeaderName::from_bytes(name.as_bytes());
+                    if let (Ok(name), Ok(value)) = (name, HeaderValue::from_str(value)) {
+                        response.insert_header((name, value));
+                    }
+                }
+                Ok(response.streaming(passed.into_stream()))
+            }
+            Err(HopFailure::BrokeOff(_)) if self.changes_something() => Err(self.unknown()),
+            Err(failure) => Err(Problem::new(
+                Reason::NodeUnreachable,
+                format!("node {node} {failure}"),
+            )
+            .with("node_id", node)),
+        }
+    }
+}
+
+/// The body of a call that needs no key: small, and soon there.
+pub struct Small(pub Bytes);
+
+impl FromRequest for Small {
+    type Error = Problem;
+    type Future = Pin<Box<dyn Future<Output = Result<Small, Problem>>>>;
+
+    fn from_request(request: &HttpRequest, payload: &mut Payload) -> Self::Future {
+        let (request, payload) = (request.clone(), payload.take());
+        Box::pin(async move {
+            let body = read(&request, payload, UNKNOWN_BODY_BYTES, UNKNOWN_BODY_LIMIT);
+            body.await.map(Small)
+        })
+    }
+}
+
+/// At most so much, within a time limit.
+async fn read(
+    request: &HttpRequest,
+    mut payload: Payload,
+    max: usize,
+    limit: Duration,
+) -> Result<Bytes, Problem> {
+    let too_large = || {
+        Problem::new(
+            Reason::TooLarge,
+            format!("the body may have {max} bytes at most"),
+        )
+        .with("max_bytes", max)
+    };
+    // Nothing is ever unpacked: a small body could stand for a huge one.
+    if header(request, "content-encoding").is_some_and(is_compression) {
+        return Err(Problem::bad_request(
+            "content-encoding: send the body uncompressed",
+        ));
+    }
+    let announced = header(request, "content-length").and_then(|n| n.parse().ok());
+    if announced.is_some_and(|length: usize| length > max) {
+        return Err(too_large());
+    }
+    let whole = async {
+        let mut body = BytesMut::with_capacity(announced.unwrap_or(0));
+        while let Some(part) = payload.next().await {
+            let part = part.map_err(|error| {
+                Problem::bad_request(format!("the body cannot be read: {error}"))
+            })?;
+            if body.len() + part.len() > max {
+                return Err(too_large());
+            }
+            body.extend_from_slice(&part);
+        }
+        Ok(body.freeze())
+    };
+    actix_web::rt::time::timeout(limit, whole)
+        .await
+        .map_err(|_| Problem::bad_request("the body did not arrive in time"))?
+}
+
+/// Some clients put their character set into this header, which does no harm.
+fn is_compression(encoding: &str) -> bool {
+    let known = ["gzip", "x-gzip", "deflate", "br", "zstd", "compress"];
+    known
+        .iter()
+        .any(|name| encoding.trim().eq_ignore_ascii_case(name))
+}
+
+/// The token of `authorization: Bearer …`.
+pub fn bearer(request: &HttpRequest) -> Result<&str, Problem> {
+    header(request, AUTHORIZATION.as_str())
+        .and_then(|value| value.trim_start().split_once(' '))
+        .filter(|(scheme, _)| scheme.eq_ignore_ascii_case("bearer"))
+        .map(|(_, token)| token.trim())
+        .filter(|token| !token.is_empty())
+        .ok_or_else(|| {
+            Problem::new(
+                Reason::Unauthenticated,
+                "send an operator's key as `authorization: Bearer <key>`",
+            )
+        })
+}
+
+fn header<'a>(request: &'a HttpRequest, name: &str) -> Option<&'a str> {
+    request.headers().get(name)?.to_str().ok()
+}
+
+/// A key must be a UUIDv7: its time says when it may be forgotten. The draft of the header has it in quotes.
+fn read_key(text: &str) -> Result<IdempotencyKey, Problem> {
+    let bare = text.trim().trim_matches('"');
+    uuid::Uuid::try_parse(bare)
+        .ok()
+        .filter(|key| key.get_version_num() == 7)
+        .map(|key| IdempotencyKey(key.as_u128()))
+        .ok_or_else(|| Problem::bad_request(format!("Idempotency-Key: {text:?} is not a UUIDv7")))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_key_may_stand_in_quotes() {
+        let key = "01990000-0000-7000-8000-000000000001";
+        let bare = read_key(key).expect("is a UUIDv7");
+        assert_eq!(read_key(&format!("\"{key}\"")).expect("is the same"), bare);
+        assert!(read_key("\"\"").is_err());
+    }
+}

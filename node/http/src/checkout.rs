@@ -1,0 +1,146 @@
+//! The pages that a buyer's browser passes on its way to a real payment provider and back. They need no key, for each
+//! address is sealed.
+
+use std::sync::Arc;
+
+use actix_web::http::header::{
+    CACHE_CONTROL, CONTENT_SECURITY_POLICY, COOKIE, LOCATION, REFERRER_POLICY, SET_COOKIE,
+};
+use actix_web::http::{Method, StatusCode};
+use actix_web::web::Data;
+use actix_web::{HttpRequest, HttpResponse, HttpResponseBuilder};
+use onsale_admin::Checkout;
+use onsale_api::problem::{Problem, Reason};
+use onsale_engine::providers::page;
+use payments::account::Begun;
+use payments::link::Link;
+
+use crate::route_table::RouteTable;
+use crate::state::AppState;
+
+type Response = Result<HttpResponse, Problem>;
+
+const BACK: &str = "/payments/{provider}/back/{link}";
+/// The cookie that remembers the shop's page. Providers are not told that page, for their requests must be repeatable from
+/// the log alone.
+const SHOP: &str = "onsale_shop";
+/// A page with a code looks this often whether it is paid, in seconds.
+const LOOK_EVERY_S: u32 = 4;
+
+#[rustfmt::skip] // A table.
+pub fn rows(rows: &mut RouteTable) {
+    rows.open(Method::GET, "/payments/{provider}/page/{link}", |route| route.to(send_on))
+        .answers_file("text/html")
+        .says("Sends a buyer on to a payment provider, by a redirect, a form or a code to scan. StartPayment gives the address.");
+    rows.open(Method::GET, BACK, |route| route.to(take_back))
+        .answers_file("text/html")
+        .says("Records the payment of a buyer who returns from a provider, and redirects to the shop.");
+    rows.open(Method::POST, BACK, |route| route.to(turn_to_get))
+        .answers_file("text/html")
+        .says("Redirects a buyer whom a provider returns by a form to the same address.");
+}
+
+fn open(request: &HttpRequest, door: &AppState) -> Result<(Checkout, Link), Problem> {
+    let part = |name| request.match_info().get(name).unwrap_or("");
+    let found = door.admin.checkout(part("provider")).and_then(|at| {
+        let link = at.real.unseal(part("link"))?;
+        Some((at, link))
+    });
+    found.ok_or_else(|| Problem::new(Reason::UnknownPath, "this is no link to a payment"))
+}
+
+async fn send_on(request: HttpRequest, door: Data<AppState>) -> Response {
+    let (at, link) = open(&request, &door)?;
+    let (admin, asked) = (Arc::clone(&door.admin), (at.clone(), link.clone()));
+    let begun = door
+        .runtime
+        .spawn(async move { admin.send_on(&asked.0, &asked.1).await });
+    let Ok(Ok(begun)) = begun.await else {
+        let text = page::notice(
+            "The payment provider cannot be reached. Load this page again in a moment.",
+        );
+        return Ok(answer(StatusCode::SERVICE_UNAVAILABLE).body(text));
+    };
+    let back = at.real.back(&link.terms);
+    let mut response = answer(StatusCode::OK);
+    response.insert_header((SET_COOKIE, cookie(&back, &at.real.seal(&link))));
+    Ok(match begun {
+        Begun::Address(url) => redirect(response, &url),
+        Begun::Ended => redirect(response, &back),
+        Begun::Form(url, fields) => response.body(page::form(&url, &fields)),
+        Begun::Code(code) => {
+            let text = page::code(at.real.title(), &link.terms, &code, &back);
+            let again = at.real.page(&Link { code, ..link });
+            response.insert_header(("refresh", format!("{LOOK_EVERY_S}; url={}", ascii(&again))));
+            response.body(text)
+        }
+    })
+}
+
+async fn take_back(request: HttpRequest, door: Data<AppState>) -> Response {
+    let (at, Link { terms, .. }) = open(&request, &door)?;
+    let cookies = request
+        .headers()
+        .get_all(COOKIE)
+        .filter_map(|value| value.to_str().ok());
+    let shop = (cookies.flat_map(|line| line.split(';')))
+        .filter_map(|pair| {
+            at.real
+                .unseal(pair.trim().strip_prefix(SHOP)?.strip_prefix('=')?)
+        })
+        .find(|link| link.terms == terms && !link.back.is_empty());
+    let admin = Arc::clone(&door.admin);
+    // After a failure the callback or the cashier records it, and the buyer goes to the shop all the same.
+    let _ = door
+        .runtime
+        .spawn(async move { admin.take_back(&at, terms).await })
+        .await;
+    Ok(match shop {
+        Some(link) => redirect(answer(StatusCode::OK), &link.back),
+        None => answer(StatusCode::OK).body(page::notice("Return to the shop to see your order.")),
+    })
+}
+
+/// A form from another site comes without the cookie, and the redirect brings it.
+async fn turn_to_get(request: HttpRequest, door: Data<AppState>) -> Response {
+    let (at, link) = open(&request, &door)?;
+    Ok(redirect(answer(StatusCode::OK), &at.real.back(&link.terms)))
+}
+
+fn answer(status: StatusCode) -> HttpResponseBuilder {
+    let mut response = HttpResponse::build(status);
+    response
+        .content_type("text/html; charset=utf-8")
+        .insert_header((CACHE_CONTROL, "no-store"))
+        .insert_header((REFERRER_POLICY, "strict-origin"))
+        .insert_header((CONTENT_SECURITY_POLICY, page::policy()));
+    response
+}
+
+fn redirect(mut response: HttpResponseBuilder, to: &str) -> HttpResponse {
+    response
+        .status(StatusCode::SEE_OTHER)
+        .insert_header((LOCATION, ascii(to)))
+        .finish()
+}
+
+/// Makes a cookie that is sent to one payment's return address only.
+fn cookie(back: &str, sealed: &str) -> String {
+    let (scheme, rest) = back.split_once("://").unwrap_or_default();
+    let path = ascii(&rest[rest.find('/').unwrap_or(0)..]);
+    let secure = if scheme.eq_ignore_ascii_case("https") {
+        "; Secure"
+    } else {
+        ""
+    };
+    format!("{SHOP}={sealed}; Path={path}; Max-Age=86400; HttpOnly; SameSite=Lax{secure}")
+}
+
+/// Escapes the bytes of an address that cannot stand in a header.
+fn ascii(url: &str) -> String {
+    let escaped = url.bytes().map(|byte| match byte {
+        b'!'..=b'~' => char::from(byte).to_string(),
+        _ => format!("%{byte:02X}"),
+    });
+    escaped.collect()
+}

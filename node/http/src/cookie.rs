@@ -1,0 +1,43 @@
+//! Reads the session cookie of the console, and guards against cross-site requests.
+
+use actix_web::HttpRequest;
+use actix_web::http::Method;
+use actix_web::http::header::COOKIE;
+use onsale_admin::Admin;
+use onsale_api::problem::{Problem, Reason};
+
+/// A page of another origin cannot send this header, though it may make the browser send the cookie: ports do not count
+/// for `SameSite`.
+const CONSOLE_HEADER: &str = "x-onsale-console";
+
+/// Returns the token in this cluster's cookie.
+pub fn cookie<'r>(request: &'r HttpRequest, admin: &Admin) -> Option<&'r str> {
+    // Another program's cookie on this host need not be text.
+    let cookies = request
+        .headers()
+        .get_all(COOKIE)
+        .flat_map(|line| line.as_bytes().split(|byte| *byte == b';'));
+    let cookies: Vec<_> = cookies
+        .filter_map(|pair| str::from_utf8(pair).ok()?.trim().split_once('='))
+        .collect();
+    if cookies.is_empty() {
+        return None;
+    }
+    let named = |wanted: &String| cookies.iter().find(|(name, _)| name == wanted);
+    admin
+        .cookie_names()
+        .iter()
+        .find_map(named)
+        .map(|(_, token)| *token)
+}
+
+/// Refuses a write that a page of another origin may have caused.
+pub fn must_be_meant(request: &HttpRequest) -> Result<(), Problem> {
+    if request.method() == Method::GET || request.headers().contains_key(CONSOLE_HEADER) {
+        return Ok(());
+    }
+    Err(Problem::new(
+        Reason::Forbidden,
+        "a write in a session needs the header X-Onsale-Console",
+    ))
+}

@@ -1,0 +1,371 @@
+//! Handlers of `/v1/events`: bodies to the words of `api`, answers to JSON.
+
+use std::sync::Arc;
+
+use actix_web::http::header::{ETag, EntityTag, IfNoneMatch, LOCATION};
+use actix_web::{HttpMessage, HttpResponse};
+use domain::command::Command;
+use domain::ids::IdempotencyKey;
+use onsale_admin::Admin;
+use onsale_api::operation::{Answer, NewEvent, Operator};
+use onsale_api::problem::{Problem, Reason};
+use onsale_api::requests::{
+    ChangeEvent, CreateEvent, CreateEventQuery, MoveEvent, Note, Rules, SeatList,
+};
+use onsale_api::responses::{self, Applied};
+use onsale_auth::role::Right::*;
+use schemars::JsonSchema;
+use serde::Deserialize;
+
+use crate::call::{Call, Reached};
+use crate::changes;
+use crate::policy::needs;
+use crate::route_table::RouteTable;
+
+type Response = Result<HttpResponse, Problem>;
+
+#[rustfmt::skip] // A table.
+pub fn rows(rows: &mut RouteTable) {
+    rows.get("/v1/events", needs(ReadEvents).by_organiser(), list)
+        .answers::<responses::EventList>()
+        .says("Lists all events.");
+    rows.post("/v1/events", needs(ManageEvents).with_plan().by_organiser(), create)
+        .asks::<CreateEventQuery>().takes::<CreateEvent<'_>>().takes_file("application/octet-stream").creates::<responses::EventSummary>()
+        .says("Creates an event. Where the query names it, the whole body is its seating plan.");
+    rows.get("/v1/events/{event_id}", needs(ReadEvents), show)
+        .asks::<ShowQuery>().answers::<responses::EventSummary>()
+        .says("Returns an event with its phase, counts and rules.");
+    rows.patch("/v1/events/{event_id}", needs(ManageEvents), change)
+        .takes::<ChangeEvent>().answers::<responses::EventEntry>()
+        .says("Changes an event's name, venue, organiser or start.");
+    rows.delete("/v1/events/{event_id}", needs(ManageEvents), delete)
+        .says("Deletes an event from which nobody has bought.");
+    rows.get("/v1/events/{event_id}/layout", needs(ReadEvents), layout)
+        .asks::<LayoutQuery>().answers::<responses::Layout>()
+        .says("Returns the sections, rows and seats. Takes If-None-Match.");
+    rows.get("/v1/events/{event_id}/plan", needs(ReadEvents), plan)
+        .answers::<responses::PlanFile>()
+        .says("Returns the seating plan in the format from which events are created.");
+    rows.get("/v1/events/{event_id}/seats", needs(ReadEvents), seats)
+        .asks::<SeatsQuery>().answers::<responses::Seats>()
+        .says("Returns the state of every seat at one revision.");
+    rows.get("/v1/events/{event_id}/changes", needs(ReadEvents), changes::watch)
+        .asks::<changes::ChangesQuery>().streams::<responses::Changes>("changes")
+        .says("Streams the changes of seats after a revision.");
+    rows.get("/v1/events/{event_id}/observe", needs(ReadNodes), observe)
+        .answers::<responses::Belief>()
+        .says("Returns what this node's replica believes.");
+    rows.post("/v1/events/{event_id}/dump", needs(DumpSales), dump)
+        .answers_file("application/x-protobuf")
+        .says("Returns the whole state of this node's replica, for audits.");
+    rows.post("/v1/events/{event_id}/open", needs(ManageEvents), open)
+        .answers::<Applied>()
+        .says("Opens the sale.");
+    rows.post("/v1/events/{event_id}/pause", needs(PauseSales), pause)
+        .answers::<Applied>()
+        .says("Pauses the sale.");
+    rows.post("/v1/events/{event_id}/resume", needs(PauseSales), resume)
+        .answers::<Applied>()
+        .says("Lets a paused sale go on.");
+    rows.post("/v1/events/{event_id}/close", needs(ManageEvents), close)
+        .answers::<Applied>()
+        .says("Closes the sale.");
+    rows.post("/v1/events/{event_id}/reopen", needs(ManageEvents), reopen)
+        .answers::<Applied>()
+        .says("Frees everything sold and opens the sale again. Only in test mode.");
+    rows.post("/v1/events/{event_id}/release", needs(ManageNodes), release)
+        .says("Takes a frozen sale up again, without the command that broke it.");
+    rows.post("/v1/events/{event_id}/move", needs(ManageNodes), move_event)
+        .takes::<MoveEvent>().answers::<responses::Moved>()
+        .says("Moves an event to another group while it sells.");
+    rows.post("/v1/events/{event_id}/block", needs(ManageEvents).with_plan(), block)
+        .takes::<SeatList>().answers::<Applied>()
+        .says("Takes free seats off sale.");
+    rows.post("/v1/events/{event_id}/unblock", needs(ManageEvents).with_plan(), unblock)
+        .takes::<SeatList>().answers::<Applied>()
+        .says("Puts blocked seats back on sale.");
+    rows.get("/v1/events/{event_id}/blocked", needs(ReadEvents), blocked)
+        .answers::<responses::Blocked>()
+        .says("Lists the blocked seats by purpose.");
+    rows.put("/v1/events/{event_id}/note", needs(ManageEvents), set_note)
+        .takes::<Note>().answers::<Applied>()
+        .says("Sets the note for the box office.");
+    rows.put("/v1/events/{event_id}/rules", needs(ManageEvents), set_rules)
+        .takes::<Rules>().answers::<Applied>()
+        .says("Sets hold times, limits and quotas.");
+}
+
+/// The plan inside a JSON body, or, when the query names the event, as the whole body.
+pub async fn create(call: Call) -> Response {
+    let query: CreateEventQuery = call.query()?;
+    let event = match query.name {
+        Some(_) => query.into_event(call.key, &call.body)?,
+        None => {
+            let body: CreateEvent<'_> = call.json()?;
+            body.into_event(call.key, &call.body, query.dedupe)?
+        }
+    };
+    let event = of_own(event, &call)?;
+    let created = call.run(|admin| async move { admin.create(event).await });
+    Ok(match created.await? {
+        Reached::Here(summary) => HttpResponse::Created()
+            .insert_header((LOCATION, format!("/v1/events/{}", summary.entry.event_id)))
+            .json(summary),
+        Reached::There(response) => response,
+    })
+}
+
+/// Who works for one organiser creates that one's events.
+fn of_own(event: NewEvent, call: &Call) -> Result<NewEvent, Problem> {
+    let operator = call.operator()?;
+    match &operator.organiser {
+        Some(own) if event.organiser.is_empty() => Ok(NewEvent {
+            organiser: own.to_string(),
+            ..event
+        }),
+        _ => must_know(&operator, &event.organiser).map(|()| event),
+    }
+}
+
+fn must_know(operator: &Operator, organiser: &str) -> Result<(), Problem> {
+    match operator.knows(organiser) {
+        true => Ok(()),
+        false => {
+            let own = operator.organiser.as_deref().unwrap_or_default();
+            let why = format!("organiser: this key is for events of {own:?}");
+            Err(Problem::new(Reason::Forbidden, why))
+        }
+    }
+}
+
+pub async fn list(call: Call) -> Response {
+    let operator = call.operator()?;
+    call.answer(move |admin| async move {
+        let mut list = admin.list_events();
+        list.events.retain(|event| operator.knows(&event.organiser));
+        Ok(list)
+    })
+    .await
+}
+
+/// Other parameters are ignored, as the first release ignores all.
+#[derive(Deserialize, JsonSchema)]
+struct ShowQuery {
+    /// True: proved to be current, by the leader.
+    #[serde(default)]
+    linearizable: bool,
+}
+
+pub async fn show(call: Call) -> Response {
+    let event_id = call.number("event_id")?;
+    let query: ShowQuery = call.query()?;
+    call.answer(move |admin| async move {
+        if query.linearizable {
+            admin.prove_current(event_id).await?;
+        }
+        admin.summary(event_id).await
+    })
+    .await
+}
+
+/// Renames an event, or puts it off.
+pub async fn change(call: Call) -> Response {
+    let event_id = call.number("event_id")?;
+    let change = call.json::<ChangeEvent>()?.into_change()?;
+    if let Some(organiser) = &change.organiser {
+        must_know(&call.operator()?, organiser)?;
+    }
+    let key = call.key;
+    call.answer(move |admin| async move { admin.change(event_id, key, change).await })
+        .await
+}
+
+pub async fn delete(call: Call) -> Response {
+    let event_id = call.number("event_id")?;
+    call.done(move |admin| async move { admin.delete(event_id).await })
+        .await
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct LayoutQuery {
+    /// `positions`: what a drawing needs, a tenth of the bytes.
+    form: Option<String>,
+}
+
+pub async fn layout(call: Call) -> Response {
+    let event_id = call.number("event_id")?;
+    let query: LayoutQuery = call.query()?;
+    let positions = match query.form.as_deref() {
+        None | Some("full") => false,
+        Some("positions") => true,
+        Some(other) => {
+            return Err(Problem::bad_request(format!(
+                "form: must be full or positions, is {other:?}"
+            )));
+        }
+    };
+    let layout = match call
+        .run(move |admin| async move { admin.read_layout(event_id).await })
+        .await?
+    {
+        Reached::Here(layout) => layout,
+        Reached::There(response) => return Ok(response),
+    };
+    let form = if positions { "-p" } else { "" };
+    let etag = EntityTag::new_strong(format!("{}{form}", layout.etag));
+    // A proxy that compresses the answer makes its tag a weak one.
+    let is_known = match call.request.get_header() {
+        Some(IfNoneMatch::Any) => true,
+        Some(IfNoneMatch::Items(tags)) => tags.iter().any(|tag| tag.weak_eq(&etag)),
+        None => false,
+    };
+    if is_known {
+        return Ok(HttpResponse::NotModified()
+            .insert_header(ETag(etag))
+            .finish());
+    }
+    Ok(HttpResponse::Ok()
+        .insert_header(ETag(etag))
+        .json(crate::layout::view(event_id, layout.map, positions)))
+}
+
+async fn plan(call: Call) -> Response {
+    let event_id = call.number("event_id")?;
+    call.answer(move |admin| async move { admin.read_plan(event_id).await })
+        .await
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct SeatsQuery {
+    /// True: proved to be current, by the leader.
+    #[serde(default)]
+    linearizable: bool,
+}
+
+pub async fn seats(call: Call) -> Response {
+    let event_id = call.number("event_id")?;
+    let query: SeatsQuery = call.query()?;
+    call.answer(move |admin| async move { admin.read_seats(event_id, query.linearizable).await })
+        .await
+}
+
+pub async fn observe(call: Call) -> Response {
+    let event_id = call.number("event_id")?;
+    call.answer(move |admin| async move { admin.belief(event_id).await })
+        .await
+}
+
+/// The snapshot of this node's replica: never another node's, because audits compare them.
+pub async fn dump(call: Call) -> Response {
+    let event_id = call.number("event_id")?;
+    let dumped = call.run(move |admin| async move { admin.dump_replica(event_id).await });
+    Ok(match dumped.await? {
+        Reached::Here(dump) => HttpResponse::Ok()
+            .content_type("application/x-protobuf")
+            .insert_header(("x-applied-index", dump.applied_index.to_string()))
+            .body(dump.bytes),
+        Reached::There(response) => response,
+    })
+}
+
+pub async fn open(call: Call) -> Response {
+    decided(call, |admin, event_id, key| async move {
+        admin.open(event_id, key).await
+    })
+    .await
+}
+
+pub async fn pause(call: Call) -> Response {
+    command(call, Command::PauseSale).await
+}
+
+pub async fn resume(call: Call) -> Response {
+    command(call, Command::ResumeSale).await
+}
+
+pub async fn close(call: Call) -> Response {
+    command(call, Command::CloseSale).await
+}
+
+pub async fn reopen(call: Call) -> Response {
+    command(call, Command::ReopenSale).await
+}
+
+pub async fn release(call: Call) -> Response {
+    let event_id = call.number("event_id")?;
+    call.done(move |admin| async move { admin.release_frozen(event_id).await })
+        .await
+}
+
+pub async fn move_event(call: Call) -> Response {
+    let event_id = call.number("event_id")?;
+    let MoveEvent { group } = call.json()?;
+    call.answer(move |admin| async move { admin.move_event(event_id, group).await })
+        .await
+}
+
+pub async fn block(call: Call) -> Response {
+    let list = call.json::<SeatList>()?;
+    decided(call, move |admin, event_id, key| async move {
+        admin.block(event_id, key, list).await
+    })
+    .await
+}
+
+pub async fn unblock(call: Call) -> Response {
+    let list = call.json::<SeatList>()?;
+    decided(call, move |admin, event_id, key| async move {
+        admin.unblock(event_id, key, list).await
+    })
+    .await
+}
+
+pub async fn blocked(call: Call) -> Response {
+    let event_id = call.number("event_id")?;
+    call.answer(move |admin| async move { admin.read_blocked(event_id).await })
+        .await
+}
+
+pub async fn set_note(call: Call) -> Response {
+    let note = call.json::<Note>()?.into_text()?;
+    decided(call, move |admin, event_id, key| async move {
+        let set = Command::SetNote { note: &note };
+        admin.command(event_id, key, set).await
+    })
+    .await
+}
+
+pub async fn set_rules(call: Call) -> Response {
+    let rules = call.json::<Rules>()?.into_domain(false)?;
+    decided(call, move |admin, event_id, key| async move {
+        admin.set_rules(event_id, key, rules).await
+    })
+    .await
+}
+
+/// Has the event's sale decide a command that is ready as it is.
+pub async fn command(call: Call, command: Command<'static>) -> Response {
+    decided(call, move |admin, event_id, key| async move {
+        admin.command(event_id, key, command).await
+    })
+    .await
+}
+
+/// Answers with what the event's sale decided on what `ask` asked of it, under the call's key.
+pub async fn decided<F>(
+    call: Call,
+    ask: impl FnOnce(Arc<Admin>, u64, IdempotencyKey) -> F,
+) -> Response
+where
+    F: Future<Output = Answer<responses::Applied>> + Send + 'static,
+{
+    let (event_id, key) = (call.number("event_id")?, call.key);
+    let answer = call.answer(|admin| ask(admin, event_id, key)).await;
+    // Whoever may have to repeat it must know under which key it ran.
+    answer.map_err(|problem| match problem.reason.as_str() {
+        "UNKNOWN_OUTCOME" => problem.with("idempotency_key", onsale_api::text::id_text(key.0)),
+        _ => problem,
+    })
+}

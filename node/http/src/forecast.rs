@@ -1,0 +1,63 @@
+//! Handlers of an event's forecast, price proposals and recommendations.
+
+use actix_web::{HttpMessage as _, HttpResponse};
+use onsale_api::operation::Operator;
+use onsale_api::problem::Problem;
+use onsale_api::requests::{DecidePrices, ProposePrices};
+use onsale_api::responses;
+use onsale_auth::role::Right::*;
+
+use crate::call::Call;
+use crate::policy::needs;
+use crate::route_table::RouteTable;
+
+type Response = Result<HttpResponse, Problem>;
+
+#[rustfmt::skip] // A table.
+pub fn rows(rows: &mut RouteTable) {
+    rows.get("/v1/events/{event_id}/forecast", needs(ReadEvents), show)
+        .answers::<responses::Forecast>()
+        .says("Returns when the event will have sold out, with a band.");
+    rows.get("/v1/events/{event_id}/recommendations", needs(ReadEvents), recommendations)
+        .answers::<responses::RecommendationList>()
+        .says("Lists events that the same buyers bought.");
+    rows.post("/v1/events/{event_id}/price-proposals", needs(ManageEvents), propose_prices)
+        .takes::<ProposePrices>().answers::<responses::PriceProposal>()
+        .says("Proposes prices that follow from the forecast.");
+    rows.post("/v1/events/{event_id}/price-decisions", needs(ManageEvents), decide_prices)
+        .takes::<DecidePrices>().answers::<responses::PriceDecision>()
+        .says("Approves or declines a proposal.");
+}
+
+pub async fn show(call: Call) -> Response {
+    let event_id = call.number("event_id")?;
+    call.answer(move |admin| async move { admin.read_forecast(event_id) })
+        .await
+}
+
+pub async fn recommendations(call: Call) -> Response {
+    let event_id = call.number("event_id")?;
+    let by = call.operator()?;
+    call.answer(move |admin| async move { admin.recommend(event_id, &by).await })
+        .await
+}
+
+pub async fn propose_prices(call: Call) -> Response {
+    let (event_id, key) = (call.number("event_id")?, call.key);
+    let categories = call.json::<ProposePrices>()?.into_categories()?;
+    call.answer(move |admin| async move { admin.make_proposal(event_id, key, &categories) })
+        .await
+}
+
+pub async fn decide_prices(call: Call) -> Response {
+    let event_id = call.number("event_id")?;
+    let (proposal, approve) = call.json::<DecidePrices>()?.into_decision()?;
+    let by = call.request.extensions().get::<Operator>().cloned();
+    let key = call.key;
+    call.answer(move |admin| async move {
+        admin
+            .decide_prices(event_id, key, proposal, approve, by)
+            .await
+    })
+    .await
+}

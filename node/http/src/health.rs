@@ -1,0 +1,85 @@
+//! Probes that need no key: liveness, readiness and metrics.
+
+use actix_web::HttpResponse;
+use actix_web::web::Data;
+use onsale_api::operation::Health;
+use onsale_api::problem::{Problem, Reason};
+use prometheus::{Encoder as _, TextEncoder};
+use serde_json::{Value, json};
+
+use crate::state::AppState;
+
+pub async fn alive() -> HttpResponse {
+    HttpResponse::Ok().json(json!({ "alive": true }))
+}
+
+pub async fn ready(door: Data<AppState>) -> Result<HttpResponse, Problem> {
+    readiness(door.admin.health()).map(|answer| HttpResponse::Ok().json(answer))
+}
+
+fn readiness(health: Health) -> Result<Value, Problem> {
+    let Health {
+        node_id,
+        is_ready,
+        stranger,
+        stopped_groups,
+        disputed_groups,
+    } = health;
+    if is_ready {
+        let mut answer = json!({ "ready": true, "node_id": node_id });
+        if !disputed_groups.is_empty() {
+            answer["disputed_groups"] = disputed_groups.into();
+        }
+        return Ok(answer);
+    }
+    let stopped: Vec<String> = stopped_groups.iter().map(u32::to_string).collect();
+    let why = match (stranger, stopped.is_empty()) {
+        (Some(why), _) => why,
+        (None, true) => "the node starts, catches up, or is about to stop".to_owned(),
+        (None, false) => format!(
+            "stopped here, because they differed from the other replicas: groups {}",
+            stopped.join(", ")
+        ),
+    };
+    Err(Problem::new(Reason::NotReady, why))
+}
+
+pub async fn metrics(door: Data<AppState>) -> Result<HttpResponse, Problem> {
+    let mut text = Vec::new();
+    TextEncoder::new()
+        .encode(&door.registry.gather(), &mut text)
+        .map_err(|error| Problem::new(Reason::Internal, error.to_string()))?;
+    Ok(HttpResponse::Ok()
+        .content_type("text/plain; version=0.0.4")
+        .body(text))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_node_with_a_stopped_replica_is_not_ready_and_names_the_group() {
+        let health = Health {
+            stopped_groups: vec![3, 5],
+            ..Health::default()
+        };
+        let problem = readiness(health).expect_err("is not ready");
+        assert_eq!((problem.status, &*problem.reason), (503, "NOT_READY"));
+        assert!(problem.detail.contains("groups 3, 5"), "{}", problem.detail);
+    }
+
+    #[test]
+    fn a_node_with_a_disputed_replica_goes_on_and_says_so() {
+        let mut health = Health {
+            is_ready: true,
+            disputed_groups: vec![3],
+            ..Health::default()
+        };
+        let answer = readiness(health.clone()).expect("is ready");
+        assert_eq!(answer["disputed_groups"], json!([3]));
+        health.disputed_groups.clear();
+        let answer = readiness(health).expect("is ready");
+        assert!(answer.get("disputed_groups").is_none());
+    }
+}

@@ -1,0 +1,100 @@
+//! Handlers of `/v1/events/{event_id}/books`.
+
+use actix_web::HttpResponse;
+use domain::command::Service;
+use onsale_api::problem::Problem;
+use onsale_api::requests::{BookTransfer, Collected, Period};
+use onsale_api::responses::{self, Applied};
+use onsale_auth::role::Right::*;
+use schemars::JsonSchema;
+use serde::Deserialize;
+
+use crate::after_sale::serve;
+use crate::call::{Call, Reached};
+use crate::policy::needs;
+use crate::route_table::RouteTable;
+
+type Response = Result<HttpResponse, Problem>;
+
+#[rustfmt::skip] // A table.
+pub fn rows(rows: &mut RouteTable) {
+    rows.get("/v1/events/{event_id}/books", needs(ReadMoney), balances)
+        .answers::<responses::Balances>()
+        .says("Returns the balance of each account.");
+    rows.get("/v1/events/{event_id}/books/postings", needs(ReadMoney), postings)
+        .asks::<Page>().answers::<responses::PostingList>()
+        .says("Lists postings, a thousand at a time.");
+    rows.get("/v1/events/{event_id}/books/settlement", needs(ReadMoney), settlement)
+        .asks::<Period>().answers::<responses::Settlement>()
+        .says("Returns who is owed what for a period.");
+    rows.get("/v1/events/{event_id}/books/movements", needs(ReadMoney), movements)
+        .asks::<Collected>().answers_file("application/x-ndjson")
+        .says("Returns our side of a reconciliation, an order a line.");
+    rows.post("/v1/events/{event_id}/books/transfers", needs(KeepBooks), transfer)
+        .takes::<BookTransfer>().answers::<Applied>()
+        .says("Records money that has moved outside any order.");
+    rows.post("/v1/events/{event_id}/books/close", needs(KeepBooks), close)
+        .takes::<Period>().answers::<Applied>()
+        .says("Closes a settlement period.");
+}
+
+async fn balances(call: Call) -> Response {
+    let event_id = call.number("event_id")?;
+    call.answer(move |admin| async move { admin.balances(event_id).await })
+        .await
+}
+
+#[derive(Default, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
+struct Page {
+    /// The number of the last posting that the caller has.
+    after: u32,
+}
+
+async fn postings(call: Call) -> Response {
+    let (event_id, Page { after }) = (call.number("event_id")?, call.query()?);
+    call.answer(move |admin| async move { admin.postings(event_id, after).await })
+        .await
+}
+
+async fn settlement(call: Call) -> Response {
+    let (event_id, period) = (call.number("event_id")?, call.query()?);
+    call.answer(move |admin| async move { admin.settlement(event_id, period).await })
+        .await
+}
+
+async fn movements(call: Call) -> Response {
+    let (event_id, by) = (call.number("event_id")?, call.query()?);
+    Ok(
+        match call
+            .run(move |admin| async move { admin.movements(event_id, by).await })
+            .await?
+        {
+            Reached::Here(lines) => HttpResponse::Ok()
+                .content_type("application/x-ndjson")
+                .body(lines),
+            Reached::There(response) => response,
+        },
+    )
+}
+
+async fn transfer(call: Call) -> Response {
+    let (event_id, key, ask) = (call.number("event_id")?, call.key, call.json()?);
+    call.answer(move |admin| async move { admin.book_transfer(event_id, key, ask).await })
+        .await
+}
+
+async fn close(call: Call) -> Response {
+    let (None, until_ms) = call.json::<Period>()?.bounds()? else {
+        return Err(Problem::bad_request(
+            "from: a period begins where the last closed one ends",
+        ));
+    };
+    serve(
+        &call,
+        Service::ClosePeriod {
+            until_ms: until_ms.unwrap_or(0),
+        },
+    )
+    .await
+}

@@ -1,0 +1,157 @@
+//! The cluster API over HTTP, the health and metrics endpoints, and the files of the console.
+//!
+//! Each feature's file adds its routes to one table (`route_table`). Handlers run on actix-web's workers and hand their
+//! work to the main runtime (`call`), where `onsale_admin` does it.
+
+mod after_sale;
+mod audit;
+mod box_office;
+mod call;
+mod catalogue;
+mod changes;
+mod check_in;
+mod checkout;
+mod console;
+mod cookie;
+mod events;
+mod feature_flags;
+mod forecast;
+mod health;
+mod layout;
+mod ledger;
+mod listener;
+mod live;
+mod login;
+mod metrics;
+mod nodes;
+mod openapi;
+mod partners;
+mod payments;
+mod policy;
+mod prices;
+mod privacy;
+mod reports;
+mod route_table;
+mod routes;
+mod search;
+mod session;
+mod shedding;
+mod standby;
+mod state;
+mod tickets;
+mod upgrade;
+mod waiting_room;
+
+use std::io;
+use std::net::{SocketAddr, TcpListener};
+use std::sync::Arc;
+use std::time::Duration;
+
+use actix_web::dev::{Server, ServerHandle};
+use actix_web::web;
+use cluster::components::Net;
+use onsale_admin::Admin;
+use onsale_engine::forward::Forward;
+use onsale_engine::trace::Tracer;
+use tls::Tls;
+use tokio::runtime::Handle;
+use tokio::sync::watch;
+use tokio::task::JoinHandle;
+
+use self::state::AppState;
+
+pub use self::call::recording::Recording;
+pub use self::policy::Policy;
+pub use self::routes::policies;
+
+/// Calls still running when the server stops have this long.
+const STOP_LIMIT: Duration = Duration::from_secs(3);
+
+/// How the server is set up; the rest is `Admin`.
+pub struct Settings {
+    /// `host:port`; port 0 takes a free one.
+    pub address: String,
+    pub workers: usize,
+    /// Largest body of a call that may carry a plan.
+    pub plan_bytes_max: usize,
+    /// Seeds the keys made for callers who bring none.
+    pub seed: u64,
+    pub tracer: Tracer,
+    pub tls: Option<Arc<Tls>>,
+}
+
+/// The running server.
+pub struct Http {
+    pub address: SocketAddr,
+    handle: ServerHandle,
+    stopping: watch::Sender<bool>,
+    server: JoinHandle<io::Result<()>>,
+}
+
+#[derive(Debug, thiserror::Error)]
+pub enum HttpFailure {
+    #[error("http.address {address}: {source}")]
+    Bind { address: String, source: io::Error },
+    #[error("the metrics of the HTTP server: {0}")]
+    Metrics(#[from] prometheus::Error),
+}
+
+impl Http {
+    /// Binds and serves. Called on the main runtime, where all work will run.
+    pub fn start(
+        settings: Settings,
+        admin: Arc<Admin>,
+        net: Arc<dyn Net>,
+        registry: prometheus::Registry,
+    ) -> Result<Http, HttpFailure> {
+        let bind = |source| HttpFailure::Bind {
+            address: settings.address.clone(),
+            source,
+        };
+        let listener = TcpListener::bind(&settings.address).map_err(bind)?;
+        let address = listener.local_addr().map_err(bind)?;
+        let (stopping, stopped) = watch::channel(false);
+        let door = web::Data::new(AppState::new(
+            admin,
+            Handle::current(),
+            Forward::new(net),
+            settings.plan_bytes_max,
+            registry,
+            stopped,
+            settings.tracer,
+            settings.seed,
+        )?);
+        let server = Server::build()
+            .workers(settings.workers)
+            .disable_signals()
+            .shutdown_timeout(STOP_LIMIT.as_secs());
+        let stops = server.graceful_shutdown_signal();
+        let tls = settings.tls;
+        let service = move || {
+            let stops = stops.clone();
+            let stopped = move || {
+                let stops = stops.clone();
+                async move { stops.notified().await }
+            };
+            listener::service(web::Data::clone(&door), tls.clone(), stopped)
+        };
+        let server = server
+            .listen("http", listener, service)
+            .map_err(bind)?
+            .run();
+        Ok(Http {
+            address,
+            handle: server.handle(),
+            stopping,
+            server: tokio::spawn(server),
+        })
+    }
+
+    /// Ends the feeds, answers the calls in flight, then stops.
+    pub async fn stop(self) {
+        self.stopping.send_replace(true);
+        self.handle.stop(true).await;
+        // What the server ended with no longer matters to anybody.
+        let _ended = self.server.await;
+    }
+}

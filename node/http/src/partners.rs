@@ -1,0 +1,74 @@
+//! Handlers of `/v1/partners` and `/v1/keys`.
+
+use actix_web::HttpResponse;
+use onsale_api::problem::Problem;
+use onsale_api::requests::{AddKey, AddPartner};
+use onsale_api::responses;
+use onsale_auth::role::Right::*;
+
+use crate::call::{Call, Reached};
+use crate::policy::needs;
+use crate::route_table::RouteTable;
+
+type Response = Result<HttpResponse, Problem>;
+
+#[rustfmt::skip] // A table.
+pub fn rows(rows: &mut RouteTable) {
+    rows.get("/v1/partners", needs(ReadPartners).by_organiser(), list)
+        .answers::<responses::PartnerList>()
+        .says("Lists the partners.");
+    rows.post("/v1/partners", needs(ManagePartners), add)
+        .takes::<AddPartner>().creates::<responses::PartnerView>()
+        .says("Adds a partner.");
+    rows.get("/v1/keys", needs(ReadKeys).by_organiser(), keys)
+        .answers::<responses::KeyList>()
+        .says("Lists keys and people, without their secrets.");
+    rows.post("/v1/keys", needs(ManageKeys).by_organiser(), add_key)
+        .takes::<AddKey>().creates::<responses::NewKey>()
+        .says("Makes a key or a person's log-in. Only this answer has the secret.");
+    rows.delete("/v1/keys/{key_id}", needs(ManageKeys).by_organiser(), revoke_key)
+        .says("Revokes a key, and ends its tokens and sessions.");
+}
+
+pub async fn list(call: Call) -> Response {
+    call.answer(|admin| async move { Ok(admin.list_partners()) })
+        .await
+}
+
+pub async fn add(call: Call) -> Response {
+    let body: AddPartner = call.json()?;
+    body.check()?;
+    let added = call.run(move |admin| async move {
+        admin
+            .put_partner(body.partner_id, body.name, body.channel)
+            .await
+    });
+    Ok(match added.await? {
+        Reached::Here(partner) => HttpResponse::Created().json(partner),
+        Reached::There(response) => response,
+    })
+}
+
+pub async fn keys(call: Call) -> Response {
+    let operator = call.operator()?;
+    call.answer(move |admin| async move { Ok(admin.list_keys(&operator)) })
+        .await
+}
+
+/// The answer is the only time the key is shown.
+pub async fn add_key(call: Call) -> Response {
+    let key = call.json::<AddKey>()?.into_key()?;
+    let operator = call.operator()?;
+    let added = call.run(move |admin| async move { admin.make_key(&operator, key).await });
+    Ok(match added.await? {
+        Reached::Here(key) => HttpResponse::Created().json(key),
+        Reached::There(response) => response,
+    })
+}
+
+pub async fn revoke_key(call: Call) -> Response {
+    let key_id = call.text("key_id").to_owned();
+    let operator = call.operator()?;
+    call.done(move |admin| async move { admin.remove_key(&operator, key_id).await })
+        .await
+}

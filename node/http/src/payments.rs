@@ -1,0 +1,106 @@
+//! News of payment providers, and handlers of `/v1/events/{event_id}/payments`.
+
+use actix_web::http::{Method, StatusCode};
+use actix_web::web::Data;
+use actix_web::{HttpRequest, HttpResponse};
+use onsale_admin::Checkout;
+use onsale_api::problem::{Problem, Reason};
+use onsale_api::requests::{RefundCharge, id};
+use onsale_api::responses;
+use onsale_auth::role::Right::*;
+use payments::account::wire::Message;
+use payments::signature::standard::Headers;
+
+use crate::call::{Call, Small};
+use crate::policy::needs;
+use crate::route_table::RouteTable;
+use crate::state::AppState;
+
+type Response = Result<HttpResponse, Problem>;
+
+/// The path to which providers send their news. They have no key: each message is signed.
+pub const NEWS: &str = "/payments/{provider}/news";
+
+#[rustfmt::skip] // A table.
+pub fn rows(rows: &mut RouteTable) {
+    rows.open(Method::POST, NEWS, |route| route.to(news))
+        .takes::<serde_json::Value>()
+        .says("Takes a payment provider's news, signed and acknowledged by that provider's rules. The sandbox sends Standard Webhooks.");
+    crate::checkout::rows(rows);
+    rows.get("/v1/payments", needs(ReadMoney), strays)
+        .answers::<responses::Payments>()
+        .says("Lists money that providers took for unknown events.");
+    rows.get("/v1/events/{event_id}/payments", needs(ReadMoney), list)
+        .answers::<responses::Payments>()
+        .says("Lists the payments that are not at rest.");
+    rows.post("/v1/events/{event_id}/payments/{order_id}/refund", needs(Refund), refund)
+        .takes::<RefundCharge>().answers::<responses::Applied>()
+        .says("Sends back money that fits no order.");
+}
+
+/// Answers with success once the news is in the log. A provider that is refused sends it again.
+pub async fn news(request: HttpRequest, door: Data<AppState>, Small(body): Small) -> Response {
+    let provider = request
+        .match_info()
+        .get("provider")
+        .unwrap_or("")
+        .to_owned();
+    if let Some(at) = door.admin.checkout(&provider) {
+        return callback(&request, &door, at, body.into()).await;
+    }
+    let header = |name| {
+        let value = request.headers().get(name);
+        value.and_then(|value| value.to_str().ok()).unwrap_or("")
+    };
+    let headers = Headers {
+        id: header("webhook-id"),
+        timestamp: header("webhook-timestamp"),
+        signature: header("webhook-signature"),
+    };
+    let (provider, standing) = door.admin.read_news(&provider, headers, &body)?;
+    let admin = std::sync::Arc::clone(&door.admin);
+    let recorded = door
+        .runtime
+        .spawn(async move { admin.record_standing(&provider, standing).await });
+    match recorded.await {
+        Ok(recorded) => recorded.map(|()| HttpResponse::NoContent().finish()),
+        Err(_panicked) => Err(Problem::new(Reason::Internal, "the call broke off")),
+    }
+}
+
+/// Takes the news of a real provider, each of which wants an answer of its own.
+async fn callback(request: &HttpRequest, door: &AppState, at: Checkout, body: Vec<u8>) -> Response {
+    let headers = (request.headers().iter())
+        .filter_map(|(name, value)| Some((name.to_string(), value.to_str().ok()?.to_owned())))
+        .collect();
+    let admin = std::sync::Arc::clone(&door.admin);
+    let taken = async move { admin.take_callback(&at, Message { headers, body }).await };
+    let taken = door.runtime.spawn(taken).await;
+    let (status, text) =
+        taken.map_err(|_panicked| Problem::new(Reason::Internal, "the call broke off"))??;
+    let status = StatusCode::from_u16(status).unwrap_or(StatusCode::OK);
+    Ok(HttpResponse::build(status)
+        .content_type("text/plain")
+        .body(text))
+}
+
+/// Money for events that there are not.
+async fn strays(call: Call) -> Response {
+    call.answer(move |admin| async move { Ok(admin.strays(None)) })
+        .await
+}
+
+async fn list(call: Call) -> Response {
+    let event_id = call.number("event_id")?;
+    call.answer(move |admin| async move { admin.payments(event_id).await })
+        .await
+}
+
+async fn refund(call: Call) -> Response {
+    let event_id = call.number("event_id")?;
+    let order = id("order_id", call.text("order_id"))?;
+    let charge = call.json::<RefundCharge>()?.into_reference()?;
+    let key = call.key;
+    call.answer(move |admin| async move { admin.refund_charge(event_id, key, order, charge).await })
+        .await
+}

@@ -1,0 +1,103 @@
+//! Handlers of orders and holds: searches in the node's index, and what an operator does in a partner's name.
+
+use actix_web::HttpResponse;
+use domain::ids::{HoldId, OrderId};
+use onsale_api::problem::Problem;
+use onsale_api::requests::{self, SearchQuery};
+use onsale_api::responses::{self, Applied};
+use onsale_auth::role::Right::*;
+
+use crate::call::Call;
+use crate::events::decided;
+use crate::policy::needs;
+use crate::route_table::RouteTable;
+
+type Response = Result<HttpResponse, Problem>;
+
+#[rustfmt::skip] // A table.
+pub fn rows(rows: &mut RouteTable) {
+    rows.get("/v1/orders", needs(ReadOrders).by_organiser(), orders)
+        .asks::<SearchQuery>().answers::<responses::OrderPage>()
+        .says("Searches this node's index for orders, the oldest first.");
+    rows.get("/v1/orders/{order_id}", needs(ReadOrders).by_organiser(), order)
+        .answers::<responses::OrderRow>()
+        .says("Finds an order of any event.");
+    rows.get("/v1/holds", needs(ReadOrders).by_organiser(), holds)
+        .asks::<SearchQuery>().answers::<responses::HoldPage>()
+        .says("Searches this node's index for holds, the oldest first.");
+    rows.get("/v1/holds/{hold_id}", needs(ReadOrders).by_organiser(), hold)
+        .answers::<responses::HoldRow>()
+        .says("Finds a hold of any event.");
+    rows.post("/v1/events/{event_id}/orders/{order_id}/cancel", needs(ManageOrders), cancel)
+        .answers::<Applied>()
+        .says("Cancels an order in the name of the partner that sold it.");
+    rows.post("/v1/events/{event_id}/holds/{hold_id}/release", needs(ManageOrders), release)
+        .answers::<Applied>()
+        .says("Releases a hold in the name of the partner that placed it.");
+    rows.post("/v1/events/{event_id}/reinstatements", needs(ManageNodes), reinstate)
+        .takes::<requests::Reinstate>().answers::<responses::Reinstated>()
+        .says("Repeats in a partner's name what it was told after the moment of a restore. Repeating the call is safe.");
+    rows.post("/v1/events/{event_id}/reapply", needs(ManageNodes).with_plan(), reapply)
+        .takes::<requests::Reapply>().answers::<responses::Reapplied>()
+        .says("Brings back the recorded orders, refunds and scans from after a restore point. Repeating the call is safe.");
+}
+
+const ORDER_STATES: [&str; 2] = ["paid", "cancelled"];
+const HOLD_STATES: [&str; 4] = ["held", "released", "expired", "confirmed"];
+
+pub async fn orders(call: Call) -> Response {
+    let search = call.query::<SearchQuery>()?.into_search(&ORDER_STATES)?;
+    let by = call.operator()?;
+    call.answer(move |admin| async move { admin.find_orders(search, &by).await })
+        .await
+}
+
+pub async fn order(call: Call) -> Response {
+    let order_id = requests::id("order_id", call.text("order_id"))?;
+    let by = call.operator()?;
+    call.answer(move |admin| async move { admin.find_order(order_id, &by).await })
+        .await
+}
+
+pub async fn holds(call: Call) -> Response {
+    let search = call.query::<SearchQuery>()?.into_search(&HOLD_STATES)?;
+    let by = call.operator()?;
+    call.answer(move |admin| async move { admin.find_holds(search, &by).await })
+        .await
+}
+
+pub async fn hold(call: Call) -> Response {
+    let hold_id = requests::id("hold_id", call.text("hold_id"))?;
+    let by = call.operator()?;
+    call.answer(move |admin| async move { admin.find_hold(hold_id, &by).await })
+        .await
+}
+
+pub async fn cancel(call: Call) -> Response {
+    let order = OrderId(requests::id("order_id", call.text("order_id"))?);
+    decided(call, move |admin, event_id, key| async move {
+        admin.cancel_order(event_id, key, order).await
+    })
+    .await
+}
+
+pub async fn release(call: Call) -> Response {
+    let hold = HoldId(requests::id("hold_id", call.text("hold_id"))?);
+    decided(call, move |admin, event_id, key| async move {
+        admin.release_hold(event_id, key, hold).await
+    })
+    .await
+}
+
+async fn reinstate(call: Call) -> Response {
+    let (event_id, key) = (call.number("event_id")?, call.key);
+    let lost = call.json::<requests::Reinstate>()?.checked()?;
+    call.answer(move |admin| async move { admin.reinstate(event_id, key, lost).await })
+        .await
+}
+
+async fn reapply(call: Call) -> Response {
+    let (event_id, ask) = (call.number("event_id")?, call.json::<requests::Reapply>()?);
+    call.answer(move |admin| async move { admin.reapply(event_id, ask).await })
+        .await
+}

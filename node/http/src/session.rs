@@ -1,0 +1,137 @@
+//! Handlers of `/v1/session`, and the cookie that stands for a browser's key. Scripts cannot read the cookie, and a download
+//! or an event stream carries it without a header.
+
+use std::sync::Arc;
+
+use actix_web::http::Method;
+use actix_web::http::header::SET_COOKIE;
+use actix_web::web::Data;
+use actix_web::{HttpRequest, HttpResponse};
+use onsale_admin::Admin;
+use onsale_api::operation::Operator;
+use onsale_api::problem::{Problem, Reason};
+use onsale_auth::role::Right;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::call::{Call, Small};
+use crate::cookie::must_be_meant;
+use crate::login::{OF_PEOPLE, broke_off, unkept};
+use crate::policy::needs;
+use crate::route_table::RouteTable;
+use crate::state::AppState;
+
+type Response = Result<HttpResponse, Problem>;
+
+/// Browsers drop a longer cookie without a word.
+const COOKIE_BYTES_MAX: usize = 4_000;
+
+#[rustfmt::skip] // A table.
+pub fn rows(rows: &mut RouteTable) {
+    rows.open(Method::POST, "/v1/session", |route| route.to(begin))
+        .takes::<SignIn>().answers::<Session>()
+        .says("Sets a cookie that stands for a key for 12 hours. This call, and each write with the cookie, needs the header X-Onsale-Console.");
+    rows.get("/v1/session", needs(Right::ReadEvents).by_organiser(), show)
+        .answers::<Session>()
+        .says("Returns the caller's role and rights.");
+    rows.open(Method::DELETE, "/v1/session", |route| route.to(end))
+        .says("Removes the cookie from the browser.");
+}
+
+/// One of: a key or a token, a name with its password, the secret of a first start's link.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct SignIn {
+    key: Option<String>,
+    name: Option<String>,
+    password: Option<String>,
+    link: Option<String>,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct Session {
+    /// The id of a key, or a person's name.
+    key_id: String,
+    role: &'static str,
+    /// The organiser to whose events the caller is bound; null: all events.
+    organiser: Option<String>,
+    rights: Vec<&'static str>,
+}
+
+impl From<Operator> for Session {
+    fn from(caller: Operator) -> Session {
+        Session {
+            key_id: caller.key_id,
+            role: caller.role.name(),
+            organiser: caller.organiser.as_deref().map(str::to_owned),
+            rights: caller
+                .role
+                .rights()
+                .iter()
+                .map(|right| right.name())
+                .collect(),
+        }
+    }
+}
+
+fn set_cookie(admin: &Admin, name: &str, token: &str, life_s: u64) -> String {
+    let secure = if admin.speaks_tls() { "; Secure" } else { "" };
+    format!("{name}={token}; Path=/v1; Max-Age={life_s}; HttpOnly; SameSite=Strict{secure}")
+}
+
+async fn begin(request: HttpRequest, door: Data<AppState>, Small(body): Small) -> Response {
+    must_be_meant(&request)?;
+    // The refusal never quotes the body, which has a secret.
+    let wrong =
+        || Problem::bad_request("body: must have a key, or a name and a password, or a link");
+    let asked: SignIn = serde_json::from_slice(&body).map_err(|_| wrong())?;
+    let admin = Arc::clone(&door.admin);
+    let work = door.runtime.spawn(async move {
+        match (asked.key, asked.name, asked.password, asked.link) {
+            (Some(key), None, None, None) => admin.session_by_key(key.trim(), OF_PEOPLE).await,
+            (None, Some(name), Some(password), None) => {
+                admin.log_in(name, password, OF_PEOPLE).await
+            }
+            (None, None, None, Some(link)) => admin.session_by_link(&link, OF_PEOPLE).await,
+            _ => Err(wrong()),
+        }
+    });
+    let (token, _) = work.await.map_err(broke_off)??;
+    let caller = door.admin.authorize(&token)?;
+    if !caller.role.may(Right::ReadEvents) {
+        return Err(Problem::new(
+            Reason::Forbidden,
+            "this is a partner's key: it sells through gRPC",
+        ));
+    }
+    let name = door.admin.cookie_names().into_iter().next();
+    let name = name.ok_or_else(|| {
+        Problem::new(
+            Reason::NotReady,
+            "there is no key yet to sign with: ask again",
+        )
+    })?;
+    if name.len() + token.len() > COOKIE_BYTES_MAX {
+        return Err(Problem::new(
+            Reason::TooLarge,
+            "key: a token of more than 4,000 bytes fits no cookie",
+        ));
+    }
+    let cookie = set_cookie(&door.admin, &name, &token, OF_PEOPLE.as_secs());
+    Ok(unkept()
+        .insert_header((SET_COOKIE, cookie))
+        .json(Session::from(caller)))
+}
+
+async fn show(call: Call) -> Response {
+    Ok(unkept().json(Session::from(call.operator()?)))
+}
+
+async fn end(request: HttpRequest, door: Data<AppState>) -> Response {
+    must_be_meant(&request)?;
+    let mut response = HttpResponse::NoContent();
+    for name in door.admin.cookie_names() {
+        response.append_header((SET_COOKIE, set_cookie(&door.admin, &name, "", 0)));
+    }
+    Ok(response.finish())
+}

@@ -1,0 +1,165 @@
+//! Writes a table as a file, some rows at a time, and keeps none of them.
+
+use std::io::{self, Write as _};
+
+use onsale_api::reports::Format;
+
+use crate::table::decimal;
+use crate::xlsx::Workbook;
+use crate::{About, Cell, Column, Row};
+
+pub struct Export {
+    columns: Vec<Column>,
+    writer: Writer,
+    /// Written and not yet taken.
+    bytes: Vec<u8>,
+}
+
+enum Writer {
+    Xlsx(Box<Workbook>),
+    Csv,
+    Ndjson,
+}
+
+impl Export {
+    pub fn new(format: Format, about: &About, columns: &[Column]) -> io::Result<Export> {
+        let mut bytes = Vec::new();
+        let writer = match format {
+            Format::Xlsx => Writer::Xlsx(Box::new(Workbook::new(about, columns)?)),
+            Format::Ndjson => Writer::Ndjson,
+            Format::Csv => {
+                // Without the mark Excel takes UTF-8 for its own code page.
+                let names: Vec<_> = columns.iter().map(|column| column.name).collect();
+                write!(bytes, "\u{feff}{}\r\n", names.join(","))?;
+                Writer::Csv
+            }
+        };
+        Ok(Export {
+            columns: columns.to_vec(),
+            writer,
+            bytes,
+        })
+    }
+
+    /// Writes rows, and returns the bytes that are ready.
+    pub fn write(&mut self, rows: &[Row]) -> io::Result<Vec<u8>> {
+        match &mut self.writer {
+            Writer::Xlsx(workbook) => return workbook.write(rows),
+            Writer::Csv => rows
+                .iter()
+                .try_for_each(|row| csv_line(&mut self.bytes, row))?,
+            Writer::Ndjson => rows
+                .iter()
+                .try_for_each(|row| json_line(&mut self.bytes, &self.columns, row))?,
+        }
+        Ok(std::mem::take(&mut self.bytes))
+    }
+
+    /// Returns the last bytes.
+    pub fn finish(self) -> io::Result<Vec<u8>> {
+        match self.writer {
+            Writer::Xlsx(workbook) => workbook.finish(),
+            Writer::Csv | Writer::Ndjson => Ok(self.bytes),
+        }
+    }
+}
+
+fn json_line(to: &mut Vec<u8>, columns: &[Column], row: &Row) -> io::Result<()> {
+    for (at, (column, cell)) in columns.iter().zip(row).enumerate() {
+        write!(
+            to,
+            "{}\"{}\":",
+            if at == 0 { '{' } else { ',' },
+            column.name
+        )?;
+        serde_json::to_writer(&mut *to, cell)?;
+    }
+    to.write_all(b"}\n")
+}
+
+fn csv_line(to: &mut Vec<u8>, row: &Row) -> io::Result<()> {
+    for (at, cell) in row.iter().enumerate() {
+        if at > 0 {
+            to.push(b',');
+        }
+        match cell {
+            Cell::Empty => {}
+            Cell::Text(text) if text.is_empty() => {}
+            Cell::Text(text) => write!(to, "\"{}\"", guarded(text).replace('"', "\"\""))?,
+            Cell::Count(count) => write!(to, "{count}")?,
+            Cell::Money(minor, decimals) => write!(to, "{}", decimal(*minor, *decimals))?,
+            Cell::Share(share) => write!(to, "{share}")?,
+            Cell::Moment(local) => write!(to, "{local}")?,
+        }
+    }
+    to.write_all(b"\r\n")
+}
+
+/// Puts a tab wherever a spreadsheet could begin a formula: at the start, and behind each semicolon or line break, where an
+/// Excel that splits at semicolons begins a cell in spite of the quotes.
+fn guarded(text: &str) -> String {
+    let (mut safe, mut may_begin) = (String::with_capacity(text.len()), true);
+    for letter in text.chars() {
+        if may_begin && "=+-@＝＋－＠".contains(letter) {
+            safe.push('\t');
+        }
+        may_begin =
+            ";\r\n".contains(letter) || may_begin && (letter.is_whitespace() || letter == '"');
+        safe.push(letter);
+    }
+    safe
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::Kind;
+
+    fn written(format: Format, names: &[&str]) -> String {
+        let columns = [
+            Column::new("name", Kind::Text),
+            Column::summed("amount", Kind::Money),
+        ];
+        let mut export = Export::new(format, &About::default(), &columns).unwrap();
+        let mut file = Vec::new();
+        for name in names {
+            file.extend(
+                export
+                    .write(&[vec![Cell::text(name), Cell::Money(-150, 2)]])
+                    .unwrap(),
+            );
+        }
+        file.extend(export.finish().unwrap());
+        String::from_utf8(file).unwrap()
+    }
+
+    #[test]
+    fn no_text_of_a_csv_file_begins_a_formula_and_numbers_stay_numbers() {
+        let file = written(
+            Format::Csv,
+            &["=1+1", " @SUM", "a;=2", "Jo \"Q\", 李", "Anne-Marie"],
+        );
+        let lines: Vec<_> = file
+            .lines()
+            .map(|line| line.trim_end_matches(",-1.50"))
+            .collect();
+        let wanted = [
+            "\u{feff}name,amount",
+            "\"\t=1+1\"",
+            "\" \t@SUM\"",
+            "\"a;\t=2\"",
+            "\"Jo \"\"Q\"\", 李\"",
+            "\"Anne-Marie\"",
+        ];
+        assert_eq!(lines, wanted);
+        assert_eq!(written(Format::Csv, &[]), "\u{feff}name,amount\r\n");
+    }
+
+    #[test]
+    fn ndjson_has_texts_as_they_were_typed() {
+        assert_eq!(
+            written(Format::Ndjson, &["=1\n"]),
+            "{\"name\":\"=1\\n\",\"amount\":\"-1.50\"}\n"
+        );
+    }
+}

@@ -1,0 +1,15 @@
+//! Reports: tables computed from a sale's orders, as JSON, CSV, NDJSON and XLSX. All formats are written from the same
+//! rows, so a screen and its export cannot differ.
+//!
+//! It is a crate of its own so that exports are fully optimised while the other use cases compile quickly.
+
+pub mod export;
+mod facts;
+pub mod lists;
+pub mod order_search;
+mod table;
+pub mod tallies;
+mod xlsx;
+
+pub use self::facts::{EventFacts, OrderFacts, section_counts};
+pub use self::table::{About, Cell, Column, Kind, Row, Table, Totals};

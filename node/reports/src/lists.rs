@@ -1,0 +1,138 @@
+//! The lists of orders and of tickets: a row for each.
+
+use onsale_api::text::{id_text, key_text};
+use onsale_engine::seat_names::ticket_place;
+use plan::names::{Numbered, named};
+use tickets::TicketId;
+
+use crate::Kind::{Count, Moment, Money, Text};
+use crate::{Cell, Column, EventFacts, OrderFacts, Row};
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum List {
+    Orders,
+    Tickets,
+}
+
+/// Ids are texts: a spreadsheet keeps 15 digits of a number.
+const OF_ANY_ROW: [Column; 7] = [
+    Column::new("placed_at", Moment),
+    Column::new("zone", Text),
+    Column::new("partner", Text),
+    Column::new("event", Text),
+    Column::new("event_id", Text),
+    Column::new("order_id", Text),
+    Column::new("currency", Text),
+];
+
+const OF_ORDERS: [Column; 10] = [
+    Column::new("number", Text),
+    Column::new("state", Text),
+    Column::new("name", Text),
+    Column::new("mail", Text),
+    Column::new("buyer", Text),
+    Column::new("places", Text),
+    Column::summed("tickets", Count),
+    Column::new("payment_reference", Text),
+    Column::summed("total", Money),
+    Column::summed("returned", Money),
+];
+
+const OF_TICKETS: [Column; 7] = [
+    Column::new("number", Text),
+    Column::new("place", Text),
+    Column::new("ticket_type", Text),
+    Column::new("holder", Text),
+    Column::new("name", Text),
+    Column::new("entered_at", Moment),
+    Column::summed("price", Money),
+];
+
+/// A cell of a spreadsheet holds 32,767 characters.
+const RUNS_NAMED_MAX: usize = 50;
+
+impl List {
+    pub fn name(self) -> &'static str {
+        match self {
+            List::Orders => "orders",
+            List::Tickets => "tickets",
+        }
+    }
+
+    pub fn columns(self) -> Vec<Column> {
+        match self {
+            List::Orders => [&OF_ORDERS[..], &OF_ANY_ROW].concat(),
+            List::Tickets => [&OF_TICKETS[..], &OF_ANY_ROW].concat(),
+        }
+    }
+
+    pub fn add_rows(self, rows: &mut Vec<Row>, event: &EventFacts, facts: &OrderFacts) {
+        let order = &facts.order;
+        let ended = |mut row: Row| {
+            row.extend([
+                event.moment(order.placed_at_ms as i64),
+                Cell::text(event.zone.name()),
+                event.partner(order.partner),
+                Cell::text(&event.name),
+                Cell::text(event.event_id),
+                Cell::Text(id_text(order.id.0)),
+                event.currency(),
+            ]);
+            row
+        };
+        if self == List::Orders {
+            return rows.push(ended(order_cells(event, facts)));
+        }
+        rows.extend(facts.tickets.iter().map(|ticket| {
+            let entry = facts.first_entry(ticket);
+            ended(vec![
+                Cell::Text(TicketId::short(ticket.number)),
+                Cell::Text(ticket_place(&event.map, ticket.place, ticket.last_section)),
+                Cell::text(facts.type_of(ticket)),
+                Cell::text(&ticket.holder),
+                Cell::text(&facts.name),
+                entry.map_or(Cell::Empty, |scan| event.moment(scan.at_ms as i64)),
+                ticket.price.map_or(Cell::Empty, |price| event.money(price)),
+            ])
+        }));
+    }
+}
+
+fn order_cells(event: &EventFacts, facts: &OrderFacts) -> Row {
+    let (order, runs) = (&facts.order, facts.order.seats.as_slice());
+    let names = runs.iter().flat_map(|run| {
+        named(
+            &event.map,
+            Numbered {
+                section: run.section,
+                first: run.first,
+                count: run.count.into(),
+            },
+        )
+    });
+    let mut names: Vec<String> = names
+        .take(RUNS_NAMED_MAX + 1)
+        .map(|name| name.to_string())
+        .collect();
+    if let Some(beyond) = names.get_mut(RUNS_NAMED_MAX) {
+        *beyond = "…".into();
+    }
+    let buyer = (order.buyer.0 != 0)
+        .then(|| key_text(order.buyer.0).unwrap_or_else(|| id_text(order.buyer.0)));
+    vec![
+        Cell::text(facts.number + 1),
+        Cell::text(match facts.tickets.len() {
+            0 => "cancelled",
+            kept if kept < facts.issued as usize => "partly returned",
+            _ => "paid",
+        }),
+        Cell::text(&facts.name),
+        Cell::text(&facts.mail),
+        Cell::Text(buyer.unwrap_or_default()),
+        Cell::Text(names.join(", ")),
+        Cell::count(facts.tickets.len()),
+        Cell::text(String::from_utf8_lossy(order.payment.as_bytes())),
+        event.money(facts.total()),
+        event.money(facts.returned),
+    ]
+}

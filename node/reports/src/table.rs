@@ -1,0 +1,257 @@
+//! A report's columns, cells and sums.
+
+use onsale_api::time_zone::Local;
+use schemars::JsonSchema;
+use serde::{Serialize, Serializer};
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+#[schemars(rename = "ColumnKind")]
+pub enum Kind {
+    Text,
+    /// A whole number.
+    Count,
+    /// A decimal as text, like "12.50", in the row's `currency`.
+    Money,
+    /// From 0 to 1.
+    Share,
+    /// RFC 3339 with the offset of the event's zone.
+    Moment,
+}
+
+#[derive(Clone, Copy, Debug, Serialize, JsonSchema)]
+pub struct Column {
+    pub name: &'static str,
+    pub kind: Kind,
+    #[serde(skip)]
+    pub is_summed: bool,
+}
+
+#[derive(Clone, Debug, PartialEq)]
+pub enum Cell {
+    Empty,
+    Text(String),
+    Count(i64),
+    /// Minor units, and the currency's decimals.
+    Money(i64, u8),
+    Share(f64),
+    Moment(Local),
+}
+
+pub type Row = Vec<Cell>;
+
+/// What a table was made from.
+#[derive(Clone, Debug, Default, Serialize, JsonSchema)]
+#[schemars(rename = "TableAbout")]
+pub struct About {
+    pub report: String,
+    /// The event's name; empty for a table over all events.
+    pub event: String,
+    /// The query string that was asked.
+    pub filter: String,
+    /// Empty where each row has its event's.
+    pub zone: String,
+    /// The sale's revision when the reading began. Orders placed later are left out.
+    pub revision: Option<u64>,
+    pub made_at: String,
+    /// Events that are missing, because this node has no current replica of them. An export is refused then.
+    pub events_elsewhere: usize,
+}
+
+#[derive(Debug, Serialize, JsonSchema)]
+pub struct Table {
+    pub about: About,
+    pub columns: Vec<Column>,
+    /// Of a report at most 5,000: an export has all.
+    #[schemars(with = "Vec<Vec<Option<CellValue>>>")]
+    pub rows: Vec<Row>,
+    /// By column, over all rows of a report or this page of a list. Money has none where currencies differ.
+    #[schemars(with = "Vec<Option<CellValue>>")]
+    pub totals: Row,
+    /// Null for a list, whose length nobody has counted.
+    pub rows_in_all: Option<usize>,
+    /// Give it back as `page` for more of a list. A page may be short and still have one.
+    pub next_page: Option<String>,
+}
+
+/// The schema of a cell.
+struct CellValue;
+
+impl JsonSchema for CellValue {
+    fn inline_schema() -> bool {
+        true
+    }
+
+    fn schema_name() -> std::borrow::Cow<'static, str> {
+        "Cell".into()
+    }
+
+    fn json_schema(_: &mut schemars::SchemaGenerator) -> schemars::Schema {
+        schemars::json_schema!({ "type": ["string", "number"] })
+    }
+}
+
+impl Column {
+    pub const fn new(name: &'static str, kind: Kind) -> Column {
+        Column {
+            name,
+            kind,
+            is_summed: false,
+        }
+    }
+
+    pub const fn summed(name: &'static str, kind: Kind) -> Column {
+        Column {
+            name,
+            kind,
+            is_summed: true,
+        }
+    }
+}
+
+impl Cell {
+    pub fn text(text: impl ToString) -> Cell {
+        Cell::Text(text.to_string())
+    }
+
+    pub fn count(count: impl TryInto<i64>) -> Cell {
+        count.try_into().map_or(Cell::Empty, Cell::Count)
+    }
+
+    /// Rounds to hundredths of a percent.
+    pub fn share(part: u64, whole: u64) -> Cell {
+        if whole == 0 {
+            return Cell::Empty;
+        }
+        Cell::Share((part as f64 / whole as f64 * 1e4).round() / 1e4)
+    }
+}
+
+/// Writes minor units as a decimal: `-0.05`.
+pub fn decimal(minor: i64, decimals: u8) -> String {
+    let digits = format!("{:01$}", minor.unsigned_abs(), usize::from(decimals) + 1);
+    let (whole, part) = digits.split_at(digits.len() - usize::from(decimals));
+    format!(
+        "{}{whole}{}{part}",
+        if minor < 0 { "-" } else { "" },
+        if decimals > 0 { "." } else { "" }
+    )
+}
+
+impl Serialize for Cell {
+    fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
+        match self {
+            Cell::Empty => to.serialize_none(),
+            Cell::Text(text) => to.serialize_str(text),
+            Cell::Count(count) => to.serialize_i64(*count),
+            Cell::Money(minor, decimals) => to.serialize_str(&decimal(*minor, *decimals)),
+            Cell::Share(share) => to.serialize_f64(*share),
+            Cell::Moment(local) => to.collect_str(local),
+        }
+    }
+}
+
+/// The sums of the rows seen so far.
+pub struct Totals {
+    columns: Vec<Column>,
+    sums: Row,
+    pub rows: u64,
+    currency: Option<Cell>,
+    has_several_currencies: bool,
+}
+
+impl Totals {
+    pub fn new(columns: &[Column]) -> Totals {
+        let sums = vec![Cell::Empty; columns.len()];
+        Totals {
+            columns: columns.to_vec(),
+            sums,
+            rows: 0,
+            currency: None,
+            has_several_currencies: false,
+        }
+    }
+
+    pub fn add(&mut self, row: &Row) {
+        self.rows += 1;
+        for ((column, sum), cell) in self.columns.iter().zip(&mut self.sums).zip(row) {
+            match (sum, cell) {
+                (_, Cell::Text(_)) if column.name == "currency" => {
+                    self.has_several_currencies |=
+                        self.currency.get_or_insert_with(|| cell.clone()) != cell;
+                }
+                _ if !column.is_summed => {}
+                (Cell::Count(sum), Cell::Count(more))
+                | (Cell::Money(sum, _), Cell::Money(more, _)) => {
+                    *sum = sum.saturating_add(*more);
+                }
+                (sum @ Cell::Empty, first) => *sum = first.clone(),
+                _ => {}
+            }
+        }
+    }
+
+    pub fn row(&self) -> Row {
+        let sums = self
+            .columns
+            .iter()
+            .zip(&self.sums)
+            .map(|(column, sum)| match column.kind {
+                Kind::Money | Kind::Text if self.has_several_currencies => Cell::Empty,
+                Kind::Text if column.name == "currency" => {
+                    self.currency.clone().unwrap_or(Cell::Empty)
+                }
+                _ => sum.clone(),
+            });
+        sums.collect()
+    }
+}
+
+impl Table {
+    /// Makes a table of all these rows.
+    pub fn new(about: About, columns: &[Column], rows: Vec<Row>) -> Table {
+        let mut totals = Totals::new(columns);
+        rows.iter().for_each(|row| totals.add(row));
+        Table {
+            about,
+            columns: columns.to_vec(),
+            totals: totals.row(),
+            rows_in_all: Some(rows.len()),
+            rows,
+            next_page: None,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn amounts_have_their_currencys_digits() {
+        let written = [(1250, 2), (-5, 2), (0, 2), (1200, 0), (7, 3)]
+            .map(|(minor, decimals)| decimal(minor, decimals));
+        assert_eq!(written, ["12.50", "-0.05", "0.00", "1200", "0.007"]);
+    }
+
+    #[test]
+    fn money_of_two_currencies_is_not_added() {
+        let columns = [
+            Column::summed("tickets", Kind::Count),
+            Column::summed("amount", Kind::Money),
+            Column::new("currency", Kind::Text),
+        ];
+        let row =
+            |amount, currency| vec![Cell::Count(2), Cell::Money(amount, 2), Cell::text(currency)];
+        let unpriced = vec![Cell::Count(1), Cell::Empty, Cell::Empty];
+        let totals = |rows| Table::new(About::default(), &columns, rows).totals;
+        assert_eq!(
+            totals(vec![unpriced, row(100, "EUR"), row(50, "EUR")]),
+            [Cell::Count(5), Cell::Money(150, 2), Cell::text("EUR")]
+        );
+        assert_eq!(
+            totals(vec![row(100, "EUR"), row(50, "CNY")]),
+            [Cell::Count(4), Cell::Empty, Cell::Empty]
+        );
+    }
+}

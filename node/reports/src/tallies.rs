@@ -1,0 +1,286 @@
+//! The reports that add orders up. Each counts the tickets that are still sold, at the time of their purchase, so that all
+//! of them come to the same sums; what came back is in `Refunds`.
+
+mod people;
+mod places;
+
+use std::collections::BTreeMap;
+
+use domain::ids::PartnerId;
+use onsale_api::reports::Step;
+
+use crate::Kind::{Count, Moment, Money, Share, Text};
+use crate::{Cell, Column, EventFacts, OrderFacts, Row};
+
+pub use self::people::{Entries, Funnel, ReturningBuyers};
+pub use self::places::{Heat, Prices, Sections};
+
+const MINUTE_MS: i64 = 60_000;
+const HOUR_MS: i64 = 60 * MINUTE_MS;
+const WEEK_MS: i64 = 7 * 24 * HOUR_MS;
+
+const ORDERS: Column = Column::summed("orders", Count);
+const TICKETS: Column = Column::summed("tickets", Count);
+/// The tickets' prices after discounts, without fees.
+const AMOUNT: Column = Column::summed("amount", Money);
+/// With fees and taxes.
+const TOTAL: Column = Column::summed("total", Money);
+const CURRENCY: Column = Column::new("currency", Text);
+
+/// A report under way. It is given each order of its events, the oldest first.
+pub trait Tally: Send {
+    fn columns(&self) -> &'static [Column];
+    fn add(&mut self, event: &EventFacts, order: &OrderFacts);
+    /// Returns the rows about an event whose orders were all added.
+    fn rows(&mut self, event: &EventFacts) -> Vec<Row>;
+}
+
+#[derive(Clone, Copy, Default)]
+struct Sum {
+    orders: u64,
+    tickets: u64,
+    amount: i64,
+    total: i64,
+}
+
+impl Sum {
+    fn add_order(&mut self, order: &OrderFacts) {
+        self.orders += 1;
+        self.tickets += order.tickets.len() as u64;
+        self.amount = self.amount.saturating_add(order.amount());
+        self.total = self.total.saturating_add(order.total());
+    }
+
+    fn add_ticket(&mut self, price: Option<i64>) {
+        self.tickets += 1;
+        self.amount = self.amount.saturating_add(price.unwrap_or(0));
+    }
+
+    fn cells(self, event: &EventFacts) -> [Cell; 5] {
+        [
+            Cell::count(self.orders),
+            Cell::count(self.tickets),
+            event.money(self.amount),
+            event.money(self.total),
+            event.currency(),
+        ]
+    }
+}
+
+/// Sales over time. Steps without a sale have no row.
+#[derive(Default)]
+pub struct Sales {
+    step: Option<Step>,
+    /// Oldest first.
+    steps: Vec<(i64, Sum)>,
+}
+
+impl Sales {
+    /// Without a step it takes one that suits the length of the sale.
+    pub fn by(step: Option<Step>) -> Sales {
+        Sales {
+            step,
+            steps: Vec::new(),
+        }
+    }
+}
+
+impl Tally for Sales {
+    fn columns(&self) -> &'static [Column] {
+        const {
+            &[
+                Column::new("from", Moment),
+                ORDERS,
+                TICKETS,
+                AMOUNT,
+                TOTAL,
+                CURRENCY,
+                Column::new("tickets_so_far", Count),
+            ]
+        }
+    }
+
+    fn add(&mut self, event: &EventFacts, order: &OrderFacts) {
+        if !order.is_paid() {
+            return;
+        }
+        let step = self.step.unwrap_or(
+            match event.span_ms.1.saturating_sub(event.span_ms.0) as i64 / HOUR_MS {
+                ..3 => Step::Minute,
+                3..168 => Step::Hour,
+                _ => Step::Day,
+            },
+        );
+        let at_ms = order.order.placed_at_ms as i64;
+        let from_ms = match step {
+            Step::Minute => event.zone.local(at_ms).floor(MINUTE_MS),
+            Step::Hour => event.zone.local(at_ms).floor(HOUR_MS),
+            Step::Day | Step::Week => event.zone.day_start(at_ms, step == Step::Week),
+        };
+        if self
+            .steps
+            .last()
+            .is_none_or(|(last_ms, _)| *last_ms != from_ms)
+        {
+            self.steps.push((from_ms, Sum::default()));
+        }
+        if let Some((_, sum)) = self.steps.last_mut() {
+            sum.add_order(order);
+        }
+    }
+
+    fn rows(&mut self, event: &EventFacts) -> Vec<Row> {
+        let mut so_far = 0;
+        let rows = self.steps.drain(..).map(|(from_ms, sum)| {
+            so_far += sum.tickets;
+            [
+                &[event.moment(from_ms)][..],
+                &sum.cells(event),
+                &[Cell::count(so_far)],
+            ]
+            .concat()
+        });
+        rows.collect()
+    }
+}
+
+const PARTNER: Column = Column::new("partner", Text);
+const CHANNEL: Column = Column::new("channel", Count);
+
+type Seller = (u16, PartnerId);
+
+fn seller(order: &OrderFacts) -> Seller {
+    (order.order.channel.0, order.order.partner)
+}
+
+#[derive(Default)]
+pub struct Channels(BTreeMap<Seller, Sum>);
+
+impl Tally for Channels {
+    fn columns(&self) -> &'static [Column] {
+        &[PARTNER, CHANNEL, ORDERS, TICKETS, AMOUNT, TOTAL, CURRENCY]
+    }
+
+    fn add(&mut self, _: &EventFacts, order: &OrderFacts) {
+        if order.is_paid() {
+            self.0.entry(seller(order)).or_default().add_order(order);
+        }
+    }
+
+    fn rows(&mut self, event: &EventFacts) -> Vec<Row> {
+        let row = |(&(channel, partner), sum): (&Seller, &Sum)| {
+            [
+                &[event.partner(partner), Cell::count(channel)][..],
+                &sum.cells(event),
+            ]
+            .concat()
+        };
+        self.0.iter().map(row).collect()
+    }
+}
+
+/// By seller: the tickets ever issued, and the orders, tickets and money that came back. Exchanged tickets count as back.
+#[derive(Default)]
+pub struct Refunds(BTreeMap<Seller, (u64, Sum)>);
+
+impl Tally for Refunds {
+    fn columns(&self) -> &'static [Column] {
+        const {
+            &[
+                PARTNER,
+                Column::summed("tickets_issued", Count),
+                Column::summed("tickets_back", Count),
+                Column::new("share_back", Share),
+                Column::summed("orders_affected", Count),
+                Column::summed("returned", Money),
+                CURRENCY,
+            ]
+        }
+    }
+
+    fn add(&mut self, _: &EventFacts, order: &OrderFacts) {
+        // What comes back of a lease was never sold.
+        if order.is_lease {
+            return;
+        }
+        let (issued, back) = self.0.entry(seller(order)).or_default();
+        let gone = u64::from(order.issued).saturating_sub(order.tickets.len() as u64);
+        *issued += u64::from(order.issued);
+        back.orders += u64::from(gone > 0);
+        back.tickets += gone;
+        back.amount = back.amount.saturating_add(order.returned);
+    }
+
+    fn rows(&mut self, event: &EventFacts) -> Vec<Row> {
+        let rows = self.0.iter().map(|(&(_, partner), &(issued, back))| {
+            let counts = [
+                Cell::count(issued),
+                Cell::count(back.tickets),
+                Cell::share(back.tickets, issued),
+                Cell::count(back.orders),
+            ];
+            [
+                &[event.partner(partner)][..],
+                &counts,
+                &[event.money(back.amount), event.currency()],
+            ]
+            .concat()
+        });
+        rows.collect()
+    }
+}
+
+/// The tickets and the places of each week before the event. Week 0 is the last seven days, and all that was sold after the start.
+#[derive(Default)]
+pub struct Pace(BTreeMap<i64, (u64, u64)>);
+
+impl Tally for Pace {
+    fn columns(&self) -> &'static [Column] {
+        const {
+            &[
+                Column::new("event", Text),
+                Column::new("starts_at", Moment),
+                Column::new("weeks_before", Count),
+                Column::new("tickets", Count),
+                Column::new("tickets_so_far", Count),
+                Column::new("share_sold", Share),
+            ]
+        }
+    }
+
+    fn add(&mut self, event: &EventFacts, order: &OrderFacts) {
+        let before_ms = event
+            .starts_at_ms
+            .saturating_sub_unsigned(order.order.placed_at_ms);
+        let (tickets, places) = self.0.entry(before_ms.max(0) / WEEK_MS).or_default();
+        for ticket in &order.tickets {
+            *tickets += 1;
+            *places += 1 + ticket.also.len() as u64;
+        }
+    }
+
+    fn rows(&mut self, event: &EventFacts) -> Vec<Row> {
+        let (weeks, mut so_far, mut places_so_far) = (std::mem::take(&mut self.0), 0, 0);
+        let (Some(&last), Some(&first)) = (weeks.keys().next(), weeks.keys().next_back()) else {
+            return Vec::new();
+        };
+        let rows = (last..=first).rev().map(|week| {
+            let (tickets, places) = weeks.get(&week).copied().unwrap_or_default();
+            places_so_far += places;
+            so_far += tickets;
+            let share = Cell::share(places_so_far, event.sellable.into());
+            vec![
+                Cell::text(&event.name),
+                event.moment(event.starts_at_ms),
+                Cell::Count(week),
+                Cell::count(tickets),
+                Cell::count(so_far),
+                share,
+            ]
+        });
+        rows.collect()
+    }
+}
+
+#[cfg(test)]
+mod tests;

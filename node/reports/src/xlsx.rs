@@ -1,0 +1,339 @@
+//! A workbook of Office Open XML, written front to back. `rust_xlsxwriter` keeps a sheet in memory or in a temporary file
+//! and sends nothing before the last row, so it cannot stream. Texts are inline strings, which are never formulas.
+
+use std::fmt::Write as _;
+use std::io::{self, Write};
+use std::sync::{Arc, Mutex, PoisonError};
+
+use zip::write::{SimpleFileOptions, StreamWriter};
+use zip::{CompressionMethod, ZipWriter};
+
+use crate::table::decimal;
+use crate::{About, Cell, Column, Kind, Row, Totals};
+
+/// A sheet has 1,048,576 rows: these, the heading, an empty row and the totals.
+const SHEET_ROWS: u64 = if cfg!(test) { 2 } else { 1_048_573 };
+/// Spreadsheets count days from 30 December 1899.
+const DAYS_UNTIL_1970: f64 = 25_569.0;
+
+const HEAD: &str = r#"<?xml version="1.0" encoding="UTF-8" standalone="yes"?>"#;
+const MAIN: &str = "http://schemas.openxmlformats.org/spreadsheetml/2006/main";
+const PACKAGE: &str = "http://schemas.openxmlformats.org/package/2006";
+const RELATIONS: &str = "http://schemas.openxmlformats.org/officeDocument/2006/relationships";
+const PART: &str = "application/vnd.openxmlformats-officedocument.spreadsheetml";
+
+/// The number formats. A cell's style is one more than its format's place here, or that again in bold.
+const FORMATS: [&str; 8] = [
+    "@",
+    "yyyy\\-mm\\-dd\\ hh:mm:ss",
+    "0.0%",
+    "#,##0",
+    "#,##0.0",
+    "#,##0.00",
+    "#,##0.000",
+    "#,##0.0000",
+];
+const TEXT: usize = 1;
+const MOMENT: usize = 2;
+const SHARE: usize = 3;
+const WHOLE: usize = 4;
+
+/// The bytes that the archive has put out and nobody has taken.
+#[derive(Clone, Default)]
+struct Ready(Arc<Mutex<Vec<u8>>>);
+
+pub struct Workbook {
+    zip: ZipWriter<StreamWriter<Ready>>,
+    ready: Ready,
+    about: About,
+    columns: Vec<Column>,
+    totals: Totals,
+    sheets: usize,
+}
+
+impl Workbook {
+    pub fn new(about: &About, columns: &[Column]) -> io::Result<Workbook> {
+        let ready = Ready::default();
+        let zip = ZipWriter::new_stream(ready.clone());
+        let mut workbook = Workbook {
+            zip,
+            ready,
+            about: about.clone(),
+            columns: columns.to_vec(),
+            totals: Totals::new(columns),
+            sheets: 0,
+        };
+        workbook.begin_table()?;
+        Ok(workbook)
+    }
+
+    /// Writes rows, and returns the bytes that are ready.
+    pub fn write(&mut self, rows: &[Row]) -> io::Result<Vec<u8>> {
+        let mut xml = String::new();
+        for row in rows {
+            if self.totals.rows == SHEET_ROWS * self.sheets as u64 {
+                self.end_sheet(&std::mem::take(&mut xml))?;
+                self.begin_table()?;
+            }
+            self.totals.add(row);
+            write_row(&mut xml, row, false);
+        }
+        self.zip.write_all(xml.as_bytes())?;
+        Ok(self.ready.take())
+    }
+
+    /// Adds the totals, a sheet that says what the table was made from, and the parts that name all sheets.
+    pub fn finish(mut self) -> io::Result<Vec<u8>> {
+        let mut totals = self.totals.row();
+        if let Some(first @ Cell::Empty) = totals.first_mut() {
+            *first = Cell::Text(format!("Total of {} rows", self.totals.rows));
+        }
+        let mut xml = String::from("<row/>");
+        write_row(&mut xml, &totals, true);
+        self.end_sheet(&xml)?;
+
+        let About {
+            report,
+            event,
+            filter,
+            zone,
+            revision,
+            made_at,
+            ..
+        } = self.about.clone();
+        let revision = revision
+            .map(|revision| revision.to_string())
+            .unwrap_or_default();
+        let lines = [
+            ("Report", report),
+            ("Event", event),
+            ("Filter", filter),
+            ("Time zone", zone),
+            ("Revision", revision),
+            ("Made at", made_at),
+        ];
+        let mut xml = String::new();
+        for (name, value) in lines.into_iter().filter(|(_, value)| !value.is_empty()) {
+            write_row(&mut xml, &vec![Cell::text(name), Cell::Text(value)], false);
+        }
+        self.begin_sheet("", [14, 60].into_iter())?;
+        self.end_sheet(&xml)?;
+        self.write_index()?;
+        self.zip.finish()?;
+        Ok(self.ready.take())
+    }
+
+    fn begin_part(&mut self, name: &str, xml: &str) -> io::Result<()> {
+        let options = SimpleFileOptions::default()
+            .compression_method(CompressionMethod::Deflated)
+            .compression_level(Some(2));
+        self.zip.start_file(name, options)?;
+        self.zip.write_all(format!("{HEAD}{xml}").as_bytes())
+    }
+
+    fn begin_table(&mut self) -> io::Result<()> {
+        let columns = self.columns.clone();
+        let widths = columns.iter().map(|column| match column.kind {
+            Kind::Text | Kind::Moment => 22,
+            Kind::Count | Kind::Money | Kind::Share => column.name.len().max(10) + 3,
+        });
+        let frozen =
+            r#"<pane ySplit="1" topLeftCell="A2" activePane="bottomLeft" state="frozen"/>"#;
+        self.begin_sheet(frozen, widths)?;
+        let heading = columns.iter().map(|column| {
+            Cell::Text(column.name[..1].to_uppercase() + &column.name[1..].replace('_', " "))
+        });
+        let mut xml = String::new();
+        write_row(&mut xml, &heading.collect(), true);
+        self.zip.write_all(xml.as_bytes())
+    }
+
+    fn begin_sheet(&mut self, pane: &str, widths: impl Iterator<Item = usize>) -> io::Result<()> {
+        self.sheets += 1;
+        let widths = (1..).zip(widths).map(|(at, width)| {
+            format!(r#"<col min="{at}" max="{at}" width="{width}" customWidth="1"/>"#)
+        });
+        let views =
+            format!(r#"<sheetViews><sheetView workbookViewId="0">{pane}</sheetView></sheetViews>"#);
+        let xml = format!(
+            r#"<worksheet xmlns="{MAIN}">{views}<cols>{}</cols><sheetData>"#,
+            widths.collect::<String>()
+        );
+        self.begin_part(&format!("xl/worksheets/sheet{}.xml", self.sheets), &xml)
+    }
+
+    fn end_sheet(&mut self, last_rows: &str) -> io::Result<()> {
+        self.zip
+            .write_all(format!("{last_rows}</sheetData></worksheet>").as_bytes())
+    }
+
+    fn write_index(&mut self) -> io::Result<()> {
+        let count = self.sheets;
+        let each = |line: &dyn Fn(usize) -> String| (1..=count).map(line).collect::<String>();
+        let part = |name: &str, kind: &str| {
+            format!(r#"<Override PartName="/xl/{name}.xml" ContentType="{PART}.{kind}+xml"/>"#)
+        };
+        let link = |id: usize, kind: &str, to: &str| {
+            format!(r#"<Relationship Id="r{id}" Type="{RELATIONS}/{kind}" Target="{to}.xml"/>"#)
+        };
+        let links = |links: String| {
+            format!(r#"<Relationships xmlns="{PACKAGE}/relationships">{links}</Relationships>"#)
+        };
+
+        let sheets = each(&|at| {
+            let name = if at == count {
+                "About".into()
+            } else {
+                format!("Table {at}")
+            };
+            format!(r#"<sheet name="{name}" sheetId="{at}" r:id="r{at}"/>"#)
+        });
+        let book = format!(
+            r#"<workbook xmlns="{MAIN}" xmlns:r="{RELATIONS}"><bookViews><workbookView/></bookViews><sheets>{sheets}</sheets></workbook>"#
+        );
+        self.begin_part("xl/workbook.xml", &book)?;
+        self.begin_part("xl/styles.xml", &styles())?;
+        let to_sheets = each(&|at| link(at, "worksheet", &format!("worksheets/sheet{at}")));
+        self.begin_part(
+            "xl/_rels/workbook.xml.rels",
+            &links(to_sheets + &link(0, "styles", "styles")),
+        )?;
+        self.begin_part(
+            "_rels/.rels",
+            &links(link(1, "officeDocument", "xl/workbook")),
+        )?;
+        let parts = each(&|at| part(&format!("worksheets/sheet{at}"), "worksheet"))
+            + &part("workbook", "sheet.main")
+            + &part("styles", "styles");
+        let of_links = r#"<Default Extension="rels" ContentType="application/vnd.openxmlformats-package.relationships+xml"/>"#;
+        self.begin_part(
+            "[Content_Types].xml",
+            &format!(r#"<Types xmlns="{PACKAGE}/content-types">{of_links}{parts}</Types>"#),
+        )
+    }
+}
+
+fn styles() -> String {
+    // Formats of one's own are numbered from 164 on.
+    let formats = (164..)
+        .zip(FORMATS)
+        .map(|(id, code)| format!(r#"<numFmt numFmtId="{id}" formatCode="{code}"/>"#));
+    let style = |format: usize, font: usize| {
+        format!(
+            r#"<xf numFmtId="{format}" fontId="{font}" fillId="0" borderId="0" applyNumberFormat="1" applyFont="1"/>"#
+        )
+    };
+    let styles = (0..2).flat_map(|font| (0..FORMATS.len()).map(move |at| style(164 + at, font)));
+    let font = r#"<sz val="11"/><name val="Calibri"/>"#;
+    format!(
+        r#"<styleSheet xmlns="{MAIN}"><numFmts>{}</numFmts><fonts><font>{font}</font><font><b/>{font}</font></fonts>{}<cellXfs>{}{}</cellXfs></styleSheet>"#,
+        formats.collect::<String>(),
+        r#"<fills><fill><patternFill patternType="none"/></fill><fill><patternFill patternType="gray125"/></fill></fills><borders><border/></borders>"#,
+        style(0, 0),
+        styles.collect::<String>(),
+    )
+}
+
+fn write_row(xml: &mut String, row: &Row, is_bold: bool) {
+    let bold = if is_bold { FORMATS.len() } else { 0 };
+    xml.push_str("<row>");
+    for cell in row {
+        let mut number = |style: usize, value: &dyn std::fmt::Display| {
+            // A string takes any text.
+            let _infallible = write!(xml, r#"<c s="{}"><v>{value}</v></c>"#, style + bold);
+        };
+        match cell {
+            Cell::Count(count) => number(WHOLE, count),
+            Cell::Money(minor, decimals) => number(
+                WHOLE + usize::from(*decimals).min(4),
+                &decimal(*minor, *decimals),
+            ),
+            Cell::Share(share) => number(SHARE, share),
+            Cell::Moment(local) => number(
+                MOMENT,
+                &(local.clock_ms().div_euclid(1000) as f64 / 86_400.0 + DAYS_UNTIL_1970),
+            ),
+            Cell::Text(text) if !text.is_empty() => {
+                let _infallible = write!(
+                    xml,
+                    r#"<c s="{}" t="inlineStr"><is><t xml:space="preserve">"#,
+                    TEXT + bold
+                );
+                write_text(xml, text);
+                xml.push_str("</t></is></c>");
+            }
+            Cell::Text(_) | Cell::Empty => xml.push_str("<c/>"),
+        }
+    }
+    xml.push_str("</row>");
+}
+
+/// XML cannot hold control characters. Spreadsheets read `_x0007_` as one, so a text that has `_x` needs that escape, too.
+fn write_text(xml: &mut String, text: &str) {
+    for (at, letter) in text.char_indices() {
+        match letter {
+            '<' => xml.push_str("&lt;"),
+            '>' => xml.push_str("&gt;"),
+            '&' => xml.push_str("&amp;"),
+            '_' if text[at..].starts_with("_x") => xml.push_str("_x005F_"),
+            '\t' | '\n' => xml.push(letter),
+            '\0'..' ' | '\u{fffe}' | '\u{ffff}' => {
+                xml.push_str(&format!("_x{:04X}_", u32::from(letter)))
+            }
+            _ => xml.push(letter),
+        }
+    }
+}
+
+impl Ready {
+    fn take(&self) -> Vec<u8> {
+        std::mem::take(&mut self.0.lock().unwrap_or_else(PoisonError::into_inner))
+    }
+}
+
+impl Write for Ready {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        self.0
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+            .write(bytes)
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn rows_beyond_a_sheet_go_on_in_the_next_and_the_totals_cover_all() {
+        let columns = [
+            Column::new("name", Kind::Text),
+            Column::summed("tickets", Kind::Count),
+        ];
+        let rows = ["<a>&", "_x0041_\u{7}", "c"].map(|name| vec![Cell::text(name), Cell::Count(7)]);
+        let mut workbook = Workbook::new(&About::default(), &columns).unwrap();
+        let mut file = workbook.write(&rows).unwrap();
+        file.extend(workbook.finish().unwrap());
+
+        let mut archive = zip::ZipArchive::new(io::Cursor::new(file)).unwrap();
+        let mut part = |name| io::read_to_string(archive.by_name(name).unwrap()).unwrap();
+        let first = part("xl/worksheets/sheet1.xml");
+        assert!(
+            first.contains(">&lt;a&gt;&amp;<") && first.contains(">_x005F_x0041__x0007_<"),
+            "{first}"
+        );
+        assert_eq!(first.matches("<row>").count(), 3);
+        let second = part("xl/worksheets/sheet2.xml");
+        assert!(
+            [">Tickets<", ">c<", ">Total of 3 rows<", "<v>21</v>"]
+                .iter()
+                .all(|text| second.contains(text)),
+            "{second}"
+        );
+        assert_eq!(part("xl/workbook.xml").matches("<sheet ").count(), 3);
+    }
+}

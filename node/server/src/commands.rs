@@ -1,0 +1,8 @@
+//! The subcommands of `onsale` that read a node's configuration or make its files.
+
+pub mod backup_drill;
+pub mod backup_source;
+pub mod certs;
+pub mod restore;
+pub mod serve;
+pub mod verify_backup;

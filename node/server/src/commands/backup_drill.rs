@@ -1,0 +1,25 @@
+//! `onsale backup-drill`: restores a backup into a temporary directory, to prove that it can be restored.
+
+use std::path::PathBuf;
+
+use onsale_backup::drill::drill;
+
+use super::backup_source::Source;
+
+/// Restore a backup into a temporary folder and check it. Prints the orders, the seconds taken and the seconds lost.
+#[derive(clap::Args, Debug)]
+pub struct Args {
+    #[command(flatten)]
+    pub source: Source,
+    /// Where the temporary folder is made [default: TMPDIR]
+    #[arg(long = "in", value_name = "DIR")]
+    pub scratch: Option<PathBuf>,
+    /// Fail if a restore would lose more than this.
+    #[arg(long, value_name = "SECONDS", default_value_t = 60)]
+    pub max_loss_s: u64,
+}
+
+pub fn run(args: Args) -> anyhow::Result<()> {
+    let scratch = args.scratch.unwrap_or_else(std::env::temp_dir);
+    drill(|| Ok(args.source.open()?.0), &scratch, args.max_loss_s)
+}

@@ -1,0 +1,37 @@
+//! The arguments by which a command names a backup.
+
+use std::path::PathBuf;
+
+use anyhow::ensure;
+use onsale_backup::{Backup, Store};
+
+use crate::config::Config;
+
+#[derive(clap::Args, Debug)]
+pub struct Source {
+    /// The backup: a folder, or s3://BUCKET/PREFIX [default: backup.to of --config]
+    #[arg(long, value_name = "BACKUP", required_unless_present = "config")]
+    pub from: Option<String>,
+    /// A node's configuration. Its section on backups says how an object store is reached.
+    #[arg(long, value_name = "FILE")]
+    pub config: Option<PathBuf>,
+    /// The key of an encrypted backup [default: backup.key_file of --config]
+    #[arg(long, value_name = "FILE")]
+    pub key_file: Option<PathBuf>,
+}
+
+impl Source {
+    /// Returns the backup, and the configuration if one was named.
+    pub(super) fn open(&self) -> anyhow::Result<(Backup, Option<Config>)> {
+        let config = self.config.as_deref().map(Config::read).transpose()?;
+        let mut section = config.clone().unwrap_or_default().backup;
+        if let Some(from) = &self.from {
+            section.to.clone_from(from);
+        }
+        if let Some(key_file) = &self.key_file {
+            section.key_file.clone_from(key_file);
+        }
+        ensure!(section.is_on(), "no backup is named: give --from");
+        Ok((Backup::of(Store::open(&section)?)?, config))
+    }
+}

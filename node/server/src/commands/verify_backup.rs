@@ -1,0 +1,26 @@
+//! `onsale verify-backup`: checks a backup without changing it.
+
+use anyhow::ensure;
+use onsale_backup::playback::block_on;
+use onsale_backup::print;
+use onsale_backup::verify::verify;
+
+use super::backup_source::Source;
+
+/// Check a backup: no hole, checksums, and a replay that comes to the cluster's digests.
+#[derive(clap::Args, Debug)]
+pub struct Args {
+    #[command(flatten)]
+    pub source: Source,
+}
+
+pub fn run(args: Args) -> anyhow::Result<()> {
+    let (backup, _) = args.source.open()?;
+    let verdict = block_on(verify(&backup))?;
+    print(&verdict)?;
+    ensure!(
+        verdict.holes.is_empty(),
+        "the backup has holes or damage; the moments above can be restored"
+    );
+    Ok(())
+}
