@@ -10,6 +10,8 @@ use ractor::{ActorCell, SpawnErr};
 use crate::sale::{SaleContext, SaleHandle};
 use crate::{admission, outbox_worker, payment_worker, season_coordinator};
 
+const LOG_TARGET: &str = "actors::duty";
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(u32)]
 pub(crate) enum LeaderTask {
@@ -99,7 +101,7 @@ impl LeaderTasks {
             }
             let begun = task.begin(sale.clone(), around, supervisor.clone()).await;
             if let Err(error) = begun {
-                tracing::error!(sale = sale.id().0, duty = ?task, %error, "a leader's duty does not begin");
+                tracing::error!(target: LOG_TARGET, sale = sale.id().0, duty = ?task, %error, "a leader's duty does not begin");
                 leader_tasks.end(task);
             }
         }

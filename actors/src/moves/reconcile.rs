@@ -16,6 +16,8 @@ use super::step::{NextStep, due};
 use super::{Mover, STEP_LIMIT, Turn};
 use crate::sales::Copy;
 
+const LOG_TARGET: &str = "actors::moves::tend";
+
 const LOOK_EVERY: Duration = Duration::from_millis(100);
 /// Sales whose moves have ended are looked at once in so many looks: only a restore leaves anything to do about them.
 const LOOKS_PER_SURVEY: u32 = 50;
@@ -59,6 +61,7 @@ impl Turn {
     pub(super) async fn tend(&self) -> Option<()> {
         let (errand, copy, stay) = self.find_errand().await?;
         tracing::debug!(
+            target: LOG_TARGET,
             sale = self.sale.0,
             group = self.group,
             ?errand,
@@ -134,6 +137,7 @@ impl Turn {
         if !timeout(ASK_LIMIT, open).await.ok()?.is_whole {
             let (sale, group, named) = (self.sale.0, self.group, stay.group);
             tracing::warn!(
+                target: LOG_TARGET,
                 sale,
                 group,
                 named,

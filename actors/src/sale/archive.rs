@@ -21,6 +21,8 @@ use crate::archive::{ArchivedBytes, Note};
 use crate::codec::answer::FailureReason;
 use crate::codec::snapshot::{read, write};
 
+const LOG_TARGET: &str = "actors::sale::rest";
+
 /// An event that nobody has closed is over when this much time has passed since its start and the end of its entry.
 const OVER_AFTER_MS: u64 = 86_400_000;
 
@@ -90,8 +92,9 @@ impl Outline {
         let bytes = snapshot.encode_to_vec();
         let len = bytes.len();
         let stored = around.archive.get()?.put(bytes);
-        let stored =
-            stored.inspect_err(|error| tracing::warn!(%error, "a finished sale stays in memory"));
+        let stored = stored.inspect_err(
+            |error| tracing::warn!(target: LOG_TARGET, %error, "a finished sale stays in memory"),
+        );
         let Outline {
             has_vault,
             summary,
@@ -139,8 +142,9 @@ impl ArchivedSale {
             let sale = read(it.contents.as_ref(), &it.chapters).map_err(io::Error::other)?;
             Ok((Box::new(sale), Bytes::copy_from_slice(&it.layout)))
         });
-        let loaded =
-            loaded.inspect_err(|error| tracing::error!(%error, "a resting sale cannot be loaded"));
+        let loaded = loaded.inspect_err(
+            |error| tracing::error!(target: LOG_TARGET, %error, "a resting sale cannot be loaded"),
+        );
         loaded.ok()
     }
 
