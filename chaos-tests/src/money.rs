@@ -9,7 +9,7 @@ use domain::order::OrderState;
 use domain::outcome::Outcome;
 use domain::price::Word;
 use domain::sale::Due;
-use domain::{ChargeName, Lot, Money, Sale, invariants};
+use domain::{ChargeDisposition, ChargeName, Money, Sale, invariants};
 use rand::{RngExt as _, SeedableRng as _};
 
 use crate::fuzz::samples::{self, START_MS};
@@ -448,7 +448,7 @@ impl Till {
         let unmatched = self.sale.unmatched_payments().next();
         let found = unmatched.and_then(|payment| {
             let mut charges = payment.charges.iter();
-            let charge = charges.find(|charge| charge.lot == Lot::Unmatched)?;
+            let charge = charges.find(|charge| charge.lot == ChargeDisposition::Unmatched)?;
             Some((payment.order, charge.reference.clone()))
         });
         if let Some((order, reference)) = found {
@@ -507,8 +507,8 @@ impl Till {
             let pays = order_now.as_ref().is_some_and(|order| {
                 order.state == OrderState::Paid && order.payment.as_bytes() == name.as_slice()
             });
-            let pays = pays && lot == Some(Lot::Pays);
-            let is_listed = lot == Some(Lot::Unmatched);
+            let pays = pays && lot == Some(ChargeDisposition::Pays);
+            let is_listed = lot == Some(ChargeDisposition::Unmatched);
             let is_refunded = taken.refunds.len() == 1;
             // Nobody asks a provider that was not meant to be paid at.
             let is_waited_for =

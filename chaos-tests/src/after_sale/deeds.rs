@@ -2,13 +2,13 @@
 
 use std::sync::Arc;
 
+use domain::after_sale::Deal;
+use domain::check_in::Scan;
 use domain::command::{
     CategoryChoice, Command, HoldLine, MakeDeal, Payer, PaymentReference, PlaceHold, Service,
     Transfer,
 };
-use domain::entry::Scan;
 use domain::ids::{BuyerId, HoldId, OrderId};
-use domain::office::Deal;
 use domain::outcome::SeatRun;
 use domain::{Ticket, TicketNumber};
 use rand::RngExt as _;

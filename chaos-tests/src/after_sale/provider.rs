@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use domain::books::Account;
+use domain::after_sale::Source;
 use domain::command::{Command, PaymentReference, Service};
 use domain::ids::OrderId;
-use domain::office::Source;
+use domain::ledger::Account;
 use domain::price::Word;
 use domain::sale::Due;
 use domain::{ChargeName, Dispute, DisputeStage, Money};

@@ -4,7 +4,7 @@
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use domain::ids::{ChannelId, PartnerId, SaleId, VisitorId};
-use domain::room::Token;
+use domain::waiting_room::Token;
 use ed25519_dalek::{Signer as _, SigningKey};
 use onsale_auth::enqueue::JoinPolicy;
 use onsale_auth::pass::{Claims, PASS_LEN_MAX, PassKey, PassKeys, Purpose, Trust, check, sign};

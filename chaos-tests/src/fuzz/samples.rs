@@ -10,12 +10,12 @@ use domain::ids::{
     BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, SeatRef, VisitorId,
 };
 use domain::outcome::{SeatRun, SeatRuns};
-use domain::price::{TicketWish, Wishes, Word};
-use domain::room::pace::Ceilings;
-use domain::room::shuffle::Seed;
-use domain::room::{LaneRules, Plan, Token};
+use domain::price::{PurchaseOptions, TicketChoice, Word};
 use domain::rules::{ChannelRules, SaleRules};
 use domain::venue::{Attributes, RowPlan, SeatPlan, SectionPlan, Venue};
+use domain::waiting_room::pace::Ceilings;
+use domain::waiting_room::shuffle::Seed;
+use domain::waiting_room::{LaneRules, Plan, Token};
 use domain::{ChargeName, Money, Sale};
 
 use crate::layer1::prices;
@@ -126,13 +126,13 @@ fn place(hold: u128, token: Option<Token>) -> Command<'static> {
 
 /// A hold that says types, a code, a class and the most it may cost.
 fn picky() -> Command<'static> {
-    static WISHES: LazyLock<Wishes> = LazyLock::new(|| {
+    static WISHES: LazyLock<PurchaseOptions> = LazyLock::new(|| {
         let word = |text| Word::new(text).unwrap_or_default();
-        let wish = |kind, count| TicketWish {
+        let wish = |kind, count| TicketChoice {
             kind: word(kind),
             count,
         };
-        Wishes {
+        PurchaseOptions {
             trip: None,
             tickets: vec![wish("adult", 2), wish("", 1)],
             codes: vec![word("FRIENDS")],

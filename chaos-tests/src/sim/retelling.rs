@@ -16,8 +16,8 @@ use bytes::Bytes;
 use cluster::types::GroupId;
 use domain::Sale;
 use domain::command::Command;
-use domain::room::VisitorPhase;
-use domain::room::shuffle::Line;
+use domain::waiting_room::VisitorPhase;
+use domain::waiting_room::shuffle::Line;
 use prost::Message as _;
 use proto::log::v1 as log;
 use proto::log::v1::part::Body;
@@ -195,7 +195,7 @@ fn apply(sale: &mut Sale, at_ms: u64, records: &[u8], deeds: &mut Counts) -> App
         let before = sale.room().map(|room| room.census().released);
         let money = money::Before::of(sale, at_ms, &request.command);
         changes.clear();
-        match record::byline(bytes) {
+        match record::principal(bytes) {
             [] => sale.apply(at_ms, &request, &mut changes),
             byline => sale.apply_by(at_ms, &request, byline, &mut changes),
         };

@@ -48,7 +48,7 @@ pub(crate) struct CrossCheck {
 
 #[derive(Default)]
 struct State {
-    told: BTreeMap<NodeId, BTreeMap<GroupId, Told>>,
+    told: BTreeMap<NodeId, BTreeMap<GroupId, PeerDigests>>,
     standings: BTreeMap<GroupId, Standing>,
     /// Since when stopped replicas wait to be let go.
     rebuilding: BTreeMap<GroupId, Instant>,
@@ -56,7 +56,7 @@ struct State {
 
 /// What a peer said of its replica of one group.
 #[derive(Default)]
-struct Told {
+struct PeerDigests {
     incarnation: u64,
     digests: BTreeMap<u64, u64>,
     rebuilding: bool,
@@ -144,9 +144,9 @@ impl CrossCheck {
         for named in groups {
             let told = told.entry(named.group_id).or_default();
             if told.incarnation != named.incarnation {
-                *told = Told {
+                *told = PeerDigests {
                     incarnation: named.incarnation,
-                    ..Told::default()
+                    ..PeerDigests::default()
                 };
             }
             told.rebuilding = named.rebuilding;

@@ -19,7 +19,7 @@ use crate::replica::registry::Led;
 use crate::types::{GroupId, NodeId, ROOT_GROUP};
 
 pub(super) struct Gossip {
-    told: Mutex<BTreeMap<NodeId, Told>>,
+    told: Mutex<BTreeMap<NodeId, LastReport>>,
     /// Peers that did not answer last time: said once, until they answer again.
     silent: Mutex<BTreeSet<NodeId>>,
     /// Peers that answered last with another folder than the cluster counts on.
@@ -43,7 +43,7 @@ impl Able {
 }
 
 /// The last words of one peer.
-struct Told {
+struct LastReport {
     /// The time of the question: nothing in the answer is older.
     asked_at: Instant,
     at: Instant,
@@ -71,7 +71,7 @@ impl Gossip {
     }
 
     /// Keeps the answer to the latest question: an operator's may overtake that of the regular round.
-    fn hear(&self, node: NodeId, answer: Told) {
+    fn hear(&self, node: NodeId, answer: LastReport) {
         let mut told = self.lock();
         let known = told.get(&node);
         if known.is_none_or(|known| known.asked_at <= answer.asked_at) {
@@ -189,7 +189,7 @@ impl Gossip {
         self.silent.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn lock(&self) -> std::sync::MutexGuard<'_, BTreeMap<NodeId, Told>> {
+    fn lock(&self) -> std::sync::MutexGuard<'_, BTreeMap<NodeId, LastReport>> {
         self.told.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
@@ -307,7 +307,7 @@ impl Inner {
             if self.fence.unfinished(&self.published.map()).is_none() {
                 self.erasures.hear(node, &led.erasures);
             }
-            let told = Told {
+            let told = LastReport {
                 asked_at,
                 at,
                 wall_ms: super::clocks::shown_ms(clock.wall_ms, at - sent),
@@ -357,7 +357,7 @@ mod tests {
         let gossip = Gossip::new(metrics);
         let earlier = Instant::now();
         let later = earlier + Duration::from_millis(1);
-        let answer = |asked_at| Told {
+        let answer = |asked_at| LastReport {
             asked_at,
             at: later,
             wall_ms: 0,

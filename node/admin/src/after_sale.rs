@@ -4,9 +4,9 @@ use std::sync::Arc;
 
 use actors::SaleHandle;
 use domain::Sale;
+use domain::after_sale::Anomaly;
 use domain::command::Service;
 use domain::ids::{IdempotencyKey, OrderId};
-use domain::office::Oddity;
 use domain::rejection::Rejection;
 use domain::vault::Reading;
 use futures::future::BoxFuture;
@@ -99,9 +99,9 @@ impl Admin {
             let rows = (sale.desk().reviewed..).take(ROWS_MAX).map_while(|number| {
                 let unusual = sale.unusual(number)?;
                 let (reason, detail) = match unusual.why {
-                    Oddity::PaidSlowly { after_ms } => ("paid_slowly", format!("paid after {} s", after_ms / 1_000)),
-                    Oddity::ManyTries { tries } => ("many_tries", format!("the buyer began {tries} payments in a row")),
-                    Oddity::SharedAddress { orders } => ("shared_address", format!("{orders} orders go to its address")),
+                    Anomaly::PaidSlowly { after_ms } => ("paid_slowly", format!("paid after {} s", after_ms / 1_000)),
+                    Anomaly::ManyTries { tries } => ("many_tries", format!("the buyer began {tries} payments in a row")),
+                    Anomaly::SharedAddress { orders } => ("shared_address", format!("{orders} orders go to its address")),
                 };
                 let (order, at) = (onsale_api::text::id_text(unusual.order.0), timestamp::show(unusual.at_ms as i64));
                 Some(json!({ "number": number + 1, "order_id": order, "at": at, "reason": reason, "detail": detail }))

@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use actors::sale::ReadFailure;
-use actors::sales::TrailScope;
+use actors::sales::AuditScope;
 use bytes::Bytes;
 use cluster::author;
 use cluster::map::Map;
@@ -136,9 +136,9 @@ impl Admin {
 
     async fn search_group(&self, group: GroupId, search: &Search) -> Answer<Page> {
         let scope = if search.is_bound {
-            TrailScope::Undeleted
+            AuditScope::Undeleted
         } else {
-            TrailScope::All
+            AuditScope::All
         };
         let trails = self
             .trails(group, scope, |id| search.wants_event(id))
@@ -174,7 +174,7 @@ impl Admin {
     pub async fn seal_trails(&self, group: GroupId) -> Answer<Sealed> {
         self.must_have_reached(author::LEVEL)?;
         let cluster = &self.parts.cluster;
-        let trails = self.trails(group, TrailScope::Unfrozen, |_| true).await?;
+        let trails = self.trails(group, AuditScope::Unfrozen, |_| true).await?;
         if group != ROOT_GROUP {
             let sealed = cluster.trail();
             let seals = self.with_trees(group, move |trees| trees.seals(group, &trails, &sealed));
@@ -193,7 +193,7 @@ impl Admin {
         let name = asked.trail.as_deref().unwrap_or(CLUSTER);
         let trail = match event_of(name) {
             Some(event_id) => {
-                let trails = self.trails(asked.group, TrailScope::All, |id| id == event_id);
+                let trails = self.trails(asked.group, AuditScope::All, |id| id == event_id);
                 let trails = trails
                     .await
                     .map_err(|refusal| name_frozen(refusal, event_id))?;
@@ -211,7 +211,7 @@ impl Admin {
                     Some(AuditLog::of_cluster(own))
                 } else {
                     // This node may be behind, or the trail may end before: the leader knows.
-                    let trails = self.trails(ROOT_GROUP, TrailScope::All, |_| true);
+                    let trails = self.trails(ROOT_GROUP, AuditScope::All, |_| true);
                     trails.await?.pop()
                 }
             }
@@ -232,7 +232,7 @@ impl Admin {
     async fn trails(
         &self,
         group: GroupId,
-        scope: TrailScope,
+        scope: AuditScope,
         wanted: impl Fn(u64) -> bool,
     ) -> Answer<Vec<AuditLog>> {
         self.check_group(group)?;

@@ -4,10 +4,10 @@ use std::collections::VecDeque;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use actors::SaleHandle;
+use domain::after_sale::{EventStatus, Mark};
+use domain::check_in::{Reason as Why, Scan};
 use domain::command::Service;
-use domain::entry::{Reason as Why, Scan};
 use domain::ids::IdempotencyKey;
-use domain::office::{Fate, Mark};
 use domain::rejection::Rejection;
 use domain::vault::{Envelope, Reading, Tag};
 use domain::{Sale, Ticket, TicketNumber};
@@ -218,7 +218,7 @@ impl Admin {
         let venue = self.venue(&replica, key).await?;
         let keys = venue.codes.kit();
         let head = self.look(&replica, move |sale, _| Kit {
-            is_cancelled: sale.desk().fate == Fate::Cancelled,
+            is_cancelled: sale.desk().fate == EventStatus::Cancelled,
             real_names: sale.vault().terms().real_names,
             types: sale
                 .price_list()
@@ -275,7 +275,7 @@ fn listed(
 
 /// `name` is the tag of a claim by name.
 fn judge(sale: &Sale, (claim, name): (&Claim, Tag), map: &SeatMap, passage: &Passage) -> Verdict {
-    if sale.desk().fate == Fate::Cancelled {
+    if sale.desk().fate == EventStatus::Cancelled {
         return Verdict::event_cancelled();
     }
     let marked = |mark| {

@@ -201,7 +201,7 @@ impl Admin {
     /// Adds the byline of the person who asks, if one does; `None`: the record has no room for it.
     fn with_byline(&self, record: Bytes) -> Option<Bytes> {
         match self.byline() {
-            Some(byline) => record::with_byline(&record, &byline).map(Bytes::from),
+            Some(byline) => record::with_principal(&record, &byline).map(Bytes::from),
             None => Some(record),
         }
     }

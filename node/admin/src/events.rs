@@ -7,7 +7,7 @@ mod blueprint;
 
 use std::time::Duration;
 
-use actors::sale::Frost;
+use actors::sale::FreezeState;
 use cluster::group::Proposed;
 use cluster::map::{MapRejection, SaleEntry, SaleState};
 use cluster::node::MapFailure;
@@ -210,7 +210,7 @@ fn entry(sale_id: u64, group: GroupId, event: &NewEvent) -> SaleEntry {
 }
 
 /// Taking up again fails where what the sale did before breaks it again.
-fn released(frozen: Option<&Frost>) -> Result<(), Problem> {
+fn released(frozen: Option<&FreezeState>) -> Result<(), Problem> {
     let Some(frost) = frozen else {
         return Ok(());
     };
@@ -248,7 +248,7 @@ mod tests {
     #[test]
     fn a_sale_that_is_frozen_still_is_not_said_to_be_released() {
         assert_eq!(released(None), Ok(()));
-        let frost = Frost {
+        let frost = FreezeState {
             log_index: 11,
             command: 3,
             why: "attempt to add with overflow".into(),

@@ -1,9 +1,9 @@
 //! Blocks of seats that a box office sells without a network.
 
 use domain::Sale;
+use domain::after_sale::LeaseStage;
 use domain::command::Service;
 use domain::ids::{ChannelId, IdempotencyKey, OrderId, PartnerId};
-use domain::office::LeaseStage;
 use onsale_api::operation::{Answer, Refusal};
 use onsale_api::problem::Problem;
 use onsale_api::requests::TakeLease;

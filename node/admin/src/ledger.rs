@@ -26,7 +26,7 @@ pub(crate) async fn apart<T: Send + 'static>(
 }
 
 impl Admin {
-    pub(crate) async fn books(&self, event_id: u64) -> Answer<(domain::books::Books, Vec<u64>)> {
+    pub(crate) async fn books(&self, event_id: u64) -> Answer<(domain::ledger::Ledger, Vec<u64>)> {
         self.report(event_id, |sale, _| {
             (sale.books().clone(), sale.desk().closed_ms.clone())
         })

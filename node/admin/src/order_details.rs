@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
+use domain::after_sale::Case;
 use domain::ids::OrderId;
-use domain::office::Case;
 use domain::order::{Order, OrderState};
 use domain::rejection::Rejection;
 use domain::sale::Priced;

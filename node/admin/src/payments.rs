@@ -6,7 +6,7 @@ use cluster::level::Level;
 use domain::command::{Command, PaymentReference};
 use domain::ids::{IdempotencyKey, OrderId};
 use domain::rejection::Rejection;
-use domain::{Lot, Payment, Sale, Stage};
+use domain::{ChargeDisposition, Payment, Sale, Stage};
 use onsale_api::operation::{Answer, Refusal};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::responses;
@@ -170,11 +170,11 @@ fn row(payment: &Payment) -> responses::Payment {
         amount: charge.money.amount,
         currency: charge.money.currency().to_owned(),
         state: match charge.lot {
-            Lot::Pays if charge.owed() > 0 => "part due back",
-            Lot::Pays => "pays",
-            Lot::Owed => "refund due",
-            Lot::Refunded => "refunded",
-            Lot::Unmatched => "unmatched",
+            ChargeDisposition::Pays if charge.owed() > 0 => "part due back",
+            ChargeDisposition::Pays => "pays",
+            ChargeDisposition::Owed => "refund due",
+            ChargeDisposition::Refunded => "refunded",
+            ChargeDisposition::Unmatched => "unmatched",
         }
         .to_owned(),
         failed_refunds: charge.failed.saturating_sub(charge.parts().len() as u16),

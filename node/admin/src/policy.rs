@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
+use domain::after_sale::EventStatus;
 use domain::command::Service;
 use domain::ids::{IdempotencyKey, PartnerId};
-use domain::office::Fate;
 use domain::policy::Policy;
 use domain::rejection::Rejection;
 use onsale_api::operation::{Answer, EventChange};
@@ -137,7 +137,7 @@ impl Admin {
                 (sale.desk().fate, Arc::clone(sale.policy()))
             })
             .await?;
-        if fate == Fate::Cancelled {
+        if fate == EventStatus::Cancelled {
             return Err(Problem::rejected(Rejection::EventCancelled).into());
         }
         if policy
@@ -190,11 +190,11 @@ impl Admin {
     pub async fn returns(&self, event_id: u64) -> Answer<Value> {
         let report = self.report(event_id, |sale, _| {
             let (fate, answer_until) = match sale.desk().fate {
-                Fate::AsPlanned => ("as planned", None),
-                Fate::Postponed {
+                EventStatus::AsPlanned => ("as planned", None),
+                EventStatus::Postponed {
                     answer_until_ms, ..
                 } => ("postponed", Some(timestamp::show(answer_until_ms as i64))),
-                Fate::Cancelled => ("cancelled", None),
+                EventStatus::Cancelled => ("cancelled", None),
             };
             let tally = sale.desk().tally;
             json!({

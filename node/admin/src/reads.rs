@@ -1,7 +1,7 @@
 //! What is read of events: lists from the cluster map, the rest from this node's replica.
 
 use actors::SaleHandle;
-use actors::sale::{ChangeFeed, Frost, SeatsView, Summary, WatchFailure, WatchedChange};
+use actors::sale::{ChangeFeed, FreezeState, SeatsView, Summary, WatchFailure, WatchedChange};
 use actors::sales::encode_sale;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -266,8 +266,8 @@ fn belief(node_id: u64, event_id: u64, summary: &Summary) -> Value {
     })
 }
 
-pub(crate) fn frost(frost: &Frost) -> String {
-    let Frost {
+pub(crate) fn frost(frost: &FreezeState) -> String {
+    let FreezeState {
         log_index,
         command,
         why,

@@ -8,8 +8,8 @@ use cluster::map::MapRejection;
 use cluster::node::{AdminFailure, MapFailure};
 use cluster::types::{GroupId, NodeId};
 use domain::rejection::Rejection;
-use domain::room::{LaneRules, Plan, RoomPhase};
 use domain::rules::SaleRules;
+use domain::waiting_room::{LaneRules, Plan, RoomPhase};
 use onsale_api::operation::{Answer, Refusal};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::{rejection, responses, timestamp};
@@ -215,7 +215,7 @@ fn rejected(rejection: MapRejection) -> Problem {
 
 #[cfg(test)]
 mod tests {
-    use domain::room::pace::Ceilings;
+    use domain::waiting_room::pace::Ceilings;
     use onsale_engine::example::open_room;
 
     use super::*;
@@ -232,7 +232,7 @@ mod tests {
         Plan {
             lobby_at_ms: NOW_MS,
             open_at_ms: NOW_MS + MINUTE_MS,
-            seed: domain::room::shuffle::Seed([0; 32]),
+            seed: domain::waiting_room::shuffle::Seed([0; 32]),
             waits_for_beacon: false,
             pass_life_ms: 1,
             pass_tickets: 1,

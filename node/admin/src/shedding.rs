@@ -1,4 +1,4 @@
-//! Shedding and breakers by hand: brakes in the cluster map, which every node follows (`shed/watch.rs`).
+//! Manual overrides of shedding and breakers. They stand in the cluster map, which every node follows.
 
 use cluster::level::Level;
 use onsale_api::operation::Answer;

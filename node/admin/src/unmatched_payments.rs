@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use actors::cashier::{Providers as _, Terms};
+use actors::payment_worker::{Providers as _, Terms};
 use cluster::map::{MapRejection, Stray, StrayId};
 use cluster::node::MapFailure;
 use domain::command::{Command, PaymentReference};

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::ops::Range;
 
-use domain::books::{Account, Books, Cause, Leg, Posting};
+use domain::ledger::{Account, Cause, Ledger, Leg, Posting};
 use serde_json::{Value, json};
 
 use crate::text::id_text;
@@ -19,7 +19,7 @@ pub fn shown(amount: i64, currency: &str) -> String {
 }
 
 /// These names, and those of currencies and causes, stand in signed audit records: none may change.
-pub fn account_name(books: &Books, account: Account) -> String {
+pub fn account_name(books: &Ledger, account: Account) -> String {
     let provider = account
         .provider()
         .and_then(|at| books.providers().get(at as usize));
@@ -63,7 +63,7 @@ pub fn cause_name(cause: Cause) -> &'static str {
     }
 }
 
-pub fn legs(books: &Books, legs: impl Iterator<Item = Leg>) -> Value {
+pub fn legs(books: &Ledger, legs: impl Iterator<Item = Leg>) -> Value {
     let row = |leg: Leg| {
         let (account, currency) = (
             account_name(books, leg.account),
@@ -75,7 +75,7 @@ pub fn legs(books: &Books, legs: impl Iterator<Item = Leg>) -> Value {
 }
 
 /// Writes the posting with this number; people count from 1.
-pub fn posting(books: &Books, number: u32) -> Option<Value> {
+pub fn posting(books: &Ledger, number: u32) -> Option<Value> {
     let Posting {
         at_ms,
         cause,
@@ -92,7 +92,7 @@ pub fn posting(books: &Books, number: u32) -> Option<Value> {
 }
 
 /// Returns what the organiser, each partner and the tax office are owed for a period. A negative amount is owed by them.
-pub fn settlement(books: &Books, period_ms: Range<u64>) -> Value {
+pub fn settlement(books: &Ledger, period_ms: Range<u64>) -> Value {
     let mut owed: BTreeMap<_, [i64; 4]> = BTreeMap::new();
     for posting in books
         .postings()

@@ -1,13 +1,13 @@
-//! The words in which the HTTP handlers ask a node (`serve::admin`), and in which it answers. Knows no HTTP.
+//! The checked arguments that HTTP handlers pass to the use cases, and their results. Knows no HTTP.
 
 use std::fmt;
 use std::sync::Arc;
 
 use bytes::Bytes;
 use domain::ids::{ChannelId, IdempotencyKey, PartnerId};
-use domain::room::LaneRules;
-use domain::room::pace::Ceilings;
 use domain::rules::SaleRules;
+use domain::waiting_room::LaneRules;
+use domain::waiting_room::pace::Ceilings;
 use onsale_auth::role::Role;
 
 use crate::problem::Problem;

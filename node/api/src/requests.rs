@@ -1,5 +1,5 @@
-//! What callers send: JSON bodies and query strings, checked and turned into the words of
-//! `api`. Unknown fields are refused, so that a misspelt limit is not silently no limit.
+//! What callers send: JSON bodies and query strings, checked and turned into the values of
+//! `operation`. Unknown fields are refused, so that a misspelt limit is not silently no limit.
 
 mod after_sale;
 mod box_office;

@@ -1,5 +1,5 @@
 //! What the HTTP API says, as JSON: one struct per object. `onsale ctl` reads the same structs, so
-//! a field has one name in both. No behaviour beyond the formats of ids and moments.
+//! a field has one name in both.
 
 mod after_sale;
 mod box_office;

@@ -3,7 +3,7 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use domain::room::merkle::{Hash, leaf_hash};
+use domain::waiting_room::merkle::{Hash, leaf_hash};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 

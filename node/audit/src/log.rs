@@ -5,9 +5,9 @@ use std::sync::Arc;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use domain::books::{Books, Posting};
+use domain::audit_log::{AuditLog as SaleLog, DELETION, Record};
 use domain::command::CommandKind;
-use domain::trail::{DELETION, Record, Trails};
+use domain::ledger::{Ledger, Posting};
 use onsale_api::ledger::{account_name, cause_name, currency_name};
 use onsale_api::text::id_text;
 use onsale_api::timestamp;
@@ -29,8 +29,8 @@ pub struct AuditLog {
 
 enum Records {
     Cluster(cluster::map::Trail),
-    Changes(u64, Arc<Trails>),
-    Money(u64, Arc<Trails>),
+    Changes(u64, Arc<SaleLog>),
+    Money(u64, Arc<SaleLog>),
 }
 
 /// The fields that a search compares before it makes a line.
@@ -51,7 +51,10 @@ impl AuditLog {
 
     /// Returns the trails of an event that have a record. A name ends in the time of the first one, because the id of a
     /// deleted event can come again.
-    pub fn of_event(event_id: u64, trails: &Arc<Trails>) -> impl Iterator<Item = AuditLog> + use<> {
+    pub fn of_event(
+        event_id: u64,
+        trails: &Arc<SaleLog>,
+    ) -> impl Iterator<Item = AuditLog> + use<> {
         let changes = trails.record(0).map(|first| AuditLog {
             name: format!("event/{event_id}/changes/{}", first.at_ms),
             records: Records::Changes(event_id, Arc::clone(trails)),
@@ -161,7 +164,7 @@ pub fn read_name(name: &str) -> Option<(u64, Name)> {
     Some((event_of(name)?, read))
 }
 
-fn books_name(event_id: u64, trails: &Trails, began_ms: u64) -> String {
+fn books_name(event_id: u64, trails: &SaleLog, began_ms: u64) -> String {
     let Some(trial) = trails.trial else {
         return format!("event/{event_id}/money/{began_ms}");
     };
@@ -246,7 +249,7 @@ fn of_command(event_id: u64, record: &Record) -> Line {
     of_change(byline(&record.byline, event_id), command, "", outcome)
 }
 
-fn of_posting(event_id: u64, books: &Books, posting: &Posting) -> Line {
+fn of_posting(event_id: u64, books: &Ledger, posting: &Posting) -> Line {
     let legs = posting.legs.iter().map(|leg| Leg {
         account: account_name(books, leg.account),
         currency: currency_name(leg.currency),

@@ -5,14 +5,14 @@ use std::time::Instant;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use domain::books::{Account, Cause, Leg, Posting};
+use domain::audit_log::{AuditLog as SaleLog, DELETION, Record};
 use domain::command::CommandKind;
 use domain::ids::{OrderId, PartnerId};
+use domain::ledger::{Account, Cause, Leg, Posting};
 use domain::price::Word;
 use domain::rejection::Rejection;
-use domain::room::merkle::leaf_hash;
 use domain::stored::Stored as _;
-use domain::trail::{DELETION, Record, Trails};
+use domain::waiting_room::merkle::leaf_hash;
 use onsale_auth::role::Role;
 use prost::Message as _;
 use proto::log::v1::map_change::Change;
@@ -92,7 +92,7 @@ impl History {
             (self.records.clone(), self.trial),
             (providers, self.postings.clone()),
         );
-        let trails = Trails::from_bytes(&stored.to_bytes()).unwrap();
+        let trails = SaleLog::from_bytes(&stored.to_bytes()).unwrap();
         AuditLog::of_event(7, &Arc::new(trails)).collect()
     }
 
@@ -582,7 +582,7 @@ fn a_year_of_records_is_searched() {
                 actor(number),
             )
         });
-        AuditLog::of_event(event_id, &Arc::new(Trails::new(records.collect())))
+        AuditLog::of_event(event_id, &Arc::new(SaleLog::new(records.collect())))
     };
     let trails: Vec<AuditLog> = (1..=EVENTS).flat_map(of_event).collect();
     for (query, wanted) in [

@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, HashMap};
 
 use cluster::types::GroupId;
-use domain::room::merkle::{Hash, Tree};
+use domain::waiting_room::merkle::{Hash, Tree};
 use proto::log::v1::Seal;
 
 use crate::log::AuditLog;

@@ -11,7 +11,7 @@ use std::io::{BufRead, Read as _};
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use domain::room::merkle::{Tree, leaf_hash};
+use domain::waiting_room::merkle::{Tree, leaf_hash};
 use onsale_api::timestamp;
 
 use crate::export::{FIRST_LINE, KEY_BEGINS, TRAIL_BEGINS};

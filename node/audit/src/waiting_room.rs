@@ -8,8 +8,8 @@ use std::fmt;
 
 use actors::sale::Published;
 use domain::ids::VisitorId;
-use domain::room::shuffle::{self, Line, Misfit, Seed};
-use domain::room::{Reason, Removal};
+use domain::waiting_room::shuffle::{self, Line, Misfit, Seed};
+use domain::waiting_room::{Reason, Removal};
 use ed25519_dalek::{Signature, Signer as _, SigningKey, VerifyingKey};
 use onsale_auth::pass::PassKey;
 use schemars::JsonSchema;
@@ -325,8 +325,8 @@ pub fn unhex<const N: usize>(field: &'static str, text: &str) -> Result<[u8; N],
 #[cfg(test)]
 mod tests {
     use domain::ids::{ChannelId, PartnerId};
-    use domain::room::pace::Ceilings;
-    use domain::room::{Arrival, LaneRules, Plan, Room};
+    use domain::waiting_room::pace::Ceilings;
+    use domain::waiting_room::{Arrival, LaneRules, Plan, WaitingRoom};
 
     use super::*;
 
@@ -346,7 +346,7 @@ mod tests {
             ceilings: Ceilings::default(),
             lanes: vec![everybodys],
         };
-        let mut room = Room::new(1, plan).unwrap();
+        let mut room = WaitingRoom::new(1, plan).unwrap();
         for visitor in 1..=20 {
             let arrival = Arrival {
                 visitor: VisitorId(visitor),

@@ -1,7 +1,7 @@
 //! Breakers for outside services: payment providers, CAPTCHA services and the destinations of letters.
 //!
 //! A breaker only says whether to call now. Money and letters stay due in their sale, so a call that is not made is
-//! deferred and never lost. Each node has its own; `shed/watch.rs` applies what operators set for all.
+//! deferred and never lost. Each node has its own; the engine's `shedding` applies what operators set for all.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};

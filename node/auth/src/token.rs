@@ -3,7 +3,7 @@
 
 use domain::ids::{SaleId, VisitorId};
 use domain::rejection::PassFault;
-use domain::room::Token;
+use domain::waiting_room::Token;
 use serde::Deserialize;
 use serde::de::{DeserializeOwned, IgnoredAny};
 

@@ -12,9 +12,9 @@ use anyhow::{Context as _, anyhow};
 use cluster::map::{Map, PassKey, SaleState};
 use cluster::types::GroupId;
 use domain::Sale;
+use domain::after_sale::EventStatus;
 use domain::command::{Command, Request, Service};
 use domain::ids::{ChannelId, HoldId, IdempotencyKey, PartnerId};
-use domain::office::Fate;
 use domain::order::OrderState;
 use domain::outcome::Outcome;
 use domain::rejection::Phase;
@@ -87,7 +87,7 @@ pub fn mend(cut: &mut Cut) -> anyhow::Result<CarriedOver> {
             }
             erase(&mut sale, gone);
             begun.extend((sale.phase() != Phase::Announced).then_some(event));
-            let is_cancelled = |sale: &Sale| sale.desk().fate == Fate::Cancelled;
+            let is_cancelled = |sale: &Sale| sale.desk().fate == EventStatus::Cancelled;
             if changed.as_ref().is_some_and(is_cancelled) && !is_cancelled(&sale) {
                 apply(&mut sale, PartnerId(0), Command::PauseSale);
                 mended.notes.push(format!(

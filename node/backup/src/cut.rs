@@ -16,7 +16,7 @@ use cluster::types::{GroupId, ROOT_GROUP};
 use domain::Sale;
 use domain::command::{Command, CommandKind, Service};
 use domain::ids::HoldId;
-use domain::price::Wishes;
+use domain::price::PurchaseOptions;
 use prost::Message as _;
 use proto::log::v1 as log;
 use proto::log::v1::map_change::Change;
@@ -42,7 +42,7 @@ pub struct Cut {
 #[derive(Default)]
 pub struct Seen {
     /// The codes, classes and trips that holds were asked with, by event.
-    pub wishes: BTreeMap<(u64, HoldId), Wishes>,
+    pub wishes: BTreeMap<(u64, HoldId), PurchaseOptions>,
     /// By event, the envelopes that entries behind a missing object erase. No state includes those entries.
     pub erased: BTreeMap<u64, BTreeSet<u32>>,
     /// The keys that such entries revoke.
@@ -250,12 +250,13 @@ pub fn unpack(stored: &log::SaleSnapshot) -> anyhow::Result<Sale> {
             };
             changes.clear();
             // A command that its owner rejected as a bug fails here in the same way, and changes as little.
-            let _outcome = std::panic::catch_unwind(std::panic::AssertUnwindSafe(|| {
-                match record::byline(bytes) {
+            let _outcome =
+                std::panic::catch_unwind(std::panic::AssertUnwindSafe(|| match record::principal(
+                    bytes,
+                ) {
                     [] => sale.apply(entry.at_ms, &request, &mut changes),
                     byline => sale.apply_by(entry.at_ms, &request, byline, &mut changes),
-                }
-            }));
+                }));
         }
     }
     Ok(sale)

@@ -6,7 +6,7 @@ use actors::codec::snapshot;
 use cluster::map::MOVES_LEVEL;
 use cluster::types::GroupId;
 use domain::Sale;
-use domain::office::{Desk, Fate, OfficeState};
+use domain::after_sale::{AfterSaleHeader, AfterSaleState, EventStatus};
 use domain::rejection::Phase;
 use domain::season::PURCHASE;
 use domain::state::SaleState;
@@ -69,18 +69,18 @@ fn settings_of(last: SaleState) -> anyhow::Result<SaleState> {
     };
     state.feed.trials = last.feed.trials;
     state.prices.lists = last.prices.lists;
-    state.office = last.office.map(|OfficeState { mut desk, .. }| {
+    state.office = last.office.map(|AfterSaleState { mut desk, .. }| {
         for position in &mut desk.positions {
             (position.next, position.previous, position.set_aside) = Default::default();
         }
-        let desk = Desk {
+        let desk = AfterSaleHeader {
             policies: Vec::from_iter(desk.policies.pop().map(|(_, policy)| (0, policy))),
             positions: desk.positions,
-            ..Desk::default()
+            ..AfterSaleHeader::default()
         };
-        OfficeState {
+        AfterSaleState {
             desk,
-            ..OfficeState::default()
+            ..AfterSaleState::default()
         }
     });
     state.vault = last.vault.map(|mut last| {
@@ -166,7 +166,7 @@ pub fn lost_settings(then: &SaleState, last: &SaleState) -> Vec<&'static str> {
         ),
         (
             "postponement",
-            fates[0] != fates[1] && matches!(fates[1], Some(Fate::Postponed { .. })),
+            fates[0] != fates[1] && matches!(fates[1], Some(EventStatus::Postponed { .. })),
         ),
         (
             "end of the sale",

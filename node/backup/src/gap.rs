@@ -6,9 +6,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use cluster::map::Map;
 use domain::Sale;
+use domain::after_sale::Source;
 use domain::hold::Hold;
 use domain::ids::OrderId;
-use domain::office::Source;
 use domain::order::{Order, OrderState};
 use domain::outcome::SeatRuns;
 use onsale_api::gap::{Channel, Gap, Line, Recorded};

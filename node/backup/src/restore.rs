@@ -1,4 +1,4 @@
-//! `onsale restore`: makes the folder of one node out of a backup, offline. The backup is only read.
+//! Makes the data directory of one node out of a backup, offline. The backup is only read.
 
 use std::fmt;
 use std::path::{Path, PathBuf};

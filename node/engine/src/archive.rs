@@ -10,7 +10,7 @@ use std::sync::Weak;
 use std::time::Duration;
 
 use actors::Sales;
-use actors::shelf::{Note, Shelf, Shelved};
+use actors::archive::{Archive, ArchivedBytes, Note};
 use cluster::Cluster;
 use domain::Sale;
 
@@ -46,8 +46,8 @@ impl DirectoryArchive {
     }
 }
 
-impl Shelf for DirectoryArchive {
-    fn put(&self, bytes: Vec<u8>) -> io::Result<Box<dyn Shelved>> {
+impl Archive for DirectoryArchive {
+    fn put(&self, bytes: Vec<u8>) -> io::Result<Box<dyn ArchivedBytes>> {
         Ok(Box::new(self.0.put(bytes)?))
     }
 

@@ -43,14 +43,14 @@ impl Catalogue {
     /// Returns one page of the events that match, of those that `may_know` lets through.
     pub async fn search(
         &self,
-        whereabouts: &dyn Router,
+        router: &dyn Router,
         request: &SearchEventsRequest,
         may_know: impl Fn(&EventEntry) -> bool,
     ) -> Result<SearchEventsResponse, Fault> {
         let search = Search::read(request)?;
-        let mut entries = whereabouts.events_after(SaleId(0), usize::MAX);
+        let mut entries = router.events_after(SaleId(0), usize::MAX);
         entries.retain(|entry| may_know(entry) && search.fits_description(entry));
-        let figures = self.figures(whereabouts, &entries).await;
+        let figures = self.figures(router, &entries).await;
         let unread = figures.iter().filter(|figures| figures.is_none()).count();
         let mut found: Vec<_> = entries.into_iter().zip(figures).collect();
         found.retain(|(_, figures)| search.fits_figures(figures.as_ref()));
@@ -80,7 +80,7 @@ impl Catalogue {
 
     async fn figures(
         &self,
-        whereabouts: &dyn Router,
+        router: &dyn Router,
         entries: &[EventEntry],
     ) -> Vec<Option<SaleSummary>> {
         let mut known = self.known.lock().await;
@@ -89,7 +89,7 @@ impl Catalogue {
         let missing: Vec<SaleId> = sales.filter(|sale| !known.contains_key(sale)).collect();
         let until = Instant::now() + READ_LIMIT;
         let reads = stream::iter(missing).map(|sale| async move {
-            let figures = timeout_at(until, read(whereabouts, sale, until)).await;
+            let figures = timeout_at(until, read(router, sale, until)).await;
             (sale, (Instant::now(), figures.ok().flatten()))
         });
         known.extend(
@@ -106,9 +106,9 @@ impl Catalogue {
 }
 
 /// Reads this node's replica, or asks the leader where there is none.
-async fn read(whereabouts: &dyn Router, sale: SaleId, until: Instant) -> Option<SaleSummary> {
-    match (whereabouts.replica(sale), whereabouts.keeper(sale)) {
-        (Some(replica), _) if whereabouts.has_caught_up(&replica) => {
+async fn read(router: &dyn Router, sale: SaleId, until: Instant) -> Option<SaleSummary> {
+    match (router.replica(sale), router.keeper(sale)) {
+        (Some(replica), _) if router.has_caught_up(&replica) => {
             let noted = |noted: &ArchiveNote| Some(noted.figures.clone());
             replica.read_or_note(SaleSummary::of, noted).await.ok()
         }

@@ -2,7 +2,7 @@
 
 use actors::sale::RoomView;
 use domain::rejection::Phase;
-use domain::room::{Census, RoomPhase};
+use domain::waiting_room::{Census, RoomPhase};
 
 /// It lets in; nobody has come.
 pub fn open_room() -> RoomView {

@@ -2,7 +2,7 @@
 //!
 //! The node that is called decides, before the log: replicas see the cluster map at different moments, so no sale ever
 //! asks. `holds.rs` and `grpc/admission/entry.rs` carry the behaviours out, `verdict.rs` compares buyers with and without
-//! one, and `watch.rs` follows the map and switches a bad one off.
+//! one, and `feature_flag_watch` follows the map and switches a bad one off.
 
 mod holds;
 mod verdict;

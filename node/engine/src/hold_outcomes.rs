@@ -5,7 +5,7 @@
 
 use std::sync::Arc;
 
-use actors::feed::{Fed, Missed};
+use actors::feed::{FeedItem, Missed};
 use domain::change::Fact;
 use domain::ids::BuyerId;
 use index::TICK;
@@ -18,8 +18,8 @@ use tokio::time::MissedTickBehavior;
 const BATCHES_AT_ONCE: usize = 64;
 
 /// Tells what ended.
-fn learn(risk: &dyn RiskScorer, fed: &Fed) {
-    if let Fed::Changes { changes, .. } = fed {
+fn learn(risk: &dyn RiskScorer, fed: &FeedItem) {
+    if let FeedItem::Changes { changes, .. } = fed {
         learn_facts(risk, changes.iter().map(|change| change.fact));
     }
 }
@@ -54,8 +54,8 @@ fn learn_facts(risk: &dyn RiskScorer, facts: impl IntoIterator<Item = Fact>) {
 /// `is_rushed`.
 pub async fn follow(
     risk: Arc<dyn RiskScorer>,
-    mut feed: mpsc::Receiver<Fed>,
-    mut to_index: Option<mpsc::Sender<Fed>>,
+    mut feed: mpsc::Receiver<FeedItem>,
+    mut to_index: Option<mpsc::Sender<FeedItem>>,
     missed: Missed,
     is_rushed: impl Fn() -> bool,
 ) {
@@ -103,13 +103,13 @@ mod tests {
 
     use super::*;
 
-    fn fed(facts: &[Fact]) -> Fed {
+    fn fed(facts: &[Fact]) -> FeedItem {
         let change = |fact: &Fact| Change {
             revision: Revision(1),
             at_ms: 1,
             fact: *fact,
         };
-        Fed::Changes {
+        FeedItem::Changes {
             sale: SaleId(1),
             changes: facts.iter().map(change).collect(),
             room: Room::default(),
@@ -127,9 +127,9 @@ mod tests {
     }
 
     #[derive(Default)]
-    struct Told(Mutex<Vec<(u128, Fate)>>);
+    struct Recorder(Mutex<Vec<(u128, Fate)>>);
 
-    impl RiskScorer for Told {
+    impl RiskScorer for Recorder {
         fn judge(&self, _: &Arrival) -> Verdict {
             Verdict::Welcome
         }
@@ -143,7 +143,7 @@ mod tests {
     /// Each end of a hold is told once, to its buyer's account, and all goes on to the index.
     #[tokio::test(start_paused = true)]
     async fn what_became_of_each_hold_is_learned_on_the_way_to_the_index() {
-        let told = Arc::new(Told::default());
+        let told = Arc::new(Recorder::default());
         let (sender, feed) = mpsc::channel(16);
         let (to_index, mut index) = mpsc::channel(2);
         let learned = Arc::clone(&told);
@@ -151,7 +151,7 @@ mod tests {
         let following = tokio::spawn(following);
         let batches = [
             fed(&[Fact::RulesSet]),
-            Fed::Gap { sale: SaleId(9) },
+            FeedItem::Gap { sale: SaleId(9) },
             fed(&[
                 expired(11),
                 Fact::HoldReleased {
@@ -196,10 +196,10 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn what_ended_in_a_rush_is_learned_afterwards() {
-        let told = Arc::new(Told::default());
+        let told = Arc::new(Recorder::default());
         let (sender, feed) = mpsc::channel(16);
         let missed = Missed::default();
-        if let Fed::Changes { changes, .. } = fed(&[expired(12)]) {
+        if let FeedItem::Changes { changes, .. } = fed(&[expired(12)]) {
             missed.keep(&changes);
         }
         let calm = Instant::now() + 10 * TICK;

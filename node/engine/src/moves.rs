@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use actors::Sales;
-use actors::moves::Road;
+use actors::moves::ClusterAccess;
 use cluster::Cluster;
 use cluster::map::Map;
 use cluster::node::MapFailure;
@@ -24,7 +24,7 @@ pub struct Peers {
 }
 
 #[async_trait::async_trait]
-impl Road for Peers {
+impl ClusterAccess for Peers {
     fn map(&self) -> Arc<Map> {
         self.cluster.map()
     }

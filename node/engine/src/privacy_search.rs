@@ -65,7 +65,7 @@ pub struct Findings {
 
 /// The part of the cluster's personal data that a caller may see.
 pub struct Search {
-    whereabouts: Arc<dyn Router>,
+    router: Arc<dyn Router>,
     /// The organiser of each event.
     events: BTreeMap<u64, String>,
     partner: Option<PartnerId>,
@@ -81,19 +81,19 @@ impl From<Rejection> for SearchFailure {
 
 impl Search {
     pub fn new(
-        whereabouts: Arc<dyn Router>,
+        router: Arc<dyn Router>,
         knows_organiser: impl Fn(&str) -> bool,
         partner: Option<PartnerId>,
         until: Instant,
     ) -> Search {
-        let mut events = whereabouts.events_after(SaleId(0), usize::MAX);
+        let mut events = router.events_after(SaleId(0), usize::MAX);
         events.retain(|event| knows_organiser(&event.organiser));
         Search {
             events: events
                 .into_iter()
                 .map(|event| (event.sale.0, event.organiser))
                 .collect(),
-            whereabouts,
+            router,
             partner,
             sees_staffs: true,
             until,
@@ -122,7 +122,7 @@ impl Search {
     /// Returns the entries that match, all others of their subjects, and the earlier ones that any of these replaced.
     pub async fn find(&self, wanted: &Wanted) -> Result<Findings, SearchFailure> {
         // Until then the list of events may be an old one.
-        if !self.whereabouts.is_ready() {
+        if !self.router.is_ready() {
             return Err(SearchFailure::NotReady);
         }
         let mut findings = Findings::default();
@@ -161,7 +161,7 @@ impl Search {
 
     /// Follows each chain of replaced entries to its beginning, also through entries that the caller does not see.
     async fn add_replaced(&self, findings: &mut Findings) -> Result<(), SearchFailure> {
-        let master = self.whereabouts.master_file().read().ok();
+        let master = self.router.master_file().read().ok();
         let link = |entry: &Entry| Some((entry.event_id, entry.kept.replaces?));
         let mut links: Vec<_> = findings.entries().filter_map(link).collect();
         while let Some((event_id, number)) = links.pop() {
@@ -191,7 +191,7 @@ impl Search {
         organiser: Option<&String>,
         findings: &mut Findings,
     ) -> Result<(), SearchFailure> {
-        let master = self.whereabouts.master_file().read().ok();
+        let master = self.router.master_file().read().ok();
         let asked = stream::iter(self.events_of(organiser))
             .map(|event_id| self.in_event(event_id, master.as_deref(), wanted));
         let mut answers = asked.buffer_unordered(TOGETHER);
@@ -227,15 +227,11 @@ impl Search {
         };
         let mut findings = Findings::default();
         loop {
-            let page = leader::ask(&*self.whereabouts, request.clone(), self.until).await;
+            let page = leader::ask(&*self.router, request.clone(), self.until).await;
             let page = page.map_err(|failure| match (failure, master) {
-                (SearchFailure::Rejected(why), None) => self
-                    .whereabouts
-                    .master_file()
-                    .open()
-                    .err()
-                    .unwrap_or(why)
-                    .into(),
+                (SearchFailure::Rejected(why), None) => {
+                    self.router.master_file().open().err().unwrap_or(why).into()
+                }
                 _ => failure,
             })?;
             findings.events.insert(event_id, page.has_taken_any);
@@ -276,16 +272,16 @@ fn at_most(count: usize, max: usize) -> Result<(), Rejection> {
 /// for data under another: a cluster with two keys could export and erase with neither. A missing key is made only
 /// when every event has answered that it holds nothing.
 pub async fn seal(
-    whereabouts: Arc<dyn Router>,
+    router: Arc<dyn Router>,
     (event_id, partner): (u64, PartnerId),
     person: &Person,
 ) -> Result<Arc<Envelope>, Rejection> {
-    let file = whereabouts.master_file();
+    let file = router.master_file();
     let mut may_make = false;
     if !file.is_agreed.load(Ordering::Relaxed) {
         // Until then the list of events may be an old one.
-        may_make = whereabouts.is_ready();
-        let search = Search::new(whereabouts, |_| true, None, Instant::now() + AGREE_LIMIT);
+        may_make = router.is_ready();
+        let search = Search::new(router, |_| true, None, Instant::now() + AGREE_LIMIT);
         let (master, nobody) = (file.read().ok(), Wanted::Entry(0, u32::MAX));
         let asked = stream::iter(search.events_of(None))
             .map(|event_id| search.in_event(event_id, master.as_deref(), &nobody));
@@ -342,9 +338,9 @@ impl Findings {
     ///
     /// Each other group with personal data gets an empty command, so that the receipt also covers what an earlier
     /// attempt erased, and envelopes of refused calls that only the log has.
-    pub fn erasures(&self, whereabouts: &dyn Router) -> Vec<Vec<(u64, Service)>> {
+    pub fn erasures(&self, router: &dyn Router) -> Vec<Vec<(u64, Service)>> {
         let mut rounds = rounds(self.entries.keys(), &self.matched);
-        let group = |event_id: &u64| group_of(whereabouts, *event_id);
+        let group = |event_id: &u64| group_of(router, *event_id);
         let mut covered: BTreeSet<_> = self
             .entries
             .keys()
@@ -407,8 +403,8 @@ fn rounds<'a>(
     rounds.into_values().collect()
 }
 
-fn group_of(whereabouts: &dyn Router, event_id: u64) -> Option<u32> {
-    Some(whereabouts.cluster()?.map().sales.get(&event_id)?.group)
+fn group_of(router: &dyn Router, event_id: u64) -> Option<u32> {
+    Some(router.cluster()?.map().sales.get(&event_id)?.group)
 }
 
 /// Returns the last log index in each group, of commands that were carried out in these events at these indexes, and of
@@ -416,11 +412,11 @@ fn group_of(whereabouts: &dyn Router, event_id: u64) -> Option<u32> {
 ///
 /// Fails while an event with personal data is being moved: it has a copy that no erasure reaches.
 pub fn indexes(
-    whereabouts: &dyn Router,
+    router: &dyn Router,
     findings: &Findings,
     done: &[(u64, u64)],
 ) -> Result<Indexes, SearchFailure> {
-    let map = whereabouts.cluster().ok_or(SearchFailure::NotReady)?.map();
+    let map = router.cluster().ok_or(SearchFailure::NotReady)?.map();
     let mut indexes = Indexes::new();
     let mut add = |group, index: u64| {
         let last = indexes.entry(group).or_default();

@@ -11,7 +11,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use actors::cashier;
+use actors::payment_worker;
 use async_trait::async_trait;
 use bytes::Bytes;
 use domain::command::{Command, PaymentReference, Service};
@@ -330,12 +330,12 @@ impl ProviderClient {
 }
 
 #[async_trait]
-impl cashier::Providers for ProviderClient {
+impl payment_worker::Providers for ProviderClient {
     async fn settle(
         &self,
         sale: SaleId,
         due: &Due,
-        told: cashier::Terms,
+        told: payment_worker::Terms,
     ) -> Option<Vec<Command<'static>>> {
         let provider = self.providers.find(due.provider().as_str())?;
         let order = due.order().0;
@@ -369,7 +369,7 @@ impl ProviderClient {
         provider: &Provider,
         payment: PaymentId,
         due: &Due,
-        told: cashier::Terms,
+        told: payment_worker::Terms,
     ) -> Option<Reply> {
         if let Some(real) = &provider.real {
             // Gives the permit back: the step takes its own.
@@ -424,7 +424,7 @@ async fn settle_at(
     real: &Real,
     payment: PaymentId,
     due: &Due,
-    told: cashier::Terms,
+    told: payment_worker::Terms,
 ) -> Result<Standing, Failure> {
     let terms = terms(payment, told.money, told.started_ms);
     match due {

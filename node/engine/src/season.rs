@@ -3,16 +3,16 @@
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
-use actors::broker::Events;
 use actors::calls::Calls;
 use actors::codec::answer::{Answer, FailureReason};
 use actors::codec::record;
+use actors::season_coordinator::Events;
 use cluster::Cluster;
 use cluster::map::MapRejection;
 use cluster::node::MapFailure;
 use domain::command::{Request, Service};
 use domain::ids::{ChannelId, IdempotencyKey, PartnerId, SaleId};
-use domain::season::Heard;
+use domain::season::StepReply;
 use proto::log::v1::map_change::Change;
 use proto::log::v1::{SaleState, SetSaleState};
 use tokio::time::{Instant, timeout};
@@ -39,7 +39,7 @@ impl OtherEvents {
 
 #[async_trait::async_trait]
 impl Events for OtherEvents {
-    async fn ask(&self, event: SaleId, command: &Service) -> Heard {
+    async fn ask(&self, event: SaleId, command: &Service) -> StepReply {
         let request = Request {
             partner: PartnerId(0),
             channel: ChannelId(0),
@@ -50,19 +50,19 @@ impl Events for OtherEvents {
         let mut records = Vec::new();
         let (Some(reach), Ok(())) = (self.0.upgrade(), record::encode(&request, &mut records))
         else {
-            return Heard::Nothing;
+            return StepReply::Nothing;
         };
         let latest = Instant::now() + ASK_LIMIT;
         let (calls, reply) = Calls::one(records.into(), latest);
         reach.gateway.submit(event, calls);
         match reply.by(latest).await {
-            Answer::Done { .. } => Heard::Done,
-            Answer::Rejected { rejection, .. } => Heard::Refused(rejection),
+            Answer::Done { .. } => StepReply::Done,
+            Answer::Rejected { rejection, .. } => StepReply::Refused(rejection),
             Answer::Failed {
                 reason: FailureReason::UnknownEvent,
                 ..
-            } if reach.is_deleted(event).await => Heard::Gone,
-            Answer::Failed { .. } | Answer::Unknown => Heard::Nothing,
+            } if reach.is_deleted(event).await => StepReply::Gone,
+            Answer::Failed { .. } | Answer::Unknown => StepReply::Nothing,
         }
     }
 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use domain::Sale;
-use domain::office::Fate;
+use domain::after_sale::EventStatus;
 use domain::rejection::Phase;
 use domain::venue::SectionPlan;
 use proto::channel::v1::{Event, EventPhase, PriceRange, SeatCounts, WaitingRoom};
@@ -26,7 +26,7 @@ pub struct SaleSummary {
 impl SaleSummary {
     pub fn of(sale: &Sale, now_ms: u64) -> SaleSummary {
         let (counts, room, policy) = (sale.counts(), sale.room(), sale.policy());
-        let cancelled = sale.desk().fate == Fate::Cancelled;
+        let cancelled = sale.desk().fate == EventStatus::Cancelled;
         SaleSummary {
             phase: match sale.phase() {
                 Phase::Announced => EventPhase::Announced,

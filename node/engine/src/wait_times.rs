@@ -18,7 +18,7 @@ use actors::Sales;
 use actors::sale::{Places, RoomView};
 use domain::ids::{PartnerId, SaleId, VisitorId};
 use domain::rejection::Phase;
-use domain::room::{Status, Turn};
+use domain::waiting_room::{Status, Turn};
 use prometheus::Registry;
 use proto::channel::v1::{Place, VisitorPhase};
 use tokio::time::{Instant, sleep, timeout};

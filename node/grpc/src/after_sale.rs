@@ -1,8 +1,8 @@
 //! `AfterSaleService`: returns, exchanges, gifts and resale.
 
-use actors::codec::answer::Told;
+use actors::codec::answer::AnswerDetail;
+use domain::after_sale::Mark;
 use domain::ids::{OrderId, PartnerId, SaleId};
-use domain::office::Mark;
 use domain::rejection::Rejection;
 use domain::{Sale, TicketNumber};
 use onsale_engine::input::Violations;
@@ -244,7 +244,7 @@ impl AfterSaleService for AfterSale {
         let seats = output::runs(&decided.done.seats);
         let payment = match (decided.told, page) {
             _ if !seats.is_empty() => None,
-            (Some(Told::Payment(payment)), Some(page)) => Some(page.put_into(*payment)),
+            (Some(AnswerDetail::Payment(payment)), Some(page)) => Some(page.put_into(*payment)),
             // It was over so long ago that it is forgotten.
             _ => return Err(status::rejected(Rejection::UnknownPayment, 0)),
         };

@@ -85,10 +85,7 @@ impl CatalogueService for Catalogue {
         // One more than asked tells whether there is a next page.
         let (mut entries, mut after) = (Vec::new(), SaleId(after));
         while entries.len() <= page_size {
-            let found = self
-                .entrance
-                .whereabouts()
-                .events_after(after, page_size + 1);
+            let found = self.entrance.router().events_after(after, page_size + 1);
             let Some(last) = found.last() else { break };
             after = last.sale;
             entries.extend(
@@ -121,10 +118,10 @@ impl CatalogueService for Catalogue {
                     .as_ref()
                     .is_none_or(|listing| !listing.is_draft)
         };
-        let whereabouts = self.entrance.whereabouts().as_ref();
+        let router = self.entrance.router().as_ref();
         let found = self
             .events
-            .search(whereabouts, request.get_ref(), is_shown)
+            .search(router, request.get_ref(), is_shown)
             .await;
         let refused =
             |Fault(field, why)| status::bad_request(vec![FieldViolation::new(field, why)]);
@@ -153,7 +150,7 @@ impl CatalogueService for Catalogue {
             |noted: &ArchiveNote| Some((noted.figures.clone(), noted.test_mode)),
         );
         let (figures, test_mode) = reads::in_time(until, read).await?;
-        let event = match self.entrance.whereabouts().event(sale) {
+        let event = match self.entrance.router().event(sale) {
             Some(entry) => catalogue::whole(entry, Some(figures)),
             None => figures.add_to(Event {
                 event_id: sale.0,

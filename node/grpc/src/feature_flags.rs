@@ -21,7 +21,7 @@ pub fn get(
     violations.none(()).map_err(status::bad_request)?;
     let event = SaleId(asked.event_id);
     partners.must_know(&caller, event)?;
-    if partners.whereabouts.event(event).is_none() {
+    if partners.router.event(event).is_none() {
         return Err(status::failed(FailureReason::UnknownEvent, 0));
     }
     let buyer = Buyer {

@@ -1,9 +1,9 @@
 //! Answers `GetInventory` and `GetGroup` from a sale, and names the trips of tickets.
 
+use domain::after_sale::GroupStage;
 use domain::ids::{ChannelId, PartnerId, SaleId};
 use domain::inventory::{Inventory, Trip};
-use domain::office::GroupStage;
-use domain::price::Wishes;
+use domain::price::PurchaseOptions;
 use domain::rejection::Rejection;
 use domain::{Availability, Sale};
 use onsale_engine::input::{Violations, read_trip};
@@ -22,9 +22,9 @@ pub(crate) async fn get(
     let (reader, until) = reads::read(entrance, Lane::Selling, &request)?;
     let message = request.into_inner();
     let mut check = Violations::default();
-    let wishes = Wishes {
+    let wishes = PurchaseOptions {
         trip: read_trip(message.trip.as_ref(), &mut check),
-        ..Wishes::default()
+        ..PurchaseOptions::default()
     };
     check.none(()).map_err(status::bad_request)?;
     let sale = SaleId(message.event_id);
@@ -45,7 +45,7 @@ pub(crate) async fn get(
 fn offers(
     sale: &Sale,
     channel: ChannelId,
-    wishes: &Wishes,
+    wishes: &PurchaseOptions,
     now_ms: u64,
 ) -> Result<pb::GetInventoryResponse, Rejection> {
     let (inventory, trip) = (sale.inventory(), sale.trip(wishes)?);

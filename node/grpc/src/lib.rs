@@ -83,7 +83,7 @@ pub struct Partners {
     risk: Arc<dyn RiskScorer>,
     challenge: Arc<dyn Challenge>,
     gateway: Gateway,
-    whereabouts: Arc<dyn Router>,
+    router: Arc<dyn Router>,
     wall: Arc<dyn WallClock>,
     going_down: watch::Receiver<bool>,
     metrics: Arc<RpcMetrics>,
@@ -99,7 +99,7 @@ impl Partners {
         door: Authenticator,
         pass_keys: Arc<dyn PassKeys>,
         gateway: Gateway,
-        whereabouts: Arc<dyn Router>,
+        router: Arc<dyn Router>,
         wall: Arc<dyn WallClock>,
         going_down: watch::Receiver<bool>,
         metrics: RpcMetrics,
@@ -118,7 +118,7 @@ impl Partners {
             config: Arc::new(config),
             door,
             gateway: gateway.entered_by(Entry::Unary),
-            whereabouts,
+            router,
             wall,
             going_down,
             metrics: Arc::new(metrics),
@@ -155,7 +155,7 @@ impl Partners {
     fn must_know(&self, caller: &Caller, sale: SaleId) -> Result<(), Status> {
         let bound = caller.bound();
         let knows = || {
-            self.whereabouts
+            self.router
                 .event(sale)
                 .is_some_and(|event| bound.knows(&event.organiser))
         };
@@ -229,10 +229,10 @@ impl Entrance {
         }
     }
 
-    fn whereabouts(&self) -> &Arc<dyn Router> {
+    fn router(&self) -> &Arc<dyn Router> {
         match self {
-            Entrance::Partners(partners) => &partners.whereabouts,
-            Entrance::Peers(whereabouts) => whereabouts,
+            Entrance::Partners(partners) => &partners.router,
+            Entrance::Peers(router) => router,
         }
     }
 

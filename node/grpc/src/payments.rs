@@ -1,6 +1,6 @@
 //! `PaymentsService`: orders that are paid on a provider's page.
 
-use actors::codec::answer::Told;
+use actors::codec::answer::AnswerDetail;
 use actors::codec::payment;
 use domain::ids::{OrderId, SaleId};
 use domain::rejection::Rejection;
@@ -77,7 +77,7 @@ impl PaymentsService for Payments {
         page.must_be_offered()?;
         let decided = self.sales.decide_for(request).await?;
         match decided.told {
-            Some(Told::Payment(payment)) => Ok(Response::new(StartPaymentResponse {
+            Some(AnswerDetail::Payment(payment)) => Ok(Response::new(StartPaymentResponse {
                 payment: Some(page.put_into(*payment)),
                 log_index: decided.log_index,
             })),

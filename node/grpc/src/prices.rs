@@ -2,7 +2,7 @@
 
 use domain::PriceList;
 use domain::ids::{BuyerId, ChannelId, SaleId};
-use domain::price::{FeePer, Skip, Spot, Step, TICKETS_MAX, Wishes};
+use domain::price::{FeePer, PurchaseOptions, Skip, Spot, Step, TICKETS_MAX};
 use domain::rejection::Rejection;
 use domain::sale::Enquiry;
 use onsale_api::prices::price_message;
@@ -100,13 +100,13 @@ impl PricesService for Prices {
 struct Asked {
     /// One for each ticket.
     spots: Vec<Spot>,
-    wishes: Wishes,
+    wishes: PurchaseOptions,
     buyer: BuyerId,
 }
 
 fn read_quote(message: &QuoteTicketsRequest) -> Result<Asked, Vec<tonic_types::FieldViolation>> {
     let mut check = Violations::default();
-    let (mut spots, mut wishes) = (Vec::new(), Wishes::default());
+    let (mut spots, mut wishes) = (Vec::new(), PurchaseOptions::default());
     for (index, line) in message.lines.iter().take(TICKETS_MAX + 1).enumerate() {
         let field = format!("lines[{index}]");
         let Some(tickets) = &line.tickets else {

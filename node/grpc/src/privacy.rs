@@ -25,7 +25,7 @@ fn partners(entrance: &Entrance) -> Result<&Partners, Status> {
     let Entrance::Partners(partners) = entrance else {
         return Err(Status::unimplemented("peers forward commands"));
     };
-    if partners.whereabouts.log_level() < LEVEL {
+    if partners.router.log_level() < LEVEL {
         return Err(status::upgrade_unfinished(LEVEL));
     }
     Ok(partners)
@@ -57,8 +57,8 @@ pub(crate) async fn seal<M: Personal>(
     let partners = partners(entrance)?;
     let (caller, event_id) = (partners.caller(&request)?, request.get_ref().event_id());
     partners.must_know(&caller, SaleId(event_id))?;
-    let whereabouts = Arc::clone(&partners.whereabouts);
-    let envelope = privacy_search::seal(whereabouts, (event_id, caller.partner), &person).await;
+    let router = Arc::clone(&partners.router);
+    let envelope = privacy_search::seal(router, (event_id, caller.partner), &person).await;
     let envelope = envelope.map_err(|why| status::rejected(why, 0))?;
     Ok(request.map(|message| Sealed(message, Some(envelope))))
 }
@@ -103,9 +103,9 @@ impl<'a> Asked<'a> {
         let caller = partners.admitted_to_report(request)?;
         let until = deadline::of_call(request.metadata(), partners.config.timeout)?;
         let (wanted, bound) = (wanted(person, caller.partner)?, caller.bound());
-        let whereabouts = Arc::clone(&partners.whereabouts);
+        let router = Arc::clone(&partners.router);
         let search = Search::new(
-            whereabouts,
+            router,
             |organiser| bound.knows(organiser),
             Some(caller.partner),
             until,
@@ -188,13 +188,13 @@ pub(crate) async fn erase(
     request: Request<pb::EraseSubjectRequest>,
 ) -> Result<pb::EraseSubjectResponse, Status> {
     let asked = Asked::find(entrance, &request, request.get_ref().person.as_ref()).await?;
-    let whereabouts = &*asked.partners.whereabouts;
+    let router = &*asked.partners.router;
     // Some events may have erased their part, so no failure from here on is certain.
     let mut done = Vec::new();
-    for round in asked.findings.erasures(whereabouts) {
+    for round in asked.findings.erasures(router) {
         done.extend(asked.send(round).await.map_err(|_| status::unknown())?);
     }
-    let indexes = privacy_search::indexes(whereabouts, &asked.findings, &done);
+    let indexes = privacy_search::indexes(router, &asked.findings, &done);
     Ok(pb::EraseSubjectResponse {
         erased: asked.findings.entries().len() as u32,
         receipt: receipt::write(&indexes.map_err(|_| status::unknown())?),
@@ -210,10 +210,7 @@ pub(crate) fn erasure(
     let indexes = receipt::read(&request.get_ref().receipt);
     let indexes = indexes
         .ok_or_else(|| malformed("receipt", "must be one that EraseSubject has returned"))?;
-    let cluster = partners
-        .whereabouts
-        .cluster()
-        .filter(|cluster| cluster.ready());
+    let cluster = partners.router.cluster().filter(|cluster| cluster.ready());
     let cluster = cluster.ok_or_else(|| failed(SearchFailure::NotReady))?;
     if cluster.predates_restore(&indexes) {
         return Err(malformed("receipt", receipt::PREDATES_RESTORE));

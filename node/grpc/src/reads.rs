@@ -42,26 +42,26 @@ pub async fn find(
     copy: Consistency,
     until: Instant,
 ) -> Result<Location, Status> {
-    let whereabouts = entrance.whereabouts();
+    let router = entrance.router();
     let is_peer = matches!(entrance, Entrance::Peers(_));
-    let event = whereabouts.event(sale);
+    let event = router.event(sale);
     let is_theirs = match &event {
         Some(event) => reader.bound.knows(&event.organiser),
         // A replica may know of a sale before this node's map does.
-        None => reader.bound == Bound::default() && whereabouts.replica(sale).is_some(),
+        None => reader.bound == Bound::default() && router.replica(sale).is_some(),
     };
     if !is_theirs {
         return Err(status::failed(FailureReason::UnknownEvent, 0));
     }
     loop {
-        let replica = whereabouts.replica(sale);
+        let replica = router.replica(sale);
         if let Some(replica) = &replica
             && (copy == Consistency::Any || is_peer)
-            && whereabouts.has_caught_up(replica)
+            && router.has_caught_up(replica)
         {
             return Ok(Location::Here(replica.clone()));
         }
-        match (whereabouts.keeper(sale), replica) {
+        match (router.keeper(sale), replica) {
             (Owner::Here, Some(replica)) => return Ok(Location::Here(replica)),
             (Owner::There(channel), _) if !is_peer => return Ok(Location::There(channel)),
             _ => {}

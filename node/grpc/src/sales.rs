@@ -1,7 +1,7 @@
 //! `SalesService`: holds and orders as unary calls.
 
 use actors::SaleHandle;
-use actors::codec::answer::Told;
+use actors::codec::answer::AnswerDetail;
 use actors::codec::record;
 use actors::sale::ReadFailure;
 use domain::hold::Hold;
@@ -34,7 +34,7 @@ pub(crate) struct Decided<M> {
     pub asked: M,
     pub log_index: u64,
     pub done: Done,
-    pub told: Option<Told>,
+    pub told: Option<AnswerDetail>,
     /// Who asked, and until when.
     pub reader: Reader,
     pub until: Instant,
@@ -127,7 +127,7 @@ impl Sales {
         let keys = partners.pass_keys.as_ref();
         input::take(&message, Stamp::of(&caller), keys, &mut record).map_err(status::not_taken)?;
         let needed = record::split(&record).map_or(0, |(header, _)| header.level());
-        if needed > partners.whereabouts.log_level() {
+        if needed > partners.router.log_level() {
             return Err(status::upgrade_unfinished(needed));
         }
         let sale = SaleId(message.event_id());

@@ -80,14 +80,14 @@ impl Seasons {
         let mut check = Violations::default();
         let events = check.events(first, others);
         for event in check.none(events).map_err(status::bad_request)? {
-            let known = partners.whereabouts.event(event);
+            let known = partners.router.event(event);
             if !known.is_some_and(|known| bound.knows(&known.organiser)) {
                 let unknown = status::failed(FailureReason::UnknownEvent, 0);
                 return Err(view::at_event(event.0, unknown));
             }
         }
         let needed = domain::command::CommandKind::BuySeason.about().level;
-        if needed > partners.whereabouts.log_level() {
+        if needed > partners.router.log_level() {
             return Err(status::upgrade_unfinished(needed));
         }
         deadline::of_call(request.metadata(), partners.config.timeout)

@@ -60,7 +60,7 @@ pub async fn serve(
     incoming: impl Stream<Item = std::io::Result<Accepted>> + Send,
 ) -> Result<(), ServeFailure> {
     let config = partners.config.clone();
-    let whereabouts = partners.whereabouts.clone();
+    let router = partners.router.clone();
     let (health, health_service) = tonic_health::server::health_reporter();
     // Before the first connection is taken: no service is ever unknown.
     tell_health(&health, ServingStatus::NotServing).await;
@@ -153,7 +153,7 @@ pub async fn serve(
     tokio::select! {
         () = listener::serve(&partners, service, incoming) => Ok(()),
         () = drained => Ok(()),
-        never = follow_readiness(health, whereabouts, partners.going_down.clone()) => match never {},
+        never = follow_readiness(health, router, partners.going_down.clone()) => match never {},
     }
 }
 
@@ -185,9 +185,9 @@ fn descriptors() -> tonic_reflection::server::Builder<'static> {
 
 /// The reads that other nodes pass on, for the peer listener. Whoever reaches that listener is
 /// trusted to name the partner it reads for.
-pub fn for_peers(whereabouts: Arc<dyn Router>, waits: Arc<WaitTimes>) -> Routes {
-    let vaults = VaultReads(Arc::clone(&whereabouts));
-    let entrance = Entrance::Peers(whereabouts);
+pub fn for_peers(router: Arc<dyn Router>, waits: Arc<WaitTimes>) -> Routes {
+    let vaults = VaultReads(Arc::clone(&router));
+    let entrance = Entrance::Peers(router);
     let mut services = RoutesBuilder::default();
     services
         .add_service(proto::cluster::v1::vault_service_server::VaultServiceServer::new(vaults))
@@ -212,7 +212,7 @@ pub fn for_peers(whereabouts: Arc<dyn Router>, waits: Arc<WaitTimes>) -> Routes 
 /// Serving while the node is ready and not going down.
 async fn follow_readiness(
     health: HealthReporter,
-    whereabouts: Arc<dyn Router>,
+    router: Arc<dyn Router>,
     going_down: tokio::sync::watch::Receiver<bool>,
 ) -> Infallible {
     let mut told = ServingStatus::NotServing;
@@ -220,7 +220,7 @@ async fn follow_readiness(
     look.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
     loop {
         look.tick().await;
-        let status = match whereabouts.is_ready() && !*going_down.borrow() {
+        let status = match router.is_ready() && !*going_down.borrow() {
             true => ServingStatus::Serving,
             false => ServingStatus::NotServing,
         };

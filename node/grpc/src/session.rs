@@ -137,7 +137,7 @@ impl Session {
         self.check_key()?;
         self.partners.metrics.observe_session_message();
         let SessionRequest { calls, packed } = request;
-        let level = self.partners.whereabouts.log_level();
+        let level = self.partners.router.log_level();
         self.splitter.follow_level(level);
         self.splitter.follow_shedder(&self.partners.shedder);
         let tracer = &self.partners.tracer;
@@ -300,7 +300,7 @@ impl Session {
     /// Returns whether the record just made says what the cluster's upgrade has not come to.
     fn says_too_much(&self) -> bool {
         let header = record::split(&self.scratch).map(|(header, _)| header);
-        header.is_some_and(|header| header.level() > self.partners.whereabouts.log_level())
+        header.is_some_and(|header| header.level() > self.partners.router.log_level())
     }
 
     /// Tells a partner what is in the way of a call; returns how many calls that counts for.

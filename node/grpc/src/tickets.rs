@@ -123,7 +123,7 @@ impl Tickets {
                 status::bad_request,
             ));
         }
-        let sight = Decryptor::clear(self.entrance.whereabouts().master_file(), message.event_id);
+        let sight = Decryptor::clear(self.entrance.router().master_file(), message.event_id);
         let named = stubs.into_iter().map(|(number, (stub, holder))| {
             Ok((number, (stub, sight.open(holder.as_ref())?.name)))
         });
@@ -206,7 +206,7 @@ impl Tickets {
         let made = actors::codec::record::encode(&request, &mut record);
         made.map_err(|fault| status::internal(&fault.to_string()))?;
         let needed = request.command.level();
-        if needed > partners.whereabouts.log_level() {
+        if needed > partners.router.log_level() {
             return Err(status::upgrade_unfinished(needed));
         }
         let sale = SaleId(event_id);
@@ -217,7 +217,7 @@ impl Tickets {
 
 fn coded(
     ticket: &Kept,
-    (stub, holder): (domain::office::Stub, String),
+    (stub, holder): (domain::after_sale::TicketRecord, String),
     priced: Option<&Priced>,
     key: &EventKey,
     draws: bool,

@@ -4,7 +4,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use actors::calls::{Answers, Calls};
-use actors::codec::answer::{Answer, Told, decode};
+use actors::codec::answer::{Answer, AnswerDetail, decode};
 use bytes::Bytes;
 use domain::ids::SaleId;
 use onsale_engine::gateway::Gateway;
@@ -33,7 +33,7 @@ pub async fn ask_told(
     record: Vec<u8>,
     deadline: Instant,
     traced: Option<Arc<CallSpan>>,
-) -> (Answer, Option<Told>) {
+) -> (Answer, Option<AnswerDetail>) {
     let (calls, reply) = Calls::one(record.into(), deadline);
     gateway.submit_traced(sale, calls, traced);
     reply.told_by(deadline + GRACE).await

@@ -48,7 +48,7 @@ const JOINING: &str = "a node that joins";
 
 /// A call of an operator: authorized, its body read.
 pub struct Call {
-    pub(crate) door: Arc<AppState>,
+    pub(crate) app: Arc<AppState>,
     pub(crate) request: HttpRequest,
     pub(crate) body: Bytes,
     /// Given by the caller or made here; travels over the hop.
@@ -88,16 +88,16 @@ impl FromRequest for Call {
 
 impl Call {
     fn unread(request: &HttpRequest) -> Result<Call, Problem> {
-        let door = request
+        let app = request
             .app_data::<web::Data<AppState>>()
-            .map(|door| Arc::clone(door))
+            .map(|app| Arc::clone(app))
             .ok_or_else(|| Problem::new(Reason::Internal, "the server has no door"))?;
         let key = match header(request, "idempotency-key") {
-            None => door.make_key(),
+            None => app.make_key(),
             Some(text) => read_key(text)?,
         };
         Ok(Call {
-            door,
+            app,
             request: request.clone(),
             body: Bytes::new(),
             key,
@@ -111,7 +111,7 @@ impl Call {
     }
 
     fn authorize(&self) -> Result<Operator, Problem> {
-        let admin = &self.door.admin;
+        let admin = &self.app.admin;
         let shown = header(&self.request, AUTHORIZATION.as_str());
         let joins = || Operator {
             key_id: JOINING.into(),
@@ -148,7 +148,7 @@ impl Call {
         if self.request.headers().contains_key(AUTHORIZATION) {
             return None;
         }
-        crate::cookie::cookie(&self.request, &self.door.admin)
+        crate::cookie::cookie(&self.request, &self.app.admin)
     }
 
     /// What callers of one organiser may not know of is not there; then their role counts.
@@ -157,7 +157,7 @@ impl Call {
         if let Some(own) = &operator.organiser {
             let event = self.request.match_info().get("event_id");
             match event.map(str::parse) {
-                Some(Ok(event_id)) => self.door.admin.must_be_of(event_id, own)?,
+                Some(Ok(event_id)) => self.app.admin.must_be_of(event_id, own)?,
                 // Says itself what is wrong with it.
                 Some(Err(_)) => {}
                 None if policy.knows_organisers => {}
@@ -191,7 +191,7 @@ impl Call {
     /// At most as much as the route takes, within a time limit.
     async fn read(&self, payload: Payload) -> Result<Bytes, Problem> {
         let max = match self.policy()?.takes_plan {
-            true => self.door.plan_bytes_max,
+            true => self.app.plan_bytes_max,
             false => SMALL_BODY_BYTES,
         };
         read(&self.request, payload, max, BODY_LIMIT).await
@@ -253,7 +253,7 @@ impl Call {
         W: FnOnce(Arc<Admin>) -> F,
         F: Future<Output = Answer<T>> + Send + 'static,
     {
-        let work = work(Arc::clone(&self.door.admin));
+        let work = work(Arc::clone(&self.app.admin));
         self.answer_json(Box::pin(async move {
             let json = serde_json::to_vec(&work.await?);
             Ok(json.map_err(|error| Problem::new(Reason::Internal, error.to_string()))?)
@@ -291,7 +291,7 @@ impl Call {
         W: FnOnce(Arc<Admin>) -> F,
         F: Future<Output = Answer<T>> + Send + 'static,
     {
-        self.run_boxed(Box::pin(work(Arc::clone(&self.door.admin))))
+        self.run_boxed(Box::pin(work(Arc::clone(&self.app.admin))))
     }
 
     /// Hides the type of the result, because each type would be compiled as a task of its own.
@@ -316,7 +316,7 @@ impl Call {
         let work = within(self.traced(), work);
         let work = author::within(recording::author(&self.request), work);
         let recorder = Recorder::of(&self.request);
-        let task = self.door.runtime.spawn(async move {
+        let task = self.app.runtime.spawn(async move {
             let answer = work.await;
             if let Some(recorder) = recorder {
                 if answer.is_ok() {
@@ -402,9 +402,9 @@ impl Call {
             headers,
             body: self.body.clone(),
         };
-        let forward = self.door.forward.clone();
+        let forward = self.app.forward.clone();
         let sent = self
-            .door
+            .app
             .runtime
             .spawn(async move { forward.send(&address, hop).await })
             .await

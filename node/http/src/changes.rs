@@ -45,8 +45,8 @@ pub async fn watch(call: Call) -> Result<HttpResponse, Problem> {
         Reached::There(response) => return Ok(response),
     };
     let (messages, queue) = mpsc::channel(QUEUE);
-    let stopping = call.door.stopping.clone();
-    call.door
+    let stopping = call.app.stopping.clone();
+    call.app
         .runtime
         .spawn(pump(feed, messages, stopping, permit));
     Ok(HttpResponse::Ok()
@@ -57,7 +57,7 @@ pub async fn watch(call: Call) -> Result<HttpResponse, Problem> {
 
 /// Takes one of the node's places for feeds.
 pub fn permit(call: &Call) -> Result<OwnedSemaphorePermit, Problem> {
-    let permit = call.door.feeds.clone().try_acquire_owned();
+    let permit = call.app.feeds.clone().try_acquire_owned();
     permit.map_err(|_| {
         Problem::new(
             Reason::Busy,

@@ -34,7 +34,7 @@ pub fn rows(rows: &mut RouteTable) {
 
 async fn redeem(call: Call) -> Response {
     let (event_id, key) = (call.number("event_id")?, call.key);
-    let (ask, metrics) = (call.json::<Redeem>()?.checked()?, call.door.metrics.clone());
+    let (ask, metrics) = (call.json::<Redeem>()?.checked()?, call.app.metrics.clone());
     let redeemed = call.answer(move |admin| async move {
         let verdict = admin.redeem(event_id, key, ask).await?;
         metrics.observe_scan(verdict.passes);

@@ -40,19 +40,19 @@ pub fn rows(rows: &mut RouteTable) {
         .says("Redirects a buyer whom a provider returns by a form to the same address.");
 }
 
-fn open(request: &HttpRequest, door: &AppState) -> Result<(Checkout, Link), Problem> {
+fn open(request: &HttpRequest, app: &AppState) -> Result<(Checkout, Link), Problem> {
     let part = |name| request.match_info().get(name).unwrap_or("");
-    let found = door.admin.checkout(part("provider")).and_then(|at| {
+    let found = app.admin.checkout(part("provider")).and_then(|at| {
         let link = at.real.unseal(part("link"))?;
         Some((at, link))
     });
     found.ok_or_else(|| Problem::new(Reason::UnknownPath, "this is no link to a payment"))
 }
 
-async fn send_on(request: HttpRequest, door: Data<AppState>) -> Response {
-    let (at, link) = open(&request, &door)?;
-    let (admin, asked) = (Arc::clone(&door.admin), (at.clone(), link.clone()));
-    let begun = door
+async fn send_on(request: HttpRequest, app: Data<AppState>) -> Response {
+    let (at, link) = open(&request, &app)?;
+    let (admin, asked) = (Arc::clone(&app.admin), (at.clone(), link.clone()));
+    let begun = app
         .runtime
         .spawn(async move { admin.send_on(&asked.0, &asked.1).await });
     let Ok(Ok(begun)) = begun.await else {
@@ -77,8 +77,8 @@ async fn send_on(request: HttpRequest, door: Data<AppState>) -> Response {
     })
 }
 
-async fn take_back(request: HttpRequest, door: Data<AppState>) -> Response {
-    let (at, Link { terms, .. }) = open(&request, &door)?;
+async fn take_back(request: HttpRequest, app: Data<AppState>) -> Response {
+    let (at, Link { terms, .. }) = open(&request, &app)?;
     let cookies = request
         .headers()
         .get_all(COOKIE)
@@ -89,9 +89,9 @@ async fn take_back(request: HttpRequest, door: Data<AppState>) -> Response {
                 .unseal(pair.trim().strip_prefix(SHOP)?.strip_prefix('=')?)
         })
         .find(|link| link.terms == terms && !link.back.is_empty());
-    let admin = Arc::clone(&door.admin);
+    let admin = Arc::clone(&app.admin);
     // After a failure the callback or the cashier records it, and the buyer goes to the shop all the same.
-    let _ = door
+    let _ = app
         .runtime
         .spawn(async move { admin.take_back(&at, terms).await })
         .await;
@@ -102,8 +102,8 @@ async fn take_back(request: HttpRequest, door: Data<AppState>) -> Response {
 }
 
 /// A form from another site comes without the cookie, and the redirect brings it.
-async fn turn_to_get(request: HttpRequest, door: Data<AppState>) -> Response {
-    let (at, link) = open(&request, &door)?;
+async fn turn_to_get(request: HttpRequest, app: Data<AppState>) -> Response {
+    let (at, link) = open(&request, &app)?;
     Ok(redirect(answer(StatusCode::OK), &at.real.back(&link.terms)))
 }
 

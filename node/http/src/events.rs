@@ -1,4 +1,4 @@
-//! Handlers of `/v1/events`: bodies to the words of `api`, answers to JSON.
+//! Handlers of `/v1/events`.
 
 use std::sync::Arc;
 

@@ -13,8 +13,8 @@ pub async fn alive() -> HttpResponse {
     HttpResponse::Ok().json(json!({ "alive": true }))
 }
 
-pub async fn ready(door: Data<AppState>) -> Result<HttpResponse, Problem> {
-    readiness(door.admin.health()).map(|answer| HttpResponse::Ok().json(answer))
+pub async fn ready(app: Data<AppState>) -> Result<HttpResponse, Problem> {
+    readiness(app.admin.health()).map(|answer| HttpResponse::Ok().json(answer))
 }
 
 fn readiness(health: Health) -> Result<Value, Problem> {
@@ -44,10 +44,10 @@ fn readiness(health: Health) -> Result<Value, Problem> {
     Err(Problem::new(Reason::NotReady, why))
 }
 
-pub async fn metrics(door: Data<AppState>) -> Result<HttpResponse, Problem> {
+pub async fn metrics(app: Data<AppState>) -> Result<HttpResponse, Problem> {
     let mut text = Vec::new();
     TextEncoder::new()
-        .encode(&door.registry.gather(), &mut text)
+        .encode(&app.registry.gather(), &mut text)
         .map_err(|error| Problem::new(Reason::Internal, error.to_string()))?;
     Ok(HttpResponse::Ok()
         .content_type("text/plain; version=0.0.4")

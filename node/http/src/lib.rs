@@ -111,7 +111,7 @@ impl Http {
         let listener = TcpListener::bind(&settings.address).map_err(bind)?;
         let address = listener.local_addr().map_err(bind)?;
         let (stopping, stopped) = watch::channel(false);
-        let door = web::Data::new(AppState::new(
+        let app = web::Data::new(AppState::new(
             admin,
             Handle::current(),
             Forward::new(net),
@@ -133,7 +133,7 @@ impl Http {
                 let stops = stops.clone();
                 async move { stops.notified().await }
             };
-            listener::service(web::Data::clone(&door), tls.clone(), stopped)
+            listener::service(web::Data::clone(&app), tls.clone(), stopped)
         };
         let server = server
             .listen("http", listener, service)

@@ -25,7 +25,7 @@ const HANG_UP_LIMIT: Duration = Duration::from_secs(1);
 
 /// What answers the connections of one worker. `stops` resolves when the server stops: connections at rest end then.
 pub fn service<Stops, Stopped>(
-    door: Data<AppState>,
+    app: Data<AppState>,
     tls: Option<Arc<Tls>>,
     stops: Stops,
 ) -> impl ServiceFactory<TcpStream, Config = (), Response = (), Error = DispatchError, InitError = ()>
@@ -33,8 +33,8 @@ where
     Stops: Fn() -> Stopped + 'static,
     Stopped: Future<Output = ()> + 'static,
 {
-    let metrics = door.metrics.clone();
-    let app = App::new().app_data(door).configure(routes::configure);
+    let metrics = app.metrics.clone();
+    let app = App::new().app_data(app).configure(routes::configure);
     let app = app
         .into_factory()
         .map_err(|error: Error| error.error_response());

@@ -117,7 +117,7 @@ struct Live {
 async fn follow(call: Call) -> Result<HttpResponse, Problem> {
     let query: LiveQuery = call.query()?;
     let topics = Topics::read(&query.topics)?;
-    topics.must_be_allowed(&call.door.admin, &call.operator()?)?;
+    topics.must_be_allowed(&call.app.admin, &call.operator()?)?;
     let resumed = call
         .request
         .headers()
@@ -142,8 +142,8 @@ async fn follow(call: Call) -> Result<HttpResponse, Problem> {
         Reached::Here(live) => live,
         Reached::There(response) => return Ok(response),
     };
-    let ((messages, queue), mut stopping) = (mpsc::channel(QUEUE), call.door.stopping.clone());
-    call.door.runtime.spawn(async move {
+    let ((messages, queue), mut stopping) = (mpsc::channel(QUEUE), call.app.stopping.clone());
+    call.app.runtime.spawn(async move {
         tokio::select! {
             // A reader whose stream has ended comes again, and is then told why or passed to another node.
             _ended = live.pump(&messages) => {}

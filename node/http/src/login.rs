@@ -43,13 +43,13 @@ pub struct LogIn {
 }
 
 /// A token for a person who has a password here.
-pub async fn log_in(door: Data<AppState>, Small(body): Small) -> Response {
+pub async fn log_in(app: Data<AppState>, Small(body): Small) -> Response {
     // What was sent is never told: it has a password.
     let asked: Result<LogIn, _> = serde_json::from_slice(&body);
     let asked =
         asked.map_err(|_| Problem::bad_request("body: must be {\"name\": …, \"password\": …}"))?;
-    let admin = Arc::clone(&door.admin);
-    let work = door
+    let admin = Arc::clone(&app.admin);
+    let work = app
         .runtime
         .spawn(async move { admin.log_in(asked.name, asked.password, OF_PEOPLE).await });
     let (token, ends_ms) = work.await.map_err(broke_off)??;
@@ -83,7 +83,7 @@ struct NotGranted<'a> {
 }
 
 /// OAuth 2.0, client credentials (RFC 6749, section 4.4): `client_id` is a key's id, `client_secret` the key.
-pub async fn exchange(request: HttpRequest, door: Data<AppState>, Small(body): Small) -> Response {
+pub async fn exchange(request: HttpRequest, app: Data<AppState>, Small(body): Small) -> Response {
     let grant: Result<Grant, _> = serde_urlencoded::from_bytes(&body);
     let Ok(grant) = grant else {
         return Ok(refused(400, "invalid_request", "grant_type is missing"));
@@ -102,13 +102,13 @@ pub async fn exchange(request: HttpRequest, door: Data<AppState>, Small(body): S
     let (client_id, secret) = shown
         .and_then(basic)
         .unwrap_or((grant.client_id, grant.client_secret));
-    let admin = Arc::clone(&door.admin);
-    let work = door
+    let admin = Arc::clone(&app.admin);
+    let work = app
         .runtime
         .spawn(async move { admin.exchange(&client_id, &secret, OF_PROGRAMS).await });
     match work.await.map_err(broke_off)? {
         Ok((token, ends_ms)) => {
-            let left_s = ends_ms.saturating_sub(door.admin.now_ms()) / 1000;
+            let left_s = ends_ms.saturating_sub(app.admin.now_ms()) / 1000;
             Ok(unkept().json(Granted {
                 access_token: token,
                 token_type: "Bearer",

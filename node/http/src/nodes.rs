@@ -85,7 +85,7 @@ pub async fn list(call: Call) -> Response {
 pub async fn join(call: Call) -> Response {
     let node = call.json::<Join>()?.into_node()?;
     if let Some(Certified::Node(certified)) = call.request.conn_data()
-        && !(call.came_over_a_hop() && call.door.admin.is_member(*certified))
+        && !(call.came_over_a_hop() && call.app.admin.is_member(*certified))
         && *certified != node.node_id
     {
         let why = format!(
@@ -106,10 +106,10 @@ async fn invite(call: Call) -> Response {
 }
 
 /// Answers whoever knows an invitation's name, once. What is in it only its secret opens.
-pub async fn accept(request: HttpRequest, door: Data<AppState>) -> Response {
+pub async fn accept(request: HttpRequest, app: Data<AppState>) -> Response {
     let id = request.match_info().get("id").unwrap_or("").to_owned();
-    let admin = Arc::clone(&door.admin);
-    let taken = door
+    let admin = Arc::clone(&app.admin);
+    let taken = app
         .runtime
         .spawn(async move { admin.take_invitation(id).await });
     match taken.await {
@@ -215,9 +215,9 @@ pub async fn groups(call: Call) -> Response {
         return Ok(HttpResponse::Ok().json(mine));
     }
     let others: Vec<NodeView> = nodes.into_iter().filter(|node| !node.answering).collect();
-    let forward = call.door.forward.clone();
+    let forward = call.app.forward.clone();
     let credentials = call.credentials();
-    let asked = call.door.runtime.spawn(async move {
+    let asked = call.app.runtime.spawn(async move {
         join_all(others.into_iter().map(|node| {
             let (forward, credentials) = (forward.clone(), credentials.clone());
             async move {

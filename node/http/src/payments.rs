@@ -39,14 +39,14 @@ pub fn rows(rows: &mut RouteTable) {
 }
 
 /// Answers with success once the news is in the log. A provider that is refused sends it again.
-pub async fn news(request: HttpRequest, door: Data<AppState>, Small(body): Small) -> Response {
+pub async fn news(request: HttpRequest, app: Data<AppState>, Small(body): Small) -> Response {
     let provider = request
         .match_info()
         .get("provider")
         .unwrap_or("")
         .to_owned();
-    if let Some(at) = door.admin.checkout(&provider) {
-        return callback(&request, &door, at, body.into()).await;
+    if let Some(at) = app.admin.checkout(&provider) {
+        return callback(&request, &app, at, body.into()).await;
     }
     let header = |name| {
         let value = request.headers().get(name);
@@ -57,9 +57,9 @@ pub async fn news(request: HttpRequest, door: Data<AppState>, Small(body): Small
         timestamp: header("webhook-timestamp"),
         signature: header("webhook-signature"),
     };
-    let (provider, standing) = door.admin.read_news(&provider, headers, &body)?;
-    let admin = std::sync::Arc::clone(&door.admin);
-    let recorded = door
+    let (provider, standing) = app.admin.read_news(&provider, headers, &body)?;
+    let admin = std::sync::Arc::clone(&app.admin);
+    let recorded = app
         .runtime
         .spawn(async move { admin.record_standing(&provider, standing).await });
     match recorded.await {
@@ -69,13 +69,13 @@ pub async fn news(request: HttpRequest, door: Data<AppState>, Small(body): Small
 }
 
 /// Takes the news of a real provider, each of which wants an answer of its own.
-async fn callback(request: &HttpRequest, door: &AppState, at: Checkout, body: Vec<u8>) -> Response {
+async fn callback(request: &HttpRequest, app: &AppState, at: Checkout, body: Vec<u8>) -> Response {
     let headers = (request.headers().iter())
         .filter_map(|(name, value)| Some((name.to_string(), value.to_str().ok()?.to_owned())))
         .collect();
-    let admin = std::sync::Arc::clone(&door.admin);
+    let admin = std::sync::Arc::clone(&app.admin);
     let taken = async move { admin.take_callback(&at, Message { headers, body }).await };
-    let taken = door.runtime.spawn(taken).await;
+    let taken = app.runtime.spawn(taken).await;
     let (status, text) =
         taken.map_err(|_panicked| Problem::new(Reason::Internal, "the call broke off"))??;
     let status = StatusCode::from_u16(status).unwrap_or(StatusCode::OK);

@@ -85,7 +85,7 @@ async fn reported(call: Call, report: Report) -> Response {
         call.operator()?,
         call.query::<ReportQuery>()?,
     );
-    let (admin, format) = (Arc::clone(&call.door.admin), query.format);
+    let (admin, format) = (Arc::clone(&call.app.admin), query.format);
     answer(
         &call,
         format,
@@ -101,11 +101,8 @@ async fn reported(call: Call, report: Report) -> Response {
 }
 
 async fn returning_buyers(call: Call) -> Response {
-    let (admin, by, FormatQuery { format }) = (
-        Arc::clone(&call.door.admin),
-        call.operator()?,
-        call.query()?,
-    );
+    let (admin, by, FormatQuery { format }) =
+        (Arc::clone(&call.app.admin), call.operator()?, call.query()?);
     answer(
         &call,
         format,
@@ -116,7 +113,7 @@ async fn returning_buyers(call: Call) -> Response {
 
 async fn listed(call: Call, list: List) -> Response {
     let (admin, by, query) = (
-        Arc::clone(&call.door.admin),
+        Arc::clone(&call.app.admin),
         call.operator()?,
         call.query::<OrderQuery>()?,
     );
@@ -145,7 +142,7 @@ async fn seat_sales(call: Call) -> Response {
 }
 
 pub(crate) fn turn(call: &Call) -> Result<OwnedSemaphorePermit, Problem> {
-    let turn = Arc::clone(&call.door.reports).try_acquire_owned();
+    let turn = Arc::clone(&call.app.reports).try_acquire_owned();
     turn.map_err(|_| {
         Problem::new(
             Reason::Busy,
@@ -190,7 +187,7 @@ async fn answer(
         table.about.report
     );
     let (parts, queue) = mpsc::channel(PARTS_QUEUED);
-    call.door.runtime.spawn(async move {
+    call.app.runtime.spawn(async move {
         // The place of the error is kept from the start, so that a broken file never ends like a whole one.
         let Ok(last) = parts.clone().reserve_owned().await else {
             return;

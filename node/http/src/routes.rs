@@ -143,8 +143,8 @@ async fn observe(
     let route = request
         .match_pattern()
         .unwrap_or_else(|| "unknown".to_owned());
-    if let Some(door) = request.app_data::<web::Data<AppState>>() {
-        door.metrics.observe_call(
+    if let Some(app) = request.app_data::<web::Data<AppState>>() {
+        app.metrics.observe_call(
             method_label(method, status),
             &route,
             status,
@@ -174,10 +174,10 @@ fn trace(request: &ServiceRequest) -> Option<Arc<CallSpan>> {
     if !request.path().starts_with("/v1/") {
         return None;
     }
-    let door = request.app_data::<web::Data<AppState>>()?;
+    let app = request.app_data::<web::Data<AppState>>()?;
     let header = |name| request.headers().get(name)?.to_str().ok();
     let state = || header(STATE_HEADER);
-    let traced = door.tracer.call("http", header(TRACE_HEADER), state)?;
+    let traced = app.tracer.call("http", header(TRACE_HEADER), state)?;
     request.extensions_mut().insert(Arc::clone(&traced));
     Some(traced)
 }

@@ -79,14 +79,14 @@ fn set_cookie(admin: &Admin, name: &str, token: &str, life_s: u64) -> String {
     format!("{name}={token}; Path=/v1; Max-Age={life_s}; HttpOnly; SameSite=Strict{secure}")
 }
 
-async fn begin(request: HttpRequest, door: Data<AppState>, Small(body): Small) -> Response {
+async fn begin(request: HttpRequest, app: Data<AppState>, Small(body): Small) -> Response {
     must_be_meant(&request)?;
     // The refusal never quotes the body, which has a secret.
     let wrong =
         || Problem::bad_request("body: must have a key, or a name and a password, or a link");
     let asked: SignIn = serde_json::from_slice(&body).map_err(|_| wrong())?;
-    let admin = Arc::clone(&door.admin);
-    let work = door.runtime.spawn(async move {
+    let admin = Arc::clone(&app.admin);
+    let work = app.runtime.spawn(async move {
         match (asked.key, asked.name, asked.password, asked.link) {
             (Some(key), None, None, None) => admin.session_by_key(key.trim(), OF_PEOPLE).await,
             (None, Some(name), Some(password), None) => {
@@ -97,14 +97,14 @@ async fn begin(request: HttpRequest, door: Data<AppState>, Small(body): Small) -
         }
     });
     let (token, _) = work.await.map_err(broke_off)??;
-    let caller = door.admin.authorize(&token)?;
+    let caller = app.admin.authorize(&token)?;
     if !caller.role.may(Right::ReadEvents) {
         return Err(Problem::new(
             Reason::Forbidden,
             "this is a partner's key: it sells through gRPC",
         ));
     }
-    let name = door.admin.cookie_names().into_iter().next();
+    let name = app.admin.cookie_names().into_iter().next();
     let name = name.ok_or_else(|| {
         Problem::new(
             Reason::NotReady,
@@ -117,7 +117,7 @@ async fn begin(request: HttpRequest, door: Data<AppState>, Small(body): Small) -
             "key: a token of more than 4,000 bytes fits no cookie",
         ));
     }
-    let cookie = set_cookie(&door.admin, &name, &token, OF_PEOPLE.as_secs());
+    let cookie = set_cookie(&app.admin, &name, &token, OF_PEOPLE.as_secs());
     Ok(unkept()
         .insert_header((SET_COOKIE, cookie))
         .json(Session::from(caller)))
@@ -127,11 +127,11 @@ async fn show(call: Call) -> Response {
     Ok(unkept().json(Session::from(call.operator()?)))
 }
 
-async fn end(request: HttpRequest, door: Data<AppState>) -> Response {
+async fn end(request: HttpRequest, app: Data<AppState>) -> Response {
     must_be_meant(&request)?;
     let mut response = HttpResponse::NoContent();
-    for name in door.admin.cookie_names() {
-        response.append_header((SET_COOKIE, set_cookie(&door.admin, &name, "", 0)));
+    for name in app.admin.cookie_names() {
+        response.append_header((SET_COOKIE, set_cookie(&app.admin, &name, "", 0)));
     }
     Ok(response.finish())
 }

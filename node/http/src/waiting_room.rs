@@ -2,7 +2,7 @@
 
 use actix_web::HttpResponse;
 use domain::command::{Command, SetRoom};
-use domain::room::pace::Ceilings;
+use domain::waiting_room::pace::Ceilings;
 use onsale_api::problem::Problem;
 use onsale_api::requests::{ArmQueue, Beacon, MoveQueue, QueueSettings, RemoveVisitor, Trust};
 use onsale_api::responses::{self, Applied};

@@ -75,7 +75,7 @@ impl Index {
         config: Config,
         opener: Box<dyn Opener>,
         source: Arc<dyn Source>,
-        feed: mpsc::Receiver<actors::feed::Fed>,
+        feed: mpsc::Receiver<actors::feed::FeedItem>,
         metrics: IndexMetrics,
         run: impl FnOnce(BoxFuture<'static, ()>),
     ) -> Index {
@@ -92,7 +92,7 @@ impl Index {
         config: Config,
         opener: Box<dyn Opener>,
         source: Arc<dyn Source>,
-        feed: mpsc::Receiver<actors::feed::Fed>,
+        feed: mpsc::Receiver<actors::feed::FeedItem>,
         metrics: IndexMetrics,
         ticks: mpsc::Receiver<u64>,
     ) -> (Index, Worker) {

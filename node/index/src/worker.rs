@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 
-use actors::feed::Fed;
+use actors::feed::FeedItem;
 use domain::ids::SaleId;
 use tokio::sync::mpsc;
 
@@ -48,7 +48,7 @@ pub struct Worker {
     /// `None` while it cannot even be renewed.
     index: Option<IndexState>,
     source: Arc<dyn Source>,
-    feed: mpsc::Receiver<Fed>,
+    feed: mpsc::Receiver<FeedItem>,
     metrics: IndexMetrics,
     ticks: mpsc::Receiver<u64>,
     asked: mpsc::Receiver<Ask>,
@@ -108,7 +108,7 @@ impl Worker {
         config: Config,
         opener: Box<dyn Opener>,
         source: Arc<dyn Source>,
-        feed: mpsc::Receiver<Fed>,
+        feed: mpsc::Receiver<FeedItem>,
         metrics: IndexMetrics,
         ticks: mpsc::Receiver<u64>,
         asked: mpsc::Receiver<Ask>,
@@ -223,12 +223,12 @@ impl Worker {
         let mut doubts = Vec::new();
         while taken < DRAIN_CHANGES {
             let (sale, changes) = match self.feed.try_recv() {
-                Ok(Fed::Changes {
+                Ok(FeedItem::Changes {
                     sale,
                     changes,
                     room: _,
                 }) => (sale, changes),
-                Ok(Fed::Gap { sale }) => {
+                Ok(FeedItem::Gap { sale }) => {
                     doubts.push((sale, Cause::Gap));
                     continue;
                 }

@@ -6,7 +6,7 @@ mod line;
 mod money;
 
 use domain::ids::PartnerId;
-use domain::policy::{Handover, PARTNERS_MAX, Policy, ROWS_MAX, Watch};
+use domain::policy::{PARTNERS_MAX, Policy, ROWS_MAX, TransferPolicy, Watch};
 use toml::de::DeTable;
 
 use crate::fields::{Fields, Reader, Value};
@@ -62,10 +62,10 @@ pub fn read(text: &str, known: &Known, moment: Moment) -> Result<Policy, Faults>
 impl Reading<'_> {
     fn policy(&mut self, source: &str, mut fields: Fields<'_, '_>) -> Policy {
         let ways = [
-            ("none", Handover::None),
-            ("gift", Handover::Gift),
-            ("face value", Handover::FaceValue),
-            ("free", Handover::Free),
+            ("none", TransferPolicy::None),
+            ("gift", TransferPolicy::Gift),
+            ("face value", TransferPolicy::FaceValue),
+            ("free", TransferPolicy::Free),
         ];
         let reminder = self.rows(fields.get("reminder"), 1, |this, fields| {
             let mut moment = |name| {

@@ -2,8 +2,8 @@
 
 use domain::ids::ChannelId;
 use domain::price::{
-    Basket, Fee, FeePer, List, Scratch, Skip, Spot, Step, Stock, TICKETS_MAX, TicketWish, Unpriced,
-    Wishes, Word,
+    Basket, Fee, FeePer, List, PurchaseOptions, Scratch, Skip, Spot, Step, Stock, TICKETS_MAX,
+    TicketChoice, Unpriced, Word,
 };
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -182,16 +182,16 @@ impl PriceList {
     }
 }
 
-fn wishes(ask: &Ask<'_>) -> Result<Wishes, NoPrice> {
+fn wishes(ask: &Ask<'_>) -> Result<PurchaseOptions, NoPrice> {
     let word = |text: &str| {
         let long = || NoPrice(format!("{text:?} is longer than any name here"));
         Word::new(&lower(text)).ok_or_else(long)
     };
     let ticket = |asked: &Asked<'_>| {
         let kind = word(asked.kind.unwrap_or_default())?;
-        Ok(TicketWish { kind, count: 1 })
+        Ok(TicketChoice { kind, count: 1 })
     };
-    Ok(Wishes {
+    Ok(PurchaseOptions {
         trip: None,
         tickets: ask.tickets.iter().map(ticket).collect::<Result<_, _>>()?,
         codes: ask

@@ -3,13 +3,13 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use domain::entry::Scan;
+use domain::check_in::Scan;
 use domain::ids::{PartnerId, SeatRef};
 use domain::order::{Order, OrderState};
 use domain::rejection::Rejection;
-use domain::room::Census;
 use domain::sale::Priced;
 use domain::vault::Envelope;
+use domain::waiting_room::Census;
 use domain::{Sale, SectionPlanes, TicketNumber};
 use onsale_api::time_zone::Zone;
 use onsale_engine::privacy::Decryptor;

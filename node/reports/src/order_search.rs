@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use domain::office::Mark;
+use domain::after_sale::Mark;
 use domain::order::Order;
 use domain::vault::Tag;
 use domain::{Sale, TicketNumber};

@@ -51,7 +51,7 @@ pub struct Settings {
     pub issuers: Arc<Issuers>,
     pub master: Arc<onsale_engine::privacy::MasterFile>,
     /// Where finished sales rest; `None`: they stay in memory.
-    pub shelf: Option<Arc<dyn actors::shelf::Shelf>>,
+    pub shelf: Option<Arc<dyn actors::archive::Archive>>,
 }
 
 /// A running engine. It stops in two steps: `going_down` ends the partners' streams, and

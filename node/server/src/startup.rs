@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use actors::Sales;
 use actors::faults::Faults;
-use actors::feed::Fed;
+use actors::feed::FeedItem;
 use anyhow::{Context as _, anyhow, bail};
 use cluster::Cluster;
 use cluster::components::{Components, Net};
@@ -385,7 +385,7 @@ fn feed(
     config: &Config,
     sales: &Arc<Sales>,
     risk: Arc<dyn RiskScorer>,
-) -> anyhow::Result<Option<mpsc::Receiver<Fed>>> {
+) -> anyhow::Result<Option<mpsc::Receiver<FeedItem>>> {
     let minds_holds = onsale_grpc::Config::from(&config.partner)
         .risk
         .minds_holds();
@@ -417,7 +417,7 @@ fn start_index(
     components: &Components,
     cluster: &Cluster,
     sales: &Arc<Sales>,
-    feed: Option<mpsc::Receiver<Fed>>,
+    feed: Option<mpsc::Receiver<FeedItem>>,
     registry: &Registry,
 ) -> anyhow::Result<Option<Index>> {
     let Some(feed) = feed else {

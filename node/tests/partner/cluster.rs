@@ -405,8 +405,8 @@ async fn a_change_of_leaders_fails_no_call() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_event_of_a_season_is_gone_only_if_the_root_group_says_so() {
-    use actors::broker::Events as _;
-    use domain::season::Heard;
+    use actors::season_coordinator::Events as _;
+    use domain::season::StepReply;
     use onsale_engine::season::{OtherEvents, Reach};
 
     let town = Town::open(2, 1).await;
@@ -431,11 +431,11 @@ async fn an_event_of_a_season_is_gone_only_if_the_root_group_says_so() {
         let events = OtherEvents::through(&reach);
         assert_eq!(
             events.ask(SaleId(unfinished), &command).await,
-            Heard::Nothing
+            StepReply::Nothing
         );
         until("the event is gone", async || {
             let heard = events.ask(SaleId(deleted), &command).await;
-            (heard == Heard::Gone).then_some(())
+            (heard == StepReply::Gone).then_some(())
         })
         .await;
     }

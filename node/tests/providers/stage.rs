@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
-use actors::cashier::{self, Providers as _};
+use actors::payment_worker::{self, Providers as _};
 use domain::Money;
 use domain::command::{Command, PaymentReference};
 use domain::ids::{OrderId, SaleId};
@@ -160,7 +160,7 @@ impl Stage {
     }
 
     fn settle(&self, terms: &Terms, due: Due) -> Option<Vec<Told>> {
-        let told = cashier::Terms {
+        let told = payment_worker::Terms {
             money: money(terms),
             started_ms: terms.started_s * 1_000,
             numbered_ms: self.opened_s * 1_000,

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, HashMap};
 
 use domain::TicketNumber;
-use domain::entry::{Entry, folded};
+use domain::check_in::{CheckInPolicy, folded};
 
 use crate::kit::{Kit, Listed, Passage, Passed};
 use crate::verdict::NAMESAKES_MAX;
@@ -14,7 +14,7 @@ const CLOCK_SLACK_S: u64 = 120;
 
 pub struct Scanner {
     keys: CodeKeys,
-    entry: Entry,
+    entry: CheckInPolicy,
     is_cancelled: bool,
     real_names: bool,
     types: Vec<String>,
@@ -35,7 +35,7 @@ impl Scanner {
     pub fn new(kit: Kit) -> Option<Scanner> {
         let mut scanner = Scanner {
             keys: CodeKeys::of_kit(&kit)?,
-            entry: Entry {
+            entry: CheckInPolicy {
                 ways: kit.ways.into_iter().map(|way| way.0).collect(),
                 offsets: kit.offsets,
             },

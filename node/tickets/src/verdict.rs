@@ -1,6 +1,6 @@
 //! The decision at a gate, in words for the person who works there. Nodes and scanners without a network both make it here.
 
-use domain::entry::{Bearer, Entry, Obstacle, Reason, Scan};
+use domain::check_in::{Bearer, CheckInPolicy, Obstacle, Reason, Scan};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -94,7 +94,7 @@ impl Verdict {
         claim: &Claim,
         found: &[Listed],
         was_issued: bool,
-        entry: &Entry,
+        entry: &CheckInPolicy,
         passage: &Passage,
     ) -> Verdict {
         let listed = match (found, claim) {
@@ -136,7 +136,7 @@ impl From<Fault> for Verdict {
     }
 }
 
-fn judge(claim: &Claim, listed: &Listed, entry: &Entry, passage: &Passage) -> Verdict {
+fn judge(claim: &Claim, listed: &Listed, entry: &CheckInPolicy, passage: &Passage) -> Verdict {
     if let (Claim::Code(said), Ok(known)) = (claim, listed.id.parse::<TicketId>()) {
         if said.ticket.print != known.print {
             return Verdict::refusal(Reason::Invalid, "the code is of an earlier trial");
@@ -173,7 +173,7 @@ fn judge(claim: &Claim, listed: &Listed, entry: &Entry, passage: &Passage) -> Ve
     }
 }
 
-fn advice(obstacle: Obstacle, entry: &Entry, before: &[Scan], now_ms: u64) -> String {
+fn advice(obstacle: Obstacle, entry: &CheckInPolicy, before: &[Scan], now_ms: u64) -> String {
     let span = |other_ms: u64| match other_ms.abs_diff(now_ms).div_ceil(1_000) {
         seconds @ ..120 => format!("{seconds} s"),
         seconds @ ..7_200 => format!("{} min", seconds / 60),

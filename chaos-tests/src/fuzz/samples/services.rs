@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
+use domain::after_sale::Deal;
+use domain::check_in::Scan;
 use domain::command::{Delivery, Payer, PaymentReference, Service, Transfer};
-use domain::entry::Scan;
 use domain::ids::{BuyerId, HoldId, OrderId, PartnerId};
-use domain::office::Deal;
 use domain::outcome::SeatRun;
 use domain::policy::Policy;
 use domain::price::Word;

@@ -3,8 +3,8 @@
 
 use bytes::Bytes;
 use cluster::types::NodeId;
+use domain::check_in::Scan;
 use domain::command::Service;
-use domain::entry::Scan;
 use domain::ids::{OrderId, SaleId};
 use domain::rejection::Rejection;
 use domain::{Sale, TicketNumber};

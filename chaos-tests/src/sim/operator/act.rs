@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use domain::command::{Command, SetRoom};
 use domain::ids::VisitorId;
-use domain::room::merkle::Hash;
+use domain::waiting_room::merkle::Hash;
 use rand::RngExt as _;
 use tokio::sync::oneshot::{Receiver, error::TryRecvError};
 

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use actors::sale::RoomReport;
-use domain::room::pace::Ceilings;
+use domain::waiting_room::pace::Ceilings;
 
 use super::act::Act;
 use super::look::Look;

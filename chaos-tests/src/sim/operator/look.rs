@@ -6,7 +6,7 @@ use std::time::Duration;
 use actors::sale::RoomReport;
 use cluster::types::NodeId;
 use domain::ids::SaleId;
-use domain::room::RoomPhase;
+use domain::waiting_room::RoomPhase;
 use rand::RngExt as _;
 use tokio::sync::oneshot::{Receiver, error::TryRecvError};
 

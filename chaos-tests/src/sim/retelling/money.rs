@@ -2,7 +2,7 @@
 
 use domain::command::{Command, PaymentReference};
 use domain::ids::OrderId;
-use domain::{Lot, Sale, Stage};
+use domain::{ChargeDisposition, Sale, Stage};
 
 use crate::sim::deed::Deed;
 
@@ -12,7 +12,7 @@ pub struct Before {
     reference: PaymentReference,
     stage: Option<Stage>,
     /// `None`: it had not come yet.
-    lot: Option<Lot>,
+    lot: Option<ChargeDisposition>,
 }
 
 impl Before {
@@ -47,18 +47,18 @@ impl Before {
         let lot = lot(sale, self.order, &self.reference);
         match (self.lot, lot?) {
             (before, now) if before == Some(now) => None,
-            (_, Lot::Pays) if self.stage == Some(Stage::Over) => Some(Deed::PayLate),
-            (_, Lot::Pays) => Some(Deed::Pay),
-            (_, Lot::Unmatched) => Some(Deed::Mismatch),
-            (_, Lot::Refunded) => Some(Deed::SendBack),
-            (Some(Lot::Refunded), Lot::Owed) => Some(Deed::SendAgain),
-            (_, Lot::Owed) if self.stage == Some(Stage::Paid) => Some(Deed::PayAgain),
-            (_, Lot::Owed) => Some(Deed::ComeLate),
+            (_, ChargeDisposition::Pays) if self.stage == Some(Stage::Over) => Some(Deed::PayLate),
+            (_, ChargeDisposition::Pays) => Some(Deed::Pay),
+            (_, ChargeDisposition::Unmatched) => Some(Deed::Mismatch),
+            (_, ChargeDisposition::Refunded) => Some(Deed::SendBack),
+            (Some(ChargeDisposition::Refunded), ChargeDisposition::Owed) => Some(Deed::SendAgain),
+            (_, ChargeDisposition::Owed) if self.stage == Some(Stage::Paid) => Some(Deed::PayAgain),
+            (_, ChargeDisposition::Owed) => Some(Deed::ComeLate),
         }
     }
 }
 
-fn lot(sale: &Sale, order: OrderId, reference: &PaymentReference) -> Option<Lot> {
+fn lot(sale: &Sale, order: OrderId, reference: &PaymentReference) -> Option<ChargeDisposition> {
     let charges = sale.payment(order)?.charges.iter();
     let mut named = charges.filter(|charge| charge.reference == *reference);
     named.next().map(|charge| charge.lot)

@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
-use domain::room::merkle::Hash;
+use domain::waiting_room::merkle::Hash;
 
 use super::wires::Partner;
 

@@ -4,8 +4,8 @@
 use bytes::Bytes;
 use cluster::types::NodeId;
 use domain::ids::VisitorId;
-use domain::room::merkle::{Hash, is_included};
-use domain::room::shuffle::{Seed, leaf};
+use domain::waiting_room::merkle::{Hash, is_included};
+use domain::waiting_room::shuffle::{Seed, leaf};
 use proto::channel::v1 as pb;
 use proto::channel::v1::VisitorPhase;
 use rand::RngExt as _;

@@ -3,11 +3,11 @@
 
 use std::collections::BTreeMap;
 
-use domain::books::{Account, Leg};
 use domain::ids::OrderId;
+use domain::ledger::{Account, Leg};
 use domain::order::{Order, OrderState};
 use domain::price::Limits;
-use domain::{Charge, Lot, Money, Payment, Sale};
+use domain::{Charge, ChargeDisposition, Money, Payment, Sale};
 use payments::sandbox::{Charge as Taken, Refund, RefundState};
 
 use super::Replica;
@@ -209,8 +209,8 @@ fn wrong_charge(
     let has_gone_back = |refund: &Refund| refund.state != RefundState::Failed;
     let back = taken.refunds.iter().filter(|refund| has_gone_back(refund));
     match (charge.lot, back.count()) {
-        (Lot::Refunded, 1) | (Lot::Unmatched, 0) => None,
-        (Lot::Pays, 0) => match order {
+        (ChargeDisposition::Refunded, 1) | (ChargeDisposition::Unmatched, 0) => None,
+        (ChargeDisposition::Pays, 0) => match order {
             None => Some("it pays for an order that is not there"),
             Some(order) if order.reference != taken.id => Some("the order is paid otherwise"),
             Some(order) if (order.total, CURRENCY) != money => {
@@ -218,9 +218,12 @@ fn wrong_charge(
             }
             Some(_) => None,
         },
-        (Lot::Owed, _) => Some("it never went back"),
-        (Lot::Refunded, 0) => Some("it is said to have gone back, and has not"),
-        (Lot::Refunded | Lot::Unmatched | Lot::Pays, _) => Some("it went back"),
+        (ChargeDisposition::Owed, _) => Some("it never went back"),
+        (ChargeDisposition::Refunded, 0) => Some("it is said to have gone back, and has not"),
+        (
+            ChargeDisposition::Refunded | ChargeDisposition::Unmatched | ChargeDisposition::Pays,
+            _,
+        ) => Some("it went back"),
     }
 }
 

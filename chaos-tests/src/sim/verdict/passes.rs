@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use domain::ids::VisitorId;
-use domain::room::VisitorPhase;
+use domain::waiting_room::VisitorPhase;
 
 use super::Replica;
 use crate::sim::plan::Plan;

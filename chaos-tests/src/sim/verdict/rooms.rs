@@ -7,9 +7,9 @@ use std::collections::BTreeMap;
 use domain::Sale;
 use domain::ids::{PartnerId, VisitorId};
 use domain::order::Order;
-use domain::room::shuffle::{self, Evidence, Line};
-use domain::room::state::VisitorState;
-use domain::room::{Census, Reason, VisitorPhase};
+use domain::waiting_room::shuffle::{self, Evidence, Line};
+use domain::waiting_room::state::VisitorState;
+use domain::waiting_room::{Census, Reason, VisitorPhase};
 
 use super::Replica;
 use crate::sim::setup::CLUB;
@@ -158,7 +158,7 @@ fn wrong_room(sale: u64, room: &RoomSeen, guests: &GuestBook) -> Vec<String> {
     wrong
 }
 
-fn slow_lane(plan: &domain::room::Plan) -> Option<u8> {
+fn slow_lane(plan: &domain::waiting_room::Plan) -> Option<u8> {
     let first = plan.lanes.get(usize::from(SLOW_LANE))?;
     (first.class == Some(SLOW_CLASS)).then_some(SLOW_LANE)
 }

@@ -4,8 +4,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use domain::books::Account;
-use domain::office::Fate;
+use domain::after_sale::EventStatus;
+use domain::ledger::Account;
 use domain::{Money, Sale, TicketNumber};
 
 use crate::sim::deed::{Counts, Deed};
@@ -158,7 +158,7 @@ impl TicketsSeen {
             is_cash && Money { currency, amount }.currency() == "EUR"
         });
         let mut seen = TicketsSeen {
-            is_cancelled: sale.desk().fate == Fate::Cancelled,
+            is_cancelled: sale.desk().fate == EventStatus::Cancelled,
             imbalance: sale.books().imbalance(),
             taken_cents: taken.map(|leg| leg.amount).sum(),
             ..TicketsSeen::default()

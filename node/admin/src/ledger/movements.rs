@@ -2,9 +2,9 @@
 
 use std::collections::HashMap;
 
-use domain::books::{Account, Books};
+use domain::after_sale::Source;
 use domain::ids::{OrderId, PartnerId};
-use domain::office::Source;
+use domain::ledger::{Account, Ledger};
 use domain::season::Standing;
 use domain::{DisputeStage, Payment, Sale};
 use payments::PaymentId;
@@ -20,7 +20,7 @@ pub enum Collector {
 /// The amounts that moved at providers for each order, with their times.
 pub type Times = HashMap<OrderId, Vec<(i64, u64)>>;
 
-pub fn times(books: &Books) -> Times {
+pub fn times(books: &Ledger) -> Times {
     let mut times = Times::new();
     for posting in books.postings() {
         let at_provider = posting

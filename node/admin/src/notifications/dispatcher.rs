@@ -5,12 +5,12 @@ use std::sync::{Arc, Mutex, PoisonError, Weak};
 use std::time::{Duration, Instant};
 
 use actors::SaleHandle;
-use actors::clerk::{Post, Round};
+use actors::outbox_worker::{Destinations, Round};
 use anyhow::{Context as _, anyhow, ensure};
 use async_trait::async_trait;
+use domain::after_sale::Position;
 use domain::command::{Delivery, Service};
 use domain::ids::PartnerId;
-use domain::office::Position;
 use onsale_auth::breaker::{Breaker, Breakers, Kind};
 use onsale_engine::privacy::Decryptor;
 use onsale_engine::routing::{ClusterRouter, Router as _};
@@ -167,7 +167,7 @@ impl Dispatcher {
 }
 
 #[async_trait]
-impl Post for Dispatcher {
+impl Destinations for Dispatcher {
     async fn deliver(&self, sale: &SaleHandle, from: Position) -> Round {
         if let Some(lane) = self.lanes.get(&from.destination) {
             if lane.breaker.admit().is_err() {

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use domain::Sale;
+use domain::after_sale::{EventStatus, OutboxEntry, OutboxTopic};
 use domain::ids::{OrderId, PartnerId};
-use domain::office::{Fate, News, What};
 use domain::rejection::Rejection;
 use domain::vault::Envelope;
 use onsale_api::privacy::Person;
@@ -26,7 +26,7 @@ const DRAWN_MAX: usize = 50;
 pub struct Draft {
     /// The place of the news, counted from 1.
     pub sequence: u32,
-    news: News,
+    news: OutboxEntry,
     subject: Subject,
     /// Empty until `open`.
     pub to: Person,
@@ -43,7 +43,7 @@ pub struct Letterhead<'a> {
     pub event_id: u64,
     pub name: &'a str,
     pub trials: u32,
-    pub fate: Fate,
+    pub fate: EventStatus,
     pub opens_at_ms: u64,
     pub map: &'a SeatMap,
     pub key: Option<EventKey>,
@@ -72,17 +72,19 @@ fn is_reachable(carries: Carries, contact: Option<&Arc<Envelope>>) -> bool {
     }
 }
 
-fn is_for(carries: Carries, what: What) -> bool {
+fn is_for(carries: Carries, what: OutboxTopic) -> bool {
     match (carries, what) {
-        (Carries::Accounting, what) => what == What::Posting,
-        (_, What::Posting) => false,
-        (Carries::Orders, what) => !matches!(what, What::Addressed { .. } | What::Reminder),
-        (Carries::Paper, what) => matches!(what, What::Addressed { paper: true, .. }),
-        (Carries::Invoices, What::Returned { amount, credit }) => amount + credit > 0,
-        (_, What::Returned { amount, .. }) => amount > 0,
-        (Carries::Invoices, what) => matches!(what, What::Addressed { invoice: true, .. }),
+        (Carries::Accounting, what) => what == OutboxTopic::Posting,
+        (_, OutboxTopic::Posting) => false,
+        (Carries::Orders, what) => {
+            !matches!(what, OutboxTopic::Addressed { .. } | OutboxTopic::Reminder)
+        }
+        (Carries::Paper, what) => matches!(what, OutboxTopic::Addressed { paper: true, .. }),
+        (Carries::Invoices, OutboxTopic::Returned { amount, credit }) => amount + credit > 0,
+        (_, OutboxTopic::Returned { amount, .. }) => amount > 0,
+        (Carries::Invoices, what) => matches!(what, OutboxTopic::Addressed { invoice: true, .. }),
         (Carries::Mail | Carries::Sms, what) => {
-            !matches!(what, What::Placed | What::PaymentChanged)
+            !matches!(what, OutboxTopic::Placed | OutboxTopic::PaymentChanged)
         }
     }
 }
@@ -102,7 +104,7 @@ impl Draft {
             only.is_none_or(|only| only == partner) && is_reachable(carries, contact)
         };
         let subject = match news.what {
-            What::Posting => {
+            OutboxTopic::Posting => {
                 let mut posting = ledger::posting(sale.books(), news.subject)?;
                 // A partner learns only of its own account.
                 let legs = posting["legs"].as_array_mut()?;
@@ -111,16 +113,17 @@ impl Draft {
                 });
                 (!legs.is_empty()).then_some(Subject::Posting(posting))?
             }
-            What::Reminder => {
+            OutboxTopic::Reminder => {
                 let kept = sale.reminder(news.subject)?;
                 is_meant(kept.partner, Some(&kept.envelope))
                     .then(|| Subject::Reminder(Arc::clone(&kept.envelope)))?
             }
             what => {
                 let whole = WholeOrder::of(sale, sale.nth_order(news.subject)?)?;
-                let is_empty = matches!(what, What::Addressed { .. } | What::Reissued)
-                    && matches!(carries, Carries::Mail | Carries::Sms | Carries::Paper)
-                    && !whole.tickets.iter().any(|ticket| ticket.is_buyers);
+                let is_empty =
+                    matches!(what, OutboxTopic::Addressed { .. } | OutboxTopic::Reissued)
+                        && matches!(carries, Carries::Mail | Carries::Sms | Carries::Paper)
+                        && !whole.tickets.iter().any(|ticket| ticket.is_buyers);
                 (is_meant(whole.order.partner, whole.contact.as_ref()) && !is_empty)
                     .then(|| Subject::Order(Box::new(whole)))?
             }
@@ -170,7 +173,7 @@ impl Draft {
             Subject::Order(_) | Subject::Reminder(_) => json!({}),
         };
         data["event_id"] = head.event_id.into();
-        if let What::Returned { amount, credit } = self.news.what {
+        if let OutboxTopic::Returned { amount, credit } = self.news.what {
             (data["amount"], data["credit"]) = (amount.into(), credit.into());
         }
         let address = address(carries, contact).cloned().unwrap_or_default();
@@ -207,16 +210,16 @@ impl Draft {
     fn kind(&self, carries: Carries) -> &'static str {
         match (carries, self.news.what) {
             (Carries::Paper, _) => "paper.requested",
-            (Carries::Invoices, What::Returned { .. }) => "invoice.credited",
+            (Carries::Invoices, OutboxTopic::Returned { .. }) => "invoice.credited",
             (Carries::Invoices, _) => "invoice.requested",
-            (_, What::Placed | What::Addressed { .. }) => "order.placed",
-            (_, What::Reissued) => "order.reissued",
-            (_, What::Returned { .. }) => "order.returned",
-            (_, What::PaymentChanged) => "order.payment_changed",
-            (_, What::EventMoved) => "event.moved",
-            (_, What::EventCancelled) => "event.cancelled",
-            (_, What::Reminder) => "event.opening_soon",
-            (_, What::Posting) => "books.posted",
+            (_, OutboxTopic::Placed | OutboxTopic::Addressed { .. }) => "order.placed",
+            (_, OutboxTopic::Reissued) => "order.reissued",
+            (_, OutboxTopic::Returned { .. }) => "order.returned",
+            (_, OutboxTopic::PaymentChanged) => "order.payment_changed",
+            (_, OutboxTopic::EventMoved) => "event.moved",
+            (_, OutboxTopic::EventCancelled) => "event.cancelled",
+            (_, OutboxTopic::Reminder) => "event.opening_soon",
+            (_, OutboxTopic::Posting) => "books.posted",
         }
     }
 
@@ -258,12 +261,12 @@ impl Draft {
                 }
             });
         match (self.news.what, head.fate) {
-            (What::Returned { amount, .. }, _) => About::Refund {
+            (OutboxTopic::Returned { amount, .. }, _) => About::Refund {
                 amount: ledger::shown(amount, currency),
             },
             (
-                What::EventMoved,
-                Fate::Postponed {
+                OutboxTopic::EventMoved,
+                EventStatus::Postponed {
                     starts_at_ms,
                     answer_until_ms,
                     ..
@@ -272,8 +275,8 @@ impl Draft {
                 to: moment(starts_at_ms),
                 answer_until: moment(answer_until_ms),
             },
-            (What::EventMoved | What::EventCancelled, _) => About::Cancelled,
-            (What::Addressed { .. }, _) if !currency.is_empty() => About::Order {
+            (OutboxTopic::EventMoved | OutboxTopic::EventCancelled, _) => About::Cancelled,
+            (OutboxTopic::Addressed { .. }, _) if !currency.is_empty() => About::Order {
                 total: ledger::shown(total, currency),
                 tickets: tickets.collect(),
             },

@@ -1,6 +1,6 @@
 //! Brings the spellings of one text to one form, which is then hashed. Hashes are stored, so these forms must not change.
 
-use domain::entry::folded;
+use domain::check_in::folded;
 
 /// The digits at the end of a phone number that its national and its international form share.
 const TAIL_DIGITS: usize = 7;

@@ -179,7 +179,7 @@ impl CounterOrder {
 
 impl Holder {
     pub fn into_person(self) -> Result<Person, Problem> {
-        text("holder", &domain::entry::folded(&self.holder), true)?;
+        text("holder", &domain::check_in::folded(&self.holder), true)?;
         Ok(Person {
             name: personal("holder", &self.holder)?,
             document: personal("document", &self.document)?,
@@ -192,7 +192,7 @@ impl Holder {
 /// Checks a text that is to be sealed: a sale cannot.
 fn personal(field: &str, given: &str) -> Result<String, Problem> {
     text(field, given, false)?;
-    if given.len() > domain::office::TEXT_MAX {
+    if given.len() > domain::after_sale::TEXT_MAX {
         return Err(Problem::bad_request(format!("{field}: is too long")));
     }
     Ok(given.trim().into())

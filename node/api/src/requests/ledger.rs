@@ -1,9 +1,9 @@
 //! Bodies and queries about the books.
 
+use domain::after_sale::voucher_key;
+use domain::check_in::folded;
 use domain::command::{Service, Transfer};
-use domain::entry::folded;
 use domain::ids::PartnerId;
-use domain::office::voucher_key;
 use domain::price::Word;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};

@@ -3,7 +3,7 @@
 use domain::command::PaymentReference;
 use domain::ids::{BuyerId, ChannelId, HoldId, OrderId, PartnerId};
 use domain::outcome::SeatRun;
-use domain::price::{TicketWish, Wishes, Word};
+use domain::price::{PurchaseOptions, TicketChoice, Word};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -123,7 +123,7 @@ pub struct Lost {
     pub payment: PaymentReference,
     pub seats: Vec<SeatRun>,
     pub reissues: Vec<u16>,
-    pub wishes: Option<Wishes>,
+    pub wishes: Option<PurchaseOptions>,
     /// The total and currency that it must come to; `None`: any will do.
     pub price: Option<(i64, String)>,
     pub provider: Option<Word>,
@@ -194,8 +194,8 @@ impl Reinstate {
         })
     }
 
-    fn wishes(&self) -> Result<Option<Wishes>, Problem> {
-        let mut wishes = Wishes::default();
+    fn wishes(&self) -> Result<Option<PurchaseOptions>, Problem> {
+        let mut wishes = PurchaseOptions::default();
         match self.trip.as_slice() {
             [] => {}
             [from, to] => wishes.trip = Some((word("trip", from)?, word("trip", to)?)),
@@ -203,7 +203,7 @@ impl Reinstate {
         }
         if let Some(price) = &self.price {
             for same in price.ticket_types.chunk_by(|one, next| one == next) {
-                wishes.tickets.push(TicketWish {
+                wishes.tickets.push(TicketChoice {
                     kind: word("price.ticket_types", &same[0])?,
                     count: u16::try_from(same.len()).unwrap_or(u16::MAX),
                 });
@@ -212,7 +212,7 @@ impl Reinstate {
             wishes.codes = codes.collect::<Result<_, _>>()?;
             wishes.member = word("price.member", &price.member)?;
         }
-        Ok((wishes != Wishes::default()).then_some(wishes))
+        Ok((wishes != PurchaseOptions::default()).then_some(wishes))
     }
 }
 

@@ -2,8 +2,8 @@
 
 use domain::command::Command;
 use domain::ids::{ChannelId, PartnerId, VisitorId};
-use domain::room::LaneRules;
-use domain::room::pace::Ceilings;
+use domain::waiting_room::LaneRules;
+use domain::waiting_room::pace::Ceilings;
 use onsale_auth::pass;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};

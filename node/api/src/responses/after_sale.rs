@@ -1,4 +1,4 @@
-//! The shapes of answers that `serve::admin` and `office` write as plain JSON. They exist for the OpenAPI document; the
+//! The shapes of answers that the use cases write as plain JSON. They exist for the OpenAPI document; the
 //! matrix of routes (`node/tests/admin/matrix.rs`) holds each answer to them.
 
 use schemars::JsonSchema;

@@ -1,4 +1,4 @@
-//! Uploads of scanners and the check-in report.
+//! Uploads of scanners and the check-in report. Only the OpenAPI document uses these; see `after_sale`.
 
 use schemars::JsonSchema;
 

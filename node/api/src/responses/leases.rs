@@ -1,4 +1,4 @@
-//! Seats that a box office sells offline.
+//! Seats that a box office sells offline. Only the OpenAPI document uses these; see `after_sale`.
 
 use schemars::JsonSchema;
 

@@ -1,4 +1,4 @@
-//! Balances, postings and settlements.
+//! Balances, postings and settlements. Only the OpenAPI document uses these; see `after_sale`.
 
 use schemars::JsonSchema;
 

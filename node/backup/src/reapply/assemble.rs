@@ -3,9 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use domain::books::Account;
+use domain::after_sale::{AfterSaleState, EventStatus, OutboxEntry, OutboxTopic};
 use domain::ids::OrderId;
-use domain::office::{Fate, News, OfficeState, What};
+use domain::ledger::Account;
 use domain::policy::Policy;
 use domain::season::PINNED_MS;
 use domain::state::SaleState;
@@ -180,7 +180,7 @@ fn put_tables(state: &mut SaleState, records: &BTreeMap<&OrderId, &Record>, plan
     state.prices.of_holds.sort_unstable_by_key(|(id, _)| *id);
 }
 
-fn put_tickets(office: &mut OfficeState, records: &BTreeMap<&OrderId, &Record>) {
+fn put_tickets(office: &mut AfterSaleState, records: &BTreeMap<&OrderId, &Record>) {
     (office.cases, office.stubs) = Default::default();
     for (id, record) in records {
         office
@@ -206,14 +206,14 @@ fn put_tickets(office: &mut OfficeState, records: &BTreeMap<&OrderId, &Record>) 
 
 /// Gives each order the policy that it was placed under. The current one stays in force.
 fn put_policies(
-    office: &mut OfficeState,
-    recorded: &OfficeState,
+    office: &mut AfterSaleState,
+    recorded: &AfterSaleState,
     versions: &Versions<'_>,
     plan: &Plan,
     orders: u32,
 ) {
     let plain = Arc::<Policy>::default();
-    let at = |office: &OfficeState, number: u32| {
+    let at = |office: &AfterSaleState, number: u32| {
         let found = office
             .desk
             .policies
@@ -246,8 +246,8 @@ fn put_policies(
 
 /// Appends the missing postings, and the notifications that the backed-up cluster had not sent yet.
 fn put_ledger(
-    office: &mut OfficeState,
-    recorded: &OfficeState,
+    office: &mut AfterSaleState,
+    recorded: &AfterSaleState,
     versions: &Versions<'_>,
     plan: &Plan,
 ) {
@@ -297,22 +297,24 @@ fn put_ledger(
             .filter_map(|news| {
                 let then = news.subject as usize;
                 let subject = match news.what {
-                    What::Reminder | What::EventMoved | What::EventCancelled => return None,
-                    What::Posting => *numbers.get(&then)?,
+                    OutboxTopic::Reminder
+                    | OutboxTopic::EventMoved
+                    | OutboxTopic::EventCancelled => return None,
+                    OutboxTopic::Posting => *numbers.get(&then)?,
                     _ => plan
                         .records
                         .get(&versions.recorded.state.orders.get(then)?.id)?
                         .number()?,
                 };
-                Some(News { subject, ..*news })
+                Some(OutboxEntry { subject, ..*news })
             }),
     );
 }
 
 /// Updates the lists and sums that mention orders.
 fn put_lists(
-    office: &mut OfficeState,
-    recorded: &OfficeState,
+    office: &mut AfterSaleState,
+    recorded: &AfterSaleState,
     versions: &Versions<'_>,
     plan: &Plan,
 ) {
@@ -346,7 +348,7 @@ fn put_lists(
     }
     office.groups.extend(groups);
 
-    if office.desk.fate == Fate::Cancelled {
+    if office.desk.fate == EventStatus::Cancelled {
         office.desk.swept = 0;
     }
     // These sums cannot be split by order.

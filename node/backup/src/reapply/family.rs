@@ -5,9 +5,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use domain::books::{Account, Cause};
+use domain::after_sale::Source;
 use domain::ids::{HoldId, OrderId, PartnerId};
-use domain::office::Source;
+use domain::ledger::{Account, Cause};
 
 use super::record::{Record, TRANSFERS, Versions};
 

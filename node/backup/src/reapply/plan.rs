@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use domain::books::Posting;
 use domain::ids::{HoldId, OrderId};
+use domain::ledger::Posting;
 use onsale_api::text::id_text;
 
 use super::record::{self, PricedHold, Record, Records, Versions, pick};

@@ -3,16 +3,16 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use domain::books::{Account, Posting};
+use domain::after_sale::{Case, TicketRecord};
 use domain::hold::Hold;
 use domain::ids::{BuyerId, ChannelId, HoldId, OrderId, PartnerId};
-use domain::office::{Case, Stub};
+use domain::ledger::{Account, Posting};
 use domain::order::{Order, OrderState};
 use domain::outcome::{SeatRun, SeatRuns};
 use domain::price::{Price, Word};
 use domain::season::{PURCHASE, Season};
 use domain::state::SaleState;
-use domain::{Charge, Lot, Payment, Stage};
+use domain::{Charge, ChargeDisposition, Payment, Stage};
 use sha2::{Digest as _, Sha256};
 
 /// The ID under which postings without an order stand.
@@ -38,7 +38,7 @@ pub struct Record {
     /// The hold that waits for the payment, or that the season ticket has pinned.
     pub hold: Option<PricedHold>,
     pub case: Option<Case>,
-    pub stubs: BTreeMap<u16, Stub>,
+    pub stubs: BTreeMap<u16, TicketRecord>,
     pub generations: BTreeMap<u16, u16>,
     /// Each with its number in the ledger.
     pub postings: Vec<(usize, Posting)>,
@@ -298,7 +298,7 @@ impl Record {
                     .charges
                     .iter()
                     .any(|it| it.reference == charge.reference);
-                charge.lot == Lot::Unmatched && (is_known || payment.is_open)
+                charge.lot == ChargeDisposition::Unmatched && (is_known || payment.is_open)
             })
     }
 

@@ -6,7 +6,7 @@ use domain::command::{Command, PaymentReference, Service};
 use domain::ids::{HoldId, OrderId, PartnerId, SaleId};
 use domain::order::OrderState;
 use domain::outcome::Outcome;
-use domain::season::{Heard, Standing};
+use domain::season::{Standing, StepReply};
 use proto::log::v1 as log;
 
 use super::carry_over::{COMPLETE_MS, EVENT, LATER_MS, MOMENT_MS, fence, purchase, sale_entry};
@@ -72,7 +72,7 @@ fn season_histories(without_hold: Sale, with_hold: Sale) -> [Vec<Sale>; 3] {
             for (event, ask) in errand.asks.clone() {
                 send(&mut histories, event, PartnerId(0), ask);
             }
-            let conclusion = errand.conclude(&[Heard::Done; 2], 0).unwrap();
+            let conclusion = errand.conclude(&[StepReply::Done; 2], 0).unwrap();
             send(&mut histories, errand.home, PartnerId(0), conclusion);
         }
     }
@@ -90,10 +90,10 @@ fn run_errands(sales: &mut [Sale]) {
             PartnerId(0),
             ask.clone().into(),
         ) {
-            Outcome::Rejected(why) => Heard::Refused(why),
-            _ => Heard::Done,
+            Outcome::Rejected(why) => StepReply::Refused(why),
+            _ => StepReply::Done,
         };
-        let heard: Vec<Heard> = errand.asks.iter().map(ask).collect();
+        let heard: Vec<StepReply> = errand.asks.iter().map(ask).collect();
         apply(
             &mut sales[0],
             PartnerId(0),

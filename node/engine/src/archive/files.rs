@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::{fs, io};
 
-use actors::shelf::Shelved;
+use actors::archive::ArchivedBytes;
 use onsale_auth::secret::random;
 use ring::aead::{AES_256_GCM, Aad, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
 
@@ -63,7 +63,7 @@ impl File {
     }
 }
 
-impl Shelved for File {
+impl ArchivedBytes for File {
     fn read(&self) -> io::Result<Vec<u8>> {
         let named = |why: &dyn std::fmt::Display| {
             io::Error::other(format!("{}: {why}", self.path.display()))

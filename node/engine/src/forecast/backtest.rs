@@ -6,7 +6,7 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use domain::room::pace::{Ceilings, Look, Pace as Law};
+use domain::waiting_room::pace::{Ceilings, Look, Pace as Law};
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
 

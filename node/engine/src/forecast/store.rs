@@ -1,11 +1,11 @@
 //! The curves of the sales a node leads, and the latest outlook of each. Figures come in every other
-//! second (`observe`), outlooks from `work`; read by the cluster API. A curve begins when this node begins
+//! second (`monitoring`), outlooks from `work`; read by the cluster API. A curve begins when this node begins
 //! to lead the sale, and is forgotten when it does not any more or the sale has ended.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use actors::sale::Figures;
+use actors::sale::SaleStats;
 use actors::size::Size;
 use domain::ids::SaleId;
 use domain::rejection::Phase;
@@ -93,7 +93,7 @@ impl ForecastStore {
         self.pages().retain(|sale, _| led.contains(sale));
     }
 
-    pub fn note(&self, sale: SaleId, figures: &Figures) {
+    pub fn note(&self, sale: SaleId, figures: &SaleStats) {
         let counts = &figures.counts;
         let taken = counts.held.saturating_add(counts.sold);
         let sample = Sample {
@@ -207,8 +207,8 @@ mod tests {
     use super::*;
     use crate::forecast::{Forecaster as _, Model, Smoothing};
 
-    fn figures(sold: u32, phase: Phase) -> Figures {
-        Figures {
+    fn figures(sold: u32, phase: Phase) -> SaleStats {
+        SaleStats {
             phase,
             counts: Counts {
                 free: 5_000 - sold,

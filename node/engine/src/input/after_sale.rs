@@ -1,9 +1,9 @@
 //! The commands that the messages of `AfterSaleService` ask for.
 
 use domain::TicketNumber;
+use domain::after_sale::{Deal, TEXT_MAX, voucher_key};
 use domain::command::{Command, MakeDeal, Payer, PaymentReference, Service};
 use domain::ids::{BuyerId, HoldId, OrderId};
-use domain::office::{Deal, TEXT_MAX, voucher_key};
 use domain::price::{TICKETS_MAX, Word};
 use proto::channel::v1 as pb;
 use proto::channel::v1::make_deal_request::Deal as Asked;

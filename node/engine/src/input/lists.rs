@@ -1,10 +1,10 @@
 //! The lists of a partner's request: which seats a hold asks for, and what else is wanted.
 
+use actors::codec::command::options::{CODES_MAX, TYPES_MAX};
 use actors::codec::command::place_hold::{LINES_MAX, SEATS_MAX, SECTIONS_MAX};
-use actors::codec::command::wishes::{CODES_MAX, TYPES_MAX};
 use domain::command::{CategoryChoice, HoldLine};
 use domain::ids::SeatRef;
-use domain::price::{TicketWish, Wishes, Word};
+use domain::price::{PurchaseOptions, TicketChoice, Word};
 use proto::channel::v1::hold_line::Line;
 use proto::channel::v1::{
     BestAvailable, ChosenSeats, GeneralAdmission, PlaceHoldRequest, TicketCount, Trip,
@@ -18,7 +18,7 @@ pub struct Lists {
     pub(super) lines: Vec<HoldLine>,
     pub(super) seats: Vec<SeatRef>,
     pub(super) sections: Vec<u16>,
-    pub(super) wishes: Wishes,
+    pub(super) wishes: PurchaseOptions,
 }
 
 impl Lists {
@@ -67,7 +67,7 @@ impl Lists {
             let types = &self.wishes.tickets[named..];
             let tickets: u32 = types.iter().map(|wish| u32::from(wish.count)).sum();
             if tickets == 0 {
-                self.wishes.tickets.push(TicketWish {
+                self.wishes.tickets.push(TicketChoice {
                     kind: Word::default(),
                     count: seats,
                 });
@@ -86,7 +86,7 @@ impl Lists {
         );
         self.wishes.total_max = request.total_max;
         self.wishes.trip = read_trip(request.trip.as_ref(), violations);
-        self.wishes != Wishes::default()
+        self.wishes != PurchaseOptions::default()
     }
 
     fn chosen(&mut self, field: &str, chosen: &ChosenSeats, violations: &mut Violations) {
@@ -160,7 +160,7 @@ impl Lists {
 pub fn read_types(
     tickets: &[TicketCount],
     field: &str,
-    wishes: &mut Vec<TicketWish>,
+    wishes: &mut Vec<TicketChoice>,
     violations: &mut Violations,
 ) {
     for TicketCount { ticket_type, count } in tickets {
@@ -168,7 +168,7 @@ pub fn read_types(
             0 => 0,
             count => violations.quantity(field, count),
         };
-        wishes.push(TicketWish {
+        wishes.push(TicketChoice {
             kind: word(field, ticket_type, violations),
             count,
         });
@@ -179,7 +179,7 @@ pub fn read_types(
 pub fn read_buyer(
     codes: &[String],
     member: &str,
-    wishes: &mut Wishes,
+    wishes: &mut PurchaseOptions,
     violations: &mut Violations,
 ) {
     if codes.len() > CODES_MAX {

@@ -3,8 +3,8 @@
 
 use std::sync::Arc;
 
+use domain::check_in::folded;
 use domain::command::Command;
-use domain::entry::folded;
 use domain::vault::Envelope;
 use onsale_api::privacy::Person;
 use proto::channel::v1 as pb;

@@ -9,12 +9,12 @@ mod waiting_room;
 
 use std::collections::BTreeMap;
 
-use actors::sale::Figures;
+use actors::sale::SaleStats;
 use actors::size::Size;
 use cluster::types::GroupId;
 use domain::ids::ChannelId;
 use domain::rejection::Phase;
-use domain::room::Census;
+use domain::waiting_room::Census;
 use prometheus::{
     IntCounter, IntCounterVec, IntGauge, IntGaugeVec, Opts, Registry,
     register_int_gauge_with_registry,
@@ -96,7 +96,7 @@ pub struct Before {
 }
 
 impl Before {
-    pub fn of(figures: &Figures) -> Before {
+    pub fn of(figures: &SaleStats) -> Before {
         let room = figures.room.as_ref();
         Before {
             phase: figures.phase,
@@ -106,7 +106,7 @@ impl Before {
 }
 
 impl Totals {
-    pub fn add(&mut self, figures: &Figures, before: Option<&Before>, pace: Pace) {
+    pub fn add(&mut self, figures: &SaleStats, before: Option<&Before>, pace: Pace) {
         self.office.add(&figures.office);
         self.oversold += figures.oversold_seats;
         for (channel, seats) in &figures.channel_seats {

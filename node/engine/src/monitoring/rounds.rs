@@ -8,7 +8,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use actors::Sales;
-use actors::sale::{Figures, SaleHandle};
+use actors::sale::{SaleHandle, SaleStats};
 use cluster::Cluster;
 use cluster::types::{GroupId, ROOT_GROUP};
 use domain::ids::SaleId;
@@ -174,7 +174,7 @@ async fn round(source: &Source, last: &mut Last) -> (Totals, usize, BTreeSet<(Sa
     (totals, asked, troubles)
 }
 
-async fn figures(sale: &SaleHandle) -> Result<Figures, Trouble> {
+async fn figures(sale: &SaleHandle) -> Result<SaleStats, Trouble> {
     let answered = timeout(ANSWER_LIMIT, sale.figures()).await;
     match answered {
         Ok(Ok(Some(figures))) => Ok(figures),

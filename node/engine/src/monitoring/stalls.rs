@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use actors::sale::RoomView;
 use domain::rejection::Phase;
-use domain::room::RoomPhase;
+use domain::waiting_room::RoomPhase;
 use tokio::time::Instant;
 
 /// So long a room may let nobody in, whatever it aims at.
@@ -115,7 +115,7 @@ fn patience(target_per_1000_s: u64) -> Duration {
 
 #[cfg(test)]
 mod tests {
-    use domain::room::Census;
+    use domain::waiting_room::Census;
 
     use super::*;
     use crate::example::open_room;

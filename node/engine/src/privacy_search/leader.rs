@@ -24,14 +24,14 @@ const LOOK_AGAIN: Duration = Duration::from_millis(50);
 
 /// Waits for a leader until the deadline.
 pub(super) async fn ask(
-    whereabouts: &dyn Router,
+    router: &dyn Router,
     request: FindEnvelopesRequest,
     until: Instant,
 ) -> Result<FindEnvelopesResponse, SearchFailure> {
     let asking = async {
         loop {
-            let page = match whereabouts.keeper(SaleId(request.event_id)) {
-                Owner::Here => here(whereabouts, request.clone()).await,
+            let page = match router.keeper(SaleId(request.event_id)) {
+                Owner::Here => here(router, request.clone()).await,
                 Owner::There(channel) => match VaultServiceClient::new(channel)
                     .find_envelopes(request.clone())
                     .await
@@ -52,10 +52,10 @@ pub(super) async fn ask(
     Ok(page.map_err(|_| SearchFailure::Unread(request.event_id))??)
 }
 
-pub async fn here(whereabouts: &dyn Router, request: FindEnvelopesRequest) -> Page {
+pub async fn here(router: &dyn Router, request: FindEnvelopesRequest) -> Page {
     let id = SaleId(request.event_id);
-    let starts_at_ms = whereabouts.event(id)?.starts_at_ms.try_into().unwrap_or(0);
-    let replica = whereabouts.replica(id)?;
+    let starts_at_ms = router.event(id)?.starts_at_ms.try_into().unwrap_or(0);
+    let replica = router.replica(id)?;
     replica.prove().await.ok()?;
     let asked = request.clone();
     let noted = move |noted: &ArchiveNote| noted.vault.answer(&asked);

@@ -3,9 +3,9 @@
 //! A sale that has lost a refund in a restore uses its number again. The provider takes that for a retry, and reports the
 //! lost refund. Its money counts towards the new one: a new number for the full amount would pay the same tickets twice.
 
-use actors::cashier::Terms;
+use actors::payment_worker::Terms;
 use domain::sale::Due;
-use domain::{Lot, Money, Payment};
+use domain::{ChargeDisposition, Money, Payment};
 use payments::PaymentId;
 use payments::sandbox::{Charge, Refund, RefundState, Standing};
 
@@ -39,7 +39,8 @@ impl Provider {
         });
 
         // The rest of a whole refund was paid under later numbers. If one of those fails, so has the refund.
-        if let Some(ours) = ours.filter(|ours| ours.lot == Lot::Refunded && ours.parts().is_empty())
+        if let Some(ours) =
+            ours.filter(|ours| ours.lot == ChargeDisposition::Refunded && ours.parts().is_empty())
             && !is_repaid(charge)
             && charge
                 .refunds

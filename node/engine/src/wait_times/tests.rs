@@ -1,7 +1,7 @@
 //! Who is followed and what is learned of them, without a sale.
 
 use domain::ids::PartnerId;
-use domain::room::{Census, RoomPhase};
+use domain::waiting_room::{Census, RoomPhase};
 use prometheus::proto::Metric;
 
 use super::*;

@@ -3,7 +3,7 @@
 //! Each event checks its hold again when the money has come. The look at the holds here only spares the buyer a payment that
 //! would go back.
 
-use actors::codec::answer::Told;
+use actors::codec::answer::AnswerDetail;
 use domain::ids::SaleId;
 use domain::rejection::Rejection;
 use onsale_engine::input::Violations;
@@ -37,7 +37,7 @@ impl Seasons {
         let (first, payment) = (payment.event_id, payment.clone());
         let until = self.admit(&request, first, &request.get_ref().other_event_ids)?;
         // Reopening a trial would refund the payment and cancel the parts of real events.
-        let is_trial = |event: SaleId| partners.whereabouts.event(event).map(|it| it.test_mode);
+        let is_trial = |event: SaleId| partners.router.event(event).map(|it| it.test_mode);
         let mut check = Violations::default();
         if (parts.iter()).any(|(event, _)| is_trial(*event) != is_trial(SaleId(first))) {
             check.add(
@@ -52,7 +52,7 @@ impl Seasons {
         checked.map_err(|_| status::failed(FailureReason::DeadlinePassed, 0))??;
         let begun = self.sales.decide_for(request).await;
         match begun.map_err(|refused| at_event(first, refused))?.told {
-            Some(Told::Payment(payment)) => Ok(page.put_into(*payment)),
+            Some(AnswerDetail::Payment(payment)) => Ok(page.put_into(*payment)),
             // It was over so long ago that it is forgotten.
             _ => Err(status::rejected(Rejection::UnknownPayment, 0)),
         }

@@ -10,7 +10,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::task::{Context, Poll, ready};
 
 use actors::calls::Answers;
-use actors::codec::answer::{self, Answer, At, Told};
+use actors::codec::answer::{self, Answer, AnswerDetail, At};
 use bytes::{Bytes, BytesMut};
 use onsale_api::rejection;
 use onsale_engine::answers::{BUSY, Ending, heads};
@@ -249,7 +249,7 @@ impl Replies {
 
 /// Packed answers as messages.
 pub fn results(packed: &[u8], pages: Option<&Pages>) -> impl Iterator<Item = SessionResult> {
-    answer::decode_told(packed).map(move |(call_id, answer, told)| {
+    answer::decode_detailed(packed).map(move |(call_id, answer, told)| {
         let page = pages.and_then(|pages| pages.get(&call_id));
         SessionResult {
             call_id,
@@ -258,15 +258,15 @@ pub fn results(packed: &[u8], pages: Option<&Pages>) -> impl Iterator<Item = Ses
     })
 }
 
-pub fn result(answer: Answer, told: Option<Told>, page: Option<&Page>) -> Outcome {
+pub fn result(answer: Answer, told: Option<AnswerDetail>, page: Option<&Page>) -> Outcome {
     let cost = match (told, &answer, page) {
-        (Some(Told::Payment(payment)), Answer::Done { log_index, .. }, Some(page)) => {
+        (Some(AnswerDetail::Payment(payment)), Answer::Done { log_index, .. }, Some(page)) => {
             return Outcome::Payment(StartPaymentResponse {
                 payment: Some(page.put_into(*payment)),
                 log_index: *log_index,
             });
         }
-        (Some(Told::Cost(cost)), _, _) => Some(cost),
+        (Some(AnswerDetail::Cost(cost)), _, _) => Some(cost),
         _ => None,
     };
     match answer {

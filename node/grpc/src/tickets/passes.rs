@@ -134,7 +134,7 @@ impl Tickets {
         let sale = SaleId(request.get_ref().event_id);
         let ticket = self.get_tickets(request).await?.into_inner().tickets.pop();
         let ticket = ticket.ok_or_else(|| status::rejected(Rejection::UnknownTicket, 0))?;
-        let event = self.entrance.whereabouts().event(sale);
+        let event = self.entrance.router().event(sale);
         face(
             event.ok_or_else(|| status::failed(FailureReason::UnknownEvent, 0))?,
             ticket,

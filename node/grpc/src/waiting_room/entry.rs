@@ -139,8 +139,8 @@ impl Partners {
     }
 
     fn knows(&self, event: SaleId) -> bool {
-        let whereabouts = &self.whereabouts;
-        whereabouts.replica(event).is_some() || whereabouts.event(event).is_some()
+        let router = &self.router;
+        router.replica(event).is_some() || router.event(event).is_some()
     }
 
     /// Returns the proof of work that is asked for, unless the join brings it.

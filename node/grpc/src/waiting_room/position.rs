@@ -4,7 +4,7 @@
 use actors::sale::RoomView;
 use domain::ids::PartnerId;
 use domain::rejection::Phase;
-use domain::room::{Status, Turn};
+use domain::waiting_room::{Status, Turn};
 use onsale_engine::wait_times::forecast::Flow;
 use proto::channel::v1::{Place, VisitorPhase};
 
@@ -114,7 +114,7 @@ pub fn is_last(place: &Place) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use domain::room::Census;
+    use domain::waiting_room::Census;
     use onsale_engine::example::open_room;
 
     use super::*;

@@ -97,7 +97,7 @@ impl Rooms {
             .unzip();
         if !unknown.is_empty()
             && let Entrance::Partners(partners) = &self.entrance
-            && let Owner::There(channel) = partners.whereabouts.keeper(sale)
+            && let Owner::There(channel) = partners.router.keeper(sale)
         {
             let until = until.min(Instant::now() + LEADER_WAIT);
             let known = ask(channel, reader, sale, visitors, Consistency::Any, until).await;

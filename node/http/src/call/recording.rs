@@ -139,7 +139,7 @@ pub(super) fn open(call: &Call) -> Result<(), Problem> {
 
 /// Returns a part of the call's path if it is an id. Any other text may be a secret or name a buyer.
 fn id_in<'a>(call: &'a Call, name: &str) -> Option<&'a str> {
-    let (text, admin) = (call.text(name), &call.door.admin);
+    let (text, admin) = (call.text(name), &call.app.admin);
     let is_id = match name {
         "event_id" | "group_id" | "node_id" | "place" => text.parse::<u64>().is_ok(),
         "hold_id" | "order_id" => requests::id("id", text).is_ok(),
@@ -198,10 +198,10 @@ impl Recorder {
     /// Returns `None` for a call that needs no entry of its own.
     pub(super) fn of(request: &HttpRequest) -> Option<Recorder> {
         let (author, recording) = opened(request)?;
-        let door = request.app_data::<Data<AppState>>()?;
+        let app = request.app_data::<Data<AppState>>()?;
         (recording != Recording::Quiet && !author.is_recorded()).then(|| Recorder {
-            admin: Arc::clone(&door.admin),
-            runtime: door.runtime.clone(),
+            admin: Arc::clone(&app.admin),
+            runtime: app.runtime.clone(),
             author,
             recording,
             method: request.method().clone(),

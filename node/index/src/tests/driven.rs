@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 
-use actors::feed::{Fed, Room};
+use actors::feed::{FeedItem, Room};
 use domain::ids::SaleId;
 use tokio::sync::mpsc;
 use tokio::task::JoinHandle;
@@ -26,7 +26,7 @@ const HOLD: Act = Act::Hold {
 struct Driven {
     town: Town,
     index: Index,
-    feed: mpsc::Sender<Fed>,
+    feed: mpsc::Sender<FeedItem>,
     ticker: mpsc::Sender<u64>,
     metrics: IndexMetrics,
     worker: JoinHandle<()>,
@@ -66,7 +66,7 @@ impl Driven {
     async fn act(&self, sale: u64, act: Act) {
         let changes = self.town.act(sale, act);
         let sale = SaleId(sale);
-        let fed = Fed::Changes {
+        let fed = FeedItem::Changes {
             sale,
             changes,
             room: Room::default(),
@@ -144,7 +144,7 @@ async fn a_gap_is_closed_from_the_sale() {
     town.act(1, HOLD);
     driven
         .feed
-        .send(Fed::Gap { sale: SaleId(1) })
+        .send(FeedItem::Gap { sale: SaleId(1) })
         .await
         .expect("the worker runs");
     driven.act(1, HOLD).await;
@@ -164,7 +164,7 @@ async fn a_sale_that_is_in_doubt_again_and_again_is_left_alone_for_longer() {
     let town = Town::with(&[1]);
     let driven = Driven::in_memory(&town);
     driven.ticks(3).await;
-    let gap = || Fed::Gap { sale: SaleId(1) };
+    let gap = || FeedItem::Gap { sale: SaleId(1) };
     for _ in 0..60 * 20 {
         driven.feed.send(gap()).await.expect("the worker runs");
         driven.ticks(1).await;
@@ -202,7 +202,7 @@ async fn watermarks_of_many_sales_are_written_less_often() {
             let changes = town.act(sale, HOLD);
             let sale = SaleId(sale);
             let room = Room::default();
-            let fed = Fed::Changes {
+            let fed = FeedItem::Changes {
                 sale,
                 changes,
                 room,

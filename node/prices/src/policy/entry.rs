@@ -1,6 +1,6 @@
 //! Reads the ways in. The event's time zone becomes a table of offsets here, so no sale and no scanner looks one up.
 
-use domain::entry::{Entry, Way};
+use domain::check_in::{CheckInPolicy, EntryRule};
 use domain::policy::ROWS_MAX;
 use jiff::Timestamp;
 use jiff::tz::{Offset, TimeZoneDatabase};
@@ -23,7 +23,7 @@ const EARLIEST_MS: u64 = 1_735_689_600_000;
 const CHANGES_MAX: usize = 60;
 
 impl Reading<'_> {
-    pub(super) fn entry(&mut self, fields: &mut Fields<'_, '_>) -> Entry {
+    pub(super) fn entry(&mut self, fields: &mut Fields<'_, '_>) -> CheckInPolicy {
         let (listed, zone) = (fields.get("entry"), fields.get("time_zone"));
         let ways = self.rows(listed, ROWS_MAX, Self::way);
         let hour = fields
@@ -39,7 +39,7 @@ impl Reading<'_> {
             );
         }
         let offsets = zone.and_then(|zone| self.offsets(zone, hour.unwrap_or(0)));
-        Entry {
+        CheckInPolicy {
             ways,
             offsets: offsets.unwrap_or_default(),
         }
@@ -77,7 +77,7 @@ impl Reading<'_> {
         )
     }
 
-    fn way(&mut self, fields: &mut Fields<'_, '_>) -> Option<Way> {
+    fn way(&mut self, fields: &mut Fields<'_, '_>) -> Option<EntryRule> {
         let days = WEEKDAYS.into_iter().zip(0_u8..);
         let days: Vec<(&str, u8)> = days
             .flat_map(|(day, bit)| [(day, bit), (&day[..3], bit)])
@@ -107,7 +107,7 @@ impl Reading<'_> {
                 .as_str()
                 .is_some_and(|text| text.eq_ignore_ascii_case("any"))
         };
-        Some(Way {
+        Some(EntryRule {
             types: self.names(fields.get("types"), &self.known.types),
             sections: self.places(fields.get("sections"), &self.known.sections),
             doors: fields

@@ -1,7 +1,7 @@
 //! Reads the kinds of tickets of a policy: `config/inventory.md`. Time slots become moments here, so no sale looks up a
 //! time zone.
 
-use domain::entry::{Entry, Way};
+use domain::check_in::{CheckInPolicy, EntryRule};
 use domain::ids::ChannelId;
 use domain::inventory::{Addition, Batch, Corporate, Inventory, Pass, SLOTS_MAX, Slot};
 use domain::policy::{GROUP_MAX, Groups, ROWS_MAX};
@@ -29,7 +29,7 @@ impl Reading<'_> {
     pub(super) fn inventory(
         &mut self,
         fields: &mut Fields<'_, '_>,
-        entry: &mut Entry,
+        entry: &mut CheckInPolicy,
     ) -> Inventory {
         let (passes, tables) = (fields.get("pass"), fields.get("tables"));
         let inventory = Inventory {
@@ -233,7 +233,7 @@ impl Reading<'_> {
         })
     }
 
-    fn slots(&mut self, fields: &mut Fields<'_, '_>, entry: &mut Entry) -> Vec<Slot> {
+    fn slots(&mut self, fields: &mut Fields<'_, '_>, entry: &mut CheckInPolicy) -> Vec<Slot> {
         let (value, zone) = (fields.get("slots"), fields.get("time_zone"));
         let Some((value, window)) = value.zip(self.rows(value, 1, Self::window).pop()) else {
             return Vec::new();
@@ -267,9 +267,9 @@ impl Reading<'_> {
             self.reader.fault(value.span(), what);
         }
         if entry.ways.is_empty() {
-            entry.ways.push(Way {
+            entry.ways.push(EntryRule {
                 entries_max: 1,
-                ..Way::default()
+                ..EntryRule::default()
             });
         }
         // A way for all sections would let a slot's tickets in at any time.
@@ -281,12 +281,12 @@ impl Reading<'_> {
         });
         entry
             .ways
-            .extend(slots.iter().map(|(section, starts_ms)| Way {
+            .extend(slots.iter().map(|(section, starts_ms)| EntryRule {
                 sections: vec![*section],
                 from_ms: starts_ms.saturating_sub(window.early_ms),
                 until_ms: starts_ms + window.lasts_ms,
                 entries_max: 1,
-                ..Way::default()
+                ..EntryRule::default()
             }));
         let slot = |(section, starts_ms)| Slot {
             section,

@@ -1,6 +1,6 @@
 //! Reads a line: its stops, its coaches by the names of their sections, and the fare of every trip.
 
-use domain::entry::folded;
+use domain::check_in::folded;
 use domain::inventory::{Line, SEAT_LEGS_MAX, STOPS_MAX};
 use domain::price::ID_MAX;
 

@@ -3,7 +3,7 @@
 use std::cmp::Reverse;
 
 use domain::ids::PartnerId;
-use domain::policy::{ROWS_MAX, Referral, Returns, Rung, Seller, SellerKind, Supplier};
+use domain::policy::{ROWS_MAX, Referral, RefundTier, Returns, Seller, SellerKind, Supplier};
 use domain::price::WHOLE_PPM;
 
 use super::Reading;
@@ -28,7 +28,7 @@ impl Reading<'_> {
         })
     }
 
-    fn rung(&mut self, fields: &mut Fields<'_, '_>) -> Option<Rung> {
+    fn rung(&mut self, fields: &mut Fields<'_, '_>) -> Option<RefundTier> {
         if self.known.starts_at_ms == 0 {
             self.reader.fault(
                 fields.at(),
@@ -36,7 +36,7 @@ impl Reading<'_> {
             );
         }
         let before = fields.need("before", &mut self.reader);
-        Some(Rung {
+        Some(RefundTier {
             before_ms: self.span(before),
             share_ppm: self.percent(fields.get("percent")).unwrap_or(WHOLE_PPM),
             fee: self.amount(fields.get("fee")).unwrap_or(0),

@@ -1,8 +1,8 @@
 //! Entry rules, and scans that are uploaded later.
 
 use domain::TicketNumber;
+use domain::check_in::{Bearer, Obstacle, Scan};
 use domain::command::Service;
-use domain::entry::{Bearer, Obstacle, Scan};
 use serde_json::Value;
 
 use crate::policy::shop::{DAY_MS, START_MS, Shop, moment, read};

@@ -1,8 +1,8 @@
 //! Passes, additions, tables, batches and corporate orders, by the festival's files.
 
+use domain::after_sale::Deal;
 use domain::command::{Command, Service};
 use domain::ids::{ChannelId, OrderId, VisitorId};
-use domain::office::Deal;
 use domain::outcome::SeatRuns;
 use domain::rejection::Rejection::*;
 use domain::rules::{ChannelRules, SaleRules};
@@ -408,7 +408,7 @@ fn what_makes_a_ticket_stays_once_something_is_sold_but_batches_may_change() {
 fn an_inventory_is_stored_as_ever() {
     let sums = ["festival", "museum", "railway"].map(|name| {
         let house = House::example(name, SaleRules::default(), SPRING);
-        domain::office::key_of(house.sale.inventory().to_bytes()) as u32
+        domain::after_sale::key_of(house.sale.inventory().to_bytes()) as u32
     });
     assert_eq!(sums, [2_190_311_844, 960_516_036, 2_781_292_123]);
 }

@@ -1,8 +1,8 @@
 //! Group buying, by the festival's files: four buyers in 48 hours.
 
+use domain::after_sale::{Deal, GroupStage};
 use domain::command::{PaymentReference, Service};
 use domain::ids::{OrderId, SaleId};
-use domain::office::{Deal, GroupStage};
 use domain::rejection::Rejection::{self, *};
 use domain::rules::SaleRules;
 

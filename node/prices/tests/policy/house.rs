@@ -3,16 +3,16 @@
 
 use std::sync::Arc;
 
+use domain::after_sale::Deal;
+use domain::check_in::Scan;
 use domain::command::{
     CategoryChoice, Command, HoldLine, MakeDeal, Payer, PaymentReference, PlaceHold, Request,
     Service,
 };
-use domain::entry::Scan;
 use domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, SeatRef};
-use domain::office::Deal;
 use domain::outcome::{Outcome, SeatRun, SeatRuns};
 use domain::policy::Policy;
-use domain::price::{TicketWish, Wishes, Word};
+use domain::price::{PurchaseOptions, TicketChoice, Word};
 use domain::rejection::Rejection;
 use domain::rules::SaleRules;
 use domain::{Sale, invariants};
@@ -226,13 +226,13 @@ impl House {
             count += more;
         }
         let word = |text| Word::new(text).unwrap();
-        let wishes = Wishes {
-            tickets: vec![TicketWish {
+        let wishes = PurchaseOptions {
+            tickets: vec![TicketChoice {
                 kind: word(self.kind),
                 count,
             }],
             trip: self.trip.map(|(from, to)| (word(from), word(to))),
-            ..Wishes::default()
+            ..PurchaseOptions::default()
         };
         let hold = HoldId(self.fresh());
         let ask = PlaceHold {

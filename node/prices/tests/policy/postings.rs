@@ -3,9 +3,9 @@
 
 use std::collections::BTreeMap;
 
+use domain::after_sale::Deal;
 use domain::command::{Command, Service, Transfer};
 use domain::ids::OrderId;
-use domain::office::Deal;
 use domain::rejection::Rejection;
 use domain::{Dispute, DisputeStage, Money};
 

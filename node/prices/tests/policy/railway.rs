@@ -1,7 +1,7 @@
 //! Trips on a line, by the railway's files.
 
+use domain::after_sale::Deal;
 use domain::command::Command;
-use domain::office::Deal;
 use domain::outcome::{SeatRun, SeatRuns};
 use domain::rejection::Rejection::*;
 use domain::rules::SaleRules;

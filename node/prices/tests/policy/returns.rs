@@ -1,9 +1,9 @@
 //! The way back: ladder, parts of orders, handing on, the event's fate, leases and unusual orders.
 
 use domain::TicketNumber;
+use domain::after_sale::{Anomaly, Deal, OutboxTopic};
 use domain::command::{Command, Service};
 use domain::ids::OrderId;
-use domain::office::{Deal, Oddity, What};
 use domain::outcome::SeatRun;
 use domain::rejection::Rejection::*;
 
@@ -177,7 +177,7 @@ fn a_postponed_event_asks_first() {
     shop.serve(Service::SweepOrders).unwrap();
     let moved = (0..)
         .map_while(|at| shop.sale.news(at))
-        .filter(|news| news.what == What::EventMoved);
+        .filter(|news| news.what == OutboxTopic::EventMoved);
     assert_eq!((moved.count(), shop.owed(order)), (1, 0));
     assert_eq!(shop.give_back(order, &[0]), Ok(11_000));
     assert!(shop.give_back(knowing, &[]).is_err());
@@ -275,15 +275,15 @@ fn unusual_orders_are_listed_with_their_reason() {
     let [.., last] = [(); 3].map(|()| shop.begin(1, ""));
     shop.now_ms += 300_001;
     shop.pay(last);
-    let listed: Vec<Oddity> = (0..)
+    let listed: Vec<Anomaly> = (0..)
         .map_while(|at| Some(shop.sale.unusual(at)?.why))
         .collect();
     assert_eq!(
         listed,
         [
-            Oddity::SharedAddress { orders: 2 },
-            Oddity::ManyTries { tries: 3 },
-            Oddity::PaidSlowly { after_ms: 300_001 }
+            Anomaly::SharedAddress { orders: 2 },
+            Anomaly::ManyTries { tries: 3 },
+            Anomaly::PaidSlowly { after_ms: 300_001 }
         ]
     );
     shop.serve(Service::ReviewUnusual { up_to: 2 }).unwrap();
@@ -322,7 +322,7 @@ fn a_new_code_does_not_make_a_ticket_unused() {
         shop.ask(Command::ReissueTicket { order, place: 0 })
             .unwrap();
         shop.now_ms += DAY_MS;
-        let scan = domain::entry::Scan {
+        let scan = domain::check_in::Scan {
             at_ms,
             is_offline: true,
             ..Default::default()

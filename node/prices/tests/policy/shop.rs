@@ -2,13 +2,13 @@
 
 use std::sync::Arc;
 
+use domain::after_sale::Deal;
 use domain::command::{
     Command, HoldLine, MakeDeal, Payer, PaymentReference, PlaceHold, Request, Service,
 };
 use domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId};
-use domain::office::Deal;
 use domain::outcome::Outcome;
-use domain::price::{Wishes, Word};
+use domain::price::{PurchaseOptions, Word};
 use domain::rejection::Rejection;
 use domain::rules::SaleRules;
 use domain::venue::{SectionPlan, Venue};
@@ -136,9 +136,9 @@ impl Shop {
     pub fn hold(&mut self, section: u16, quantity: u16, code: &str) -> HoldId {
         let (hold, wishes) = (
             HoldId(self.fresh()),
-            Wishes {
+            PurchaseOptions {
                 codes: vec![Word::new(code).unwrap()],
-                ..Wishes::default()
+                ..PurchaseOptions::default()
             },
         );
         let lines = &[HoldLine::General { section, quantity }];

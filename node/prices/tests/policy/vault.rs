@@ -3,10 +3,10 @@
 use std::sync::Arc;
 
 use domain::TicketNumber;
+use domain::after_sale::key_of;
+use domain::check_in::folded;
 use domain::command::Service::{self, *};
-use domain::entry::folded;
 use domain::ids::OrderId;
-use domain::office::key_of;
 use domain::rejection::Rejection::*;
 use domain::vault::{Envelope, Tag, Tags, Terms};
 

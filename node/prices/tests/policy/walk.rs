@@ -2,14 +2,14 @@
 
 use std::collections::BTreeMap;
 
+use domain::after_sale::Deal;
 use domain::command::{Command, Service};
 use domain::ids::{HoldId, OrderId};
-use domain::office::Deal;
 use domain::outcome::{SeatRun, SeatRuns};
 use domain::rejection::Rejection;
-use domain::room::pace::Ceilings;
-use domain::room::shuffle::Seed;
-use domain::room::{LaneRules, Plan};
+use domain::waiting_room::pace::Ceilings;
+use domain::waiting_room::shuffle::Seed;
+use domain::waiting_room::{LaneRules, Plan};
 
 use domain::rules::SaleRules;
 use rand::rngs::StdRng;

@@ -8,11 +8,11 @@ use domain::Sale;
 use domain::command::{Command, HoldLine, PaymentReference, PlaceHold, Request};
 use domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, VisitorId};
 use domain::outcome::Outcome;
-use domain::room::pace::{Ceilings, Look, Pace};
-use domain::room::shuffle::Seed;
-use domain::room::{Plan, Turn};
 use domain::rules::SaleRules;
 use domain::venue::{SectionPlan, Venue};
+use domain::waiting_room::pace::{Ceilings, Look, Pace};
+use domain::waiting_room::shuffle::Seed;
+use domain::waiting_room::{Plan, Turn};
 
 use super::door::Door;
 use super::people::{Crowd, Entrant, Kind, LOBBY_MS};

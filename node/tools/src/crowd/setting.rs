@@ -1,6 +1,6 @@
 //! The settings that are compared, each one step stricter than the one before.
 
-use domain::room::LaneRules;
+use domain::waiting_room::LaneRules;
 
 /// The class that a node gives to visitors who come far too fast.
 pub const SLOW: u8 = 255;

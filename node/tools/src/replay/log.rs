@@ -44,7 +44,7 @@ impl Line {
 
     pub fn byline(&self) -> &[u8] {
         match &self.body {
-            Body::Record(bytes) => record::byline(bytes),
+            Body::Record(bytes) => record::principal(bytes),
             Body::Document(written) => &written.byline,
             Body::Level(_) => &[],
         }

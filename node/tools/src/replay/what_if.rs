@@ -19,7 +19,7 @@ use domain::command::{Command, Request};
 use domain::ids::IdempotencyKey;
 use domain::outcome::Outcome;
 use domain::rejection::{Phase, Rejection};
-use domain::room::Room;
+use domain::waiting_room::WaitingRoom;
 use serde::Serialize;
 
 use self::admission::Doorman;
@@ -136,7 +136,7 @@ pub fn play(
     world.run()?;
     world.now_ms = world.now_ms.max(script.meant.ended_ms);
     world.apply(expire_holds());
-    if world.sale.phase() != Phase::Open || world.sale.room().is_some_and(Room::is_paused) {
+    if world.sale.phase() != Phase::Open || world.sale.room().is_some_and(WaitingRoom::is_paused) {
         world.guesses.free_when_stopped = world.sale.free_to_admit();
     }
     let broken = domain::invariants::check_cheap(&world.sale);

@@ -4,7 +4,7 @@
 use std::fmt;
 use std::time::Duration;
 
-use actors::sale::Frost;
+use actors::sale::FreezeState;
 use cluster::group::Proposed;
 use cluster::types::NodeId;
 use domain::ids::{IdempotencyKey, SaleId};
@@ -51,7 +51,7 @@ struct Look {
 
 struct Seen {
     applied_index: u64,
-    frost: Option<Frost>,
+    frost: Option<FreezeState>,
 }
 
 impl fmt::Display for Pill {

@@ -1,6 +1,6 @@
 //! The gauges of all offices of the sales that a node leads: tickets after their sale, books, post.
 
-use domain::sale::OfficeCounts;
+use domain::sale::AfterSaleCounts;
 use prometheus::{IntGauge, Registry, register_int_gauge_with_registry};
 
 use super::{gauge, gauges, set_all};
@@ -21,8 +21,8 @@ pub struct OfficeMetrics {
 }
 
 impl OfficeTotals {
-    pub fn add(&mut self, counts: &OfficeCounts) {
-        let OfficeCounts {
+    pub fn add(&mut self, counts: &AfterSaleCounts) {
+        let AfterSaleCounts {
             tally,
             imbalance,
             unusual,

@@ -1,6 +1,6 @@
 //! Of all sales of events of one size that a node leads: seats, holds, orders.
 
-use actors::sale::Figures;
+use actors::sale::SaleStats;
 use actors::size::Size;
 use prometheus::{IntGauge, IntGaugeVec, Registry};
 
@@ -24,7 +24,7 @@ pub struct SaleTotals {
 }
 
 impl SaleTotals {
-    pub fn add(&mut self, figures: &Figures) {
+    pub fn add(&mut self, figures: &SaleStats) {
         let counts = &figures.counts;
         self.sales += 1;
         let seats = [counts.free, counts.held, counts.sold, counts.blocked];

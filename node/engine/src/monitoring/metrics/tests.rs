@@ -6,7 +6,7 @@ use domain::sale::Counts;
 use super::*;
 use crate::example::open_room;
 
-fn room(waiting: u64, released: u64, at_the_desk: u64, free: u32) -> Figures {
+fn room(waiting: u64, released: u64, at_the_desk: u64, free: u32) -> SaleStats {
     let census = Census {
         joined: waiting + released,
         waiting,
@@ -14,7 +14,7 @@ fn room(waiting: u64, released: u64, at_the_desk: u64, free: u32) -> Figures {
         at_the_desk,
         ..Census::default()
     };
-    Figures {
+    SaleStats {
         phase: Phase::Open,
         counts: Counts {
             free,

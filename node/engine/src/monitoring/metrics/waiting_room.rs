@@ -3,7 +3,7 @@
 
 use actors::sale::RoomView;
 use actors::size::Size;
-use domain::room::{Census, RoomPhase};
+use domain::waiting_room::{Census, RoomPhase};
 use prometheus::{
     Gauge, GaugeVec, IntCounter, IntCounterVec, IntGauge, IntGaugeVec, Opts, Registry,
 };

@@ -15,10 +15,10 @@ use domain::command::{CategoryChoice, Command, HoldLine, PaymentReference, Place
 use domain::ids::*;
 use domain::outcome::Outcome;
 use domain::price::Word;
-use domain::room::pace::{Ceilings, Look, Pace};
-use domain::room::shuffle::Seed;
-use domain::room::{LaneRules, Plan};
 use domain::rules::SaleRules;
+use domain::waiting_room::pace::{Ceilings, Look, Pace};
+use domain::waiting_room::shuffle::Seed;
+use domain::waiting_room::{LaneRules, Plan};
 use domain::{ChargeName, PriceList, Sale, Stage};
 use onsale_api::price_list;
 use onsale_backup::Item;

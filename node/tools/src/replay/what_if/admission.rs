@@ -4,8 +4,8 @@ use domain::command::{Command, Request};
 use domain::ids::VisitorId;
 use domain::outcome::Done;
 use domain::rejection::Phase;
-use domain::room::pace::{Ceilings, Look, Pace};
-use domain::room::{Room, Turn};
+use domain::waiting_room::pace::{Ceilings, Look, Pace};
+use domain::waiting_room::{Turn, WaitingRoom};
 
 use super::{Admission, OVERTIME_MS, World};
 use crate::replay::ids::unsigned;
@@ -104,7 +104,7 @@ impl World<'_> {
     }
 
     /// Returns the room if somebody waits who may be let in now or with the next batch of tickets.
-    fn busy_room(&self) -> Option<&Room> {
+    fn busy_room(&self) -> Option<&WaitingRoom> {
         let room = self.sale.room()?;
         let is_open = self.sale.phase() == Phase::Open && room.is_open() && !room.is_paused();
         let (free, later) = self.sale.tickets_left(self.now_ms);

@@ -4,7 +4,7 @@ use actors::codec::command::Scratch;
 use domain::command::{Command, PlaceHold, Request};
 use domain::ids::HoldId;
 use domain::outcome::Outcome;
-use domain::price::Wishes;
+use domain::price::PurchaseOptions;
 
 use super::World;
 use super::agenda::{Due, UNRECORDED};
@@ -175,7 +175,7 @@ impl World<'_> {
         }
         let was_granted = want.got.is_some() && number + 1 == want.tries.len();
         // The most that a buyer agreed to pay is what the shop had quoted, for those seats and by that list.
-        let wishes = recorded.wishes.map(|wishes| Wishes {
+        let wishes = recorded.wishes.map(|wishes| PurchaseOptions {
             total_max: wishes.total_max.filter(|_| !was_granted),
             ..wishes.clone()
         });
@@ -235,7 +235,7 @@ impl World<'_> {
         request: &Request<'_>,
         ask: PlaceHold<'_>,
         is_keen: bool,
-        agreed: Option<&Wishes>,
+        agreed: Option<&PurchaseOptions>,
     ) -> (Outcome, bool) {
         let first = self.apply(Request {
             command: Command::PlaceHold(ask),
