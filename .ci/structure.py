@@ -1,0 +1,137 @@
+"""Checks the structure of the crates under node/, as ARCHITECTURE.md describes it.
+
+- No crate has more than 20,000 lines without its tests.
+- No crate depends on one that it must not know, directly or through others.
+- In the layers of the server, sibling modules form no cycle, at any depth. A module may use what its parent defines.
+- Every log line of those layers names its target, so that moving a file does not break an operator's filter.
+
+It reads paths in source code that rustfmt has formatted. It does not see a method call that needs no import.
+"""
+
+import re
+import sys
+import tomllib
+from collections import defaultdict
+from collections.abc import Iterator
+from graphlib import CycleError, TopologicalSorter
+from itertools import pairwise
+from pathlib import Path
+
+LINES_MAX = 20_000
+FORBIDDEN = {
+    "ctl": {"server", "onsale-engine"},
+    "onsale-grpc": {"onsale-http", "onsale-admin"},
+    "onsale-http": {"onsale-grpc"},
+}
+
+ModulePath = tuple[str, ...]
+
+TEST_MODULE = re.compile(r"^#\[cfg\(test\)\]\n(?:pub\S* )?mod \w+(?:;| \{$.*?^\})\n", re.MULTILINE | re.DOTALL)
+COMMENT_OR_LITERAL = re.compile(
+    r"""//[^\n]*|/\*.*?\*/|\bb?r(#*)".*?"\1|"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])'""", re.DOTALL
+)
+CHILD = re.compile(r"^(?:pub\S* )?mod (\w+);", re.MULTILINE)
+ITEM = re.compile(r"^(?:\S+ )*?(?:fn|struct|enum|trait|type|const(?! fn)|static) (\w+)", re.MULTILINE)
+USE = re.compile(r"\buse ([^;]+);")
+UNTARGETED = re.compile(r"\b(?:trace|debug|info|warn|error)!\((?!\s*target:)")
+
+
+def imports(tree: str) -> Iterator[tuple[str, ModulePath]]:
+    """Yields each name that the tree of a `use` binds, with its path."""
+    prefixes: list[ModulePath] = [()]
+    for text, delimiter in re.findall(r"([^{},]*)([{},]|$)", tree):
+        written, _, alias = text.partition(" as ")
+        segments = tuple(re.findall(r"\w+|\*", written))
+        path = prefixes[-1] + segments
+        if delimiter == "{":
+            prefixes.append(path)
+        elif segments:
+            path = path[:-1] if path[-1] == "self" else path
+            yield alias.strip() or path[-1], path
+        if delimiter == "}":
+            prefixes.pop()
+
+
+class Crate:
+    """The modules of a library, without its tests."""
+
+    def __init__(self, root: Path) -> None:
+        self.lines = 0
+        self.code: dict[ModulePath, str] = {}
+        self.read((), root, root.parent)
+        self.uses = {
+            module: [bound for tree in USE.findall(code) for bound in imports(tree)]
+            for module, code in self.code.items()
+        }
+        self.items = {module: set(ITEM.findall(code)) for module, code in self.code.items()}
+
+    def read(self, module: ModulePath, file: Path, directory: Path) -> None:
+        source = TEST_MODULE.sub("", file.read_text())
+        self.lines += source.count("\n")
+        self.code[module] = COMMENT_OR_LITERAL.sub("", source)
+        for child in set(CHILD.findall(self.code[module])):
+            self.read((*module, child), directory / f"{child}.rs", directory / child)
+
+    def owner(self, module: ModulePath, path: ModulePath, depth: int = 0) -> ModulePath | None:
+        """Returns the module that defines what a path names, following imports; None if it is not in this crate."""
+        if not path or path[0] == "*":
+            return module
+        name, rest = path[0], path[1:]
+        target = {"crate": (), "self": module, "super": module[:-1]}.get(name, (*module, name))
+        if target in self.code:
+            return self.owner(target, rest, depth)
+        if name in self.items[module]:
+            return module
+        # Globs may import each other.
+        for bound, source in self.uses[module] if depth < 4 else []:
+            is_local = source[0] in ("crate", "self", "super") or (*module, source[0]) in self.code
+            if bound in (name, "*") and is_local:
+                found = self.owner(module, source + rest if bound == name else source[:-1] + path, depth + 1)
+                if found is not None:
+                    return found
+        return None
+
+    def cycles(self) -> Iterator[str]:
+        """Describes cycles between sibling modules, with one path for each arrow."""
+        arrows: dict[ModulePath, dict[ModulePath, str]] = defaultdict(dict)
+        for module, code in sorted(self.code.items()):
+            inline = [tuple(path.split("::")) for path in re.findall(r"\b\w+(?:::\w+)+", USE.sub("", code))]
+            for path in [path for _, path in self.uses[module]] + inline:
+                used = self.owner(module, path) or ()
+                fork = next((at + 1 for at, (a, b) in enumerate(zip(module, used)) if a != b), None)
+                if fork is not None:
+                    arrows[module[:fork]].setdefault(used[:fork], f"{'::'.join(module)} uses {'::'.join(path)}")
+        while True:
+            try:
+                TopologicalSorter(arrows).prepare()
+                return
+            except CycleError as error:
+                cycle = error.args[1][::-1]
+                yield "; ".join([arrows[user].pop(used) for user, used in pairwise(cycle)])
+
+
+def violations(root: Path) -> Iterator[str]:
+    dependencies: dict[str, set[str]] = {}
+    for file in sorted(root.glob("node/*/Cargo.toml")):
+        manifest = tomllib.loads(file.read_text())
+        name = manifest["package"]["name"]
+        dependencies[name] = set(manifest.get("dependencies", {}))
+        crate = Crate(file.parent / "src/lib.rs")
+        print(f"{name:16} {crate.lines:6} lines")
+        if crate.lines > LINES_MAX:
+            yield f"{name} has {crate.lines} lines without its tests, and the limit is {LINES_MAX}: split it"
+        if name == "server" or name.startswith("onsale-"):
+            yield from (f"{name} has a module cycle: {cycle}" for cycle in crate.cycles())
+            for module, code in crate.code.items():
+                if UNTARGETED.search(code):
+                    yield f"{name}: a log line in {'::'.join(module) or 'lib'} needs `target: LOG_TARGET`"
+
+    def reachable(name: str) -> set[str]:
+        return {name}.union(*map(reachable, dependencies.get(name, ())))
+
+    for name, forbidden in FORBIDDEN.items():
+        yield from (f"{name} must not depend on {other}" for other in sorted(reachable(name) & forbidden))
+
+
+if __name__ == "__main__":
+    sys.exit("\n".join(violations(Path(__file__).resolve().parent.parent)) or None)

@@ -1,0 +1,63 @@
+"""Tests that the check of the structure fails where it should."""
+
+import contextlib
+import io
+import tempfile
+import unittest
+from pathlib import Path
+
+from structure import LINES_MAX, violations
+
+LIB = "mod a;\nmod b;\n"
+A = "use crate::b::B;\npub struct A;\n"
+
+
+def check(sources, manifests=None):
+    files = {f"api/src/{name}.rs": text for name, text in sources.items()}
+    for name, needs in {"onsale-api": [], **(manifests or {})}.items():
+        directory = name.removeprefix("onsale-")
+        lines = "".join(f"{other}.workspace = true\n" for other in needs)
+        files[f"{directory}/Cargo.toml"] = f'[package]\nname = "{name}"\n[dependencies]\n{lines}'
+        files.setdefault(f"{directory}/src/lib.rs", "")
+    with tempfile.TemporaryDirectory() as root, contextlib.redirect_stdout(io.StringIO()):
+        for name, text in files.items():
+            file = Path(root, "node", name)
+            file.parent.mkdir(parents=True, exist_ok=True)
+            file.write_text(text)
+        return "\n".join(violations(Path(root)))
+
+
+class Structure(unittest.TestCase):
+    def test_cycle_is_found_however_it_is_spelled(self):
+        for export, use in [
+            ("", "use crate::a::A;"),
+            ("", "use super::{a::{self as other}};"),
+            ("", "use crate::a::*;"),
+            ("", "fn f() { crate::a::A; }"),
+            ("pub use a::A;", "use crate::A;"),
+            ("pub use self::a::*;", "use crate::A;"),
+        ]:
+            with self.subTest(use):
+                self.assertIn("module cycle", check({"lib": LIB + export, "a": A, "b": f"pub struct B;\n{use}\n"}))
+
+    def test_cycle_is_found_below_the_top_level(self):
+        self.assertIn("cycle", check({"lib": "mod m;", "m": LIB, "m/a": "use super::b;", "m/b": "use super::a;"}))
+
+    def test_comments_strings_and_tests_make_no_cycle(self):
+        b = '// crate::a::A\nconst B: &str = "crate::a::A";\n#[cfg(test)]\nmod tests {\n    use crate::a::A;\n}\n'
+        self.assertEqual(check({"lib": LIB, "a": A, "b": b}), "")
+
+    def test_large_crate_is_refused(self):
+        self.assertEqual(check({"lib": "\n" * LINES_MAX}), "")
+        self.assertIn("split it", check({"lib": "\n" * (LINES_MAX + 1)}))
+
+    def test_indirect_dependency_is_refused(self):
+        self.assertEqual(check({}, {"ctl": ["tools"], "tools": ["server"]}), "ctl must not depend on server")
+
+    def test_log_line_needs_a_target(self):
+        self.assertIn("LOG_TARGET", check({"lib": 'fn f() { tracing::warn!("x"); }'}))
+        self.assertEqual(check({"lib": 'fn f() { tracing::warn!(\n    target: LOG_TARGET, "x"); }'}), "")
+
+
+if __name__ == "__main__":
+    unittest.main()
