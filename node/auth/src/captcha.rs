@@ -1,5 +1,5 @@
 //! CAPTCHA services as the challenge of a waiting room. The shop shows the service's widget, and the
-//! node asks the service about the token that comes of it. Called by `grpc/admission/entry.rs`.
+//! node asks the service about the token that comes of it. Called by `waiting_room/entry.rs`.
 
 mod config;
 mod siteverify;

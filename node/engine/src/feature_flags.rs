@@ -1,7 +1,7 @@
 //! Gives behaviours to a share of the buyers, who stay in it as it grows.
 //!
 //! The node that is called decides, before the log: replicas see the cluster map at different moments, so no sale ever
-//! asks. `holds.rs` and `grpc/admission/entry.rs` carry the behaviours out, `verdict.rs` compares buyers with and without
+//! asks. `holds.rs` and `waiting_room/entry.rs` carry the behaviours out, `verdict.rs` compares buyers with and without
 //! one, and `feature_flag_watch` follows the map and switches a bad one off.
 
 mod holds;

@@ -1,6 +1,6 @@
 //! Sheds partners' calls by class, so that the core chain goes on: confirming, releasing, refunds, tickets.
 //!
-//! `grpc/policy.rs` gives each rpc its class. The guard, sessions and open streams ask the [`Shedder`]; [`watch`] tells it
+//! `grpc/src/policy.rs` gives each rpc its class. The guard, sessions and open streams ask the [`Shedder`]; [`watch`] tells it
 //! what operators have set and what `pressure` finds. Operators' HTTP calls, gates and providers' callbacks never ask.
 
 mod config;

@@ -1,4 +1,4 @@
-//! Counts how checkouts fare: the signal by which a node sheds other calls (`shed/pressure.rs`).
+//! Counts how checkouts fare: the signal by which a node sheds other calls (`shedding/pressure.rs`).
 
 use std::sync::atomic::AtomicU64;
 use std::sync::atomic::Ordering::Relaxed;
