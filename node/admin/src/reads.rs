@@ -19,7 +19,6 @@ use onsale_api::requests::{Channel, Rules, Span};
 use onsale_api::responses::{self, Feed};
 use onsale_api::timestamp;
 use onsale_engine::routing::Router as _;
-use plan;
 use prost::Message as _;
 use proto::channel::v1::SeatMap;
 use serde_json::{Value, json};

@@ -8,7 +8,6 @@ use std::time::Duration;
 use anyhow::{Context as _, bail};
 
 use crate::local::{Profile, Settings};
-use plan;
 
 /// Also read by the tests with real faults.
 pub mod audit;

@@ -9,7 +9,6 @@ use domain::rejection::Rejection;
 use domain::venue::{SectionPlan, Venue, VenueFault};
 use onsale_api::operation::NewEvent;
 use onsale_api::problem::{Problem, Reason};
-use plan;
 use plan::{Options, PlanFault, StageChoice};
 use prost::Message as _;
 use xxhash_rust::xxh3::Xxh3;
