@@ -1,6 +1,5 @@
 //! Stored layouts: unpacked within bounds, decoded, and written as a plan.
 
-use plan;
 use prost::Message;
 use proto::channel::v1 as pb;
 

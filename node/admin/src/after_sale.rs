@@ -12,6 +12,7 @@ use domain::vault::Reading;
 use futures::future::BoxFuture;
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::{Problem, Reason};
+use onsale_api::text::id_text;
 use onsale_api::{responses, timestamp};
 use onsale_auth::role::Right;
 use proto::channel::v1::SeatMap;
@@ -103,7 +104,7 @@ impl Admin {
                     Anomaly::ManyTries { tries } => ("many_tries", format!("the buyer began {tries} payments in a row")),
                     Anomaly::SharedAddress { orders } => ("shared_address", format!("{orders} orders go to its address")),
                 };
-                let (order, at) = (onsale_api::text::id_text(unusual.order.0), timestamp::show(unusual.at_ms as i64));
+                let (order, at) = (id_text(unusual.order.0), timestamp::show(unusual.at_ms as i64));
                 Some(json!({ "number": number + 1, "order_id": order, "at": at, "reason": reason, "detail": detail }))
             });
             json!({ "waiting": sale.office_counts(now_ms).unusual, "orders": rows.collect::<Value>() })

@@ -17,6 +17,7 @@ use domain::sale::HoldNow;
 use onsale_api::operation::Answer;
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::responses;
+use onsale_api::text::id_text;
 use onsale_engine::trace;
 use tokio::sync::mpsc;
 use tokio::time::{Instant, timeout_at};
@@ -249,7 +250,7 @@ pub(crate) fn carried(
                 event_id,
                 revision: done.revision.0,
                 log_index,
-                idempotency_key: onsale_api::text::id_text(key.0),
+                idempotency_key: id_text(key.0),
                 seats: done.seats.seats(),
                 places: Vec::new(),
             },

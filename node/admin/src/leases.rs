@@ -7,6 +7,7 @@ use domain::ids::{ChannelId, IdempotencyKey, OrderId, PartnerId};
 use onsale_api::operation::{Answer, Refusal};
 use onsale_api::problem::Problem;
 use onsale_api::requests::TakeLease;
+use onsale_api::text::id_text;
 use onsale_api::timestamp;
 use serde_json::{Value, json};
 
@@ -48,9 +49,7 @@ impl Admin {
             elsewhere => elsewhere,
         })?;
         // The seats are leased by now, so the caller has to come again under the same key.
-        let unknown = |_| {
-            Problem::unknown_outcome().with("idempotency_key", onsale_api::text::id_text(key.0))
-        };
+        let unknown = |_| Problem::unknown_outcome().with("idempotency_key", id_text(key.0));
         let whole = self.whole_order(event_id, order).await.map_err(unknown)?;
         let mut told = whole.json(&venue.map, Some(&venue.key));
         Ok(json!({
@@ -97,7 +96,7 @@ impl Admin {
 fn row(sale: &Sale, order: OrderId, now_ms: u64) -> Option<Value> {
     let lease = sale.lease(order).ok()?;
     Some(json!({
-        "lease_id": onsale_api::text::id_text(order.0),
+        "lease_id": id_text(order.0),
         "partner_id": sale.order(order)?.partner.0,
         "state": match lease.stage {
             LeaseStage::Open if now_ms < lease.until_ms => "selling",

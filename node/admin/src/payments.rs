@@ -10,6 +10,7 @@ use domain::{ChargeDisposition, Payment, Sale, Stage};
 use onsale_api::operation::{Answer, Refusal};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::responses;
+use onsale_api::text::id_text;
 use onsale_engine::providers::{NotTaken, Provider};
 use payments::PaymentId;
 use payments::sandbox::{DisputeState, Standing};
@@ -181,7 +182,7 @@ fn row(payment: &Payment) -> responses::Payment {
     });
     responses::Payment {
         event_id: None,
-        order_id: onsale_api::text::id_text(payment.order.0),
+        order_id: id_text(payment.order.0),
         state: state.to_owned(),
         provider: payment.provider.as_str().to_owned(),
         amount: payment.money.amount,

@@ -17,6 +17,7 @@ use onsale_api::problem::{Problem, Reason};
 use onsale_api::rejection::phase_name;
 use onsale_api::requests::{Channel, Rules, Span};
 use onsale_api::responses::{self, Feed};
+use onsale_api::text::moment_text;
 use onsale_api::timestamp;
 use onsale_engine::routing::Router as _;
 use prost::Message as _;
@@ -250,7 +251,7 @@ fn belief(node_id: u64, event_id: u64, summary: &Summary) -> Value {
         "revision": revision.0,
         "applied_index": applied_index,
         "digest": format!("{digest:016x}"),
-        "log_time": onsale_api::text::moment_text(*now_ms),
+        "log_time": moment_text(*now_ms),
         "next_deadline": next_deadline_ms.map(onsale_api::text::moment_text),
         "waiting_commands": waiting_commands,
         "proposals_in_flight": in_flight,

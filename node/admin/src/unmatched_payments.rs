@@ -14,6 +14,7 @@ use domain::{ChargeName, Money};
 use onsale_api::operation::{Answer, Refusal};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::responses;
+use onsale_api::text::id_text;
 use payments::PaymentId;
 use proto::log::v1::PutStray;
 use proto::log::v1::map_change::Change;
@@ -169,7 +170,7 @@ fn row(event_id: u64, order: u128, charges: &[(&StrayId, &Stray)]) -> responses:
         });
     responses::Payment {
         event_id: Some(event_id),
-        order_id: onsale_api::text::id_text(order),
+        order_id: id_text(order),
         state: "unknown".to_owned(),
         provider,
         amount: 0,

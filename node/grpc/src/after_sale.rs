@@ -6,6 +6,7 @@ use domain::ids::{OrderId, PartnerId, SaleId};
 use domain::rejection::Rejection;
 use domain::{Sale, TicketNumber};
 use onsale_engine::input::Violations;
+use onsale_engine::routing::peer::passed_on;
 use proto::channel::v1 as pb;
 use proto::channel::v1::after_sale_service_client::AfterSaleServiceClient;
 use proto::channel::v1::after_sale_service_server::AfterSaleService;
@@ -55,7 +56,7 @@ impl AfterSale {
         .await?
         {
             Location::There(channel) => {
-                let request = onsale_engine::routing::peer::passed_on(message, reader, Some(until));
+                let request = passed_on(message, reader, Some(until));
                 let told = reads::told_in_time(
                     until,
                     there(AfterSaleServiceClient::new(channel), request),

@@ -6,6 +6,7 @@ use domain::ids::SaleId;
 use onsale_engine::archive::ArchiveNote;
 use onsale_engine::catalogue::{self, Fault};
 use onsale_engine::routing::EventEntry;
+use onsale_engine::routing::peer::passed_on;
 use onsale_engine::summary::SaleSummary;
 use proto::channel::v1::catalogue_service_client::CatalogueServiceClient;
 use proto::channel::v1::catalogue_service_server::CatalogueService;
@@ -135,16 +136,15 @@ impl CatalogueService for Catalogue {
         let (reader, until) = reads::read(&self.entrance, Lane::Reporting, &request)?;
         let message = request.into_inner();
         let sale = SaleId(message.event_id);
-        let replica = match reads::find(&self.entrance, reader, sale, Consistency::Any, until)
-            .await?
-        {
-            Location::Here(replica) => replica,
-            Location::There(channel) => {
-                let request = onsale_engine::routing::peer::passed_on(message, reader, Some(until));
-                let mut client = CatalogueServiceClient::new(channel);
-                return reads::told_in_time(until, client.get_event(request)).await;
-            }
-        };
+        let replica =
+            match reads::find(&self.entrance, reader, sale, Consistency::Any, until).await? {
+                Location::Here(replica) => replica,
+                Location::There(channel) => {
+                    let request = passed_on(message, reader, Some(until));
+                    let mut client = CatalogueServiceClient::new(channel);
+                    return reads::told_in_time(until, client.get_event(request)).await;
+                }
+            };
         let read = replica.read_or_note(
             |sale, now_ms| (SaleSummary::of(sale, now_ms), sale.rules().test_mode),
             |noted: &ArchiveNote| Some((noted.figures.clone(), noted.test_mode)),
@@ -168,17 +168,16 @@ impl CatalogueService for Catalogue {
         let (reader, until) = reads::read(&self.entrance, Lane::Reporting, &request)?;
         let message = request.into_inner();
         let sale = SaleId(message.event_id);
-        let replica = match reads::find(&self.entrance, reader, sale, Consistency::Any, until)
-            .await?
-        {
-            Location::Here(replica) => replica,
-            Location::There(channel) => {
-                let request = onsale_engine::routing::peer::passed_on(message, reader, Some(until));
-                let mut client = CatalogueServiceClient::new(channel)
-                    .max_decoding_message_size(LAYOUT_BYTES_MAX);
-                return reads::told_in_time(until, client.get_seat_map(request)).await;
-            }
-        };
+        let replica =
+            match reads::find(&self.entrance, reader, sale, Consistency::Any, until).await? {
+                Location::Here(replica) => replica,
+                Location::There(channel) => {
+                    let request = passed_on(message, reader, Some(until));
+                    let mut client = CatalogueServiceClient::new(channel)
+                        .max_decoding_message_size(LAYOUT_BYTES_MAX);
+                    return reads::told_in_time(until, client.get_seat_map(request)).await;
+                }
+            };
         let layout = reads::in_time(until, replica.layout()).await?;
         let print = xxh3_128(&layout);
         let etag = format!("{print:032x}");

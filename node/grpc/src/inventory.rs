@@ -7,6 +7,7 @@ use domain::price::PurchaseOptions;
 use domain::rejection::Rejection;
 use domain::{Availability, Sale};
 use onsale_engine::input::{Violations, read_trip};
+use onsale_engine::routing::peer::passed_on;
 use proto::channel::v1 as pb;
 use proto::channel::v1::SectionKind;
 use proto::channel::v1::seats_service_client::SeatsServiceClient;
@@ -31,7 +32,7 @@ pub(crate) async fn get(
     let replica = match reads::find(entrance, reader, sale, Consistency::Any, until).await? {
         Location::Here(replica) => replica,
         Location::There(channel) => {
-            let request = onsale_engine::routing::peer::passed_on(message, reader, Some(until));
+            let request = passed_on(message, reader, Some(until));
             let mut client = SeatsServiceClient::new(channel);
             return reads::told_in_time(until, client.get_inventory(request)).await;
         }

@@ -21,7 +21,7 @@ mod payments;
 pub mod policy;
 mod prices;
 mod privacy;
-pub mod reads;
+mod reads;
 mod reasons;
 mod sales;
 mod season;
@@ -34,7 +34,7 @@ mod slow_calls;
 pub mod status;
 mod tickets;
 mod unary;
-pub mod vault;
+mod vault;
 mod waiting_room;
 
 use std::sync::Arc;
@@ -47,11 +47,15 @@ use onsale_auth::pass::PassKeys;
 use onsale_auth::risk::{RiskScorer, Rules};
 use onsale_auth::{Authenticator, Bound, Caller, Joins, RateLimit};
 use onsale_engine::gateway::{Entry, Gateway};
+use onsale_engine::routing::Router;
+use onsale_engine::routing::peer::{READER, Reader};
 use onsale_engine::shedding::Shedder;
 use onsale_engine::trace::{CallSpan, Tracer};
+use onsale_engine::wait_times::WaitTimes;
 use proto::channel::v1::FailureReason;
 use tokio::sync::watch;
 use tonic::{Request, Status};
+
 /// Partners' bytes on their way to command records, without a node behind them: for whoever feeds
 /// them anything.
 pub mod records {
@@ -59,10 +63,6 @@ pub mod records {
     pub use onsale_auth::pass::NoPassKeys;
     pub use onsale_engine::input::{Stamp, ToRecord};
 }
-
-use onsale_engine::routing::Router;
-use onsale_engine::routing::peer::{READER, Reader};
-use onsale_engine::wait_times::WaitTimes;
 
 pub use self::config::{Config, PartnerConfig};
 pub use self::metrics::RpcMetrics;

@@ -12,6 +12,7 @@ use futures::{StreamExt as _, TryStreamExt as _};
 use onsale_api::prices::price_message;
 use onsale_engine::input::Violations;
 use onsale_engine::routing::peer::Reader;
+use onsale_engine::routing::peer::passed_on;
 use proto::channel::v1::sales_service_client::SalesServiceClient;
 use proto::channel::v1::{
     GetOrderResponse, NamedSeats, OrderState, WatchOrdersRequest, WatchOrdersResponse,
@@ -54,7 +55,7 @@ pub async fn watch(
     let orders = match reads::find(entrance, reader, sale, Consistency::Any, until).await? {
         Location::Here(replica) => follow(replica, reader, mark),
         Location::There(channel) => {
-            let request = onsale_engine::routing::peer::passed_on(message, reader, None);
+            let request = passed_on(message, reader, None);
             let mut client = SalesServiceClient::new(channel);
             let followed = reads::told_in_time(until, client.watch_orders(request)).await?;
             followed.into_inner().map_err(reads::of_peer).boxed()

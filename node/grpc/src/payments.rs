@@ -5,6 +5,7 @@ use actors::codec::payment;
 use domain::ids::{OrderId, SaleId};
 use domain::rejection::Rejection;
 use onsale_engine::routing::peer::Reader;
+use onsale_engine::routing::peer::passed_on;
 use proto::channel::v1::payments_service_client::PaymentsServiceClient;
 use proto::channel::v1::payments_service_server::PaymentsService;
 use proto::channel::v1::{
@@ -41,17 +42,16 @@ impl Payments {
     ) -> Result<Payment, Status> {
         let id = OrderId(read_id("order_id", &message.order_id)?);
         let sale = SaleId(message.event_id);
-        let replica = match reads::find(&self.entrance, reader, sale, Consistency::Leaders, until)
-            .await?
-        {
-            Location::Here(replica) => replica,
-            Location::There(channel) => {
-                let request = onsale_engine::routing::peer::passed_on(message, reader, Some(until));
-                let mut client = PaymentsServiceClient::new(channel);
-                let told = reads::told_in_time(until, client.get_payment(request)).await?;
-                return Ok(told.into_inner().payment.unwrap_or_default());
-            }
-        };
+        let replica =
+            match reads::find(&self.entrance, reader, sale, Consistency::Leaders, until).await? {
+                Location::Here(replica) => replica,
+                Location::There(channel) => {
+                    let request = passed_on(message, reader, Some(until));
+                    let mut client = PaymentsServiceClient::new(channel);
+                    let told = reads::told_in_time(until, client.get_payment(request)).await?;
+                    return Ok(told.into_inner().payment.unwrap_or_default());
+                }
+            };
         let read = async {
             replica.prove().await?;
             let told = replica.read(move |sale| payment::told(sale, id, reader.partner));

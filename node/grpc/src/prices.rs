@@ -7,6 +7,7 @@ use domain::rejection::Rejection;
 use domain::sale::Enquiry;
 use onsale_api::prices::price_message;
 use onsale_engine::input::{Violations, read_buyer, read_trip, read_types};
+use onsale_engine::routing::peer::passed_on;
 use proto::channel::v1::prices_service_client::PricesServiceClient;
 use proto::channel::v1::prices_service_server::PricesService;
 use proto::channel::v1::{
@@ -33,7 +34,7 @@ impl PricesService for Prices {
         let replica = match reads::find(&self.0, reader, sale, Consistency::Any, until).await? {
             Location::Here(replica) => replica,
             Location::There(channel) => {
-                let request = onsale_engine::routing::peer::passed_on(message, reader, Some(until));
+                let request = passed_on(message, reader, Some(until));
                 let mut client = PricesServiceClient::new(channel);
                 return reads::told_in_time(until, client.get_price_list(request)).await;
             }
@@ -58,7 +59,7 @@ impl PricesService for Prices {
         let replica = match reads::find(&self.0, reader, sale, Consistency::Any, until).await? {
             Location::Here(replica) => replica,
             Location::There(channel) => {
-                let request = onsale_engine::routing::peer::passed_on(message, reader, Some(until));
+                let request = passed_on(message, reader, Some(until));
                 let mut client = PricesServiceClient::new(channel);
                 return reads::told_in_time(until, client.quote_tickets(request)).await;
             }

@@ -13,6 +13,7 @@ use onsale_api::prices::price_message;
 use onsale_auth::bugs::{Bug, planted};
 use onsale_engine::input::{self, Stamp, ToRecord, Violations};
 use onsale_engine::routing::peer::Reader;
+use onsale_engine::routing::peer::passed_on;
 use onsale_engine::seat_names::SeatNames;
 use proto::channel::v1::sales_service_client::SalesServiceClient;
 use proto::channel::v1::sales_service_server::SalesService;
@@ -93,7 +94,7 @@ impl Sales {
                     hold_id: hold_id.clone(),
                     name_seats: false,
                 };
-                let request = onsale_engine::routing::peer::passed_on(ask, reader, Some(until));
+                let request = passed_on(ask, reader, Some(until));
                 let mut client = SalesServiceClient::new(channel);
                 let told = reads::told_in_time(until, client.get_hold(request)).await;
                 let told = told.ok()?.into_inner();
@@ -266,16 +267,15 @@ impl SalesService for Sales {
         let id = HoldId(read_id("hold_id", &message.hold_id)?);
         let name_seats = message.name_seats;
         let sale = SaleId(message.event_id);
-        let replica = match reads::find(&self.entrance, reader, sale, Consistency::Leaders, until)
-            .await?
-        {
-            Location::Here(replica) => replica,
-            Location::There(channel) => {
-                let request = onsale_engine::routing::peer::passed_on(message, reader, Some(until));
-                let mut client = SalesServiceClient::new(channel);
-                return reads::told_in_time(until, client.get_hold(request)).await;
-            }
-        };
+        let replica =
+            match reads::find(&self.entrance, reader, sale, Consistency::Leaders, until).await? {
+                Location::Here(replica) => replica,
+                Location::There(channel) => {
+                    let request = passed_on(message, reader, Some(until));
+                    let mut client = SalesServiceClient::new(channel);
+                    return reads::told_in_time(until, client.get_hold(request)).await;
+                }
+            };
         let read = replica.read(move |sale| (sale.hold_now(id), sale.price_of_hold(id)));
         let (hold, priced) = reads::in_time(until, proved(&replica, read)).await?;
         let ours = |partner: PartnerId| partner == reader.partner;
@@ -301,16 +301,15 @@ impl SalesService for Sales {
         let id = OrderId(read_id("order_id", &message.order_id)?);
         let name_seats = message.name_seats;
         let sale = SaleId(message.event_id);
-        let replica = match reads::find(&self.entrance, reader, sale, Consistency::Leaders, until)
-            .await?
-        {
-            Location::Here(replica) => replica,
-            Location::There(channel) => {
-                let request = onsale_engine::routing::peer::passed_on(message, reader, Some(until));
-                let mut client = SalesServiceClient::new(channel);
-                return reads::told_in_time(until, client.get_order(request)).await;
-            }
-        };
+        let replica =
+            match reads::find(&self.entrance, reader, sale, Consistency::Leaders, until).await? {
+                Location::Here(replica) => replica,
+                Location::There(channel) => {
+                    let request = passed_on(message, reader, Some(until));
+                    let mut client = SalesServiceClient::new(channel);
+                    return reads::told_in_time(until, client.get_order(request)).await;
+                }
+            };
         let read = replica.read(move |sale| (sale.order(id), sale.price_of_order(id)));
         let (order, priced) = reads::in_time(until, proved(&replica, read)).await?;
         let order = order.ok_or_else(|| status::rejected(Rejection::UnknownOrder, 0))?;

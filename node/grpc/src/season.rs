@@ -14,6 +14,7 @@ use domain::ids::{OrderId, SaleId};
 use futures::future::try_join_all;
 use onsale_engine::input::Violations;
 use onsale_engine::routing::peer::Reader;
+use onsale_engine::routing::peer::passed_on;
 use proto::channel::v1 as pb;
 use proto::channel::v1::sales_service_server::SalesService as _;
 use proto::channel::v1::season_service_client::SeasonServiceClient;
@@ -115,7 +116,7 @@ impl Seasons {
                     order_id: order_id.clone(),
                     with_orders: false,
                 };
-                let request = onsale_engine::routing::peer::passed_on(message, reader, Some(until));
+                let request = passed_on(message, reader, Some(until));
                 let mut client = SeasonServiceClient::new(channel);
                 let told = reads::told_in_time(until, client.get_season(request)).await?;
                 Ok(told.into_inner())

@@ -13,6 +13,7 @@ use domain::change::SeatState;
 use domain::ids::{Revision, SaleId};
 use futures::stream::BoxStream;
 use futures::{FutureExt as _, StreamExt as _, TryStreamExt as _};
+use onsale_engine::routing::peer::passed_on;
 use proto::channel::v1::seats_service_client::SeatsServiceClient;
 use proto::channel::v1::seats_service_server::SeatsService;
 use proto::channel::v1::{
@@ -71,7 +72,7 @@ impl SeatsService for Seats {
             Location::There(channel) => {
                 let mut client =
                     SeatsServiceClient::new(channel).max_decoding_message_size(PASSED_BYTES_MAX);
-                let request = onsale_engine::routing::peer::passed_on(message, reader, Some(until));
+                let request = passed_on(message, reader, Some(until));
                 reads::told_in_time(until, client.get_seats(request)).await
             }
         }
@@ -109,7 +110,7 @@ impl SeatsService for Seats {
                 follow(feed)
             }
             Location::There(channel) => {
-                let request = onsale_engine::routing::peer::passed_on(message, reader, None);
+                let request = passed_on(message, reader, None);
                 let mut client = SeatsServiceClient::new(channel);
                 let followed = reads::told_in_time(until, client.watch_seats(request)).await?;
                 followed.into_inner().map_err(reads::of_peer).boxed()

@@ -12,6 +12,8 @@ use onsale_auth::secret::random;
 use onsale_engine::input::Violations;
 use onsale_engine::privacy::Decryptor;
 use onsale_engine::routing::peer::Reader;
+use onsale_engine::routing::peer::is_rejected_with;
+use onsale_engine::routing::peer::passed_on;
 use onsale_engine::seat_names::SeatNames;
 use proto::channel::v1::tickets_service_client::TicketsServiceClient;
 use proto::channel::v1::tickets_service_server::TicketsService;
@@ -56,18 +58,16 @@ impl Tickets {
     ) -> Result<GetTicketsResponse, Status> {
         let id = OrderId(read_id("order_id", &message.order_id)?);
         let sale = SaleId(message.event_id);
-        let replica = match reads::find(&self.entrance, reader, sale, Consistency::Leaders, until)
-            .await?
-        {
-            Location::Here(replica) => replica,
-            Location::There(channel) => {
-                let request =
-                    onsale_engine::routing::peer::passed_on(message.clone(), reader, Some(until));
-                let mut client = TicketsServiceClient::new(channel);
-                let told = reads::told_in_time(until, client.get_tickets(request)).await;
-                return told.map(Response::into_inner);
-            }
-        };
+        let replica =
+            match reads::find(&self.entrance, reader, sale, Consistency::Leaders, until).await? {
+                Location::Here(replica) => replica,
+                Location::There(channel) => {
+                    let request = passed_on(message.clone(), reader, Some(until));
+                    let mut client = TicketsServiceClient::new(channel);
+                    let told = reads::told_in_time(until, client.get_tickets(request)).await;
+                    return told.map(Response::into_inner);
+                }
+            };
         let read = replica.read(move |sale| {
             let partner = sale.order(id).map(|order| order.partner);
             match partner {
@@ -266,12 +266,7 @@ impl TicketsService for Tickets {
         let (reader, until) = reads::read(&self.entrance, Lane::Selling, &request)?;
         let message = request.into_inner();
         match self.read(&message, reader, until).await {
-            Err(refused)
-                if onsale_engine::privacy_search::leader::is(
-                    &refused,
-                    Rejection::NoTicketSecret,
-                ) =>
-            {
+            Err(refused) if is_rejected_with(&refused, Rejection::NoTicketSecret) => {
                 self.make_secret(message.event_id, until).await?;
                 self.read(&message, reader, until).await
             }

@@ -19,6 +19,7 @@ use onsale_auth::enqueue::JoinPolicy;
 use onsale_auth::pass::{self, Claims};
 use onsale_engine::input::{self, NotTaken, Stamp, ToRecord, Violations};
 use onsale_engine::routing::peer::Reader;
+use onsale_engine::routing::peer::passed_on;
 use onsale_engine::trace::CallSpan;
 use proto::channel::v1::admission_service_client::AdmissionServiceClient;
 use proto::channel::v1::admission_service_server::AdmissionService;
@@ -345,16 +346,15 @@ impl AdmissionService for Admission {
         let (reader, until) = reads::read(&self.rooms.entrance, Lane::Reporting, &request)?;
         let message = request.into_inner();
         let (sale, visitor) = (SaleId(message.event_id), one(&message.visitor)?);
-        let replica = match reads::find(&self.rooms.entrance, reader, sale, Consistency::Any, until)
-            .await?
-        {
-            Location::Here(replica) => replica,
-            Location::There(channel) => {
-                let request = onsale_engine::routing::peer::passed_on(message, reader, Some(until));
-                let mut client = AdmissionServiceClient::new(channel);
-                return reads::told_in_time(until, client.proof(request)).await;
-            }
-        };
+        let replica =
+            match reads::find(&self.rooms.entrance, reader, sale, Consistency::Any, until).await? {
+                Location::Here(replica) => replica,
+                Location::There(channel) => {
+                    let request = passed_on(message, reader, Some(until));
+                    let mut client = AdmissionServiceClient::new(channel);
+                    return reads::told_in_time(until, client.proof(request)).await;
+                }
+            };
         let proof = reads::in_time(until, replica.proof(visitor, reader.partner)).await?;
         let proof = proof
             .filter(|proof| proof.status.partner == reader.partner)

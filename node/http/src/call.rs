@@ -22,6 +22,7 @@ use futures::future::{BoxFuture, LocalBoxFuture};
 use onsale_admin::Admin;
 use onsale_api::operation::{Answer, Operator, Refusal};
 use onsale_api::problem::{Problem, Reason};
+use onsale_api::text::id_text;
 use onsale_auth::role::Role;
 use onsale_engine::forward::{CALLER_HEADER, HOP_HEADER, Hop, HopFailure};
 use onsale_engine::trace::{CallSpan, TRACE_HEADER, within};
@@ -360,7 +361,7 @@ impl Call {
     }
 
     fn unknown(&self) -> Problem {
-        Problem::unknown_outcome().with("idempotency_key", onsale_api::text::id_text(self.key.0))
+        Problem::unknown_outcome().with("idempotency_key", id_text(self.key.0))
     }
 
     /// Sends the request on to the node that can answer it, once.
@@ -381,10 +382,7 @@ impl Call {
             headers.filter_map(|(name, value)| Some((name.as_str(), value.to_str().ok()?))),
         );
         headers.retain(|(name, _)| name != "idempotency-key");
-        headers.push((
-            "idempotency-key".into(),
-            onsale_api::text::id_text(self.key.0),
-        ));
+        headers.push(("idempotency-key".into(), id_text(self.key.0)));
         headers.retain(|(name, _)| name != "authorization");
         headers.push(self.credentials());
         if let Some(traced) = self.traced() {

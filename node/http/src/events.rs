@@ -13,6 +13,7 @@ use onsale_api::requests::{
     ChangeEvent, CreateEvent, CreateEventQuery, MoveEvent, Note, Rules, SeatList,
 };
 use onsale_api::responses::{self, Applied};
+use onsale_api::text::id_text;
 use onsale_auth::role::Right::*;
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -365,7 +366,7 @@ where
     let answer = call.answer(|admin| ask(admin, event_id, key)).await;
     // Whoever may have to repeat it must know under which key it ran.
     answer.map_err(|problem| match problem.reason.as_str() {
-        "UNKNOWN_OUTCOME" => problem.with("idempotency_key", onsale_api::text::id_text(key.0)),
+        "UNKNOWN_OUTCOME" => problem.with("idempotency_key", id_text(key.0)),
         _ => problem,
     })
 }

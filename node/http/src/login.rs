@@ -12,6 +12,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::responses::LoggedIn;
+use onsale_api::text::moment_text;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -55,7 +56,7 @@ pub async fn log_in(app: Data<AppState>, Small(body): Small) -> Response {
     let (token, ends_ms) = work.await.map_err(broke_off)??;
     Ok(unkept().json(LoggedIn {
         token,
-        ends_at: onsale_api::text::moment_text(ends_ms),
+        ends_at: moment_text(ends_ms),
     }))
 }
 

@@ -74,7 +74,7 @@ pub mod grpc {
     pub use onsale_grpc::*;
 
     pub mod status {
-        pub use onsale_engine::privacy_search::leader::is;
+        pub use onsale_engine::routing::peer::is_rejected_with as is;
         pub use onsale_grpc::status::*;
     }
 }

@@ -11,7 +11,6 @@ use actors::feed::FeedItem;
 use anyhow::{Context as _, anyhow, bail};
 use cluster::Cluster;
 use cluster::components::{Components, Net};
-use index;
 use index::{Index, IndexMetrics, SaleActors, SledOpener};
 use onsale_admin::logging::Logs;
 use onsale_admin::notifications::Dispatcher;

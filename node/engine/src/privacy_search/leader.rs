@@ -7,16 +7,14 @@ use domain::ids::SaleId;
 use domain::rejection::Rejection;
 use domain::stored::Stored as _;
 use domain::vault::Tag;
-use onsale_api::rejection;
 use proto::cluster::v1::vault_service_client::VaultServiceClient;
 use proto::cluster::v1::{FindEnvelopesRequest, FindEnvelopesResponse, FoundEnvelope};
 use tokio::time::{Instant, sleep, timeout_at};
-use tonic::Status;
-use tonic_types::StatusExt as _;
 
 use super::SearchFailure;
 use crate::archive::ArchiveNote;
 use crate::archive::vault::Page;
+use crate::routing::peer::is_rejected_with;
 use crate::routing::{Owner, Router};
 
 const PAGE: usize = 500;
@@ -37,7 +35,7 @@ pub(super) async fn ask(
                     .await
                 {
                     Ok(page) => Some(Ok(page.into_inner())),
-                    Err(refused) => self::is(&refused, Rejection::OtherMasterKey)
+                    Err(refused) => is_rejected_with(&refused, Rejection::OtherMasterKey)
                         .then_some(Err(Rejection::OtherMasterKey)),
                 },
                 Owner::Nobody => None,
@@ -99,10 +97,4 @@ fn page(
         next,
         has_taken_any: vault.taken() > 0,
     })
-}
-
-/// Returns whether a status tells of this rejection.
-pub fn is(status: &Status, rejection: Rejection) -> bool {
-    let info = status.get_details_error_info();
-    info.is_some_and(|info| info.reason == rejection::name(rejection))
 }

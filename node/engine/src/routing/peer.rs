@@ -1,12 +1,15 @@
 //! Reads that one node passes on to another on behalf of a partner.
 
 use domain::ids::{ChannelId, PartnerId, SaleId};
+use domain::rejection::Rejection;
+use onsale_api::rejection;
 use onsale_auth::{Bound, Caller};
 use proto::channel::v1::catalogue_service_client::CatalogueServiceClient;
 use proto::channel::v1::{Event, GetEventRequest};
 use tokio::time::Instant;
-use tonic::Request;
 use tonic::metadata::MetadataValue;
+use tonic::{Request, Status};
+use tonic_types::StatusExt as _;
 
 use crate::gateway::PeerChannel;
 
@@ -63,4 +66,10 @@ pub async fn event_at_peer(channel: PeerChannel, sale: SaleId, until: Instant) -
         .get_event(request)
         .await;
     answer.ok()?.into_inner().event
+}
+
+/// Returns whether a status tells of this rejection.
+pub fn is_rejected_with(status: &Status, rejection: Rejection) -> bool {
+    let info = status.get_details_error_info();
+    info.is_some_and(|info| info.reason == rejection::name(rejection))
 }

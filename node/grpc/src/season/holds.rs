@@ -6,6 +6,7 @@ use bytes::Bytes;
 use domain::rejection::Rejection;
 use futures::future::join_all;
 use onsale_engine::input::Violations;
+use onsale_engine::routing::peer::is_rejected_with;
 use proto::channel::v1 as pb;
 use proto::channel::v1::hold_line::Line;
 use proto::channel::v1::sales_service_server::SalesService as _;
@@ -139,11 +140,7 @@ impl Seasons {
             Rejection::HoldReleased,
             Rejection::UnknownHold,
         ];
-        troubles.retain(|told| {
-            !gone
-                .iter()
-                .any(|why| onsale_engine::privacy_search::leader::is(told, *why))
-        });
+        troubles.retain(|told| !gone.iter().any(|why| is_rejected_with(told, *why)));
         let is_uniform = troubles
             .windows(2)
             .all(|two| two[0].code() == two[1].code());

@@ -8,6 +8,7 @@ use onsale_auth::bugs::{Bug, planted};
 use onsale_engine::gateway::PeerChannel;
 use onsale_engine::routing::Owner;
 use onsale_engine::routing::peer::Reader;
+use onsale_engine::routing::peer::passed_on;
 use onsale_engine::wait_times::WaitTimes;
 use proto::channel::v1 as pb;
 use proto::channel::v1::StatusManyRequest;
@@ -162,7 +163,7 @@ async fn ask(
         visitors: visitors.into_iter().map(bytes).collect(),
         linearizable: copy == Consistency::Proved,
     };
-    let request = onsale_engine::routing::peer::passed_on(message, reader, Some(until));
+    let request = passed_on(message, reader, Some(until));
     let mut client = AdmissionServiceClient::new(channel);
     let answer = reads::told_in_time(until, client.status_many(request)).await?;
     Ok(answer.into_inner().places)
