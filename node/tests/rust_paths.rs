@@ -149,9 +149,8 @@ released! {
     onsale::config::check: Fault check_address;
     onsale::evidence: Came Content Evidence Gone Untrue Verdict hex unhex;
     onsale::forecast: Band Book Closing Curve ForecastMetrics Forecaster Model Outlook Pace SOLD_OUT Sample Smoothing
-        State;
+        State work;
     onsale::forecast::price: Category Desk NoProposal OneStep Pricer Proposal Prospect Suggestion Undecided Why;
-    onsale::forecast::work: Closing work;
     onsale::gateway: BUSY Checkouts Config Directory Ending Entry Forwarding Gateway GatewayMetrics PeerChannel Route
         boxed failed heads;
     onsale::grpc: Config EventEntry Keeper Partners RpcMetrics ServeFailure Waits Whereabouts follow_waits for_peers
@@ -229,20 +228,16 @@ released! {
     payments::signature::wechatpay: Headers Sealed check open;
     payments::units: Units;
     plan: Area BOWL BOWL_SEATS_MAX BYTES_MAX Category Duplicate Imported LayoutFault Options Plan PlanFault Point
-        Renamed Report Row Seat Shape Size Stage StageChoice THEATRE Zone drawn layout_bytes layout_from_bytes read
-        unpack write;
-    plan::bowl: BOWL_SEATS_MAX bowl;
+        Renamed Report Row Seat Shape Size Stage StageChoice THEATRE Zone bowl drawn layout_bytes layout_from_bytes read
+        theatre unpack write;
     plan::encoding: utf8;
     plan::names: NameFault Named Numbered all_numbered named numbered;
-    plan::theatre: theatre;
     post: About Adapter Carries Config Destination DestinationConfig Letter Notice NoticeTicket Occasion Receipt
         SmsService Template Undelivered Variable;
     prices: Ask Asked BYTES_MAX Change Currency Event Fault Faults Moment NoPrice PriceList Quote Quoted Section Skipped
-        Unchanged Unmatched lower percent said;
-    prices::amount: amount percent;
+        Unchanged Unmatched amount lower percent said;
     prices::policy: Known read;
-    statements: Difference DifferenceKind Error Item Kind Movement Options Order Row RowKind Summary read;
-    statements::reconcile: Error Options reconcile;
+    statements: Difference DifferenceKind Error Item Kind Movement Options Order Row RowKind Summary read reconcile;
     tickets: Claim CodeKeys DOCUMENT_DIFFERS DOCUMENT_NEEDED DocumentFault EventKey Fault NAMESAKES_MAX Said Scanner
         TicketId Verdict svg;
     tickets::kit: Kit Listed Passage Passed Way;
