@@ -7,6 +7,8 @@ use std::time::Duration;
 use cluster::DateLayer;
 use cluster::components::Accepted;
 use futures::Stream;
+use futures::future::BoxFuture;
+use futures::stream::BoxStream;
 use hyper::body::Incoming;
 use onsale_engine::routing::Router;
 use onsale_engine::wait_times::WaitTimes;
@@ -59,6 +61,18 @@ pub async fn serve(
     partners: Partners,
     incoming: impl Stream<Item = std::io::Result<Accepted>> + Send,
 ) -> Result<(), ServeFailure> {
+    boxed(partners, Box::pin(incoming)).await
+}
+
+type Connections<'a> = BoxStream<'a, std::io::Result<Accepted>>;
+
+/// Has the services compiled here, once and fully optimised, instead of in each crate that awaits them.
+#[inline(never)]
+fn boxed(partners: Partners, incoming: Connections<'_>) -> BoxFuture<'_, Result<(), ServeFailure>> {
+    Box::pin(run(partners, incoming))
+}
+
+async fn run(partners: Partners, incoming: Connections<'_>) -> Result<(), ServeFailure> {
     let config = partners.config.clone();
     let router = partners.router.clone();
     let (health, health_service) = tonic_health::server::health_reporter();
