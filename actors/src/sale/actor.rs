@@ -45,9 +45,9 @@ pub(crate) enum Origin {
 struct SaleActor;
 
 /// What the actor decides with; until it begins.
-type ActorState = Option<Desk>;
+type ActorState = Option<Worker>;
 
-struct Desk {
+struct Worker {
     owner: Owner,
     inbox: Inbox<Message, Note>,
     rounds: u32,
@@ -157,12 +157,12 @@ pub(crate) async fn spawn(
         changes_room: 0,
     };
     // No name: ractor's registry is global to the process, where simulated nodes live together.
-    let desk = Desk {
+    let worker = Worker {
         owner,
         inbox: Inbox::default(),
         rounds: 0,
     };
-    let (actor, _joined) = Actor::spawn_linked(None, SaleActor, Some(desk), supervisor).await?;
+    let (actor, _joined) = Actor::spawn_linked(None, SaleActor, Some(worker), supervisor).await?;
     shared.mailbox.connect(actor);
     Ok(SaleHandle { shared })
 }
@@ -206,10 +206,10 @@ impl Actor for SaleActor {
         _: Begin,
         state: &mut ActorState,
     ) -> Result<(), ActorProcessingErr> {
-        let Some(desk) = state.take() else {
+        let Some(worker) = state.take() else {
             return Ok(());
         };
-        let mut answering = Answering(tokio::spawn(answer(desk)));
+        let mut answering = Answering(tokio::spawn(answer(worker)));
         match (&mut answering.0).await {
             Ok(()) => Ok(()),
             Err(ended) => match ended.try_into_panic() {
@@ -220,20 +220,20 @@ impl Actor for SaleActor {
     }
 }
 
-async fn answer(mut desk: Desk) {
-    let shared = Arc::clone(&desk.owner.shared);
+async fn answer(mut worker: Worker) {
+    let shared = Arc::clone(&worker.owner.shared);
     while shared.mailbox.rung().await {
-        shared.mailbox.take(&mut desk.inbox);
-        while one_round(&mut desk) {
+        shared.mailbox.take(&mut worker.inbox);
+        while one_round(&mut worker) {
             tokio::task::yield_now().await;
         }
     }
 }
 
-impl Drop for Desk {
+impl Drop for Worker {
     /// However the actor ends: who waits for an answer learns that none comes.
     fn drop(&mut self) {
-        let Desk { owner, inbox, .. } = self;
+        let Worker { owner, inbox, .. } = self;
         let left = owner.shared.mailbox.close();
         let messages = std::mem::take(&mut inbox.ring).into_iter().chain(left.ring);
         let has_failed = std::thread::panicking();
@@ -261,12 +261,12 @@ impl Drop for Desk {
 }
 
 /// Handles what was taken, up to a round's worth; whether there is more of it.
-fn one_round(desk: &mut Desk) -> bool {
-    let Desk {
+fn one_round(worker: &mut Worker) -> bool {
+    let Worker {
         owner,
         inbox,
         rounds,
-    } = desk;
+    } = worker;
     let is_timed = rounds.is_multiple_of(TIMED_EVERY);
     *rounds = rounds.wrapping_add(1);
     let has_room = owner.has_room();

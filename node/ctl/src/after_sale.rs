@@ -13,7 +13,7 @@ use crate::reports::report;
 use crate::{Shown, tables};
 
 #[derive(Subcommand, Debug)]
-pub enum Office {
+pub enum AfterSaleCommand {
     /// An event's rules for entry, returns, resale, commission and post.
     #[command(subcommand)]
     Policy(Policy),
@@ -116,10 +116,10 @@ pub enum Post {
     },
 }
 
-pub fn run(client: &Client, noun: Office) -> anyhow::Result<Shown> {
+pub fn run(client: &Client, noun: AfterSaleCommand) -> anyhow::Result<Shown> {
     Ok(match noun {
-        Office::Returns(verb) => returns(client, verb)?,
-        Office::Policy(Policy::Set { event, file }) => {
+        AfterSaleCommand::Returns(verb) => returns(client, verb)?,
+        AfterSaleCommand::Policy(Policy::Set { event, file }) => {
             let text = std::fs::read(&file).with_context(|| file.display().to_string())?;
             let applied: Applied = client.put_text(&format!("/v1/events/{event}/policy"), text)?;
             Shown::new(
@@ -127,12 +127,12 @@ pub fn run(client: &Client, noun: Office) -> anyhow::Result<Shown> {
                 format!("event {event} has the policy; earlier orders keep their terms"),
             )?
         }
-        Office::Policy(Policy::Show { event }) => {
+        AfterSaleCommand::Policy(Policy::Show { event }) => {
             let told: Value = client.get(&format!("/v1/events/{event}/policy"))?;
             let source = told["source"].as_str().filter(|source| !source.is_empty());
             Shown::new(&told, source.unwrap_or("# The event has no policy.").into())?
         }
-        Office::Entries { event } => {
+        AfterSaleCommand::Entries { event } => {
             let conflicts = ("conflicts", "ticket reason gate at earlier_gate earlier_at");
             report(
                 client.get(&format!("/v1/events/{event}/gate"))?,
@@ -140,7 +140,7 @@ pub fn run(client: &Client, noun: Office) -> anyhow::Result<Shown> {
                 &[conflicts],
             )
         }
-        Office::Post(Post::Show { event }) => {
+        AfterSaleCommand::Post(Post::Show { event }) => {
             let columns = "destination through waiting waiting_since set_aside last_trouble";
             report(
                 client.get(&format!("/v1/events/{event}/post"))?,
@@ -148,16 +148,16 @@ pub fn run(client: &Client, noun: Office) -> anyhow::Result<Shown> {
                 &[("destinations", columns)],
             )
         }
-        Office::Post(Post::Rewind {
+        AfterSaleCommand::Post(Post::Rewind {
             event,
             destination,
             through,
         }) => {
             let path = format!("/v1/events/{event}/post/{}/rewind", escape(&destination));
             client.order("POST", &path, &json!({ "through": through }))?;
-            run(client, Office::Post(Post::Show { event }))?
+            run(client, AfterSaleCommand::Post(Post::Show { event }))?
         }
-        Office::Unusual { event, reviewed } => {
+        AfterSaleCommand::Unusual { event, reviewed } => {
             let path = format!("/v1/events/{event}/unusual");
             if let Some(through) = reviewed {
                 client.order(

@@ -74,7 +74,7 @@ pub enum Noun {
         verb: Payments,
     },
     #[command(flatten)]
-    Office(crate::after_sale::Office),
+    AfterSaleCommand(crate::after_sale::AfterSaleCommand),
     /// Books, settlement and reconciliation.
     #[command(subcommand)]
     Money(crate::ledger::Money),

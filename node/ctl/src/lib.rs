@@ -91,7 +91,7 @@ pub fn run(args: Args) -> anyhow::Result<()> {
         args::Noun::Prices { verb } => prices::run(&client, verb)?,
         args::Noun::Tickets { verb } => tickets::run(&client, verb)?,
         args::Noun::Payments { verb } => payments::run(&client, verb)?,
-        args::Noun::Office(noun) => after_sale::run(&client, noun)?,
+        args::Noun::AfterSaleCommand(noun) => after_sale::run(&client, noun)?,
         args::Noun::Money(verb) => ledger::run(&client, verb, json)?,
         args::Noun::Audit(verb) => audit::run(&client, verb)?,
         args::Noun::Leases(verb) => leases::run(&client, verb)?,

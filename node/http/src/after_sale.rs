@@ -1,4 +1,4 @@
-//! Handlers for what follows a purchase: policy, returns, the event's fate, leases, post and unusual orders.
+//! Handlers for what follows a purchase: policy, returns, cancellation, postponement, notifications and unusual orders.
 
 use actix_web::HttpResponse;
 use domain::command::Service;
@@ -48,18 +48,6 @@ pub fn rows(rows: &mut RouteTable) {
     rows.post("/v1/events/{event_id}/orders/{order_id}/receipts", needs(ManageOrders), receipt)
         .takes::<Receipt>().answers::<Applied>()
         .says("Notes a tracking or an invoice number.");
-    rows.get("/v1/events/{event_id}/leases", needs(ReadOrders), leases)
-        .answers::<responses::LeaseList>()
-        .says("Lists the blocks of seats that box offices sell without a network.");
-    rows.post("/v1/events/{event_id}/leases", needs(ManageEvents), take_lease)
-        .takes::<TakeLease>().answers::<responses::Leased>()
-        .says("Leases seats to a box office, and returns their tickets.");
-    rows.post("/v1/events/{event_id}/leases/{order_id}/report", needs(ManageOrders), report_lease)
-        .takes::<ReportLease>().answers::<responses::LeaseList>()
-        .says("Reports what was sold of a lease.");
-    rows.post("/v1/events/{event_id}/leases/{order_id}/end", needs(ManageEvents), end_lease)
-        .takes::<EndLease>().answers::<responses::LeaseList>()
-        .says("Ends a lease without its last report.");
     rows.get("/v1/events/{event_id}/post", needs(ReadEvents), post)
         .answers::<responses::PostReport>()
         .says("Returns how far each destination has been through the event's news.");
@@ -80,7 +68,7 @@ pub(crate) async fn serve(call: &Call, service: Service) -> Response {
         .await
 }
 
-fn order(call: &Call) -> Result<OrderId, Problem> {
+pub(crate) fn order(call: &Call) -> Result<OrderId, Problem> {
     requests::id("order_id", call.text("order_id")).map(OrderId)
 }
 
@@ -166,40 +154,6 @@ async fn receipt(call: Call) -> Response {
     .await
 }
 
-async fn take_lease(call: Call) -> Response {
-    let (event_id, key, ask) = (
-        call.number("event_id")?,
-        call.key,
-        call.json::<TakeLease>()?,
-    );
-    call.answer(move |admin| async move { admin.take_lease(event_id, key, ask).await })
-        .await
-}
-
-async fn report_lease(call: Call) -> Response {
-    let (order, ReportLease { sold, is_last }) = (order(&call)?, call.json()?);
-    change_lease(
-        &call,
-        Service::ReportLease {
-            order,
-            sold: requests::places("sold", &sold)?,
-            is_last,
-        },
-    )
-    .await
-}
-
-async fn end_lease(call: Call) -> Response {
-    let (order, unreported) = (order(&call)?, call.json::<EndLease>()?.accept_unreported);
-    change_lease(&call, Service::EndLease { order, unreported }).await
-}
-
-async fn change_lease(call: &Call, change: Service) -> Response {
-    let (event_id, key, order) = (call.number("event_id")?, call.key, order(call)?);
-    call.answer(move |admin| async move { admin.change_lease(event_id, key, order, change).await })
-        .await
-}
-
 async fn rewind(call: Call) -> Response {
     let (destination, next) = (
         call.text("destination").to_owned(),
@@ -216,12 +170,6 @@ async fn review(call: Call) -> Response {
 async fn returns(call: Call) -> Response {
     let event_id = call.number("event_id")?;
     call.answer(move |admin| async move { admin.returns(event_id).await })
-        .await
-}
-
-async fn leases(call: Call) -> Response {
-    let event_id = call.number("event_id")?;
-    call.answer(move |admin| async move { admin.leases(event_id).await })
         .await
 }
 

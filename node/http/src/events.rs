@@ -47,9 +47,6 @@ pub fn rows(rows: &mut RouteTable) {
     rows.get("/v1/events/{event_id}/plan", needs(ReadEvents), plan)
         .answers::<responses::PlanFile>()
         .says("Returns the seating plan in the format from which events are created.");
-    rows.get("/v1/events/{event_id}/seats", needs(ReadEvents), seats)
-        .asks::<SeatsQuery>().answers::<responses::Seats>()
-        .says("Returns the state of every seat at one revision.");
     rows.get("/v1/events/{event_id}/changes", needs(ReadEvents), changes::watch)
         .asks::<changes::ChangesQuery>().streams::<responses::Changes>("changes")
         .says("Streams the changes of seats after a revision.");
@@ -76,18 +73,6 @@ pub fn rows(rows: &mut RouteTable) {
         .says("Frees everything sold and opens the sale again. Only in test mode.");
     rows.post("/v1/events/{event_id}/release", needs(ManageNodes), release)
         .says("Takes a frozen sale up again, without the command that broke it.");
-    rows.post("/v1/events/{event_id}/move", needs(ManageNodes), move_event)
-        .takes::<MoveEvent>().answers::<responses::Moved>()
-        .says("Moves an event to another group while it sells.");
-    rows.post("/v1/events/{event_id}/block", needs(ManageEvents).with_plan(), block)
-        .takes::<SeatList>().answers::<Applied>()
-        .says("Takes free seats off sale.");
-    rows.post("/v1/events/{event_id}/unblock", needs(ManageEvents).with_plan(), unblock)
-        .takes::<SeatList>().answers::<Applied>()
-        .says("Puts blocked seats back on sale.");
-    rows.get("/v1/events/{event_id}/blocked", needs(ReadEvents), blocked)
-        .answers::<responses::Blocked>()
-        .says("Lists the blocked seats by purpose.");
     rows.put("/v1/events/{event_id}/note", needs(ManageEvents), set_note)
         .takes::<Note>().answers::<Applied>()
         .says("Sets the note for the box office.");
@@ -237,21 +222,6 @@ async fn plan(call: Call) -> Response {
         .await
 }
 
-#[derive(Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-struct SeatsQuery {
-    /// True: proved to be current, by the leader.
-    #[serde(default)]
-    linearizable: bool,
-}
-
-pub async fn seats(call: Call) -> Response {
-    let event_id = call.number("event_id")?;
-    let query: SeatsQuery = call.query()?;
-    call.answer(move |admin| async move { admin.read_seats(event_id, query.linearizable).await })
-        .await
-}
-
 pub async fn observe(call: Call) -> Response {
     let event_id = call.number("event_id")?;
     call.answer(move |admin| async move { admin.belief(event_id).await })
@@ -297,35 +267,6 @@ pub async fn reopen(call: Call) -> Response {
 pub async fn release(call: Call) -> Response {
     let event_id = call.number("event_id")?;
     call.done(move |admin| async move { admin.release_frozen(event_id).await })
-        .await
-}
-
-pub async fn move_event(call: Call) -> Response {
-    let event_id = call.number("event_id")?;
-    let MoveEvent { group } = call.json()?;
-    call.answer(move |admin| async move { admin.move_event(event_id, group).await })
-        .await
-}
-
-pub async fn block(call: Call) -> Response {
-    let list = call.json::<SeatList>()?;
-    decided(call, move |admin, event_id, key| async move {
-        admin.block(event_id, key, list).await
-    })
-    .await
-}
-
-pub async fn unblock(call: Call) -> Response {
-    let list = call.json::<SeatList>()?;
-    decided(call, move |admin, event_id, key| async move {
-        admin.unblock(event_id, key, list).await
-    })
-    .await
-}
-
-pub async fn blocked(call: Call) -> Response {
-    let event_id = call.number("event_id")?;
-    call.answer(move |admin| async move { admin.read_blocked(event_id).await })
         .await
 }
 

@@ -29,6 +29,8 @@ use crate::{
 pub(crate) fn rows() -> RouteTable {
     let mut rows = RouteTable::default();
     rows.part("Events", events::rows);
+    rows.part("Events", crate::seats::rows);
+    rows.part("Events", crate::moves::rows);
     rows.part("Events", live::rows);
     rows.part("Catalogue", catalogue::rows);
     rows.part("Waiting rooms", waiting_room::rows);
@@ -36,7 +38,9 @@ pub(crate) fn rows() -> RouteTable {
     rows.part("Forecasts", forecast::rows);
     rows.part("Counter", box_office::rows);
     rows.part("Orders", search::rows);
+    rows.part("Orders", crate::reinstate::rows);
     rows.part("After the purchase", after_sale::rows);
+    rows.part("After the purchase", crate::leases::rows);
     rows.part("Personal data", crate::privacy::rows);
     rows.part("Gates", tickets::rows);
     rows.part("Gates", check_in::rows);

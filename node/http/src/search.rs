@@ -34,12 +34,6 @@ pub fn rows(rows: &mut RouteTable) {
     rows.post("/v1/events/{event_id}/holds/{hold_id}/release", needs(ManageOrders), release)
         .answers::<Applied>()
         .says("Releases a hold in the name of the partner that placed it.");
-    rows.post("/v1/events/{event_id}/reinstatements", needs(ManageNodes), reinstate)
-        .takes::<requests::Reinstate>().answers::<responses::Reinstated>()
-        .says("Repeats in a partner's name what it was told after the moment of a restore. Repeating the call is safe.");
-    rows.post("/v1/events/{event_id}/reapply", needs(ManageNodes).with_plan(), reapply)
-        .takes::<requests::Reapply>().answers::<responses::Reapplied>()
-        .says("Brings back the recorded orders, refunds and scans from after a restore point. Repeating the call is safe.");
 }
 
 const ORDER_STATES: [&str; 2] = ["paid", "cancelled"];
@@ -87,17 +81,4 @@ pub async fn release(call: Call) -> Response {
         admin.release_hold(event_id, key, hold).await
     })
     .await
-}
-
-async fn reinstate(call: Call) -> Response {
-    let (event_id, key) = (call.number("event_id")?, call.key);
-    let lost = call.json::<requests::Reinstate>()?.checked()?;
-    call.answer(move |admin| async move { admin.reinstate(event_id, key, lost).await })
-        .await
-}
-
-async fn reapply(call: Call) -> Response {
-    let (event_id, ask) = (call.number("event_id")?, call.json::<requests::Reapply>()?);
-    call.answer(move |admin| async move { admin.reapply(event_id, ask).await })
-        .await
 }

@@ -4,7 +4,7 @@
 
 use std::collections::{BTreeMap, HashMap};
 
-use super::ledger::Told;
+use super::ledger::ConfirmedOrder;
 use crate::load::Run;
 use crate::load::call::Id;
 
@@ -46,7 +46,11 @@ impl Findings {
 
 /// Compares what was told with every replica. `standing` is the capacity of the sections that have
 /// no seats.
-pub fn audit(told: &[Told], replicas: &[Replica], standing: &BTreeMap<u16, u32>) -> Findings {
+pub fn audit(
+    told: &[ConfirmedOrder],
+    replicas: &[Replica],
+    standing: &BTreeMap<u16, u32>,
+) -> Findings {
     let mut findings = Findings {
         replicas: replicas.len(),
         ..Findings::default()
@@ -65,7 +69,7 @@ pub fn audit(told: &[Told], replicas: &[Replica], standing: &BTreeMap<u16, u32>)
 }
 
 fn check_replica(
-    told: &[Told],
+    told: &[ConfirmedOrder],
     replica: &Replica,
     standing: &BTreeMap<u16, u32>,
     findings: &mut Findings,

@@ -15,7 +15,7 @@ use tokio::time::error::Elapsed;
 
 use super::house::{House, Leftover, View};
 use super::kinds::Kinds;
-use super::ledger::{Ledger, Told};
+use super::ledger::{ConfirmedOrder, Ledger};
 use super::party::{End, Offer, Party, Wish};
 use super::queue::PASS_TICKETS;
 use crate::load::call::Id;
@@ -352,7 +352,7 @@ impl Desk {
                 return false;
             };
             if payment.state() == PaymentState::Paid {
-                let told = Told { order, seats };
+                let told = ConfirmedOrder { order, seats };
                 self.sale.ledger.book().sold(told, Instant::now());
                 return true;
             }

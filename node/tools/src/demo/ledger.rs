@@ -10,9 +10,12 @@ use tokio::time::Instant;
 use crate::load::Run;
 use crate::load::call::Id;
 
+#[doc(hidden)]
+pub use ConfirmedOrder as Told;
+
 /// An order a buyer was told is theirs.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Told {
+pub struct ConfirmedOrder {
     pub order: Id,
     pub seats: Vec<Run>,
 }
@@ -21,7 +24,7 @@ pub struct Told {
 pub struct Ledger(Mutex<Book>);
 
 pub struct Book {
-    pub orders: Vec<Told>,
+    pub orders: Vec<ConfirmedOrder>,
     pub seats_sold: u64,
     /// The sections whose places `seats_sold` leaves out.
     pub uncounted: std::collections::BTreeSet<u16>,
@@ -99,7 +102,7 @@ impl Book {
         self.acknowledged(now);
     }
 
-    pub fn sold(&mut self, told: Told, now: Instant) {
+    pub fn sold(&mut self, told: ConfirmedOrder, now: Instant) {
         self.seats_sold += told
             .seats
             .iter()

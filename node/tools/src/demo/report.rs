@@ -46,7 +46,7 @@ pub struct Report {
 }
 
 /// The evening's money: what the orders must have brought in, and what the event says.
-pub struct Till {
+pub struct Revenue {
     pub doors: Doors,
     pub takings: Takings,
     pub revenue: i64,
@@ -117,8 +117,8 @@ pub struct Figures {
 
 impl Report {
     /// Adds the evening's money.
-    pub fn with(mut self, till: Till) -> Report {
-        let Till {
+    pub fn with(mut self, till: Revenue) -> Report {
+        let Revenue {
             takings,
             revenue,
             imbalance,

@@ -15,8 +15,8 @@ fn run(section: u16, first: u32, count: u16) -> Run {
     }
 }
 
-fn told(order: u8, seats: &[Run]) -> Told {
-    Told {
+fn told(order: u8, seats: &[Run]) -> ConfirmedOrder {
+    ConfirmedOrder {
         order: [order; 16],
         seats: seats.to_vec(),
     }
@@ -73,7 +73,7 @@ fn standing() -> BTreeMap<u16, u32> {
 }
 
 /// Two orders: seats 0 to 2 and a standing place; seat 8, in two runs of told and held sequence.
-fn good() -> (Vec<Told>, SaleSnapshot) {
+fn good() -> (Vec<ConfirmedOrder>, SaleSnapshot) {
     let told = vec![
         told(1, &[run(0, 0, 3), run(1, 0, 1)]),
         told(2, &[run(0, 8, 2)]),

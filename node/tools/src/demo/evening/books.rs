@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use super::Evening;
 use crate::demo::audit::{self, Findings, Replica};
-use crate::demo::report::{Admissions, Till};
+use crate::demo::report::{Admissions, Revenue};
 use crate::demo::takings::{self, Takings};
 use crate::demo::{HOLD_TTL_S, doors, queue};
 use crate::load::call::Id;
@@ -38,7 +38,7 @@ impl Evening {
     }
 
     /// Audits the sale, opens the doors, and audits the money again.
-    pub(super) async fn audit(&self) -> anyhow::Result<(Findings, u64, Till)> {
+    pub(super) async fn audit(&self) -> anyhow::Result<(Findings, u64, Revenue)> {
         let replicas = self.replicas().await?;
         let standing: BTreeMap<u16, u32> = self.sale.offer.standing.iter().copied().collect();
         let told = std::mem::take(&mut self.sale.ledger.book().orders);
@@ -77,7 +77,7 @@ impl Evening {
         let off = off
             + off_later
             + doors::audit(&self.kept, &mut doors, (&replicas[0], &later[0]), left)?;
-        let till = Till {
+        let till = Revenue {
             doors,
             takings: compared.max_by_key(wrong).unwrap_or_default(),
             revenue,

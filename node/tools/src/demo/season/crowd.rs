@@ -16,7 +16,7 @@ use tokio::time::{Instant, sleep};
 
 use super::shop::Shop;
 use crate::demo::HOLD_TTL_S;
-use crate::demo::ledger::{Ledger, Told};
+use crate::demo::ledger::{ConfirmedOrder, Ledger};
 use crate::demo::queue::Admitted;
 use crate::load::Run;
 use crate::load::call::Id;
@@ -250,7 +250,7 @@ impl Crowd {
         self.tally().totals.insert(order, held.total);
         self.ledger
             .book()
-            .sold(Told { order, seats }, Instant::now());
+            .sold(ConfirmedOrder { order, seats }, Instant::now());
         Ok(true)
     }
 

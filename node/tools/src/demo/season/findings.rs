@@ -8,7 +8,7 @@ use super::crowd::Tally;
 use super::night::Night;
 use crate::demo::audit::{self, Replica};
 use crate::demo::doors::Doors;
-use crate::demo::ledger::Told;
+use crate::demo::ledger::ConfirmedOrder;
 use crate::demo::money::euros;
 use crate::demo::report::Admissions;
 use crate::load::Run;
@@ -50,7 +50,7 @@ pub struct Findings {
 impl Findings {
     /// `replicas` are those of each event, in the sequence of `events`.
     pub fn of(
-        told: &[Told],
+        told: &[ConfirmedOrder],
         tally: &Tally,
         events: &[u64],
         replicas: &[Vec<Replica>],
@@ -270,7 +270,7 @@ mod tests {
                 ..Replica::default()
             }]
         };
-        let told = [Told {
+        let told = [ConfirmedOrder {
             order,
             seats: seats.clone(),
         }];
