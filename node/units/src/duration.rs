@@ -7,7 +7,10 @@ pub fn seconds(text: &str) -> Option<u64> {
     let text = text.trim();
     let digits = text.trim_end_matches(|letter: char| !letter.is_ascii_digit());
     let count: u32 = digits.parse().ok()?;
-    let unit_s = match text[digits.len()..].trim().to_lowercase().as_str() {
+    let unit = text[digits.len()..].trim();
+    let unit_s = match unit.to_lowercase().as_str() {
+        // It often means months.
+        _ if unit == "M" => return None,
         "" if count == 0 => 0,
         "s" | "sec" | "second" | "seconds" => 1,
         "m" | "min" | "mins" | "minute" | "minutes" => 60,
@@ -27,7 +30,7 @@ mod tests {
     fn units_are_accepted_in_every_spelling() {
         for (units, expected) in [
             ("s sec second seconds", 2),
-            ("m min mins minute minutes", 120),
+            ("min mins minute minutes", 120),
             ("h hour hours", 7_200),
             ("d day days", 172_800),
             ("w week weeks", 1_209_600),
@@ -38,13 +41,14 @@ mod tests {
                 }
             }
         }
+        assert_eq!(seconds("2m"), Some(120));
         assert_eq!(seconds("0"), Some(0));
     }
 
     #[test]
     fn ambiguous_and_malformed_durations_are_refused() {
         for text in [
-            "", "10", "m", "-1s", "1.5h", "1h30m", "5ms", "1 month", "1é",
+            "", "10", "m", "-1s", "1.5h", "1h30m", "5ms", "1 month", "6M", "1é",
         ] {
             assert_eq!(seconds(text), None, "{text}");
         }
