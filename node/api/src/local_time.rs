@@ -17,9 +17,12 @@ pub fn repeated(text: &str) -> String {
     }
 }
 
-/// By the time zone of this computer, or of `TZ`.
+/// By the time zone of this computer, or of `TZ`; `None` if `TZ` cannot be read, like `CET-1CEST` without its rules.
 fn here(unix_s: i64) -> Option<String> {
-    let local = TimeZone::system().to_datetime(Timestamp::from_second(unix_s).ok()?);
+    // A computer without a time zone runs on UTC.
+    let unset = || std::env::var_os("TZ").is_none().then_some(TimeZone::UTC);
+    let zone = TimeZone::try_system().ok().or_else(unset)?;
+    let local = zone.to_datetime(Timestamp::from_second(unix_s).ok()?);
     Some(local.strftime("%Y-%m-%d %H:%M").to_string())
 }
 
