@@ -48,6 +48,8 @@ pub struct CarriedOver {
     pub recordings: Vec<Recorded>,
     /// What an operator has to look at.
     pub notes: Vec<String>,
+    /// What an operator has to do in another cluster that gets only the gap file, as after a forced takeover.
+    pub manual_steps: Vec<String>,
 }
 
 pub fn mend(cut: &mut Cut) -> anyhow::Result<CarriedOver> {
@@ -90,6 +92,9 @@ pub fn mend(cut: &mut Cut) -> anyhow::Result<CarriedOver> {
             let is_cancelled = |sale: &Sale| sale.desk().fate == EventStatus::Cancelled;
             if changed.as_ref().is_some_and(is_cancelled) && !is_cancelled(&sale) {
                 apply(&mut sale, PartnerId(0), Command::PauseSale);
+                mended.manual_steps.push(format!(
+                    "pause event {event} now, and cancel it again after `orders reinstate`"
+                ));
                 mended.notes.push(format!(
                     "event {event} was cancelled later. If it was on sale, it is paused. Run `orders reinstate` first, and only then cancel it again or resume it"
                 ));
@@ -103,6 +108,11 @@ pub fn mend(cut: &mut Cut) -> anyhow::Result<CarriedOver> {
                     last,
                     cut.seen.erased.get(&event).cloned().unwrap_or_default(),
                 );
+                if sale.ticket_secret().is_none() && last.ticket_secret().is_some() {
+                    mended.manual_steps.push(format!(
+                        "try a code of event {event} with `tickets check`. If it fails, all its buyers need their codes again"
+                    ));
+                }
                 let lines = gap::between(event, Some(&sale), last, &cut.seen);
                 mended.add_later(event, &mut state, last.export(), lines, &in_flight)?;
             }
@@ -136,7 +146,12 @@ pub fn mend(cut: &mut Cut) -> anyhow::Result<CarriedOver> {
             ));
         }
     }
+    let keys: Vec<_> = cut.map.keys.keys().cloned().collect();
     mended.revoked = mend_access(cut)?;
+    let revoked = keys.iter().filter(|id| !cut.map.keys.contains_key(*id));
+    mended
+        .manual_steps
+        .extend(revoked.map(|id| format!("revoke key {id} again")));
     mend_releases(cut, &mut mended.notes);
     Ok(mended)
 }

@@ -48,6 +48,8 @@ pub struct Restored {
     pub digests: u64,
     /// The nodes that the restored one fences off.
     pub fenced: Vec<Expelled>,
+    /// Whether it is an unfenced copy of an earlier point, whose gap file may be meant for a running cluster.
+    pub is_earlier_copy: bool,
 }
 
 /// Restores a backup into an empty directory.
@@ -135,6 +137,7 @@ pub async fn restore(
         gap,
         digests: cut.digests,
         fenced,
+        is_earlier_copy: !options.fences && options.at_ms.is_some(),
     })
 }
 
@@ -283,6 +286,18 @@ impl fmt::Display for Restored {
             f,
             "  the others start on empty directories, with their old cluster.founders or cluster.join = {:?}",
             node.http_address
-        )
+        )?;
+        if self.is_earlier_copy {
+            write!(
+                f,
+                "\nAll of the above applies to this copy only. After a forced takeover or `nodes recover`, start no node on it.\n\
+                 `orders reinstate` brings only orders into the running cluster. There, you must also:\n  \
+                 repeat the lost erasures and changes of settings"
+            )?;
+            for step in &mended.manual_steps {
+                write!(f, "\n  {step}")?;
+            }
+        }
+        Ok(())
     }
 }
