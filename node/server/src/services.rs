@@ -136,11 +136,10 @@ impl Engine {
         let waits = Arc::new(WaitTimes::new(registry)?);
         let reads = onsale_grpc::for_peers(Arc::clone(&place) as _, Arc::clone(&waits));
         let reads = reads.add_service(MoveServiceServer::new(Steps(Arc::clone(&sales))));
-        let peers = reads.add_service(Forwarding::service(
-            Arc::clone(&place) as _,
-            &gateway_config,
-            tracer.clone(),
-        ));
+        let peers = Forwarding::add_to(
+            reads,
+            Forwarding::service(Arc::clone(&place) as _, &gateway_config, tracer.clone()),
+        );
         let cluster = start(
             cluster_config,
             between_nodes(components, tls.as_ref()),

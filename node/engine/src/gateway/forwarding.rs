@@ -19,6 +19,7 @@ use proto::cluster::v1::forward_service_server::{ForwardService, ForwardServiceS
 use proto::cluster::v1::{ForwardAnswers, ForwardBatch, ForwardRequest, ForwardResponse};
 use tokio::sync::mpsc;
 use tokio::time::Instant;
+use tonic::service::Routes;
 use tonic::{Request, Response, Status, Streaming};
 
 use super::directory::{Directory, Route};
@@ -51,6 +52,12 @@ impl Forwarding {
         })
         .max_decoding_message_size(FRAME_BYTES_MAX)
         .max_encoding_message_size(FRAME_BYTES_MAX)
+    }
+
+    /// Adds the service to a listener's routes. Doing it here has its codec compiled with this crate's optimisation.
+    #[inline(never)]
+    pub fn add_to(routes: Routes, service: ForwardServiceServer<Forwarding>) -> Routes {
+        routes.add_service(service)
     }
 }
 
