@@ -31,6 +31,7 @@ COMMENT_OR_LITERAL = re.compile(
     r"""//[^\n]*|/\*.*?\*/|\bb?r(#*)".*?"\1|"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])'""", re.DOTALL
 )
 CHILD = re.compile(r"^(?:pub\S* )?mod (\w+);", re.MULTILINE)
+INLINE_MODULE = re.compile(r"^(?:pub\S* )?mod (\w+) \{$(.*?)^\}", re.MULTILINE | re.DOTALL)
 ITEM = re.compile(r"^(?:\S+ )*?(?:fn|struct|enum|trait|type|const(?! fn)|static) (\w+)", re.MULTILINE)
 USE = re.compile(r"\buse ([^;]+);")
 UNTARGETED = re.compile(r"\b(?:trace|debug|info|warn|error)!\((?!\s*target:)")
@@ -68,7 +69,12 @@ class Crate:
     def read(self, module: ModulePath, file: Path, directory: Path) -> None:
         source = TEST_MODULE.sub("", file.read_text())
         self.lines += source.count("\n")
-        self.code[module] = COMMENT_OR_LITERAL.sub("", source)
+        self.add(module, COMMENT_OR_LITERAL.sub("", source), directory)
+
+    def add(self, module: ModulePath, code: str, directory: Path) -> None:
+        self.code[module] = INLINE_MODULE.sub("", code)
+        for child, body in INLINE_MODULE.findall(code):
+            self.add((*module, child), re.sub(r"(?m)^    ", "", body), directory / child)
         for child in set(CHILD.findall(self.code[module])):
             self.read((*module, child), directory / f"{child}.rs", directory / child)
 

@@ -43,6 +43,10 @@ class Structure(unittest.TestCase):
     def test_cycle_is_found_below_the_top_level(self):
         self.assertIn("cycle", check({"lib": "mod m;", "m": LIB, "m/a": "use super::b;", "m/b": "use super::a;"}))
 
+    def test_cycle_is_found_through_inline_modules(self):
+        self.assertIn("cycle", check({"lib": "mod a {\n    use crate::b;\n}\nmod b {\n    use crate::a;\n}\n"}))
+        self.assertIn("cycle", check({"lib": LIB, "a": "mod i {\n    use super::super::b;\n}\n", "b": "use super::a;"}))
+
     def test_comments_strings_and_tests_make_no_cycle(self):
         b = '// crate::a::A\nconst B: &str = "crate::a::A";\n#[cfg(test)]\nmod tests {\n    use crate::a::A;\n}\n'
         self.assertEqual(check({"lib": LIB, "a": A, "b": b}), "")
