@@ -355,3 +355,36 @@ async fn hole_after_the_restore_point_is_reported() {
             .contains("are NOT in gap.json")
     );
 }
+
+#[tokio::test]
+async fn unfenced_copy_names_what_the_running_cluster_still_needs() {
+    let key = log::PutKey {
+        key_id: "lost".into(),
+        operator: true,
+        hash: vec![1].into(),
+        ..Default::default()
+    };
+    let revocation = log::RevokeKey {
+        key_id: "lost".into(),
+    };
+    let changes = vec![
+        (BEGUN_MS, Change::PutKey(key)),
+        (LATER_MS, Change::RevokeKey(revocation)),
+    ];
+    let place = Place::selling(changes, Vec::new());
+    let later = [
+        command(LATER_MS, 90, Command::SetTicketSecret { secret: [7; 32] }),
+        command(LATER_MS, 91, domain::command::Service::CancelEvent.into()),
+    ];
+    place.log(1, 7, later.map(sale_entry));
+    let directory = place.folder.path().join("scratch");
+    let restored = restore::restore(&place.backup(), &at(MOMENT_MS), &directory).await;
+    let said = restored.unwrap().to_string();
+    for step in [
+        "pause event 7 now",
+        "try a code of event 7",
+        "revoke key lost again",
+    ] {
+        assert!(said.contains(step), "{said}");
+    }
+}
