@@ -5,10 +5,7 @@ use domain::command::Service;
 use domain::ids::OrderId;
 use onsale_admin::logging::OPERATORS;
 use onsale_api::problem::Problem;
-use onsale_api::requests::{
-    self, CancelEvent, EndLease, OnePlace, Postpone, Receipt, ReportLease, TakeBack, TakeLease,
-    Through,
-};
+use onsale_api::requests::{self, CancelEvent, OnePlace, Postpone, Receipt, TakeBack, Through};
 use onsale_api::responses::{self, Applied};
 use onsale_auth::role::Right::*;
 use serde_json::json;

@@ -9,9 +9,7 @@ use domain::ids::IdempotencyKey;
 use onsale_admin::Admin;
 use onsale_api::operation::{Answer, NewEvent, Operator};
 use onsale_api::problem::{Problem, Reason};
-use onsale_api::requests::{
-    ChangeEvent, CreateEvent, CreateEventQuery, MoveEvent, Note, Rules, SeatList,
-};
+use onsale_api::requests::{ChangeEvent, CreateEvent, CreateEventQuery, Note, Rules};
 use onsale_api::responses::{self, Applied};
 use onsale_api::text::id_text;
 use onsale_auth::role::Right::*;

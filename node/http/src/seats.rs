@@ -9,7 +9,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use crate::call::Call;
-use crate::events::{decided, list};
+use crate::events::decided;
 use crate::policy::needs;
 use crate::route_table::RouteTable;
 
