@@ -85,7 +85,7 @@ fn csv_line(to: &mut Vec<u8>, row: &Row) -> io::Result<()> {
         match cell {
             Cell::Empty => {}
             Cell::Text(text) if text.is_empty() => {}
-            Cell::Text(text) => write!(to, "\"{}\"", guarded(text).replace('"', "\"\""))?,
+            Cell::Text(text) => csv_text(to, text),
             Cell::Count(count) => write!(to, "{count}")?,
             Cell::Money(minor, decimals) => write!(to, "{}", decimal(*minor, *decimals))?,
             Cell::Share(share) => write!(to, "{share}")?,
@@ -95,19 +95,27 @@ fn csv_line(to: &mut Vec<u8>, row: &Row) -> io::Result<()> {
     to.write_all(b"\r\n")
 }
 
-/// Puts a tab wherever a spreadsheet could begin a formula: at the start, and behind each semicolon or line break, where an
-/// Excel that splits at semicolons begins a cell in spite of the quotes.
-fn guarded(text: &str) -> String {
-    let (mut safe, mut may_begin) = (String::with_capacity(text.len()), true);
-    for letter in text.chars() {
-        if may_begin && "=+-@＝＋－＠".contains(letter) {
-            safe.push('\t');
+/// Quotes a text, and puts a tab wherever a spreadsheet could begin a formula: at the start, and behind each semicolon or
+/// line break, where an Excel that splits at semicolons begins a cell in spite of the quotes.
+fn csv_text(to: &mut Vec<u8>, text: &str) {
+    to.push(b'"');
+    let (mut written, mut may_begin) = (0, true);
+    for (at, letter) in text.char_indices() {
+        let inserted = match letter {
+            '"' => Some(b'"'),
+            '=' | '+' | '-' | '@' | '＝' | '＋' | '－' | '＠' if may_begin => Some(b'\t'),
+            _ => None,
+        };
+        if let Some(byte) = inserted {
+            to.extend_from_slice(&text.as_bytes()[written..at]);
+            to.push(byte);
+            written = at;
         }
-        may_begin =
-            ";\r\n".contains(letter) || may_begin && (letter.is_whitespace() || letter == '"');
-        safe.push(letter);
+        may_begin = matches!(letter, ';' | '\r' | '\n')
+            || may_begin && (letter.is_whitespace() || letter == '"');
     }
-    safe
+    to.extend_from_slice(&text.as_bytes()[written..]);
+    to.push(b'"');
 }
 
 #[cfg(test)]
