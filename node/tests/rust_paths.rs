@@ -1,6 +1,6 @@
 //! The public Rust paths of release `f52b6d6e`, taken from its sources. The tests do not compile if one is gone.
 
-#![allow(unused_imports)]
+#![allow(unused_imports)] // Resolving the imports is the test.
 
 macro_rules! released {
     ($($($module:ident)::+ : $($name:ident)+;)+) => { $(const _: () = { use $(::$module)+::{$($name),+}; };)+ };

@@ -69,7 +69,7 @@ pub struct Identity {
 }
 
 impl Identity {
-    /// Whoever has the key of the configuration, which the map does not know.
+    /// The caller with the configured key, which the map does not know.
     pub fn first_operator() -> Identity {
         Identity {
             key_id: "http.operator_key".into(),

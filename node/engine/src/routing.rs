@@ -38,7 +38,7 @@ pub enum Owner {
 /// What is on sale and who has it, from this node's memory.
 pub trait Router: Send + Sync + 'static {
     fn event(&self, sale: SaleId) -> Option<EventEntry>;
-    /// Events with a larger id, in sequence, at most `count`.
+    /// Events with a larger id, in order, at most `count`.
     fn events_after(&self, after: SaleId, count: usize) -> Vec<EventEntry>;
     /// The replica on this node.
     fn replica(&self, sale: SaleId) -> Option<SaleHandle>;

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 pub struct TraceConfig {
     /// The share of partners' and operators' calls traced beside those whose caller asks, from 0 to 1.
     pub ratio: f64,
-    /// Calls and messages traced in a second at most, whoever asks.
+    /// Calls and messages traced in a second at most, over all callers.
     pub calls_per_s: u32,
     /// Where spans go by OTLP over gRPC; empty: into the log.
     pub otlp_endpoint: String,
