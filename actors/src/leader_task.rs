@@ -101,7 +101,7 @@ impl LeaderTasks {
             }
             let begun = task.begin(sale.clone(), around, supervisor.clone()).await;
             if let Err(error) = begun {
-                tracing::error!(target: LOG_TARGET, sale = sale.id().0, duty = ?task, %error, "a leader's duty does not begin");
+                tracing::error!(target: LOG_TARGET, sale = sale.id().0, duty = ?task, %error, "cannot start a leader task");
                 leader_tasks.end(task);
             }
         }

@@ -69,32 +69,35 @@ impl SaleMetrics {
         };
         let batch_commands = histogram(
             "onsale_sale_batch_commands",
-            "Commands in one proposal.",
+            "Number of commands per Raft proposal.",
             prometheus::exponential_buckets(1.0, 2.0, 12)?,
         )?;
         let round_seconds = histogram(
             "onsale_sale_round_seconds",
-            "Time a sale on this node needed for everything in its queue, in seconds. One round in eight is timed.",
+            "Time for a sale on this node to process its queue, in seconds. One round in \
+             eight is sampled.",
             ROUND_SECONDS.to_vec(),
         )?;
         let look_seconds = histogram(
             "onsale_queue_look_seconds",
-            "Time to admit visitors, from looking at the sale to the decision in the log, in seconds.",
+            "Time to admit waiting-room visitors, from reading the sale to logging the \
+             decision, in seconds.",
             LOOK_SECONDS.to_vec(),
         )?;
         let frozen = IntGauge::new(
             "onsale_sale_frozen",
-            "Sales frozen on this node after a panic of their logic.",
+            "Sales frozen on this node after a panic.",
         )?;
         registry.register(Box::new(frozen.clone()))?;
         let resting = IntGauge::new(
             "onsale_sale_resting",
-            "Finished sales whose state is in a file of this node and not in its memory.",
+            "Finished sales that this node has archived to disk and removed from memory.",
         )?;
         registry.register(Box::new(resting.clone()))?;
         let rush = IntGauge::new(
             "onsale_sale_rush",
-            "1 while this node only sells: its index and what it learns of buyers' habits are behind.",
+            "1 while this node prioritises selling and defers indexing and buyer \
+             statistics.",
         )?;
         registry.register(Box::new(rush.clone()))?;
         Ok(SaleMetrics {
@@ -102,13 +105,10 @@ impl SaleMetrics {
                 "onsale_sale_commands_total",
                 "Commands applied on this node's replicas.",
             )?,
-            done: counter(
-                "onsale_sale_done_total",
-                "Commands applied that were carried out.",
-            )?,
+            done: counter("onsale_sale_done_total", "Applied commands that succeeded.")?,
             rejected: counter(
                 "onsale_sale_rejected_total",
-                "Commands applied that were rejected.",
+                "Applied commands that were rejected.",
             )?,
             refused_without_entry: counter(
                 "onsale_sale_refused_without_entry_total",
@@ -125,12 +125,12 @@ impl SaleMetrics {
             resting,
             loads: counter(
                 "onsale_sale_loads_total",
-                "Times that a finished sale was loaded from its file, for a read or a command.",
+                "Loads of an archived sale from disk, for a read or a command.",
             )?,
             rush,
             actors_failed: counter(
                 "onsale_sale_actors_failed_total",
-                "Actors of sales and waiting rooms that ended by a fault of their own.",
+                "Sale and waiting-room actors that stopped because of an internal error.",
             )?,
             by_size: BySize::new(registry)?.of_all(),
         })

@@ -82,7 +82,7 @@ pub enum MoveFailure {
     #[error("{0}")]
     Refused(String),
     /// The move was begun and will never be committed.
-    #[error("the move is undone, and the event stays in its group: {0}")]
+    #[error("the move was rolled back, and the event stays in its group: {0}")]
     Undone(String),
     #[error(transparent)]
     Map(MapFailure),

@@ -69,17 +69,17 @@ pub struct Sales {
 
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum CreateFailure {
-    #[error("the sale cannot be: {0}")]
+    #[error("cannot create the sale: {0}")]
     Invalid(String),
     #[error("this node does not lead the sale's group")]
     NotLeader,
-    #[error("the disk of this node is full")]
+    #[error("this node's disk is full")]
     DiskFull,
-    #[error("an entry of the log may have {bytes_max} bytes, the sale takes {bytes}")]
+    #[error("the sale needs {bytes} bytes, but a log entry can have at most {bytes_max}")]
     TooLarge { bytes: usize, bytes_max: usize },
     #[error("the group's queue is full")]
     Busy,
-    #[error("it may still be created: look again")]
+    #[error("the outcome is unknown: check whether the event was created")]
     Unknown,
 }
 

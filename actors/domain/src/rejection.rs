@@ -49,107 +49,107 @@ rejections! {
     2  UnknownSeat { seat: SeatRef => seat }
         Unusable Never "the section has no such seat";
     3  DuplicateSeat { seat: SeatRef => seat }
-        Unusable WithOtherSeats "a seat is named twice";
+        Unusable WithOtherSeats "a seat is listed twice";
     /// No line, or a line that asks for nothing.
     4  EmptyHold
-        Unusable Never "nothing is asked for";
+        Unusable Never "the request, or one of its lines, contains no seats";
     5  TooManySeats { asked: u32 => a, max: u32 => b }
-        Unusable Never "more seats than one request may name";
+        Unusable Never "the request contains too many seats";
     /// Seats were asked for in a general-admission section, or a quantity in a seated one.
     6  WrongSectionKind { section: u16 => section }
-        Unusable Never "seats were asked for in general admission, or a quantity among seats";
+        Unusable Never "a general admission section needs a quantity, and a seated section needs seats";
     7  HoldIdInUse
-        Taken Never "another hold has this id";
+        Taken Never "this hold ID is already in use";
     8  OrderIdInUse
-        Taken Never "another order has this id";
+        Taken Never "this order ID is already in use";
     9  PhaseForbids { phase: Phase => a }
-        Conflict Never "the event's phase does not allow it";
+        Conflict Never "this is not allowed in the current phase of the sale";
     10 OnlyInTestMode
         Conflict Never "only an event in test mode can be reopened";
     11 RulesInvalid
-        Unusable Never "the rules contradict each other or the venue";
+        Unusable Never "the rules conflict with each other or with the seating plan";
     12 NotOnSale { phase: Phase => a }
         Conflict Never "the event is not on sale";
     /// Seats of one line that are held or sold: the first of them, how many, and which. Bit n of `which`
     /// is the n-th seat behind the first, in the sequence they were asked for; it ends with the 63rd.
     13 SeatTaken { seat: SeatRef => seat, count: u16 => a, which: u64 => b }
-        Conflict WithOtherSeats "seats are held or sold: the first of them and how many";
+        Conflict WithOtherSeats "some of the seats are already held or sold";
     /// As `SeatTaken`.
     14 SeatBlocked { seat: SeatRef => seat, count: u16 => a, which: u64 => b }
-        Conflict WithOtherSeats "seats are blocked: the first of them and how many";
+        Conflict WithOtherSeats "some of the seats are blocked";
     /// Only for `BlockSeats` and `UnblockSeats`: the seat is not in the state that needs.
     15 SeatNotFree { seat: SeatRef => seat }
-        Conflict Never "the seat is not free";
+        Conflict Never "the seat is not available";
     16 SeatNotBlocked { seat: SeatRef => seat }
         Conflict Never "the seat is not blocked";
     /// Seats match and are free, but not so many side by side.
     17 NotEnoughAdjacent { longest: u16 => a, free: u32 => b }
-        Conflict WithOtherSeats "enough seats are free, but not side by side";
+        Conflict WithOtherSeats "enough seats are available, but not side by side";
     /// Fewer free than asked. `held` of the matching ones may come back, none before
     /// `next_deadline_ms`, when the next hold of the whole sale ends (0: none is held).
     18 SoldOut { free: u32 => low, held: u32 => high, next_deadline_ms: u64 => b }
-        Conflict Never "fewer seats are free than asked for";
+        Conflict Never "fewer seats are available than were requested";
     19 LimitPerBuyer { limit: u32 => a, already: u32 => b }
-        Conflict Never "the buyer would have more seats than one may";
+        Conflict Never "the buyer would exceed the ticket limit per buyer";
     20 ChannelQuota { left: u32 => a }
-        UsedUp Later "the channel's quota does not allow so many";
+        UsedUp Later "the request exceeds the channel's quota";
     21 UnknownHold
         Unknown Never "there is no such hold";
     22 HoldExpired
-        Conflict Never "the hold's time was over";
+        Conflict Never "the hold has expired";
     23 HoldReleased
         Conflict Never "the hold was released";
     24 HoldConfirmed
-        Conflict Never "the hold is an order already";
+        Conflict Never "the hold has already been confirmed as an order";
     25 HoldOfAnotherPartner
-        Forbidden Never "the hold is another partner's";
+        Forbidden Never "the hold belongs to another partner";
     26 ExtensionTooLong { latest_deadline_ms: u64 => a }
-        Conflict Never "the hold may not live so long";
+        Conflict Never "the hold would exceed its maximum lifetime";
     27 UnknownOrder
         Unknown Never "there is no such order";
     28 OrderCancelled
-        Conflict Never "the order is cancelled already";
+        Conflict Never "the order is already cancelled";
     29 OrderOfAnotherPartner
-        Forbidden Never "the order is another partner's";
+        Forbidden Never "the order belongs to another partner";
     30 KeyReused
-        Unusable Never "the idempotency key belongs to another request";
+        Unusable Never "the idempotency key was already used for a different request";
     31 KeyExpired
-        Outdated Never "the idempotency key is older than what the sale remembers";
+        Outdated Never "the idempotency key is too old to check whether it was already used";
     32 KeyFromFuture
-        Unusable Never "the idempotency key's time is ahead of the cluster's";
+        Unusable Never "the idempotency key's timestamp is in the future: check the caller's clock";
     /// No key was given.
     33 KeyMissing
-        Unusable Never "an idempotency key is needed";
+        Unusable Never "an idempotency key is required";
     /// The check half of the command panicked; nothing changed.
     34 Bug
-        Fault Never "a fault of ours: the command was not carried out, nothing changed";
+        Fault Never "internal error: the request failed and no changes were made";
     /// The sale has a waiting room, and the buyer was not let in.
     35 QueueRequired
-        Conflict Later "the event has a waiting room: show the pass of a visitor who was let in";
+        Conflict Later "the event has a waiting room: the buyer needs a pass from it";
     36 NoRoom
         Conflict Never "the event has no waiting room";
     37 RoomExists
-        Conflict Never "the event has a waiting room already";
+        Conflict Never "the event already has a waiting room";
     38 RoomPlanInvalid
-        Unusable Never "no waiting room works like that";
+        Unusable Never "the waiting room settings are not valid: check the times, passes and lanes";
     39 LobbyNotOpen { lobby_at_ms: u64 => a }
         Conflict Later "the lobby is not open yet";
     40 LobbyClosed
         Conflict Never "the lobby has closed";
     41 NoBeaconAwaited
-        Conflict Never "no beacon is waited for, or not yet";
+        Conflict Never "the waiting room is not waiting for a beacon value at this time";
     42 UnknownVisitor
         Unknown Never "there is no such visitor";
     43 VisitorOfAnotherPartner
-        Forbidden Never "the visitor came through another partner";
+        Forbidden Never "the visitor joined through another partner";
     /// A rule removed the visitor; `reason` is the number that the operator gave it.
     44 VisitorRemoved { reason: u32 => a }
-        Forbidden Never "the visitor was taken out of the waiting room";
+        Forbidden Never "the visitor was removed from the waiting room";
     45 PassExpired
-        Conflict Never "the pass has run out";
+        Conflict Never "the pass has expired";
     /// More tickets than the pass is still good for.
     46 PassSpent { left: u16 => a }
-        Conflict Never "the pass is not good for so many tickets";
+        Conflict Never "the pass does not cover this many tickets";
     47 RoomFull
         UsedUp Never "the waiting room is full";
     /// A pass that is none, or somebody else's.
@@ -157,79 +157,85 @@ rejections! {
         Forbidden Never "the pass is not valid here";
     /// Takes nobody new.
     49 RoomClosed
-        Conflict Never "the waiting room takes nobody any more";
+        Conflict Never "the waiting room is closed to new visitors";
     50 SeatNotHeld { seat: SeatRef => seat }
-        Conflict Never "the hold does not have this seat, or not so many";
+        Conflict Never "the hold does not contain these seats";
     51 SeveralVisitors
-        Conflict Never "visitors of several partners have this key: name the partner";
+        Conflict Never "visitors of several partners have this key: specify the partner";
     /// Taken, blocked or free: there is none. From log level 2 on; before it, `SoldOut`.
     52 NoSuchSeats
-        Unusable Never "the event has no seats of this category, kind and section";
+        Unusable Never "the event has no seats that match this category, seat type and section";
     /// `at` is the place in the request, counted from 0.
     53 UnknownTicketType { at: u16 => a }
         Unusable Never "the price list has no such ticket type";
     54 TicketTypesUneven { named: u32 => a, tickets: u32 => b }
-        Unusable Never "ticket types are named for another number of seats than are asked for";
+        Unusable Never "the ticket types do not add up to the number of seats requested";
     /// Types are counted from 0 in the sequence of the price list.
     55 TicketTypeNotSoldHere { ticket_type: u16 => a, category: u16 => b }
         Conflict WithOtherSeats "tickets of this type are not sold in this category";
     56 TicketTypeNotOnSale { ticket_type: u16 => a }
         Conflict Never "tickets of this type are not on sale now";
     57 TicketTypeForOthers { ticket_type: u16 => a }
-        Forbidden Never "tickets of this type are for certain channels, members or codes";
+        Forbidden Never "tickets of this type are restricted to certain channels, members or promo codes";
     58 TooManyOfTicketType { ticket_type: u16 => a, most: u16 => b }
-        Conflict Never "more tickets of this type than one order may have";
+        Conflict Never "the order exceeds the limit for this ticket type";
     59 UnknownCode { at: u16 => a }
-        Unusable Never "nothing in the price list is for this code";
+        Unusable Never "the promo code is not valid for this event";
     /// The amount is in minor units.
     60 PriceAboveMaximum { total: u64 => a }
-        Conflict Never "it would cost more than was agreed to";
+        Conflict Never "the total is higher than the agreed maximum";
     61 NoPrices
         Conflict Never "the event has no price list";
     62 PricesInvalid
-        Unusable Never "the price list contradicts itself, or has no prices for some categories or rules for sections that there are not";
+        Unusable Never "the price list is inconsistent, omits a category, or has rules for sections that \
+             do not exist";
     63 TooManyPriceLists
-        UsedUp Never "the event has had so many price lists that no more can be kept";
+        UsedUp Never "the event has reached its storage limit for price list versions";
     64 UnknownTicket
         Unknown Never "there is no such ticket";
     /// Nobody has asked for the code of a ticket yet.
     65 NoTicketSecret
         Conflict Later "the event has no tickets yet";
     66 AnotherCurrency
-        Conflict Never "the event was sold in another currency before";
+        Conflict Never "the currency cannot change, because the event already has sales or payouts in \
+             another currency";
     67 PaymentOpen
-        Conflict Later "the hold waits for money from a payment provider";
+        Conflict Later "a payment for the hold is in progress";
     68 TooManyPayments
-        UsedUp Later "more payments wait for their provider or for a person than can be kept";
+        UsedUp Later "too many payments are waiting for their provider or for review";
     69 UnknownPayment
         Unknown Never "there is no such payment";
     70 PaysForAnOrder
-        Conflict Never "the money pays for an order: cancel the order, and it goes back";
+        Conflict Never "the payment belongs to an order: cancel the order to refund it";
     71 TicketReturned
         Conflict Never "the ticket was returned, exchanged or resold";
     72 TicketUsed
-        Conflict Never "the ticket has entered";
+        Conflict Never "the ticket has already been checked in";
     73 OrderDisputed
         Conflict Never "the order's payment is disputed";
     /// `until_ms` is when the last chance ended; 0: there never was one.
     74 NotReturnable { until_ms: u64 => a }
-        Conflict Never "the event's policy does not take these tickets back, or not any more";
+        Conflict Never "the event's policy does not allow returning these tickets, or the deadline has \
+             passed";
     75 RefundTooSmall { refund: u64 => a }
-        Conflict Never "the event's policy refunds less than was asked for: ReturnTickets accepts that";
+        Conflict Never "the event's policy allows a smaller refund than was requested: return the tickets \
+             for that amount instead";
     76 ExchangeUneven { given: u32 => a, taken: u32 => b }
-        Unusable Never "an exchange takes as many tickets as it gives; only with a hold may it take more";
+        Unusable Never "an exchange needs as many new tickets as old ones; more are allowed only with a \
+             hold";
     77 HandoverForbidden
-        Conflict Never "the event's policy does not let the ticket change hands in this way";
+        Conflict Never "the event's policy does not allow this kind of ticket transfer";
     78 AmountNotAllowed { most: u64 => a }
-        Unusable Never "the amount is beyond what is allowed, or finer than the price list's step";
+        Unusable Never "the amount is out of range, or is not a multiple of the price list's step";
     79 NotOnOffer
-        Conflict Never "the ticket is not on offer, or not at this price";
+        Conflict Never "the ticket is not offered for resale at this price";
     80 OfferTaken
         Conflict Later "a buyer is paying for the ticket";
     81 AlreadyNamed
-        Conflict Never "the ticket has another holder, or the order another referral code";
+        Conflict Never "the ticket already has another holder, or the order already has another referral \
+             code";
     82 MediumInUse
-        Taken Never "another ticket has this medium";
+        Taken Never "this wristband or card is already linked to another ticket";
     83 UnknownReferral
         Unusable Never "the order's policy has no such referral code";
     84 UnknownVoucher
@@ -239,65 +245,73 @@ rejections! {
     86 EventCancelled
         Conflict Never "the event is cancelled";
     87 EntryRefused
-        Conflict Never "the ticket does not open this gate now";
+        Conflict Never "the ticket is not valid at this gate at this time";
     88 NoPointOfSale
         Conflict Never "the event's policy does not name the partner as a point of sale";
     89 LeaseRunning { until_ms: u64 => a }
-        Conflict Later "a box office may still sell these tickets";
+        Conflict Later "the tickets are leased to a box office that may still sell them";
     90 RiskNotAccepted { unreported: u32 => a }
-        Conflict Never "the unreported tickets may have been sold, and their codes will die: name their number to accept that";
+        Conflict Never "the unreported tickets may have been sold, and their barcodes will stop working: \
+             confirm their count to continue";
     91 ReferenceInUse
-        Taken Never "another transfer has this reference";
+        Taken Never "this reference was already used for a different ledger entry";
     92 PeriodInvalid { closed_until_ms: u64 => a }
-        Conflict Never "a period ends after the last closed one, and not in the future";
+        Conflict Never "a period must end after the last closed period, and not in the future";
     93 UnknownDestination
         Unknown Never "the event's policy has no such destination";
     94 TooMuchToKeep { max: u32 => a }
-        UsedUp Never "a text or a list would be longer than a sale keeps";
+        UsedUp Never "a text or list would exceed the event's storage limit";
     95 TicketGivenAway
-        Conflict Never "a ticket of the order was given away: name the tickets that are meant";
+        Conflict Never "a ticket in the order was transferred to someone else: specify which tickets you \
+             mean";
     /// `from_ms` is when its next batch for this channel begins; 0: there is none.
     96 SectionNotOnSale { section: u16 => section, from_ms: u64 => a }
         Conflict WithOtherSeats "the section is not on sale now, or not in this channel";
     97 NotWhole { section: u16 => section }
-        Unusable WithOtherSeats "a table, a pass or a trip is taken and given up with all its places";
+        Unusable WithOtherSeats "a table, pass or trip must be held or released with all its places";
     98 AdditionAlone { section: u16 => section }
-        Unusable Never "each addition needs a ticket that it goes with, in the same hold or order";
+        Unusable Never "each add-on needs a matching ticket in the same hold or order";
     99 TripInvalid
-        Unusable Never "a trip is two stops of the event's line in the direction of travel, with places in its coaches";
+        Unusable Never "a trip needs two stops of the event's line, in the direction of travel, and seats \
+             in its coaches";
     /// `stop` is the farthest that the party can reach without changing seats, counted from 0.
     100 NoSeatThroughout { stop: u16 => a }
-        Conflict WithOtherSeats "every leg has room, but no seats are free for the whole trip: book it in parts";
+        Conflict WithOtherSeats "every leg has seats, but none is available for the whole trip: book it in parts";
     101 InventoryInUse
-        Conflict Never "passes, additions, tables and coaches cannot change once places were held or sold";
+        Conflict Never "passes, add-ons, tables and coaches cannot change while tickets are held or after \
+             any were sold";
     102 NotForGroups
-        Unusable Never "only an order with tickets for groups and a buyer joins a group, and a group has a name";
+        Unusable Never "joining a group needs a group name and an order with a buyer and a group ticket";
     103 InGroupAlready
-        Conflict Never "the order is in another group, or its buyer is in this one";
+        Conflict Never "the order is already in another group, or its buyer is already in this one";
     104 GroupClosed
-        Conflict Never "the group is complete, or the time has run out";
+        Conflict Never "the group is complete, or its deadline has passed";
     105 GroupOpen
-        Conflict Never "tickets that wait for a group are not exchanged, resold, leased, returned in part or sold for a season";
+        Conflict Never "tickets that are waiting for a group cannot be exchanged, resold, leased, partly \
+             returned or sold as season tickets";
     106 UnknownGroup
         Unknown Never "there is no such group";
     107 SeasonUnderWay
-        Conflict Later "a season ticket is being bought or cancelled at this moment";
+        Conflict Later "a season ticket purchase or cancellation is in progress";
     108 PartOfSeason { first_event_id: u64 => a }
-        Conflict Never "the order is part of a season ticket, which is read and cancelled as one at its first event";
+        Conflict Never "the order is part of a season ticket: view or cancel the whole season ticket at \
+             its first event";
     109 SeasonSeatsDiffer
-        Conflict Never "the hold has other seats than in the first event of the season ticket";
+        Conflict Never "the hold's seats differ from those in the season ticket's first event";
     110 SeasonTimedOut
-        Conflict Never "an event of the season ticket did not answer in time, and nothing was changed in any";
+        Conflict Never "one of the season ticket's events did not respond in time; no changes were made";
     111 SeasonPriceDiffers
-        Conflict Never "the hold has another price or currency than the payment of the season ticket names for it";
+        Conflict Never "the hold's price or currency differs from the one given for the season ticket \
+             payment";
     112 NoMasterKey
-        Conflict Never "the node cannot read its master key for personal data: its log says why";
+        Conflict Never "the node cannot read its master key for personal data: see the node's log";
     113 OtherMasterKey
-        Conflict Never "the event's personal data is sealed under another master key than this node has";
+        Conflict Never "the event's personal data is encrypted with a different master key from this \
+             node's";
     114 NotSealed
-        Unusable Never "personal data is not sealed as it must be";
+        Unusable Never "the personal data is not encrypted as required";
     115 DocumentNeeded
-        Unusable Never "the event has real-name tickets: a holder needs a document number";
+        Unusable Never "the event has real-name tickets: enter the holder's document number";
     116 TooManyGuesses { until_ms: u64 => a }
         Conflict Later "too many wrong document numbers were tried for this ticket";
 }

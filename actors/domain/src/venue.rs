@@ -95,7 +95,10 @@ impl core::fmt::Display for VenueFault {
     fn fmt(&self, f: &mut core::fmt::Formatter<'_>) -> core::fmt::Result {
         match self {
             VenueFault::TooManySections { sections } => {
-                write!(f, "{sections} sections are more than 65,535")
+                write!(
+                    f,
+                    "the venue has {sections} sections, but the limit is 65,535"
+                )
             }
             VenueFault::TooManySeats { max } => write!(f, "the venue has more than {max} seats"),
             VenueFault::RowTooLong {

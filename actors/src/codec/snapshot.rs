@@ -26,19 +26,17 @@ use super::{Fields, rules, venue, waiting_room};
 pub enum Unreadable {
     #[error("the field {0} cannot be read")]
     Field(&'static str),
-    #[error("the parts do not fit together: {0}")]
+    #[error("the snapshot is inconsistent: {0}")]
     Inconsistent(String),
-    #[error(
-        "the hash over the whole state differs: stored {stored:016x}, restored {restored:016x}"
-    )]
+    #[error("the state hash does not match: stored {stored:016x}, restored {restored:016x}")]
     Hash { stored: u64, restored: u64 },
     #[error("chapter {0} is damaged")]
     Damaged(u32),
-    #[error("chapter {0} is missing, or there twice")]
+    #[error("chapter {0} is missing or duplicated")]
     Chapters(u32),
     #[error(
-        "chapter {kind} in version {version} is not known here: a later version of onsale wrote it, start \
-         that version on this node"
+        "cannot read chapter {kind} in version {version}: a later version of onsale wrote \
+         it. Run that version on this node"
     )]
     Later { kind: u32, version: u32 },
 }

@@ -58,7 +58,7 @@ impl Mover {
 
     async fn begin(self: &Arc<Self>, sale: SaleId, to: GroupId) -> Result<Carrier, MoveFailure> {
         let refused = |why: &str| MoveFailure::Refused(why.to_owned());
-        let busy = || refused("its last move has not ended yet: try again in some seconds");
+        let busy = || refused("its previous move has not finished: try again in a few seconds");
         let map = self.road.map();
         let stay = map.stay(sale.0).ok_or(MoveFailure::UnknownSale)?;
         let from = stay.group;
@@ -69,7 +69,7 @@ impl Mover {
             .get(&sale.0)
             .is_some_and(|it| it.state == SaleState::Reserved)
         {
-            return Err(refused("its creation has not come to its end"));
+            return Err(refused("it is still being created"));
         } else if stay.moving.is_some() {
             return Err(busy());
         } else if to == from || !map.groups.contains_key(&to) {
@@ -80,24 +80,24 @@ impl Mover {
         let turn = self.take_turn(from, sale).ok_or_else(busy)?;
         let (handle, came_by) = match (machine.sale(sale).await, machine.copy(sale).await) {
             (Some(handle), Copy::Deciding { came_by }) => (handle, came_by),
-            (_, Copy::None) => return Err(refused("its group does not have it")),
+            (_, Copy::None) => return Err(refused("its group has no copy of it")),
             _ => return Err(busy()),
         };
         if handle.summary().await.is_ok_and(|it| it.frozen.is_some()) {
             return Err(refused(
-                "its sale is frozen: `onsale ctl events release` takes it up again",
+                "its sale is frozen: run `onsale ctl events release` first",
             ));
         }
         let moves = stay.moves.max(came_by) + 1;
         if moves > MOVES_MAX {
             return Err(refused(&format!(
-                "an event can begin {MOVES_MAX} moves and no more"
+                "it has reached the limit of {MOVES_MAX} moves"
             )));
         }
         // A move that was begun ends only with the target's word. No step has effect under number 0.
         let probe = turn.step_at(to, 0, Step::Open(OpenArrival {}));
         if timeout(STEP_LIMIT, probe).await.is_err() {
-            return Err(refused(&format!("group {to} has no leader that answers")));
+            return Err(refused(&format!("group {to} has no reachable leader")));
         }
         let stage = MoveStage::Copying;
         let begun = Stay {
@@ -144,7 +144,7 @@ impl Carrier {
                 tracing::info!(sale, from, to, ?pause, copied_bytes, "sale moved");
             }
             Err(why) => {
-                tracing::warn!(sale, from, to, %why, "a move broke off");
+                tracing::warn!(sale, from, to, %why, "event move failed");
                 // Undoes it and lifts the fence without waiting for the next look.
                 if self.turn.tend().await.is_some() {
                     self.turn.tend_fence().await;
@@ -181,7 +181,7 @@ impl Carrier {
         } = self.handle.begin_tail().await?;
         let rest = self.take_tail().await?;
         if rest.last_digest.is_none() || !rest.parts.is_empty() {
-            return Err("the sale was not fenced".into());
+            return Err("the sale could not be paused for the move".into());
         }
         let work = move || {
             let Body::Live(image) = &part.body else {
@@ -189,7 +189,7 @@ impl Carrier {
             };
             let sale = rewrite(image)?;
             part.body = Body::Live(Arc::new(sale.image()));
-            let head = encode_head(&part, level).ok_or("the sale could not be written out")?;
+            let head = encode_head(&part, level).ok_or("the sale could not be serialised")?;
             Ok((head, sale.digest(), part.body.has_vault()))
         };
         let done = self.turn.mover.sales.background().work("move", work).await;
@@ -232,7 +232,7 @@ impl Carrier {
         let head = head
             .await
             .flatten()
-            .ok_or("the sale could not be written out")?;
+            .ok_or("the sale could not be serialised")?;
         self.send(head, None).await?;
         let mut may_commit = false;
         for _ in 0..ROUNDS_MAX {
@@ -248,7 +248,7 @@ impl Carrier {
                 may_commit = true;
             }
         }
-        Err("the sale sells faster than it can be copied".into())
+        Err("the sale changes faster than it can be copied".into())
     }
 
     async fn fence(&self) -> Result<(), String> {
@@ -256,14 +256,16 @@ impl Carrier {
             came_by: self.stay.came_by,
         });
         let fenced = self.turn.step_here(self.stay.moves, fence).await;
-        fenced.ok_or("this node does not lead its group any more")?;
+        fenced.ok_or("this node no longer leads its group")?;
         Ok(())
     }
 
     async fn copy_rest(&mut self) -> Result<(), String> {
         self.fence().await?;
         let rest = self.take_tail().await?;
-        let digest = rest.last_digest.ok_or("the sale was not fenced")?;
+        let digest = rest
+            .last_digest
+            .ok_or("the sale could not be paused for the move")?;
         self.send(rest.parts, Some(digest)).await
     }
 
@@ -278,7 +280,7 @@ impl Carrier {
         let (mut rest, to) = (Bytes::from(bytes), self.to);
         while !rest.is_empty() || last.is_some() {
             if self.turn.mover.road.map().stay(self.turn.sale.0).as_ref() != Some(&self.stay) {
-                return Err("its group has had another leader".into());
+                return Err("its group's leader has changed".into());
             }
             let bytes = rest.split_to(rest.len().min(self.piece_bytes));
             let (offset, digest) = (self.sent, last.take_if(|_| rest.is_empty()));
@@ -291,11 +293,11 @@ impl Carrier {
                 digest,
             });
             let told = timeout(PIECE_LIMIT, self.turn.step_at(to, self.stay.moves, piece)).await;
-            let told = told.map_err(|_| format!("group {to} has no leader that answers"))?;
+            let told = told.map_err(|_| format!("group {to} has no reachable leader"))?;
             if !told.fault.is_empty() {
                 return Err(format!("group {to} cannot use the copy: {}", told.fault));
             } else if told.received != self.sent || told.is_whole != digest.is_some() {
-                return Err(format!("group {to} has not taken the copy"));
+                return Err(format!("group {to} did not accept the copy"));
             }
         }
         Ok(())
@@ -313,9 +315,9 @@ impl Carrier {
         match self.turn.mover.road.change_map(change).await {
             Ok(_) => Ok(()),
             Err(MapFailure::Unknown) => Err(MoveFailure::Map(MapFailure::Unknown)),
-            Err(MapFailure::Rejected(_)) => Err(MoveFailure::Undone(
-                "its group has had another leader".into(),
-            )),
+            Err(MapFailure::Rejected(_)) => {
+                Err(MoveFailure::Undone("its group's leader has changed".into()))
+            }
             Err(failure) => Err(MoveFailure::Undone(failure.to_string())),
         }
     }

@@ -65,7 +65,7 @@ impl Turn {
             sale = self.sale.0,
             group = self.group,
             ?errand,
-            "a move is tended"
+            "reconciling an event move"
         );
         match errand {
             NextStep::Lift(number) => self.own(number, Step::Lift(LiftFence {})).await,
@@ -141,7 +141,7 @@ impl Turn {
                 sale,
                 group,
                 named,
-                "the map names a group that does not have the sale"
+                "the cluster map assigns the sale to a group that has no copy of it"
             );
             let claimed = Stay {
                 group,

@@ -68,7 +68,10 @@ impl Mover {
             ..ReserveSale::default()
         });
         self.road.change_map(reserve).await?;
-        tracing::warn!(sale_id, "an event that the map had lost is listed again");
+        tracing::warn!(
+            sale_id,
+            "restored an event that was missing from the cluster map"
+        );
         Ok(())
     }
 

@@ -247,7 +247,7 @@ impl Drop for Worker {
         if told.is_err() {
             tracing::error!(
                 sale = owner.id.0,
-                "not all who wait for a failed actor are told"
+                "cannot notify all callers of a failed actor"
             );
         }
         owner

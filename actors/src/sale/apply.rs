@@ -315,7 +315,11 @@ impl Owner {
         };
         match replay(&frozen.checkpoint, &frozen.journal, &self.around.faults) {
             Ok(sale) => (frozen.checkpoint, frozen.journal) = (sale.image().into(), Vec::new()),
-            Err(why) => tracing::error!(sale = self.id.0, why, "a frozen sale keeps erased data"),
+            Err(why) => tracing::error!(
+                sale = self.id.0,
+                why,
+                "cannot remove erased personal data from a frozen sale"
+            ),
         }
     }
 
@@ -443,7 +447,7 @@ fn apply_request(
                 changes.truncate(changes_before);
                 Applied::Broken(why)
             } else {
-                tracing::error!(why, "a command was rejected as a bug");
+                tracing::error!(why, "a command was rejected because of an internal error");
                 Applied::Decided(Outcome::Rejected(Rejection::Bug))
             }
         }

@@ -93,7 +93,7 @@ impl Outline {
         let len = bytes.len();
         let stored = around.archive.get()?.put(bytes);
         let stored = stored.inspect_err(
-            |error| tracing::warn!(target: LOG_TARGET, %error, "a finished sale stays in memory"),
+            |error| tracing::warn!(target: LOG_TARGET, %error, "cannot archive a finished sale; it stays in memory"),
         );
         let Outline {
             has_vault,
@@ -143,7 +143,7 @@ impl ArchivedSale {
             Ok((Box::new(sale), Bytes::copy_from_slice(&it.layout)))
         });
         let loaded = loaded.inspect_err(
-            |error| tracing::error!(target: LOG_TARGET, %error, "a resting sale cannot be loaded"),
+            |error| tracing::error!(target: LOG_TARGET, %error, "cannot load an archived sale"),
         );
         loaded.ok()
     }
@@ -290,7 +290,7 @@ impl Owner {
             return Some(message);
         }
         match message {
-            Message::Deliver(_) => panic!("resting sale {} cannot be loaded", self.id.0),
+            Message::Deliver(_) => panic!("cannot load archived sale {}", self.id.0),
             Message::Calls(calls) => {
                 self.leave_queue(calls.call_ids.len());
                 fail_calls(calls, FailureReason::Busy, RETRY_MS);

@@ -24,7 +24,7 @@ pub enum WatchFailure {
     #[error("the changes after that revision are no longer kept")]
     Compacted,
     /// The revision is ahead of this replica's.
-    #[error("the revision lies ahead of this replica")]
+    #[error("this replica has not reached that revision")]
     FromTheFuture,
     #[error("the sale has left this node")]
     Stopped,

@@ -53,7 +53,7 @@ pub enum ReadFailure {
     Stopped,
     #[error("the sale is frozen")]
     Frozen,
-    #[error("the read could not be proved current")]
+    #[error("cannot confirm that the read is up to date")]
     Unproved(#[from] BarrierFailure),
 }
 

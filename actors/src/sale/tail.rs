@@ -122,7 +122,7 @@ impl Tail {
         } else if delivery.level != self.level {
             return Err("the log level was raised");
         } else if parts.len() > BYTES_MAX {
-            return Err("the sale sells faster than it can be copied");
+            return Err("the sale changes faster than it can be copied");
         }
         let body = match &delivery.body {
             DeliveryBody::Commands { count, records } => log::part::Body::Commands(log::Commands {

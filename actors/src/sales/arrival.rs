@@ -159,7 +159,7 @@ async fn build(
             continue;
         };
         let whole = built.filter(|built| unread.is_empty() && built.sale.digest() == digest);
-        let whole = whole.ok_or("the copy has another digest than the sale")?;
+        let whole = whole.ok_or("the copy's digest does not match the sale's")?;
         report.send_modify(|progress| *progress = applied);
         return Ok(whole);
     }
@@ -188,7 +188,7 @@ impl Built {
         let head = log::GroupSnapshot::decode(message).map_err(|why| why.to_string())?;
         let level = level::read(head.log_level.as_ref()).map_err(|why| why.to_string())?;
         let [snapshot] = &head.sales[..] else {
-            return Err("the pieces do not begin with one sale".into());
+            return Err("the copy does not start with exactly one sale".into());
         };
         let sale = read(snapshot.contents.as_ref(), &snapshot.chapters);
         let mut sale = Box::new(sale.map_err(|why| why.to_string())?);

@@ -428,7 +428,7 @@ impl Machine for GroupSales {
             // Done here, where a file that cannot be read can stop the replica.
             let encoded = sales.background().work("snapshot", encode).await;
             let bytes = encoded.ok_or(MachineFault::Stopped)?.map_err(|error| {
-                tracing::error!(%error, "a resting sale cannot be read");
+                tracing::error!(%error, "cannot read an archived sale");
                 MachineFault::Stopped
             })?;
             Ok(Box::new(move || bytes) as Encode)
@@ -453,7 +453,8 @@ impl Machine for GroupSales {
             })
             .collect::<Result<Vec<_>, _>>()?;
         let retired = Retired::read(&retired);
-        let retired = retired.ok_or_else(|| bad("the trails of deleted sales".into()))?;
+        let retired =
+            retired.ok_or_else(|| bad("the audit logs of deleted sales are not valid".into()))?;
         let mut registry = self.registry.lock().await;
         registry.retired = retired;
         self.level.raise(level);
@@ -541,7 +542,7 @@ impl Machine for GroupSales {
                 tracing::error!(
                     group = self.group,
                     sale = sale.id().0,
-                    "a sale actor has ended"
+                    "a sale actor has stopped"
                 );
             }
         }

@@ -56,22 +56,22 @@ impl PassFault {
     /// Tells a person what is wrong.
     pub const fn sentence(self) -> &'static str {
         match self {
-            PassFault::Unsaid => "nobody said why",
-            PassFault::Missing => "a token is needed, and there is none",
-            PassFault::Unreadable => {
-                "it is no JSON web token in three parts with the algorithm EdDSA"
+            PassFault::Unsaid => "no reason was given",
+            PassFault::Missing => "a token is required",
+            PassFault::Unreadable => "it is not a three-part JSON Web Token signed with EdDSA",
+            PassFault::ClaimMissing => {
+                "the claim evt, sub or exp is missing, or a claim has the wrong type"
             }
-            PassFault::ClaimMissing => "evt, sub or exp is missing, or a claim is of another kind",
-            PassFault::UnknownKey => "none of the keys here signed it",
-            PassFault::NoKeyTrusted => "no key of the partner is trusted for such tokens",
-            PassFault::BadSignature => "its signature does not fit",
+            PassFault::UnknownKey => "it was signed with an unknown key",
+            PassFault::NoKeyTrusted => "the partner has no trusted key for signing tokens",
+            PassFault::BadSignature => "its signature is not valid",
             PassFault::AnotherEvent => "it is for another event",
-            PassFault::AnotherVisitor => "it is another visitor's",
-            PassFault::AnotherPartner => "it is another partner's",
-            PassFault::AnotherChannel => "it was made for another channel",
-            PassFault::NotYet => "its time has not begun",
-            PassFault::Ended => "its time is over",
-            PassFault::LivesTooLong => "it is valid for longer than a token may be",
+            PassFault::AnotherVisitor => "it belongs to another visitor",
+            PassFault::AnotherPartner => "it belongs to another partner",
+            PassFault::AnotherChannel => "it was issued for another channel",
+            PassFault::NotYet => "it is not valid yet",
+            PassFault::Ended => "it has expired",
+            PassFault::LivesTooLong => "its lifetime exceeds the maximum for a token",
             PassFault::AnotherPassUsed => "the visitor has used another pass for this event",
         }
     }

@@ -60,23 +60,25 @@ impl core::fmt::Display for StateFault {
     fn fmt(&self, f: &mut core::fmt::Formatter<'_>) -> core::fmt::Result {
         match self {
             StateFault::Venue(fault) => write!(f, "{fault}"),
-            StateFault::Time => write!(f, "log time is beyond the last one"),
+            StateFault::Time => write!(f, "the log time is out of range"),
             StateFault::Planes { section } => {
-                write!(f, "the planes of section {section} are not valid")
+                write!(f, "the seat states of section {section} are not valid")
             }
             StateFault::Hold { at } => write!(f, "hold {at} is not valid"),
             StateFault::Order { at } => write!(f, "order {at} is not valid"),
-            StateFault::OwnerlessSeats => write!(f, "held or sold seats belong to nobody"),
+            StateFault::OwnerlessSeats => {
+                write!(f, "some held or sold seats belong to no hold or order")
+            }
             StateFault::Ended => write!(f, "the list of ended holds is not valid"),
             StateFault::Idempotency => write!(f, "the idempotency table is not valid"),
             StateFault::Purposes => write!(f, "the purposes of blocked seats are not valid"),
             StateFault::Trail => write!(f, "the audit records are not valid"),
             StateFault::Prices => write!(f, "the prices are not valid"),
-            StateFault::Gate => write!(f, "tickets that were given out anew are not valid"),
-            StateFault::Office => write!(f, "the office is not valid"),
+            StateFault::Gate => write!(f, "the reissued tickets are not valid"),
+            StateFault::Office => write!(f, "the after-sale records are not valid"),
             StateFault::Seasons => write!(f, "the season tickets are not valid"),
-            StateFault::Vault => write!(f, "the sealed personal data is not valid"),
-            StateFault::Feed => write!(f, "changes of orders are not valid"),
+            StateFault::Vault => write!(f, "the encrypted personal data is not valid"),
+            StateFault::Feed => write!(f, "the order changes are not valid"),
             StateFault::Payments => write!(f, "the payments are not valid"),
             StateFault::Room(fault) => write!(f, "the waiting room is not valid: {fault:?}"),
         }
