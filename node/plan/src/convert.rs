@@ -55,7 +55,9 @@ pub(super) fn convert(
     if places > PLACES_MAX {
         return Err(invalid(
             "plan",
-            format!("{places} places, more than {PLACES_MAX}"),
+            format!(
+                "the plan has {places} seats and standing places, but the limit is {PLACES_MAX}"
+            ),
         ));
     }
     report.sections = made.len() as u32;

@@ -4,7 +4,7 @@ use super::report::Duplicate;
 
 #[derive(Clone, Debug, PartialEq, thiserror::Error)]
 pub enum PlanFault {
-    #[error("the file is {bytes} bytes long; at most {max} are read")]
+    #[error("the file has {bytes} bytes, but the limit is {max}")]
     TooLong { bytes: usize, max: usize },
     /// Not JSON, or JSON of the wrong shape.
     #[error("{place}: {what} (line {line}, column {column})")]
@@ -25,8 +25,8 @@ pub enum PlanFault {
     #[error("{place}: {what}")]
     Invalid { place: String, what: String },
     #[error(
-        "{seats} seats share {ids} ids, so an id does not tell which seat is meant: {}; \
-         import with dedupe to tell them apart by uuid or by made ids",
+        "{seats} seats share {ids} ids, but each seat needs its own: {}. Import with the \
+         dedupe option to give them unique ids",
         name_duplicates(.ids, .sample)
     )]
     Duplicates {

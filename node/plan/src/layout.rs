@@ -12,11 +12,11 @@ const UNPACKED_MAX: u64 = 128 << 20;
 /// Why stored bytes are no layout.
 #[derive(Debug, thiserror::Error)]
 pub enum LayoutFault {
-    #[error("the layout does not unpack")]
+    #[error("cannot decompress the layout")]
     Unpack(#[source] std::io::Error),
-    #[error("the layout unpacks to more than {UNPACKED_MAX} bytes")]
+    #[error("the decompressed layout is larger than {UNPACKED_MAX} bytes")]
     TooLong,
-    #[error("the layout does not decode")]
+    #[error("cannot decode the layout")]
     Decode(#[source] prost::DecodeError),
 }
 

@@ -33,11 +33,12 @@ pub enum NameFault {
         what: &'static str,
         there_are: String,
     },
-    #[error("{name:?} is there more than once: say it by number, as SECTION:SEAT")]
+    #[error("{name:?} occurs more than once in the plan: identify it by number, as SECTION:SEAT")]
     Ambiguous { name: String },
     /// Odd numbers to the left and even ones to the right: few who say 9-10 mean the whole middle of the row.
     #[error(
-        "{name:?}: {count} seats stand from one to the other: name them one by one, or say {instead}"
+        "{name:?} spans {count} seats, because the row is not numbered in order: list the \
+         seats one by one, or use {instead}"
     )]
     Turns {
         name: String,
@@ -344,9 +345,9 @@ mod tests {
         let said = numbered(&map, "Stalls/A/3-4")
             .expect_err("which ones")
             .to_string();
-        assert!(said.contains("4 seats stand"), "{said}");
+        assert!(said.contains("spans 4 seats"), "{said}");
         assert!(
-            said.ends_with("say Stalls/A/3-1 and Stalls/A/2-4"),
+            said.ends_with("use Stalls/A/3-1 and Stalls/A/2-4"),
             "{said}"
         );
         let all = Numbered {

@@ -41,7 +41,7 @@ pub(super) fn parse(bytes: &[u8], seats_max: u32) -> Result<(Plan, Warnings), Pl
 fn explained(mut fault: PlanFault, bytes: &[u8]) -> PlanFault {
     let cause = match bytes.trim_ascii() {
         [] => "the file is empty",
-        [b'<', ..] => "this is a page or a drawing (HTML, SVG, XML), and a plan is JSON",
+        [b'<', ..] => "the file is HTML, SVG or XML, but a seating plan must be JSON",
         _ if std::str::from_utf8(bytes).is_err() => {
             "the text is neither UTF-8 nor UTF-16: save it as UTF-8"
         }

@@ -1,4 +1,4 @@
-//! Plans that nobody draws: a few lines of TOML that list sections. `config/inventory.md` describes the file.
+//! Plans that nobody draws: a few lines of TOML that list sections. See `docs/reference/seating-plans.md`.
 //!
 //! It makes an ordinary plan of them, and gives legs and time slots the names by which a policy finds them.
 
@@ -77,10 +77,10 @@ fn leg_name(coach: &str, from: &str, to: &str) -> String {
 
 /// Returns the plan, or what is wrong with the file.
 fn draw(text: &[u8], seats_max: u32) -> Result<Plan, String> {
-    let text = str::from_utf8(text).map_err(|_| "save the file as UTF-8")?;
+    let text = str::from_utf8(text).map_err(|_| "the file is not valid UTF-8: save it as UTF-8")?;
     let sketch: Sketch = toml::from_str(text).map_err(|fault| fault.to_string())?;
     if sketch.stops.len() == 1 {
-        return Err("stops: a line has two at least".into());
+        return Err("stops: a line needs at least two stops".into());
     }
     let mut plan = Plan {
         name: sketch.name.clone(),
@@ -95,7 +95,8 @@ fn draw(text: &[u8], seats_max: u32) -> Result<Plan, String> {
         let of_one = u64::from(section.rows.unwrap_or(0)) * u64::from(section.seats.unwrap_or(0));
         seats += of_one * names.len() as u64;
         if plan.zones.len() + names.len() > SECTIONS_MAX || seats > seats_max.into() {
-            let most = format!("a plan may have {SECTIONS_MAX} sections and {seats_max} seats");
+            let most =
+                format!("a sketch can have at most {SECTIONS_MAX} sections and {seats_max} seats");
             return Err(said(&most));
         }
         let category = plan.category(section.category.as_ref().unwrap_or(&section.name));
@@ -171,7 +172,7 @@ impl Section {
         }
         if !stops.is_empty() {
             if !self.days.is_empty() {
-                return Err("a plan with stops has no time slots".into());
+                return Err("a sketch with `stops` cannot have time slots".into());
             }
             let legs = stops
                 .windows(2)
@@ -182,7 +183,7 @@ impl Section {
             return Ok((vec![name.to_owned()], COLUMNS));
         }
         if self.days.len().saturating_mul(self.times.len()) > SECTIONS_MAX {
-            return Err(format!("a plan may have {SECTIONS_MAX} sections"));
+            return Err(format!("a sketch can have at most {SECTIONS_MAX} sections"));
         }
         let mut names = Vec::new();
         for day in &self.days {
@@ -255,7 +256,7 @@ fn read_day(value: &toml::Value) -> Result<String, String> {
         _ => None,
     };
     day.filter(|day| day.parse::<toml::value::Datetime>().is_ok())
-        .ok_or_else(|| format!("{text:?} is no day like 2027-03-02"))
+        .ok_or_else(|| format!("{text:?} is not a valid date: write it like 2027-03-02"))
 }
 
 fn read_time(value: &toml::Value) -> Result<String, String> {
@@ -264,7 +265,9 @@ fn read_time(value: &toml::Value) -> Result<String, String> {
         [hour @ 0..24, minute @ 0..60] | [hour @ 0..24, minute @ 0..60, 0] if !value.is_float() => {
             Ok(format!("{hour:02}:{minute:02}"))
         }
-        _ => Err(format!("{text:?} is no time of day like \"10:30\"")),
+        _ => Err(format!(
+            "{text:?} is not a valid time of day: write it like \"10:30\""
+        )),
     }
 }
 

@@ -147,7 +147,8 @@ impl fmt::Display for Stage {
             None if self.is_chosen => write!(f, "the point {x}, {y}"),
             None => write!(
                 f,
-                "the middle of the plan, as nothing in it is known as a stage; `stage` chooses it"
+                "the middle of the plan, because no stage was found; set `stage` to choose \
+                 one"
             ),
         }
     }

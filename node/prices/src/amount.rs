@@ -15,7 +15,7 @@ pub fn amount(text: &str, currency: &Currency) -> Result<i64, String> {
     let amount = format!("{whole}{part}").parse::<i64>();
     match amount {
         Ok(amount) if amount <= AMOUNT_MAX => Ok(amount),
-        _ => Err(format!("{text:?} is more than any ticket costs")),
+        _ => Err(format!("{text:?} is larger than the maximum amount")),
     }
 }
 
@@ -26,7 +26,7 @@ pub fn percent(text: &str) -> Result<u32, String> {
     let share = format!("{whole}{part:0<4}").parse::<u32>();
     match share {
         Ok(share) if share <= WHOLE_PPM => Ok(share),
-        _ => Err(format!("{text:?} is no percentage from 0 to 100")),
+        _ => Err(format!("{text:?} is not a percentage from 0 to 100")),
     }
 }
 
@@ -47,7 +47,7 @@ fn bare(text: &str, code: &str) -> String {
 
 /// The digits before and behind the decimal sign. Which sign that is depends on the country.
 fn parts(text: &str, decimals: u32) -> Result<(String, String), &'static str> {
-    const NO_AMOUNT: &str = "is no amount like 65.00";
+    const NO_AMOUNT: &str = "is not a valid amount: write it like 65.00";
     let decimals = decimals as usize;
     let is_sign = |letter: char| letter == '.' || letter == ',';
     let digits = |text: &str| text.replace(is_sign, "");
@@ -78,8 +78,8 @@ fn parts(text: &str, decimals: u32) -> Result<(String, String), &'static str> {
     }
     if part.len() > decimals {
         return Err(match are_thousands && !whole.contains(is_sign) {
-            true => "may be thousands or decimals: write it without a sign between thousands",
-            false => "has more decimals than there are",
+            true => "could mean thousands or decimals: write it without a thousands separator",
+            false => "has too many decimal places",
         });
     }
     Ok((digits(whole), part.to_owned()))
@@ -118,16 +118,16 @@ mod tests {
     #[test]
     fn what_may_mean_two_things_is_refused() {
         for (code, text, why) in [
-            ("EUR", "1.234", "may be thousands or decimals"),
-            ("EUR", "12.345,678", "more decimals"),
-            ("EUR", "12.3456", "more decimals"),
-            ("JPY", "12.5", "no amount"),
-            ("EUR", "1.23.4", "no amount"),
-            ("EUR", "-5", "no amount"),
-            ("EUR", "", "no amount"),
-            ("EUR", ".", "no amount"),
-            ("EUR", "5.", "no amount"),
-            ("EUR", "99999999999999999999", "more than any ticket"),
+            ("EUR", "1.234", "could mean thousands or decimals"),
+            ("EUR", "12.345,678", "too many decimal places"),
+            ("EUR", "12.3456", "too many decimal places"),
+            ("JPY", "12.5", "not a valid amount"),
+            ("EUR", "1.23.4", "not a valid amount"),
+            ("EUR", "-5", "not a valid amount"),
+            ("EUR", "", "not a valid amount"),
+            ("EUR", ".", "not a valid amount"),
+            ("EUR", "5.", "not a valid amount"),
+            ("EUR", "99999999999999999999", "larger than the maximum"),
         ] {
             let refused = of(code, text).expect_err(text);
             assert!(refused.contains(why), "{refused}");

@@ -30,7 +30,8 @@ impl PriceList {
         let mut fields = table.get_ref().iter();
         let prices = fields.find(|(key, _)| is_prices(key.get_ref()));
         let prices = prices.and_then(|(_, prices)| prices.get_ref().as_table());
-        let prices = prices.ok_or_else(|| Unchanged("the list has no prices".into()))?;
+        let prices =
+            prices.ok_or_else(|| Unchanged("the price list has no [prices] table".into()))?;
         let mut edits: Vec<(Range<usize>, String)> = Vec::new();
         for change in changes {
             let Change { category, from, to } = *change;
@@ -42,9 +43,15 @@ impl PriceList {
                 Some(now) if now == from => {}
                 Some(now) => {
                     let now = currency.show(now);
-                    return Err(Unchanged(format!("{category} costs {now} by now")));
+                    return Err(Unchanged(format!(
+                        "the price of {category} has changed: it now costs {now}"
+                    )));
                 }
-                None => return Err(Unchanged(format!("{category} has no price in the list"))),
+                None => {
+                    return Err(Unchanged(format!(
+                        "{category} has no price in the price list"
+                    )));
+                }
             }
             let mut rows = prices.iter();
             let row = rows.find(|(name, _)| self.category(name.get_ref()) == at);

@@ -77,7 +77,7 @@ impl<'t> Reader<'t> {
             DeValue::Float(number) => Some(number.as_str().to_owned()),
             DeValue::Datetime(moment) => Some(moment.to_string()),
             other => {
-                let what = format!("must be a text or a number, is {}", other.type_str());
+                let what = format!("expected a string or a number, found {}", other.type_str());
                 self.fault(value.span(), what);
                 None
             }
@@ -92,7 +92,7 @@ impl<'t> Reader<'t> {
     pub fn text(&mut self, value: &Value<'_>) -> Option<String> {
         let text = self.scalar(value)?.trim().to_owned();
         let read = match text.is_empty() || text.chars().any(char::is_control) {
-            true => Err("must be a text of one line".to_owned()),
+            true => Err("must be a non-empty string on one line".to_owned()),
             false => Ok(text),
         };
         self.taken(value, read)
@@ -116,7 +116,7 @@ impl<'t> Reader<'t> {
             .ok()
             .filter(|count| allowed.contains(count));
         let (least, most) = (allowed.start, allowed.end - 1);
-        let wrong = || format!("{text:?} is no whole number from {least} to {most}");
+        let wrong = || format!("{text:?} is not a whole number from {least} to {most}");
         self.taken(value, count.ok_or_else(wrong))
     }
 
@@ -136,10 +136,10 @@ impl<'t> Reader<'t> {
         let read = match moment {
             Some(ms) if has_offset => Ok(ms),
             Some(_) => Err(format!(
-                "{text:?} needs an offset, like 2026-06-01T00:00:00+02:00"
+                "{text:?} needs a UTC offset, like 2026-06-01T00:00:00+02:00"
             )),
             None => Err(format!(
-                "{text:?} is no moment like 2026-06-01T00:00:00+02:00"
+                "{text:?} is not a valid timestamp: write it like 2026-06-01T00:00:00+02:00"
             )),
         };
         self.taken(value, read)
@@ -231,7 +231,7 @@ impl<'a, 'i> Fields<'a, 'i> {
             let is_known = |known: &&str| key.eq_ignore_ascii_case(known);
             if !self.known.iter().any(is_known) {
                 let known = self.known.join(", ");
-                reader.fault(at, format!("{key:?} is not known here: there is {known}"));
+                reader.fault(at, format!("unknown key {key:?}, expected one of: {known}"));
             }
         }
     }

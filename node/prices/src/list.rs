@@ -133,7 +133,10 @@ impl Unmatched {
         }
         let sections = self.sections.iter().take(TOLD_MAX);
         let told = sections.map(|Section { name, line, column }| {
-            format!("line {line}, column {column}: {name:?} is no section here: there is {known}")
+            format!(
+                "line {line}, column {column}: unknown section {name:?}, expected one of: \
+                 {known}"
+            )
         });
         told.collect()
     }

@@ -1,4 +1,5 @@
-//! Reads an event's policy as organisers write it: `config/policy.md`. Amounts, moments and faults are those of price lists.
+//! Reads an event's policy as organisers write it: `docs/reference/event-policy.md`.
+//! Amounts, moments and faults are those of price lists.
 
 mod entry;
 mod inventory;
@@ -45,7 +46,9 @@ pub fn read(text: &str, known: &Known, moment: Moment) -> Result<Policy, Faults>
     };
     let mut policy = Policy::default();
     match (text.len() <= BYTES_MAX).then(|| DeTable::parse(text)) {
-        None => reading.reader.fault(0..0, "a policy may have 128 KiB"),
+        None => reading
+            .reader
+            .fault(0..0, "a policy can be at most 128 KiB"),
         Some(Err(error)) => reading
             .reader
             .fault(error.span().unwrap_or_default(), error.message()),
@@ -117,7 +120,7 @@ impl Reading<'_> {
             .chain(codes)
             .filter(|name| !named.insert(name.clone()))
         {
-            self.reader.fault(0..0, format!("{twice} is there twice"));
+            self.reader.fault(0..0, format!("{twice} is listed twice"));
         }
         fields.end(&mut self.reader);
         policy
@@ -142,7 +145,7 @@ impl Reading<'_> {
         if let Some(extra) = values.get(most) {
             self.reader.fault(
                 extra.span(),
-                format!("is one too many: there may be {most}"),
+                format!("too many entries: the limit is {most}"),
             );
         }
         let rows = values.into_iter().take(most).filter_map(|value| {
@@ -170,13 +173,13 @@ impl Reading<'_> {
         if found.is_none() {
             let names: Vec<&str> = among.iter().take(20).map(|(name, _)| *name).collect();
             let names = if names.is_empty() {
-                "none yet".into()
+                "(none is defined yet)".into()
             } else {
                 names.join(", ")
             };
             self.reader.fault(
                 value.span(),
-                format!("{text:?} is not known: there is {names}"),
+                format!("unknown name {text:?}, expected one of: {names}"),
             );
         }
         found.map(|(_, chosen)| *chosen)
@@ -218,7 +221,10 @@ impl Reading<'_> {
         if span_ms.is_none() {
             self.reader.fault(
                 value.span(),
-                format!("{text:?} is no span of time like 30 days, 48 h or 10 min"),
+                format!(
+                    "{text:?} is not a valid duration: write it like \"30 days\", \"48 h\" or \
+                     \"10 min\""
+                ),
             );
         }
         span_ms.unwrap_or(0)

@@ -80,7 +80,9 @@ impl PriceList {
     pub fn quote(&self, ask: &Ask<'_>) -> Result<Quote, NoPrice> {
         let list = &self.at(ask.starts_at_ms);
         if !(1..=TICKETS_MAX).contains(&ask.tickets.len()) {
-            return Err(NoPrice(format!("an order has 1 to {TICKETS_MAX} tickets")));
+            return Err(NoPrice(format!(
+                "an order must have 1 to {TICKETS_MAX} tickets"
+            )));
         }
         let wishes = wishes(ask)?;
         let spots = ask.tickets.iter().map(|asked| self.spot(asked));
@@ -150,7 +152,9 @@ impl PriceList {
         let name = asked.category;
         let category = self.category(name).ok_or_else(|| {
             let known = self.categories.join(", ");
-            NoPrice(format!("{name:?} has no prices: there is {known}"))
+            NoPrice(format!(
+                "unknown category {name:?}, expected one of: {known}"
+            ))
         })?;
         let section = asked.section.and_then(|name| self.section(name));
         Ok(Spot { category, section })
@@ -165,7 +169,7 @@ impl PriceList {
                 unknown(asked.unwrap_or_default(), &self.list.types)
             }
             Unpriced::UnknownCode { at } => {
-                format!("nothing is for the code {:?}", ask.codes[usize::from(at)])
+                format!("unknown promo code {:?}", ask.codes[usize::from(at)])
             }
             Unpriced::NotSoldHere { category, kind } => {
                 let category = &self.categories[usize::from(category)];
@@ -173,18 +177,30 @@ impl PriceList {
             }
             Unpriced::NotNow { kind } => format!("{} is not on sale at that time", id(kind)),
             Unpriced::ForOthers { kind } => {
-                format!("{} is for certain channels, members or codes", id(kind))
+                format!(
+                    "{} is restricted to certain channels, members or promo codes",
+                    id(kind)
+                )
             }
-            Unpriced::TooMany { kind, most } => format!("an order may have {most} of {}", id(kind)),
+            Unpriced::TooMany { kind, most } => format!(
+                "an order can have at most {most} tickets of type {}",
+                id(kind)
+            ),
             // Each ticket is asked for with its type.
-            Unpriced::Uneven { named, tickets } => format!("{named} types for {tickets} tickets"),
+            Unpriced::Uneven { named, tickets } => {
+                format!("{named} ticket types were given for {tickets} tickets")
+            }
         })
     }
 }
 
 fn wishes(ask: &Ask<'_>) -> Result<PurchaseOptions, NoPrice> {
     let word = |text: &str| {
-        let long = || NoPrice(format!("{text:?} is longer than any name here"));
+        let long = || {
+            NoPrice(format!(
+                "{text:?} is too long for a ticket type, member class or promo code"
+            ))
+        };
         Word::new(&lower(text)).ok_or_else(long)
     };
     let ticket = |asked: &Asked<'_>| {
@@ -216,16 +232,16 @@ fn rule_id(list: &List, rule: u8) -> String {
 /// Says for a person why a rule did not apply.
 pub fn said(why: Skip) -> &'static str {
     match why {
-        Skip::NotOpen => "not for this channel, member or code",
-        Skip::Time => "not at this time",
-        Skip::Slot => "the event starts at another time, or at none that is known",
+        Skip::NotOpen => "it needs another channel, member class or promo code",
+        Skip::Time => "it is not valid at this time",
+        Skip::Slot => "the event starts outside its slot, or has no start time",
         Skip::Section => "no ticket is in one of its sections",
         Skip::MinCount => "too few tickets",
-        Skip::MinTotal => "the order is too small",
-        Skip::Budget => "its budget, its uses or its tier are used up",
-        Skip::UsesPerBuyer => "this buyer has had it as often as one may, or is not named",
-        Skip::Incomplete => "not enough tickets of its types are in the order",
-        Skip::BestOf => "another takes off more",
-        Skip::Floor => "it would take nothing off",
+        Skip::MinTotal => "the order is below its minimum total",
+        Skip::Budget => "its budget, uses or ticket allowance have run out",
+        Skip::UsesPerBuyer => "the buyer has reached its usage limit, or is not identified",
+        Skip::Incomplete => "the order has too few tickets of the required types",
+        Skip::BestOf => "another rule gives a larger discount",
+        Skip::Floor => "it would not lower the price",
     }
 }

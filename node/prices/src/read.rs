@@ -15,7 +15,7 @@ use super::{BYTES_MAX, Currency, Fault, Faults, Moment};
 
 pub fn read(text: &str, moment: Moment) -> Result<PriceList, Faults> {
     if text.len() > BYTES_MAX {
-        let what = format!("a price list may have {BYTES_MAX} bytes");
+        let what = format!("a price list can be at most {BYTES_MAX} bytes");
         return Err(Faults(vec![Fault {
             line: 1,
             column: 1,
@@ -26,7 +26,10 @@ pub fn read(text: &str, moment: Moment) -> Result<PriceList, Faults> {
     let (table, errors) = DeTable::parse_recoverable(text);
     for (number, error) in errors.iter().enumerate() {
         let hint = match number {
-            0 => ". Names with blanks or umlauts and amounts like \"65,50\" stand in quotes",
+            0 => {
+                ". Put quotes around names with spaces or accents, and around amounts like \
+                 \"65,50\""
+            }
             _ => "",
         };
         let what = format!("{}{hint}", error.message());
@@ -78,7 +81,7 @@ fn whole(mut fields: Fields<'_, '_>, reader: &mut Reader<'_>) -> Option<PriceLis
             let id = &read.limits.id;
             let is_same = |other: &Limits| other.id.eq_ignore_ascii_case(id);
             if !id.is_empty() && limits.iter().any(is_same) {
-                reader.fault(value.span(), format!("another rule is called {id:?}"));
+                reader.fault(value.span(), format!("duplicate rule ID {id:?}"));
             }
             limits.push(read.limits);
             rules.push(read.rule);
@@ -92,12 +95,13 @@ fn whole(mut fields: Fields<'_, '_>, reader: &mut Reader<'_>) -> Option<PriceLis
     let terms = terms.map_err(|fault| match fault {
         price::Fault::BestOfApart { rule } => {
             let at = places.get(rule).cloned().unwrap_or(0..0);
-            reader.fault(at, "rules of one best_of must stand behind one another");
+            reader.fault(at, "rules with the same best_of must be next to each other");
         }
         // Both were looked at where they stand.
-        price::Fault::TooManyRules | price::Fault::Amount => {
-            reader.fault(0..0, "the rules cannot be")
-        }
+        price::Fault::TooManyRules | price::Fault::Amount => reader.fault(
+            0..0,
+            "there are too many rules, or an amount is out of range",
+        ),
     });
     let list = List {
         currency: currency.code,
@@ -125,7 +129,10 @@ fn currency(fields: &mut Fields<'_, '_>, reader: &mut Reader<'_>) -> Currency {
         let code = reader.text(value)?;
         let found = Currency::of(&code);
         if found.is_none() {
-            reader.fault(value.span(), format!("{code:?} is no currency like EUR"));
+            reader.fault(
+                value.span(),
+                format!("{code:?} is not a valid currency: use an ISO 4217 code like EUR"),
+            );
         }
         found
     });
@@ -137,7 +144,7 @@ fn currency(fields: &mut Fields<'_, '_>, reader: &mut Reader<'_>) -> Currency {
     if let Some(value) = fields.get("step") {
         let step = reader.amount(value, &currency).unwrap_or(1);
         if step == 0 {
-            reader.fault(value.span(), "must be more than nothing");
+            reader.fault(value.span(), "must be greater than zero");
         }
         currency.step = step.max(1);
     }
@@ -185,7 +192,7 @@ fn one_of<T: Copy, const N: usize>(
     let found = known.find(|(known, _)| known.eq_ignore_ascii_case(&word));
     if found.is_none() {
         let known = words.map(|(known, _)| known).join(" or ");
-        reader.fault(value.span(), format!("must be {known}, is {word:?}"));
+        reader.fault(value.span(), format!("expected {known}, found {word:?}"));
     }
     found.map(|(_, meant)| *meant)
 }
@@ -198,7 +205,10 @@ fn many<'a, 'i>(
 ) -> Vec<&'a Value<'i>> {
     let values = value.map_or(Vec::new(), |value| reader.list(value));
     if let Some(first) = values.get(max) {
-        reader.fault(first.span(), format!("there may be {max} of them"));
+        reader.fault(
+            first.span(),
+            format!("too many entries: the limit is {max}"),
+        );
     }
     values.into_iter().take(max).collect()
 }
@@ -211,7 +221,7 @@ fn ticket_types(
     let value = fields.need("type", reader);
     let values = many(value, TYPES_MAX, reader);
     if let (Some(value), []) = (value, &values[..]) {
-        reader.fault(value.span(), "must have at least one type of ticket");
+        reader.fault(value.span(), "a price list needs at least one ticket type");
     }
     let mut types: Vec<TicketType> = Vec::new();
     for value in values {
@@ -226,7 +236,7 @@ fn ticket_types(
             false => lower(&id).to_ascii_lowercase(),
         };
         if rule::position(&id, &types).is_some() {
-            reader.fault(value.span(), format!("another type is called {id:?}"));
+            reader.fault(value.span(), format!("duplicate ticket type ID {id:?}"));
         }
         let tax = fields.get("tax").and_then(|tax| reader.percent(tax));
         let most = fields
@@ -282,14 +292,14 @@ fn categories(
     };
     let all = prices.all();
     if all.len() > CATEGORIES_MAX || all.is_empty() {
-        let what = format!("must have prices of 1 to {CATEGORIES_MAX} categories");
+        let what = format!("[prices] must have 1 to {CATEGORIES_MAX} categories");
         reader.fault(prices.at(), what);
     }
     let (mut categories, mut prices): (Vec<String>, _) = (Vec::new(), Vec::new());
     for (name, at, value) in all.into_iter().take(CATEGORIES_MAX) {
         let is_same = |known: &String| known.to_lowercase() == name.trim().to_lowercase();
         if categories.iter().any(is_same) {
-            reader.fault(at, format!("{name:?} stands here twice"));
+            reader.fault(at, format!("{name:?} is listed twice"));
         }
         categories.push(name.trim().to_owned());
         prices.push(by_type(value, types, currency, reader));
@@ -326,7 +336,10 @@ fn price_of(value: &Value<'_>, currency: &Currency, reader: &mut Reader<'_>) -> 
     let price = reader.amount(value, currency)?;
     if price % currency.step != 0 {
         let step = currency.show(currency.step);
-        reader.fault(value.span(), format!("is no multiple of {step}, the step"));
+        reader.fault(
+            value.span(),
+            format!("the price is not a multiple of `step`, which is {step}"),
+        );
     }
     Some(price)
 }

@@ -37,7 +37,8 @@ pub fn read(value: &Value<'_>, known: &mut Known<'_>, reader: &mut Reader<'_>) -
     if let Some(slot) = slot
         && !known.has_zone
     {
-        let what = "needs the time zone: write zone = \"Europe/Berlin\" at the top of the list";
+        let what = "a slot needs a time zone: add a line like zone = \"Europe/Berlin\" at the top of \
+             the file";
         reader.fault(slot.span(), what);
     }
     let slot = slot.and_then(|slot| Slot::read(slot, reader));
@@ -147,7 +148,8 @@ fn kind(fields: &mut Fields<'_, '_>, known: &Known<'_>, reader: &mut Reader<'_>)
         },
         _ => {
             let what = format!(
-                "{name:?} is no kind: there is percent, amount, cheapest, first, bundle, set"
+                "unknown rule kind {name:?}, expected one of: percent, amount, cheapest, \
+                 first, bundle, set"
             );
             reader.fault(value.span(), what);
             return None;
@@ -164,7 +166,7 @@ fn bundle(value: &Value<'_>, known: &Known<'_>, reader: &mut Reader<'_>) -> Vec<
     for (id, at, tickets) in table.all() {
         match position(id, known.types) {
             Some(number) if of.iter().any(|(known, _)| *known == number) => {
-                reader.fault(at, format!("{id:?} stands here twice"));
+                reader.fault(at, format!("{id:?} is listed twice"));
             }
             Some(number) => of.push((number, count(Some(tickets), reader))),
             None => reader.fault(at, unknown(id, known.types)),
@@ -203,7 +205,10 @@ pub fn position(id: &str, types: &[TicketType]) -> Option<u16> {
 
 pub fn unknown(id: &str, types: &[TicketType]) -> String {
     let known: Vec<&str> = types.iter().map(|known| known.id.as_str()).collect();
-    format!("{id:?} is no ticket type: there is {}", known.join(", "))
+    format!(
+        "unknown ticket type {id:?}, expected one of: {}",
+        known.join(", ")
+    )
 }
 
 pub fn who(fields: &mut Fields<'_, '_>, reader: &mut Reader<'_>) -> Who {

@@ -26,7 +26,7 @@ impl Sections {
     pub fn read(&mut self, value: &Value<'_>, reader: &mut Reader<'_>) -> Vec<u16> {
         let names = reader.list(value);
         if names.is_empty() {
-            reader.fault(value.span(), "must name sections of the hall");
+            reader.fault(value.span(), "must name sections of the seating plan");
         }
         let mut sections = Vec::new();
         for value in names {
@@ -42,7 +42,10 @@ impl Sections {
                     next
                 }
                 (None, Err(_)) => {
-                    reader.fault(value.span(), "is one section more than a hall can have");
+                    reader.fault(
+                        value.span(),
+                        "the rules name more sections than a seating plan can have",
+                    );
                     continue;
                 }
             };

@@ -30,7 +30,8 @@ impl Zone {
             Some(offset) => Some(TimeZone::fixed(offset)),
             None => TimeZoneDatabase::bundled().get(text).ok(),
         };
-        let wrong = || format!("{text:?} is no time zone like Europe/Berlin or +02:00");
+        let wrong =
+            || format!("{text:?} is not a valid time zone: write it like Europe/Berlin or +02:00");
         zone.map(Zone).ok_or_else(wrong)
     }
 
@@ -89,7 +90,10 @@ impl Slot {
         if let Some(value) = fields.get("weekdays") {
             let days = reader.list(value);
             if days.is_empty() {
-                reader.fault(value.span(), "must name days: 1 is Monday, 7 is Sunday");
+                reader.fault(
+                    value.span(),
+                    "must list at least one day: 1 is Monday, 7 is Sunday",
+                );
             }
             let days = days.into_iter().filter_map(|day| reader.count(day, 1..8));
             weekdays = days.fold(0, |days, day| days | 1 << (day - 1));
@@ -101,14 +105,17 @@ impl Slot {
             let text = reader.text(value).unwrap_or_default();
             minute_of_day(&text).unwrap_or_else(|| {
                 if !text.is_empty() {
-                    reader.fault(value.span(), format!("{text:?} is no time like 14:00"));
+                    reader.fault(
+                        value.span(),
+                        format!("{text:?} is not a valid time of day: write it like 14:00"),
+                    );
                 }
                 otherwise
             })
         };
         let (from_min, until_min) = (time("from", 0), time("until", DAY_MIN));
         if from_min == until_min {
-            reader.fault(value.span(), "ends when it begins");
+            reader.fault(value.span(), "`from` and `until` must differ");
         }
         fields.end(reader);
         Some(Slot {

@@ -83,11 +83,15 @@ fn who_may_not_buy_is_told_why() {
         };
         list.quote(&ask).expect_err("is refused").to_string()
     };
-    assert!(refused(&[("Pit", None)]).contains("there is Stalls front, Stalls, Boxes, Balcony"));
-    assert!(refused(&[("Stalls", Some("senior"))]).contains("there is adult, child, press"));
+    assert!(
+        refused(&[("Pit", None)]).contains("expected one of: Stalls front, Stalls, Boxes, Balcony")
+    );
+    assert!(
+        refused(&[("Stalls", Some("senior"))]).contains("expected one of: adult, child, press")
+    );
     assert!(refused(&[("Stalls", Some("press"))]).contains("codes"));
     assert!(refused(&[("Balcony", Some("press"))]).contains("not sold in Balcony"));
-    assert!(refused(&[("Stalls", Some("child")); 7]).contains("may have 6 of child"));
+    assert!(refused(&[("Stalls", Some("child")); 7]).contains("at most 6 tickets of type child"));
     assert!(refused(&[]).contains("1 to 1000"));
 }
 
@@ -112,16 +116,16 @@ fn every_fault_is_told_at_its_place() {
     let told = faults(text);
     let lines: Vec<&str> = told.lines().collect();
     let wanted = [
-        ("line 1, column 12: ", "\"EURO\" is no currency"),
-        ("line 2, column 7: ", "no percentage"),
-        ("line 5, column 1: ", "\"prise\" is not known here"),
+        ("line 1, column 12: ", "\"EURO\" is not a valid currency"),
+        ("line 2, column 7: ", "not a percentage"),
+        ("line 5, column 1: ", "unknown key \"prise\""),
         ("line 7, column 10: ", "thousands or decimals"),
         (
             "line 8, column 11: ",
-            "\"adlt\" is no ticket type: there is adult",
+            "unknown ticket type \"adlt\", expected one of: adult",
         ),
         ("line 9, column 1: ", "off is missing"),
-        ("line 12, column 9: ", "needs an offset"),
+        ("line 12, column 9: ", "needs a UTC offset"),
     ];
     assert_eq!(lines.len(), wanted.len(), "{told}");
     for (line, (place, what)) in lines.iter().zip(wanted) {
@@ -148,7 +152,8 @@ fn amounts_and_faults_may_be_many() {
     let told = faults(&keys);
     assert!(told.ends_with("and 59953 more"), "{told}");
     assert!(
-        faults("currency = \"EUR\"\ntype = []\nprices = { A = 1 }").contains("at least one type")
+        faults("currency = \"EUR\"\ntype = []\nprices = { A = 1 }")
+            .contains("at least one ticket type")
     );
 }
 
@@ -161,8 +166,8 @@ fn what_is_no_toml_or_too_long_is_refused_at_once() {
     let rules = (0..65).map(|id| rule(id.max(1))).collect::<String>();
     let many = format!("currency = \"EUR\"\n[prices]\nA = 1\n[[type]]\nid = \"x\"\n{rules}");
     let told = faults(&many);
-    assert!(told.contains("there may be 64 of them"), "{told}");
-    assert!(told.contains("another rule is called \"1\""), "{told}");
+    assert!(told.contains("the limit is 64"), "{told}");
+    assert!(told.contains("duplicate rule ID \"1\""), "{told}");
 }
 
 /// An approved proposal makes the next list: what people wrote around the amounts stays.
@@ -215,7 +220,7 @@ fn codes_and_types_are_known_in_any_case() {
         assert_eq!(list.quote(&ask(kind, code)).expect("is known").total, 4_500);
     }
     let unquoted = faults("currency = \"EUR\"\n[prices]\nBalkon links = 30\n");
-    assert!(unquoted.contains("stand in quotes"), "{unquoted}");
+    assert!(unquoted.contains("Put quotes around"), "{unquoted}");
 }
 
 const SMALL: &str = "currency = \"EUR\"\ntype = { id = \"adult\" }\nprices = { A = 35 }\n";
@@ -234,7 +239,7 @@ fn with_slot(zone: &str, slot: &str, starts: &str) -> i64 {
     let is_told = quote
         .skipped
         .iter()
-        .any(|skipped| skipped.why.contains("starts at another"));
+        .any(|skipped| skipped.why.contains("starts outside its slot"));
     assert_eq!(is_told, quote.total == 3_500);
     quote.total
 }
@@ -297,7 +302,7 @@ fn what_is_wrong_with_a_condition_is_told_at_its_place() {
             "zone = \"Berlin\"\n",
             "",
             "line 1, column 8: ",
-            "is no time zone like",
+            "is not a valid time zone",
         ),
         (
             berlin,
@@ -315,19 +320,19 @@ fn what_is_wrong_with_a_condition_is_told_at_its_place() {
             berlin,
             "slot = { from = \"2 pm\" }",
             "line 9, column 17: ",
-            "no time like 14:00",
+            "not a valid time of day",
         ),
         (
             berlin,
             "slot = { from = \"00:00\", until = \"00:00\" }",
             "line 9, column 8: ",
-            "ends when",
+            "must differ",
         ),
         (
             berlin,
             "slot = { till = \"17:00\" }",
             "line 9, column 10: ",
-            "there is weekdays, from, until",
+            "expected one of: weekdays, from, until",
         ),
         (
             "",
@@ -339,13 +344,13 @@ fn what_is_wrong_with_a_condition_is_told_at_its_place() {
             "",
             "sections = [\"\"]",
             "line 8, column 13: ",
-            "a text of one line",
+            "a non-empty string on one line",
         ),
         (
             "",
             "uses_per_buyer = 0",
             "line 8, column 18: ",
-            "no whole number from 1",
+            "not a whole number from 1",
         ),
     ] {
         let told = told(zone, condition);
@@ -374,7 +379,7 @@ fn sections_are_those_of_the_event() {
 
     let smaller = event(&["Balcony", "Stalls"]);
     let (_, unmatched) = list.for_event(&smaller);
-    let told = "line 8, column 13: \"Gallery\" is no section here: there is Balcony, Stalls";
+    let told = "line 8, column 13: unknown section \"Gallery\", expected one of: Balcony, Stalls";
     assert_eq!(unmatched.told_sections(&smaller), [told]);
     let (nowhere, _) = list.for_event(&event(&["Pit"]));
     assert_eq!(

@@ -52,7 +52,10 @@ impl<'p> Categories<'p> {
             if !is_color(&category.color) {
                 warnings.add(|| {
                     let color = &category.color;
-                    format!("{place}.color: {color:?} is not like #rrggbb; {GREY} is taken")
+                    format!(
+                        "{place}.color: {color:?} is not a colour in the form #rrggbb; using \
+                         {GREY}"
+                    )
                 });
             }
             categories.add(&category.name, &category.color);
@@ -80,12 +83,12 @@ impl<'p> Categories<'p> {
                 continue;
             }
             if self.meanings.len() >= CATEGORIES_MAX {
-                let what = format!("seats name more than {CATEGORIES_MAX}");
+                let what = format!("the seats use more than {CATEGORIES_MAX} categories");
                 return Err(invalid("categories", what));
             }
             if self.add(name, GREY) && !plan.categories.is_empty() {
                 warnings.add(|| {
-                    format!("the category {name:?} is not declared: it is taken as the cheapest")
+                    format!("the category {name:?} is not declared; treating it as the cheapest")
                 });
             }
         }

@@ -66,7 +66,10 @@ impl Sections<'_, '_> {
         let seats = &row.1.seats;
         if seats.len() > ROW_SEATS_MAX {
             let place = format!("zones[{}].rows[{}].seats", zone.0, row.0);
-            let what = format!("{} seats in a row, more than {ROW_SEATS_MAX}", seats.len());
+            let what = format!(
+                "the row has {} seats, but the limit is {ROW_SEATS_MAX}",
+                seats.len()
+            );
             return Err(invalid(place, what));
         }
         let origin = zone.1.position.plus(row.1.position);
@@ -83,7 +86,7 @@ impl Sections<'_, '_> {
             };
             let at = origin.plus(seat.position).rounded();
             if at.x.abs() > REACH_MAX || at.y.abs() > REACH_MAX {
-                let what = format!("the seat is at {}, {}: too far out", at.x, at.y);
+                let what = format!("the seat's position {}, {} is out of range", at.x, at.y);
                 return Err(invalid(place() + ".position", what));
             }
             placed.push(Some((at, seat, id, meaning)));
@@ -100,7 +103,7 @@ impl Sections<'_, '_> {
         if spacings.contains(&0.0) {
             self.warnings.add(|| {
                 let (zone, row) = (zone.0, row.0);
-                format!("zones[{zone}].rows[{row}]: two seats stand on one point")
+                format!("zones[{zone}].rows[{row}]: two seats have the same position")
             });
         }
         Ok(Standing {

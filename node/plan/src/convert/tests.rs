@@ -162,7 +162,7 @@ fn what_does_not_fit_together_is_refused_at_its_place() {
         .expect_err("far")
         .to_string();
     assert!(
-        far.starts_with("zones[0].rows[0].seats[1].position: the seat is at"),
+        far.starts_with("zones[0].rows[0].seats[1].position: the seat's position"),
         "{far}"
     );
     let nameless = with(r#""seat_guid":"1""#, r#""seat_guid":"""#)

@@ -36,7 +36,7 @@ pub(super) fn open(bytes: &[u8]) -> Result<Option<Inside<'_>>, PlanFault> {
         return Err(PlanFault::Invalid {
             place: "results".into(),
             what: format!(
-                "{} plans are listed: save the one that is meant",
+                "the file contains {} plans: save the one you want in a file of its own",
                 plans.len()
             ),
         });

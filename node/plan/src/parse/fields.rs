@@ -24,7 +24,7 @@ fn number<'de, A: MapAccess<'de>>(map: &mut A) -> Result<f64, A::Error> {
 fn length<'de, A: MapAccess<'de>>(map: &mut A) -> Result<f64, A::Error> {
     let length = number(map)?;
     match length < 0.0 {
-        true => Err(A::Error::custom("a size is not negative")),
+        true => Err(A::Error::custom("a size must not be negative")),
         false => Ok(length),
     }
 }
@@ -150,7 +150,7 @@ fields!(Polygon, "a polygon", |polygon, map, place| {
     Required "points" => polygon.points = list(map, place, Counted::Points)?,
 });
 
-fields!(model::Text, "a text of an area", |text, map, place| {
+fields!(model::Text, "an area's text", |text, map, place| {
     Optional "position" => text.position = object(map, place)?,
     Optional "color" => text.color = maybe_text(map)?,
     Optional "text" => text.text = maybe_text(map)?.unwrap_or_default(),
@@ -200,7 +200,8 @@ impl AreaFields {
             place.enter(Step::Index(index));
             place.warn(|| {
                 format!(
-                    "an area of shape {:?} without its size is not drawn",
+                    "an area of shape {:?} is not drawn, because its shape is unknown or \
+                     its size is missing",
                     self.shape
                 )
             });

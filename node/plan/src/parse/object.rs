@@ -65,7 +65,7 @@ impl<'de, T: Object> Visitor<'de> for ObjectSeed<'_, T> {
             let index = match key {
                 Key::Known(index) => index,
                 Key::Unknown(name) => {
-                    place.warn(|| format!("unknown field {name:?} is left out"));
+                    place.warn(|| format!("unknown field {name:?} is ignored"));
                     map.next_value_seed(Skipped)?;
                     continue;
                 }
@@ -73,7 +73,7 @@ impl<'de, T: Object> Visitor<'de> for ObjectSeed<'_, T> {
             let name = T::FIELDS[index].0;
             place.enter(Step::Field(name));
             if seen & (1 << index) != 0 {
-                return Err(A::Error::custom("the field stands here twice"));
+                return Err(A::Error::custom("the field appears twice"));
             }
             seen |= 1 << index;
             object.field(name, &mut map, place)?;
@@ -108,7 +108,7 @@ impl Visitor<'_> for KeySeed {
     type Value = Key;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("a field's name")
+        f.write_str("a field name")
     }
 
     fn visit_str<E: serde::de::Error>(self, key: &str) -> Result<Key, E> {
@@ -189,7 +189,7 @@ where
     type Value = T;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("a text")
+        f.write_str("a string")
     }
 
     /// The number of a seat or a row, as programs write it that take it for one.
@@ -207,7 +207,7 @@ where
             return Ok(self.0(text));
         }
         if !controls.all(char::is_whitespace) {
-            return Err(E::custom("the text has control characters in it"));
+            return Err(E::custom("the text contains control characters"));
         }
         let lines = text.split(char::is_control).map(str::trim);
         let lines: Vec<&str> = lines.filter(|line| !line.is_empty()).collect();

@@ -36,7 +36,7 @@ impl Counted {
             Counted::Zones => "zones",
             Counted::Areas => "areas",
             Counted::Categories => "categories",
-            Counted::Points => "points of polygons",
+            Counted::Points => "polygon points",
         }
     }
 

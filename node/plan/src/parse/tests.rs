@@ -65,7 +65,7 @@ fn every_wrong_value_is_refused_at_its_place() {
         (
             r#""x":0"#,
             r#""x":0,"x":1"#,
-            ".position.x: the field stands here twice",
+            ".position.x: the field appears twice",
         ),
         (
             r#","category":"C""#,
@@ -80,7 +80,7 @@ fn every_wrong_value_is_refused_at_its_place() {
         (
             r#""1""#,
             r#""1\u0000""#,
-            ".seat_number: the text has control characters",
+            ".seat_number: the text contains control characters",
         ),
         (
             r#""1""#,
@@ -239,7 +239,7 @@ fn a_plan_is_found_in_what_an_api_answers() {
     let fault = read(&two).expect_err("which one?").to_string();
     assert_eq!(
         fault,
-        "results: 2 plans are listed: save the one that is meant"
+        "results: the file contains 2 plans: save the one you want in a file of its own"
     );
     let fault = read("{\"id\": 7,\n \"layout\": {\"name\": 1.5}}").expect_err("no name");
     assert!(
@@ -253,7 +253,7 @@ fn what_is_no_plan_at_all_says_what_it_is() {
     for (bytes, what) in [
         (&b""[..], "empty"),
         (b" \r\n", "empty"),
-        (b"<!DOCTYPE html><p>Log in", "a page or a drawing"),
+        (b"<!DOCTYPE html><p>Log in", "is HTML, SVG or XML"),
         (b"{\"name\": \"Th\xe9\xe2tre\"}", "save it as UTF-8"),
     ] {
         let fault = parse(bytes, 1).expect_err("no plan").to_string();

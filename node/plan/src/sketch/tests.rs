@@ -49,15 +49,15 @@ fn a_fault_names_its_section_and_its_cause() {
         ("places = 5\nrow = 3", "unknown field `row`"),
         (
             "places = 5\ndays = ['2.3.2027']\ntimes = ['10:00']",
-            "is no day like",
+            "is not a valid date",
         ),
         (
             "places = 5\ndays = ['2027-02-30']\ntimes = ['10:00']",
-            "is no day like",
+            "is not a valid date",
         ),
         (
             "places = 5\ndays = [2027-03-02]\ntimes = [10.30]",
-            "is no time of day",
+            "is not a valid time of day",
         ),
         (
             "places = 5\n[[section]]\nname = 'a'\nplaces = 1",

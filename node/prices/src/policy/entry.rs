@@ -35,7 +35,7 @@ impl Reading<'_> {
         if let Some(listed) = listed.filter(|_| counts_days && zone.is_none()) {
             self.reader.fault(
                 listed.span(),
-                "rules about days need a time_zone, like \"Europe/Berlin\"",
+                "weekdays and times_a_day need a time_zone, like \"Europe/Berlin\"",
             );
         }
         let offsets = zone.and_then(|zone| self.offsets(zone, hour.unwrap_or(0)));
@@ -50,7 +50,7 @@ impl Reading<'_> {
         let Ok(zone) = TimeZoneDatabase::bundled().get(&name) else {
             self.reader.fault(
                 value.span(),
-                format!("{name:?} is no time zone like Europe/Berlin"),
+                format!("{name:?} is not a valid time zone: use a name like Europe/Berlin"),
             );
             return None;
         };
@@ -94,7 +94,8 @@ impl Reading<'_> {
         };
         let (from_ms, until_ms) = (moment("from"), moment("until"));
         if until_ms > 0 && until_ms <= from_ms {
-            self.reader.fault(fields.at(), "until must be after from");
+            self.reader
+                .fault(fields.at(), "`until` must be after `from`");
         }
         let (per_day_max, needs_exit) = (
             self.count(fields.get("times_a_day")),

@@ -1,5 +1,5 @@
-//! Reads the kinds of tickets of a policy: `config/inventory.md`. Time slots become moments here, so no sale looks up a
-//! time zone.
+//! Reads the kinds of tickets of a policy: `docs/how-to/ticket-types.md`. Time slots become moments here, so no sale
+//! looks up a time zone.
 
 use domain::check_in::{CheckInPolicy, EntryRule};
 use domain::ids::ChannelId;
@@ -56,7 +56,7 @@ impl Reading<'_> {
         included.sort_unstable();
         included.dedup();
         let roles = (passes.map(|pass| (pass.section, "a pass")))
-            .chain((inventory.additions.iter()).map(|one| (one.section, "an addition")))
+            .chain((inventory.additions.iter()).map(|one| (one.section, "an add-on")))
             .chain(inventory.tables.iter().map(|section| (*section, "tables")))
             .chain(legs.map(|section| (section, "a leg")))
             .chain(
@@ -68,7 +68,7 @@ impl Reading<'_> {
         for (section, role) in roles {
             if let Some(before) = known.insert(section, role) {
                 let name = &self.known.sections[usize::from(section)];
-                (self.reader).fault(0..0, format!("{name:?} cannot be {before} and {role}"));
+                (self.reader).fault(0..0, format!("{name:?} cannot be both {before} and {role}"));
             }
         }
         let mut channels: Vec<_> = inventory.corporate.iter().map(|one| one.channel).collect();
@@ -76,7 +76,7 @@ impl Reading<'_> {
         if let Some(pair) = channels.windows(2).find(|pair| pair[0] == pair[1]) {
             (self.reader).fault(
                 0..0,
-                format!("the corporate channel {} is there twice", pair[0].0),
+                format!("the corporate channel {} is listed twice", pair[0].0),
             );
         }
     }
@@ -91,7 +91,8 @@ impl Reading<'_> {
             if let Some(value) = value.filter(|_| standing == Some(!is_standing)) {
                 let (name, has) = (&self.known.sections[section], ["seats", "no seats"]);
                 let what = format!(
-                    "{name:?} has {}, so it cannot be named here",
+                    "{name:?} has {}: tables need seated sections, and passes and add-ons \
+                     need standing sections",
                     has[usize::from(is_standing)]
                 );
                 self.reader.fault(value.span(), what);
@@ -118,7 +119,7 @@ impl Reading<'_> {
         let sections = self.some_sections(fields, "section", Some(true))?;
         if sections.len() > 1 {
             self.reader
-                .fault(fields.at(), "section: must name one section");
+                .fault(fields.at(), "`section` must name exactly one section");
         }
         sections.first().copied()
     }
@@ -131,7 +132,7 @@ impl Reading<'_> {
         if includes.as_ref().is_some_and(|all| all.len() > ROWS_MAX) {
             (self.reader).fault(
                 fields.at(),
-                format!("a pass may include {ROWS_MAX} sections"),
+                format!("a pass can include at most {ROWS_MAX} sections"),
             );
         }
         Some(Pass {
@@ -150,7 +151,8 @@ impl Reading<'_> {
         let mut moment = |name| (fields.get(name)).and_then(|value| self.reader.moment(value));
         let (from_ms, until_ms) = (moment("from").unwrap_or(0), moment("until").unwrap_or(0));
         if until_ms > 0 && until_ms <= from_ms {
-            self.reader.fault(fields.at(), "until must be after from");
+            self.reader
+                .fault(fields.at(), "`until` must be after `from`");
         }
         let channels = self.list(fields.get("channels")).into_iter();
         let channels = channels.filter_map(|value| self.channel(value)).collect();
@@ -210,7 +212,7 @@ impl Reading<'_> {
         if !(1..=most_ms).contains(&span_ms) {
             (self.reader).fault(
                 value.span(),
-                format!("must be more than nothing, and at most {most}"),
+                format!("must be longer than zero and at most {most}"),
             );
         }
         Some(span_ms)
@@ -223,7 +225,8 @@ impl Reading<'_> {
         if sold_for_ms > lasts_ms {
             (self.reader).fault(
                 fields.at(),
-                "sold_for is longer than lasts: such tickets would not enter",
+                "`sold_for` must not be longer than `lasts`, or tickets would be sold after \
+                 entry has closed",
             );
         }
         Some(Window {
@@ -261,7 +264,8 @@ impl Reading<'_> {
         }
         if !(1..=SLOTS_MAX).contains(&slots.len()) {
             let what = format!(
-                "1 to {SLOTS_MAX} sections must end in their start, like \"2027-03-02 10:00\": {} do",
+                "time slots need 1 to {SLOTS_MAX} sections whose names end in a start time \
+                 like \"2027-03-02 10:00\", but the plan has {}",
                 slots.len()
             );
             self.reader.fault(value.span(), what);

@@ -34,11 +34,14 @@ impl Reading<'_> {
         let mut sorted: Vec<String> = stops.iter().map(|stop| folded(stop)).collect();
         sorted.sort_unstable();
         let fault = if !(2..=STOPS_MAX).contains(&stops.len()) {
-            format!("must be 2 to {STOPS_MAX} stops")
+            format!("a line needs 2 to {STOPS_MAX} stops")
         } else if sorted[0].is_empty() || stops.iter().any(|stop| stop.len() > ID_MAX) {
-            format!("the name of a stop has letters or digits, and at most {ID_MAX} bytes")
+            format!(
+                "a stop's name must contain a letter or digit and be at most {ID_MAX} bytes \
+                 long"
+            )
         } else if sorted.windows(2).any(|pair| pair[0] == pair[1]) {
-            "two stops have one name".to_owned()
+            "two stops have the same name".to_owned()
         } else {
             return Some(stops);
         };
@@ -55,7 +58,8 @@ impl Reading<'_> {
             of_legs = fares.collect::<Option<_>>()?;
             if of_legs.len() != legs || of_legs.iter().sum::<u32>() > FARE_MAX {
                 let what = format!(
-                    "must be one for each of the {legs} legs, and {FARE_MAX} in all at most"
+                    "needs one fare for each of the {legs} legs, adding up to at most \
+                     {FARE_MAX}"
                 );
                 self.reader.fault(value.span(), what);
                 return None;
@@ -123,7 +127,10 @@ impl Reading<'_> {
             self.reader.fault(value.span(), what);
         }
         if seat_legs > SEAT_LEGS_MAX {
-            let what = format!("{seat_legs} seats times legs are more than {SEAT_LEGS_MAX}");
+            let what = format!(
+                "the line has {seat_legs} seat-legs (seats times legs), but the limit is \
+                 {SEAT_LEGS_MAX}"
+            );
             self.reader.fault(value.span(), what);
         }
         Some(coaches)

@@ -18,7 +18,7 @@ impl Reading<'_> {
             .any(|pair| pair[0].before_ms == pair[1].before_ms)
         {
             self.reader
-                .fault(fields.at(), "two steps of the ladder end at the same time");
+                .fault(fields.at(), "two refund tiers end at the same time");
         }
         Some(Returns {
             ladder,
@@ -32,7 +32,8 @@ impl Reading<'_> {
         if self.known.starts_at_ms == 0 {
             self.reader.fault(
                 fields.at(),
-                "counts back from the event's start, and the event has none",
+                "`before` counts back from the event's start: set the event's start time \
+                 first",
             );
         }
         let before = fields.need("before", &mut self.reader);
@@ -90,11 +91,11 @@ impl Reading<'_> {
             [(id, _)] => return Some(*id),
             [] => self.reader.fault(
                 value.span(),
-                "is no partner: `onsale ctl partners list` shows them",
+                "unknown partner: `onsale ctl partners list` shows the partners",
             ),
             _ => self.reader.fault(
                 value.span(),
-                "is the name of several partners: give the number",
+                "several partners have this name: use the partner's ID",
             ),
         }
         None

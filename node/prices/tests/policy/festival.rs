@@ -424,13 +424,13 @@ fn a_policy_that_does_not_fit_the_plan_says_why() {
         ),
         (
             "pass = { section = 'Weekend', includes = 'Weekend' }",
-            "cannot be a pass and included in a pass",
+            "cannot be both a pass and included in a pass",
         ),
         (
             "pass = { section = 'Weekend', includes = [] }",
             "must name a section",
         ),
-        ("addition = { section = 'Tents' }", "\"Tents\" is not known"),
+        ("addition = { section = 'Tents' }", "unknown name \"Tents\""),
         (
             "corporate = { channel = 1, hold = '60 days', tickets = 5 }",
             "at most 45 days",

@@ -18,26 +18,29 @@ fn the_example_is_read_however_it_was_saved() {
 fn each_fault_is_named_with_its_line() {
     for (text, words) in [
         ("handover = \"maybe\"", "none, gift, face value, free"),
-        ("entry.types = \"adlut\"", "there is adult"),
+        ("entry.types = \"adlut\"", "expected one of: adult"),
         ("entry.times_a_day = 1", "need a time_zone"),
         (
             "entry.from = 2026-09-04T19:00:00",
             "2026-06-01T00:00:00+02:00",
         ),
-        ("time_zone = \"Mars\"", "no time zone"),
-        ("returns.ladder = { before = 30 }", "no span of time"),
+        ("time_zone = \"Mars\"", "not a valid time zone"),
+        ("returns.ladder = { before = 30 }", "not a valid duration"),
         (
             "returns.ladder = { before = \"1 month\" }",
-            "no span of time",
+            "not a valid duration",
         ),
         ("returns.ladder = { before = 0, percent = 101 }", "0 to 100"),
         (
             "returns.ladder = [{ before = \"1 d\" }, { before = \"24 h\" }]",
             "same time",
         ),
-        ("sellers = { partner = \"Nobody\" }", "is no partner"),
-        ("post = \"https://elsewhere.example\"", "there is mail"),
-        ("refunds = 1", "is not known here"),
+        ("sellers = { partner = \"Nobody\" }", "unknown partner"),
+        (
+            "post = \"https://elsewhere.example\"",
+            "expected one of: mail",
+        ),
+        ("refunds = 1", "unknown key \"refunds\""),
     ] {
         let said = read(&format!("\n{text}")).unwrap_err().to_string();
         assert!(

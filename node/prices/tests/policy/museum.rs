@@ -75,5 +75,10 @@ fn a_thousand_slots_are_taken_and_more_are_refused() {
     let house = House::new("museum", &sketch(10), &policy, SaleRules::default(), now);
     assert_eq!(house.left("Entry 2027-10-09 08:30"), 5);
     let house = House::new("museum", &sketch(11), "", SaleRules::default(), now);
-    assert!(house.read(&policy).unwrap_err().contains("1100 do"));
+    assert!(
+        house
+            .read(&policy)
+            .unwrap_err()
+            .contains("the plan has 1100")
+    );
 }
