@@ -1,4 +1,4 @@
-"""Buys two tickets, from the quote to their codes, on a payment provider's page: python pay.py ADDRESS API_KEY EVENT"""
+"""Buys two tickets through a payment provider: python pay.py ADDRESS API_KEY EVENT"""
 
 import os
 import pathlib
@@ -15,7 +15,7 @@ from onsale.channel.v1 import tickets_pb2 as tickets
 
 
 def channel_to(address: str) -> grpc.Channel:
-    """Opens a connection, by TLS where ONSALE_AUTHORITY names who signs the nodes' certificates."""
+    """Opens a channel. Uses TLS if a CA certificate is set in the environment."""
     authority = os.environ.get("ONSALE_AUTHORITY")
     if not authority:
         return grpc.insecure_channel(address)
@@ -29,16 +29,16 @@ def new_key() -> bytes:
 
 
 def main(address: str, api_key: str, event: int) -> None:
-    """Holds, has the buyer pay, and prints what opens the gate."""
+    """Holds two seats, waits for the payment and prints the ticket codes."""
     channel, me = channel_to(address), [("authorization", f"Bearer {api_key}")]
     quote = prices.QuoteTicketsRequest(event_id=event)
     quote.lines.add(category=0).tickets.count = 2
     price = prices_pb2_grpc.PricesServiceStub(channel).QuoteTickets(quote, metadata=me).price
-    print(f"two of the dearest: {price.total} {price.currency} in minor units")
+    print(f"quote for two top-category tickets: {price.total} {price.currency} in minor units")
 
-    wish = sales.PlaceHoldRequest(event_id=event, idempotency_key=new_key(), total_max=price.total)
-    wish.lines.add().best_available.quantity = 2
-    hold = sales_pb2_grpc.SalesServiceStub(channel).PlaceHold(wish, metadata=me)
+    request = sales.PlaceHoldRequest(event_id=event, idempotency_key=new_key(), total_max=price.total)
+    request.lines.add().best_available.quantity = 2
+    hold = sales_pb2_grpc.SalesServiceStub(channel).PlaceHold(request, metadata=me)
 
     shop = payments_pb2_grpc.PaymentsServiceStub(channel)
     start = payments.StartPaymentRequest(event_id=event, idempotency_key=new_key(), hold_id=hold.hold_id)

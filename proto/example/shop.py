@@ -1,4 +1,4 @@
-"""Buys two seats as a partner's shop does: python shop.py ADDRESS API_KEY [EVENT]"""
+"""Buys two seats for a shop that collects its own payments: python shop.py ADDRESS API_KEY [EVENT]"""
 
 import os
 import pathlib
@@ -18,7 +18,7 @@ from onsale.channel.v1 import tickets_pb2 as tickets
 
 BUYER = b"1001"
 ATTEMPTS_MAX = 20
-# After these the same request is sent again, unless the event itself has refused.
+# Retry after these status codes, unless the event itself rejected the request.
 AGAIN = {
     grpc.StatusCode.UNAVAILABLE,
     grpc.StatusCode.RESOURCE_EXHAUSTED,
@@ -29,7 +29,7 @@ AGAIN = {
 
 
 class Refused(Exception):
-    """The event said no. `what` has the facts: which seat is taken, how many are left."""
+    """A rejected request. `what` has the details, such as which seat is taken."""
 
     def __init__(self, reason: str, what: dict[str, str], words: str) -> None:
         super().__init__(f"{reason}: {words} {what}")
@@ -37,7 +37,7 @@ class Refused(Exception):
 
 
 class Onsale:
-    """The services, with answers that are certain."""
+    """A client for the partner API that retries safely."""
 
     def __init__(self, address: str, api_key: str) -> None:
         channel = channel_to(address)
@@ -48,7 +48,7 @@ class Onsale:
         self.metadata = [("authorization", f"Bearer {api_key}")]
 
     def ask(self, method: Any, request: Any) -> Any:
-        """Calls until the answer is certain. The request keeps its key, so nothing is done twice."""
+        """Retries until the outcome is known. The idempotency key stays the same, so nothing happens twice."""
         for _ in range(ATTEMPTS_MAX):
             try:
                 return method(request, metadata=self.metadata, timeout=5)
@@ -61,11 +61,11 @@ class Onsale:
                 if "retry" in info.metadata or error.code() not in AGAIN:
                     raise Refused(info.reason, dict(info.metadata), error.details()) from None
                 time.sleep(wait.retry_delay.ToMilliseconds() / 1000 or 0.1)
-        raise TimeoutError("no certain answer: send the same request again later")
+        raise TimeoutError("the outcome is unknown. Retry later with the same idempotency key")
 
 
 def channel_to(address: str) -> grpc.Channel:
-    """Opens a connection, by TLS where ONSALE_AUTHORITY names who signs the nodes' certificates."""
+    """Opens a channel. Uses TLS if a CA certificate is set in the environment."""
     authority = os.environ.get("ONSALE_AUTHORITY")
     if not authority:
         return grpc.insecure_channel(address)
@@ -74,34 +74,34 @@ def channel_to(address: str) -> grpc.Channel:
 
 
 def new_key() -> bytes:
-    """Returns a UUIDv7. Each thing that a buyer wants done has its own, made when they want it."""
+    """Returns a UUIDv7. Generate one for each buyer action, just before the first attempt."""
     at_ms = time.time_ns() // 1_000_000
     random = uuid.uuid4().int & ((1 << 76) - 1)
     return uuid.UUID(int=at_ms << 80 | 7 << 76 | random).bytes
 
 
 def buy(onsale: Onsale, event_id: int) -> None:
-    """Holds the best two seats that are together, pays for them and gets the tickets."""
+    """Holds the best two adjacent seats, confirms the order and prints the tickets."""
     event = onsale.ask(onsale.events.GetEvent, catalogue.GetEventRequest(event_id=event_id)).event
-    print(f"{event.name}: {event.seats.free} of {event.seats.total} seats are free")
+    print(f"{event.name}: {event.seats.free} of {event.seats.total} seats are available")
 
-    wish = sales.PlaceHoldRequest(event_id=event_id, idempotency_key=new_key(), buyer=BUYER, tell_price=True)
-    wish.lines.add().best_available.quantity = 2
+    request = sales.PlaceHoldRequest(event_id=event_id, idempotency_key=new_key(), buyer=BUYER, tell_price=True)
+    request.lines.add().best_available.quantity = 2
     if event.HasField("waiting_room"):
-        wish.pass_token = wait_for_pass(onsale, event_id)
-    held = onsale.ask(onsale.sales.PlaceHold, wish)
+        request.pass_token = wait_for_pass(onsale, event_id)
+    held = onsale.ask(onsale.sales.PlaceHold, request)
     print("held:", ", ".join(names(read_seat_map(onsale, event_id), held.seats)))
     if held.HasField("price"):
         print("price:", held.price.total / 10**held.price.decimals, held.price.currency)
 
-    # The buyer pays here. When that fails, ReleaseHold gives the seats back at once.
+    # Collect the payment here. If it fails, call ReleaseHold to release the seats immediately.
     paid = sales.ConfirmHoldRequest(event_id=event_id, idempotency_key=new_key(), hold_id=held.hold_id)
     paid.payment_reference = "payment-1"
     order = onsale.ask(onsale.sales.ConfirmHold, paid)
     print("ordered:", uuid.UUID(bytes=order.order_id))
     ask = tickets.GetTicketsRequest(event_id=event_id, order_id=order.order_id)
     for ticket in onsale.ask(onsale.tickets.GetTickets, ask).tickets:
-        print("ticket", ticket.number, "for the QR code:", ticket.code)
+        print("ticket", ticket.number, "code:", ticket.code)
 
 
 def wait_for_pass(onsale: Onsale, event_id: int) -> str:
@@ -119,7 +119,7 @@ def wait_for_pass(onsale: Onsale, event_id: int) -> str:
 
 
 def read_seat_map(onsale: Onsale, event_id: int) -> catalogue.SeatMap:
-    """Returns the layout, read in pages: a stadium's is longer than gRPC's libraries take at once. Keep it, with its etag."""
+    """Reads the seat map in pages, because a stadium exceeds gRPC's message limit. A real shop caches it by ETag."""
     ask = catalogue.GetSeatMapRequest(event_id=event_id, page_bytes=4_000_000)
     answer = onsale.ask(onsale.events.GetSeatMap, ask)
     seat_map = answer.seat_map
@@ -132,7 +132,7 @@ def read_seat_map(onsale: Onsale, event_id: int) -> catalogue.SeatMap:
 
 
 def names(seat_map: catalogue.SeatMap, runs: Any) -> list[str]:
-    """Returns seats as the plan prints them."""
+    """Returns the seats' labels from the seating plan."""
     found = []
     for run in runs:
         section = seat_map.sections[run.section]
