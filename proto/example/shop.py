@@ -66,10 +66,10 @@ class Onsale:
 
 def channel_to(address: str) -> grpc.Channel:
     """Opens a channel. Uses TLS if a CA certificate is set in the environment."""
-    authority = os.environ.get("ONSALE_AUTHORITY")
-    if not authority:
+    ca_cert = os.environ.get("ONSALE_CA_CERT") or os.environ.get("ONSALE_AUTHORITY")
+    if not ca_cert:
         return grpc.insecure_channel(address)
-    trusted = grpc.ssl_channel_credentials(pathlib.Path(authority).read_bytes())
+    trusted = grpc.ssl_channel_credentials(pathlib.Path(ca_cert).read_bytes())
     return grpc.secure_channel(address, trusted)
 
 
