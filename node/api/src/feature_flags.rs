@@ -20,8 +20,8 @@ pub enum Behaviour {
 }
 
 impl Behaviour {
-    pub const NAMES: &str =
-        "hold-time, join-challenge, or shop- and up to 35 small letters, digits and hyphens";
+    pub const NAMES: &str = "hold-time, join-challenge, or shop- followed by up to 35 lower-case letters, \
+         digits and hyphens";
 
     pub fn of(name: &str) -> Option<Behaviour> {
         let is_plain = |byte| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'-');
@@ -38,20 +38,23 @@ impl Behaviour {
     /// Returns the values that it takes, and their meaning.
     pub fn values(self) -> (RangeInclusive<u32>, &'static str) {
         match self {
-            Behaviour::HoldTime => (1..=86_400, "the seconds of a hold"),
-            Behaviour::JoinChallenge => (1..=HARDNESS_MAX.into(), "the bits of work"),
+            Behaviour::HoldTime => (1..=86_400, "the hold time in seconds"),
+            Behaviour::JoinChallenge => (
+                1..=HARDNESS_MAX.into(),
+                "the proof-of-work difficulty in bits",
+            ),
             Behaviour::Shop => (0..=u32::MAX, "a number for the shop"),
         }
     }
 }
 
-/// The calls of one side in one window.
+/// Request counts in one time window, for buyers either with or without the feature.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[schemars(rename = "ReleaseSide")]
 pub struct Side {
     pub calls: u64,
-    /// Holds that were rejected or not decided, and challenges that were not met.
+    /// Holds that were rejected or not decided, and failed challenges.
     pub failed: u64,
-    /// Holds that were answered after more than 250 ms.
+    /// Holds that took longer than 250 ms.
     pub slow: u64,
 }

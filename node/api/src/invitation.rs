@@ -49,8 +49,10 @@ pub fn accept(invitation: &str, from: &str, folder: &Path) -> anyhow::Result<usi
     let parts = text
         .strip_prefix(PREFIX)
         .and_then(|text| text.split_once('.'));
-    let (id, secret) =
-        parts.context("this is no invitation: it begins with ons1. and has two parts more")?;
+    let (id, secret) = parts.context(
+        "this is not a valid invitation: it must start with ons1. and have two more parts. \
+             Copy the whole text.",
+    )?;
     let options = outbound::Options {
         // The response is encrypted with the secret, and the CA certificate is only known once it has arrived.
         tls: Some(trust::anybody()),
@@ -62,19 +64,19 @@ pub fn accept(invitation: &str, from: &str, folder: &Path) -> anyhow::Result<usi
     let mut answer = agent
         .post(&url)
         .send_empty()
-        .with_context(|| format!("{from} does not answer"))?;
+        .with_context(|| format!("cannot reach {from}"))?;
     let body = answer.body_mut().read_to_vec()?;
     if !answer.status().is_success() {
         return match serde_json::from_slice::<Problem>(&body) {
             Ok(problem) => Err(problem.into()),
-            Err(_) => bail!("{from} answered with status {}", answer.status()),
+            Err(_) => bail!("{from} responded with status {}", answer.status()),
         };
     }
     let files: Files = serde_json::from_slice(&open(id, secret, body)?)?;
     std::fs::create_dir_all(folder).with_context(|| format!("{}", folder.display()))?;
     for (name, text) in &files {
         if name.contains(['/', '\\']) {
-            bail!("the invitation has a file of the name {name:?}");
+            bail!("the invitation contains an invalid file name: {name:?}");
         }
         let path = folder.join(name);
         tls::folder::write(&path, text).with_context(|| format!("{}", path.display()))?;
@@ -86,21 +88,21 @@ pub fn accept(invitation: &str, from: &str, folder: &Path) -> anyhow::Result<usi
 fn key(secret: &str) -> anyhow::Result<LessSafeKey> {
     let key = UnboundKey::new(&AES_256_GCM, &Sha256::digest(secret.as_bytes()));
     key.map(LessSafeKey::new)
-        .map_err(|_| anyhow!("the secret makes no key"))
+        .map_err(|_| anyhow!("cannot derive a key from the invitation's secret"))
 }
 
 fn seal(id: &str, secret: &str, mut text: Vec<u8>) -> anyhow::Result<Vec<u8>> {
     let nonce = Nonce::assume_unique_for_key([0; 12]);
     let sealed = key(secret)?.seal_in_place_append_tag(nonce, Aad::from(id), &mut text);
-    sealed.map_err(|_| anyhow!("the certificates cannot be sealed"))?;
+    sealed.map_err(|_| anyhow!("cannot encrypt the certificates"))?;
     Ok(text)
 }
 
 fn open(id: &str, secret: &str, mut sealed: Vec<u8>) -> anyhow::Result<Vec<u8>> {
     let nonce = Nonce::assume_unique_for_key([0; 12]);
     let opened = key(secret)?.open_in_place(nonce, Aad::from(id), &mut sealed);
-    let opened =
-        opened.map_err(|_| anyhow!("what came was not sealed by whoever made this invitation"))?;
+    let opened = opened
+        .map_err(|_| anyhow!("cannot decrypt the response: it does not match this invitation"))?;
     Ok(opened.to_vec())
 }
 

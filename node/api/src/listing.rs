@@ -6,19 +6,19 @@ use proto::channel::v1 as pb;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// What a shop shows of an event.
+/// The public description of an event, for display in shops.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct Listing {
-    /// In your own word, like concert or theatre.
+    /// A category of your choice, such as concert or theatre.
     pub kind: String,
     pub city: String,
-    /// The venue's time zone, like Europe/Berlin. Reports count days by it. Empty: UTC.
+    /// The venue's time zone, such as Europe/Berlin. Reports use it to group by day. Empty means UTC.
     pub zone: String,
-    /// By language: a tag of BCP 47, like en or zh-Hant.
+    /// Texts by BCP 47 language tag, such as en or zh-Hant.
     pub texts: BTreeMap<String, Text>,
     pub media: Vec<Medium>,
-    /// Partners' searches leave a draft out. Whether it is on sale is the phase's matter.
+    /// Hides the event from partners' searches. A draft can still be on sale.
     pub draft: bool,
 }
 
@@ -30,13 +30,13 @@ pub struct Text {
     pub description: String,
 }
 
-/// A link to a picture or a video that you host.
+/// A link to an image or a video that you host.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct Medium {
     pub url: String,
     pub video: bool,
-    /// Empty: for all languages.
+    /// The language tag. Empty means all languages.
     pub language: String,
     pub caption: String,
 }

@@ -12,7 +12,7 @@ pub fn repeated(text: &str) -> String {
     };
     let utc = timestamp::show(unix_ms);
     match here(unix_ms.div_euclid(1000)) {
-        Some(here) => format!("{utc} ({here} here)"),
+        Some(here) => format!("{utc} ({here} local time)"),
         None => utc,
     }
 }
@@ -34,7 +34,7 @@ mod tests {
     fn a_moment_is_repeated_in_utc_first() {
         let said = repeated("2027-06-01T12:00+0200");
         assert!(said.starts_with("2027-06-01T10:00:00Z ("), "{said}");
-        assert!(said.ends_with(" here)"), "{said}");
+        assert!(said.ends_with(" local time)"), "{said}");
         assert_eq!(repeated("soon"), "soon");
     }
 }

@@ -23,7 +23,8 @@ pub fn for_event(written: &PriceList, map: &SeatMap, starts_at_ms: i64) -> Resul
     forgotten.retain(|name| has_places(map, name));
     if !forgotten.is_empty() {
         wrong.push(format!(
-            "without a price: {}. A category that is not sold stands as `NAME = {{}}`",
+            "these categories have no price: {}. Add their prices, or write `NAME = {{}}` \
+             for a category that is not for sale",
             forgotten.join(", ")
         ));
     }

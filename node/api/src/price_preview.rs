@@ -16,16 +16,16 @@ use crate::timestamp;
 pub struct Report {
     pub currency: String,
     pub types: Vec<String>,
-    /// The tax of each type, in percent.
+    /// The tax rate of each ticket type, in percent.
     pub taxes: Vec<String>,
-    /// Each with its prices by type, as text; none where the type is not sold.
+    /// Each category with its prices by ticket type, as text. Null means that the type is not sold there.
     pub categories: Vec<(String, Vec<Option<String>>)>,
     pub fees: Vec<String>,
     pub rules: Vec<String>,
-    /// Categories of the plan without prices, and prices of categories that it does not have.
+    /// Categories of the seating plan that have no prices.
     pub without_price: Vec<String>,
     pub not_in_plan: Vec<String>,
-    /// Where rules name sections that the plan does not have.
+    /// Sections that rules refer to but that are not in the seating plan.
     pub unknown_sections: Vec<String>,
 }
 
@@ -79,7 +79,7 @@ fn percent(ppm: u32) -> String {
 /// An order to be priced, in the words of `onsale ctl prices explain`.
 #[derive(Debug, Default, JsonSchema)]
 pub struct Question {
-    /// Each is `CATEGORY[:TYPE[:COUNT[:SECTION]]]`.
+    /// The tickets, each as `CATEGORY[:TYPE[:COUNT[:SECTION]]]`.
     #[schemars(rename = "ticket")]
     pub tickets: Vec<String>,
     pub at: Option<String>,
@@ -106,8 +106,11 @@ pub fn explain(list: &PriceList, question: Question, now_ms: i64) -> anyhow::Res
         sold,
         used,
     } = question;
-    let moment =
-        |text: String| timestamp::read(&text).with_context(|| format!("{text:?} is no moment"));
+    let moment = |text: String| {
+        timestamp::read(&text).with_context(|| {
+            format!("{text:?} is not a valid timestamp, such as 2026-09-01T19:30:00Z")
+        })
+    };
     let starts_at_ms = starts_at.map(moment).transpose()?;
     let now_ms = at.map(moment).transpose()?.unwrap_or(now_ms);
     let mut asked = Vec::new();
@@ -118,7 +121,7 @@ pub fn explain(list: &PriceList, question: Question, now_ms: i64) -> anyhow::Res
             None => 1,
             Some(count) => count
                 .parse()
-                .with_context(|| format!("{text:?}: {count:?} is no number"))?,
+                .with_context(|| format!("{text:?}: {count:?} is not a valid number"))?,
         };
         if count > TICKETS_MAX - asked.len() {
             bail!("{text:?}: an order has at most {TICKETS_MAX} tickets");

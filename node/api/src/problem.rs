@@ -14,22 +14,22 @@ use serde::{Deserialize, Serialize};
 
 use crate::rejection;
 
-/// A problem as it is answered, and as `onsale ctl` reads it.
+/// An error response (RFC 9457).
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Problem {
-    /// A URN made of the reason.
+    /// A URN derived from the reason.
     #[serde(rename = "type")]
     pub kind: String,
     pub title: String,
     pub status: u16,
-    /// One sentence for a person.
+    /// A human-readable explanation. Its wording can change.
     pub detail: String,
-    /// For programs; the same word as in gRPC's ErrorInfo.
+    /// A stable code for programs. It matches the reason in gRPC's ErrorInfo.
     pub reason: String,
-    /// What is in the way, by name.
+    /// Named details of the error, such as the seat that is taken.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub in_the_way: BTreeMap<String, String>,
-    /// never, later or with_other_seats.
+    /// Whether a retry can succeed: never, later or with_other_seats.
     pub retry: String,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub retry_after_ms: Option<u32>,
@@ -76,8 +76,8 @@ impl Reason {
         use Retry::{Later, Never};
         match self {
             Reason::BadRequest => (400, "BAD_REQUEST", "Malformed request", Never),
-            Reason::Unauthenticated => (401, "UNAUTHENTICATED", "No valid key", Never),
-            Reason::Forbidden => (403, "FORBIDDEN", "Not for this key", Never),
+            Reason::Unauthenticated => (401, "UNAUTHENTICATED", "Authentication required", Never),
+            Reason::Forbidden => (403, "FORBIDDEN", "Permission denied", Never),
             Reason::UnknownPath => (404, "UNKNOWN_PATH", "No such path", Never),
             Reason::UnknownEvent => (404, "UNKNOWN_EVENT", "No such event", Never),
             Reason::UnknownOrder => (404, "UNKNOWN_ORDER", "No such order", Never),
@@ -88,8 +88,8 @@ impl Reason {
             Reason::UnknownNode => (404, "UNKNOWN_NODE", "No such node", Never),
             Reason::UnknownGroup => (404, "UNKNOWN_GROUP", "No such group", Never),
             Reason::NoReplicaHere => (404, "NO_REPLICA_HERE", "No replica on this node", Never),
-            Reason::MethodNotAllowed => (405, "METHOD_NOT_ALLOWED", "Wrong method", Never),
-            Reason::AlreadyExists => (409, "ALREADY_EXISTS", "It exists already", Never),
+            Reason::MethodNotAllowed => (405, "METHOD_NOT_ALLOWED", "Method not allowed", Never),
+            Reason::AlreadyExists => (409, "ALREADY_EXISTS", "Already exists", Never),
             Reason::UpgradeUnfinished => (
                 409,
                 "UPGRADE_UNFINISHED",
@@ -98,18 +98,18 @@ impl Reason {
             ),
             Reason::Conflict => (409, "CONFLICT", "Not possible at the moment", Later),
             Reason::Compacted => (410, "COMPACTED", "Too far behind", Never),
-            Reason::TooLarge => (413, "TOO_LARGE", "Too large", Never),
-            Reason::InvalidPlan => (422, "INVALID_PLAN", "The seating plan is not usable", Never),
+            Reason::TooLarge => (413, "TOO_LARGE", "Request too large", Never),
+            Reason::InvalidPlan => (422, "INVALID_PLAN", "Invalid seating plan", Never),
             Reason::Busy => (429, "BUSY", "Busy", Later),
             Reason::Internal => (500, "INTERNAL", "Internal error", Never),
-            Reason::NodeUnreachable => (502, "NODE_UNREACHABLE", "A node did not answer", Later),
+            Reason::NodeUnreachable => (502, "NODE_UNREACHABLE", "Node unreachable", Later),
             Reason::NoLeader => (503, "NO_LEADER", "No leader at the moment", Later),
             Reason::NotReady => (503, "NOT_READY", "The node is not ready", Later),
             Reason::SaleFrozen => (503, "SALE_FROZEN", "The sale is frozen", Later),
             Reason::IndexOff => (503, "INDEX_OFF", "No index on this node", Never),
             Reason::DiskFull => (507, "DISK_FULL", "A disk is full", Later),
-            Reason::DeadlinePassed => (504, "DEADLINE_PASSED", "Too late", Later),
-            Reason::UnknownOutcome => (504, "UNKNOWN_OUTCOME", "The outcome is not known", Later),
+            Reason::DeadlinePassed => (504, "DEADLINE_PASSED", "Deadline exceeded", Later),
+            Reason::UnknownOutcome => (504, "UNKNOWN_OUTCOME", "Unknown outcome", Later),
         }
     }
 }
@@ -172,34 +172,47 @@ impl Problem {
     pub fn unknown_outcome() -> Problem {
         Problem::new(
             Reason::UnknownOutcome,
-            "it may still happen: repeat it with the same Idempotency-Key",
+            "the request may still take effect: retry it with the same Idempotency-Key",
         )
     }
 
     /// The call was not decided by the sale, certainly without effect.
     pub fn failed(reason: FailureReason, retry_after_ms: u32) -> Problem {
         let (reason, detail) = match reason {
-            FailureReason::Unspecified => (Reason::Internal, "the sale gave no reason"),
+            FailureReason::Unspecified => (
+                Reason::Internal,
+                "the request failed without a reason: check the node's log",
+            ),
             FailureReason::BadRequest => (Reason::BadRequest, "the command was malformed"),
             FailureReason::UnknownEvent => (Reason::UnknownEvent, "there is no such event"),
-            FailureReason::Busy => (Reason::Busy, "the sale's queue is full; nothing was tried"),
+            FailureReason::Busy => (
+                Reason::Busy,
+                "the event has too many pending requests, so no changes were made: try again \
+                 shortly",
+            ),
             FailureReason::NoLeader => (
                 Reason::NoLeader,
-                "the event's group has no leader; nothing was tried",
+                "the event's group has no leader, so no changes were made: try again \
+                 shortly",
             ),
             FailureReason::DeadlinePassed => (
                 Reason::DeadlinePassed,
-                "the call's time was over; nothing was tried",
+                "the request timed out before it started, so no changes were made: try \
+                 again",
             ),
             FailureReason::SaleFrozen => (
                 Reason::SaleFrozen,
-                "the sale was frozen after a fault and is being looked at",
+                "the sale is frozen after an internal error: ask an operator to unfreeze it",
             ),
             FailureReason::DiskFull => (
                 Reason::DiskFull,
-                "the disk of the event's leader is full; nothing was tried",
+                "the disk of the event's leader is full, so no changes were made: ask an \
+                 operator to free disk space",
             ),
-            FailureReason::Forbidden => (Reason::Forbidden, "this key may not do that"),
+            FailureReason::Forbidden => (
+                Reason::Forbidden,
+                "this key does not have permission for the request",
+            ),
         };
         let problem = Problem::new(reason, detail);
         match retry_after_ms {

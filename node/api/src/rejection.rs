@@ -28,11 +28,11 @@ pub fn sentence(rejection: Rejection) -> Cow<'static, str> {
         Rejection::SeatTaken { seat, count, .. } => in_the_seat(seat, count, "held or sold"),
         Rejection::SeatBlocked { seat, count, .. } => in_the_seat(seat, count, "not for sale"),
         Rejection::SoldOut { free: 0, held, .. } if held > 0 => {
-            format!("no such seat is free; {held} are held and may come back").into()
+            format!("no matching seats are available; {held} are held and may be released").into()
         }
-        Rejection::SoldOut { free: 0, .. } => "no such seat is left".into(),
+        Rejection::SoldOut { free: 0, .. } => "no matching seats are left".into(),
         Rejection::SoldOut { free, .. } => {
-            format!("{free} such seats are free, and more were asked for").into()
+            format!("only {free} matching seats are available: request fewer").into()
         }
         _ => sentence.into(),
     }
@@ -42,7 +42,7 @@ fn in_the_seat(first: SeatRef, count: u16, what: &str) -> Cow<'static, str> {
     let SeatRef { section, seat } = first;
     let more = match count.saturating_sub(1) {
         0 => String::new(),
-        more => format!("; of the others asked for {more} too"),
+        more => format!(", along with {more} more of the requested seats"),
     };
     format!("seat {seat} of section {section} is {what}{more}").into()
 }
@@ -162,9 +162,15 @@ mod tests {
             };
             (sentence(refused), refused.retry())
         };
-        assert_eq!(said(0, 0), ("no such seat is left".into(), Retry::Never));
+        assert_eq!(
+            said(0, 0),
+            ("no matching seats are left".into(), Retry::Never)
+        );
         let (text, retry) = said(3, 0);
-        assert!(text.starts_with("3 such seats are free"), "{text}");
+        assert!(
+            text.starts_with("only 3 matching seats are available"),
+            "{text}"
+        );
         assert_eq!(retry, Retry::WithOtherSeats);
         assert_eq!(said(3, 1).1, Retry::Later);
     }

@@ -10,21 +10,21 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum Report {
-    /// Orders, tickets and money over time.
+    /// Orders, tickets and revenue over time.
     Sales,
     Channels,
     Sections,
-    /// By category, ticket type and price.
+    /// Sales by category, ticket type and price.
     Prices,
-    /// The share sold by weeks before the event, beside earlier events.
+    /// The share sold in each week before the event, compared with earlier events.
     Pace,
-    /// From joining the waiting room to passing a gate.
+    /// Conversion from joining the waiting room to check-in.
     Funnel,
-    /// How fast each row sold.
+    /// Sell-through by row.
     Heat,
     Refunds,
     Settlement,
-    /// Passages by quarter of an hour and gate.
+    /// Scans by 15-minute interval and gate.
     Entries,
 }
 
@@ -43,7 +43,7 @@ pub const CSV: &str = "text/csv";
 
 pub const NDJSON: &str = "application/x-ndjson";
 
-/// A file for people (xlsx) or for programs (csv, ndjson).
+/// The export format: xlsx for spreadsheets, or csv or ndjson for programs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum Format {

@@ -90,7 +90,7 @@ pub fn instant(field: &str, text: &str) -> Result<u64, Problem> {
 pub fn moment(field: &str, text: &str) -> Result<i64, Problem> {
     timestamp::read(text).ok_or_else(|| {
         Problem::bad_request(format!(
-            "{field}: {text:?} is not a moment like 2026-09-01T19:30:00Z"
+            "{field}: {text:?} is not a valid timestamp, such as 2026-09-01T19:30:00Z"
         ))
     })
 }
@@ -102,7 +102,7 @@ pub fn text(field: &str, text: &str, required: bool) -> Result<(), Problem> {
     } else if text.chars().count() > TEXT_CHARS_MAX {
         "must be 200 characters or fewer"
     } else if text.chars().any(char::is_control) {
-        "must not have control characters"
+        "must not contain control characters"
     } else {
         return Ok(());
     };

@@ -38,7 +38,7 @@ pub fn check_address(key: &str, address: &str) -> Result<(), Fault> {
         Some(port) if port > 0 => Ok(()),
         _ => Err(fault(
             key,
-            format!("must be host:port with a port from 1 to 65535, is {address:?}"),
+            format!("must be host:port with a port from 1 to 65535, not {address:?}"),
         )),
     }
 }

@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// A class of partners' calls, in the sequence in which they are shed.
+/// A class of partner requests. Classes are shed in this order.
 #[derive(
     Clone,
     Copy,
@@ -22,13 +22,13 @@ use serde::{Deserialize, Serialize};
 pub enum Class {
     /// Catalogue, seat maps, prices and quotes.
     Browsing,
-    /// The states of seats, and streams of seats and orders.
+    /// Seat availability, and seat and order streams.
     Watching,
-    /// Places in waiting rooms, asked for or watched.
+    /// Waiting room position polls and streams.
     Polls,
     /// Joining a waiting room, claiming a pass, and new holds.
     Holds,
-    /// Payments that begin at a provider.
+    /// New payments through a provider.
     Payments,
 }
 

@@ -20,43 +20,45 @@ type Response = Result<HttpResponse, Problem>;
 pub fn rows(rows: &mut RouteTable) {
     rows.put("/v1/events/{event_id}/policy", needs(ManageEvents), set_policy)
         .takes_file("text/plain").answers::<Applied>()
-        .says("Sets the rules of entry, refunds, resale, commission and notices, from a TOML file.");
+        .says("Sets the event policy from a TOML file: entry, refunds, resale, commission and \
+             notifications.");
     rows.get("/v1/events/{event_id}/policy", needs(ReadMoney), policy)
         .answers::<responses::PolicyFile>()
-        .says("Returns the policy as it was set.");
+        .says("Returns the event policy as it was uploaded.");
     rows.post("/v1/events/{event_id}/cancel", needs(Refund), cancel)
         .takes::<CancelEvent>().answers::<responses::Returns>()
-        .says("Cancels the event and refunds all orders. Nothing undoes this.");
+        .says("Cancels the event and refunds all orders. This cannot be undone.");
     rows.post("/v1/events/{event_id}/postpone", needs(ManageEvents), postpone)
         .takes::<Postpone>().answers::<responses::Returns>()
-        .says("Moves the event's start and asks its buyers.");
+        .says("Postpones the event and asks buyers whether they want to keep their tickets.");
     rows.get("/v1/events/{event_id}/returns", needs(ReadEvents), returns)
         .answers::<responses::Returns>()
-        .says("Returns how many tickets came back, and how far a cancellation has got.");
+        .says("Returns the number of returned tickets and the progress of a cancellation or \
+             postponement.");
     rows.get("/v1/events/{event_id}/orders/{order_id}", needs(ReadOrders), case)
         .answers::<responses::Case>()
-        .says("Returns an order with its tickets and its money.");
+        .says("Returns an order with its tickets and amounts.");
     rows.get("/v1/events/{event_id}/orders/{order_id}/take-back", needs(ReadOrders), quote_take_back)
         .asks::<OnePlace>().answers::<responses::Worth>()
-        .says("Returns what taking a ticket or the whole order back would refund.");
+        .says("Previews the refund for one ticket or a whole order.");
     rows.post("/v1/events/{event_id}/orders/{order_id}/take-back", needs(Refund), take_back)
         .takes::<TakeBack>().answers::<Applied>()
-        .says("Takes tickets back for all that they cost, whatever the policy says.");
+        .says("Voids tickets and refunds them in full, regardless of the event policy.");
     rows.post("/v1/events/{event_id}/orders/{order_id}/receipts", needs(ManageOrders), receipt)
         .takes::<Receipt>().answers::<Applied>()
-        .says("Notes a tracking or an invoice number.");
+        .says("Records a tracking number or an invoice number.");
     rows.get("/v1/events/{event_id}/post", needs(ReadEvents), post)
         .answers::<responses::PostReport>()
-        .says("Returns how far each destination has been through the event's news.");
+        .says("Returns the delivery progress of each notification destination.");
     rows.post("/v1/events/{event_id}/post/{destination}/rewind", needs(ManageEvents), rewind)
         .takes::<Through>().answers::<Applied>()
-        .says("Sends a destination's news again from a place on.");
+        .says("Redelivers notifications to a destination, starting after a sequence number.");
     rows.get("/v1/events/{event_id}/unusual", needs(ReadOrders), unusual)
         .answers::<responses::UnusualList>()
-        .says("Lists unusual orders that nobody has looked at.");
+        .says("Lists unusual orders that have not been reviewed.");
     rows.post("/v1/events/{event_id}/unusual/review", needs(ManageOrders), review)
         .takes::<Through>().answers::<Applied>()
-        .says("Marks unusual orders as looked at.");
+        .says("Marks unusual orders as reviewed.");
 }
 
 pub(crate) async fn serve(call: &Call, service: Service) -> Response {
@@ -125,7 +127,7 @@ async fn take_back(call: Call) -> Response {
     let (order, TakeBack { places, reason }) = (order(&call)?, call.json()?);
     requests::text("reason", &reason, true)?;
     let (operator, path) = (call.operator()?.key_id, call.request.path());
-    tracing::info!(target: OPERATORS, operator, path, ?places, reason, "asked to take tickets back");
+    tracing::info!(target: OPERATORS, operator, path, ?places, reason, "ticket refund requested");
     serve(
         &call,
         Service::TakeBack {

@@ -19,16 +19,19 @@ type Response = Result<HttpResponse, Problem>;
 pub fn rows(rows: &mut RouteTable) {
     rows.get("/v1/audit", needs(ReadAudit).by_organiser(), search)
         .asks::<Query>().answers::<Page>()
-        .says("Searches the records of people's changes and of money, as far as the caller may read them.");
+        .says("Searches the audit log for the changes and ledger postings that the caller may \
+             read.");
     rows.post(CHECKPOINTS_PATH, needs(ReadAudit).by_organiser(), checkpoint)
         .answers::<Signed>()
-        .says("Seals all audit trails and returns a signed checkpoint over them.");
+        .says("Records the tree heads of all audit logs and returns a signed checkpoint.");
     rows.post("/v1/audit/groups/{group_id}/seals", needs(ReadAudit).by_organiser(), seal)
         .answers::<Sealed>()
-        .says("Seals the audit trails of one group: the step of a checkpoint that its leader takes.");
+        .says("Records the tree heads of one group's audit logs. This is one step of a \
+             checkpoint.");
     rows.get(LINES_PATH, needs(ExportAudit), lines)
         .asks::<Lines>().answers_file("text/plain")
-        .says("Returns up to 5,000 records of a trail as an export has them; nothing where it has no such records.");
+        .says("Returns up to 5,000 audit records in export format. The response is empty if none \
+             match.");
 }
 
 async fn search(call: Call) -> Response {

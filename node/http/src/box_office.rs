@@ -21,22 +21,26 @@ pub fn rows(rows: &mut RouteTable) {
         .says("Returns the ticket types and their list prices.");
     rows.post("/v1/events/{event_id}/counter/holds", needs(SellAtCounter), hold)
         .takes::<CounterHold>().answers::<Cart>()
-        .says("Holds places and explains their price. A box office sells as its partner, other staff as partner 0, the house.");
+        .says("Holds seats and itemises their price. A box office sells as its partner; other \
+             staff sell in-house, as partner 0.");
     rows.post("/v1/events/{event_id}/counter/orders", needs(SellAtCounter), sell)
         .takes::<CounterOrder>().answers::<PrintedOrder>()
-        .says("Makes a hold an order whose money the clerk has taken, and returns its tickets. The order's id is the call's key.");
+        .says("Confirms a hold that was paid at the box office and returns its tickets. The order \
+             ID is the idempotency key.");
     rows.get("/v1/events/{event_id}/orders/{order_id}/tickets", needs(SellAtCounter), print)
         .answers::<PrintedOrder>()
         .says("Returns an order's tickets with their codes.");
     rows.post("/v1/events/{event_id}/orders/{order_id}/tickets/{place}/reissue", needs(SellAtCounter), reissue)
         .answers::<PrintedOrder>()
-        .says("Gives a lost ticket a new code; the old one opens no gate any more. Places count from 1.");
+        .says("Reissues a ticket. The old code stops working. `place` is the ticket's position in \
+             the order, starting at 1.");
     rows.put("/v1/events/{event_id}/orders/{order_id}/tickets/{place}/holder", needs(SellAtCounter), name)
         .takes::<Holder>().answers::<PrintedOrder>()
-        .says("Names a ticket's holder, once.");
+        .says("Sets the attendee name of a ticket. It can be set only once.");
     rows.post("/v1/events/{event_id}/rehearsal", needs(ManageEvents), rehearse)
         .takes::<Rehearsal>()
-        .says("Brings simulated visitors to an event in test mode. They come within 20 seconds, wait if there is a room, and buy.");
+        .says("Simulates buyers for an event in test mode. They arrive within 20 seconds and use \
+             the waiting room if there is one.");
 }
 
 fn order(call: &Call) -> Result<OrderId, Problem> {
@@ -45,7 +49,7 @@ fn order(call: &Call) -> Result<OrderId, Problem> {
 
 fn place(call: &Call) -> Result<u16, Problem> {
     let place = call.number::<u16>("place")?.checked_sub(1);
-    place.ok_or_else(|| Problem::bad_request("place: counts from 1"))
+    place.ok_or_else(|| Problem::bad_request("place: must be 1 or more"))
 }
 
 async fn tariff(call: Call) -> Response {

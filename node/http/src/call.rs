@@ -92,7 +92,7 @@ impl Call {
         let app = request
             .app_data::<web::Data<AppState>>()
             .map(|app| Arc::clone(app))
-            .ok_or_else(|| Problem::new(Reason::Internal, "the server has no door"))?;
+            .ok_or_else(|| Problem::new(Reason::Internal, "the HTTP server is not initialised"))?;
         let key = match header(request, "idempotency-key") {
             None => app.make_key(),
             Some(text) => read_key(text)?,
@@ -108,7 +108,7 @@ impl Call {
     pub(crate) fn policy(&self) -> Result<Policy, Problem> {
         // Each row has one.
         Policy::of(&self.request)
-            .ok_or_else(|| Problem::new(Reason::Internal, "the route has no policy"))
+            .ok_or_else(|| Problem::new(Reason::Internal, "the route has no access policy"))
     }
 
     fn authorize(&self) -> Result<Operator, Problem> {
@@ -164,7 +164,8 @@ impl Call {
                 None if policy.knows_organisers => {}
                 None => {
                     let why = format!(
-                        "this is for the whole cluster, and this key is for events of {own:?}"
+                        "this request applies to the whole cluster, but the key is limited \
+                         to the events of {own:?}"
                     );
                     return Err(Problem::new(Reason::Forbidden, why));
                 }
@@ -174,9 +175,10 @@ impl Call {
             return Ok(());
         }
         let why = match operator.role {
-            Role::Partner => "this is a partner's key".into(),
+            Role::Partner => "a partner's key works only with the gRPC API: use a staff key".into(),
             role => format!(
-                "this needs {}, which is not for the role {role}",
+                "this request requires the permission {}, which the role {role} does not \
+                 have",
                 policy.right
             ),
         };
@@ -186,7 +188,7 @@ impl Call {
     /// Who calls.
     pub fn operator(&self) -> Result<Operator, Problem> {
         let operator = self.request.extensions().get::<Operator>().cloned();
-        operator.ok_or_else(|| Problem::new(Reason::Internal, "nobody has looked who calls"))
+        operator.ok_or_else(|| Problem::new(Reason::Internal, "the request was not authenticated"))
     }
 
     /// At most as much as the route takes, within a time limit.
@@ -201,7 +203,7 @@ impl Call {
     /// The body as JSON.
     pub fn json<'a, T: serde::Deserialize<'a>>(&'a self) -> Result<T, Problem> {
         if self.body.is_empty() {
-            return Err(Problem::bad_request("a JSON body is needed"));
+            return Err(Problem::bad_request("a JSON body is required"));
         }
         serde_json::from_slice(&self.body)
             .map_err(|error| Problem::bad_request(format!("body: {error}")))
@@ -343,13 +345,19 @@ impl Call {
                 self.pass(node, address).await.map(Reached::There)
             }
             Ok(Err(_panicked)) if self.changes_something() => Err(Problem::unknown_outcome()),
-            Ok(Err(_panicked)) => Err(Problem::new(Reason::Internal, "the call broke off")),
+            Ok(Err(_panicked)) => Err(Problem::new(
+                Reason::Internal,
+                "the request failed unexpectedly: check the node's log",
+            )),
             Err(_) => {
                 abort.abort();
                 Err(if self.changes_something() {
                     self.unknown()
                 } else {
-                    Problem::new(Reason::DeadlinePassed, "no answer in 30 s")
+                    Problem::new(
+                        Reason::DeadlinePassed,
+                        "the request timed out after 30 s: try again",
+                    )
                 })
             }
         }
@@ -369,7 +377,10 @@ impl Call {
         if self.came_over_a_hop() || address.is_empty() {
             return Err(Problem::new(
                 Reason::NoLeader,
-                format!("node {node} should answer this, but leadership is moving"),
+                format!(
+                    "cannot forward the request to node {node} while the leader is changing: \
+                     try again shortly"
+                ),
             )
             .with("node_id", node));
         }
@@ -456,7 +467,7 @@ async fn read(
     let too_large = || {
         Problem::new(
             Reason::TooLarge,
-            format!("the body may have {max} bytes at most"),
+            format!("the request body must not exceed {max} bytes"),
         )
         .with("max_bytes", max)
     };
@@ -474,7 +485,7 @@ async fn read(
         let mut body = BytesMut::with_capacity(announced.unwrap_or(0));
         while let Some(part) = payload.next().await {
             let part = part.map_err(|error| {
-                Problem::bad_request(format!("the body cannot be read: {error}"))
+                Problem::bad_request(format!("cannot read the request body: {error}"))
             })?;
             if body.len() + part.len() > max {
                 return Err(too_large());
@@ -485,7 +496,7 @@ async fn read(
     };
     actix_web::rt::time::timeout(limit, whole)
         .await
-        .map_err(|_| Problem::bad_request("the body did not arrive in time"))?
+        .map_err(|_| Problem::bad_request("timed out while reading the request body"))?
 }
 
 /// Some clients put their character set into this header, which does no harm.
@@ -506,7 +517,7 @@ pub fn bearer(request: &HttpRequest) -> Result<&str, Problem> {
         .ok_or_else(|| {
             Problem::new(
                 Reason::Unauthenticated,
-                "send an operator's key as `authorization: Bearer <key>`",
+                "send an API key in the header `authorization: Bearer <key>`",
             )
         })
 }

@@ -17,7 +17,7 @@ type Response = Result<HttpResponse, Problem>;
 pub fn rows(rows: &mut RouteTable) {
     rows.get("/v1/catalogue", needs(ReadEvents).by_organiser(), search)
         .asks::<CatalogueQuery>().answers::<CataloguePage>()
-        .says("Finds events by words, kind, time, place and price, drafts included.");
+        .says("Searches events by text, category, date, location and price. Drafts are included.");
     rows.get("/v1/events/{event_id}/listing", needs(ReadEvents), show)
         .answers::<Listing>()
         .says("Returns an event's texts, media links and time zone.");
@@ -26,7 +26,7 @@ pub fn rows(rows: &mut RouteTable) {
         .says("Replaces an event's texts, media links and time zone.");
     rows.get("/v1/attention", needs(ReadEvents).by_organiser(), attention)
         .answers::<Attention>()
-        .says("Lists what somebody should look at, as far as the caller's role may know of it.");
+        .says("Lists the issues that need attention and that the caller's role may see.");
 }
 
 async fn search(call: Call) -> Response {

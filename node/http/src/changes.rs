@@ -29,7 +29,7 @@ pub const QUEUE: usize = 4;
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ChangesQuery {
-    /// The revision that the caller has.
+    /// The last revision that the caller received.
     from: u64,
 }
 
@@ -61,7 +61,7 @@ pub fn permit(call: &Call) -> Result<OwnedSemaphorePermit, Problem> {
     permit.map_err(|_| {
         Problem::new(
             Reason::Busy,
-            "this node has no room for another change feed",
+            "this node has too many open change feeds: try again later or use another node",
         )
     })
 }

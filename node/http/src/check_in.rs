@@ -20,16 +20,16 @@ pub const REDEEM: &str = "/v1/events/{event_id}/gate/redeem";
 pub fn rows(rows: &mut RouteTable) {
     rows.post(REDEEM, needs(CheckTickets), redeem)
         .takes::<Redeem>().answers::<tickets::Verdict>()
-        .says("Lets a ticket pass a gate, or says why not.");
+        .says("Checks a ticket in at a gate, or returns the reason for refusing it.");
     rows.post("/v1/events/{event_id}/gate/scans", needs(CheckTickets), upload)
         .takes::<Upload>().answers::<responses::Uploaded>()
-        .says("Records what a gate did without a network.");
+        .says("Uploads the scans that a gate made while offline.");
     rows.get("/v1/events/{event_id}/gate/kit", needs(CheckTickets), kit)
         .answers::<tickets::kit::Kit>()
-        .says("Returns all that a gate needs without a network.");
+        .says("Returns the offline bundle, which lets a scanner work without a network.");
     rows.get("/v1/events/{event_id}/gate", needs(CheckTickets), report)
         .answers::<responses::GateReport>()
-        .says("Returns how many have entered, and the conflicts among offline scans.");
+        .says("Returns check-in counts and conflicts between offline scans.");
 }
 
 async fn redeem(call: Call) -> Response {

@@ -31,13 +31,15 @@ const LOOK_EVERY_S: u32 = 4;
 pub fn rows(rows: &mut RouteTable) {
     rows.open(Method::GET, "/payments/{provider}/page/{link}", |route| route.to(send_on))
         .answers_file("text/html")
-        .says("Sends a buyer on to a payment provider, by a redirect, a form or a code to scan. StartPayment gives the address.");
+        .says("Sends a buyer to a payment provider with a redirect, a form or a QR code. \
+             StartPayment returns this URL.");
     rows.open(Method::GET, BACK, |route| route.to(take_back))
         .answers_file("text/html")
         .says("Records the payment of a buyer who returns from a provider, and redirects to the shop.");
     rows.open(Method::POST, BACK, |route| route.to(turn_to_get))
         .answers_file("text/html")
-        .says("Redirects a buyer whom a provider returns by a form to the same address.");
+        .says("Redirects a buyer who returns from a provider with a form POST to a GET of the \
+             same URL.");
 }
 
 fn open(request: &HttpRequest, app: &AppState) -> Result<(Checkout, Link), Problem> {
@@ -46,7 +48,12 @@ fn open(request: &HttpRequest, app: &AppState) -> Result<(Checkout, Link), Probl
         let link = at.real.unseal(part("link"))?;
         Some((at, link))
     });
-    found.ok_or_else(|| Problem::new(Reason::UnknownPath, "this is no link to a payment"))
+    found.ok_or_else(|| {
+        Problem::new(
+            Reason::UnknownPath,
+            "this payment link is not valid: return to the shop and start the payment again",
+        )
+    })
 }
 
 async fn send_on(request: HttpRequest, app: Data<AppState>) -> Response {

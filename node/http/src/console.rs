@@ -41,7 +41,7 @@ fn serve(request: &HttpRequest, name: &str) -> Result<HttpResponse, Problem> {
     let embedded = embedded.ok_or_else(|| {
         Problem::new(
             Reason::UnknownPath,
-            format!("there is no {}", request.path()),
+            format!("{} was not found", request.path()),
         )
     })?;
     // A debug build shows an edit at the next reload.

@@ -38,6 +38,6 @@ pub fn must_be_meant(request: &HttpRequest) -> Result<(), Problem> {
     }
     Err(Problem::new(
         Reason::Forbidden,
-        "a write in a session needs the header X-Onsale-Console",
+        "a write request with a session cookie requires the header X-Onsale-Console",
     ))
 }

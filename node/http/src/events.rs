@@ -30,47 +30,48 @@ pub fn rows(rows: &mut RouteTable) {
         .says("Lists all events.");
     rows.post("/v1/events", needs(ManageEvents).with_plan().by_organiser(), create)
         .asks::<CreateEventQuery>().takes::<CreateEvent<'_>>().takes_file("application/octet-stream").creates::<responses::EventSummary>()
-        .says("Creates an event. Where the query names it, the whole body is its seating plan.");
+        .says("Creates an event. If the query string has a name, the whole body is the seating \
+             plan.");
     rows.get("/v1/events/{event_id}", needs(ReadEvents), show)
         .asks::<ShowQuery>().answers::<responses::EventSummary>()
         .says("Returns an event with its phase, counts and rules.");
     rows.patch("/v1/events/{event_id}", needs(ManageEvents), change)
         .takes::<ChangeEvent>().answers::<responses::EventEntry>()
-        .says("Changes an event's name, venue, organiser or start.");
+        .says("Changes an event's name, venue, organiser or start time.");
     rows.delete("/v1/events/{event_id}", needs(ManageEvents), delete)
-        .says("Deletes an event from which nobody has bought.");
+        .says("Deletes an event that has no orders.");
     rows.get("/v1/events/{event_id}/layout", needs(ReadEvents), layout)
         .asks::<LayoutQuery>().answers::<responses::Layout>()
-        .says("Returns the sections, rows and seats. Takes If-None-Match.");
+        .says("Returns the sections, rows and seats. Supports If-None-Match.");
     rows.get("/v1/events/{event_id}/plan", needs(ReadEvents), plan)
         .answers::<responses::PlanFile>()
         .says("Returns the seating plan in the format from which events are created.");
     rows.get("/v1/events/{event_id}/changes", needs(ReadEvents), changes::watch)
         .asks::<changes::ChangesQuery>().streams::<responses::Changes>("changes")
-        .says("Streams the changes of seats after a revision.");
+        .says("Streams the seat changes after a revision.");
     rows.get("/v1/events/{event_id}/observe", needs(ReadNodes), observe)
         .answers::<responses::Belief>()
-        .says("Returns what this node's replica believes.");
+        .says("Returns diagnostic information about this node's replica of the event.");
     rows.post("/v1/events/{event_id}/dump", needs(DumpSales), dump)
         .answers_file("application/x-protobuf")
         .says("Returns the whole state of this node's replica, for audits.");
     rows.post("/v1/events/{event_id}/open", needs(ManageEvents), open)
         .answers::<Applied>()
-        .says("Opens the sale.");
+        .says("Puts the event on sale.");
     rows.post("/v1/events/{event_id}/pause", needs(PauseSales), pause)
         .answers::<Applied>()
         .says("Pauses the sale.");
     rows.post("/v1/events/{event_id}/resume", needs(PauseSales), resume)
         .answers::<Applied>()
-        .says("Lets a paused sale go on.");
+        .says("Resumes a paused sale.");
     rows.post("/v1/events/{event_id}/close", needs(ManageEvents), close)
         .answers::<Applied>()
         .says("Closes the sale.");
     rows.post("/v1/events/{event_id}/reopen", needs(ManageEvents), reopen)
         .answers::<Applied>()
-        .says("Frees everything sold and opens the sale again. Only in test mode.");
+        .says("Resets the sales of an event in test mode and puts it on sale again.");
     rows.post("/v1/events/{event_id}/release", needs(ManageNodes), release)
-        .says("Takes a frozen sale up again, without the command that broke it.");
+        .says("Unfreezes a sale, skipping the command that caused the error.");
     rows.put("/v1/events/{event_id}/note", needs(ManageEvents), set_note)
         .takes::<Note>().answers::<Applied>()
         .says("Sets the note for the box office.");
@@ -116,7 +117,7 @@ fn must_know(operator: &Operator, organiser: &str) -> Result<(), Problem> {
         true => Ok(()),
         false => {
             let own = operator.organiser.as_deref().unwrap_or_default();
-            let why = format!("organiser: this key is for events of {own:?}");
+            let why = format!("organiser: this key is limited to the events of {own:?}");
             Err(Problem::new(Reason::Forbidden, why))
         }
     }
@@ -135,7 +136,7 @@ pub async fn list(call: Call) -> Response {
 /// Other parameters are ignored, as the first release ignores all.
 #[derive(Deserialize, JsonSchema)]
 struct ShowQuery {
-    /// True: proved to be current, by the leader.
+    /// If true, the leader confirms that the response is up to date.
     #[serde(default)]
     linearizable: bool,
 }
@@ -173,7 +174,7 @@ pub async fn delete(call: Call) -> Response {
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct LayoutQuery {
-    /// `positions`: what a drawing needs, a tenth of the bytes.
+    /// `positions` returns only what is needed to draw the plan, at about a tenth of the size.
     form: Option<String>,
 }
 
@@ -185,7 +186,7 @@ pub async fn layout(call: Call) -> Response {
         Some("positions") => true,
         Some(other) => {
             return Err(Problem::bad_request(format!(
-                "form: must be full or positions, is {other:?}"
+                "form: must be full or positions, not {other:?}"
             )));
         }
     };

@@ -16,10 +16,10 @@ type Response = Result<HttpResponse, Problem>;
 pub fn rows(rows: &mut RouteTable) {
     rows.get("/v1/releases", needs(ReadNodes), releases)
         .answers::<ReleaseList>()
-        .says("Lists the behaviours that are released to a share of the buyers.");
+        .says("Lists the feature flags.");
     rows.put("/v1/releases", needs(ManageNodes), set_release)
         .takes::<SetRelease>().answers::<ReleaseList>()
-        .says("Begins, changes or removes a release.");
+        .says("Creates, changes or removes a feature flag.");
 }
 
 async fn releases(call: Call) -> Response {

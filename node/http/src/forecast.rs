@@ -17,16 +17,16 @@ type Response = Result<HttpResponse, Problem>;
 pub fn rows(rows: &mut RouteTable) {
     rows.get("/v1/events/{event_id}/forecast", needs(ReadEvents), show)
         .answers::<responses::Forecast>()
-        .says("Returns when the event will have sold out, with a band.");
+        .says("Forecasts when the event will sell out, with a prediction interval.");
     rows.get("/v1/events/{event_id}/recommendations", needs(ReadEvents), recommendations)
         .answers::<responses::RecommendationList>()
-        .says("Lists events that the same buyers bought.");
+        .says("Lists other events that this event's buyers bought tickets for.");
     rows.post("/v1/events/{event_id}/price-proposals", needs(ManageEvents), propose_prices)
         .takes::<ProposePrices>().answers::<responses::PriceProposal>()
-        .says("Proposes prices that follow from the forecast.");
+        .says("Proposes prices based on the forecast.");
     rows.post("/v1/events/{event_id}/price-decisions", needs(ManageEvents), decide_prices)
         .takes::<DecidePrices>().answers::<responses::PriceDecision>()
-        .says("Approves or declines a proposal.");
+        .says("Approves or declines a price proposal.");
 }
 
 pub async fn show(call: Call) -> Response {

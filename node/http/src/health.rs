@@ -35,9 +35,10 @@ fn readiness(health: Health) -> Result<Value, Problem> {
     let stopped: Vec<String> = stopped_groups.iter().map(u32::to_string).collect();
     let why = match (stranger, stopped.is_empty()) {
         (Some(why), _) => why,
-        (None, true) => "the node starts, catches up, or is about to stop".to_owned(),
+        (None, true) => "the node is starting, catching up or shutting down".to_owned(),
         (None, false) => format!(
-            "stopped here, because they differed from the other replicas: groups {}",
+            "replicas on this node were stopped because they diverged from the others: \
+             groups {}",
             stopped.join(", ")
         ),
     };

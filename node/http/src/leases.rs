@@ -18,16 +18,16 @@ type Response = Result<HttpResponse, Problem>;
 pub fn rows(rows: &mut RouteTable) {
     rows.get("/v1/events/{event_id}/leases", needs(ReadOrders), leases)
         .answers::<responses::LeaseList>()
-        .says("Lists the blocks of seats that box offices sell without a network.");
+        .says("Lists the blocks of seats that are leased to offline box offices.");
     rows.post("/v1/events/{event_id}/leases", needs(ManageEvents), take_lease)
         .takes::<TakeLease>().answers::<responses::Leased>()
         .says("Leases seats to a box office, and returns their tickets.");
     rows.post("/v1/events/{event_id}/leases/{order_id}/report", needs(ManageOrders), report_lease)
         .takes::<ReportLease>().answers::<responses::LeaseList>()
-        .says("Reports what was sold of a lease.");
+        .says("Reports which tickets of a lease were sold.");
     rows.post("/v1/events/{event_id}/leases/{order_id}/end", needs(ManageEvents), end_lease)
         .takes::<EndLease>().answers::<responses::LeaseList>()
-        .says("Ends a lease without its last report.");
+        .says("Ends a lease without its final report.");
 }
 
 async fn take_lease(call: Call) -> Response {

@@ -20,19 +20,19 @@ type Response = Result<HttpResponse, Problem>;
 pub fn rows(rows: &mut RouteTable) {
     rows.get("/v1/events/{event_id}/books", needs(ReadMoney), balances)
         .answers::<responses::Balances>()
-        .says("Returns the balance of each account.");
+        .says("Returns the balance of each ledger account.");
     rows.get("/v1/events/{event_id}/books/postings", needs(ReadMoney), postings)
         .asks::<Page>().answers::<responses::PostingList>()
-        .says("Lists postings, a thousand at a time.");
+        .says("Lists ledger postings, up to 1,000 at a time.");
     rows.get("/v1/events/{event_id}/books/settlement", needs(ReadMoney), settlement)
         .asks::<Period>().answers::<responses::Settlement>()
-        .says("Returns who is owed what for a period.");
+        .says("Returns the amount owed to each party for a period.");
     rows.get("/v1/events/{event_id}/books/movements", needs(ReadMoney), movements)
         .asks::<Collected>().answers_file("application/x-ndjson")
-        .says("Returns our side of a reconciliation, an order a line.");
+        .says("Returns the ledger's side of a reconciliation, with one line per order.");
     rows.post("/v1/events/{event_id}/books/transfers", needs(KeepBooks), transfer)
         .takes::<BookTransfer>().answers::<Applied>()
-        .says("Records money that has moved outside any order.");
+        .says("Records a money transfer that is not part of an order.");
     rows.post("/v1/events/{event_id}/books/close", needs(KeepBooks), close)
         .takes::<Period>().answers::<Applied>()
         .says("Closes a settlement period.");
@@ -47,7 +47,7 @@ async fn balances(call: Call) -> Response {
 #[derive(Default, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 struct Page {
-    /// The number of the last posting that the caller has.
+    /// The number of the last posting that the caller received.
     after: u32,
 }
 
@@ -87,7 +87,8 @@ async fn transfer(call: Call) -> Response {
 async fn close(call: Call) -> Response {
     let (None, until_ms) = call.json::<Period>()?.bounds()? else {
         return Err(Problem::bad_request(
-            "from: a period begins where the last closed one ends",
+            "from: is not allowed, because a period starts where the last closed period \
+             ends",
         ));
     };
     serve(

@@ -94,9 +94,9 @@ pub struct Http {
 
 #[derive(Debug, thiserror::Error)]
 pub enum HttpFailure {
-    #[error("http.address {address}: {source}")]
+    #[error("cannot listen for HTTP on {address}: {source}. Check node.http_address.")]
     Bind { address: String, source: io::Error },
-    #[error("the metrics of the HTTP server: {0}")]
+    #[error("cannot register the HTTP server's metrics: {0}")]
     Metrics(#[from] prometheus::Error),
 }
 

@@ -33,17 +33,26 @@ const CHANGES_MAX: usize = 20_000;
 pub fn rows(rows: &mut RouteTable) {
     rows.get("/v1/live", needs(Right::ReadEvents).by_organiser(), follow)
         .asks::<LiveQuery>()
-        .streams::<responses::Seats>("seats").streams::<responses::Changes>("changes").streams::<responses::EventSummary>("event").streams::<Option<responses::Queue>>("queue").streams::<responses::NodeList>("nodes").streams::<u64>("beat")
-        .says("Streams an event's seats, counts and waiting room, and the nodes. Resumes at Last-Event-ID.");
+        .streams::<responses::Seats>("seats")
+        .streams::<responses::Changes>("changes")
+        .streams::<responses::EventSummary>("event")
+        .streams::<Option<responses::Queue>>("queue")
+        .streams::<responses::NodeList>("nodes")
+        .streams::<u64>("beat")
+        .says(
+            "Streams an event's seats, counts and waiting room, and node status. Resumes from \
+             Last-Event-ID.",
+        );
 }
 
 #[derive(Default, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 struct LiveQuery {
-    /// Any of `seats:ID`, `event:ID`, `queue:ID` and `nodes`, with commas between, all of one event. Seats begin with a
-    /// snapshot, and have another when the reader falls too far behind. The others come whole when they change.
+    /// A comma-separated list of `seats:ID`, `event:ID`, `queue:ID` and `nodes`, all for the same event. Seats start
+    /// with a snapshot, and send another if the client falls too far behind. Other topics are sent in full when they
+    /// change.
     topics: String,
-    /// The revision of the seats that the reader has.
+    /// The last seat revision that the client received.
     from: Option<u64>,
 }
 
@@ -66,7 +75,8 @@ impl Topics {
         {
             let wrong = || {
                 Problem::bad_request(format!(
-                    "topics: {topic:?} is none of seats:ID, event:ID, queue:ID, nodes"
+                    "topics: {topic:?} is not a valid topic: use seats:ID, event:ID, \
+                     queue:ID or nodes"
                 ))
             };
             if topic == "nodes" {
@@ -76,7 +86,9 @@ impl Topics {
             let (name, id) = topic.split_once(':').ok_or_else(wrong)?;
             let id = id.parse().map_err(|_| wrong())?;
             if *topics.event_id.get_or_insert(id) != id {
-                return Err(Problem::bad_request("topics: one stream follows one event"));
+                return Err(Problem::bad_request(
+                    "topics: all topics of a stream must belong to the same event",
+                ));
             }
             match name {
                 "seats" => topics.seats = true,
@@ -92,7 +104,8 @@ impl Topics {
         if self.nodes && (by.organiser.is_some() || !by.role.may(Right::ReadNodes)) {
             return Err(Problem::new(
                 Reason::Forbidden,
-                "topics: nodes needs nodes:read, for the whole cluster",
+                "topics: nodes requires the permission nodes:read and a key that is not \
+                 limited to an organiser",
             ));
         }
         match (self.event_id, &by.organiser) {

@@ -30,10 +30,11 @@ const OF_PROGRAMS: Duration = Duration::from_secs(600);
 pub fn rows(rows: &mut RouteTable) {
     rows.open(Method::POST, "/v1/log-in", |route| route.to(log_in))
         .takes::<LogIn>().answers::<LoggedIn>()
-        .says("Returns a token for a person's name and password.");
+        .says("Exchanges a username and password for a token.");
     rows.open(Method::POST, "/oauth/token", |route| route.to(exchange))
         .takes_as::<Grant>("application/x-www-form-urlencoded").answers::<Granted>().refuses::<NotGranted<'_>>(400).refuses::<NotGranted<'_>>(401)
-        .says("Returns a token for a key: OAuth 2.0 client credentials. Refusals are in the JSON of RFC 6749.");
+        .says("Exchanges an API key for a token (OAuth 2.0 client credentials). Errors use the \
+             format of RFC 6749.");
 }
 
 #[derive(Deserialize, Serialize, JsonSchema)]
@@ -73,7 +74,7 @@ struct Grant {
 struct Granted {
     access_token: String,
     token_type: &'static str,
-    /// Seconds.
+    /// The token's lifetime in seconds.
     expires_in: u64,
 }
 
@@ -93,7 +94,7 @@ pub async fn exchange(request: HttpRequest, app: Data<AppState>, Small(body): Sm
         return Ok(refused(
             400,
             "unsupported_grant_type",
-            "only client_credentials is",
+            "grant_type must be client_credentials",
         ));
     }
     let shown = request
@@ -153,7 +154,10 @@ pub fn unkept() -> actix_web::HttpResponseBuilder {
 }
 
 pub fn broke_off(_panicked: tokio::task::JoinError) -> Problem {
-    Problem::new(Reason::Internal, "the call broke off")
+    Problem::new(
+        Reason::Internal,
+        "the request failed unexpectedly: check the node's log",
+    )
 }
 
 #[cfg(test)]

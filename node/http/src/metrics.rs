@@ -29,13 +29,17 @@ impl Drop for Open {
 impl HttpMetrics {
     pub fn new(registry: &Registry) -> Result<HttpMetrics, prometheus::Error> {
         let calls = IntCounterVec::new(
-            Opts::new("onsale_http_calls_total", "Calls of the HTTP API answered."),
+            Opts::new(
+                "onsale_http_calls_total",
+                "HTTP requests completed, by method, route and status class.",
+            ),
             &["method", "route", "status"],
         )?;
         let seconds = HistogramVec::new(
             HistogramOpts::new(
                 "onsale_http_call_seconds",
-                "Time from a call's head to its answer's head.",
+                "Time from receiving an HTTP request's headers until the response headers \
+                 are ready.",
             )
             .buckets(SECONDS.to_vec()),
             &["route"],
@@ -47,7 +51,7 @@ impl HttpMetrics {
         registry.register(Box::new(calls.clone()))?;
         registry.register(Box::new(seconds.clone()))?;
         registry.register(Box::new(connections.clone()))?;
-        let help = "Scans that gates asked this node about, by outcome.";
+        let help = "Online ticket scans handled by this node, by outcome.";
         let scans = IntCounterVec::new(Opts::new("onsale_gate_scans_total", help), &["outcome"])?;
         registry.register(Box::new(scans.clone()))?;
         Ok(HttpMetrics {

@@ -16,7 +16,7 @@ type Response = Result<HttpResponse, Problem>;
 pub fn rows(rows: &mut RouteTable) {
     rows.post("/v1/events/{event_id}/move", needs(ManageNodes), move_event)
         .takes::<MoveEvent>().answers::<responses::Moved>()
-        .says("Moves an event to another group while it sells.");
+        .says("Moves an event to another group while it stays on sale.");
 }
 
 async fn move_event(call: Call) -> Response {

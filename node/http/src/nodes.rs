@@ -30,51 +30,52 @@ const ASK_LIMIT: Duration = Duration::from_secs(1);
 pub fn rows(rows: &mut RouteTable) {
     rows.open(Method::POST, "/invitations/{id}", |route| route.to(accept))
         .answers_file("application/octet-stream")
-        .says("Hands an invitation's sealed certificates to the node that knows its id, once.");
+        .says("Returns an invitation's encrypted certificates to a joining node. An invitation \
+             can be used once.");
     rows.get("/v1/nodes", needs(ReadNodes), list)
         .answers::<NodeList>()
         .says("Lists the nodes.");
     rows.post("/v1/nodes", needs(ManageNodes).or_new_node(), join)
         .takes::<Join>()
-        .says("Takes a node in as a learner.");
+        .says("Adds a node as a learner.");
     rows.delete("/v1/nodes/{node_id}", needs(ManageNodes), remove)
         .asks::<RemoveQuery>()
         .says("Removes a drained node.");
     rows.post("/v1/nodes/{node_id}/promote", needs(ManageNodes), promote)
-        .says("Lets a node carry replicas and vote.");
+        .says("Promotes a node, so that it can host replicas and vote.");
     rows.post("/v1/nodes/{node_id}/drain", needs(ManageNodes), drain)
-        .says("Has a node give its replicas away.");
+        .says("Drains a node by moving its replicas to other nodes.");
     rows.post("/v1/nodes/{node_id}/replace", needs(ManageNodes), replace)
         .takes::<Replace>()
-        .says("Takes the folder that a node has now in place of one that was lost.");
+        .says("Accepts a node's current data directory in place of a lost one.");
     rows.put("/v1/nodes/{node_id}/addresses", needs(ManageNodes), set_addresses)
         .takes::<SetAddresses>()
-        .says("Records the addresses at which a node runs now.");
+        .says("Updates a node's addresses.");
     rows.get("/v1/nodes/{node_id}/log-filter", needs(ReadNodes), log_filter)
         .answers::<LogFilter>()
-        .says("Returns what a node logs.");
+        .says("Returns a node's log filter.");
     rows.put("/v1/nodes/{node_id}/log-filter", needs(ManageNodes), set_log_filter)
         .takes::<LogFilter>().answers::<LogFilter>()
-        .says("Sets what a node logs.");
+        .says("Sets a node's log filter.");
     rows.get("/v1/nodes/{node_id}/sampling", needs(ReadNodes), sampling)
         .answers::<Sampling>()
-        .says("Returns which share of calls a node traces.");
+        .says("Returns a node's trace sampling ratio.");
     rows.put("/v1/nodes/{node_id}/sampling", needs(ManageNodes), set_sampling)
         .takes::<Sampling>().answers::<Sampling>()
-        .says("Sets which share of calls a node traces.");
+        .says("Sets a node's trace sampling ratio.");
     rows.post("/v1/invitations", needs(ManageNodes), invite)
         .takes::<Invite>()
-        .says("Keeps sealed certificates for a node that is to join.");
+        .says("Stores encrypted certificates for a joining node.");
     rows.get("/v1/groups", needs(ReadNodes), groups)
         .asks::<GroupsQuery>().answers::<GroupList>()
         .says("Lists the Raft groups with their leaders, members and lag.");
     rows.post("/v1/groups/{group_id}/transfer", needs(ManageNodes), transfer)
         .takes::<Transfer>()
-        .says("Hands a group's leadership to another node.");
+        .says("Transfers a group's leadership to another node.");
     rows.post("/v1/groups/{group_id}/snapshot", needs(ManageNodes), snapshot)
-        .says("Has this node take a snapshot of a group.");
+        .says("Takes a snapshot of a group on this node.");
     rows.post("/v1/groups/{group_id}/rebuild", needs(ManageNodes), rebuild)
-        .says("Has this node's replica begin anew from the other members.");
+        .says("Rebuilds this node's replica from the other members of the group.");
 }
 
 pub async fn list(call: Call) -> Response {
@@ -89,7 +90,7 @@ pub async fn join(call: Call) -> Response {
         && *certified != node.node_id
     {
         let why = format!(
-            "this is the certificate of node {certified}, not of node {}",
+            "the certificate belongs to node {certified}, not to node {}",
             node.node_id
         );
         return Err(Problem::new(Reason::Forbidden, why));
@@ -116,7 +117,10 @@ pub async fn accept(request: HttpRequest, app: Data<AppState>) -> Response {
         Ok(taken) => Ok(HttpResponse::Ok()
             .content_type("application/octet-stream")
             .body(taken?)),
-        Err(_panicked) => Err(Problem::new(Reason::Internal, "the call broke off")),
+        Err(_panicked) => Err(Problem::new(
+            Reason::Internal,
+            "the request failed unexpectedly: check the node's log",
+        )),
     }
 }
 
@@ -196,7 +200,7 @@ async fn sampled(call: Call, ratio: Option<f64>) -> Response {
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct GroupsQuery {
-    /// Only what the answering node knows.
+    /// Returns only the responding node's own information.
     #[serde(default)]
     local: bool,
 }

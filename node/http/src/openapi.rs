@@ -17,9 +17,10 @@ const SCHEMAS: &str = "/components/schemas";
 /// The place of requests' schemas while they are made. A struct that travels both ways has other required fields in each.
 const INPUTS: &str = "/components/inputs";
 
-const INTRODUCTION: &str = "The API of organisers, box offices and operators; partners sell through gRPC. Any node answers \
-    any call. Amounts are minor units of their currency unless a field says otherwise, and moments are RFC 3339. Later \
-    versions only add: ignore fields that you do not know.";
+const INTRODUCTION: &str = "The API for organisers, box offices and operators. Partners sell through gRPC. You can \
+     send requests to any node. Amounts are in minor currency units unless a field says \
+     otherwise, and timestamps use RFC 3339. Later versions only add to the API, so ignore \
+     fields that you do not recognise.";
 
 struct Schemas {
     inputs: SchemaGenerator,
@@ -56,15 +57,17 @@ pub(crate) fn document(rows: &RouteTable) -> Value {
         "paths": paths,
         "components": {
             "schemas": named,
-            "securitySchemes": { "key": { "type": "http", "scheme": "bearer", "description": "A key, or a token for one." } },
+            "securitySchemes": { "key": { "type": "http", "scheme": "bearer", "description": "An API key or an access token." } },
             "parameters": { "IdempotencyKey": {
                 "name": "Idempotency-Key",
                 "in": "header",
-                "description": "A UUIDv7. A command that is repeated under the same key is carried out once.",
+                "description": "A UUIDv7. A command that is retried with the same key takes effect only \
+                     once.",
                 "schema": { "type": "string", "pattern": "^[0-9a-f]{8}-[0-9a-f]{4}-7[0-9a-f]{3}-[0-9a-f]{4}-[0-9a-f]{12}$" },
             } },
             "responses": { "Problem": {
-                "description": "A refusal or a failure (RFC 9457). With the reason UNKNOWN_OUTCOME the command may still happen.",
+                "description": "An error (RFC 9457). If the reason is UNKNOWN_OUTCOME, the command may \
+                     still take effect.",
                 "content": { "application/problem+json": { "schema": problem } },
             } },
         },
@@ -105,14 +108,14 @@ fn operation(row: &Row, schemas: &mut Schemas) -> Value {
     for (status, media, shape) in answers {
         let schema = shape.map_or_else(file, |shape| shape(&mut schemas.outputs).into());
         let response = &mut operation["responses"][status.to_string()];
-        response["description"] = if *status < 400 { "Done." } else { "Refused." }.into();
+        response["description"] = if *status < 400 { "Success." } else { "Error." }.into();
         response["content"][media]["schema"] = schema;
     }
     for (event, shape) in &row.about.events {
         operation["x-events"][event] = shape(&mut schemas.outputs).into();
     }
     if answers.is_empty() {
-        operation["responses"]["204"] = json!({ "description": "Done." });
+        operation["responses"]["204"] = json!({ "description": "Success." });
     }
     operation
 }

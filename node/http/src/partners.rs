@@ -22,12 +22,12 @@ pub fn rows(rows: &mut RouteTable) {
         .says("Adds a partner.");
     rows.get("/v1/keys", needs(ReadKeys).by_organiser(), keys)
         .answers::<responses::KeyList>()
-        .says("Lists keys and people, without their secrets.");
+        .says("Lists API keys and users, without their secrets.");
     rows.post("/v1/keys", needs(ManageKeys).by_organiser(), add_key)
         .takes::<AddKey>().creates::<responses::NewKey>()
-        .says("Makes a key or a person's log-in. Only this answer has the secret.");
+        .says("Creates an API key or a user. The secret is returned only in this response.");
     rows.delete("/v1/keys/{key_id}", needs(ManageKeys).by_organiser(), revoke_key)
-        .says("Revokes a key, and ends its tokens and sessions.");
+        .says("Revokes a key, including its tokens and sessions.");
 }
 
 pub async fn list(call: Call) -> Response {

@@ -25,17 +25,18 @@ pub const NEWS: &str = "/payments/{provider}/news";
 pub fn rows(rows: &mut RouteTable) {
     rows.open(Method::POST, NEWS, |route| route.to(news))
         .takes::<serde_json::Value>()
-        .says("Takes a payment provider's news, signed and acknowledged by that provider's rules. The sandbox sends Standard Webhooks.");
+        .says("Receives a payment provider's webhook. Signatures and responses follow that \
+             provider's protocol. The sandbox uses Standard Webhooks.");
     crate::checkout::rows(rows);
     rows.get("/v1/payments", needs(ReadMoney), strays)
         .answers::<responses::Payments>()
-        .says("Lists money that providers took for unknown events.");
+        .says("Lists payments received for unknown events.");
     rows.get("/v1/events/{event_id}/payments", needs(ReadMoney), list)
         .answers::<responses::Payments>()
-        .says("Lists the payments that are not at rest.");
+        .says("Lists pending payments, pending refunds and unmatched funds.");
     rows.post("/v1/events/{event_id}/payments/{order_id}/refund", needs(Refund), refund)
         .takes::<RefundCharge>().answers::<responses::Applied>()
-        .says("Sends back money that fits no order.");
+        .says("Refunds an unmatched payment.");
 }
 
 /// Answers with success once the news is in the log. A provider that is refused sends it again.
@@ -64,7 +65,10 @@ pub async fn news(request: HttpRequest, app: Data<AppState>, Small(body): Small)
         .spawn(async move { admin.record_standing(&provider, standing).await });
     match recorded.await {
         Ok(recorded) => recorded.map(|()| HttpResponse::NoContent().finish()),
-        Err(_panicked) => Err(Problem::new(Reason::Internal, "the call broke off")),
+        Err(_panicked) => Err(Problem::new(
+            Reason::Internal,
+            "the request failed unexpectedly: check the node's log",
+        )),
     }
 }
 
@@ -76,8 +80,12 @@ async fn callback(request: &HttpRequest, app: &AppState, at: Checkout, body: Vec
     let admin = std::sync::Arc::clone(&app.admin);
     let taken = async move { admin.take_callback(&at, Message { headers, body }).await };
     let taken = app.runtime.spawn(taken).await;
-    let (status, text) =
-        taken.map_err(|_panicked| Problem::new(Reason::Internal, "the call broke off"))??;
+    let (status, text) = taken.map_err(|_panicked| {
+        Problem::new(
+            Reason::Internal,
+            "the request failed unexpectedly: check the node's log",
+        )
+    })??;
     let status = StatusCode::from_u16(status).unwrap_or(StatusCode::OK);
     Ok(HttpResponse::build(status)
         .content_type("text/plain")

@@ -19,28 +19,28 @@ type Response = Result<HttpResponse, Problem>;
 pub fn rows(rows: &mut RouteTable) {
     rows.post("/v1/prices/check", needs(ManageEvents).by_organiser(), check)
         .takes_file("text/plain").answers::<Report>()
-        .says("Checks a price list.");
+        .says("Validates a price list.");
     rows.post("/v1/prices/explain", needs(ManageEvents).by_organiser(), explain)
         .asks::<Question>().takes_file("text/plain").answers::<prices::Quote>()
-        .says("Prices an order by the list in the body, step by step.");
+        .says("Previews an order's price, step by step, using the price list in the body.");
     rows.post("/v1/events/{event_id}/prices/check", needs(ManageEvents), check_beside_plan)
         .takes_file("text/plain").answers::<Report>()
-        .says("Checks a price list beside the event's plan.");
+        .says("Validates a price list against the event's seating plan.");
     rows.get("/v1/events/{event_id}/prices", needs(ReadEvents), show)
         .asks::<Which>().answers::<responses::Prices>()
-        .says("Returns the price list, or an earlier one.");
+        .says("Returns the current price list or an earlier version.");
     rows.put("/v1/events/{event_id}/prices", needs(ManageEvents), put)
         .takes_file("text/plain").answers::<responses::Applied>()
-        .says("Sells by this price list, a TOML file, from now on.");
+        .says("Sets the price list from a TOML file. It applies to new holds.");
     rows.get("/v1/events/{event_id}/earnings", needs(ReadMoney), earnings)
         .answers::<responses::Earnings>()
-        .says("Returns what paid orders have brought in.");
+        .says("Returns the revenue from paid orders.");
 }
 
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct Which {
-    /// An earlier list, counted from 1 on.
+    /// The version of the price list, starting at 1. Defaults to the current one.
     version: Option<u32>,
 }
 
@@ -100,7 +100,7 @@ fn question(pairs: Vec<(String, String)>) -> Result<Question, Problem> {
             _ => {
                 let known = "ticket, code, at, starts_at, member, channel, sold, used";
                 return Err(Problem::bad_request(format!(
-                    "query: {name:?} is none of {known}"
+                    "query: unknown parameter {name:?}: use one of {known}"
                 )));
             }
         }

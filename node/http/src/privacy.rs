@@ -16,22 +16,24 @@ type Response = Result<HttpResponse, Problem>;
 pub fn rows(rows: &mut RouteTable) {
     rows.get("/v1/events/{event_id}/privacy", needs(ReadEvents), terms)
         .answers::<Privacy>()
-        .says("Returns for which purposes and how long an event keeps personal data, and how much it has.");
+        .says("Returns an event's personal data purposes, retention periods and entry counts.");
     rows.patch("/v1/events/{event_id}/privacy", needs(ManagePersonal), change_terms)
         .takes::<ChangePrivacy>().answers::<Privacy>()
-        .says("Changes purposes, retention and real-name entry. A shorter retention also erases what is there already.");
+        .says("Changes purposes, retention periods and real-name entry. A shorter period also \
+             applies to existing data.");
     rows.post("/v1/subjects/search", needs(ManagePersonal).by_organiser(), search)
         .takes::<SubjectQuery>().answers::<PersonalEntries>()
-        .says("Lists a person's entries in all events, masked.");
+        .says("Lists a person's data in all events, masked.");
     rows.post("/v1/subjects/export", needs(ManagePersonal).by_organiser(), export)
         .takes::<SubjectQuery>().answers::<PersonalEntries>()
-        .says("Returns a person's entries in all events, in full.");
+        .says("Exports a person's data from all events, unmasked.");
     rows.post("/v1/subjects/erase", needs(ManagePersonal).by_organiser(), erase)
         .takes::<SubjectQuery>().answers::<Erased>()
-        .says("Erases a person's entries in all events. Orders and tickets stay good. Repeating it is safe.");
+        .says("Erases a person's data in all events. Orders and tickets remain valid. Safe to \
+             retry.");
     rows.get("/v1/erasures", needs(ReadEvents).by_organiser(), erasure)
         .asks::<ErasureQuery>().answers::<Erasure>()
-        .says("Returns which nodes have scrubbed their files since an erasure.");
+        .says("Returns which nodes have removed erased data from their files.");
 }
 
 async fn terms(call: Call) -> Response {

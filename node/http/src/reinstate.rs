@@ -15,10 +15,12 @@ type Response = Result<HttpResponse, Problem>;
 pub fn rows(rows: &mut RouteTable) {
     rows.post("/v1/events/{event_id}/reinstatements", needs(ManageNodes), reinstate)
         .takes::<requests::Reinstate>().answers::<responses::Reinstated>()
-        .says("Repeats in a partner's name what it was told after the moment of a restore. Repeating the call is safe.");
+        .says("Re-applies, on behalf of a partner, an operation that was acknowledged after the \
+             restore point. Safe to retry.");
     rows.post("/v1/events/{event_id}/reapply", needs(ManageNodes).with_plan(), reapply)
         .takes::<requests::Reapply>().answers::<responses::Reapplied>()
-        .says("Brings back the recorded orders, refunds and scans from after a restore point. Repeating the call is safe.");
+        .says("Re-applies the orders, refunds and scans that were recorded after a restore point. \
+             Safe to retry.");
 }
 
 async fn reinstate(call: Call) -> Response {

@@ -43,13 +43,13 @@ pub fn rows(rows: &mut RouteTable) {
         .says("Returns a report about one event.");
     tabled(rows.get("/v1/events/{event_id}/gate/entries", needs(CheckTickets), entries))
         .asks::<ReportQuery>()
-        .says("Returns the report of entries to the staff at the gates.");
+        .says("Returns the check-in report for gate staff.");
     tabled(rows.get("/v1/reports/orders", needs(ReadOrders).by_organiser(), |call| listed(call, List::Orders)))
         .asks::<OrderQuery>()
-        .says("Lists orders, the newest event and its newest order first.");
+        .says("Lists orders, starting with the newest order of the newest event.");
     tabled(rows.get("/v1/reports/tickets", needs(ReadOrders).by_organiser(), |call| listed(call, List::Tickets)))
         .asks::<OrderQuery>()
-        .says("Lists the tickets that these orders still have.");
+        .says("Lists the remaining tickets of the matching orders.");
     tabled(rows.get("/v1/reports/returning-buyers", needs(ReadMoney).by_organiser(), returning_buyers))
         .asks::<FormatQuery>()
         .says("Lists the buyers of more than one event, by pseudonym.");
@@ -146,7 +146,7 @@ pub(crate) fn turn(call: &Call) -> Result<OwnedSemaphorePermit, Problem> {
     turn.map_err(|_| {
         Problem::new(
             Reason::Busy,
-            "this node works on as many reports and exports as it takes at once",
+            "this node is running too many reports and exports: try again shortly",
         )
     })
 }
@@ -175,7 +175,8 @@ async fn answer(
     };
     if table.about.events_elsewhere > 0 {
         let why = format!(
-            "{} events are on other nodes, and the file would miss them: export by event",
+            "the export would be incomplete, because {} events are on other nodes: export \
+             one event at a time",
             table.about.events_elsewhere
         );
         return Err(Problem::new(Reason::Conflict, why));
@@ -227,7 +228,9 @@ async fn export(
             Some(walk) if walk.position().is_some() => {
                 walk.step(PART).await.map_err(|refusal| match refusal {
                     Refusal::Problem(problem) => io::Error::other(problem),
-                    Refusal::Elsewhere { .. } => io::Error::other("the event has left this node"),
+                    Refusal::Elsewhere { .. } => {
+                        io::Error::other("the event has moved to another node: try again")
+                    }
                 })?
             }
             _ => break,

@@ -113,12 +113,12 @@ fn at(path: &str) -> Resource {
 async fn unknown_path(request: HttpRequest) -> Result<HttpResponse, Problem> {
     Err(Problem::new(
         Reason::UnknownPath,
-        format!("there is no {}", request.path()),
+        format!("{} was not found", request.path()),
     ))
 }
 
 async fn wrong_method(request: HttpRequest) -> HttpResponse {
-    let why = format!("{} has no {}", request.path(), request.method());
+    let why = format!("this path does not support {}", request.method());
     let mut response = Problem::new(Reason::MethodNotAllowed, why).error_response();
     let methods = methods(&request).unwrap_or_else(|| "GET, HEAD".into());
     if let Ok(methods) = HeaderValue::from_str(&methods) {
@@ -231,7 +231,7 @@ pub(crate) static OPENAPI: LazyLock<String> =
 fn description_rows(rows: &mut RouteTable) {
     rows.open(Method::GET, "/v1/openapi.json", |route| route.to(describe))
         .answers::<serde_json::Map<String, serde_json::Value>>()
-        .says("Returns this document.");
+        .says("Returns the OpenAPI document.");
 }
 
 async fn describe() -> HttpResponse {

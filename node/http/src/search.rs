@@ -18,22 +18,22 @@ type Response = Result<HttpResponse, Problem>;
 pub fn rows(rows: &mut RouteTable) {
     rows.get("/v1/orders", needs(ReadOrders).by_organiser(), orders)
         .asks::<SearchQuery>().answers::<responses::OrderPage>()
-        .says("Searches this node's index for orders, the oldest first.");
+        .says("Searches this node's index for orders, oldest first.");
     rows.get("/v1/orders/{order_id}", needs(ReadOrders).by_organiser(), order)
         .answers::<responses::OrderRow>()
-        .says("Finds an order of any event.");
+        .says("Finds an order by ID in any event.");
     rows.get("/v1/holds", needs(ReadOrders).by_organiser(), holds)
         .asks::<SearchQuery>().answers::<responses::HoldPage>()
-        .says("Searches this node's index for holds, the oldest first.");
+        .says("Searches this node's index for holds, oldest first.");
     rows.get("/v1/holds/{hold_id}", needs(ReadOrders).by_organiser(), hold)
         .answers::<responses::HoldRow>()
-        .says("Finds a hold of any event.");
+        .says("Finds a hold by ID in any event.");
     rows.post("/v1/events/{event_id}/orders/{order_id}/cancel", needs(ManageOrders), cancel)
         .answers::<Applied>()
-        .says("Cancels an order in the name of the partner that sold it.");
+        .says("Cancels an order on behalf of the partner that sold it.");
     rows.post("/v1/events/{event_id}/holds/{hold_id}/release", needs(ManageOrders), release)
         .answers::<Applied>()
-        .says("Releases a hold in the name of the partner that placed it.");
+        .says("Releases a hold on behalf of the partner that placed it.");
 }
 
 const ORDER_STATES: [&str; 2] = ["paid", "cancelled"];

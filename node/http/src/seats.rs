@@ -22,7 +22,7 @@ pub fn rows(rows: &mut RouteTable) {
         .says("Returns the state of every seat at one revision.");
     rows.post("/v1/events/{event_id}/block", needs(ManageEvents).with_plan(), block)
         .takes::<SeatList>().answers::<Applied>()
-        .says("Takes free seats off sale.");
+        .says("Blocks available seats, which takes them off sale.");
     rows.post("/v1/events/{event_id}/unblock", needs(ManageEvents).with_plan(), unblock)
         .takes::<SeatList>().answers::<Applied>()
         .says("Puts blocked seats back on sale.");
@@ -34,7 +34,7 @@ pub fn rows(rows: &mut RouteTable) {
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct SeatsQuery {
-    /// True: proved to be current, by the leader.
+    /// If true, the leader confirms that the response is up to date.
     #[serde(default)]
     linearizable: bool,
 }

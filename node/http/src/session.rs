@@ -30,15 +30,16 @@ const COOKIE_BYTES_MAX: usize = 4_000;
 pub fn rows(rows: &mut RouteTable) {
     rows.open(Method::POST, "/v1/session", |route| route.to(begin))
         .takes::<SignIn>().answers::<Session>()
-        .says("Sets a cookie that stands for a key for 12 hours. This call, and each write with the cookie, needs the header X-Onsale-Console.");
+        .says("Signs in and sets a session cookie for 12 hours. This request and every write with \
+             the cookie require the header X-Onsale-Console.");
     rows.get("/v1/session", needs(Right::ReadEvents).by_organiser(), show)
         .answers::<Session>()
-        .says("Returns the caller's role and rights.");
+        .says("Returns the caller's role and permissions.");
     rows.open(Method::DELETE, "/v1/session", |route| route.to(end))
-        .says("Removes the cookie from the browser.");
+        .says("Signs out by removing the session cookie from the browser.");
 }
 
-/// One of: a key or a token, a name with its password, the secret of a first start's link.
+/// Credentials: an API key or token, a username and password, or the secret of the link printed at first start.
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct SignIn {
@@ -50,10 +51,10 @@ struct SignIn {
 
 #[derive(Serialize, JsonSchema)]
 struct Session {
-    /// The id of a key, or a person's name.
+    /// The key ID or username.
     key_id: String,
     role: &'static str,
-    /// The organiser to whose events the caller is bound; null: all events.
+    /// The organiser that the caller is limited to. Null means all events.
     organiser: Option<String>,
     rights: Vec<&'static str>,
 }
@@ -83,7 +84,7 @@ async fn begin(request: HttpRequest, app: Data<AppState>, Small(body): Small) ->
     must_be_meant(&request)?;
     // The refusal never quotes the body, which has a secret.
     let wrong =
-        || Problem::bad_request("body: must have a key, or a name and a password, or a link");
+        || Problem::bad_request("body: must contain a key, a name and a password, or a link");
     let asked: SignIn = serde_json::from_slice(&body).map_err(|_| wrong())?;
     let admin = Arc::clone(&app.admin);
     let work = app.runtime.spawn(async move {
@@ -101,20 +102,20 @@ async fn begin(request: HttpRequest, app: Data<AppState>, Small(body): Small) ->
     if !caller.role.may(Right::ReadEvents) {
         return Err(Problem::new(
             Reason::Forbidden,
-            "this is a partner's key: it sells through gRPC",
+            "a partner's key works only with the gRPC API: sign in with a staff key",
         ));
     }
     let name = app.admin.cookie_names().into_iter().next();
     let name = name.ok_or_else(|| {
         Problem::new(
             Reason::NotReady,
-            "there is no key yet to sign with: ask again",
+            "the cluster has no signing key yet: try again shortly",
         )
     })?;
     if name.len() + token.len() > COOKIE_BYTES_MAX {
         return Err(Problem::new(
             Reason::TooLarge,
-            "key: a token of more than 4,000 bytes fits no cookie",
+            "key: a token of more than 4,000 bytes does not fit in a cookie",
         ));
     }
     let cookie = set_cookie(&app.admin, &name, &token, OF_PEOPLE.as_secs());

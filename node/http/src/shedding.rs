@@ -16,16 +16,16 @@ type Response = Result<HttpResponse, Problem>;
 pub fn rows(rows: &mut RouteTable) {
     rows.get("/v1/shedding", needs(ReadNodes), shedding)
         .answers::<Shedding>()
-        .says("Returns which of partners' calls are shed.");
+        .says("Returns which classes of partner requests are being shed.");
     rows.put("/v1/shedding", needs(ManageNodes), set_shedding)
         .takes::<SetShedding>().answers::<Shedding>()
-        .says("Has all nodes shed classes of partners' calls for a time, or ends that.");
+        .says("Starts or stops manual load shedding on all nodes.");
     rows.get("/v1/breakers", needs(ReadNodes), breakers)
         .answers::<BreakerList>()
-        .says("Lists this node's breakers of outside services.");
+        .says("Lists this node's circuit breakers for external services.");
     rows.put("/v1/breakers", needs(ManageNodes), set_breaker)
         .takes::<SetBreaker>().answers::<BreakerList>()
-        .says("Opens a breaker on all nodes for a time, or closes it.");
+        .says("Opens a circuit breaker on all nodes for a set duration, or closes it.");
 }
 
 async fn shedding(call: Call) -> Response {

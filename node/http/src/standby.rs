@@ -17,22 +17,25 @@ type Response = Result<HttpResponse, Problem>;
 #[rustfmt::skip] // A table.
 pub fn rows(rows: &mut RouteTable) {
     rows.post("/v1/nodes/{node_id}/standby", needs(ManageNodes), add)
-        .says("Has a node of another site follow every group without a vote.");
+        .says("Makes a node at another site a standby, which replicates every group without \
+             voting.");
     rows.get("/v1/standby", needs(ReadNodes), show)
         .asks::<SiteQuery>().answers::<Standby>()
-        .says("Returns how far the standbys' copies have come.");
+        .says("Returns the replication progress of the standby nodes.");
     rows.post("/v1/standby/take-over", needs(ManageNodes), take_over)
         .takes::<TakeOver>().answers::<TakenOver>()
-        .says("Makes the standbys' site the one that sells: planned, or by force after the other was lost.");
+        .says("Makes the standby site active, in a planned takeover or a forced one after the \
+             active site is lost.");
     rows.post("/v1/cluster/recover", needs(ManageNodes), recover)
         .takes::<Recover>().answers::<TakenOver>()
-        .says("Continues from the surviving nodes after a majority was lost, and expels the others.");
+        .says("Recovers the cluster from the surviving nodes after a majority is lost, and \
+             removes the lost nodes.");
 }
 
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct SiteQuery {
-    /// The site whose nodes are asked, if not that of the standbys.
+    /// The site to report on. Defaults to the standby site.
     site: Option<String>,
 }
 

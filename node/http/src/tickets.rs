@@ -16,10 +16,10 @@ type Response = Result<HttpResponse, Problem>;
 pub fn rows(rows: &mut RouteTable) {
     rows.post("/v1/events/{event_id}/tickets/check", needs(CheckTickets), check)
         .takes::<TicketCode>().answers::<responses::TicketCheck>()
-        .says("Says whether a code is that of a good ticket. Notes nothing.");
+        .says("Checks whether a ticket code is valid, without checking it in.");
     rows.get("/v1/events/{event_id}/tickets/key", needs(CheckTickets), key)
         .answers::<responses::ScannerKey>()
-        .says("Returns the key by which scanners know the event's codes.");
+        .says("Returns the public key that scanners use to verify the event's ticket codes.");
 }
 
 async fn check(call: Call) -> Response {

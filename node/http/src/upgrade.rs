@@ -15,10 +15,11 @@ type Response = Result<HttpResponse, Problem>;
 pub fn rows(rows: &mut RouteTable) {
     rows.get("/v1/upgrade", needs(ReadNodes), show)
         .answers::<responses::Upgrade>()
-        .says("Returns how far the upgrade of the cluster has come.");
+        .says("Returns the progress of the cluster upgrade.");
     rows.post("/v1/upgrade/finish", needs(ManageNodes), finish)
         .answers::<responses::Upgrade>()
-        .says("Raises the log level. After that no node can go back to the old version.");
+        .says("Finishes an upgrade by raising the cluster's log level. Nodes cannot be downgraded \
+             afterwards.");
 }
 
 pub async fn show(call: Call) -> Response {

@@ -19,34 +19,35 @@ type Response = Result<HttpResponse, Problem>;
 pub fn rows(rows: &mut RouteTable) {
     rows.get("/v1/events/{event_id}/queue", needs(ReadEvents), show)
         .answers::<responses::Queue>()
-        .says("Returns the waiting room's state and flow.");
+        .says("Returns the waiting room's status and statistics.");
     rows.post("/v1/events/{event_id}/queue", needs(ManageEvents), arm)
         .takes::<ArmQueue>().answers::<Applied>()
-        .says("Gives an announced event a waiting room, which opens the sale when it opens.");
+        .says("Enables the waiting room of an announced event. The event goes on sale when the \
+             waiting room opens.");
     rows.put("/v1/events/{event_id}/queue", needs(ManageEvents), set)
         .takes::<QueueSettings>().answers::<Applied>()
-        .says("Sets the pace, and whether the room is paused or closed.");
+        .says("Sets the admission limits, and pauses or closes the waiting room.");
     rows.put("/v1/events/{event_id}/queue/times", needs(ManageEvents), reschedule)
         .takes::<MoveQueue>().answers::<Applied>()
-        .says("Moves the times of lobby and opening.");
+        .says("Changes the lobby time and the opening time.");
     rows.put("/v1/events/{event_id}/queue/beacon", needs(ManageEvents), beacon)
         .takes::<Beacon>().answers::<Applied>()
-        .says("Gives the outside value for which the shuffle waits.");
+        .says("Submits the public random value (beacon) that the shuffle is waiting for.");
     rows.post("/v1/events/{event_id}/queue/removals", needs(ManageEvents), remove)
         .takes::<RemoveVisitor>().answers::<Applied>()
-        .says("Removes a visitor, with a reason that the evidence names.");
+        .says("Removes a visitor from the waiting room. The reason appears in the evidence.");
     rows.put("/v1/events/{event_id}/queue/trust", needs(ManageEvents), trust)
         .takes::<Trust>()
-        .says("Trusts a partner's key for this event, or ends that.");
+        .says("Starts or stops trusting a partner's signing key for this event.");
     rows.get("/v1/events/{event_id}/queue/evidence", needs(ReadEvents), evidence)
         .answers::<onsale_audit::waiting_room::Evidence>()
         .says("Returns the signed evidence of the shuffle.");
     rows.get("/v1/pass-keys", needs(ReadKeys), pass_keys)
         .answers::<responses::PassKeyList>()
-        .says("Lists the public keys of passes.");
+        .says("Lists the public keys that verify passes.");
     rows.post("/v1/pass-keys", needs(ManageNodes), rotate_pass_key)
         .answers::<responses::PassKeyList>()
-        .says("Makes a new key for passes and tokens.");
+        .says("Rotates the signing key for passes and tokens.");
 }
 
 pub async fn arm(call: Call) -> Response {

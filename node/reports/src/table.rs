@@ -11,11 +11,11 @@ pub enum Kind {
     Text,
     /// A whole number.
     Count,
-    /// A decimal as text, like "12.50", in the row's `currency`.
+    /// A decimal as text, such as "12.50", in the row's `currency`.
     Money,
     /// From 0 to 1.
     Share,
-    /// RFC 3339 with the offset of the event's zone.
+    /// An RFC 3339 timestamp in the event's time zone.
     Moment,
 }
 
@@ -40,21 +40,22 @@ pub enum Cell {
 
 pub type Row = Vec<Cell>;
 
-/// What a table was made from.
+/// The source of a table's data.
 #[derive(Clone, Debug, Default, Serialize, JsonSchema)]
 #[schemars(rename = "TableAbout")]
 pub struct About {
     pub report: String,
     /// The event's name; empty for a table over all events.
     pub event: String,
-    /// The query string that was asked.
+    /// The query string of the request.
     pub filter: String,
-    /// Empty where each row has its event's.
+    /// The time zone. Empty if each row uses its own event's time zone.
     pub zone: String,
-    /// The sale's revision when the reading began. Orders placed later are left out.
+    /// The sale's revision when the read started. Later orders are not included.
     pub revision: Option<u64>,
     pub made_at: String,
-    /// Events that are missing, because this node has no current replica of them. An export is refused then.
+    /// The number of events that are missing because this node has no current replica of them. Exports are refused
+    /// unless it is 0.
     pub events_elsewhere: usize,
 }
 
@@ -62,15 +63,16 @@ pub struct About {
 pub struct Table {
     pub about: About,
     pub columns: Vec<Column>,
-    /// Of a report at most 5,000: an export has all.
+    /// A report returns at most 5,000 rows. Export it to get all of them.
     #[schemars(with = "Vec<Vec<Option<CellValue>>>")]
     pub rows: Vec<Row>,
-    /// By column, over all rows of a report or this page of a list. Money has none where currencies differ.
+    /// Column totals for all rows of a report, or for this page of a list. Amounts in different currencies have no
+    /// total.
     #[schemars(with = "Vec<Option<CellValue>>")]
     pub totals: Row,
-    /// Null for a list, whose length nobody has counted.
+    /// The total number of rows. Null for lists, which are not counted.
     pub rows_in_all: Option<usize>,
-    /// Give it back as `page` for more of a list. A page may be short and still have one.
+    /// Pass this as `page` to get the next page of a list. A short page is not necessarily the last.
     pub next_page: Option<String>,
 }
 

@@ -46,7 +46,7 @@ fn a_rejection_says_what_is_in_the_way() {
     assert_eq!(problem.kind, "urn:onsale:problem:seat-taken");
     assert_eq!(
         problem.to_string(),
-        "Seat taken: seat 17 of section 2 is held or sold; of the others asked for 1 too \
+        "Seat taken: seat 17 of section 2 is held or sold, along with 1 more of the requested seats \
          (count 2, offsets 0,2, seat 17, section 2)"
     );
 }

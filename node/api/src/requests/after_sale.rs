@@ -14,17 +14,17 @@ use crate::problem::Problem;
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct TakeBack {
-    /// Empty: all tickets.
+    /// The positions of the tickets in the order, starting at 1. Empty means all tickets.
     #[serde(default)]
     pub places: Vec<u16>,
-    /// Written to the operators' log.
+    /// The reason for the refund. It is written to the operator log.
     pub reason: String,
 }
 
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct OnePlace {
-    /// Without it: all tickets.
+    /// The ticket's position in the order, starting at 1. Defaults to all tickets.
     pub place: Option<u16>,
 }
 
@@ -49,7 +49,7 @@ pub struct TakeLease {
     /// Seats by name: `Stalls/A/5-8`.
     #[serde(default)]
     pub seats: Vec<String>,
-    /// Standing places by section.
+    /// The number of standing tickets in each section.
     #[serde(default)]
     pub standing: BTreeMap<String, u16>,
 }
@@ -65,11 +65,11 @@ pub struct ReportLease {
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct EndLease {
-    /// The number of tickets that may have been sold, and whose codes die.
+    /// The number of unreported tickets. They may have been sold, and their codes will stop working.
     pub accept_unreported: u32,
 }
 
-/// A place in a list whose rows count from 1: all up to it are dealt with.
+/// A sequence number, starting at 1. Items up to and including it count as handled.
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Through {
@@ -88,7 +88,7 @@ pub fn places(field: &str, from_one: &[u16]) -> Result<Vec<u16>, Problem> {
     let places: Option<Vec<u16>> = from_one.iter().map(|place| place.checked_sub(1)).collect();
     let wrong = || {
         Problem::bad_request(format!(
-            "{field}: must be at most 1,000 places, counted from 1"
+            "{field}: must list at most 1,000 tickets, numbered from 1"
         ))
     };
     places
@@ -101,13 +101,13 @@ impl TakeLease {
         let until_ms = instant("until", &self.until)?;
         (until_ms > now_ms)
             .then_some(until_ms)
-            .ok_or_else(|| Problem::bad_request("until: is in the past"))
+            .ok_or_else(|| Problem::bad_request("until: must be in the future"))
     }
 
     pub fn runs(&self, map: &SeatMap) -> Result<Vec<SeatRun>, Problem> {
         if self.seats.len() + self.standing.len() > TICKETS_MAX {
             return Err(Problem::bad_request(
-                "a lease has at most 1,000 places: take several",
+                "a lease can have at most 1,000 tickets: create several leases",
             ));
         }
         let seats = self.seats.iter().map(|name| {
@@ -132,7 +132,9 @@ impl TakeLease {
                 one.rows.is_empty() && one.name.to_lowercase() == name.trim().to_lowercase()
             });
             let section = found.ok_or_else(|| {
-                Problem::bad_request(format!("standing: {name:?} is no standing area"))
+                Problem::bad_request(format!(
+                    "standing: {name:?} is not a standing area of this event"
+                ))
             })?;
             Ok(SeatRun {
                 section: section as u16,

@@ -15,27 +15,27 @@ use crate::problem::Problem;
 /// More would not be printed at a counter; a block for a company is a lease.
 const PLACES_MAX: u64 = 100;
 
-/// The places to hold: all lines, or none.
+/// The seats to hold. Either all lines succeed or none does.
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct CounterHold {
     lines: Vec<CounterLine>,
-    /// Codes of the price list.
+    /// Promo codes.
     #[serde(default)]
     codes: Vec<String>,
 }
 
-/// Places of one ticket type: either `seats`, or a `quantity`.
+/// Tickets of one type. Specify either `seats` or `quantity`.
 #[derive(Default, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 struct CounterLine {
     seats: Vec<Span>,
-    /// The best seats that are free, or standing places where `section` names an area.
+    /// The number of best available seats, or of standing tickets if `section` is a standing area.
     quantity: u32,
     section: Option<u32>,
-    /// The index of a category in the layout, for best seats.
+    /// Limits best available seats to the category with this index in the layout.
     category: Option<u32>,
-    /// Empty: the price list's first.
+    /// Defaults to the first ticket type in the price list.
     ticket_type: String,
 }
 
@@ -43,15 +43,15 @@ struct CounterLine {
 #[serde(deny_unknown_fields)]
 pub struct CounterOrder {
     hold_id: String,
-    /// How the buyer paid, like cash or the number of a card slip.
+    /// How the buyer paid, such as cash or the number of a card receipt.
     payment_reference: String,
-    /// The buyer's name, by which the order is found.
+    /// The buyer's name, which staff can search for.
     #[serde(default)]
     name: String,
-    /// The address that gets the tickets, where the event's policy sends mail.
+    /// The email address that receives the tickets, if the event policy enables email.
     #[serde(default)]
     mail: String,
-    /// The seller's number for the buyer, by which the person is exported and erased.
+    /// The seller's customer number for the buyer, used to export and erase personal data.
     #[serde(default)]
     subject: String,
 }
@@ -60,10 +60,10 @@ pub struct CounterOrder {
 #[serde(deny_unknown_fields)]
 pub struct Holder {
     holder: String,
-    /// The number of the holder's identity document, which a real-name event needs.
+    /// The number of the attendee's identity document. Required for real-name events.
     #[serde(default)]
     document: String,
-    /// The number for the holder at the partner that sold the order.
+    /// The attendee's customer number at the partner that sold the order.
     #[serde(default)]
     subject: String,
 }
@@ -84,7 +84,7 @@ impl CounterHold {
     ) -> Result<pb::PlaceHoldRequest, Problem> {
         if self.lines.iter().map(CounterLine::places).sum::<u64>() > PLACES_MAX {
             return Err(Problem::bad_request(format!(
-                "lines: must be {PLACES_MAX} places or fewer"
+                "lines: must add up to {PLACES_MAX} tickets or fewer"
             )));
         }
         Ok(pb::PlaceHoldRequest {
@@ -140,7 +140,8 @@ impl CounterLine {
             }
             _ => {
                 return Err(Problem::bad_request(
-                    "lines: each has seats, or a quantity with at most one of section and category",
+                    "lines: each line needs either seats, or a quantity with at most one of \
+                     section and category",
                 ));
             }
         };
@@ -164,7 +165,7 @@ impl CounterOrder {
         let mail = personal("mail", &self.mail)?;
         if !mail.is_empty() && !mail.contains('@') {
             return Err(Problem::bad_request(format!(
-                "mail: {mail:?} is no mail address"
+                "email: {mail:?} is not a valid email address"
             )));
         }
         let contact = Person {

@@ -18,23 +18,23 @@ const LISTING_BYTES_MAX: usize = 16_000;
 #[derive(Default, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct CatalogueQuery {
-    /// Each word must occur in the name, the venue, the city, the kind or a text of any language.
+    /// Search words. Each must occur in the name, venue, city, category or a text in any language.
     q: String,
     kind: String,
-    /// A part of the venue's name or of the city.
+    /// Part of the venue's name or city.
     place: String,
-    /// The event starts at or after this moment.
+    /// Only events that start at or after this time.
     from: Option<String>,
-    /// The event starts before this moment.
+    /// Only events that start before this time.
     until: Option<String>,
     currency: String,
-    /// The event has a price of at least this, like 12.50. Needs `currency`.
+    /// Only events with a price of at least this amount, such as 12.50. Requires `currency`.
     price_least: Option<String>,
-    /// The event has a price of at most this. Needs `currency`.
+    /// Only events with a price of at most this amount. Requires `currency`.
     price_most: Option<String>,
     order: CatalogueOrder,
     page: String,
-    /// At most 1,000; 0 is 100.
+    /// Events per page, up to 1,000. 0 selects the default of 100.
     page_size: u32,
 }
 
@@ -55,8 +55,9 @@ impl CatalogueQuery {
         };
         let amount = |field: &str, text: &String| {
             let currency = prices::Currency::of(&self.currency);
-            let currency = currency
-                .ok_or_else(|| Problem::bad_request("currency: a price needs one, like EUR"))?;
+            let currency = currency.ok_or_else(|| {
+                Problem::bad_request("currency: is required with a price, for example EUR")
+            })?;
             prices::amount(text, &currency)
                 .map_err(|why| Problem::bad_request(format!("{field}: {why}")))
         };
@@ -102,8 +103,11 @@ pub fn listing(event_id: u64, listing: Listing) -> Result<PutListing, Problem> {
     } = listing;
     text("kind", &kind, false)?;
     text("city", &city, false)?;
-    let unknown =
-        || Problem::bad_request(format!("zone: {zone:?} is no time zone like Europe/Berlin"));
+    let unknown = || {
+        Problem::bad_request(format!(
+            "zone: {zone:?} is not a valid time zone, such as Europe/Berlin"
+        ))
+    };
     let mut texts = texts
         .into_iter()
         .map(listed_text)
@@ -114,7 +118,7 @@ pub fn listing(event_id: u64, listing: Listing) -> Result<PutListing, Problem> {
         .find(|pair| pair[0].language == pair[1].language)
     {
         return Err(Problem::bad_request(format!(
-            "texts: {} is there twice",
+            "texts: {} is listed twice",
             pair[0].language
         )));
     }
@@ -133,7 +137,7 @@ pub fn listing(event_id: u64, listing: Listing) -> Result<PutListing, Problem> {
     if put.encoded_len() > LISTING_BYTES_MAX {
         let problem = Problem::new(
             Reason::TooLarge,
-            "the texts and links of an event may have 16,000 bytes in all",
+            "the texts and links of an event must not exceed 16,000 bytes in total",
         );
         return Err(problem.with("bytes", put.encoded_len()));
     }
@@ -145,7 +149,8 @@ fn listed_text((tag, Text { title, description }): (String, Text)) -> Result<Lis
     let description = description.replace("\r\n", "\n");
     if description.contains(|letter: char| letter.is_control() && !"\n\t".contains(letter)) {
         return Err(Problem::bad_request(
-            "texts.description: must not have control characters but line breaks and tabs",
+            "texts.description: must not contain control characters other than line breaks \
+             and tabs",
         ));
     }
     Ok(ListedText {
@@ -171,7 +176,7 @@ fn listed_medium(
     });
     if !is_web || url.contains(|letter: char| letter.is_control() || " \"<>".contains(letter)) {
         return Err(Problem::bad_request(format!(
-            "media.url: {url:?} is no address like https://example.org/poster.jpg"
+            "media.url: {url:?} is not a valid URL, such as https://example.org/poster.jpg"
         )));
     }
     let language = if tag.is_empty() {
@@ -198,7 +203,7 @@ fn language(field: &str, tag: &str) -> Result<String, Problem> {
     });
     is_tag.then_some(language).ok_or_else(|| {
         Problem::bad_request(format!(
-            "{field}: {tag:?} is no language like en or zh-Hant"
+            "{field}: {tag:?} is not a valid language tag, such as en or zh-Hant"
         ))
     })
 }
@@ -228,8 +233,11 @@ mod tests {
     #[test]
     fn a_refusal_names_its_cause() {
         for (body, cause) in [
-            (json!({ "zone": "Berlin" }), "no time zone"),
-            (json!({ "texts": { "English": {} } }), "no language"),
+            (json!({ "zone": "Berlin" }), "not a valid time zone"),
+            (
+                json!({ "texts": { "English": {} } }),
+                "not a valid language",
+            ),
             (json!({ "texts": { "en": {}, "EN": {} } }), "twice"),
             (
                 json!({ "texts": { "en": { "description": "x".repeat(16_000) } } }),
@@ -237,11 +245,11 @@ mod tests {
             ),
             (
                 json!({ "media": [{ "url": "javascript://%0aalert(1)" }] }),
-                "no address",
+                "not a valid URL",
             ),
             (
                 json!({ "media": [{ "url": "https://example.org/\"onload=x" }] }),
-                "no address",
+                "not a valid URL",
             ),
         ] {
             let refused = read(body).unwrap_err();

@@ -11,7 +11,7 @@ use crate::problem::{Problem, Reason};
 pub const UPLOAD_MAX: usize = 1_000;
 const GATE_BYTES_MAX: usize = 64;
 
-/// A visitor at a gate, known by exactly one of code, number, medium and name.
+/// A scan at a gate. Identify the ticket by exactly one of code, number, medium and name.
 #[derive(Clone, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct Redeem {
@@ -20,17 +20,17 @@ pub struct Redeem {
     pub number: Option<String>,
     pub medium: Option<String>,
     pub name: Option<String>,
-    /// The number of the document that the visitor shows. It is compared with the holder's and not kept.
+    /// The number of the visitor's identity document. It is compared with the attendee's and is not stored.
     pub document: Option<String>,
     pub exit: bool,
-    /// Makes a retry safe, and a later upload of the same scan.
+    /// Identifies the scan, so that a retry or a later upload does not count it twice.
     pub scan_id: Option<u64>,
 }
 
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Upload {
-    /// The scanner's clock at this moment, by which the times of its scans are corrected.
+    /// The scanner's current time, used to correct the timestamps of its scans.
     pub clock_ms: Option<u64>,
     pub scans: Vec<Passed>,
 }
@@ -55,7 +55,7 @@ impl Redeem {
             != 1
         {
             return Err(Problem::bad_request(
-                "give one of code, number, medium and name",
+                "specify exactly one of code, number, medium and name",
             ));
         }
         Ok(self)
@@ -86,7 +86,7 @@ impl Upload {
         if self.scans.len() > UPLOAD_MAX {
             return Err(Problem::new(
                 Reason::TooLarge,
-                "scans: one call may bring 1,000: make several",
+                "scans: a request can upload at most 1,000 scans: send several requests",
             ));
         }
         for Passed { passage, .. } in &mut self.scans {

@@ -11,7 +11,7 @@ use super::{Rules, moment, text};
 use crate::operation::{EventChange, NewEvent};
 use crate::problem::{Problem, Reason};
 
-/// An event to be created, with its plan inside.
+/// A new event, including its seating plan.
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct CreateEvent<'a> {
@@ -20,18 +20,18 @@ pub struct CreateEvent<'a> {
     pub venue: String,
     #[serde(default)]
     pub organiser: String,
-    /// RFC 3339.
+    /// The start time (RFC 3339).
     pub starts_at: Option<String>,
     #[serde(default)]
     pub test_mode: bool,
     #[serde(default)]
     pub rules: Rules,
-    /// Left as text: the plan's own reader says what is wrong with it, and where.
+    /// The seating plan, in the JSON format of seats.pretix.eu.
     #[serde(borrow)]
     pub plan: &'a RawValue,
     #[serde(default)]
     pub dedupe: bool,
-    /// What best seats are close to, where it is not what the plan calls a stage: a name in the plan, or `X,Y`.
+    /// The focal point for best available seats: a name in the plan, or `X,Y`. Defaults to the plan's stage.
     pub stage: Option<String>,
 }
 
@@ -51,11 +51,11 @@ pub struct CreateEventQuery {
     pub buyer_limit: Option<u32>,
     #[serde(default)]
     pub dedupe: bool,
-    /// What best seats are close to, where it is not what the plan calls a stage: a name in the plan, or `X,Y`.
+    /// The focal point for best available seats: a name in the plan, or `X,Y`. Defaults to the plan's stage.
     pub stage: Option<String>,
 }
 
-/// What people read of an event; what is absent stays as it is.
+/// Changes to an event's details. Omitted fields are unchanged.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ChangeEvent {
@@ -65,7 +65,7 @@ pub struct ChangeEvent {
     pub venue: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub organiser: Option<String>,
-    /// RFC 3339; an empty text takes the time away.
+    /// The start time (RFC 3339). An empty string removes it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub starts_at: Option<String>,
 }
@@ -90,7 +90,7 @@ impl ChangeEvent {
         }
         if texts.iter().all(|(_, given)| given.is_none()) && starts_at.is_none() {
             return Err(Problem::bad_request(
-                "nothing is to be changed: give name, venue, organiser or starts_at",
+                "nothing to change: specify name, venue, organiser or starts_at",
             ));
         }
         let starts_at_ms = match starts_at.as_deref() {

@@ -11,31 +11,32 @@ const LISTED_MAX: usize = 100;
 const FIRST_BUCKETS: u32 = 100;
 const FIRST_TOLERANCE: u32 = 5;
 
-/// Begins, changes or removes a release. A field that is left out stays as it is.
+/// Creates, changes or removes a feature flag. Omitted fields are unchanged.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct SetRelease {
-    /// `hold-time`, `join-challenge`, or a shop's own that begins with `shop-`.
+    /// `hold-time`, `join-challenge`, or a name that starts with `shop-` for a shop's own flag.
     pub name: String,
-    /// The share of the buyers, 0 to 100 in steps of 0.01. A new release begins with 1.
+    /// The percentage of buyers, from 0 to 100 in steps of 0.01. Defaults to 1 for a new flag.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub percent: Option<f64>,
-    /// The seconds of a hold, the bits of work, or any number for a shop.
+    /// The hold time in seconds, the proof-of-work difficulty in bits, or any number for a shop's flag.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub value: Option<u32>,
-    /// Only for these sales channels; empty: for all.
+    /// Limits the flag to these sales channels. Empty means all.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub channels: Option<Vec<u16>>,
-    /// Only for these events; empty: for all.
+    /// Limits the flag to these events. Empty means all.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub event_ids: Option<Vec<u64>>,
-    /// By how many of 100 calls its buyers may fare worse before it is returned. A new release has 5; 100 is never.
+    /// How many percentage points worse its buyers' requests may perform before the flag is rolled back. Defaults to 5
+    /// for a new flag. 100 disables rollback.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub tolerance: Option<u32>,
-    /// Needed to switch a release on that was returned.
+    /// Required to enable a flag that was rolled back.
     #[serde(default)]
     pub again: bool,
-    /// Forget the release and its buckets. Takes no other field.
+    /// Removes the flag and its assignment of buyers. Cannot be combined with any field except `name`.
     #[serde(default)]
     pub remove: bool,
 }
@@ -56,7 +57,7 @@ impl SetRelease {
         if known.is_none() && (self.remove || self.percent == Some(0.0)) {
             // Else a mistyped name would seem to be switched off.
             return Err(Problem::bad_request(format!(
-                "name: there is no release {name}"
+                "name: there is no feature flag {name}"
             )));
         }
         if self.remove {
@@ -72,9 +73,8 @@ impl SetRelease {
         check(&put, behaviour)?;
         let returned = std::mem::take(&mut put.returned);
         if !returned.is_empty() && put.buckets > 0 && !self.again {
-            let why = format!(
-                "{name} was returned ({returned}): say `again` to switch it on all the same"
-            );
+            let why =
+                format!("{name} was rolled back ({returned}): set `again` to enable it anyway");
             return Err(Problem::new(Reason::Conflict, why));
         }
         Ok(put)
@@ -87,7 +87,9 @@ impl SetRelease {
             ..SetRelease::default()
         };
         if *self != alone {
-            return Err(Problem::bad_request("remove: takes no field but the name"));
+            return Err(Problem::bad_request(
+                "remove: cannot be combined with any field except name",
+            ));
         }
         Ok(PutRelease {
             is_removed: true,
@@ -99,7 +101,7 @@ impl SetRelease {
 fn buckets(percent: f64) -> Result<u32, Problem> {
     let buckets = (percent * 100.0).round();
     if !(0.0..=100.0).contains(&percent) || (buckets - percent * 100.0).abs() > 1e-6 {
-        let why = format!("percent: must be 0 to 100 in steps of 0.01, is {percent}");
+        let why = format!("percent: must be 0 to 100 in steps of 0.01, not {percent}");
         return Err(Problem::bad_request(why));
     }
     Ok(buckets as u32)
@@ -114,9 +116,9 @@ fn check(put: &PutRelease, behaviour: Behaviour) -> Result<(), Problem> {
             values.end()
         )
     } else if put.tolerance > 100 {
-        format!("tolerance: must be 0 to 100, is {}", put.tolerance)
+        format!("tolerance: must be 0 to 100, not {}", put.tolerance)
     } else if put.channels.len().max(put.sale_ids.len()) > LISTED_MAX {
-        format!("channels and event_ids: may be {LISTED_MAX} each")
+        format!("channels and event_ids: each can have at most {LISTED_MAX} entries")
     } else {
         return Ok(());
     };

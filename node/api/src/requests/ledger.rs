@@ -14,26 +14,26 @@ use crate::problem::Problem;
 /// A shorter code could be guessed.
 const VOUCHER_LETTERS_LEAST: usize = 12;
 
-/// Money that has moved outside any order.
+/// A money transfer that is not part of an order.
 #[derive(Debug, Serialize, Deserialize, clap::Args, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct BookTransfer {
     /// provider_fee, provider_payout, organiser_paid, partner_paid, commission_back, tax_paid, resale_profit_paid or
     /// voucher_sold.
     pub kind: String,
-    /// Like 12.50. A negative amount goes the other way.
+    /// A decimal amount, such as 12.50. A negative amount reverses the direction.
     #[arg(allow_hyphen_values = true)]
     pub amount: String,
-    /// The bank's or the provider's name for it. Each is posted once.
+    /// The bank's or provider's reference. Each reference is posted only once.
     #[arg(long)]
     pub reference: String,
     /// The provider of a fee, a payout or a voucher.
     #[arg(long)]
     pub provider: Option<String>,
-    /// The partner's number.
+    /// The partner's ID.
     #[arg(long = "partner")]
     pub partner_id: Option<u32>,
-    /// The rate of the tax, in percent.
+    /// The tax rate, in percent.
     #[arg(long)]
     pub rate: Option<String>,
     /// The voucher's code: at least 12 letters and digits.
@@ -44,10 +44,10 @@ pub struct BookTransfer {
 #[derive(Debug, Serialize, Deserialize, clap::Args, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Period {
-    /// The period's first moment, like 2026-09-01T00:00+02:00.
+    /// The start of the period (inclusive), such as 2026-09-01T00:00+02:00.
     #[arg(long)]
     pub from: Option<String>,
-    /// The first moment after it.
+    /// The end of the period (exclusive).
     #[arg(long)]
     pub until: Option<String>,
 }
@@ -55,10 +55,10 @@ pub struct Period {
 #[derive(Debug, Serialize, Deserialize, clap::Args, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Collected {
-    /// The provider that took the money. The default is the nodes' first.
+    /// The provider that collected the payments. Defaults to the first configured provider.
     #[arg(long)]
     pub provider: Option<String>,
-    /// Instead, the number of a partner that collects by itself.
+    /// The ID of a partner that collects payments itself. Use it instead of `provider`.
     #[arg(long = "partner")]
     pub partner_id: Option<u32>,
 }

@@ -47,12 +47,12 @@ impl Join {
     }
 }
 
-/// Certificates for a node that is to join.
+/// Certificates for a joining node.
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Invite {
     pub id: String,
-    /// In base 64.
+    /// The encrypted certificates, in base64.
     pub sealed: String,
 }
 
@@ -61,33 +61,36 @@ impl Invite {
         let is_plain = self.id.len() == 32 && self.id.bytes().all(|byte| byte.is_ascii_hexdigit());
         let sealed = STANDARD.decode(&self.sealed).ok().filter(|_| is_plain);
         let wrong = || {
-            Problem::bad_request("an invitation has an id of 32 digits, and is sealed in base 64")
+            Problem::bad_request(
+                "invalid invitation: id must have 32 hexadecimal digits, and sealed must be \
+                 base64",
+            )
         };
         Ok((self.id, sealed.ok_or_else(wrong)?))
     }
 }
 
-/// Takes the folder that a node has now in place of one that was lost.
+/// Accepts a node's current data directory in place of a lost one.
 #[derive(Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Replace {
-    /// `host:port` where it answers its peers, if that is not where the cluster knows it.
+    /// The node's peer address as `host:port`, if it has changed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub peer_address: Option<String>,
 }
 
-/// Makes the standbys' site the one that sells.
+/// Makes the standby site active.
 #[derive(Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct TakeOver {
     pub site: String,
-    /// Forces the takeover, and accepts the loss of what was sold after this moment (RFC 3339).
+    /// Forces the takeover and accepts the loss of sales made after this time (RFC 3339).
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub lose_since: Option<String>,
-    /// Events whose loss is accepted, with their orders from before that moment too.
+    /// Events whose complete loss is accepted, including their earlier orders.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub lose_events: Vec<u64>,
-    /// Dead nodes of the site, which a forced takeover leaves behind too.
+    /// Failed nodes of the standby site that a forced takeover also leaves out.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub without: Vec<u64>,
 }
@@ -100,12 +103,13 @@ impl TakeOver {
                 return Ok(None);
             }
             return Err(Problem::bad_request(
-                "without and lose_events: go only with lose_since",
+                "without and lose_events: can only be used with lose_since",
             ));
         };
         let since_ms = timestamp::read(text).and_then(|ms| u64::try_from(ms).ok());
-        let wrong =
-            || Problem::bad_request("lose_since: must be a moment like 2026-09-01T19:30:00Z");
+        let wrong = || {
+            Problem::bad_request("lose_since: must be a timestamp, such as 2026-09-01T19:30:00Z")
+        };
         Ok(Some(Loss {
             since_ms: since_ms.ok_or_else(wrong)?,
             sales: self.lose_events.iter().copied().collect(),
@@ -126,7 +130,7 @@ pub struct MoveEvent {
     pub group: u32,
 }
 
-/// The addresses at which a node runs now, each as `host:port`.
+/// A node's new addresses, each as `host:port`.
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct SetAddresses {
@@ -153,13 +157,13 @@ impl SetAddresses {
     }
 }
 
-/// Continues from the surviving nodes after a majority was lost for good.
+/// Recovers the cluster from the surviving nodes after a majority is permanently lost.
 #[derive(Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Recover {
-    /// The nodes whose data is gone.
+    /// The nodes whose data is lost.
     pub lost_nodes: Vec<u64>,
-    /// Must be true: orders that only the lost nodes had are gone, and their seats go on sale again.
+    /// Must be true. Orders stored only on the lost nodes are lost, and their seats go on sale again.
     #[serde(default)]
     pub accept_data_loss: bool,
     /// Events that were being moved, created or deleted, and whose loss is accepted.

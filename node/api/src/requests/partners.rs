@@ -30,28 +30,28 @@ impl AddPartner {
 #[derive(Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
 pub struct AddKey {
-    /// In whose name it sells.
+    /// The partner that the key sells for.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub partner_id: Option<u32>,
-    /// As the role operator.
+    /// Equivalent to the role `operator`.
     pub operator: bool,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub role: Option<String>,
-    /// Of whose events; without it of all.
+    /// Limits the key to this organiser's events. Defaults to all events.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub organiser: Option<String>,
-    /// From when to when it is good.
+    /// When the key becomes valid. It expires at `until`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub from: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub until: Option<String>,
-    /// Who has it, for people.
+    /// A label that says who uses the key.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub holder: Option<String>,
-    /// A person's name to log in with, in place of a key.
+    /// A username. Creates a user with a password instead of an API key.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub log_in: Option<String>,
-    /// That person's password; without it one is made.
+    /// The user's password. Generated if omitted.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub password: Option<String>,
 }
@@ -72,11 +72,12 @@ impl AddKey {
         let role = match role {
             Some(text) => Role::read(&text).ok_or_else(|| {
                 let roles = Role::ALL.map(Role::name).join(", ");
-                Problem::bad_request(format!("role: must be one of {roles}, is {text:?}"))
+                Problem::bad_request(format!("role: must be one of {roles}, not {text:?}"))
             })?,
             None if operator == partner_id.is_some() => {
                 return Err(Problem::bad_request(
-                    "a key is either a partner's (partner_id), or an operator's (operator: true), or has a role",
+                    "specify what the key is for: either a partner (partner_id), an \
+                     operator (operator: true), or a role",
                 ));
             }
             None if operator => Role::Operator,
@@ -84,17 +85,21 @@ impl AddKey {
         };
         if operator && role != Role::Operator {
             return Err(Problem::bad_request(format!(
-                "operator: is not the role {role}"
+                "operator: cannot be combined with the role {role}"
             )));
         }
         match (role.may(Right::Sell), partner_id) {
             (true, None) => {
-                let why = format!("partner_id: the role {role} sells in a partner's name");
+                let why = format!(
+                    "partner_id: is required, because the role {role} sells on behalf of a \
+                     partner"
+                );
                 return Err(Problem::bad_request(why));
             }
             (false, Some(_)) => {
                 return Err(Problem::bad_request(format!(
-                    "partner_id: the role {role} sells nothing"
+                    "partner_id: is not allowed, because the role {role} does not sell for \
+                     a partner"
                 )));
             }
             _ => {}
@@ -104,7 +109,7 @@ impl AddKey {
         }
         let organiser = organiser.unwrap_or_default().trim().to_owned();
         if role.needs_organiser() && organiser.is_empty() {
-            let why = format!("organiser: must say for whose events the role {role} is");
+            let why = format!("organiser: is required for the role {role}");
             return Err(Problem::bad_request(why));
         }
         let at = |field, text: Option<String>| text.map(|text| instant(field, &text)).transpose();
@@ -129,7 +134,7 @@ fn person(log_in: Option<String>, password: Option<String>) -> Result<Option<Per
     let Some(name) = log_in else {
         return match password {
             Some(_) => Err(Problem::bad_request(
-                "password: needs log_in, the name that goes with it",
+                "password: requires a username in log_in",
             )),
             None => Ok(None),
         };
@@ -139,7 +144,8 @@ fn person(log_in: Option<String>, password: Option<String>) -> Result<Option<Per
     // Eight letters could be the id of a key.
     if !(2..=100).contains(&name.chars().count()) || !name.chars().all(is_plain) || is_key_id(&name)
     {
-        let why = "log_in: must be 2 to 100 letters, digits or any of . _ - @ +, and no key's id";
+        let why = "log_in: must be 2 to 100 letters, digits or any of . _ - @ +, and must not look \
+             like a key ID";
         return Err(Problem::bad_request(why));
     }
     let is_long = |password: &String| password::LEN.contains(&password.chars().count());

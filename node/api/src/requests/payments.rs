@@ -10,7 +10,7 @@ use crate::problem::Problem;
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct RefundCharge {
-    /// The provider's name for it.
+    /// The provider's ID for the charge.
     pub charge: String,
 }
 

@@ -10,11 +10,11 @@ use super::text;
 use crate::privacy::{Field, Wanted, receipt};
 use crate::problem::Problem;
 
-/// Whatever is left out stays as it is.
+/// Changes to an event's personal data settings. Omitted fields are unchanged.
 #[derive(Default, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct ChangePrivacy {
-    /// A holder is named with a document number, and gates ask for it.
+    /// Requires an identity document number for each attendee, which gates then ask for.
     real_names: Option<bool>,
     contact: ChangeTerm,
     admission: ChangeTerm,
@@ -30,20 +30,20 @@ struct ChangeTerm {
     keep_days: Option<u16>,
 }
 
-/// A person, known by exactly one of subject, mail, phone, document, entry and name.
+/// A person, identified by exactly one of subject, email, phone, document, entry and name.
 #[derive(Default, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct SubjectQuery {
-    /// Only what this partner has given; 0 is the house. A subject needs it.
+    /// Only data from this partner. 0 means in-house sales. Required with `subject`.
     partner_id: Option<u32>,
-    /// The partner's number for the person.
+    /// The partner's customer number for the person.
     subject: Option<String>,
     mail: Option<String>,
     phone: Option<String>,
     document: Option<String>,
-    /// The id of one entry.
+    /// The ID of one entry.
     entry: Option<String>,
-    /// For a search only, because people share names.
+    /// Allowed only in searches, because several people can share a name.
     name: Option<String>,
 }
 
@@ -95,15 +95,16 @@ impl SubjectQuery {
             .filter_map(|(name, given, field)| Some((name, given.as_ref()?, field)));
         match (&given.collect::<Vec<_>>()[..], &self.entry) {
             ([], Some(id)) => Wanted::entry(id)
-                .ok_or_else(|| Problem::bad_request("entry: must be an entry's id, like 12.3")),
+                .ok_or_else(|| Problem::bad_request("entry: must be an entry ID, such as 12.3")),
             ([(name, given, Some(field))], None) => {
                 text(name, given, true).map(|()| Wanted::Text(*field, (*given).clone()))
             }
             ([_], None) => Err(Problem::bad_request(
-                "subject: needs partner_id, because each partner has its own numbers",
+                "subject: requires partner_id, because each partner has its own customer \
+                 numbers",
             )),
             _ => Err(Problem::bad_request(
-                "give one of subject, mail, phone, document, entry and name",
+                "specify exactly one of subject, email, phone, document, entry and name",
             )),
         }
     }
@@ -111,7 +112,8 @@ impl SubjectQuery {
     pub fn must_be_one_person(&self) -> Result<(), Problem> {
         match self.name {
             Some(_) => Err(Problem::bad_request(
-                "name: people share names: search by it, then give an entry",
+                "name: several people can share a name: search by name first, then specify \
+                 an entry",
             )),
             None => Ok(()),
         }
@@ -120,8 +122,7 @@ impl SubjectQuery {
 
 impl ErasureQuery {
     pub fn indexes(&self) -> Result<Option<Indexes>, Problem> {
-        let unreadable =
-            || Problem::bad_request("receipt: must be one that an erasure has returned");
+        let unreadable = || Problem::bad_request("receipt: is not a valid erasure receipt");
         self.receipt
             .as_deref()
             .map(|text| receipt::read(text).ok_or_else(unreadable))

@@ -20,13 +20,13 @@ pub struct Reinstate {
     pub partner_id: u32,
     pub channel: u16,
     pub hold_id: String,
-    /// Needed unless a hold was released.
+    /// Required unless the operation released a hold.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub order_id: Option<String>,
-    /// The number that the order had in its event, from 1 on. Its tickets' codes depend on it.
+    /// The order's original number in its event, starting at 1. Its ticket codes depend on it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub number: Option<u32>,
-    /// For whoever reads the list. The order gets the present time.
+    /// For information only. The reinstated order gets the current time.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub placed_at: Option<String>,
     pub buyer: String,
@@ -34,7 +34,7 @@ pub struct Reinstate {
     pub payment_reference: String,
     #[serde(default)]
     pub seats: Vec<ReinstatedSeats>,
-    /// How often each ticket has got a new code; empty: none has.
+    /// How many times each ticket was reissued. Empty means that none was.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub reissues: Vec<u16>,
     /// The two stops of a trip; empty for other tickets.
@@ -42,24 +42,25 @@ pub struct Reinstate {
     pub trip: Vec<String>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub price: Option<ReinstatedPrice>,
-    /// Blocks the free seats of a confirmed order instead of making the order. A later call without this takes them.
+    /// Blocks the available seats of a confirmed order instead of creating it. A later request without this option uses
+    /// those seats.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub only_keep_seats: bool,
-    /// Refuses an order that would get another `number`, and so new ticket codes.
+    /// Rejects an order that would get a different `number`, and therefore new ticket codes.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub keep_codes: bool,
 }
 
-/// The recorded results of what happened to an event's orders after a restore point.
+/// The recorded changes to an event's orders after a restore point.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Reapply {
     /// The event's `recording` in the file gap.json.
     pub recording: String,
-    /// The IDs of orders and holds that stay as they are.
+    /// The IDs of orders and holds to leave unchanged.
     #[serde(default)]
     pub skip: Vec<String>,
-    /// Gives an order whose number is taken another one, and so new ticket codes.
+    /// Renumbers an order whose number is already in use, which changes its ticket codes.
     #[serde(default)]
     pub allow_new_codes: bool,
     /// Reports the result and changes nothing.
@@ -81,7 +82,7 @@ pub enum Acknowledged {
     ConfirmedAndCancelled,
 }
 
-/// Seats side by side, or so many standing places.
+/// Adjacent seats, or a number of standing tickets.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ReinstatedSeats {
@@ -93,20 +94,20 @@ pub struct ReinstatedSeats {
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ReinstatedPrice {
-    /// In minor units.
+    /// The total, in minor units.
     pub total: i64,
     pub currency: String,
-    /// One for each ticket, in the sequence of the seats.
+    /// The type of each ticket, in seat order.
     #[serde(default)]
     pub ticket_types: Vec<String>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub codes: Vec<String>,
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub member: String,
-    /// The provider that took the money, under the payment reference. Absent: the partner did.
+    /// The provider that collected the payment under the payment reference. Omit it if the partner did.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub provider: Option<String>,
-    /// Takes the order at the present price if that is another. Not possible where a provider took the money.
+    /// Accepts the current price if it differs. Not allowed if a provider collected the payment.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub may_differ: bool,
 }
@@ -136,11 +137,13 @@ impl Reinstate {
         let bad = |why: &str| Problem::bad_request(why);
         let order = match (&self.order_id, self.told) {
             (_, Acknowledged::Shrunk | Acknowledged::Given) => {
-                return Err(bad("told: only the partner can repeat that"));
+                return Err(bad(
+                    "told: only the partner can repeat this kind of request",
+                ));
             }
             (Some(order), _) => id("order_id", order)?,
             (None, Acknowledged::Released) => 0,
-            (None, _) => return Err(bad("order_id: is missing")),
+            (None, _) => return Err(bad("order_id: is required")),
         };
         if self.only_keep_seats && self.told != Acknowledged::Confirmed {
             return Err(bad(
@@ -154,7 +157,7 @@ impl Reinstate {
         let needs_seats = self.told >= Acknowledged::Confirmed;
         if needs_seats && !((1..=TICKETS_MAX).contains(&tickets) && self.seats.iter().all(is_sound))
         {
-            return Err(bad("seats: must name 1 to 1000 places"));
+            return Err(bad("seats: must list 1 to 1000 seats"));
         }
         if self
             .reissues
@@ -163,7 +166,7 @@ impl Reinstate {
             .sum::<usize>()
             > TICKETS_MAX
         {
-            return Err(bad("reissues: must be 1000 at most in all"));
+            return Err(bad("reissues: must add up to 1000 or fewer"));
         }
         let seats = self.seats.iter().map(|run| SeatRun {
             section: run.section,

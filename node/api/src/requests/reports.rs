@@ -15,40 +15,41 @@ const WORDS_BYTES_MAX: usize = 400;
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct FormatQuery {
-    /// Without it the answer is JSON.
+    /// The export format. If omitted, the response is JSON.
     pub format: Option<Format>,
 }
 
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ReportQuery {
-    /// Without it the answer is JSON.
+    /// The export format. If omitted, the response is JSON.
     pub format: Option<Format>,
-    /// For sales. Without it the step suits the length of the sale.
+    /// The interval of the sales report. By default it depends on the length of the sale.
     pub step: Option<Step>,
-    /// For pace: the ids of up to five events, with commas between. Without it: the organiser's last three at this venue.
+    /// Up to five comma-separated event IDs for the pace report. Defaults to the organiser's last three events at this
+    /// venue.
     compare: Option<String>,
 }
 
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct OrderQuery {
-    /// Words of a name or mail address, or a phone number (these and holders need personal:read);
-    /// or a whole order or ticket number, ticket code, holder's name, seat
-    /// (Stalls/A/5), payment reference, buyer's key, or id of an order or a hold.
+    /// Search text: words of a name or email address, or a complete phone number, order number, ticket number, ticket
+    /// code, attendee name, seat (Stalls/A/5), payment reference, buyer key, order ID or hold ID. Names, email
+    /// addresses and phone numbers require personal:read.
     #[serde(default)]
     q: String,
     pub event: Option<u64>,
     state: Option<ListedState>,
     partner: Option<u32>,
-    /// Placed at or after this moment.
+    /// Only orders placed at or after this time.
     from: Option<String>,
-    /// Placed before this moment.
+    /// Only orders placed before this time.
     until: Option<String>,
-    /// A file has all rows. Without it the answer is one page of JSON.
+    /// Exports all rows in this format. If omitted, the response is one page of JSON.
     pub format: Option<Format>,
     page: Option<String>,
-    /// Orders, 1 to 1,000; 100 without it.
+    /// Orders per page, from 1 to 1,000. Defaults to 100.
     page_size: Option<usize>,
 }
 
@@ -65,9 +66,7 @@ impl ReportQuery {
             let ids = text.split(',').map(str::trim).filter(|id| !id.is_empty());
             let ids: Option<Vec<u64>> = ids.map(|id| id.parse().ok()).collect();
             let wrong = || {
-                Problem::bad_request(
-                    "compare: must be the ids of up to five events, with commas between",
-                )
+                Problem::bad_request("compare: must be up to five event IDs, separated by commas")
             };
             ids.filter(|ids| ids.len() <= COMPARED_MAX)
                 .ok_or_else(wrong)
@@ -101,19 +100,25 @@ impl OrderQuery {
     /// Returns the page's size, and the event and the order number below which it begins.
     pub fn page(&self) -> Result<(usize, Option<(u64, u32)>), Problem> {
         if self.format.is_some() && (self.page.is_some() || self.page_size.is_some()) {
-            return Err(Problem::bad_request("page: a file has all rows"));
+            return Err(Problem::bad_request(
+                "page: cannot be used with format, because an export contains all rows",
+            ));
         }
         let size = self.page_size.unwrap_or(100);
         if !(1..=PAGE_SIZE_MAX).contains(&size) {
             return Err(Problem::bad_request(format!(
-                "page_size: must be 1 to {PAGE_SIZE_MAX}, is {size}"
+                "page_size: must be 1 to {PAGE_SIZE_MAX}, not {size}"
             )));
         }
         let start = self.page.as_ref().map(|token| {
             let start = token
                 .split_once('.')
                 .and_then(|(event, below)| Some((event.parse().ok()?, below.parse().ok()?)));
-            start.ok_or_else(|| Problem::bad_request("page: is not from an answer before"))
+            start.ok_or_else(|| {
+                Problem::bad_request(
+                    "page: is not a valid page token: use next_page from the previous response",
+                )
+            })
         });
         Ok((size, start.transpose()?))
     }

@@ -8,16 +8,16 @@ use serde::{Deserialize, Serialize};
 use super::milliseconds;
 use crate::problem::Problem;
 
-/// Hold times, limits, quotas. What is left out has its default.
+/// Hold times, limits and quotas. Omitted fields get their default values.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
 pub struct Rules {
     pub hold_ttl_s: u32,
     pub hold_life_max_s: u32,
-    /// 0 is no limit.
+    /// The maximum number of seats per buyer. 0 means no limit.
     pub buyer_limit: u32,
     pub hold_seats_max: u32,
-    /// A buyer's key is the same person whichever partner sends it; else each partner's keys are its own.
+    /// Treats a buyer key as the same person across all partners. Otherwise each partner's keys are separate.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub shared_buyers: bool,
     pub channels: Vec<Channel>,
@@ -29,10 +29,10 @@ pub struct Channel {
     pub channel: u16,
     #[serde(default)]
     pub floor: u32,
-    /// Absent is no cap.
+    /// The maximum number of seats for the channel. Unlimited if omitted.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cap: Option<u32>,
-    /// 0 takes the sale's.
+    /// The channel's hold time in seconds. 0 uses the event's hold time.
     #[serde(default)]
     pub hold_ttl_s: u32,
 }
@@ -126,7 +126,8 @@ fn within_life(field: &str, ttl_s: u32, life_s: u32) -> Result<(), Problem> {
     match ttl_s <= life_s {
         true => Ok(()),
         false => Err(Problem::bad_request(format!(
-            "{field}: {ttl_s} s is longer than a hold may live, rules.hold_life_max_s is {life_s}"
+            "{field}: {ttl_s} s exceeds the maximum hold lifetime \
+             (rules.hold_lifetime_max_s is {life_s})"
         ))
         .with("hold_ttl_s", ttl_s)
         .with("hold_life_max_s", life_s)),

@@ -30,14 +30,14 @@ impl SearchQuery {
             && !states.contains(&state.as_str())
         {
             return Err(Problem::bad_request(format!(
-                "state: must be one of {}, is {state:?}",
+                "state: must be one of {}, not {state:?}",
                 states.join(", ")
             )));
         }
         let page_size = self.page_size.unwrap_or(PAGE_SIZE);
         if !(1..=PAGE_SIZE_MAX).contains(&page_size) {
             return Err(Problem::bad_request(format!(
-                "page_size: must be 1 to {PAGE_SIZE_MAX}, is {page_size}"
+                "page_size: must be 1 to {PAGE_SIZE_MAX}, not {page_size}"
             )));
         }
         let buyer = self.buyer.map(|text| chosen_key("buyer", &text));

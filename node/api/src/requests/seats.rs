@@ -26,15 +26,15 @@ const NOTE_BYTES_MAX: usize = 8_000;
 pub struct SeatList {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub seats: Vec<Span>,
-    /// More of them, by name: `Stalls/A/5-8`.
+    /// Additional seats by name, such as `Stalls/A/5-8`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub names: Vec<String>,
-    /// What they are kept for; to unblock, in place of `seats`: all that are kept for it.
+    /// The reason for blocking. To unblock all seats with this reason, send it instead of `seats`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub purpose: Option<String>,
 }
 
-/// A seat, or `count` seats from it on.
+/// One seat, or `count` consecutive seats starting with it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Span {
@@ -68,18 +68,19 @@ impl SeatList {
     pub fn check(&self) -> Result<(), Problem> {
         let asked: u64 = self.seats.iter().map(|span| u64::from(span.count)).sum();
         if asked == 0 && self.names.is_empty() {
-            return Err(Problem::bad_request("seats: names no seat"));
+            return Err(Problem::bad_request("seats: must list at least one seat"));
         }
         if asked > SEATS_MAX as u64 {
             return Err(Problem::new(
                 Reason::TooLarge,
-                "one call may name 1,000,000 seats: make several",
+                "a request can list at most 1,000,000 seats: send several requests",
             )
             .with("asked", asked)
             .with("max", SEATS_MAX));
         }
         if self.names.len() > NAMES_MAX {
-            let why = "names: one call may give 1,000: name whole rows, or make several";
+            let why = "names: a request can have at most 1,000 names: name whole rows, or send \
+                 several requests";
             let problem = Problem::new(Reason::TooLarge, why);
             return Err(problem.with("max", NAMES_MAX));
         }
@@ -137,11 +138,11 @@ impl Span {
     }
 }
 
-/// What the box office is to know of an event.
+/// A note about an event for the box office.
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Note {
-    /// Empty: nothing any more.
+    /// An empty string removes the note.
     pub note: String,
 }
 
@@ -153,7 +154,7 @@ impl Note {
             return Err(Problem::bad_request(why));
         }
         if self.note.chars().any(is_control) {
-            let why = "note: must not have control characters but line breaks";
+            let why = "note: must not contain control characters other than line breaks";
             return Err(Problem::bad_request(why));
         }
         Ok(self.note)

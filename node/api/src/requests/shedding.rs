@@ -9,14 +9,14 @@ use crate::shedding::Class;
 /// A brake ends by itself within a day, so that it cannot be forgotten.
 const SECONDS_MAX: u32 = 86_400;
 
-/// Sheds calls on all nodes for a time. An empty body ends that.
+/// Sheds requests on all nodes for a set duration. An empty object stops manual shedding.
 #[derive(Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct SetShedding {
-    /// The last class that is shed; those before it are shed as well.
+    /// The last class to shed. All earlier classes are also shed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub through: Option<Class>,
-    /// 1 to 86,400 seconds.
+    /// The duration, from 1 to 86,400 seconds.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub for_s: Option<u32>,
 }
@@ -28,19 +28,19 @@ impl SetShedding {
             (Some(class), Some(for_s)) => Ok(Some((class, seconds("for_s", for_s)?))),
             (None, None) => Ok(None),
             _ => Err(Problem::bad_request(
-                "through and for_s: each needs the other",
+                "through and for_s: specify both or neither",
             )),
         }
     }
 }
 
-/// Opens or closes a breaker on all nodes.
+/// Opens or closes a circuit breaker on all nodes.
 #[derive(Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct SetBreaker {
-    /// As the list of breakers has it, like `payment:stripe`.
+    /// The name from the list of circuit breakers, such as `payment:stripe`.
     pub name: String,
-    /// 1 to 86,400 seconds. Absent: close it, and forget its failures.
+    /// The duration, from 1 to 86,400 seconds. Omit it to close the breaker and reset its failure count.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub open_for_s: Option<u32>,
 }
@@ -54,7 +54,7 @@ impl SetBreaker {
 
 fn seconds(field: &str, seconds: u32) -> Result<u32, Problem> {
     if !(1..=SECONDS_MAX).contains(&seconds) {
-        let why = format!("{field}: must be from a second to a day, is {seconds} s");
+        let why = format!("{field}: must be between one second and one day, not {seconds} s");
         return Err(Problem::bad_request(why));
     }
     Ok(seconds)

@@ -12,30 +12,30 @@ use super::{chosen_key, instant, milliseconds};
 use crate::operation::NewRoom;
 use crate::problem::Problem;
 
-/// A waiting room to be armed.
+/// The settings of a new waiting room.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ArmQueue {
-    /// RFC 3339: from when on visitors may come, and when the lobby closes and the first are let in.
+    /// When visitors can start to join (RFC 3339). At `opens_at` the lobby closes and admission starts.
     pub lobby_at: String,
     pub opens_at: String,
-    /// Nobody is let in before an outside value is given once the lobby has closed.
+    /// Delays admission until a public random value is submitted after the lobby closes.
     #[serde(default)]
     pub beacon: bool,
     #[serde(default = "pass_life_s")]
     pub pass_life_s: u32,
     #[serde(default = "pass_tickets")]
     pub pass_tickets: u16,
-    /// Visitors a minute at most; absent is no ceiling.
+    /// The maximum number of visitors admitted per minute. Unlimited if omitted.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub per_minute: Option<u32>,
-    /// Visitors with a pass that they have not used, at most.
+    /// The maximum number of admitted visitors with an unused pass. Unlimited if omitted.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub at_the_desk: Option<u32>,
-    /// When 99 of 100 holds take longer, fewer are let in.
+    /// Admission slows down when the 99th percentile of hold latency exceeds this many milliseconds.
     #[serde(default = "hold_ms")]
     pub hold_ms: u32,
-    /// A visitor takes the first that is theirs. Empty: one lane for everybody.
+    /// Each visitor joins the first matching lane. Empty means one lane for everyone.
     #[serde(default)]
     pub lanes: Vec<QueueLane>,
 }
@@ -43,13 +43,13 @@ pub struct ArmQueue {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct QueueLane {
-    /// Absent: of any channel.
+    /// Matches any channel if omitted.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub channel: Option<u16>,
-    /// Absent: of any class.
+    /// Matches any class if omitted.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub class: Option<u8>,
-    /// Its share of those let in, while somebody waits in it.
+    /// The lane's relative share of admissions while it has waiting visitors.
     pub weight: u16,
 }
 
@@ -110,19 +110,19 @@ impl ArmQueue {
     }
 }
 
-/// What can be changed while visitors wait; all of it is set.
+/// The settings that can change while visitors wait. A request replaces all of them.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct QueueSettings {
-    /// Nobody is let in.
+    /// Stops admitting visitors.
     pub paused: bool,
-    /// Nobody new is taken: the room is drained.
+    /// Stops new visitors from joining, so that the waiting room drains.
     pub closed: bool,
-    /// Absent is no ceiling.
+    /// The maximum number of visitors admitted per minute. Unlimited if omitted.
     pub per_minute: Option<u32>,
     pub at_the_desk: Option<u32>,
     pub hold_ms: u32,
-    /// By lane; empty: they stay.
+    /// The weight of each lane. Empty leaves the weights unchanged.
     #[serde(default)]
     pub weights: Vec<u16>,
 }
@@ -150,13 +150,13 @@ impl MoveQueue {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Beacon {
-    /// 32 bytes in hexadecimal, that nobody could know when the lobby closed.
+    /// 32 bytes in hexadecimal that were unpredictable when the lobby closed.
     pub beacon: String,
 }
 
 fn hex_field(field: &str, text: &str) -> Result<[u8; 32], Problem> {
     hex::FromHex::from_hex(text)
-        .map_err(|_| Problem::bad_request(format!("{field} is not 32 bytes in hexadecimal")))
+        .map_err(|_| Problem::bad_request(format!("{field} must be 32 bytes in hexadecimal")))
 }
 
 impl Beacon {
@@ -168,12 +168,12 @@ impl Beacon {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct RemoveVisitor {
-    /// The visitor's key as the partner gave it, or as a UUID.
+    /// The visitor key as the partner sent it, or as a UUID.
     pub visitor: String,
-    /// Through whom the visitor came; needed where visitors of several partners have the key.
+    /// The visitor's partner. Required if several partners use the same visitor key.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub partner_id: Option<u32>,
-    /// The number of the rule, which the visitor is told and the evidence names.
+    /// The number of the rule that was broken. It is shown to the visitor and appears in the evidence.
     pub reason: u32,
 }
 
@@ -187,28 +187,28 @@ impl RemoveVisitor {
     }
 }
 
-/// A partner's key whose tokens are taken for the event.
+/// A partner's public key whose tokens the event accepts.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Trust {
     pub partner_id: u32,
-    /// Ed25519, 32 bytes in hexadecimal; absent ends the trust.
+    /// An Ed25519 key, as 32 bytes in hexadecimal. Omit it to stop trusting the partner.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub public_key: Option<String>,
     #[serde(default)]
     pub purpose: TrustPurpose,
 }
 
-/// What tokens of a partner's key are taken for.
+/// The purpose of the tokens that a partner signs.
 #[derive(
     Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, clap::ValueEnum, JsonSchema,
 )]
 #[serde(rename_all = "snake_case")]
 pub enum TrustPurpose {
-    /// As passes: the partner runs a waiting room of its own.
+    /// Tokens are passes from the partner's own waiting room.
     #[default]
     Room,
-    /// To join the waiting room here, which then nobody does without one.
+    /// Tokens are required to join Onsale's waiting room.
     Enqueue,
 }
 

@@ -3,7 +3,7 @@
 
 use schemars::JsonSchema;
 
-/// What one replica of a sale believes.
+/// Diagnostic information about one replica of a sale.
 #[derive(JsonSchema)]
 pub struct Belief {
     pub node_id: u64,
@@ -29,17 +29,17 @@ pub struct Belief {
 
 #[derive(JsonSchema)]
 pub struct PolicyFile {
-    /// TOML; empty while no policy was set.
+    /// The policy as TOML. Empty if no policy is set.
     pub source: String,
 }
 
 #[derive(JsonSchema)]
 pub struct Returns {
-    /// as planned, postponed or cancelled.
+    /// The event's status: `as planned`, `postponed` or `cancelled`.
     pub fate: String,
     pub answer_until: Option<String>,
     pub orders: u32,
-    /// Orders that the postponement or the cancellation has not reached yet.
+    /// The number of orders that the postponement or cancellation has yet to process.
     pub orders_to_go: u32,
     pub refunds_under_way: u32,
     pub returned_tickets: u32,
@@ -47,7 +47,7 @@ pub struct Returns {
     pub resold: u32,
 }
 
-/// An order with the tickets that it still has.
+/// An order with its remaining tickets.
 #[derive(JsonSchema)]
 pub struct Case {
     pub order_id: String,
@@ -57,10 +57,10 @@ pub struct Case {
     pub payment_reference: String,
     pub currency: String,
     pub total: i64,
-    /// Within the total.
+    /// The tax included in the total.
     pub tax: i64,
     pub fees: Vec<NamedAmount>,
-    /// The sum that went back to the buyer, or is on its way.
+    /// The amount refunded to the buyer, including pending refunds.
     pub returned: i64,
     pub refund_due: i64,
     pub refunded: i64,
@@ -86,7 +86,7 @@ pub struct CaseTicket {
     pub holder: String,
     pub is_blocked: bool,
     pub entries: u32,
-    /// Only in a lease.
+    /// The ticket code. Present only in a lease.
     #[schemars(skip_serializing_if = "Option::is_none")]
     pub code: Option<String>,
 }

@@ -10,17 +10,17 @@ use super::NamedAmount;
 pub struct Cart {
     pub hold_id: String,
     pub deadline: String,
-    /// Until the deadline, by the cluster's clock.
+    /// Milliseconds until the hold expires, by the cluster's clock.
     pub left_ms: u64,
     pub places: Vec<CartPlace>,
-    /// Null where the event has no price list.
+    /// Null if the event has no price list.
     pub price: Option<CartPrice>,
 }
 
 #[derive(Serialize, JsonSchema)]
 pub struct CartPlace {
     pub section: u16,
-    /// Counted from 0 in its section; 0 for a standing place.
+    /// The seat's index in its section, starting at 0. Always 0 for a standing ticket.
     pub seat: u32,
     pub name: String,
 }
@@ -29,11 +29,11 @@ pub struct CartPlace {
 pub struct CartPrice {
     pub currency: String,
     pub decimals: u32,
-    /// With fees and taxes.
+    /// The total, including fees and taxes.
     pub total: i64,
-    /// Within the total.
+    /// The tax included in the total.
     pub tax: i64,
-    /// In the sequence of the places.
+    /// The ticket prices, in seat order.
     pub tickets: Vec<CartTicket>,
     pub fees: Vec<NamedAmount>,
 }
@@ -41,37 +41,37 @@ pub struct CartPrice {
 #[derive(Serialize, JsonSchema)]
 pub struct CartTicket {
     pub ticket_type: String,
-    /// In the price list.
+    /// The list price.
     pub list: i64,
-    /// What each rule took off.
+    /// The discount from each rule.
     pub off: Vec<NamedAmount>,
     pub price: i64,
 }
 
-/// The ticket types and list prices by which the caller sells.
+/// The ticket types and list prices that apply to the caller.
 #[derive(Serialize, JsonSchema)]
 pub struct Tariff {
-    /// Empty where the event has no price list.
+    /// Empty if the event has no price list.
     pub currency: String,
     pub decimals: u8,
     pub types: Vec<TariffType>,
-    /// By category, then by type; null: not sold there.
+    /// Prices by category, then by ticket type. Null means that the type is not sold there.
     pub prices: Vec<Vec<Option<i64>>>,
 }
 
 #[derive(Serialize, JsonSchema)]
 pub struct TariffType {
     pub ticket_type: String,
-    /// By language; the empty one is for all others.
+    /// Names by language. The empty key holds the fallback.
     pub names: std::collections::BTreeMap<String, String>,
-    /// Needs a code, a membership or a certain channel.
+    /// Whether the type requires a promo code, a membership or a specific channel.
     pub restricted: bool,
 }
 
 #[derive(Serialize, JsonSchema)]
 pub struct PrintedOrder {
     pub order_id: String,
-    /// Counted from 1 in its event.
+    /// The order number in its event, starting at 1.
     pub number: u32,
     pub price: Option<CartPrice>,
     pub tickets: Vec<PrintedTicket>,
@@ -79,12 +79,12 @@ pub struct PrintedOrder {
 
 #[derive(Serialize, JsonSchema)]
 pub struct PrintedTicket {
-    /// Like 1042-3.
+    /// The ticket number, such as 1042-3.
     pub number: String,
     pub ticket_type: String,
     pub place: String,
     pub holder: String,
-    /// Null while the ticket is given away or up for resale.
+    /// Null if the ticket was transferred or is offered for resale.
     pub code: Option<String>,
     /// The code as a QR code in SVG.
     pub drawn: Option<String>,
@@ -92,18 +92,18 @@ pub struct PrintedTicket {
 
 #[derive(Serialize, JsonSchema)]
 pub struct Worth {
-    /// With fees and taxes.
+    /// The refund, including fees and taxes.
     pub refund: i64,
 }
 
-/// When and through which channel the seats that are sold now were sold.
+/// The time and channel of sale of each currently sold seat.
 #[derive(Default, Serialize, JsonSchema)]
 pub struct SeatSales {
-    /// The sale's revision when the reading began.
+    /// The sale's revision when the read started.
     pub revision: u64,
-    /// Section, first seat, count, channel and Unix milliseconds of each run of seats, the oldest first.
+    /// Section, first seat, count, channel and Unix milliseconds of each seat range, oldest first.
     pub runs: Vec<[u64; 5]>,
-    /// False where only the first 250,000 runs are listed.
+    /// False if the list was truncated to the first 250,000 ranges.
     pub is_whole: bool,
 }
 

@@ -11,22 +11,22 @@ use crate::text::moment_text;
 #[derive(Debug, Serialize, JsonSchema)]
 pub struct CataloguePage {
     pub events: Vec<CatalogueEvent>,
-    /// Give it back as `page` for more.
+    /// Pass this as `page` to get the next page.
     pub next_page: Option<String>,
-    /// The events that match, on all pages.
+    /// The number of matching events across all pages.
     pub total: u32,
-    /// Events whose figures cannot be read at the moment.
+    /// The number of events whose statistics are currently unavailable.
     pub events_unread: u32,
 }
 
-/// An event with figures that may be two seconds old.
+/// An event with statistics that can be up to two seconds old.
 #[derive(Debug, Serialize, JsonSchema)]
 pub struct CatalogueEvent {
     pub event_id: u64,
     pub name: String,
     pub venue: String,
     pub organiser: String,
-    /// With the offset of the venue's clocks.
+    /// The start time, with the venue's UTC offset.
     pub starts_at: Option<String>,
     pub test_mode: bool,
     pub listing: Listing,
@@ -34,15 +34,15 @@ pub struct CatalogueEvent {
     pub phase: &'static str,
     pub seats: Option<SeatCounts>,
     pub prices: Option<PriceRange>,
-    /// Orders of the last 24 hours, plus the visitors who wait now.
+    /// The number of orders in the last 24 hours plus the number of waiting visitors.
     pub popularity: u64,
     pub sale_opens_at: Option<String>,
     pub takes_reminders: bool,
-    /// No ticket is left, held or in a batch to come, though places may be free.
+    /// Whether no tickets are available, held or due in a later batch. Some seats may still be unsold.
     pub sold_out: bool,
 }
 
-/// The cheapest and the dearest list price of a ticket that anybody may buy, without fees.
+/// The lowest and highest list price of unrestricted tickets, excluding fees.
 #[derive(Debug, Serialize, JsonSchema)]
 pub struct PriceRange {
     pub currency: String,
@@ -51,20 +51,20 @@ pub struct PriceRange {
     pub most: i64,
 }
 
-/// Two fields of the body that creates an event with the same hall.
+/// The two request fields needed to create an event with the same seating plan.
 #[derive(Debug, Serialize, JsonSchema)]
 pub struct PlanFile {
     pub plan: Box<serde_json::value::RawValue>,
-    /// The point that best seats are close to, as X,Y. Null where the hall has no seats.
+    /// The focal point for best available seats, as X,Y. Null if the venue has no seats.
     pub stage: Option<String>,
 }
 
 #[derive(Debug, Default, Serialize, JsonSchema)]
 pub struct Attention {
-    /// The most urgent first, 100 at most.
+    /// Up to 100 issues, most urgent first.
     pub matters: Vec<Matter>,
     pub matters_in_all: usize,
-    /// Events that were not looked at, because this node has no current replica of them.
+    /// The number of events that were not checked because this node has no current replica of them.
     pub events_elsewhere: usize,
 }
 

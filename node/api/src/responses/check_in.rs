@@ -16,7 +16,7 @@ pub struct GateReport {
     pub conflicts: Vec<Conflict>,
 }
 
-/// A passage that a gate without a network should have refused.
+/// A scan that an offline gate accepted but should have refused.
 #[derive(JsonSchema)]
 pub struct Conflict {
     pub ticket: String,

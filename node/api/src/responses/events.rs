@@ -11,18 +11,18 @@ pub(super) fn is_none(count: &u32) -> bool {
     *count == 0
 }
 
-/// An event as the cluster map knows it.
+/// An event's entry in the cluster map.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct EventEntry {
     pub event_id: u64,
     pub name: String,
     pub venue: String,
     pub organiser: String,
-    /// RFC 3339; absent when not said.
+    /// The start time (RFC 3339), if set.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub starts_at: Option<String>,
     pub test_mode: bool,
-    /// reserved (its creation is not finished: repeat it), opened or closed.
+    /// reserved, opened or closed. If it is reserved, creation did not finish: repeat the request.
     pub state: String,
     pub group: u32,
     /// The node that leads the event's group, as far as this node knows.
@@ -37,7 +37,7 @@ pub struct EventList {
     pub events: Vec<EventEntry>,
 }
 
-/// An event with what its sale says of itself.
+/// An event with the current state of its sale.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct EventSummary {
     #[serde(flatten)]
@@ -46,20 +46,20 @@ pub struct EventSummary {
     pub phase: String,
     pub seats: SeatCounts,
     pub holds: u64,
-    /// Cancelled ones included.
+    /// The number of orders, including cancelled ones.
     pub orders: u64,
     pub rules: Rules,
     pub revision: u64,
     pub applied_index: u64,
-    /// Hexadecimal.
+    /// The digest of the sale, in hexadecimal.
     pub digest: String,
-    /// Why the sale was frozen, when it is.
+    /// Why the sale is frozen. Absent if it is not.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub frozen: Option<String>,
-    /// What the box office is to know.
+    /// The note for the box office.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub note: String,
-    /// What best seats are close to: told when the event is created.
+    /// The focal point for best available seats. Returned only when the event is created.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub stage: Option<String>,
 }
@@ -73,18 +73,18 @@ pub struct SeatCounts {
     pub blocked: u64,
 }
 
-/// A command on an event was applied.
+/// The result of a successful command on an event.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Applied {
     pub event_id: u64,
     pub revision: u64,
     pub log_index: u64,
-    /// The key it was done under: repeat it with this one.
+    /// The idempotency key of the command. Use it for retries.
     pub idempotency_key: String,
-    /// Seats that changed their state, where that is what was asked for.
+    /// The number of seats that changed state, for commands that act on seats.
     #[serde(default, skip_serializing_if = "is_none")]
     pub seats: u32,
-    /// These seats by name, the first hundred rows.
+    /// The names of those seats, limited to the first 100 rows.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub places: Vec<Place>,
 }

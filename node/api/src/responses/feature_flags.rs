@@ -7,7 +7,7 @@ use crate::feature_flags::Side;
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct ReleaseList {
-    /// The node that answers.
+    /// The node that responded.
     pub node_id: u64,
     pub releases: Vec<ReleaseView>,
 }
@@ -15,22 +15,22 @@ pub struct ReleaseList {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct ReleaseView {
     pub name: String,
-    /// `on`, `off` or `returned`.
+    /// `on`, `off` or `returned` (rolled back).
     pub state: String,
-    /// Of a release that was returned: the share that it had.
+    /// The percentage of buyers. After a rollback, the percentage before it.
     pub percent: f64,
     pub value: u32,
-    /// Empty: all.
+    /// The channels that the flag applies to. Empty means all.
     pub channels: Vec<u32>,
     pub event_ids: Vec<u64>,
     pub tolerance: u32,
-    /// The finding for which it was returned.
+    /// Why the flag was rolled back.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub returned: Option<String>,
-    /// The calls of buyers with the behaviour, in the last window that this node has judged.
+    /// Requests from buyers with the feature, in the last window that this node evaluated.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub on: Option<Side>,
-    /// Those of the other buyers.
+    /// Requests from the other buyers.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub off: Option<Side>,
 }

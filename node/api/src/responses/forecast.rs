@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// One in ten is lower, half are lower, nine in ten are lower.
+/// The 10th, 50th and 90th percentiles.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[schemars(inline)]
 pub struct Band<T> {
@@ -22,20 +22,20 @@ pub struct Forecast {
     pub seats: u32,
     pub sold: u32,
     pub held: u32,
-    /// smoothing or pace; absent when nothing is foreseen.
+    /// smoothing or pace. Absent if there is no forecast.
     pub model: Option<String>,
-    /// Why nothing is, or since when it is.
+    /// Why there is no forecast, or since when there has been one.
     pub note: String,
-    /// Until 99 of 100 seats are held or sold; absent parts are out of sight.
+    /// Seconds until 99% of the seats are held or sold. Absent percentiles are beyond the forecast horizon.
     pub sell_out_in_s: Option<Band<Option<u64>>>,
     pub sold_in_1m: Option<Band<u64>>,
     pub sold_in_10m: Option<Band<u64>>,
-    /// Until the event begins; absent when nobody said when.
+    /// Seconds until the event starts. Absent if it has no start time.
     pub closes_in_s: Option<u64>,
     pub sold_by_close: Option<Band<u64>>,
 }
 
-/// A proposal, which is nothing more until an operator decides.
+/// A price proposal for an operator to approve or decline. It changes no prices.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct PriceProposal {
     pub event_id: u64,
@@ -45,13 +45,13 @@ pub struct PriceProposal {
     pub categories: Vec<PriceSuggestion>,
 }
 
-/// Amounts in minor units of the currency that was asked with.
+/// A suggested price. Amounts are in minor units of the request's currency.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct PriceSuggestion {
     pub name: String,
     pub price: i64,
     pub proposed: i64,
-    /// A higher price pays while sales fall by less than this share; a lower one once they grow by more.
+    /// A higher price earns more if sales fall by less than this share. A lower price earns more if sales grow by more.
     pub break_even: f64,
 }
 
@@ -60,7 +60,7 @@ pub struct PriceDecision {
     pub event_id: u64,
     pub proposal_id: String,
     pub approved: bool,
-    /// The id of the operator's key.
+    /// The ID of the operator's key.
     pub by: String,
     pub note: String,
 }
@@ -68,9 +68,9 @@ pub struct PriceDecision {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct RecommendationList {
     pub event_id: u64,
-    /// The best first.
+    /// The recommendations, best first.
     pub recommendations: Vec<Recommended>,
-    /// Orders of this node's index that were looked at.
+    /// The number of orders analysed from this node's index.
     pub orders: usize,
     pub age_s: u64,
     /// Events that the index did not cover.
@@ -81,6 +81,6 @@ pub struct RecommendationList {
 pub struct Recommended {
     pub event_id: u64,
     pub name: String,
-    /// From 0 to 1.
+    /// The similarity, from 0 to 1.
     pub likeness: f64,
 }

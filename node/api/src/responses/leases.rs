@@ -30,6 +30,6 @@ pub struct Lease {
     pub leased: u32,
     pub reported_sold: u32,
     pub unreported: u32,
-    /// Places that were reported as sold after they had been taken back.
+    /// The positions of tickets that were reported as sold after they had been voided.
     pub lost: Vec<u32>,
 }

@@ -4,9 +4,9 @@ use schemars::JsonSchema;
 
 #[derive(JsonSchema)]
 pub struct Balances {
-    /// Always 0, unless there is a fault.
+    /// Always 0. Any other value indicates a bug.
     pub imbalance: u64,
-    /// The ends of the closed periods.
+    /// The end times of the closed periods.
     pub closed: Vec<String>,
     pub balances: Vec<Leg>,
 }
@@ -15,7 +15,7 @@ pub struct Balances {
 pub struct Leg {
     pub account: String,
     pub currency: String,
-    /// Plus is a debit, minus a credit.
+    /// Positive for a debit, negative for a credit.
     pub amount: i64,
 }
 
@@ -43,7 +43,7 @@ pub struct Settlement {
     pub parties: Vec<Party>,
 }
 
-/// What one account is owed. A negative amount is owed by it.
+/// The amount owed to one party. A negative amount is due from that party.
 #[derive(JsonSchema)]
 pub struct Party {
     pub account: String,

@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// An event is in the group that was asked for.
+/// The result of moving an event.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[schemars(rename = "EventMoved")]
 pub struct Moved {
@@ -11,15 +11,15 @@ pub struct Moved {
     /// Equal to `to_group` if the event was there already.
     pub from_group: u32,
     pub to_group: u32,
-    /// The time in which neither group decided. Absent without a move, and while the new group has not reported.
+    /// How long the sale was paused. Absent if nothing moved, or until the new group reports it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub pause_ms: Option<u64>,
     pub copied_bytes: u64,
-    /// Those of the copied bytes that were sent in the pause.
+    /// The number of bytes copied during the pause.
     pub paused_bytes: u64,
 }
 
-/// A move after which its two groups have not tidied up yet.
+/// A move that is in progress or is still being cleaned up.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[schemars(rename = "EventMoving")]
 pub struct Moving {

@@ -5,15 +5,15 @@ use serde::{Deserialize, Serialize};
 
 use super::standby::FatalZone;
 
-/// What a node logs.
+/// A node's log filter.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct LogFilter {
-    /// Level, then target=level, as in tracing's EnvFilter.
+    /// A default level followed by target=level pairs, in the syntax of tracing's EnvFilter.
     pub filter: String,
 }
 
-/// Which share of calls a node traces beside those whose caller asks.
+/// The share of requests that a node traces, in addition to those whose callers request tracing.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Sampling {
@@ -29,41 +29,41 @@ pub struct NodeView {
     pub http_address: String,
     /// learner, active, draining or standby.
     pub state: String,
-    /// Where it stands, if it has named that.
+    /// The node's site, if configured.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub site: String,
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub zone: String,
-    /// Whether it was silent for so long that the cluster does without it.
+    /// Whether the node has been unreachable for so long that the cluster no longer relies on it.
     #[serde(default)]
     pub absent: bool,
-    /// Whether it did not answer the last request of the answering node.
+    /// Whether the node failed to answer the responding node's last request.
     #[serde(default)]
     pub silent: bool,
-    /// Sale groups it carries a replica of.
+    /// The number of sale groups with a replica on the node.
     pub groups: u32,
-    /// Groups it leads, as far as the answering node knows.
+    /// The number of groups that the node leads, as far as the responding node knows.
     pub leads: u32,
-    /// Whether it answered this request.
+    /// Whether this is the node that responded.
     pub answering: bool,
-    /// Whether it runs on another folder than the cluster counts on: lost, or not mounted.
+    /// Whether the node's data directory differs from the registered one, which is lost or not mounted.
     #[serde(default)]
     pub lost_folder: bool,
-    /// The highest log level that its version of onsale knows; absent: it has not said so lately.
+    /// The highest log level that the node's version supports. Absent if it has not reported recently.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub knows_log_level: Option<u32>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct NodeList {
-    /// The groups on the answering node that tolerate fewer failures than `cluster.replicas` promises.
+    /// The groups on the responding node that tolerate fewer failures than `cluster.replicas` implies.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub underreplicated_groups: Vec<u32>,
     pub nodes: Vec<NodeView>,
-    /// The zones whose loss would stop groups.
+    /// The zones whose loss would leave a group without a majority.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub fatal_zones: Vec<FatalZone>,
-    /// That of the cluster: see `/v1/upgrade`.
+    /// The cluster's log level. See `/v1/upgrade`.
     #[serde(default)]
     pub log_level: u32,
 }
@@ -71,18 +71,19 @@ pub struct NodeList {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct GroupView {
     pub group_id: u32,
-    /// Where the map wants replicas.
+    /// The nodes that the cluster map assigns replicas to.
     pub replicas: Vec<u64>,
     pub epoch: u64,
     pub leader: Option<u64>,
     pub term: u64,
     pub voters: Vec<u64>,
     pub learners: Vec<u64>,
-    /// Whether a change of members is under way. `voters` then lists the old and the new, and may need both majorities.
+    /// Whether a membership change is in progress. If so, `voters` lists old and new members, and both majorities may
+    /// be required.
     #[serde(default)]
     pub members_changing: bool,
     pub sales: u64,
-    /// One per replica that answered.
+    /// One entry for each replica that responded.
     pub members: Vec<MemberView>,
 }
 
@@ -92,8 +93,8 @@ pub struct MemberView {
     pub node_id: u64,
     /// leader, follower, learner, candidate or stopped.
     pub state: String,
-    /// How its digest compares: agrees, disputed (nobody knows who is right), differs (stopped
-    /// until it is rebuilt) or rebuilding; empty before it was compared.
+    /// The result of the digest comparison: agrees, disputed (the correct replica is unknown), differs (stopped until
+    /// rebuilt) or rebuilding. Empty before the first comparison.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub digest: String,
     /// The log index at which it agreed or was disputed.
@@ -111,7 +112,7 @@ pub struct MemberView {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct GroupList {
     pub groups: Vec<GroupView>,
-    /// Nodes that did not answer in time: their replicas are missing above.
+    /// Nodes that did not respond in time. Their replicas are not listed.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub silent_nodes: Vec<u64>,
 }

@@ -23,7 +23,7 @@ pub struct KeyView {
     pub operator: bool,
     #[serde(default)]
     pub role: String,
-    /// Of whose events; empty: of all.
+    /// The organiser that the key is limited to. Empty means all events.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub organiser: String,
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -32,12 +32,12 @@ pub struct KeyView {
     pub until: Option<String>,
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub holder: String,
-    /// Whether it is a person who logs in with a password: then `key_id` is their name.
+    /// Whether this is a user with a password. If so, `key_id` is the username.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub logs_in: bool,
 }
 
-/// A token that stands for a key until its end.
+/// An access token, which can be used in place of a key until it expires.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct LoggedIn {
     pub token: String,
@@ -49,11 +49,11 @@ pub struct KeyList {
     pub keys: Vec<KeyView>,
 }
 
-/// A new key: the only time its secret is shown.
+/// A new key. Its secret is shown only once.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct NewKey {
     #[serde(flatten)]
     pub view: KeyView,
-    /// The key, or a person's new password.
+    /// The API key, or the user's new password.
     pub key: String,
 }

@@ -3,25 +3,25 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// Payments through providers that are not at rest, at most 1,000 of them.
+/// Pending payments, pending refunds and unmatched funds. At most 1,000 are listed.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Payments {
-    /// Payments for which a provider may take money.
+    /// The number of payments that a provider may still collect.
     pub open: u32,
-    /// Orders of which money goes back.
+    /// The number of orders with a pending refund.
     pub owing: u32,
-    /// Orders with money that somebody has to look at.
+    /// The number of orders with unmatched funds that need review.
     pub unmatched: u32,
     pub payments: Vec<Payment>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Payment {
-    /// Where payments of several events are listed.
+    /// Present when the list covers several events.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub event_id: Option<u64>,
     pub order_id: String,
-    /// awaiting, paid, over, or unknown: nobody has placed such an order, or there is no such event.
+    /// awaiting, paid, over, or unknown if the order or event does not exist.
     pub state: String,
     pub provider: String,
     /// The price, in minor units.
@@ -33,7 +33,7 @@ pub struct Payment {
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Charge {
-    /// The provider's name for it.
+    /// The provider's ID for the charge.
     pub charge: String,
     pub amount: i64,
     pub currency: String,

@@ -7,29 +7,29 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Prices {
     pub event_id: u64,
-    /// Counted from 1 on.
+    /// The version, starting at 1.
     pub version: u32,
     pub currency: String,
-    /// Categories with prices that the event's plan does not have.
+    /// Priced categories that are not in the event's seating plan.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub not_in_plan: Vec<String>,
-    /// The file as it was put.
+    /// The file as it was uploaded.
     pub file: String,
 }
 
-/// What an event's paid orders have brought in. Amounts are in minor units of the currency.
+/// The revenue from an event's paid orders. Amounts are in minor units.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Earnings {
     pub event_id: u64,
     pub currency: String,
-    /// Of the currency: 1234 with 2 of them is 12.34.
+    /// The currency's decimal places. With 2, the amount 1234 means 12.34.
     pub decimals: u8,
     pub orders: u32,
-    /// Placed before there was a price list.
+    /// The number of orders placed before the event had a price list.
     pub orders_without_price: u32,
-    /// Sum that buyers paid, with fees and taxes.
+    /// The total that buyers paid, including fees and taxes.
     pub total: i64,
-    /// Within the total.
+    /// The tax included in the total.
     pub tax: i64,
     pub earned: Vec<Earned>,
 }
@@ -40,6 +40,6 @@ pub struct Earned {
     pub ticket_type: String,
     pub channel: u16,
     pub tickets: u32,
-    /// After all rules, without fees.
+    /// The amount after all price rules, excluding fees.
     pub amount: i64,
 }

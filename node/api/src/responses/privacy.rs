@@ -9,13 +9,14 @@ use serde::Serialize;
 pub struct Privacy {
     pub real_names: bool,
     pub purposes: Vec<PurposeTerm>,
-    /// The event's start or the end of its entry. Retention counts from here, or from an entry's arrival if that is later.
+    /// The event's start or the end of check-in. Retention runs from this time, or from when the data was received if
+    /// that is later.
     pub counted_from: Option<String>,
-    /// The entries that are kept now, that were erased on request, and whose retention has ended.
+    /// The number of entries currently stored.
     pub entries: u32,
     pub erased: u32,
     pub expired: u32,
-    /// The times that entries were exported or shown to staff unmasked.
+    /// How many times entries were exported or shown to staff unmasked.
     pub readings: u64,
 }
 
@@ -32,36 +33,37 @@ pub struct PersonalEntries {
     pub entries: Vec<PersonalEntry>,
 }
 
-/// What one call has said about a person.
+/// The personal data that one request supplied.
 #[derive(Serialize, JsonSchema)]
 pub struct PersonalEntry {
     pub entry: String,
     pub event_id: u64,
     pub partner_id: u32,
     pub purpose: String,
-    /// The organiser's words for the purpose when the entry came.
+    /// The organiser's statement of purpose when the data was received.
     pub statement: String,
     pub given_at: String,
     pub kept_until: String,
     pub order_id: Option<String>,
-    /// The ticket's place in its order, counted from 1.
+    /// The ticket's position in its order, starting at 1.
     pub place: Option<u32>,
-    /// Those that are not empty of: subject, name, language, mail, phone, paper_to, invoice_to, document.
+    /// The non-empty fields among `subject`, `name`, `language`, `mail`, `phone`, `paper_to`, `invoice_to` and
+    /// `document`.
     pub texts: BTreeMap<String, String>,
 }
 
 #[derive(Serialize, JsonSchema)]
 pub struct Erased {
-    /// The number of entries that this call has erased.
+    /// The number of entries that this request erased.
     pub erased: u32,
     pub erasure: Erasure,
 }
 
 #[derive(Serialize, JsonSchema)]
 pub struct Erasure {
-    /// Names the erasure, and says nothing about the person.
+    /// Identifies the erasure without revealing anything about the person.
     pub receipt: String,
-    /// No file of any node keeps anything of what was erased.
+    /// Whether the erased data has been removed from the files of every node.
     pub is_complete: bool,
     pub scrubbed_nodes: Vec<u64>,
     pub pending_nodes: Vec<u64>,

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use super::seats::Place;
 
-/// An order, as this node's index has it.
+/// An order from this node's index.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct OrderRow {
     pub order_id: String,
@@ -14,19 +14,19 @@ pub struct OrderRow {
     pub partner_id: u32,
     pub channel: u16,
     pub buyer: String,
-    /// The same key as text, where the partner chose one.
+    /// The buyer key as text, if the partner chose one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub buyer_key: Option<String>,
     /// paid or cancelled.
     pub state: String,
     pub seats: u32,
     pub placed_at: String,
-    /// Which seats; told of one order, not in lists.
+    /// The order's seats. Omitted in lists.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub places: Vec<Place>,
 }
 
-/// A hold, as this node's index has it.
+/// A hold from this node's index.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct HoldRow {
     pub hold_id: String,
@@ -34,7 +34,7 @@ pub struct HoldRow {
     pub partner_id: u32,
     pub channel: u16,
     pub buyer: String,
-    /// The same key as text, where the partner chose one.
+    /// The buyer key as text, if the partner chose one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub buyer_key: Option<String>,
     /// held, released, expired or confirmed.
@@ -42,7 +42,7 @@ pub struct HoldRow {
     pub seats: u32,
     pub placed_at: String,
     pub deadline: String,
-    /// Which seats; told of one hold, not in lists, and not once it has ended unpaid.
+    /// The hold's seats. Omitted in lists, and after the hold has ended unpaid.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub places: Vec<Place>,
 }
@@ -50,15 +50,14 @@ pub struct HoldRow {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct OrderPage {
     pub orders: Vec<OrderRow>,
-    /// Give it back as `page` for more; absent on the last page.
+    /// Pass this as `page` to get the next page. Absent on the last page.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub next_page: Option<String>,
-    /// Events whose orders may be missing, because the node's index is behind (in a rush: at least 1); absent when
-    /// there are none.
+    /// The number of events whose orders may be missing because the index is behind (at least 1 under heavy load).
+    /// Absent if 0.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub events_missing: usize,
-    /// Events whose orders are missing, because they have no replica on the node that was asked;
-    /// absent when there are none.
+    /// The number of events whose orders are missing because this node has no replica of them. Absent if 0.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub events_elsewhere: usize,
 }

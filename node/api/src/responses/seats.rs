@@ -9,15 +9,15 @@ use crate::requests::Span;
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Blocked {
     pub event_id: u64,
-    /// In all.
+    /// The total number of blocked seats.
     pub seats: u64,
-    /// Of these, those that are kept for nothing that was said.
+    /// The number of seats blocked without a reason.
     pub without_purpose: u64,
-    /// By name.
+    /// The blocked seats for each reason, sorted by reason.
     pub purposes: Vec<Kept>,
 }
 
-/// Seats that are kept for one purpose.
+/// Seats that are blocked for one reason.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Kept {
     pub purpose: String,
@@ -28,16 +28,16 @@ pub struct Kept {
     pub places: Vec<Place>,
 }
 
-/// Seats side by side as the plan names them; standing places have a section and a count.
+/// Adjacent seats, with their names from the plan. Standing tickets have only a section and a count.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Place {
     pub section: String,
     pub row: String,
-    /// The number of the first, and of the last.
+    /// The number of the first seat.
     pub first: String,
     pub last: String,
     pub count: u32,
-    /// The name as `block` and `unblock` take it.
+    /// The name in the form that `block` and `unblock` accept.
     pub name: String,
 }
 
@@ -57,19 +57,19 @@ pub struct Category {
     pub color: String,
 }
 
-/// A section's number everywhere else is its index in the layout.
+/// A section. Other requests identify it by its index in the layout.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct Section {
     pub name: String,
-    /// Of general admission, else 0.
+    /// The capacity of a general admission section. Otherwise 0.
     pub capacity: u32,
     pub category: u32,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub outline: Vec<f64>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub rows: Vec<Row>,
-    /// Instead of rows when `form=positions`: x, y and category of each seat in turn, x and y in
-    /// tenths of the plan's unit. For drawing.
+    /// Replaces the rows when `form=positions`. Lists x, y and category for each seat, with x and y in tenths of the
+    /// plan's unit.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub positions: Vec<i64>,
 }
@@ -110,8 +110,8 @@ pub struct Seats {
     pub sections: Vec<SectionSeats>,
 }
 
-/// Bit planes in base64: seat n is bit n % 8 (least significant first) of byte n / 8. A seat in no
-/// plane is free. General admission has counts alone.
+/// Bitmaps in base64: seat n is bit n % 8 (least significant first) of byte n / 8. A seat in no bitmap is available.
+/// General admission has only counts.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct SectionSeats {
     pub section: u32,
@@ -125,15 +125,15 @@ pub struct SectionSeats {
     pub blocked_count: u32,
 }
 
-/// One message of the change feed: the revision after it, and the changes in sequence.
+/// One message of the change feed: the changes in order, and the resulting revision.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Changes {
     pub revision: u64,
     pub changes: Vec<SeatsChange>,
 }
 
-/// Seats `first` to `first + count - 1` went from one state to another; in general admission only
-/// the count means something. States: free, held, sold, blocked.
+/// A state change of seats `first` to `first + count - 1`. For general admission, only the count is meaningful. The
+/// states are `free`, `held`, `sold` and `blocked`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct SeatsChange {
     pub revision: u64,

@@ -6,23 +6,23 @@ use serde::{Deserialize, Serialize};
 
 use crate::shedding::Class;
 
-/// The last class of calls that is shed; absent: none is.
+/// The load shedding status. Each class is the last one being shed, and is absent if none is.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Shedding {
-    /// On all nodes.
+    /// Manual shedding, on all nodes.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub by_hand: Option<Class>,
-    /// The end of that, RFC 3339.
+    /// When manual shedding ends (RFC 3339).
     #[serde(skip_serializing_if = "Option::is_none")]
     pub until: Option<String>,
-    /// The node that answers.
+    /// The node that responded.
     pub node_id: u64,
-    /// On that node.
+    /// Automatic shedding, on the node that responded.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub by_pressure: Option<Class>,
 }
 
-/// The breakers of the node that answers.
+/// The circuit breakers of the node that responded.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct BreakerList {
     pub node_id: u64,
@@ -36,8 +36,8 @@ pub struct BreakerView {
     /// The time until which it is held open, RFC 3339.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub until: Option<String>,
-    /// Failures in a row.
+    /// The number of consecutive failures.
     pub failures: u32,
-    /// Calls that were put off since the node started.
+    /// The number of calls deferred since the node started.
     pub deferred: u64,
 }

@@ -3,14 +3,14 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// Whether a ticket's code opens the gate.
+/// Whether a ticket code is valid.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct TicketCheck {
     pub is_good: bool,
-    /// Of a code that is not good.
+    /// Why the code is not valid.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub why: String,
-    /// As people read it, like 1042-3.
+    /// The ticket number, such as 1042-3.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub number: String,
     #[serde(default, skip_serializing_if = "String::is_empty")]
@@ -20,10 +20,10 @@ pub struct TicketCheck {
     pub is_rotating: bool,
 }
 
-/// The key by which scanners know an event's codes.
+/// The public key that scanners use to verify an event's ticket codes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct ScannerKey {
     pub event_id: u64,
-    /// Base64 of its PEM text, as scanners take it.
+    /// The PEM text in base64, as scanners expect it.
     pub public_key: String,
 }

@@ -5,11 +5,11 @@ use serde::{Deserialize, Serialize};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Upgrade {
-    /// What the cluster's logs and snapshots may hold now.
+    /// The current format level of the cluster's logs and snapshots.
     pub log_level: u32,
-    /// What they may hold once the upgrade is finished.
+    /// The level after the upgrade is finished.
     pub highest_log_level: u32,
-    /// Nothing is left to do.
+    /// Whether the upgrade is complete.
     pub finished: bool,
     pub nodes: Vec<UpgradedNode>,
 }
@@ -17,10 +17,10 @@ pub struct Upgrade {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct UpgradedNode {
     pub node_id: u64,
-    /// The highest log level that the node's version of onsale knows; absent: it does not answer.
+    /// The highest log level that the node's version supports. Absent if the node does not respond.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub knows_log_level: Option<u32>,
-    /// What keeps the upgrade from being finished, if it is this node.
+    /// Why this node prevents the upgrade from finishing, if it does.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub missing: String,
 }

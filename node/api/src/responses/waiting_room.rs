@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::requests::QueueLane;
 
-/// The waiting room of an event, as its leader has it.
+/// An event's waiting room, as reported by its leader.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct Queue {
     pub event_id: u64,
@@ -15,35 +15,35 @@ pub struct Queue {
     pub closed: bool,
     pub lobby_at: String,
     pub opens_at: String,
-    /// Of the seed by which the lobby is shuffled.
+    /// The commitment to the seed that shuffles the lobby.
     pub commitment: String,
     pub beacon: bool,
-    /// Have come, whatever became of them.
+    /// The total number of visitors who have joined.
     pub joined: u64,
     pub waiting: u64,
-    /// Were ever let in.
+    /// The total number of visitors who have been admitted.
     pub released: u64,
-    /// Have a pass and have not used it.
+    /// The number of admitted visitors with an unused pass.
     pub at_the_desk: u64,
     pub served: u64,
-    /// Let their pass run out unused.
+    /// The number of visitors whose pass expired unused.
     pub no_shows: u64,
     pub left: u64,
     pub removed: u64,
-    /// Of all who came: the share that went away before they bought; absent while nobody came.
+    /// The share of all visitors who left without buying. Absent until a visitor joins.
     pub abandonment: Option<f64>,
-    /// Visitors a second, over the last seconds.
+    /// Visitors joining per second, over the last few seconds.
     pub inflow_per_s: f64,
     pub outflow_per_s: f64,
     pub outflow_target_per_s: f64,
-    /// Passes a second that the sale can serve; absent while not known.
+    /// The passes per second that the sale can serve. Absent if unknown.
     pub capacity_per_s: Option<f64>,
-    /// Of those let in whose pass was used or has ended: the share that bought.
+    /// The share of visitors who bought, among those whose pass was used or has expired.
     pub conversion: Option<f64>,
     pub free: u64,
     pub held: u64,
     pub sold: u64,
-    /// At the pace of the last seconds; absent while nothing sells.
+    /// Seconds until the event sells out at the current rate. Absent while nothing is selling.
     pub sell_out_in_s: Option<u64>,
     pub pass_life_s: u32,
     pub pass_tickets: u16,
@@ -62,14 +62,14 @@ pub struct QueueLaneView {
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct PassKeyList {
-    /// The newest last.
+    /// The keys, oldest first.
     pub keys: Vec<PassKeyView>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct PassKeyView {
     pub key_id: String,
-    /// Ed25519, hexadecimal.
+    /// An Ed25519 key, in hexadecimal.
     pub public_key: String,
     pub made_at: String,
 }

@@ -220,7 +220,8 @@ impl Recorder {
         } else if matches!(timeout(RECORD_LIMIT, task).await, Ok(Ok(true))) {
             Ok(())
         } else if self.method == Method::GET {
-            let why = "this is handed out only with an audit record, and the root group takes none at the moment";
+            let why = "this request must be audited, but the root group cannot write the audit \
+                 record: try again later";
             Err(Problem::new(Reason::NoLeader, why))
         } else {
             Err(Problem::unknown_outcome())
@@ -245,7 +246,7 @@ impl Recorder {
         Some(self.runtime.spawn(author::within(Some(author), async move {
             let recorded = admin.record_call().await;
             let warn =
-                |why: &MapFailure| tracing::warn!(target: LOG_TARGET, call, %why, "a call may lack its audit record");
+                |why: &MapFailure| tracing::warn!(target: LOG_TARGET, call, %why, "the audit record of a request may be missing");
             recorded.inspect_err(warn).is_ok()
         })))
     }
