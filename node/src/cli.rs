@@ -9,7 +9,7 @@ use clap::{CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
 #[command(
     name = "onsale",
     version,
-    about = "A replicated on-sale engine for tickets"
+    about = "A ticketing backend for high-demand on-sales"
 )]
 pub struct Cli {
     #[command(subcommand)]
@@ -20,41 +20,41 @@ pub struct Cli {
 pub enum Command {
     /// Run a node.
     Serve(onsale::commands::serve::Args),
-    /// Manage a cluster from a shell.
+    /// Manage events, orders and the cluster.
     Ctl(Box<ctl::Args>),
-    /// Scan tickets at a door, with or without a network: one code a line.
+    /// Check tickets in at a gate, online or offline. Reads one code per line.
     Gate(ctl::check_in::Args),
-    /// Watch three real nodes sell out a venue while their leader is killed.
+    /// Sell out a venue on three local nodes while their leader is killed.
     Demo(tools::demo::Args),
-    /// Make and look at the certificates of a cluster's nodes and callers.
+    /// Create and inspect TLS certificates for nodes and clients.
     Certs(onsale::commands::certs::Args),
-    /// Make one node's data folder from a backup, as it was at any moment.
+    /// Restore a node's data directory from a backup, to any point in time.
     Restore(onsale::commands::restore::Args),
-    /// Check a backup: no hole, checksums, and a replay that comes to the cluster's digests.
+    /// Verify a backup: check for gaps and bad checksums, then replay it and compare digests.
     VerifyBackup(onsale::commands::verify_backup::Args),
-    /// Restore a backup into a temporary folder: prints the orders, the seconds taken and the seconds lost.
+    /// Test a restore in a temporary directory, and report the recovery time and data loss.
     BackupDrill(onsale::commands::backup_drill::Args),
-    /// Check an export of the audit trails against checkpoints that you kept.
+    /// Verify an audit log export against saved checkpoints.
     VerifyAudit(onsale_audit::command::Args),
-    /// Check a lobby's shuffle from its published evidence.
+    /// Verify a waiting room's shuffle from its published evidence.
     VerifyQueue(ctl::verify_queue::Args),
-    /// Measure the speed of three real nodes.
+    /// Benchmark a local cluster.
     Bench(tools::bench::Args),
-    /// Show which share of the tickets touts get under each setting of a waiting room.
+    /// Simulate the share of tickets that touts get under different waiting-room settings.
     SimulateCrowd(tools::crowd::Args),
-    /// Play a finished on-sale again from a backup, and show what other settings would have changed.
+    /// Replay a finished on-sale from a backup, and compare the effect of other settings.
     Replay(tools::replay::Args),
-    /// Be a payment provider for trials: no money moves.
+    /// Run a sandbox payment provider. No real money moves.
     SandboxPay(tools::sandbox::Args),
-    /// Be a CAPTCHA service for trials: a token says whether it passes.
+    /// Run a sandbox CAPTCHA service. Each token determines its own result.
     SandboxCaptcha(tools::sandbox_captcha::Args),
-    /// Make one payment and refund it at a real provider, to check an account.
+    /// Test a payment provider account by making one payment and refunding it.
     TryProvider(tools::try_provider::Args),
     /// Download a day's statement from a payment provider.
     FetchStatement(tools::try_provider::StatementArgs),
-    /// Print the script that lets a shell complete these commands: `source <(onsale completion bash)`.
+    /// Print a shell completion script, for example `source <(onsale completion bash)`.
     Completion {
-        /// The shell that is to read the script.
+        /// Shell to generate the script for.
         #[arg(ignore_case = true)]
         shell: clap_complete::Shell,
     },
@@ -116,7 +116,7 @@ fn usage_line(text: &str) -> String {
         .filter_map(|mark| text.find(mark))
         .min();
     let what = one_line(&text[..end.unwrap_or(text.len())]);
-    format!("{what} (--help tells more)")
+    format!("{what} (see --help)")
 }
 
 /// Messages of libraries may go over lines.

@@ -14,25 +14,25 @@ use crate::{Shown, tables};
 
 #[derive(Subcommand, Debug)]
 pub enum AfterSaleCommand {
-    /// An event's rules for entry, returns, resale, commission and post.
+    /// Manage an event's policy for entry, refunds, resale, commission and notifications.
     #[command(subcommand)]
     Policy(Policy),
-    /// Tickets that come back; postponed and cancelled events.
+    /// Refund tickets, and postpone or cancel events.
     #[command(subcommand)]
     Returns(Returns),
-    /// Show how many tickets have entered, and the conflicts of gates without a network.
+    /// Show the number of check-ins, and conflicts between offline gates.
     Entries {
-        /// The event's number.
+        /// Event ID or unique name.
         event: u64,
     },
-    /// Webhooks and notices.
+    /// Inspect and redeliver webhooks, emails and SMS messages.
     #[command(subcommand)]
     Post(Post),
-    /// List the unusual orders that nobody has looked at.
+    /// List unusual orders that have not been reviewed.
     Unusual {
-        /// The event's number.
+        /// Event ID or unique name.
         event: u64,
-        /// First mark all up to this number as looked at.
+        /// First mark the entries up to this number as reviewed.
         #[arg(long, value_name = "NUMBER")]
         reviewed: Option<u32>,
     },
@@ -40,58 +40,58 @@ pub enum AfterSaleCommand {
 
 #[derive(Subcommand, Debug)]
 pub enum Policy {
-    /// Set the policy from a file like config/policies/theatre.toml. Orders keep the terms they were bought under.
+    /// Set the policy from a file. Existing orders keep their purchase terms.
     Set {
-        /// The event's number.
+        /// Event ID or unique name.
         event: u64,
-        /// The policy, in TOML.
+        /// Policy file (TOML), such as `config/policies/theatre.toml`.
         file: PathBuf,
     },
-    /// Print the policy in force.
+    /// Print the current policy.
     Show {
-        /// The event's number.
+        /// Event ID or unique name.
         event: u64,
     },
 }
 
 #[derive(Subcommand, Debug)]
 pub enum Returns {
-    /// Show what has come back and how far a cancellation has got, or one order with its tickets.
+    /// Show refund totals and the progress of a cancellation, or one order with its tickets.
     Show {
-        /// The event's number.
+        /// Event ID or unique name.
         event: u64,
-        /// The order's id.
+        /// Order ID.
         order: Option<String>,
     },
-    /// Refund tickets of an order in full, whatever the policy says.
+    /// Refund an order's tickets in full, regardless of the policy.
     TakeBack {
-        /// The event's number.
+        /// Event ID or unique name.
         event: u64,
-        /// The order's id.
+        /// Order ID.
         order: String,
-        /// The tickets' places in the order, like 1,3. The default is all.
+        /// Positions of the tickets in the order, such as 1,3. Defaults to all tickets.
         #[arg(long, value_delimiter = ',')]
         places: Vec<u16>,
-        /// The reason, for the operators' log.
+        /// Reason for the refund, which is logged.
         #[arg(long)]
         reason: String,
     },
-    /// Move the event. Buyers are told and may return their tickets in full; nothing is refunded unasked.
+    /// Postpone the event. Buyers are notified and can request a full refund.
     Postpone {
-        /// The event's number.
+        /// Event ID or unique name.
         event: u64,
-        /// The new start, like 2027-06-01T19:30+02:00.
+        /// New start time, such as 2027-06-01T19:30+02:00.
         #[arg(long)]
         to: String,
-        /// The end of full refunds.
+        /// Deadline for requesting a full refund.
         #[arg(long)]
         answer_until: String,
     },
-    /// Cancel the event and refund every order. Nothing undoes this.
+    /// Cancel the event and refund every order. This cannot be undone.
     CancelEvent {
-        /// The event's number.
+        /// Event ID or unique name.
         event: u64,
-        /// The event's name, as a guard against a wrong number.
+        /// The event's name, as confirmation.
         #[arg(long)]
         name: String,
     },
@@ -99,18 +99,18 @@ pub enum Returns {
 
 #[derive(Subcommand, Debug)]
 pub enum Post {
-    /// Show how far each destination has got.
+    /// Show the delivery progress of each destination.
     Show {
-        /// The event's number.
+        /// Event ID or unique name.
         event: u64,
     },
-    /// Send letters again, under their old ids.
+    /// Redeliver notifications with their original IDs.
     Rewind {
-        /// The event's number.
+        /// Event ID or unique name.
         event: u64,
-        /// The destination's name.
+        /// Destination name.
         destination: String,
-        /// The sequence number of the last letter that need not be sent again; 0 sends all.
+        /// Redeliver everything after this sequence number. Use 0 to redeliver all notifications.
         #[arg(long)]
         through: u32,
     },
@@ -124,7 +124,7 @@ pub fn run(client: &Client, noun: AfterSaleCommand) -> anyhow::Result<Shown> {
             let applied: Applied = client.put_text(&format!("/v1/events/{event}/policy"), text)?;
             Shown::new(
                 &applied,
-                format!("event {event} has the policy; earlier orders keep their terms"),
+                format!("event {event}: policy set. Existing orders keep their purchase terms"),
             )?
         }
         AfterSaleCommand::Policy(Policy::Show { event }) => {

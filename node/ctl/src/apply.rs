@@ -33,7 +33,8 @@ pub fn run(client: &Client, apply: Apply) -> anyhow::Result<Shown> {
     let Apply { file, yes } = apply;
     if client.has_idempotency_key() {
         bail!(
-            "one key is for one change, and this makes several: leave out --idempotency-key. It may be repeated"
+            "--idempotency-key covers one change, but this command makes several. Omit it: \
+             the command is safe to repeat"
         );
     }
     let wanted = file::read(&file)?;
@@ -52,7 +53,7 @@ fn apply_one(client: &Client, wanted: &Wanted, yes: bool) -> anyhow::Result<Show
     };
     if !others.is_empty() {
         let what =
-            format!("{others}. To move one of them, say `event = NUMBER` in place of `another`");
+            format!("{others}. To reschedule one of them, replace `another` with `event = ID`");
         stays.push(what);
     }
     let mut report = Report {
@@ -61,7 +62,7 @@ fn apply_one(client: &Client, wanted: &Wanted, yes: bool) -> anyhow::Result<Show
         stays,
         applied: true,
     };
-    let stays = (report.stays.iter()).map(|what| format!("\n  as it is: {what}"));
+    let stays = (report.stays.iter()).map(|what| format!("\n  left unchanged: {what}"));
     let stays: String = stays.collect();
     if steps.is_empty() {
         let said = format!("{name}: nothing is to be changed{stays}");
@@ -80,7 +81,10 @@ fn apply_one(client: &Client, wanted: &Wanted, yes: bool) -> anyhow::Result<Show
             match report.event_id {
                 Some(event) if at > 0 => {
                     let before = before.join("; ");
-                    format!("event {event}: this is done: {before}. But it cannot {what}")
+                    format!(
+                        "event {event} was only partly updated. Completed: {before}. Cannot \
+                         {what}"
+                    )
                 }
                 _ => format!("cannot {what}"),
             }
@@ -96,7 +100,7 @@ fn is_wanted(plan: &str) -> anyhow::Result<bool> {
     if !std::io::stdin().is_terminal() || !std::io::stderr().is_terminal() {
         return Ok(false);
     }
-    eprint!("{plan}\nDo it? [y/N] ");
+    eprint!("{plan}\nApply these changes? [y/N] ");
     std::io::stderr().flush()?;
     let mut answer = String::new();
     std::io::stdin().read_line(&mut answer)?;
@@ -128,7 +132,7 @@ fn find(client: &Client, wanted: &EventFile) -> anyhow::Result<(Option<EventSumm
                 event.event_id,
                 local_time::repeated(starts_at)
             ),
-            None => format!("event {} at no known time", event.event_id),
+            None => format!("event {} without a start time", event.event_id),
         });
         told.collect::<Vec<_>>().join(", ")
     };
@@ -137,12 +141,13 @@ fn find(client: &Client, wanted: &EventFile) -> anyhow::Result<(Option<EventSumm
         [event] => get(event.event_id),
         [] if named.is_empty() || wanted.another => Ok((None, told(&named))),
         [] => bail!(
-            "{name:?} is there at another time: {}. To move it say `event = NUMBER` in the file; for another \
-             evening, `another = true`",
+            "{name:?} already exists with another start time: {}. To reschedule it, set \
+             `event = ID` in the file. To add a performance, set `another = true`",
             told(&named)
         ),
         _ => bail!(
-            "several events are called {name:?}: {}. Say which with `event = NUMBER` in the file",
+            "several events are named {name:?}: {}. Choose one with `event = ID` in the \
+             file",
             told(&same)
         ),
     }

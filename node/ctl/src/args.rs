@@ -13,7 +13,7 @@ pub use events::{Apply, Change, ChannelChange, Create, Events, RuleChanges, Seat
 /// Manage a cluster through any of its nodes.
 #[derive(ClapArgs, Debug)]
 pub struct Args {
-    /// HTTP address of any node.
+    /// URL of any node's HTTP API.
     #[arg(
         long,
         global = true,
@@ -21,7 +21,7 @@ pub struct Args {
         default_value = "http://127.0.0.1:7200"
     )]
     pub url: String,
-    /// An operator's key.
+    /// API key.
     #[arg(
         long,
         global = true,
@@ -30,16 +30,16 @@ pub struct Args {
         default_value = ""
     )]
     pub key: String,
-    /// Who signed the node's certificate, a PEM file like certs/nodes.pem; without it whom this machine trusts.
+    /// CA certificate (PEM) used to verify the node. Defaults to the system trust store.
     #[arg(long, global = true, env = "ONSALE_AUTHORITY", value_name = "FILE")]
     pub authority: Option<PathBuf>,
-    /// Show this certificate instead of a key: the folder that `onsale certs caller` made.
+    /// Authenticate with a client certificate: the directory created by `onsale certs caller`.
     #[arg(long, global = true, env = "ONSALE_CERTIFICATE", value_name = "DIR")]
     pub certificate: Option<PathBuf>,
     /// Print JSON instead of tables.
     #[arg(long, global = true)]
     pub json: bool,
-    /// Repeat a command whose outcome is unknown: the key it printed, a UUIDv7.
+    /// Safely retry a command whose outcome is unknown, using the key (a UUIDv7) that it printed.
     #[arg(long, global = true, value_name = "UUID")]
     pub idempotency_key: Option<String>,
     #[command(subcommand)]
@@ -48,117 +48,117 @@ pub struct Args {
 
 #[derive(Subcommand, Debug)]
 pub enum Noun {
-    /// Events and their sales.
+    /// Create events and control their sales.
     Events {
         #[command(subcommand)]
         verb: Events,
     },
-    /// Seating plans. Needs no node.
+    /// Validate seating plans. Works offline.
     Plan {
         #[command(subcommand)]
         verb: Plan,
     },
-    /// Price lists: check them, and sell events by them.
+    /// Validate, preview and set price lists.
     Prices {
         #[command(subcommand)]
         verb: Prices,
     },
-    /// Tickets at the door.
+    /// Verify ticket codes.
     Tickets {
         #[command(subcommand)]
         verb: Tickets,
     },
-    /// Money from payment providers that is not at rest.
+    /// Inspect pending payments, pending refunds and unmatched funds.
     Payments {
         #[command(subcommand)]
         verb: Payments,
     },
     #[command(flatten)]
     AfterSaleCommand(crate::after_sale::AfterSaleCommand),
-    /// Books, settlement and reconciliation.
+    /// Manage the ledger, settlement and reconciliation.
     #[command(subcommand)]
     Money(crate::ledger::Money),
-    /// Who changed what, and signed checkpoints over it.
+    /// Search and export the audit log, and create signed checkpoints.
     #[command(subcommand)]
     Audit(super::audit::Audit),
-    /// Seats that a box office sells without a network.
+    /// Lease seats to an offline box office, and sell them.
     #[command(subcommand)]
     Leases(super::leases::Leases),
-    /// Personal data: purposes, retention, export and erasure.
+    /// Manage personal data: purposes, retention, export and erasure.
     #[command(subcommand)]
     Privacy(super::privacy::Privacy),
-    /// Orders, from the index of the node at --url.
+    /// Find, cancel and reinstate orders. Searches use the index of the node at --url.
     Orders {
         #[command(subcommand)]
         verb: Orders,
     },
-    /// Holds, from the index of the node at --url.
+    /// Find and release holds. Searches use the index of the node at --url.
     Holds {
         #[command(subcommand)]
         verb: Holds,
     },
-    /// Waiting rooms, and the keys that sign their passes.
+    /// Manage waiting rooms and the keys that sign their passes.
     Queue {
         #[command(subcommand)]
         verb: Queue,
     },
-    /// Channel partners.
+    /// Manage sales partners.
     Partners {
         #[command(subcommand)]
         verb: Partners,
     },
-    /// API keys of partners and operators.
+    /// Manage API keys and user accounts.
     Keys {
         #[command(subcommand)]
         verb: Keys,
     },
-    /// Nodes of the cluster.
+    /// Add, inspect, replace and remove nodes.
     Nodes {
         #[command(subcommand)]
         verb: Nodes,
     },
-    /// A second site that follows every group and can take over.
+    /// Manage a standby site, and fail over to it.
     #[command(subcommand)]
     Standby(super::standby::Verb),
-    /// Show how far an upgrade to a new version has come, or finish it.
+    /// Show the progress of an upgrade, or finish it.
     Upgrade {
         #[command(subcommand)]
         verb: Option<Upgrade>,
     },
-    /// Restart or upgrade one node after the other by a command of yours, and stop at the first trouble.
+    /// Restart or upgrade nodes one at a time, and stop at the first problem.
     Rollout(super::rollout::Rollout),
-    /// Behaviours for a share of the buyers, from 1 %, with automatic return.
+    /// Roll out feature flags to a percentage of buyers, with automatic rollback.
     #[command(subcommand)]
     Release(crate::feature_flags::Release),
-    /// Have all nodes refuse classes of partners' calls for a time, or show what is shed.
+    /// Shed load by temporarily rejecting classes of partner calls, or show what is being shed.
     Shed(crate::shedding::Shed),
-    /// Breakers of payment providers, CAPTCHA services and the destinations of letters.
+    /// Manage the circuit breakers of payment providers, CAPTCHA services and notification destinations.
     #[command(subcommand)]
     Breakers(crate::shedding::Breakers),
-    /// Raft groups: the root group (0) and the sale groups.
+    /// Manage Raft groups: the root group (0) and the sale groups.
     Groups {
         #[command(subcommand)]
         verb: Groups,
     },
-    /// Watch the cluster live: what needs attention, the load of each node, and how events sell.
+    /// Show a live dashboard of problems, node load and sales. Press q to quit.
     Top(super::top::Top),
-    /// Show the state of a sale's actor, for debugging.
+    /// Show the internal state of an event's sale, for debugging.
     Observe {
-        /// The event's number, as `events list` shows it.
+        /// Event ID or unique name.
         sale: u64,
     },
 }
 
 #[derive(Subcommand, Debug)]
 pub enum Plan {
-    /// Check a plan file: its seats and categories, or the place of its first fault.
+    /// Validate a seating plan, and show a summary or the location of the first error.
     Check {
-        /// The plan, in the JSON format of seats.pretix.eu.
+        /// Seating plan: a TOML sketch, or JSON in the format of seats.pretix.eu.
         file: PathBuf,
-        /// Give new ids to seats that share one, and list them.
+        /// Assign new IDs to seats with duplicate IDs, and list them.
         #[arg(long)]
         dedupe: bool,
-        /// What best seats are close to: a name in the plan, or X,Y.
+        /// Focal point for best-available seats: a name in the plan, or X,Y.
         #[arg(long, value_name = "NAME|X,Y")]
         stage: Option<String>,
     },
@@ -166,33 +166,33 @@ pub enum Plan {
 
 #[derive(Subcommand, Debug)]
 pub enum Prices {
-    /// Check a price list: what it says, or every fault with its line and column.
+    /// Validate a price list, and show a summary or every error with its line and column.
     Check {
-        /// The list, in TOML like `config/prices/theatre.toml`.
+        /// Price list (TOML), such as `config/prices/theatre.toml`.
         file: PathBuf,
         /// Also compare its categories and sections with those of this seating plan.
         #[arg(long)]
         plan: Option<PathBuf>,
     },
-    /// Tell what tickets cost together, and why.
+    /// Preview the price of a cart, with its discounts, fees and tax.
     Explain(Explain),
-    /// Sell an event by a price list from now on. Holds and orders keep the price they have.
+    /// Set an event's price list. Existing holds and orders keep their prices.
     Put {
-        /// The event's number, as `events list` shows it.
+        /// Event ID or unique name.
         event: u64,
-        /// The list, in TOML like `config/prices/theatre.toml`.
+        /// Price list (TOML), such as `config/prices/theatre.toml`.
         file: PathBuf,
     },
-    /// Show what an event's paid orders have brought in, by category, type of ticket and channel.
+    /// Show an event's revenue by category, ticket type and channel.
     Earned {
-        /// The event's number, as `events list` shows it.
+        /// Event ID or unique name.
         event: u64,
     },
-    /// Print the price list by which an event is sold, as it was put.
+    /// Print an event's price list as it was uploaded.
     Show {
-        /// The event's number, as `events list` shows it.
+        /// Event ID or unique name.
         event: u64,
-        /// An earlier list, counted from 1 on.
+        /// Print this version instead of the current one. Versions start at 1.
         #[arg(long)]
         version: Option<u32>,
     },
@@ -200,93 +200,93 @@ pub enum Prices {
 
 #[derive(Subcommand, Debug)]
 pub enum Payments {
-    /// List what is awaited, what goes back, and money that fits no order.
+    /// List pending payments, pending refunds and unmatched funds.
     List {
-        /// The event's number, as `events list` shows it. Without it: money for events that there are not.
+        /// Event ID or unique name. Omit it to list payments received for unknown events.
         event: Option<u64>,
     },
-    /// Send money back that fits no order.
+    /// Refund an unmatched payment.
     Refund {
-        /// The event's number, as `events list` shows it.
+        /// Event ID or unique name.
         event: u64,
-        /// The order's id, as `payments list` shows it.
+        /// Order ID, from `payments list`.
         order: String,
-        /// The provider's name for the money, as `payments list` shows it.
+        /// The provider's charge ID, from `payments list`.
         charge: String,
     },
 }
 
 #[derive(Subcommand, Debug)]
 pub enum Tickets {
-    /// Check a code as a scanner read it. Notes nothing: it may be checked again.
+    /// Verify a ticket code without checking the ticket in.
     Check {
-        /// The event's number, as `events list` shows it.
+        /// Event ID or unique name.
         event: u64,
         /// The text in the ticket's QR code.
         code: String,
     },
-    /// Print the key by which scanners know the event's codes.
+    /// Print the public key that scanners use to verify the event's codes.
     Key {
-        /// The event's number, as `events list` shows it.
+        /// Event ID or unique name.
         event: u64,
     },
 }
 
 #[derive(ClapArgs, Debug)]
 pub struct Explain {
-    /// The list, in TOML like `config/prices/theatre.toml`.
+    /// Price list (TOML), such as `config/prices/theatre.toml`.
     pub file: PathBuf,
-    /// Tickets as CATEGORY[:TYPE[:COUNT[:SECTION]]], like Stalls:child:2. Without a type they are of the list's first, without
-    /// a section in one that no rule names.
+    /// Tickets as `CATEGORY[:TYPE[:COUNT[:SECTION]]]`, such as Stalls:child:2. The type defaults to the first in the
+    /// list. Without a section, no section rules apply. Can be repeated.
     #[arg(long = "ticket", required = true, value_name = "TICKETS")]
     pub tickets: Vec<String>,
-    /// When they are bought, like 2026-09-01T19:30:00+02:00; without it now.
+    /// Time of purchase, such as 2026-09-01T19:30:00+02:00. Defaults to now.
     #[arg(long)]
     pub at: Option<String>,
-    /// When the event starts, like 2026-09-06T14:30:00+02:00: some rules are for certain days and hours.
+    /// Start time of the event, for rules that depend on the day or hour.
     #[arg(long)]
     pub starts_at: Option<String>,
-    /// The sales channel.
+    /// Sales channel.
     #[arg(long)]
     pub channel: Option<u16>,
-    /// The buyer's class of membership.
+    /// The buyer's membership class.
     #[arg(long)]
     pub member: Option<String>,
-    /// A code that the buyer gives.
+    /// Promo code. Can be repeated.
     #[arg(long = "code")]
     pub codes: Vec<String>,
-    /// How many tickets of each tier were sold before.
+    /// Number of tickets already sold in each tier.
     #[arg(long, default_value_t = 0)]
     pub sold: u32,
-    /// How many orders with each discount the buyer has had before.
+    /// Number of earlier orders in which the buyer used each discount.
     #[arg(long, default_value_t = 0)]
     pub used: u32,
 }
 
 #[derive(ClapArgs, Debug, Default)]
 pub struct Search {
-    /// Of this event.
+    /// Filter by event ID or unique name.
     #[arg(long)]
     pub event: Option<u64>,
-    /// Of this partner.
+    /// Filter by partner ID.
     #[arg(long)]
     pub partner: Option<u32>,
-    /// Find a buyer's: by the key that the partner uses, or by a UUID.
+    /// Filter by buyer: the partner's key for the buyer, or a UUID.
     #[arg(long)]
     pub buyer: Option<String>,
-    /// In this state.
+    /// Filter by state. Orders are paid or cancelled. Holds are held, released, expired or confirmed.
     #[arg(long)]
     pub state: Option<String>,
-    /// Placed at this time or later, like 2026-09-01T19:30.
+    /// Only those placed at or after this time, such as 2026-09-01T19:30Z.
     #[arg(long)]
     pub from: Option<String>,
-    /// Placed before this time.
+    /// Only those placed before this time.
     #[arg(long)]
     pub to: Option<String>,
-    /// Continue after an answer: its `next_page`.
+    /// Page token from the previous result (`next_page`).
     #[arg(long)]
     pub page: Option<String>,
-    /// How many to list.
+    /// Results per page, from 1 to 1,000.
     #[arg(long, value_parser = clap::value_parser!(u32).range(1..=1000))]
     pub page_size: Option<u32>,
 }
@@ -295,22 +295,23 @@ pub struct Search {
 pub enum Orders {
     /// Search orders.
     List(Search),
-    /// Show an order by its UUID.
+    /// Show an order.
     Show {
-        /// The order's UUID.
+        /// Order ID (a UUID).
         order: String,
     },
-    /// Cancel an order for the partner that sold it. Its seats are free at once; the partner refunds the money.
+    /// Cancel an order on behalf of its partner. The seats are released, and the partner refunds the buyer.
     Cancel(InItsPartnersName),
-    /// Bring back the orders, refunds and scans from after a restore point. Can be repeated; lists what no longer fits, and blocks its seats.
+    /// Reapply orders, refunds and scans from after a restore point. Reports conflicting orders and blocks their seats.
+    /// Safe to repeat.
     Reinstate(super::reinstate::Args),
 }
 
 #[derive(ClapArgs, Debug)]
 pub struct InItsPartnersName {
-    /// Its UUID.
+    /// ID of the order or hold (a UUID).
     pub id: String,
-    /// Its event, if the index of the node at --url does not know it.
+    /// Event ID or unique name. Needed only if the ID is not in the index of the node at --url.
     #[arg(long)]
     pub event: Option<u64>,
 }
@@ -319,12 +320,12 @@ pub struct InItsPartnersName {
 pub enum Holds {
     /// Search holds.
     List(Search),
-    /// Show a hold by its UUID.
+    /// Show a hold.
     Show {
-        /// The hold's UUID.
+        /// Hold ID (a UUID).
         hold: String,
     },
-    /// Release a hold for the partner that placed it. Its seats are free at once.
+    /// Release a hold on behalf of its partner. The seats become available immediately.
     Release(InItsPartnersName),
 }
 
@@ -332,14 +333,14 @@ pub enum Holds {
 pub enum Partners {
     /// List partners.
     List,
-    /// Add a partner; `keys add --partner ID` then makes its key.
+    /// Add a partner. Then create its API key with `keys add --partner ID`.
     Add {
-        /// What the partner is called.
+        /// Partner name.
         name: String,
-        /// Its number; without it the next free one.
+        /// Partner ID. Defaults to the next unused ID.
         #[arg(long)]
         id: Option<u32>,
-        /// The sales channel that its quotas count by; without it the partner's number.
+        /// Sales channel whose quotas apply to the partner. Defaults to the partner ID.
         #[arg(long)]
         channel: Option<u16>,
     },
@@ -349,36 +350,37 @@ pub enum Partners {
 pub enum Keys {
     /// List keys, without their secrets.
     List,
-    /// Make a key. It is shown only this once.
+    /// Create an API key or a user account. The secret is shown only once.
     Add {
-        /// A key for this partner.
+        /// Create a key for this partner ID.
         #[arg(long, required_unless_present_any = ["operator", "role"])]
         partner: Option<u32>,
-        /// A key for an operator.
+        /// Create a key with the operator role.
         #[arg(long, conflicts_with_all = ["partner", "role"])]
         operator: bool,
-        /// What it may do: scanner, box-office, organiser, operator, sre, auditor, or partner.
+        /// Role: scanner, box-office, organiser, operator, sre, auditor or partner.
         #[arg(long)]
         role: Option<String>,
-        /// Only for events of this organiser.
+        /// Restrict the key to this organiser's events.
         #[arg(long, value_name = "NAME")]
         organiser: Option<String>,
-        /// From when on it is good, like 2026-09-01T08:00+02:00.
+        /// Time at which the key becomes valid, such as 2026-09-01T08:00+02:00.
         #[arg(long, value_name = "TIME")]
         from: Option<String>,
-        /// Until when it is good.
+        /// Time at which the key expires.
         #[arg(long, value_name = "TIME")]
         until: Option<String>,
-        /// Who has it, for whoever reads `keys list`.
+        /// Label that identifies the key's holder in `keys list`.
         #[arg(long, value_name = "NAME")]
         holder: Option<String>,
-        /// For a person who logs in by this name. The password is read from ONSALE_PASSWORD, or made and shown once.
+        /// Create a user account with this username. The password is read from ONSALE_PASSWORD, or generated and shown
+        /// once.
         #[arg(long, value_name = "NAME")]
         log_in: Option<String>,
     },
-    /// Revoke a key at once.
+    /// Revoke a key immediately.
     Revoke {
-        /// The key's id, as `keys list` shows it.
+        /// Key ID, from `keys list`.
         key_id: String,
     },
 }
@@ -387,102 +389,103 @@ pub enum Keys {
 pub enum Nodes {
     /// List nodes with their state and addresses.
     List,
-    /// Add a node. It carries nothing until `nodes promote`.
+    /// Add a node to the cluster. It hosts no sales until you run `nodes promote`.
     Join {
-        /// The new node's number, as its own configuration has it.
+        /// ID of the new node (`node.id` in its configuration).
         node: u64,
-        /// HOST:PORT where it answers other nodes.
+        /// Address for traffic between nodes, as HOST:PORT.
         #[arg(long)]
         peer_address: String,
-        /// HOST:PORT where it answers partners.
+        /// Address of its gRPC API, as HOST:PORT.
         #[arg(long)]
         partner_address: String,
-        /// HOST:PORT where it answers operators.
+        /// Address of its HTTP API, as HOST:PORT.
         #[arg(long)]
         http_address: String,
     },
-    /// Invite a node: print what `onsale certs accept` takes on its machine, once and within an hour.
+    /// Create a single-use invitation for `onsale certs accept` on a new node. It expires after one hour.
     Invite {
-        /// The new node's number.
+        /// ID of the new node.
         node: u64,
-        /// The folder of the authorities, as `onsale certs init` made it.
+        /// CA directory created by `onsale certs init`.
         #[arg(long, value_name = "DIR", default_value = "certs")]
         certs: PathBuf,
-        /// By what partners and people will find the node; may be repeated.
+        /// Host name or IP address that clients use to reach the node. Can be repeated.
         #[arg(long = "host", value_name = "NAME")]
         hosts: Vec<String>,
     },
-    /// Let a node carry sales and vote, once it answers and has caught up.
+    /// Allow a node to host sales and vote, once it responds and has caught up.
     Promote {
-        /// The node's number, as `nodes list` shows it.
+        /// Node ID, from `nodes list`.
         node: u64,
     },
-    /// Move a node's leaderships and replicas to others, before it is patched or removed. It keeps the votes that the cluster needs.
+    /// Move leadership and replicas off a node before maintenance or removal. The node keeps any votes that the cluster
+    /// needs.
     Drain {
-        /// The node's number, as `nodes list` shows it.
+        /// Node ID, from `nodes list`.
         node: u64,
     },
-    /// Take back a node that lost its data folder and runs on an empty one. Repeat the command to see its progress.
+    /// Readmit a node that lost its data and runs on an empty data directory. Repeat the command to see its progress.
     Replace {
-        /// The node's number, as `nodes list` shows it.
+        /// Node ID, from `nodes list`.
         node: u64,
-        /// HOST:PORT where it answers other nodes, if that has changed.
+        /// The node's peer address, if it has changed.
         #[arg(long, value_name = "HOST:PORT")]
         at: Option<String>,
     },
-    /// Record a node's new addresses, after it was restarted with them. Change one node at a time.
+    /// Record a node's new addresses after restarting it with them. Change one node at a time.
     SetAddress {
-        /// The node's number, as `nodes list` shows it.
+        /// Node ID, from `nodes list`.
         node: u64,
-        /// Where it answers other nodes.
+        /// Address for traffic between nodes.
         #[arg(long, value_name = "HOST:PORT")]
         peer_address: String,
-        /// Where it answers partners [default: as the node is configured]
+        /// Address of its gRPC API. Defaults to the node's configured address.
         #[arg(long, value_name = "HOST:PORT")]
         partner_address: Option<String>,
-        /// Where it answers operators [default: as the node is configured]
+        /// Address of its HTTP API. Defaults to the node's configured address.
         #[arg(long, value_name = "HOST:PORT")]
         http_address: Option<String>,
     },
-    /// Continue from the surviving nodes after a majority is lost for good. Name a survivor with --url.
+    /// Recover from the permanent loss of a majority of nodes. Point --url at a surviving node.
     Recover {
-        /// The nodes whose data is gone, like 2,3.
+        /// IDs of the nodes whose data is lost, such as 2,3.
         #[arg(long, required = true, value_name = "NODES", value_delimiter = ',')]
         lost: Vec<u64>,
-        /// Accept that orders which only the lost nodes had are gone, and that their seats go on sale again.
+        /// Accept that orders stored only on the lost nodes are gone, and that their seats go on sale again.
         #[arg(long)]
         accept_data_loss: bool,
-        /// Accept the loss of an event that the command has named; may be repeated.
+        /// Accept the loss of an event that the command has reported. Can be repeated.
         #[arg(long, value_name = "EVENT")]
         lose_event: Vec<u64>,
     },
-    /// Remove a drained node for good.
+    /// Permanently remove a drained node.
     Remove {
-        /// The node's number, as `nodes list` shows it.
+        /// Node ID, from `nodes list`.
         node: u64,
         /// Remove it even if the cluster then tolerates fewer failures, as when three nodes become two.
         #[arg(long)]
         accept_reduced_redundancy: bool,
     },
-    /// Show what a node logs, or change it until the next start.
+    /// Show a node's log filter, or change it until the node restarts.
     LogFilter {
-        /// The node's number, as `nodes list` shows it.
+        /// Node ID, from `nodes list`.
         node: u64,
-        /// A level, then TARGET=LEVEL, like info,onsale::grpc=debug.
+        /// Default level followed by TARGET=LEVEL pairs, such as `info,onsale::grpc=debug`.
         filter: Option<String>,
     },
-    /// Show the share of calls that a node traces at random, or change it until the next start.
+    /// Show a node's trace sampling ratio, or change it until the node restarts.
     Sampling {
-        /// The node's number, as `nodes list` shows it.
+        /// Node ID, from `nodes list`.
         node: u64,
-        /// From 0 to 1: 0.01 is one in a hundred.
+        /// Ratio from 0 to 1. For example, 0.01 traces one call in a hundred.
         ratio: Option<f64>,
     },
 }
 
 #[derive(Subcommand, Debug)]
 pub enum Upgrade {
-    /// Turn on what came with the new version. Every node must run it, and none can go back afterwards.
+    /// Enable the new version's features. Every node must run it, and you cannot downgrade afterwards.
     Finish,
 }
 
@@ -490,21 +493,21 @@ pub enum Upgrade {
 pub enum Groups {
     /// List groups with their leaders and replicas.
     List,
-    /// Make another of a group's nodes its leader.
+    /// Transfer a group's leadership to another of its nodes.
     Transfer {
-        /// The group's number, as `groups list` shows it.
+        /// Group ID, from `groups list`.
         group: u32,
-        /// The node that is to lead.
+        /// ID of the new leader.
         to: u64,
     },
     /// Take a snapshot of a group on the node at --url.
     Snapshot {
-        /// The group's number, as `groups list` shows it.
+        /// Group ID, from `groups list`.
         group: u32,
     },
-    /// Rebuild the replica on the node at --url from the others, after it differed from them and was stopped.
+    /// Rebuild a diverged, stopped replica on the node at --url from the other replicas.
     Rebuild {
-        /// The group's number, as `groups list` shows it.
+        /// Group ID, from `groups list`.
         group: u32,
     },
 }

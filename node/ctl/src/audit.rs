@@ -22,16 +22,16 @@ const PAUSE: Duration = Duration::from_millis(250);
 
 #[derive(Subcommand, Debug)]
 pub enum Audit {
-    /// List people's changes and postings of money, the newest first.
+    /// Search administrative changes and ledger postings, newest first.
     Search(Query),
-    /// Take a signed checkpoint over all records. Keep it where the cluster's operators cannot change it.
+    /// Create a signed checkpoint of the audit log. Store it where the cluster's operators cannot change it.
     Checkpoint {
-        /// A new file for it.
+        /// Output file, which must not exist.
         file: PathBuf,
     },
-    /// Write all records to a file, for `onsale verify-audit`.
+    /// Export the audit log for `onsale verify-audit`.
     Export {
-        /// A new file for them.
+        /// Output file, which must not exist.
         file: PathBuf,
     },
 }
@@ -49,7 +49,11 @@ pub fn run(client: &Client, verb: Audit) -> anyhow::Result<Shown> {
                 out.write_all(signed.checkpoint.as_bytes())?;
                 Ok(signed)
             })?;
-            let said = format!("keep {}; its key is {}", file.display(), signed.key);
+            let said = format!(
+                "saved the checkpoint to {}; its key is {}",
+                file.display(),
+                signed.key
+            );
             Shown::new(&signed, said)
         }
         Audit::Export { file } => {
@@ -60,9 +64,10 @@ pub fn run(client: &Client, verb: Audit) -> anyhow::Result<Shown> {
             let verdict = onsale_audit::command::check(&file, &[], None);
             let name = file.display();
             let verdict =
-                verdict.with_context(|| format!("{name} is written, and is not sound"))?;
+                verdict.with_context(|| format!("{name} was written, but failed verification"))?;
             let said = format!(
-                "{} records in {} trails; check them with `onsale verify-audit {name} --checkpoint KEPT`",
+                "exported {} records in {} logs. Verify them with `onsale verify-audit \
+                 {name} --checkpoint FILE`",
                 verdict.records, verdict.trails
             );
             Shown::new(&verdict, said)
@@ -89,7 +94,7 @@ fn into_new<T>(
     fill: impl FnOnce(&mut BufWriter<File>) -> anyhow::Result<T>,
 ) -> anyhow::Result<T> {
     let made = File::create_new(file);
-    let made = made.with_context(|| format!("cannot make the new file {}", file.display()))?;
+    let made = made.with_context(|| format!("cannot create {}", file.display()))?;
     let mut out = BufWriter::new(made);
     let filled = fill(&mut out).and_then(|filled| {
         out.into_inner()?.sync_all()?;
@@ -103,7 +108,7 @@ fn into_new<T>(
 }
 
 fn table(page: &Page) -> String {
-    let mut table = tables::with(&["at", "event", "who", "what", "object", "outcome"]);
+    let mut table = tables::with(&["time", "event", "actor", "action", "object", "outcome"]);
     for line in &page.records {
         let event = line.event_id.map(|id| id.to_string()).unwrap_or_default();
         let cells = [line.at.clone(), event].into_iter().chain(cells(line));
@@ -111,7 +116,7 @@ fn table(page: &Page) -> String {
         table.add_row(cells.map(|cell| cell.replace(char::is_control, "\u{fffd}")));
     }
     match &page.next_page {
-        Some(next) => format!("{}\nmore with --page {next}", table.trim_fmt()),
+        Some(next) => format!("{}\nmore: --page {next}", table.trim_fmt()),
         None => table.trim_fmt(),
     }
 }

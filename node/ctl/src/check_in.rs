@@ -30,21 +30,21 @@ const RENEW_EVERY: Duration = Duration::from_secs(120);
 
 #[derive(clap::Args, Debug)]
 pub struct Args {
-    /// The event's number.
+    /// Event ID or unique name.
     event: u64,
-    /// This gate's name, like north-1.
+    /// Name of this gate, such as north-1.
     #[arg(long)]
     name: String,
-    /// The kind of text on each line. Use number and name only where staff type them.
+    /// What each input line contains. Use `number` and `name` only where staff type the input.
     #[arg(long, value_parser = ["code", "medium", "number", "name"], default_value = "code")]
     by: String,
-    /// Scan people out.
+    /// Record exits instead of entries.
     #[arg(long)]
     exit: bool,
-    /// The folder for the kit and the scans. The default is gate-EVENT-NAME.
+    /// Directory for the offline bundle and the scans. Defaults to `gate-ID-NAME`, from the event ID and the gate name.
     #[arg(long, value_name = "DIR")]
     folder: Option<PathBuf>,
-    /// HTTP addresses of nodes, separated by commas.
+    /// URLs of the nodes' HTTP APIs, separated by commas.
     #[arg(
         long,
         env = "ONSALE_URL",
@@ -52,10 +52,10 @@ pub struct Args {
         default_value = "http://127.0.0.1:7200"
     )]
     url: Vec<String>,
-    /// A scanner's key.
+    /// API key that can check tickets in, such as a scanner's.
     #[arg(long, env = "ONSALE_KEY", hide_env_values = true, default_value = "")]
     key: String,
-    /// The authority that signed the nodes' certificates, like certs/nodes.pem.
+    /// CA certificate (PEM) used to verify the nodes. Defaults to the system trust store.
     #[arg(long, env = "ONSALE_AUTHORITY", value_name = "FILE")]
     authority: Option<PathBuf>,
     /// Print a line of JSON for each scan.
@@ -113,8 +113,15 @@ pub fn run(args: Args) -> anyhow::Result<()> {
         {
             return Err(why);
         }
-        Err(why) if gate.booth().has_kit() => eprintln!("offline, deciding by the kit: {why:#}"),
-        Err(why) => return Err(why).context("a gate needs the cluster once, for its kit"),
+        Err(why) if gate.booth().has_kit() => {
+            eprintln!("offline, using the offline bundle: {why:#}")
+        }
+        Err(why) => {
+            return Err(why).context(
+                "cannot download the offline bundle. A gate must reach the cluster when it first \
+             starts",
+            );
+        }
     }
     let beside = Arc::clone(&gate);
     std::thread::spawn(move || {
@@ -153,7 +160,7 @@ pub fn run(args: Args) -> anyhow::Result<()> {
     }
     let is_behind = !gate.booth().unsent().is_empty();
     if is_behind && gate.contact().is_err() {
-        eprintln!("some scans are not uploaded: start this gate again when it has a network");
+        eprintln!("some scans have not been uploaded. Start this gate again when it is online");
     }
     Ok(())
 }
@@ -247,7 +254,7 @@ impl Gate {
                 Ok(verdict) => return booth.keep(ask, &verdict, false).map(|()| (verdict, false)),
                 Err(why) => match refusal_for_key(&why) {
                     Some(refusal) => return Ok((refusal, false)),
-                    None => eprintln!("offline, deciding by the kit: {why:#}"),
+                    None => eprintln!("offline, using the offline bundle: {why:#}"),
                 },
             }
             booth.node = None;
@@ -295,7 +302,7 @@ impl Gate {
                 .post(&format!("{}/scans", self.path), &upload)?;
             if told["unknown"] != 0 {
                 eprintln!(
-                    "{} scans are of tickets that the event does not have",
+                    "{} uploaded scans are for tickets that this event does not have",
                     told["unknown"]
                 );
             }

@@ -37,10 +37,10 @@ impl Client {
         let url = url.trim_end_matches('/');
         let is_sealed = url.starts_with("https://");
         if !is_sealed && !url.starts_with("http://") {
-            bail!("--url must be like https://127.0.0.1:7200, is {url:?}");
+            bail!("--url: {url:?} is not a valid URL, such as https://127.0.0.1:7200");
         }
         if !key.bytes().all(|byte| byte.is_ascii_graphic()) {
-            bail!("--key has characters that no key has");
+            bail!("--key contains invalid characters. Check it for spaces and line breaks");
         }
         let options = outbound::Options {
             tls: is_sealed.then(|| trust.config()).transpose()?,
@@ -84,7 +84,7 @@ impl Client {
 
     fn silence(&self, error: &ureq::Error) -> anyhow::Error {
         let hint = hint(&error.to_string());
-        anyhow!("{} does not answer: {error}{hint}", self.url)
+        anyhow!("cannot reach {}: {error}{hint}", self.url)
     }
 
     fn run(&self, request: Request<impl ureq::AsSendBody>) -> Result<Response<Body>, ureq::Error> {
@@ -163,7 +163,7 @@ impl Client {
 
     fn send(&self, method: &str, path: &str, body: Vec<u8>) -> anyhow::Result<Response<Body>> {
         if self.key.is_empty() && !self.shows_certificate {
-            bail!("an operator's key is needed: --key or ONSALE_KEY");
+            bail!("an API key is required. Pass --key or set ONSALE_KEY");
         }
         let mut request = Request::builder()
             .method(method)
@@ -188,7 +188,7 @@ impl Client {
     fn read<T: DeserializeOwned>(&self, response: Response<Body>) -> anyhow::Result<T> {
         let text = self.good(response)?;
         serde_json::from_slice(&text)
-            .map_err(|error| anyhow!("{} answered something else: {error}", self.url))
+            .map_err(|error| anyhow!("{} returned an unexpected response: {error}", self.url))
     }
 
     /// The body of a success; a problem as one line.
@@ -199,14 +199,14 @@ impl Client {
             .with_config()
             .limit(ANSWER_BYTES_MAX)
             .read_to_vec()
-            .map_err(|error| anyhow!("{} broke off: {error}", self.url))?;
+            .map_err(|error| anyhow!("cannot read the response from {}: {error}", self.url))?;
         if status.is_success() {
             return Ok(text);
         }
         match serde_json::from_slice::<Problem>(&text) {
             Ok(problem) => Err(problem.into()),
             Err(_) => bail!(
-                "{} answered with status {status}: {}",
+                "{} returned status {status}: {}",
                 self.url,
                 String::from_utf8_lossy(&text)
                     .lines()
@@ -221,17 +221,20 @@ impl Client {
 fn hint(error: &str) -> &'static str {
     let says = |words: &[&str]| words.iter().any(|word| error.contains(word));
     if says(&["UnknownIssuer", "BadSignature"]) {
-        "; another authority has signed its certificate: --authority names that one's file, like certs/nodes.pem"
+        ". Its certificate is signed by an unknown CA. Pass the CA certificate with \
+         --ca-cert, such as certs/nodes.pem"
     } else if says(&["InvalidContentType"]) {
-        "; it speaks without TLS: --url http://…"
+        ". The node does not use TLS. Use --url http://…"
     } else if says(&["CertificateExpired"]) {
-        "; your certificate has ended or has not begun: `onsale certs caller KEY_ID` makes a new one"
+        ". Your certificate has expired or is not yet valid. Create a new one with `onsale \
+         certs caller KEY_ID`"
     } else if says(&["UnknownCA", "DecryptError"]) {
-        "; your certificate is of another cluster: `onsale certs caller KEY_ID` makes one for this one"
+        ". Your certificate belongs to another cluster. Create one for this cluster with \
+         `onsale certs caller KEY_ID`"
     } else if says(&["not valid for name"]) {
-        "; `onsale certs node ID --host NAME` adds the name"
+        ". Add the name with `onsale certs node ID --host NAME`"
     } else if says(&["certificate expired"]) {
-        "; `onsale certs node ID` makes a new one"
+        ". Renew it with `onsale certs node ID`"
     } else {
         ""
     }

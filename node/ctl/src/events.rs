@@ -39,7 +39,7 @@ pub fn run(client: &Client, verb: Events) -> anyhow::Result<Shown> {
         Events::Change(change) => described(client, change),
         Events::Delete { event } => {
             client.order("DELETE", &format!("/v1/events/{event}"), &json!({}))?;
-            Ok(Shown::done(&format!("event {event} is deleted")))
+            Ok(Shown::done(&format!("event {event} was deleted")))
         }
         Events::Open { event } => command(client, event, "open"),
         Events::Pause { event } => command(client, event, "pause"),
@@ -48,7 +48,7 @@ pub fn run(client: &Client, verb: Events) -> anyhow::Result<Shown> {
         Events::Reopen { event } => command(client, event, "reopen"),
         Events::Release { event } => {
             client.order("POST", &format!("/v1/events/{event}/release"), &json!({}))?;
-            Ok(Shown::done(&format!("event {event} is taken up again")))
+            Ok(Shown::done(&format!("event {event} is no longer frozen")))
         }
         Events::Move { event, to } => {
             let path = format!("/v1/events/{event}/move");
@@ -121,11 +121,14 @@ fn moved_text(moved: &Moved) -> String {
     } = moved;
     let done = format!("event {event_id} has moved from group {from_group} to group {to_group}");
     match pause_ms {
-        _ if from_group == to_group => format!("event {event_id} is in group {to_group} already"),
+        _ if from_group == to_group => format!("event {event_id} is already in group {to_group}"),
         Some(pause_ms) => {
-            format!("{done}: a pause of {pause_ms} ms, for {paused_bytes} of {copied_bytes} bytes")
+            format!(
+                "{done}. Sales paused for {pause_ms} ms to copy {paused_bytes} of \
+                 {copied_bytes} bytes"
+            )
         }
-        None => format!("{done}, which sells as soon as it has a leader"),
+        None => format!("{done}. Sales resume as soon as that group has a leader"),
     }
 }
 
@@ -164,7 +167,7 @@ pub(crate) fn create(client: &Client, new: &New<'_>) -> anyhow::Result<EventSumm
     let text = plans::read(new.plan)?;
     let text = plan::encoding::utf8(&text);
     let plan: &RawValue =
-        serde_json::from_slice(&text).with_context(|| format!("{file} is not JSON"))?;
+        serde_json::from_slice(&text).with_context(|| format!("{file} is not valid JSON"))?;
     let body = serde_json::to_vec(&Body {
         name: new.name,
         venue: new.venue,
@@ -217,7 +220,7 @@ fn described(client: &Client, change: Change) -> anyhow::Result<Shown> {
     };
     let entry: EventEntry = client.patch(&format!("/v1/events/{event}"), &body)?;
     let starts_at = entry.starts_at.as_deref();
-    let starts_at = starts_at.map_or("no time is known".into(), |at| {
+    let starts_at = starts_at.map_or("no start time".into(), |at| {
         format!("starts at {}", local_time::repeated(at))
     });
     let said = format!("event {event}: {}, {starts_at}", entry.name);
@@ -296,7 +299,7 @@ fn on_seats(client: &Client, event: u64, verb: &str, list: SeatList) -> anyhow::
 
 fn set_rules(client: &Client, event: u64, changes: RuleChanges) -> anyhow::Result<Shown> {
     if changes == RuleChanges::default() {
-        bail!("nothing is to be changed: give a rule (--help tells which there are)");
+        bail!("nothing was changed: specify at least one rule (see --help)");
     }
     let summary: EventSummary = client.get(&format!("/v1/events/{event}"))?;
     let rules = changed(summary.rules, changes);

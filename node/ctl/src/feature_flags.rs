@@ -1,4 +1,4 @@
-//! `onsale ctl release`: behaviours for a share of the buyers.
+//! `onsale ctl flags`: behaviours for a share of the buyers.
 
 use clap::{Args, Subcommand};
 use onsale_api::feature_flags::Side;
@@ -10,48 +10,49 @@ use crate::{Shown, tables};
 
 #[derive(Subcommand, Debug)]
 pub enum Release {
-    /// List the releases, with the last window that the node at --url has judged.
+    /// List feature flags, with the latest evaluation by the node at --url.
     List,
-    /// Begin a release or change it. What is not named stays as it is.
+    /// Create or change a feature flag. Omitted values are kept.
     Set(Set),
-    /// Switch a release off. Its buyers are the same when it is set again.
+    /// Turn a feature flag off. It applies to the same buyers if you turn it on again.
     Off {
-        /// The release, as `release list` shows it.
+        /// Flag name, from `flags list`.
         name: String,
     },
-    /// Forget a release and its buckets.
+    /// Delete a feature flag and its assignment of buyers.
     Remove {
-        /// The release, as `release list` shows it.
+        /// Flag name, from `flags list`.
         name: String,
     },
 }
 
 #[derive(Args, Debug)]
 pub struct Set {
-    /// hold-time, join-challenge, or a shop's own that begins with shop-.
+    /// Flag name: `hold-time`, `join-challenge`, or a shop's own name starting with `shop-`.
     name: String,
-    /// The share of the buyers, in steps of 0.01. A new release begins with 1.
+    /// Percentage of buyers, in steps of 0.01. Defaults to 1 for a new flag.
     #[arg(long)]
     percent: Option<f64>,
-    /// The seconds of a hold, the bits of work, or any number for a shop.
+    /// Seconds for `hold-time`, proof-of-work bits for `join-challenge`, or any number for a shop's flag.
     #[arg(long)]
     value: Option<u32>,
-    /// Only for this sales channel; may be repeated.
+    /// Restrict the flag to this sales channel. Can be repeated.
     #[arg(long = "channel", value_name = "CHANNEL")]
     channels: Vec<u16>,
-    /// For all channels again.
+    /// Remove the channel restriction.
     #[arg(long, conflicts_with = "channels")]
     all_channels: bool,
-    /// Only for this event; may be repeated.
+    /// Restrict the flag to this event (ID or unique name). Can be repeated.
     #[arg(long = "event", value_name = "EVENT")]
     events: Vec<u64>,
-    /// For all events again.
+    /// Remove the event restriction.
     #[arg(long, conflicts_with = "events")]
     all_events: bool,
-    /// By how many of 100 calls its buyers may fare worse before it is returned. A new release has 5; 100 is never.
+    /// Percentage points by which flagged calls may fail or be slow more often before automatic rollback. Defaults to 5
+    /// for a new flag. Use 100 to disable rollback.
     #[arg(long)]
     tolerance: Option<u32>,
-    /// Switch it on although it was returned.
+    /// Turn the flag on again after an automatic rollback.
     #[arg(long)]
     again: bool,
 }
@@ -62,7 +63,7 @@ pub fn run(client: &Client, verb: Release) -> anyhow::Result<Shown> {
         Release::Set(set) => {
             // JSON would make it null, which leaves the share as it is.
             let is_number = set.percent.is_none_or(f64::is_finite);
-            anyhow::ensure!(is_number, "--percent: must be 0 to 100");
+            anyhow::ensure!(is_number, "--percent must be between 0 and 100");
             SetRelease {
                 name: set.name,
                 percent: set.percent,
@@ -90,7 +91,7 @@ pub fn run(client: &Client, verb: Release) -> anyhow::Result<Shown> {
 
 fn shown(list: &ReleaseList) -> anyhow::Result<Shown> {
     if list.releases.is_empty() {
-        return Shown::new(list, "no releases".into());
+        return Shown::new(list, "no feature flags".into());
     }
     let columns = "name state percent value channels events tolerance with without";
     let mut table = tables::with(&columns.split(' ').collect::<Vec<_>>());
@@ -98,7 +99,7 @@ fn shown(list: &ReleaseList) -> anyhow::Result<Shown> {
     for release in &list.releases {
         table.add_row([
             release.name.clone(),
-            release.state.clone(),
+            release.state.replace("returned", "rolled back"),
             release.percent.to_string(),
             release.value.to_string(),
             listed(&release.channels),
@@ -108,7 +109,7 @@ fn shown(list: &ReleaseList) -> anyhow::Result<Shown> {
             side(release.off),
         ]);
         if let Some(why) = &release.returned {
-            findings += &format!("\n{} was returned: {why}", release.name);
+            findings += &format!("\n{} was rolled back: {why}", release.name);
         }
     }
     Shown::new(list, table.trim_fmt() + &findings)
@@ -127,7 +128,7 @@ fn listed<T: ToString>(named: &[T]) -> String {
 
 fn side(side: Option<Side>) -> String {
     side.map_or_else(
-        || "not judged".into(),
+        || "not evaluated".into(),
         |side| {
             format!(
                 "{} calls, {} failed, {} slow",

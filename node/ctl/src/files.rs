@@ -26,7 +26,7 @@ fn beside(file: &Path, ending: &str) -> PathBuf {
 pub fn lock(file: &Path) -> anyhow::Result<File> {
     let lock = File::create(beside(file, ".lock")).with_context(|| file.display().to_string())?;
     lock.try_lock()
-        .with_context(|| format!("another onsale is using {}", file.display()))?;
+        .with_context(|| format!("another onsale process is using {}", file.display()))?;
     Ok(lock)
 }
 

@@ -15,57 +15,57 @@ use crate::reports::report;
 
 #[derive(Subcommand, Debug)]
 pub enum Leases {
-    /// Lease seats to a point of sale and write their tickets to a file. Sell from one copy of it only.
+    /// Lease seats to a point of sale and write their tickets to a file. Sell from only one copy of the file.
     Take {
-        /// The event's number.
+        /// Event ID or unique name.
         event: u64,
-        /// The lease's file.
+        /// Lease file.
         file: PathBuf,
-        /// The partner's number. The event's policy names it as a point of sale.
+        /// Partner ID. The event's policy must list the partner as a point of sale.
         #[arg(long)]
         partner: u32,
-        /// The end of selling, like 2026-09-01T19:00+02:00.
+        /// Time at which the lease expires, such as 2026-09-01T19:00+02:00.
         #[arg(long)]
         until: String,
-        /// Seats like Stalls/A/5-8, or standing places like Floor=50.
+        /// Seats, such as Stalls/A/5-8, or standing places, such as Floor=50.
         #[arg(long, required = true, num_args = 1..)]
         seats: Vec<String>,
     },
-    /// Show the tickets that are left in a lease. Needs no node.
+    /// List a lease's unsold tickets. Works offline.
     Left {
-        /// The lease's file.
+        /// Lease file.
         file: PathBuf,
     },
-    /// Sell tickets of a lease and print their codes. Needs no node.
+    /// Sell tickets from a lease and print their codes. Works offline.
     Sell {
-        /// The lease's file.
+        /// Lease file.
         file: PathBuf,
-        /// The tickets' numbers, as `left` shows them. The default is the next one.
+        /// Ticket numbers, from `leases left`. Defaults to the next unsold ticket.
         tickets: Vec<String>,
-        /// Also write each code as NUMBER.svg into this folder.
+        /// Also write each QR code to NUMBER.svg in this directory.
         #[arg(long, value_name = "DIR")]
         draw: Option<PathBuf>,
     },
-    /// Report what was sold.
+    /// Upload a lease's sales to the cluster.
     Report {
-        /// The lease's file.
+        /// Lease file.
         file: PathBuf,
-        /// Stop selling and put the other seats back on sale.
+        /// End the lease and put its unsold seats back on sale.
         #[arg(long)]
         last: bool,
     },
     /// List the leases of an event.
     List {
-        /// The event's number.
+        /// Event ID or unique name.
         event: u64,
     },
-    /// End an overdue lease without its report. Tickets that it sold and did not report stop working.
+    /// End an overdue lease without its final report. Tickets that were sold but not reported stop working.
     End {
-        /// The event's number.
+        /// Event ID or unique name.
         event: u64,
-        /// The lease's id, as `list` shows it.
+        /// Lease ID, from `leases list`.
         lease: String,
-        /// The number of unreported tickets, as `list` shows it.
+        /// Number of unreported tickets, from `leases list`, as confirmation.
         #[arg(long)]
         accept_unreported: u32,
     },
@@ -103,7 +103,7 @@ pub fn run(client: &Client, verb: Leases) -> anyhow::Result<Shown> {
             let _lock = files::lock(&file)?;
             ensure!(
                 !file.exists(),
-                "{} exists, and may hold sales: name another file",
+                "{} already exists and may contain sales. Choose another file",
                 file.display()
             );
             let (mut named, mut standing) = (Vec::new(), BTreeMap::<_, u32>::new());
@@ -184,7 +184,10 @@ fn sell(file: &Path, numbers: &[String], draw: Option<&Path>) -> anyhow::Result<
             folder.join(format!("{}.svg", escape(text("number")))),
             picture,
         ) {
-            eprintln!("{} is sold, but not drawn: {why}", text("number"));
+            eprintln!(
+                "ticket {} was sold, but its QR code could not be saved: {why}",
+                text("number")
+            );
         }
     }
     Ok(lease.show(sold.into_iter(), "number place price code"))
@@ -199,24 +202,25 @@ impl Lease {
         self.seen_ms = self.seen_ms.max(now_ms);
         ensure!(
             !self.is_closed && self.seen_ms < self.until_ms,
-            "the lease has ended: `onsale ctl leases report` sends its last report"
+            "the lease has ended. Send its final report with `onsale ctl leases report`"
         );
         ensure!(
             self.seen_ms - now_ms <= CLOCK_SLACK_MS,
-            "this computer's clock is behind: set it right"
+            "this computer's clock is behind. Correct it before selling"
         );
         let named = numbers.iter().map(|number| {
             let found = self
                 .left()
                 .find(|place| self.tickets[place - 1]["number"] == number.trim());
-            found.with_context(|| format!("ticket {number} is sold, or not in this lease"))
+            found
+                .with_context(|| format!("ticket {number} is already sold or is not in this lease"))
         });
         let mut places: BTreeSet<usize> = named.collect::<Result<_, _>>()?;
         if places.is_empty() {
             places.insert(
                 self.left()
                     .next()
-                    .context("all tickets of the lease are sold")?,
+                    .context("all tickets in the lease are sold")?,
             );
         }
         self.sold.extend(&places);

@@ -15,60 +15,60 @@ use crate::reports::report;
 
 #[derive(Subcommand, Debug)]
 pub enum Money {
-    /// Show the balance of each account. Plus is a debit, minus a credit.
+    /// Show the balance of each account. Debits are positive and credits are negative.
     Balances {
-        /// The event's number.
+        /// Event ID or unique name.
         event: u64,
     },
-    /// List 1,000 postings.
+    /// List ledger postings, up to 1,000 at a time.
     Postings {
-        /// The event's number.
+        /// Event ID or unique name.
         event: u64,
-        /// Begin after the posting with this number.
+        /// Start after this posting number.
         #[arg(long, default_value_t = 0)]
         after: u32,
     },
-    /// Show what organisers, partners and the tax office are owed. The default period is the one that is open.
+    /// Show what organisers, partners and the tax office are owed. Defaults to the open period.
     Settle {
-        /// An event's number, several like 1,2, or `all`.
+        /// Event IDs or unique names, separated by commas, or `all` for every event not in test mode.
         events: String,
         #[command(flatten)]
         period: Period,
     },
-    /// Close a settlement period. Whatever happens later falls into the next.
+    /// Close a settlement period. Later postings belong to the next period.
     Close {
-        /// An event's number, several like 1,2, or `all`.
+        /// Event IDs or unique names, separated by commas, or `all` for every event not in test mode.
         events: String,
-        /// The period's end. The default is now.
+        /// End of the period. Defaults to now.
         #[arg(long)]
         until: Option<String>,
     },
-    /// Record money that moved outside any order: a payout, a fee, a voucher.
+    /// Record a transfer that is not part of an order, such as a payout, fee or voucher.
     Book {
-        /// The event's number.
+        /// Event ID or unique name.
         event: u64,
         #[command(flatten)]
         transfer: BookTransfer,
     },
-    /// Compare a provider's statements with orders and tickets. Fails if anything differs.
+    /// Reconcile a provider's statements with orders and tickets. Fails if there are differences.
     Reconcile(Reconcile),
 }
 
 #[derive(Args, Debug)]
 pub struct Reconcile {
-    /// An event's number, several like 1,2, or `all`.
+    /// Event IDs or unique names, separated by commas, or `all` for every event not in test mode.
     events: String,
-    /// Statements of Stripe, PayPal, Alipay, WeChat Pay, UnionPay, a bank (camt.053) or the sandbox.
+    /// Statements from Stripe, PayPal, Alipay, WeChat Pay, UnionPay, a bank (camt.053) or the sandbox.
     #[arg(required = true)]
     files: Vec<PathBuf>,
     #[command(flatten)]
     by: Collected,
     #[command(flatten)]
     period: Period,
-    /// The zone of times that name none, like Europe/Berlin. The default is UTC.
+    /// Time zone for timestamps without an offset, such as Europe/Berlin. Defaults to UTC.
     #[arg(long)]
     time_zone: Option<String>,
-    /// The column of a Stripe report that has the payment reference.
+    /// Column of a Stripe report that contains the payment reference.
     #[arg(long)]
     reference_column: Option<String>,
 }
@@ -226,7 +226,7 @@ fn reconcile(client: &Client, ask: Reconcile, as_json: bool) -> anyhow::Result<S
         0 => Shown::new(&summary, summary.to_string()),
         differences => {
             print(json!(summary), summary.to_string());
-            anyhow::bail!("differences between the statements and the books: {differences}")
+            anyhow::bail!("differences between the statements and the ledger: {differences}")
         }
     }
 }

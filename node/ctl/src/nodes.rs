@@ -12,12 +12,12 @@ pub fn promote(client: &Client, node: u64) -> anyhow::Result<Shown> {
     client.order("POST", &format!("/v1/nodes/{node}/promote"), &json!({}))?;
     let mut nodes = list.nodes.iter();
     let when = if nodes.any(|it| it.node_id == node && it.silent) {
-        " once it answers and has caught up. It does not answer at the moment"
+        " once it responds and has caught up. It is not responding now"
     } else {
         ""
     };
     Ok(Shown::done(&format!(
-        "node {node} may carry replicas and vote{when}"
+        "node {node} can host replicas and vote{when}"
     )))
 }
 
@@ -39,7 +39,7 @@ pub fn drain(client: &Client, node: u64) -> anyhow::Result<Shown> {
              (`nodes join`, then `nodes promote`). `nodes promote {node}` ends the drain"
         )
     } else {
-        format!("node {node} gives its replicas away")
+        format!("node {node} is draining: its replicas are moving to other nodes")
     }))
 }
 
@@ -50,7 +50,9 @@ pub fn remove(client: &Client, node: u64, may_reduce_redundancy: bool) -> anyhow
         ""
     };
     client.order("DELETE", &format!("/v1/nodes/{node}{query}"), &json!({}))?;
-    Ok(Shown::done(&format!("node {node} is out of the cluster")))
+    Ok(Shown::done(&format!(
+        "node {node} was removed from the cluster"
+    )))
 }
 
 pub fn recover(client: &Client, asked: &Recover) -> anyhow::Result<Shown> {
@@ -64,9 +66,11 @@ pub fn recover(client: &Client, asked: &Recover) -> anyhow::Result<Shown> {
         );
     }
     let mut lines = vec![
-        "The cluster sells again from the surviving nodes. It may lack the last orders before the loss.".to_owned(),
+        "Sales have resumed on the surviving nodes. The last orders before the failure may \
+         be missing.".to_owned(),
         "Keep the lost nodes off the network until their data directories are empty. Then join and promote them.".into(),
-        "If the cluster has a backup, give every node an empty place as backup.to, and keep the old one.".into(),
+        "If the cluster has a backup, set backup.to to an empty location on every node, and \
+         keep the old backup.".into(),
     ];
     lines.extend(standby::affected_events(&taken));
     Shown::new(&taken, lines.join("\n"))

@@ -119,8 +119,11 @@ pub fn keys(client: &Client, verb: Keys) -> anyhow::Result<Shown> {
             let key: NewKey = client.post("/v1/keys", &body)?;
             let name = &key.view.key_id;
             let table = match is_chosen {
-                true => format!("{name} may log in"),
-                false => format!("{}\nShown this once; keep it.", key.key),
+                true => format!("{name} can now sign in"),
+                false => format!(
+                    "{}\nSave this secret now. It will not be shown again.",
+                    key.key
+                ),
             };
             Shown::new(&key, table)
         }
@@ -152,14 +155,14 @@ pub fn nodes(client: &Client, verb: Nodes) -> anyhow::Result<Shown> {
             };
             client.order("POST", "/v1/nodes", &body)?;
             Ok(Shown::done(&format!(
-                "node {node} is known; promote it next"
+                "node {node} has joined. Next, run `onsale ctl nodes promote {node}`"
             )))
         }
         Nodes::Invite { node, certs, hosts } => {
             let (id, sealed, text) = invitation::make(&certs, node, &hosts)?;
             client.order("POST", "/v1/invitations", &Invite { id, sealed })?;
             Ok(Shown::done(&format!(
-                "On the new machine, once and within an hour:\n  onsale certs accept {text} --from {}",
+                "Run this on the new machine within one hour. It works only once:\n  onsale certs accept {text} --from {}",
                 client.url()
             )))
         }
@@ -179,7 +182,7 @@ pub fn nodes(client: &Client, verb: Nodes) -> anyhow::Result<Shown> {
             };
             client.order("PUT", &format!("/v1/nodes/{node}/addresses"), &body)?;
             Ok(Shown::done(&format!(
-                "node {node} is known at {}",
+                "node {node} now has the peer address {}",
                 body.peer_address
             )))
         }
@@ -205,7 +208,10 @@ pub fn nodes(client: &Client, verb: Nodes) -> anyhow::Result<Shown> {
                 Some(filter) => client.put(&path, &LogFilter { filter })?,
                 None => client.get(&path)?,
             };
-            Shown::new(&told, format!("node {node} logs {}\n", told.filter))
+            Shown::new(
+                &told,
+                format!("node {node} uses the log filter {}\n", told.filter),
+            )
         }
         Nodes::Sampling { node, ratio } => {
             let path = format!("/v1/nodes/{node}/sampling");
@@ -215,7 +221,7 @@ pub fn nodes(client: &Client, verb: Nodes) -> anyhow::Result<Shown> {
             };
             // As it is said, not as it is stored.
             let share = (told.ratio * 1e6).round() / 1e4;
-            let words = "of its calls, and those whose caller asks";
+            let words = "of its calls, plus those whose caller requests tracing";
             Shown::new(&told, format!("node {node} traces {share} % {words}\n"))
         }
     }
@@ -241,18 +247,20 @@ pub fn groups(client: &Client, verb: Groups) -> anyhow::Result<Shown> {
                 &format!("/v1/groups/{group}/transfer"),
                 &Transfer { to },
             )?;
-            Ok(Shown::done(&format!("group {group} goes to node {to}")))
+            Ok(Shown::done(&format!(
+                "transferring leadership of group {group} to node {to}"
+            )))
         }
         Groups::Rebuild { group } => {
             client.order("POST", &format!("/v1/groups/{group}/rebuild"), &json!({}))?;
             Ok(Shown::done(&format!(
-                "the replica of group {group} begins anew"
+                "rebuilding the replica of group {group}"
             )))
         }
         Groups::Snapshot { group } => {
             client.order("POST", &format!("/v1/groups/{group}/snapshot"), &json!({}))?;
             Ok(Shown::done(&format!(
-                "a snapshot of group {group} is taken"
+                "requested a snapshot of group {group}"
             )))
         }
     }

@@ -24,7 +24,7 @@ pub fn run(client: &Client, verb: Payments) -> anyhow::Result<Shown> {
         } => {
             let path = format!("/v1/events/{event}/payments/{order}/refund");
             let applied: responses::Applied = client.post(&path, &json!({ "charge": charge }))?;
-            Shown::new(&applied, format!("{charge} goes back"))
+            Shown::new(&applied, format!("requested a refund of {charge}"))
         }
     }
 }

@@ -42,7 +42,7 @@ pub(crate) fn read(file: &Path) -> anyhow::Result<Vec<u8>> {
         .and_then(|file| file.take(max as u64 + 1).read_to_end(&mut bytes))
         .with_context(unread)?;
     if bytes.len() > max {
-        bail!("{name} is longer than {max} bytes, the most a plan may have");
+        bail!("{name} is longer than {max} bytes, the limit for a seating plan");
     }
     plan::drawn(bytes).map_err(|fault| anyhow!("{name}: {fault}"))
 }

@@ -38,10 +38,10 @@ fn put(client: &Client, event: u64, file: &Path) -> anyhow::Result<Shown> {
     let path = format!("/v1/events/{event}/prices");
     let applied: Applied = client.put_text(&path, bytes(file)?)?;
     let prices = get_prices(client, event, None)?;
-    let mut table = format!("event {event} is sold by price list {}", prices.version);
+    let mut table = format!("event {event} uses price list version {}", prices.version);
     if !prices.not_in_plan.is_empty() {
         let names = prices.not_in_plan.join(", ");
-        table += &format!("\nwith prices, but not in the plan: {names}");
+        table += &format!("\npriced, but not in the seating plan: {names}");
     }
     Shown::new(&applied, table)
 }
@@ -71,7 +71,7 @@ fn read(file: &Path) -> anyhow::Result<PriceList> {
         .map_err(|_| anyhow!("{name} is neither UTF-8 nor UTF-16: save it as UTF-8"))?;
     PriceList::read(text, timestamp::read).map_err(|faults| {
         let faults = faults.to_string().replace('\n', "; ");
-        anyhow!("{name} is no price list: {faults}")
+        anyhow!("{name} is not a valid price list: {faults}")
     })
 }
 

@@ -13,38 +13,38 @@ const ERASURE: &str = "receipt is_complete scrubbed_nodes pending_nodes";
 
 #[derive(Subcommand, Debug)]
 pub enum Privacy {
-    /// Show for which purposes and how long an event keeps personal data.
+    /// Show an event's purposes and retention periods for personal data.
     Show {
-        /// The event's number.
+        /// Event ID or unique name.
         event: u64,
     },
-    /// Change those terms. A shorter retention also erases what is there already.
+    /// Change an event's privacy settings. A shorter retention period also applies to existing data.
     #[command(group(ArgGroup::new("term").args(["statement", "keep_days"]).multiple(true).requires("purpose")))]
     Set {
-        /// The event's number.
+        /// Event ID or unique name.
         event: u64,
-        /// Whether holders need a document number, which gates check.
+        /// Whether ticket holders must give an identity document number, which gates check.
         #[arg(long, value_name = "true|false")]
         real_names: Option<bool>,
-        /// The purpose that --statement and --keep-days are about.
+        /// Purpose that --statement and --keep-days apply to.
         #[arg(long, value_parser = ["contact", "admission", "reminder"], requires = "term")]
         purpose: Option<String>,
-        /// The purpose in your words.
+        /// Your description of the purpose.
         #[arg(long)]
         statement: Option<String>,
-        /// The days after the event at which its data is erased.
+        /// Number of days after the event until the data is erased.
         #[arg(long, value_name = "DAYS")]
         keep_days: Option<u16>,
     },
-    /// List a person's entries in all events, masked.
+    /// List a person's data in all events, masked.
     Find(Person),
-    /// Print a person's entries in all events, in full.
+    /// Export a person's data from all events, unmasked.
     Export(Person),
-    /// Erase a person's entries in all events. Nothing undoes this.
+    /// Erase a person's data from all events. This cannot be undone.
     Erase(Person),
-    /// Show which nodes have scrubbed their files since an erasure.
+    /// Show which nodes have removed erased data from their files.
     Erasure {
-        /// The receipt of one erasure. The default is all erasures so far.
+        /// Receipt of one erasure. Defaults to all erasures so far.
         receipt: Option<String>,
     },
 }
@@ -52,25 +52,25 @@ pub enum Privacy {
 #[derive(Args, Debug, Serialize)]
 #[command(group(ArgGroup::new("known_by").args(["subject", "mail", "phone", "document", "entry", "name"]).required(true)))]
 pub struct Person {
-    /// Only what this partner has given; 0 is the house.
+    /// Only data supplied by this partner. Use 0 for in-house data.
     #[arg(long = "partner", value_name = "ID")]
     partner_id: Option<u32>,
-    /// The partner's number for the person.
+    /// The partner's ID for the person.
     #[arg(long, requires = "partner_id")]
     subject: Option<String>,
-    /// A mail address.
+    /// Email address.
     #[arg(long)]
     mail: Option<String>,
-    /// A phone number.
+    /// Phone number.
     #[arg(long)]
     phone: Option<String>,
-    /// The number of an identity document.
+    /// Identity document number.
     #[arg(long)]
     document: Option<String>,
-    /// The id of an entry, as `find` shows it.
+    /// Entry ID, from `privacy find`.
     #[arg(long)]
     entry: Option<String>,
-    /// A whole name; for `find` only.
+    /// Full name. Only `privacy find` accepts it.
     #[arg(long)]
     name: Option<String>,
 }

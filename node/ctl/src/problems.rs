@@ -77,7 +77,7 @@ pub fn why(
     let summary = match summary {
         Ok(summary) => summary,
         Err(error) => {
-            why.push(format!("it does not answer: {error}"));
+            why.push(format!("not responding: {error}"));
             return why;
         }
     };
@@ -88,7 +88,7 @@ pub fn why(
     match queue {
         Ok(Some(queue)) => why.extend(shut(&summary.phase, &queue)),
         Ok(None) => {}
-        Err(error) => why.push(format!("its waiting room does not answer: {error}")),
+        Err(error) => why.push(format!("waiting room is not responding: {error}")),
     }
     why
 }
@@ -100,11 +100,11 @@ fn shut(sale_phase: &str, queue: &Queue) -> Option<String> {
     }
     let waiting = queue.waiting;
     match queue.phase.as_str() {
-        "awaits_beacon" => Some(format!("its room awaits the beacon, {waiting} wait")),
-        "open" if queue.paused => Some(format!("its room is paused, {waiting} wait")),
-        "open" if sale_phase != "open" => Some(format!("its sale is {sale_phase}, {waiting} wait")),
+        "awaits_beacon" => Some(format!("waiting room needs its beacon, {waiting} waiting")),
+        "open" if queue.paused => Some(format!("waiting room is paused, {waiting} waiting")),
+        "open" if sale_phase != "open" => Some(format!("sale is {sale_phase}, {waiting} waiting")),
         "open" if queue.outflow_per_s == 0.0 => Some(format!(
-            "nobody was let in over the last seconds: {waiting} wait, {} at the desk, aims at {:.2} a second",
+            "no recent admissions: {waiting} waiting, {} active, target {:.2} per second",
             queue.at_the_desk, queue.outflow_target_per_s
         )),
         _ => None,

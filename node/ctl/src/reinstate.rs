@@ -20,19 +20,20 @@ use crate::client::Client;
 /// The attempts at one call while a leader changes or a move ends.
 const ATTEMPTS: u32 = 120;
 
-const NEW_CODES: &str = "its tickets get new codes: send them again";
+const NEW_CODES: &str = "its tickets have new codes: send them to the buyer";
 
 #[derive(clap::Args, Debug)]
 pub struct Args {
-    /// The file gap.json in the restored directory.
+    /// Path of `gap.json` in the restored data directory.
     pub gap: PathBuf,
-    /// Report what would come back and what would not, and change nothing.
+    /// Report what would be reinstated, without changing anything.
     #[arg(long)]
     pub dry_run: bool,
-    /// Also take orders that cannot have their old ticket codes. Their buyers need the new ones.
+    /// Also reinstate orders that cannot keep their ticket codes. You must send their buyers the new codes.
     #[arg(long)]
     pub allow_new_codes: bool,
-    /// Also take added lines that would cost something else now, at that price, unless a provider took their money.
+    /// Also reinstate manually added lines whose price has changed, at the current price, unless they were paid through
+    /// a provider.
     #[arg(long)]
     pub at_any_price: bool,
 }
@@ -73,7 +74,8 @@ struct Remark {
 pub fn run(client: &Client, args: &Args, json: bool) -> anyhow::Result<Shown> {
     anyhow::ensure!(
         !client.has_idempotency_key(),
-        "--idempotency-key is for one call; this command can be repeated without it"
+        "--idempotency-key covers one change, but this command makes several. Omit it: the \
+         command is safe to repeat"
     );
     let gap: Gap = files::read(&args.gap)?;
     let channels = gap.channels.into_iter();
@@ -92,8 +94,9 @@ pub fn run(client: &Client, args: &Args, json: bool) -> anyhow::Result<Shown> {
         ..Report::default()
     };
     let reapplied = recorded::reapply(client, &gap.recordings, lines, args, &mut report);
-    let mut lines =
-        reapplied.context("stopped, and seats of lost orders may be on sale: run it again")?;
+    let mut lines = reapplied.context(
+        "stopped early, so the seats of lost orders may be on sale. Run the command again",
+    )?;
     if args.dry_run {
         report.untried = std::mem::take(&mut lines).len();
     }
@@ -106,7 +109,8 @@ pub fn run(client: &Client, args: &Args, json: bool) -> anyhow::Result<Shown> {
             enter(client, &line).and_then(|outcome| note(client, &line, outcome, &mut report));
         taken.with_context(|| {
             format!(
-                "stopped after {done} lines, and seats of the others may be on sale: run it again"
+                "stopped after {done} lines, so the seats of the other lines may be on \
+                 sale. Run the command again"
             )
         })?;
     }
@@ -122,13 +126,14 @@ pub fn run(client: &Client, args: &Args, json: bool) -> anyhow::Result<Shown> {
             shown.table
         }
     );
-    anyhow::ensure!(!args.dry_run, "{} lines would not fit", report.unfit.len());
+    anyhow::ensure!(!args.dry_run, "{} lines would conflict", report.unfit.len());
     let has_seats = report.unfit.iter().any(|remark| !remark.seats.is_empty());
-    anyhow::ensure!(has_seats, "{} lines do not fit", report.unfit.len());
+    anyhow::ensure!(has_seats, "{} lines conflict", report.unfit.len());
     bail!(
-        "{} lines do not fit. Seats that are KEPT stay blocked until this command takes their order in; to give one up: \
-         `onsale ctl events unblock EVENT --for \"lost order ID\"`. Places that are NOT KEPT are or may come on sale, though \
-         their buyers have tickets: tell the partners",
+        "{} lines conflict. Seats marked KEPT stay blocked until their order is reinstated. \
+         To release them, run `onsale ctl events unblock EVENT --for \"lost order ID\"`. \
+         Places marked NOT KEPT can be sold again although their buyers have tickets: \
+         notify the partners",
         report.unfit.len()
     )
 }
@@ -139,7 +144,7 @@ type Outcome = Result<Reinstated, String>;
 /// Enters a line as a purchase, a cancellation or a release.
 fn enter(client: &Client, line: &Line) -> anyhow::Result<Outcome> {
     match &line.by_hand {
-        Some(why) => Ok(Err(format!("by hand: {why}"))),
+        Some(why) => Ok(Err(format!("needs manual action: {why}"))),
         None => post(client, line.event_id, "reinstatements", &line.what),
     }
 }
@@ -276,26 +281,28 @@ impl Report {
         let mut text: String = remarks.collect();
         if self.other_changes > 0 {
             text += &format!(
-                "{} changes without a line: scans, names, payments or transfers\n",
+                "{} other changes: scans, names, payments or transfers\n",
                 self.other_changes
             );
         }
         if self.repeat_erasures {
-            text += "personal data comes back with these orders: repeat the erasures since the restore\n";
+            text += "these orders restore personal data: repeat the erasures made since the \
+                 restore\n";
         }
         if self.untried > 0 {
             text += &format!(
-                "{} lines have no recording, and only a real run can try them\n",
+                "{} lines have no recording, so a dry run cannot test them\n",
                 self.untried
             );
         }
         let (done, already, unfit) = (self.reinstated, self.already_so, self.unfit.len());
         if self.dry_run {
             format!(
-                "{text}dry run, nothing was changed: {done} would be reinstated, {already} are so already, {unfit} do not fit"
+                "{text}dry run, nothing was changed: {done} would be reinstated, {already} \
+                 already applied, {unfit} in conflict"
             )
         } else {
-            format!("{text}{done} reinstated, {already} were so already, {unfit} do not fit")
+            format!("{text}{done} reinstated, {already} already applied, {unfit} in conflict")
         }
     }
 }

@@ -23,24 +23,28 @@ pub fn replace(client: &Client, node: u64, at: Option<String>) -> anyhow::Result
             return Err(refused);
         }
     }
-    eprintln!("the cluster counts on the folder that node {node} has now; its groups follow:");
+    eprintln!(
+        "the cluster has accepted the new data directory of node {node}. Waiting for its \
+         groups:"
+    );
     let begun = Instant::now();
     let mut waited: BTreeSet<u32> = BTreeSet::new();
     loop {
         let groups: GroupList = client.get("/v1/groups")?;
         let behind = behind(&groups, node);
         for group in waited.difference(&behind) {
-            eprintln!("  group {group}: node {node} votes");
+            eprintln!("  group {group}: node {node} is a voter again");
         }
         if behind.is_empty() {
             return Ok(Shown::done(&format!(
-                "node {node} is back in all its groups"
+                "node {node} has rejoined all its groups"
             )));
         }
         if begun.elapsed() > WATCHED {
             let behind: Vec<String> = behind.iter().map(u32::to_string).collect();
             anyhow::bail!(
-                "groups {} still bring node {node} in; type it again to see how far they are",
+                "node {node} is still catching up in groups {}. Repeat the command to see \
+                 its progress",
                 behind.join(", ")
             );
         }

@@ -31,7 +31,7 @@ pub fn report(json: Value, lines: &str, tables: &[(&str, &str)]) -> Shown {
             _ => plain(&row[field]),
         }
     };
-    let title = |field: &str| field.trim_start_matches("is_").replace('_', " ");
+
     let lines = lines
         .split_whitespace()
         .map(|field| (title(field), cell(&json, field)));
@@ -55,6 +55,25 @@ pub fn report(json: Value, lines: &str, tables: &[(&str, &str)]) -> Shown {
         table: parts.join("\n"),
         json,
     }
+}
+
+/// Returns the heading for a field of the API.
+fn title(field: &str) -> String {
+    let standard = match field {
+        "at" => "time",
+        "before" => "opening balance",
+        "answer_until" => "refund deadline",
+        "earlier_at" => "earlier time",
+        "fate" => "status",
+        "last_trouble" => "last error",
+        "orders_to_go" => "orders to refund",
+        "readings" => "reads",
+        "refunds_under_way" => "pending refunds",
+        "set_aside" => "undeliverable",
+        "texts" => "data",
+        other => other,
+    };
+    standard.trim_start_matches("is_").replace('_', " ")
 }
 
 fn plain(value: &Value) -> String {

@@ -27,26 +27,26 @@ const PASSING: Duration = Duration::from_secs(5);
 /// Arguments of the command.
 #[derive(clap::Args, Debug)]
 pub struct Rollout {
-    /// The shell command that installs and restarts one node. It finds the node's number in $ROLLOUT_NODE and its host in
-    /// $ROLLOUT_HOST.
+    /// Shell command that installs and restarts one node. `ROLLOUT_NODE` holds the node's ID and `ROLLOUT_HOST` its
+    /// host.
     #[arg(long, value_name = "COMMAND")]
     run: String,
-    /// The version that each node must come back with. Nodes that run it already are left alone.
+    /// Version that each node must run after its restart. Nodes that already run it are skipped.
     #[arg(long, value_name = "VERSION")]
     to: Option<Version>,
-    /// Restart only these nodes, like 2,3.
+    /// Restart only these nodes, such as 2,3.
     #[arg(long, value_delimiter = ',')]
     nodes: Vec<u64>,
-    /// How long the cluster must stay well after each node, in seconds.
+    /// Seconds that the cluster must stay healthy after each restart.
     #[arg(long, default_value_t = 60, value_parser = value_parser!(u64).range(..=86_400))]
     watch_s: u64,
-    /// How long a node may take to come back and catch up, in seconds.
+    /// Seconds that a node may take to restart and catch up.
     #[arg(long, default_value_t = 600, value_parser = value_parser!(u64).range(1..=86_400))]
     within_s: u64,
-    /// Also stop when one of Onsale's alarms fires at this Prometheus, like http://127.0.0.1:9090.
+    /// Also stop if an Onsale alert fires on this Prometheus server, such as http://127.0.0.1:9090.
     #[arg(long, value_name = "URL")]
     prometheus: Option<String>,
-    /// Alarms that do not stop the rollout, like UnusualOrders,IndexLag.
+    /// Alerts that do not stop the rollout, such as UnusualOrders,IndexLag.
     #[arg(
         long,
         value_name = "ALARMS",
@@ -54,7 +54,7 @@ pub struct Rollout {
         requires = "prometheus"
     )]
     despite: Vec<String>,
-    /// Go on although a group has fewer than three voters, so that its sales stand still during a restart.
+    /// Continue even if a group has fewer than three voters. Its sales then stop during a restart.
     #[arg(long)]
     interrupt: bool,
 }
@@ -81,7 +81,7 @@ pub fn run(client: &Client, asked: Rollout) -> anyhow::Result<Shown> {
     while !left.is_empty() {
         let node = course.step(&left).map_err(|why| {
             let (restarted, left) = (listed(&restarted), listed(&left));
-            anyhow!("the rollout has stopped: {why:#}. Nodes done: {restarted}; left: {left}")
+            anyhow!("the rollout has stopped: {why:#}. Nodes done: {restarted}; remaining: {left}")
         })?;
         left.remove(&node);
         restarted.push(node);
@@ -89,7 +89,7 @@ pub fn run(client: &Client, asked: Rollout) -> anyhow::Result<Shown> {
     if restarted.is_empty() {
         // An earlier rollout may have stopped at its last node.
         let watched = course.watch();
-        watched.context("no node is left to restart, but the cluster is not well")?;
+        watched.context("no node needs a restart, but the cluster is unhealthy")?;
     }
     let said = format!("nodes restarted: {}", listed(&restarted));
     Shown::new(&serde_json::json!({ "restarted": restarted }), said)
@@ -115,7 +115,7 @@ impl Course {
         }
         let Rollout { to, nodes, .. } = &self.asked;
         if let Some(unknown) = nodes.iter().find(|id| condition.node(**id).is_none()) {
-            bail!("there is no node {unknown}: `onsale ctl nodes list` shows them");
+            bail!("there is no node {unknown}. List nodes with `onsale ctl nodes list`");
         }
         let oldest: Version = cluster::level::release(condition.log_level).parse()?;
         ensure!(
@@ -142,7 +142,7 @@ impl Course {
         if let Some(to) = &self.asked.to {
             ensure!(
                 back.version.as_ref() == Some(to),
-                "node {} came back with {version}, not {to}",
+                "node {} restarted with {version} instead of {to}",
                 node.id
             );
         }
@@ -151,7 +151,7 @@ impl Course {
         self.wait(within, |now| now.stays_well(&done))?;
         let watch_s = self.asked.watch_s;
         eprintln!(
-            "node {}: back with {version}; watching for {watch_s} s",
+            "node {}: restarted with {version}; monitoring for {watch_s} s",
             node.id
         );
         self.watch()?;
@@ -195,10 +195,10 @@ impl Course {
             .env_remove("ONSALE_KEY")
             .stdout(Stdio::from(std::io::stderr()))
             .status()
-            .context("sh cannot be started")?;
+            .context("cannot start sh")?;
         ensure!(
             status.success(),
-            "the command for node {} ended with {status}",
+            "the command for node {} failed with {status}",
             node.id
         );
         Ok(())

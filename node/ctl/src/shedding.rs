@@ -13,32 +13,32 @@ use crate::reports::report;
 
 #[derive(Args, Debug)]
 pub struct Shed {
-    /// The last class to shed; those before it are shed as well. Without it: show what is shed.
+    /// Shed this class and all classes listed before it. Omit it to show what is being shed.
     #[arg(value_enum, requires = "time")]
     class: Option<Class>,
-    /// For how long, like 90s, 10m or 2h; a day at most.
-    #[arg(long = "for", value_name = "TIME", value_parser = seconds, requires = "class")]
+    /// Duration, such as 90s, 10m or 2h. The maximum is one day.
+    #[arg(long = "for", value_name = "DURATION", value_parser = seconds, requires = "class")]
     time: Option<u32>,
-    /// End the shedding by hand now. Nodes under pressure go on shedding by themselves.
+    /// End manual shedding. Overloaded nodes continue to shed automatically.
     #[arg(long, conflicts_with_all = ["class", "time"])]
     off: bool,
 }
 
 #[derive(Subcommand, Debug)]
 pub enum Breakers {
-    /// List the breakers of the node at --url.
+    /// List the circuit breakers of the node at --url.
     List,
-    /// Stop the calls to a service on all nodes. Money and letters wait.
+    /// Stop all nodes from calling a service. Payments and notifications wait.
     Open {
-        /// The breaker, as `breakers list` shows it.
+        /// Breaker name, from `breakers list`.
         name: String,
-        /// For how long, like 90s, 10m or 2h; a day at most.
-        #[arg(long = "for", value_name = "TIME", value_parser = seconds)]
+        /// Duration, such as 90s, 10m or 2h. The maximum is one day.
+        #[arg(long = "for", value_name = "DURATION", value_parser = seconds)]
         time: u32,
     },
-    /// Let all nodes call a service again. The breaker opens anew if it still fails.
+    /// Let all nodes call a service again. The breaker reopens if the service still fails.
     Close {
-        /// The breaker, as `breakers list` shows it.
+        /// Breaker name, from `breakers list`.
         name: String,
     },
 }
@@ -55,7 +55,7 @@ pub fn shed(client: &Client, Shed { class, time, off }: Shed) -> anyhow::Result<
     };
     let until = shedding.until.as_deref().map(local_time::repeated);
     let text = format!(
-        "by hand, on all nodes: {}{}\nby pressure, on node {}: {}",
+        "shed manually, on all nodes: {}{}\nshed automatically, on node {}: {}",
         classes(shedding.by_hand),
         until.map_or_else(String::new, |until| format!(", until {until}")),
         shedding.node_id,
@@ -88,5 +88,5 @@ pub fn classes(last: Option<Class>) -> String {
 fn seconds(text: &str) -> Result<u32, String> {
     units::duration::seconds(text)
         .and_then(|seconds| seconds.try_into().ok())
-        .ok_or_else(|| "must be a whole number with a unit, like 90s, 10min or 1d".into())
+        .ok_or_else(|| "must be a whole number with a unit, such as 90s, 10min or 1d".into())
 }

@@ -17,27 +17,28 @@ pub const WATCHED: Duration = Duration::from_secs(300);
 
 #[derive(clap::Subcommand, Debug)]
 pub enum Verb {
-    /// Show up to which moment the standbys have each group.
+    /// Show how far each group has been replicated to the standby site.
     Show,
-    /// Have a node follow every group without a vote. It has joined with node.site set.
+    /// Make a node a non-voting standby for every group. It must have joined with `node.site` set.
     Add {
-        /// The node's number, as `nodes list` shows it.
+        /// Node ID, from `nodes list`.
         node: u64,
     },
-    /// Make the standbys' site the one that sells. Nothing is lost, and the other site stands by from then on.
+    /// Switch sales to the standby site. Without --force, no data is lost and the old site becomes the standby.
     TakeOver {
-        /// The standbys' node.site.
+        /// Name of the standby site (`node.site`).
         site: String,
-        /// The other site is lost: show what a takeover would lose. Name a standby with --url.
+        /// Fail over from a lost site. Point --url at a standby node. Without --lose-since, only shows what would be
+        /// lost.
         #[arg(long)]
         force: bool,
-        /// Do it, and accept the loss of what was sold after this moment, like 2026-09-01T19:30:00Z.
-        #[arg(long, requires = "force", value_name = "MOMENT")]
+        /// Confirm the failover and accept the loss of sales after this time, such as 2026-09-01T19:30:00Z.
+        #[arg(long, requires = "force", value_name = "TIME")]
         lose_since: Option<String>,
-        /// Accept the loss of an event that the command has named, with its earlier orders too; may be repeated.
+        /// Accept the loss of an event that the command has reported, including its earlier orders. Can be repeated.
         #[arg(long, requires = "lose_since", value_name = "EVENT")]
         lose_event: Vec<u64>,
-        /// A standby that is dead for good; may be repeated.
+        /// Exclude a standby node that is permanently lost. Can be repeated.
         #[arg(long, requires = "force", value_name = "NODE")]
         without: Vec<u64>,
     },
@@ -51,7 +52,10 @@ pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Shown> {
         }
         Verb::Add { node } => {
             client.order("POST", &format!("/v1/nodes/{node}/standby"), &json!({}))?;
-            let said = format!("node {node} stands by; `standby show` tells when it has caught up");
+            let said = format!(
+                "node {node} is now a standby. Follow its progress with `onsale ctl standby \
+                 show`"
+            );
             Ok(Shown::done(&said))
         }
         Verb::TakeOver {
@@ -63,7 +67,8 @@ pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Shown> {
             let standby: Standby = client.get(&format!("/v1/standby?site={}", escape(&site)))?;
             if standby.nodes.is_empty() {
                 bail!(
-                    "no node stands by at a site {site:?}: `onsale ctl nodes list` shows the sites"
+                    "site {site:?} has no standby nodes. List sites with `onsale ctl nodes \
+                     list`"
                 );
             }
             let since = &standby.complete_until;
@@ -71,7 +76,8 @@ pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Shown> {
             eprintln!("{}", table(&standby));
             if standby.endangered_events.is_none() {
                 eprintln!(
-                    "A copy is still applying its log, so it is not known yet whether an event would be lost."
+                    "A replica is still applying its log, so it is not yet known whether an \
+                     event would be lost."
                 );
             }
             let way_out = match standby.unfinished {
@@ -80,13 +86,14 @@ pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Shown> {
             };
             for event in standby.endangered_events.iter().flatten() {
                 eprintln!(
-                    "Event {event} may be lost, with its orders from before that moment too: it was being moved, created or \
-                     deleted. To keep them, {way_out} instead. To accept the loss, add --lose-event {event}"
+                    "Event {event} may be lost, including its earlier orders, because it \
+                     was being moved, created or deleted. To keep them, {way_out} instead. \
+                     To accept the loss, add --lose-event {event}"
                 );
             }
             bail!(
-                "nothing was changed yet. Whatever was sold after {since} may be lost. To accept that, repeat \
-                 the command with --lose-since {since}"
+                "nothing was changed yet. Sales after {since} may be lost. To accept that, \
+                 repeat the command with --lose-since {since}"
             )
         }
         Verb::TakeOver {
@@ -115,21 +122,25 @@ fn take_over(client: &Client, asked: &TakeOver) -> anyhow::Result<Shown> {
     if let Some(standby) = &taken.forced_from {
         said.push(table(standby));
         said.push(format!(
-            "Whatever was sold after {} may be lost.",
+            "Sales after {} may be lost.",
             standby.complete_until
         ));
         let endangered = standby.endangered_events.iter().flatten();
         for event in endangered.filter(|event| !taken.lost_events.contains(event)) {
             said.push(format!(
-                "Event {event} goes on from a copy that may lack earlier orders too."
+                "Event {event} continues from a replica that may also lack earlier orders."
             ));
         }
-        said.push("This site writes nothing into the backup of the lost one. If backup.to names that, give every node an empty place and restart them one by one.".into());
+        said.push(
+            "This site does not write to the lost site's backup. If backup.to points there, set \
+             it to an empty location on every node and restart the nodes one at a time."
+                .into(),
+        );
     }
     said.extend(affected_events(&taken));
     let replicas = watch(client, &asked.site).inspect_err(|_| eprintln!("{}", said.join("\n")))?;
     said.push(format!(
-        "Site {} sells, with {replicas} replicas of each group.",
+        "Site {} is now active, with {replicas} replicas of each group.",
         asked.site
     ));
     Shown::new(&taken, said.join("\n"))
@@ -140,12 +151,15 @@ pub fn affected_events(taken: &TakenOver) -> Vec<String> {
     let mut said = Vec::new();
     for event in &taken.relisted_events {
         said.push(format!(
-            "Event {event} has lost its name and its organiser: `events change` sets them."
+            "Event {event} has lost its name and organiser. Set them with `onsale ctl \
+             events change`."
         ));
     }
     for event in &taken.lost_events {
         said.push(format!(
-            "Event {event} is in no group. If it was just created, delete it and create it again. If it was being moved, only the old folders and the backup have its orders."
+            "Event {event} is not in any group. If it was just created, delete it and \
+             create it again. If it was being moved, its orders are only in the old data \
+             directories and the backup."
         ));
     }
     said
@@ -173,7 +187,8 @@ fn watch(client: &Client, site: &str) -> anyhow::Result<usize> {
         };
         if begun.elapsed() > WATCHED {
             bail!(
-                "group {} has not followed yet: keep both sites running, and repeat the command",
+                "group {} has not switched over yet. Keep both sites running and repeat the \
+                 command",
                 behind.group_id
             );
         }
@@ -187,7 +202,7 @@ fn table(standby: &Standby) -> String {
     }
     let mut table = tables::with(&[
         "group",
-        "best copy on",
+        "best replica on",
         "last entry",
         "complete until",
         "seconds ago",
@@ -205,11 +220,13 @@ fn table(standby: &Standby) -> String {
     let mut said = vec![table.to_string()];
     said.extend(
         (standby.missing_groups.iter())
-            .map(|group| format!("No node has a copy of group {group}.")),
+            .map(|group| format!("No node has a replica of group {group}.")),
     );
-    said.extend((standby.silent_nodes.iter()).map(|node| format!("Node {node} does not answer.")));
+    said.extend(
+        (standby.silent_nodes.iter()).map(|node| format!("Node {node} is not responding.")),
+    );
     if standby.unfinished {
-        said.push("A forced takeover has begun and is not finished: repeat it.".into());
+        said.push("A forced takeover is incomplete. Repeat the command to finish it.".into());
     }
     said.join("\n")
 }

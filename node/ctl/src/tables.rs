@@ -67,9 +67,9 @@ pub fn events(list: &EventList) -> String {
 pub fn trouble(list: &TroubleList) -> String {
     let TroubleList { events, asked } = list;
     if events.is_empty() {
-        return format!("none of {asked} events is in trouble, as far as they can tell");
+        return format!("no problems found in {asked} events");
     }
-    let mut table = with(&["event", "name", "leader", "why"]);
+    let mut table = with(&["event", "name", "leader", "problem"]);
     for troubled in events {
         let Troubled {
             event_id,
@@ -117,7 +117,7 @@ pub fn event(event: &EventSummary) -> String {
         ("test mode", entry.test_mode.to_string()),
         ("phase", phase.clone()),
         ("seats", seats.total.to_string()),
-        ("free", seats.free.to_string()),
+        ("available", seats.free.to_string()),
         ("held", seats.held.to_string()),
         ("sold", seats.sold.to_string()),
         ("blocked", seats.blocked.to_string()),
@@ -147,7 +147,7 @@ pub fn event(event: &EventSummary) -> String {
             .map(|quota| ("quota", quota_text(quota))),
     );
     if let Some(stage) = stage {
-        rows.push(("best seats are close to", stage.clone()));
+        rows.push(("focal point", stage.clone()));
     }
     if let Some(why) = frozen {
         rows.push(("frozen", why.clone()));
@@ -166,12 +166,12 @@ fn quota_text(quota: &Channel) -> String {
         cap,
         hold_ttl_s,
     } = quota;
-    let mut text = format!("channel {channel}: {floor} seats are its own");
+    let mut text = format!("channel {channel}: {floor} seats reserved");
     if let Some(cap) = cap {
         text += &format!(", {cap} at most");
     }
     if *hold_ttl_s > 0 {
-        text += &format!(", holds live {hold_ttl_s} s");
+        text += &format!(", hold time {hold_ttl_s} s");
     }
     text
 }
@@ -252,7 +252,7 @@ pub fn partners(list: &PartnerList) -> String {
 }
 
 pub fn keys(list: &KeyList) -> String {
-    let mut table = with(&["key", "of", "for events of", "from", "until", "holder"]);
+    let mut table = with(&["key", "role", "organiser", "from", "until", "holder"]);
     for key in &list.keys {
         let of = match (key.role.as_str(), key.partner_id) {
             // From a node that knows no roles.
@@ -298,9 +298,9 @@ pub fn nodes(list: &NodeList) -> String {
         let row = [
             node.node_id.to_string(),
             match node.lost_folder {
-                true => format!("{}, new folder", node.state),
+                true => format!("{}, new data directory", node.state),
                 false if node.absent => format!("{}, absent", node.state),
-                false if node.silent => format!("{}, silent", node.state),
+                false if node.silent => format!("{}, unreachable", node.state),
                 false => node.state.clone(),
             },
             node.groups.to_string(),
@@ -310,7 +310,7 @@ pub fn nodes(list: &NodeList) -> String {
             node.http_address.clone(),
             match node.knows_log_level {
                 Some(knows) if knows > list.log_level => {
-                    format!("{} (knows {knows})", list.log_level)
+                    format!("{} (supports {knows})", list.log_level)
                 }
                 Some(_) => list.log_level.to_string(),
                 None => String::new(),
@@ -335,7 +335,8 @@ fn redundancy(list: &NodeList) -> String {
         .map(u32::to_string)
         .collect();
     format!(
-        "\nRedundancy is reduced in groups {}. Bring silent nodes back, or join and promote others.",
+        "\nRedundancy is reduced in groups {}. Bring unreachable nodes back, or join and \
+         promote others.",
         groups.join(", ")
     )
 }
@@ -354,11 +355,11 @@ fn zones(list: &NodeList) -> String {
         said += &format!("\nWithout zone {name} these groups have no majority: {groups}.");
     }
     if said.is_empty() {
-        said += "\nEvery group keeps a majority without any one of the named zones.";
+        said += "\nEvery group keeps a majority if any one zone fails.";
     }
     for node in active().filter(|node| node.zone.is_empty()) {
         said += &format!(
-            "\nNode {} names no zone, and is taken for one of its own.",
+            "\nNode {} has no zone, so it counts as a zone of its own.",
             node.node_id
         );
     }
@@ -372,7 +373,7 @@ pub fn upgrade(upgrade: &Upgrade) -> String {
         finished,
         nodes,
     } = upgrade;
-    let mut table = with(&["node", "knows log level", "missing"]);
+    let mut table = with(&["node", "supported log level", "blocked by"]);
     for node in nodes {
         let knows = node.knows_log_level.map(|level| level.to_string());
         let row = [node.node_id.to_string(), knows.unwrap_or_default()];
@@ -383,12 +384,12 @@ pub fn upgrade(upgrade: &Upgrade) -> String {
     let next = match (finished, is_ready) {
         (true, _) => "the upgrade is finished".to_owned(),
         (false, true) => format!(
-            "`onsale ctl upgrade finish` raises it to {highest_log_level}; until then every node can go back \
-             to the old version, and afterwards none can"
+            "`onsale ctl upgrade finish` raises it to {highest_log_level}. You can \
+             downgrade nodes until then, but not afterwards"
         ),
         (false, false) => format!(
-            "it can rise to {highest_log_level} when no node is missing: start the new version on those named, \
-             or remove them from the cluster"
+            "it can be raised to {highest_log_level} when every node is ready. Start the \
+             new version on the remaining nodes, or remove them from the cluster"
         ),
     };
     format!("{table}\nThe cluster's log level is {log_level}: {next}.")
@@ -417,7 +418,7 @@ pub fn groups(list: &GroupList) -> String {
         ];
         if group.members.is_empty() {
             let replicas: Vec<String> = group.replicas.iter().map(u64::to_string).collect();
-            let nobody = [replicas.join(","), "no answer".to_owned()];
+            let nobody = [replicas.join(","), "no response".to_owned()];
             table.add_row(head.iter().chain(&nobody).cloned());
         }
         for (position, member) in group.members.iter().enumerate() {
@@ -445,7 +446,7 @@ pub fn groups(list: &GroupList) -> String {
         text += &format!("\ngroup {}: its members are changing", group.group_id);
     }
     if !silent.is_empty() {
-        text += &format!("\nno answer from node {}", silent.join(", "));
+        text += &format!("\nno response from node {}", silent.join(", "));
     }
     text
 }
@@ -472,7 +473,7 @@ pub fn plan(report: &Report) -> String {
         ("rows", report.rows.to_string()),
         ("seats", report.seats.to_string()),
         ("standing", report.standing.to_string()),
-        ("best seats are close to", report.stage.to_string()),
+        ("focal point", report.stage.to_string()),
         ("categories", report.categories.to_string()),
         ("aisles", report.aisles.to_string()),
         ("accessible", report.accessible.to_string()),
@@ -480,17 +481,17 @@ pub fn plan(report: &Report) -> String {
         ("restricted view", report.restricted_view.to_string()),
         ("blocked", report.blocked.to_string()),
         (
-            "seats that shared an id",
+            "seats with duplicate IDs",
             report.duplicate_seats.to_string(),
         ),
-        ("seats given another id", report.renamed_seats.to_string()),
+        ("seats given new IDs", report.renamed_seats.to_string()),
     ];
     for (name, value) in rows {
         table.add_row([name.to_owned(), value]);
     }
     let mut text = table.to_string();
     for duplicate in &report.duplicates {
-        text.push_str(&format!("\nshared: {duplicate}"));
+        text.push_str(&format!("\nduplicate: {duplicate}"));
     }
     for renamed in &report.renamed {
         text.push_str(&format!(
@@ -512,7 +513,7 @@ pub fn queue(queue: &Queue) -> String {
     let ceiling = |ceiling: Option<u32>| ceiling.map_or("none".to_owned(), |most| most.to_string());
     let per_s = |rate: f64| format!("{rate:.1}/s");
     let share = |share: Option<f64>| {
-        share.map_or("not known".to_owned(), |share| {
+        share.map_or("unknown".to_owned(), |share| {
             format!("{:.1} %", share * 100.0)
         })
     };
@@ -520,13 +521,13 @@ pub fn queue(queue: &Queue) -> String {
         ("event", queue.event_id.to_string()),
         ("phase", queue.phase.clone()),
         ("paused", queue.paused.to_string()),
-        ("closed to newcomers", queue.closed.to_string()),
+        ("closed to new visitors", queue.closed.to_string()),
         ("lobby at", queue.lobby_at.clone()),
         ("opens at", queue.opens_at.clone()),
         ("joined", queue.joined.to_string()),
         ("waiting", queue.waiting.to_string()),
-        ("let in", queue.released.to_string()),
-        ("at the desk", queue.at_the_desk.to_string()),
+        ("admitted", queue.released.to_string()),
+        ("active", queue.at_the_desk.to_string()),
         ("served", queue.served.to_string()),
         ("no-shows", queue.no_shows.to_string()),
         ("left", queue.left.to_string()),
@@ -536,22 +537,22 @@ pub fn queue(queue: &Queue) -> String {
         ("outflow target", per_s(queue.outflow_target_per_s)),
         (
             "capacity",
-            queue.capacity_per_s.map_or("not known".into(), per_s),
+            queue.capacity_per_s.map_or("unknown".into(), per_s),
         ),
         ("abandonment", share(queue.abandonment)),
         ("conversion", share(queue.conversion)),
-        ("free", queue.free.to_string()),
+        ("available", queue.free.to_string()),
         ("held", queue.held.to_string()),
         ("sold", queue.sold.to_string()),
         (
             "sold out in",
             queue
                 .sell_out_in_s
-                .map_or("not known".into(), |seconds| format!("{seconds} s")),
+                .map_or("unknown".into(), |seconds| format!("{seconds} s")),
         ),
-        ("visitors a minute", ceiling(queue.per_minute)),
-        ("at the desk at most", ceiling(queue.at_the_desk_max)),
-        ("holds slow from", format!("{} ms", queue.hold_ms)),
+        ("max per minute", ceiling(queue.per_minute)),
+        ("max active", ceiling(queue.at_the_desk_max)),
+        ("hold latency limit", format!("{} ms", queue.hold_ms)),
         (
             "pass",
             format!("{} s, {} tickets", queue.pass_life_s, queue.pass_tickets),
@@ -562,7 +563,7 @@ pub fn queue(queue: &Queue) -> String {
     rows.extend(queue.lanes.iter().map(|lane| {
         let rules = lane.rules;
         let whose = format!(
-            "channel {}, class {}, weight {}: {} wait",
+            "channel {}, class {}, weight {}: {} waiting",
             any(rules.channel.map(|channel| channel.to_string())),
             any(rules.class.map(|class| class.to_string())),
             rules.weight,
@@ -577,7 +578,7 @@ pub fn queue(queue: &Queue) -> String {
 }
 
 pub fn pass_keys(list: &PassKeyList) -> String {
-    let mut table = with(&["key", "made at", "public key"]);
+    let mut table = with(&["key", "created at", "public key"]);
     for key in &list.keys {
         table.add_row([&key.key_id, &key.made_at, &key.public_key]);
     }
@@ -616,12 +617,14 @@ fn paged(
     let mut text = table.to_string();
     if events_missing > 0 {
         text += &format!(
-            "\nnot complete: the index is behind in {events_missing} or more events, ask again later"
+            "\nincomplete: the index is behind for {events_missing} or more events. Try \
+             again later"
         );
     }
     if events_elsewhere > 0 {
         text += &format!(
-            "\nnot complete: {events_elsewhere} events are on other nodes, ask those with --url, too"
+            "\nincomplete: {events_elsewhere} events are on other nodes. Query those nodes \
+             with --url"
         );
     }
     if let Some(page) = next_page {

@@ -251,10 +251,7 @@ fn an_event_in_trouble_says_what_it_is() {
         Err(anyhow!("no leader")),
         Err(anyhow!("neither")),
     );
-    assert_eq!(
-        silent,
-        "group 3 has no leader; it does not answer: no leader"
-    );
+    assert_eq!(silent, "group 3 has no leader; not responding: no leader");
     let room = |phase: &str, paused, outflow_per_s| Queue {
         phase: phase.into(),
         paused,
@@ -266,11 +263,14 @@ fn an_event_in_trouble_says_what_it_is() {
     assert_eq!(said(room("gathering", true, 0.0)), "", "not yet");
     assert_eq!(
         said(room("awaits_beacon", false, 0.0)),
-        "its room awaits the beacon, 9 wait"
+        "waiting room needs its beacon, 9 waiting"
     );
-    assert_eq!(said(room("open", true, 0.0)), "its room is paused, 9 wait");
+    assert_eq!(
+        said(room("open", true, 0.0)),
+        "waiting room is paused, 9 waiting"
+    );
     let shut = said(room("open", false, 0.0));
-    assert!(shut.starts_with("nobody was let in over the last seconds: 9 wait, 2 at the desk"));
+    assert!(shut.starts_with("no recent admissions: 9 waiting, 2 active"));
     let sold_out = Queue {
         free: 0,
         ..room("open", false, 0.0)
@@ -287,14 +287,14 @@ fn an_event_in_trouble_says_what_it_is() {
     };
     let text = tables::trouble(&list);
     assert!(
-        text.contains("42") && text.contains("nobody was let in"),
+        text.contains("42") && text.contains("no recent admissions"),
         "{text}"
     );
     let none = TroubleList {
         events: Vec::new(),
         asked: 7,
     };
-    assert!(tables::trouble(&none).starts_with("none of 7 events"));
+    assert!(tables::trouble(&none).starts_with("no problems found in 7 events"));
 }
 
 #[test]
@@ -306,7 +306,7 @@ fn an_event_is_shown_with_its_counts() {
         ("orders", "12"),
         ("hold time", "1800 s"),
         ("limit per buyer", "none"),
-        ("quota", "channel 2: 100 seats are its own, 500 at most"),
+        ("quota", "channel 2: 100 seats reserved, 500 at most"),
         ("frozen", "command 3 of entry 11"),
     ] {
         let line = text.lines().find(|line| line.trim().starts_with(name));
@@ -354,7 +354,7 @@ fn groups_name_each_member_and_who_did_not_answer() {
     assert!(text.contains("follower"));
     assert!(text.contains("differs"));
     assert!(text.contains("3,4"));
-    assert!(text.ends_with("no answer from node 3, 4"));
+    assert!(text.ends_with("no response from node 3, 4"));
 }
 
 #[test]
@@ -374,10 +374,10 @@ fn faults_are_one_line() {
         assert!(!line.contains('\n'), "{line}");
         line
     };
-    assert!(run("events list").contains("an operator's key is needed"));
-    assert!(run("events list --key x --url ftp://h").contains("--url must be like"));
+    assert!(run("events list").contains("an API key is required"));
+    assert!(run("events list --key x --url ftp://h").contains("is not a valid URL"));
     // Port 9 is discard: nothing listens there.
-    assert!(run("events list --key x --url http://127.0.0.1:9").contains("does not answer"));
+    assert!(run("events list --key x --url http://127.0.0.1:9").contains("cannot reach"));
     assert!(run("plan check /nowhere.json").starts_with("cannot read /nowhere.json"));
     let missing = "events create --key x --name n --plan /nowhere.json";
     assert!(run(missing).starts_with("cannot read /nowhere.json"));
@@ -397,20 +397,20 @@ fn faults_are_one_line() {
 #[test]
 fn an_answer_with_gaps_says_so() {
     let mut page = OrderPage::default();
-    assert!(!tables::orders(&page).contains("not complete"));
+    assert!(!tables::orders(&page).contains("incomplete"));
     page.events_missing = 2;
     page.next_page = Some("abc".into());
     let text = tables::orders(&page);
     assert!(
         text.ends_with(
-            "not complete: the index is behind in 2 or more events, ask again later\nmore: --page abc"
+            "incomplete: the index is behind for 2 or more events. Try again later\nmore: --page abc"
         ),
         "{text}"
     );
     page.events_missing = 0;
     page.events_elsewhere = 3;
     let text = tables::orders(&page);
-    assert!(text.contains("\nnot complete: 3 events are on other nodes"));
+    assert!(text.contains("\nincomplete: 3 events are on other nodes"));
 }
 
 #[test]

@@ -31,10 +31,10 @@ fn told(check: &TicketCheck) -> String {
         is_rotating: _,
     } = check;
     if !is_good {
-        return format!("not good: {why}");
+        return format!("invalid: {why}");
     }
     let place = place.as_deref().unwrap_or_default();
     let parts = [number.as_str(), ticket_type, place];
     let known: Vec<&str> = parts.into_iter().filter(|part| !part.is_empty()).collect();
-    format!("good: {}", known.join(", "))
+    format!("valid: {}", known.join(", "))
 }

@@ -24,13 +24,13 @@ use super::client::Client;
 /// Arguments of the command.
 #[derive(clap::Args, Debug)]
 pub struct Top {
-    /// The events to show, at most 12 [default: the 12 newest that are not closed]
+    /// Up to 12 event IDs or unique names. Defaults to the 12 busiest events, with closed sales last.
     #[arg(value_name = "EVENT", num_args = 0..=EVENTS_MAX)]
     events: Vec<u64>,
-    /// Seconds between two looks.
+    /// Refresh interval.
     #[arg(long, value_name = "SECONDS", default_value_t = 2, value_parser = clap::value_parser!(u64).range(1..=3600))]
     every: u64,
-    /// Print one board and end, as with --json or into a pipe.
+    /// Print the dashboard once and exit. This is the default with --json or when output is redirected.
     #[arg(long)]
     once: bool,
 }
@@ -67,7 +67,7 @@ fn follow(
             }
             Err(error) => {
                 let (age_s, why) = (last.at.elapsed().as_secs(), text::plain(&error.to_string()));
-                show(&format!("OLD BY {age_s} s: {why}\n{drawn}"))?;
+                show(&format!("STALE ({age_s} s old): {why}\n{drawn}"))?;
             }
         }
     }

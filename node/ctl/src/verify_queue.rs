@@ -11,25 +11,25 @@ use onsale_auth::trust::Trust;
 use crate::client::Client;
 use crate::waiting_room;
 
-/// Check a lobby's shuffle from its published evidence. Fails if anything in it was changed.
+/// Verify a waiting room's shuffle from its published evidence. Fails if the evidence was altered.
 #[derive(ClapArgs, Debug)]
 pub struct Args {
-    /// The evidence, as written by `onsale ctl queue evidence`.
+    /// Evidence file written by `onsale ctl queue evidence`.
     #[arg(required_unless_present = "event", conflicts_with = "event")]
     pub file: Option<PathBuf>,
-    /// Take the evidence of this event from a running cluster.
+    /// Fetch the evidence for this event (ID or unique name) from a running cluster.
     #[arg(long)]
     pub event: Option<u64>,
-    /// HTTP address of any node.
+    /// URL of any node's HTTP API.
     #[arg(long, env = "ONSALE_URL", default_value = "http://127.0.0.1:7200")]
     pub url: String,
-    /// An operator's key.
+    /// API key.
     #[arg(long, env = "ONSALE_KEY", hide_env_values = true, default_value = "")]
     pub key: String,
-    /// The key that must have signed the evidence.
+    /// ID of the key that must have signed the evidence.
     #[arg(long, value_name = "KEY_ID")]
     pub signed_by: Option<String>,
-    /// Print JSON instead of a sentence.
+    /// Print JSON instead of text.
     #[arg(long)]
     pub json: bool,
 }
@@ -51,22 +51,22 @@ pub fn run(args: Args) -> anyhow::Result<()> {
             let client = Client::new(&url, &key, Trust::default(), None)?;
             waiting_room::evidence(&client, event)?
         }
-        (None, None) => anyhow::bail!("a file or --event is needed"),
+        (None, None) => anyhow::bail!("specify an evidence file or --event"),
     };
     let verdict = Evidence::verify(&bytes, signed_by.as_deref())?;
     let text = match json {
         true => serde_json::to_string_pretty(&verdict)?,
         false => format!(
-            "true: event {}, {} visitors, {} of them in the lobby, {} let in, in sequence; {} gone, \
-             each with a reason; shuffled {}; signed by key {}",
+            "verified: event {}, {} visitors, {} of them in the lobby, {} admitted in \
+             order; {} removed, each with a reason; shuffled {}; signed by key {}",
             verdict.event_id,
             verdict.visitors,
             verdict.lobby,
             verdict.released,
             verdict.removed,
             match verdict.has_beacon {
-                true => "with an outside beacon",
-                false => "by the seed alone",
+                true => "with a public beacon",
+                false => "with the seed only",
             },
             verdict.key_id,
         ),

@@ -54,7 +54,7 @@ pub fn run(client: &Client, verb: Queue) -> anyhow::Result<Shown> {
             std::fs::write(&file, &bytes)
                 .with_context(|| format!("cannot write {}", file.display()))?;
             Ok(Shown::done(&format!(
-                "{} bytes; check them with `onsale verify-queue {}`",
+                "wrote {} bytes. Verify them with `onsale verify-queue {}`",
                 bytes.len(),
                 file.display()
             )))
@@ -66,9 +66,9 @@ pub fn run(client: &Client, verb: Queue) -> anyhow::Result<Shown> {
             purpose,
         } => {
             let said = match (&public_key, purpose) {
-                (Some(_), TrustPurpose::Room) => "its tokens are taken as passes",
-                (Some(_), TrustPurpose::Enqueue) => "its visitors join with its tokens only",
-                (None, _) => "its tokens are not taken any more",
+                (Some(_), TrustPurpose::Room) => "its tokens are accepted as passes",
+                (Some(_), TrustPurpose::Enqueue) => "its visitors need one of its tokens to join",
+                (None, _) => "its tokens are no longer accepted",
             };
             let body = Trust {
                 partner_id: partner,
@@ -145,7 +145,7 @@ fn set_queue(client: &Client, set: SetQueue) -> anyhow::Result<Shown> {
         weights,
     } = set;
     if per_minute.is_none() && at_the_desk.is_none() && hold_ms.is_none() && weights.is_empty() {
-        bail!("nothing is to be changed: give a setting (--help tells which there are)");
+        bail!("nothing was changed: specify at least one setting (see --help)");
     }
     change(client, event, |settings| {
         if let Some(Ceiling(ceiling)) = per_minute {

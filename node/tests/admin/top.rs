@@ -51,7 +51,7 @@ fn the_board_shows_nodes_and_events_and_names_a_node_that_is_gone() {
     cluster.kill(2);
     let text = until("the node is missed", || {
         let text = top(&cluster, &[]).ok()?;
-        text.contains(" ! node 3 does not answer").then_some(text)
+        text.contains(" ! node 3 is not responding").then_some(text)
     });
     assert!(text.contains("Aida") && !text.contains('\x1b'), "{text}");
 }

@@ -134,7 +134,7 @@ pub fn read_as(file: &Path, change: impl FnOnce(&mut EventFile)) -> anyhow::Resu
         .sum();
     if floors > places.into() {
         bail!(
-            "{}: floors of {floors} places in all, and {} has {places}",
+            "{}: the channel floors add up to {floors} places, but {} has only {places}",
             file.display(),
             plan.display()
         );
@@ -156,10 +156,13 @@ fn check(said: &EventFile) -> anyhow::Result<()> {
         .map(|text| moment("starts_at", text))
         .transpose()?;
     if said.another && said.starts_at.is_none() {
-        bail!("`another` evening needs `starts_at`, which tells it from the others");
+        bail!("`another` requires `starts_at`, which distinguishes the performances");
     }
     if said.queue.is_some() && said.open {
-        bail!("a waiting room opens the sale: leave out `open`");
+        bail!(
+            "`open` cannot be combined with a waiting room, which opens the sale itself. Remove \
+             `open`"
+        );
     }
     if let Some(note) = said.note.clone() {
         Note { note }.into_text()?;
@@ -169,7 +172,7 @@ fn check(said: &EventFile) -> anyhow::Result<()> {
         moment("lobby_at", &queue.lobby_at)?;
         let opens_at = moment("opens_at", &queue.opens_at)?;
         if starts_at.is_some_and(|starts_at| opens_at > starts_at) {
-            bail!("the sale would open when the event has begun: opens_at is after starts_at");
+            bail!("opens_at is after starts_at: the sale must open before the event starts");
         }
     }
     Ok(())
@@ -183,7 +186,10 @@ fn moment(field: &str, text: &str) -> anyhow::Result<i64> {
     let has_offset = time.contains(['Z', 'z', '+', '-']);
     let moment = timestamp::read(text).filter(|_| has_offset);
     moment.with_context(|| {
-        format!("{field}: {text:?} is no moment with its offset, like 2027-02-01T19:30:00+01:00")
+        format!(
+            "{field}: {text:?} is not a valid timestamp with an offset, such as \
+             2027-02-01T19:30:00+01:00"
+        )
     })
 }
 

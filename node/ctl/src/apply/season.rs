@@ -42,7 +42,7 @@ pub fn run(client: &Client, path: &Path, said: &EventFile, yes: bool) -> anyhow:
     for (done, wanted) in all.iter().enumerate() {
         let shown = super::apply_one(client, wanted, yes).with_context(|| {
             let name = &wanted.said.name;
-            format!("{name} (the {done} events before it are through; this may be repeated)")
+            format!("{name} (the {done} events before it succeeded; the command is safe to repeat)")
         })?;
         reports.push(shown.json);
         tables.push(shown.table);
@@ -60,14 +60,15 @@ pub fn run(client: &Client, path: &Path, said: &EventFile, yes: bool) -> anyhow:
 fn check(said: &EventFile) -> anyhow::Result<()> {
     let many = said.season.len();
     if !(2..=EVENTS_MAX).contains(&many) {
-        bail!("a season has 2 to {EVENTS_MAX} events, this one has {many}");
+        bail!("a season must have 2 to {EVENTS_MAX} events, but this one has {many}");
     }
     if said.starts_at.is_some() || said.event.is_some() {
-        bail!("in a season, `starts_at` and `event` belong to each [[season]]");
+        bail!("in a season file, set `starts_at` and `event` in each [[season]] table");
     }
     if said.queue.is_some() {
         bail!(
-            "a waiting room is for one event: arm the season's first with `onsale ctl queue arm`"
+            "a season file cannot have a waiting room. Enable one for its first event with \
+             `onsale ctl queue enable`"
         );
     }
     for (at, fixture) in said.season.iter().enumerate() {
@@ -76,7 +77,7 @@ fn check(said: &EventFile) -> anyhow::Result<()> {
                 || other.event.is_some() && other.event == fixture.event
         };
         if said.season[..at].iter().any(is_same) {
-            bail!("the season has {:?} twice", fixture.name);
+            bail!("the season lists {:?} twice", fixture.name);
         }
     }
     Ok(())

@@ -76,19 +76,19 @@ impl fmt::Display for Step {
             }
             Step::Rules { from, to } => write!(f, "set rules: {}", differing(from, to)),
             Step::Prices { changes, .. } if changes.is_empty() => {
-                write!(f, "sell by the price list")
+                write!(f, "set the price list")
             }
             Step::Prices { changes, .. } => {
                 let told: Vec<&str> = changes.iter().take(TOLD_MAX).map(String::as_str).collect();
-                write!(f, "sell by another price list: {}", told.join(", "))?;
+                write!(f, "update the price list: {}", told.join(", "))?;
                 match changes.len().saturating_sub(TOLD_MAX) {
                     0 => Ok(()),
                     more => write!(f, " and {more} more"),
                 }
             }
-            Step::Policy(_) => write!(f, "set the policy for orders from now on"),
-            Step::Note(note) if note.is_empty() => write!(f, "take the box office's note away"),
-            Step::Note(_) => write!(f, "leave the note for the box office"),
+            Step::Policy(_) => write!(f, "set the policy for new orders"),
+            Step::Note(note) if note.is_empty() => write!(f, "remove the box office note"),
+            Step::Note(_) => write!(f, "set the box office note"),
             Step::Arm(queue) => {
                 let (lobby, opens) = (&queue.lobby_at, &queue.opens_at);
                 let (lobby, opens) = (local_time::repeated(lobby), local_time::repeated(opens));
@@ -131,7 +131,7 @@ pub fn all(wanted: &Wanted) -> anyhow::Result<Plan> {
     if let Some(starts_at) = &said.starts_at
         && !is_to_come(starts_at)?
     {
-        bail!("the event would have begun already: starts_at is {starts_at}");
+        bail!("starts_at is in the past: {starts_at}");
     }
     let mut steps = vec![Step::Create {
         places: wanted.places,
@@ -160,7 +160,7 @@ fn armed(queue: &ArmQueue) -> anyhow::Result<Step> {
     match is_to_come(&queue.opens_at)? {
         true => Ok(Step::Arm(queue.clone())),
         false => bail!(
-            "the waiting room would open the sale in the past: opens_at is {}",
+            "the waiting room's opens_at is in the past: {}",
             queue.opens_at
         ),
     }
@@ -172,7 +172,8 @@ pub fn differences(client: &Client, wanted: &Wanted, event: &EventSummary) -> an
     let id = event.entry.event_id;
     if u64::from(wanted.places) != event.seats.total {
         bail!(
-            "event {id} has {} places and {} has {}: an event keeps its plan. Give the new one another name or time",
+            "event {id} has {} places, but {} has {}. An event's seating plan cannot be \
+             changed. To create a new event, use another name or start time",
             event.seats.total,
             wanted.plan.display(),
             wanted.places
@@ -181,12 +182,13 @@ pub fn differences(client: &Client, wanted: &Wanted, event: &EventSummary) -> an
     let mut plan = Plan::default();
     if said.test_mode != event.entry.test_mode {
         let is = if event.entry.test_mode { "on" } else { "off" };
-        let what = format!("test mode is {is}: it is chosen when an event is created");
+        let what = format!("test mode is {is}, and can only be set when an event is created");
         plan.stays.push(what);
     }
     let layout: responses::Layout = client.get(&format!("/v1/events/{id}/layout"))?;
     if !is_same_plan(&wanted.map, &layout) {
-        let what = "the plan, which has other categories, sections, rows or numbers than the file";
+        let what = "the seating plan, whose categories, sections, rows or seat numbers differ from the \
+             file";
         plan.stays.push(what.to_owned());
     }
     let steps = &mut plan.steps;
@@ -219,7 +221,10 @@ pub fn differences(client: &Client, wanted: &Wanted, event: &EventSummary) -> an
             }
             None if event.phase == "announced" => steps.push(armed(queue)?),
             None => {
-                let what = format!("the sale is {}: it gets no waiting room", event.phase);
+                let what = format!(
+                    "the sale is already {}, so a waiting room cannot be added",
+                    event.phase
+                );
                 plan.stays.push(what);
             }
         }
@@ -297,15 +302,15 @@ fn other_parts(
     PriceList { list: to, .. }: &PriceList,
 ) -> Vec<String> {
     let parts = [
-        (from.currency == to.currency, "another currency"),
+        (from.currency == to.currency, "currency changed"),
         (
             from.taxes == to.taxes && from.types == to.types,
-            "other taxes or types of tickets",
+            "taxes or ticket types changed",
         ),
-        (from.fees == to.fees, "other fees"),
+        (from.fees == to.fees, "fees changed"),
         (
             from.limits == to.limits && from.terms == to.terms,
-            "other rules",
+            "rules changed",
         ),
     ];
     let other = parts.into_iter().filter(|(is_same, _)| !is_same);
@@ -359,11 +364,12 @@ fn other_limits(wanted: &ArmQueue, known: &Queue) -> Vec<String> {
     let told = [
         (
             paces,
-            "the pace of the waiting room: `onsale ctl queue set` changes it",
+            "the waiting room's admission limits. Change them with `onsale ctl queue set`",
         ),
         (
             passes,
-            "passes, lanes and the outside value of the waiting room: they are chosen when it is opened",
+            "the waiting room's passes, lanes and beacon, which can only be set when it is \
+             enabled",
         ),
     ];
     let told = told.into_iter().filter(|(is_same, _)| !is_same);

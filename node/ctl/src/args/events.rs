@@ -7,138 +7,136 @@ use onsale_api::requests::{PricedCategory, Span};
 
 #[derive(Subcommand, Debug)]
 pub enum Events {
-    /// List events.
+    /// List events by date, with the state of each sale. States can be up to two seconds old.
     List {
-        /// Only events in trouble: frozen, silent, without a leader, or with a closed waiting room although
-        /// visitors wait and seats are free.
+        /// List only events that are frozen, unresponsive or leaderless, or whose waiting room is stalled.
         #[arg(long)]
         trouble: bool,
     },
-    /// Create an event from a seating plan; `events open` starts its sale.
+    /// Create an event from a seating plan. Then put it on sale with `events open`.
     Create(Create),
-    /// Create or change a whole event from one file: plan, prices, rules, waiting room. Says first what it would
-    /// change, and may be repeated.
+    /// Create or update an event from a file. Shows the changes and asks for confirmation. Safe to repeat.
     Apply(Apply),
-    /// Show an event: seats by state, rules, channels, note.
+    /// Show an event's seat counts, rules, quotas and note.
     Show {
-        /// The event's number, as `events list` shows it.
+        /// Event ID or unique name.
         event: u64,
     },
-    /// Rename an event, move it to another time, or change its venue or organiser. What is not given stays.
+    /// Change an event's name, start time, venue or organiser. Omitted values are kept.
     Change(Change),
-    /// Delete an event that nobody bought from, for good.
+    /// Permanently delete an event that has no orders.
     Delete {
-        /// The event's number, as `events list` shows it.
+        /// Event ID or unique name.
         event: u64,
     },
-    /// Start the sale of an announced event.
+    /// Put an announced event on sale.
     Open {
-        /// The event's number, as `events list` shows it.
+        /// Event ID or unique name.
         event: u64,
     },
-    /// Stop new holds. Buyers can still pay for the holds they have.
+    /// Pause sales. Buyers can still pay for existing holds.
     Pause {
-        /// The event's number, as `events list` shows it.
+        /// Event ID or unique name.
         event: u64,
     },
-    /// Sell again after a pause.
+    /// Resume paused sales.
     Resume {
-        /// The event's number, as `events list` shows it.
+        /// Event ID or unique name.
         event: u64,
     },
-    /// End the sale. Buyers can still pay for the holds they have.
+    /// End the sale. Buyers can still pay for existing holds.
     Close {
-        /// The event's number, as `events list` shows it.
+        /// Event ID or unique name.
         event: u64,
     },
-    /// Continue a sale that was frozen by a fault, without the command that caused it.
+    /// Unfreeze a sale that an internal error froze, skipping the command that caused the error.
     Release {
-        /// The event's number, as `events list` shows it.
+        /// Event ID or unique name.
         event: u64,
     },
-    /// Move an event to another group while it sells. Its calls wait for a moment.
+    /// Move an event to another Raft group while it is on sale. Calls pause briefly.
     Move {
-        /// The event's number, as `events list` shows it.
+        /// Event ID or unique name.
         event: u64,
-        /// The group's number, as `groups list` shows it.
+        /// Group ID, from `groups list`.
         #[arg(long, value_name = "GROUP")]
         to: u32,
     },
-    /// Free everything sold and forget its orders. Only for events in test mode.
+    /// Reset an event in test mode: release all sold seats and delete its orders.
     Reopen {
-        /// The event's number, as `events list` shows it.
+        /// Event ID or unique name.
         event: u64,
     },
-    /// List rows with the names of their seats, and the numbers by which programs know them.
+    /// List the rows of the seating plan, with seat names and the numbers that the API uses.
     Seats {
-        /// The event's number, as `events list` shows it.
+        /// Event ID or unique name.
         event: u64,
     },
-    /// Take free seats off sale: `events block 7 Stalls/A/5-8 --for "camera platform"`.
+    /// Take available seats off sale, for example `events block Hamlet Stalls/A/5-8 --for camera`.
     Block {
-        /// The event's number, as `events list` shows it.
+        /// Event ID or unique name.
         event: u64,
-        /// Seats as the plan names them: SECTION/ROW/SEAT, SECTION/ROW/FIRST-LAST or SECTION/ROW. Or by number,
-        /// counted from 0: SECTION:SEAT or SECTION:FIRST-LAST. `events seats` lists both.
+        /// Seats by name (SECTION/ROW/SEAT, SECTION/ROW/FIRST-LAST or SECTION/ROW), or by number from 0 (SECTION:SEAT
+        /// or SECTION:FIRST-LAST). `events seats` lists both.
         #[arg(required = true, value_parser = seats)]
         seats: Vec<Seats>,
-        /// What the seats are kept for. Seats that are blocked already get the purpose too.
+        /// Reason for blocking the seats. Also applies to those that are already blocked.
         #[arg(long = "for", value_name = "PURPOSE")]
         purpose: Option<String>,
     },
     /// Put blocked seats back on sale.
     Unblock {
-        /// The event's number, as `events list` shows it.
+        /// Event ID or unique name.
         event: u64,
-        /// Seats as `events block` takes them.
+        /// Seats, in the same format as for `events block`.
         #[arg(required_unless_present = "purpose", value_parser = seats)]
         seats: Vec<Seats>,
-        /// All seats kept for this purpose.
+        /// Unblock all seats that were blocked for this reason.
         #[arg(long = "for", value_name = "PURPOSE", conflicts_with = "seats")]
         purpose: Option<String>,
     },
-    /// List blocked seats by purpose.
+    /// List blocked seats by reason.
     Blocked {
-        /// The event's number, as `events list` shows it.
+        /// Event ID or unique name.
         event: u64,
     },
-    /// Set a note for the box office, shown by `events show`. An empty one removes it.
+    /// Set the box office note that `events show` displays.
     Note {
-        /// The event's number, as `events list` shows it.
+        /// Event ID or unique name.
         event: u64,
-        /// The text. "" removes it.
+        /// Text of the note. An empty string removes it.
         note: String,
     },
-    /// Change hold times, limits and quotas. What is not given stays.
+    /// Change hold times, limits and quotas. Omitted values are kept.
     Rules(SetRules),
-    /// Estimate when the sale will sell out, and how many places it will have sold by then.
+    /// Forecast ticket sales and the time until the event sells out.
     Forecast {
-        /// The event's number, as `events list` shows it.
+        /// Event ID or unique name.
         event: u64,
     },
-    /// List other events that the same buyers bought, from the index of the node at --url.
+    /// List other events that this event's buyers booked, from the index of the node at --url.
     Recommendations {
-        /// The event's number, as `events list` shows it.
+        /// Event ID or unique name.
         event: u64,
     },
     /// Propose prices from the forecast. Changes nothing.
     ProposePrices {
-        /// The event's number, as `events list` shows it.
+        /// Event ID or unique name.
         event: u64,
-        /// A category as NAME:PRICE:FLOOR:CAP:STEP in minor units, like stalls:6500:4000:12000:500.
+        /// Category as NAME:PRICE:FLOOR:CAP:STEP in minor units, such as stalls:6500:4000:12000:500. Can be repeated.
         #[arg(long = "category", required = true, value_parser = priced)]
         categories: Vec<PricedCategory>,
     },
-    /// Decide on a proposal. An approved one makes the event's next price list, if it is sold by one.
+    /// Approve or reject a price proposal. Approval updates the event's price list, if it has one.
     DecidePrices {
-        /// The event's number, as `events list` shows it.
+        /// Event ID or unique name.
         event: u64,
-        /// The proposal's id, as `events propose-prices` gave it.
+        /// Proposal ID, from `events propose-prices`.
         proposal: String,
-        /// It is approved.
+        /// Approve the proposal.
         #[arg(long, required_unless_present = "refuse")]
         approve: bool,
-        /// It is refused.
+        /// Reject the proposal.
         #[arg(long, conflicts_with = "approve")]
         refuse: bool,
     },
@@ -146,37 +144,37 @@ pub enum Events {
 
 #[derive(ClapArgs, Debug)]
 pub struct Apply {
-    /// The event, in TOML like `config/events/theatre.toml`.
+    /// Event file (TOML), such as `config/events/theatre.toml`.
     pub file: PathBuf,
-    /// Do it without asking.
+    /// Apply the changes without asking. In a script, nothing is changed without this option.
     #[arg(long)]
     pub yes: bool,
 }
 
 #[derive(ClapArgs, Debug)]
 pub struct Create {
-    /// What the event is called.
+    /// Event name.
     #[arg(long)]
     pub name: String,
-    /// A seating plan in the JSON format of seats.pretix.eu.
+    /// Seating plan: a TOML sketch, or JSON in the format of seats.pretix.eu.
     #[arg(long)]
     pub plan: PathBuf,
-    /// Where it takes place.
+    /// Venue name.
     #[arg(long, default_value = "")]
     pub venue: String,
-    /// Who organises it.
+    /// Organiser name.
     #[arg(long, default_value = "")]
     pub organiser: String,
-    /// When it starts, like 2026-09-01T19:30:00+02:00.
+    /// Start time, such as 2026-09-01T19:30:00+02:00.
     #[arg(long)]
     pub starts_at: Option<String>,
-    /// Create it for trials: `events reopen` can then free everything sold.
+    /// Create the event in test mode, so that `events reopen` can reset it.
     #[arg(long)]
     pub test_mode: bool,
-    /// Give new ids to seats that share one, instead of refusing the plan.
+    /// Assign new IDs to seats with duplicate IDs instead of rejecting the plan.
     #[arg(long)]
     pub dedupe: bool,
-    /// What best seats are close to, where it is not what the plan calls a stage: a name in the plan, or X,Y.
+    /// Focal point for best-available seats: a name in the plan, or X,Y. Defaults to the plan's stage.
     #[arg(long, value_name = "NAME|X,Y")]
     pub stage: Option<String>,
     #[command(flatten)]
@@ -185,25 +183,25 @@ pub struct Create {
 
 #[derive(ClapArgs, Debug)]
 pub struct Change {
-    /// The event's number, as `events list` shows it.
+    /// Event ID or unique name.
     pub event: u64,
-    /// Its new name.
+    /// New name.
     #[arg(long)]
     pub name: Option<String>,
-    /// Where it takes place now. "" takes the venue away.
+    /// New venue. An empty string removes it.
     #[arg(long)]
     pub venue: Option<String>,
-    /// Who organises it now. "" takes the organiser away.
+    /// New organiser. An empty string removes it.
     #[arg(long)]
     pub organiser: Option<String>,
-    /// When it starts now, like 2026-09-01T19:30:00+02:00. "" takes the time away.
+    /// New start time, such as 2026-09-01T19:30:00+02:00. An empty string removes it.
     #[arg(long)]
     pub starts_at: Option<String>,
 }
 
 #[derive(ClapArgs, Debug)]
 pub struct SetRules {
-    /// The event's number, as `events list` shows it.
+    /// Event ID or unique name.
     pub event: u64,
     #[command(flatten)]
     pub rules: RuleChanges,
@@ -211,24 +209,24 @@ pub struct SetRules {
 
 #[derive(ClapArgs, Debug, Default, PartialEq)]
 pub struct RuleChanges {
-    /// How long a hold lasts unless the caller asks for another time.
+    /// Default duration of a hold.
     #[arg(long, value_name = "SECONDS")]
     pub hold_ttl_s: Option<u32>,
-    /// How long a hold can last with all its extensions.
+    /// Maximum lifetime of a hold, including extensions.
     #[arg(long, value_name = "SECONDS")]
     pub hold_life_max_s: Option<u32>,
-    /// How many seats one buyer may have; 0 or none is no limit.
+    /// Maximum number of seats per buyer. Use 0 or `none` for no limit.
     #[arg(long, value_parser = limit)]
     pub buyer_limit: Option<u32>,
-    /// Whether a buyer's key means the same person with all partners, as when they agree on a keyed hash of the person.
-    /// Otherwise each partner's keys are its own.
+    /// Whether a buyer key identifies the same person across all partners. Otherwise, each partner has its own buyer
+    /// keys.
     #[arg(long, value_name = "true|false")]
     pub shared_buyers: Option<bool>,
-    /// How many seats one hold may have.
+    /// Maximum number of seats per hold.
     #[arg(long)]
     pub hold_seats_max: Option<u32>,
-    /// A channel's quota as CHANNEL:FLOOR[:CAP[:TTL_S]], like 2:100:500. FLOOR seats are guaranteed, CAP is the most it
-    /// may sell, TTL_S its hold time (0: the event's). The channels given replace all there were.
+    /// Channel quota as `CHANNEL:FLOOR[:CAP[:TTL_S]]`, such as 2:100:500. FLOOR seats are reserved, CAP is the maximum,
+    /// and TTL_S is the hold time (0 uses the event's). Can be repeated. Replaces all existing quotas.
     #[arg(long = "channel", value_parser = channel)]
     pub channels: Vec<ChannelChange>,
 }
@@ -263,7 +261,7 @@ fn limit(text: &str) -> Result<u32, String> {
         none if none.eq_ignore_ascii_case("none") => Ok(0),
         number => number
             .parse()
-            .map_err(|_| format!("{text:?} is neither a number nor none")),
+            .map_err(|_| format!("{text:?} is not a valid limit: use a number or `none`")),
     }
 }
 

@@ -52,7 +52,7 @@ pub fn store(folder: &Path, kit: Kit) -> anyhow::Result<Stored> {
 impl Stored {
     fn new(kit: Kit, shift_ms: i64) -> anyhow::Result<Stored> {
         Ok(Stored {
-            scanner: Scanner::new(kit).context("the kit is damaged")?,
+            scanner: Scanner::new(kit).context("the offline bundle is corrupt")?,
             shift_ms,
         })
     }
@@ -104,7 +104,7 @@ impl Booth {
             let kit: Kit = files::read(&booth.folder.join(KIT))?;
             ensure!(
                 kit.event_id == event_id,
-                "{} is the folder of event {}",
+                "{} is the data directory for event {}. Choose another with --data-dir",
                 booth.folder.display(),
                 kit.event_id
             );
@@ -126,7 +126,10 @@ impl Booth {
     }
 
     pub fn judge(&self, ask: &Redeem) -> anyhow::Result<Verdict> {
-        let Stored { scanner, shift_ms } = self.kit.as_ref().context("the gate has no kit")?;
+        let Stored { scanner, shift_ms } = self
+            .kit
+            .as_ref()
+            .context("the gate has no offline bundle")?;
         let passage = passage(ask, *shift_ms);
         let claim = ask.claim(|code| scanner.read(code, passage.at_ms));
         Ok(claim.map_or_else(Verdict::from, |claim| scanner.judge(&claim, &passage)))

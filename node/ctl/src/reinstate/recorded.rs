@@ -80,7 +80,7 @@ pub fn reapply(
                 Err(why.clone())
             } else if let Some(other) = omitted.get(&id).filter(|other| **other != event_id) {
                 Err(format!(
-                    "it is a season ticket whose part in event {other} does not fit"
+                    "it is a season ticket that has a conflict in event {other}"
                 ))
             } else if deleted.contains(&id) {
                 Err("it is a season ticket whose line in another event was deleted".into())

@@ -46,7 +46,7 @@ impl Alarms {
         let tls = match url.split_once("://") {
             Some(("https", _)) => Some(Trust::default().config()?),
             Some(("http", _)) => None,
-            _ => bail!("--prometheus must be like http://127.0.0.1:9090, is {url:?}"),
+            _ => bail!("--prometheus: {url:?} is not a valid URL, such as http://127.0.0.1:9090"),
         };
         let options = outbound::Options {
             tls,
@@ -64,7 +64,7 @@ impl Alarms {
     pub fn firing(&self) -> anyhow::Result<Vec<String>> {
         let answer = self.agent.get(&self.url).call();
         let answer = answer.and_then(|mut answer| answer.body_mut().read_json());
-        self.judge(answer.context("Prometheus does not list its alarms")?)
+        self.judge(answer.context("cannot read alerts from Prometheus")?)
     }
 
     fn judge(&self, answer: Answer) -> anyhow::Result<Vec<String>> {
@@ -73,13 +73,14 @@ impl Alarms {
         let rules: Vec<Rule> = ours.flat_map(|group| group.rules).collect();
         ensure!(
             !rules.is_empty(),
-            "this Prometheus has none of Onsale's alarms: it needs the rules of grafana/alerts"
+            "this Prometheus server has none of Onsale's alerts. Load the rules in \
+             grafana/alerts"
         );
         let is_named = |rule: &Rule, name: &str| rule.name.eq_ignore_ascii_case(name);
         for name in &self.despite {
             ensure!(
                 rules.iter().any(|rule| is_named(rule, name)),
-                "--despite: there is no alarm {name:?}"
+                "--ignore-alert: there is no alert {name:?}"
             );
         }
         let stops = |rule: &&Rule| {
@@ -88,7 +89,7 @@ impl Alarms {
         };
         let firing = rules.iter().filter(stops);
         Ok(firing
-            .map(|rule| format!("the alarm {} fires", rule.name))
+            .map(|rule| format!("the alert {} is firing", rule.name))
             .collect())
     }
 }
@@ -116,13 +117,13 @@ mod tests {
     fn only_our_own_firing_alarms_stop_a_rollout() {
         assert_eq!(
             judged("onsale-nodes", &[]).unwrap(),
-            ["the alarm IndexLag fires"]
+            ["the alert IndexLag is firing"]
         );
         assert_eq!(judged("onsale-nodes", &["indexlag"]), Ok(Vec::new()));
         assert!(
             judged("onsale-nodes", &["IndexLack"])
                 .unwrap_err()
-                .contains("no alarm")
+                .contains("no alert")
         );
         assert!(
             judged("other", &[])

@@ -28,7 +28,7 @@ impl FromStr for Version {
         let numbers = text.split(['-', '+']).next().unwrap_or_default().split('.');
         let numbers: Option<Vec<u64>> = numbers.map(|number| number.parse().ok()).collect();
         let numbers = numbers.filter(|numbers| numbers.len() == 3);
-        let numbers = numbers.context("a version is written like 0.2.0")?;
+        let numbers = numbers.context("expected a version such as 0.2.0")?;
         Ok(Version { text, numbers })
     }
 }
@@ -102,12 +102,13 @@ impl Condition {
         let root_leader = root.and_then(|root| root.leader);
         let due = self.nodes.iter().filter(|node| left.contains(&node.id));
         let node = due.min_by_key(|node| (Some(node.id) == root_leader, node.id));
-        let node = node.context("the nodes that were left are not in the cluster any more")?;
+        let node = node.context("the remaining nodes are no longer in the cluster")?;
         let needs_it =
             |group: &&GroupView| group.voters.len() < 3 && group.voters.contains(&node.id);
         match self.groups.iter().find(needs_it) {
             Some(group) if !may_interrupt => bail!(
-                "group {} has no majority without node {}; --interrupt accepts that",
+                "group {} has no majority without node {}. Pass --interrupt to accept the \
+                 downtime",
                 group.group_id,
                 node.id
             ),
@@ -133,7 +134,7 @@ impl Condition {
         for Node { id, started_s, .. } in restarted {
             ensure!(
                 self.node(*id).and_then(|now| now.started_s) == *started_s,
-                "node {id} has ended and was started again"
+                "node {id} restarted again unexpectedly"
             );
         }
         Ok(())

@@ -41,12 +41,12 @@ pub fn forecast(forecast: &Forecast) -> String {
     }
     let closes = match closes_in_s {
         Some(seconds) => duration(Some(*seconds)),
-        None => "not known".into(),
+        None => "unknown".into(),
     };
     for (name, band) in [
-        ("sold in a minute", sold_in_1m),
-        ("sold in ten", sold_in_10m),
-        ("sold by the closing", sold_by_close),
+        ("sold in 1 minute", sold_in_1m),
+        ("sold in 10 minutes", sold_in_10m),
+        ("sold by close", sold_by_close),
     ] {
         if let Some(Band { low, likely, high }) = band {
             row(name, likely.to_string(), low.to_string(), high.to_string());
@@ -60,7 +60,7 @@ pub fn forecast(forecast: &Forecast) -> String {
 /// `1d 2h`, `3min 20s`; the two largest units.
 fn duration(seconds: Option<u64>) -> String {
     let Some(seconds) = seconds else {
-        return "out of sight".into();
+        return "not foreseeable".into();
     };
     let (minutes, hours, days) = (seconds / 60, seconds / 3_600, seconds / 86_400);
     match (days, hours, minutes) {
@@ -72,7 +72,7 @@ fn duration(seconds: Option<u64>) -> String {
 }
 
 pub fn recommendations(list: &RecommendationList) -> String {
-    let mut table = with(&["event", "name", "likeness"]);
+    let mut table = with(&["event", "name", "similarity"]);
     for Recommended {
         event_id,
         name,
@@ -85,7 +85,7 @@ pub fn recommendations(list: &RecommendationList) -> String {
     let mut text = format!("{table}\nfrom {} orders, {} s ago", list.orders, list.age_s);
     if list.events_missing > 0 {
         text += &format!(
-            "\nnot complete: the index is behind in {} or more events, ask again later",
+            "\nincomplete: the index is behind for {} or more events. Try again later",
             list.events_missing
         );
     }
@@ -100,7 +100,7 @@ pub fn price_proposal(proposal: &PriceProposal) -> String {
         categories,
     } = proposal;
     let Some(proposal_id) = proposal_id else {
-        return format!("nothing is proposed: {why}");
+        return format!("no proposal: {why}");
     };
     let mut table = with(&["category", "price", "proposed", "break-even"]);
     for PriceSuggestion {
@@ -119,7 +119,8 @@ pub fn price_proposal(proposal: &PriceProposal) -> String {
     }
     numbers(&mut table, &[1, 2, 3]);
     format!(
-        "{table}\nbecause {why}\ndecide: onsale ctl events decide-prices {event_id} {proposal_id} --approve"
+        "{table}\nreason: {why}\nto approve: onsale ctl events decide-prices {event_id} \
+         {proposal_id} --approve"
     )
 }
 
@@ -131,8 +132,8 @@ pub fn price_decision(decision: &PriceDecision) -> String {
         by,
         note,
     } = decision;
-    let word = if *approved { "approved" } else { "refused" };
-    format!("{proposal_id} is {word} by {by}: {note}")
+    let word = if *approved { "approved" } else { "rejected" };
+    format!("{proposal_id} was {word} by {by}: {note}")
 }
 
 #[cfg(test)]
@@ -146,6 +147,6 @@ mod tests {
         assert_eq!(text(200), "3min 20s");
         assert_eq!(text(7_260), "2h 1min");
         assert_eq!(text(90_000), "1d 1h");
-        assert_eq!(duration(None), "out of sight");
+        assert_eq!(duration(None), "not foreseeable");
     }
 }

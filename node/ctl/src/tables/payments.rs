@@ -13,7 +13,7 @@ pub fn payments(list: &Payments) -> String {
         payments,
     } = list;
     let counts = format!(
-        "{open} open at their provider, {owing} with a refund due, {unmatched} with money that fits no order"
+        "{open} pending at their provider, {owing} with a refund due, {unmatched} unmatched"
     );
     if payments.is_empty() {
         return counts;
@@ -24,9 +24,9 @@ pub fn payments(list: &Payments) -> String {
         "state",
         "provider",
         "minor units",
-        "",
+        "currency",
         "charge",
-        "is",
+        "charge state",
     ]);
     for payment in payments {
         let Payment {
@@ -48,7 +48,7 @@ pub fn payments(list: &Payments) -> String {
             .map(str::to_owned)
         };
         if charges.is_empty() {
-            table.add_row(row(*amount, currency, "", "awaited"));
+            table.add_row(row(*amount, currency, "", "pending"));
         }
         for Charge {
             charge,

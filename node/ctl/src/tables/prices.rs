@@ -42,8 +42,8 @@ pub fn prices(report: &Report) -> String {
     let taxes = taxes.join(", ");
     let mut text = format!("{table}\ntax: {taxes}\n{fees}\n{rules}");
     for (names, what) in [
-        (without_price, "in the plan, but without a price"),
-        (not_in_plan, "with prices, but not in the plan"),
+        (without_price, "in the seating plan, but not priced"),
+        (not_in_plan, "priced, but not in the seating plan"),
     ] {
         if !names.is_empty() {
             text += &format!("\n{what}: {}", names.join(", "));
@@ -81,7 +81,8 @@ pub fn earnings(earnings: &Earnings) -> String {
     let tickets: i64 = earnings.earned.iter().map(|row| row.amount).sum();
     let beside = earnings.total - tickets;
     let mut text = format!(
-        "{table}\n{} orders with a price paid {} {}: tickets {}, fees and taxes on top {}; tax in all {}",
+        "{table}\n{} priced orders paid {} {}: tickets {}, fees and added tax {}; total tax \
+         {}",
         earnings.orders - earnings.orders_without_price,
         money(earnings.total),
         earnings.currency,
@@ -115,7 +116,7 @@ pub fn quote(quote: &Quote, currency: &Currency) -> String {
         row(fee.clone(), *amount);
     }
     row("total".into(), quote.total);
-    row("tax in it".into(), quote.tax);
+    row("of which tax".into(), quote.tax);
     if let Some(column) = table.column_mut(1) {
         column.set_cell_alignment(CellAlignment::Right);
     }

@@ -24,7 +24,7 @@ pub fn applied(applied: &Applied) -> String {
 }
 
 pub fn blocked(blocked: &Blocked) -> String {
-    let mut table = with(&["kept for", "seats", "which"]);
+    let mut table = with(&["reason", "count", "seats"]);
     for kept in &blocked.purposes {
         // A node of an older version tells numbers only.
         let which = match kept.places.is_empty() {

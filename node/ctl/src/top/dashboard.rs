@@ -21,10 +21,7 @@ const FAULTS: [(&str, &str); 5] = [
     ),
     ("onsale_sale_oversold_seats", "has oversold seats"),
     ("onsale_sale_frozen", "has a frozen sale"),
-    (
-        "onsale_office_ledger_imbalance",
-        "has books that do not balance",
-    ),
+    ("onsale_office_ledger_imbalance", "has an unbalanced ledger"),
     ("onsale_log_disk_full", "has a full disk"),
 ];
 
@@ -176,22 +173,25 @@ fn controls(look: &Look) -> Vec<String> {
         by_hand = by_hand.max(count("onsale_shed_classes", "hand"));
         returned = returned.max(count("onsale_releases", "returned"));
         if let last @ Some(_) = Class::at(count("onsale_shed_classes", "pressure")) {
-            found.push(format!("node {id} sheds by pressure: {}", classes(last)));
+            found.push(format!(
+                "node {id} is shedding load automatically: {}",
+                classes(last)
+            ));
         }
         if count("onsale_breakers_open", "") > 0 {
             found.push(format!(
-                "node {id} has an open breaker: `onsale ctl breakers list`"
+                "node {id} has an open circuit breaker: see `onsale ctl breakers list`"
             ));
         }
     }
     if let last @ Some(_) = Class::at(by_hand) {
         found.push(format!(
-            "shed by hand: {}; `onsale ctl shed` shows the end",
+            "shedding load manually: {}; see `onsale ctl shed`",
             classes(last)
         ));
     }
     if returned > 0 {
-        found.push("a release was returned: `onsale ctl release list`".into());
+        found.push("a feature flag was rolled back: see `onsale ctl flags list`".into());
     }
     found
 }
@@ -201,9 +201,9 @@ fn faults(node: &NodeView, look: &Look) -> Vec<String> {
     let mut found = Vec::new();
     let is_silent = look.groups.silent_nodes.contains(&id);
     if node.lost_folder {
-        found.push("runs on another folder than the cluster counts on".to_owned());
+        found.push("has lost its original data directory".to_owned());
     } else if is_silent {
-        found.push("does not answer".to_owned());
+        found.push("is not responding".to_owned());
     }
     match look.metrics.get(&id) {
         Some(Ok(scrape)) => {
@@ -215,10 +215,10 @@ fn faults(node: &NodeView, look: &Look) -> Vec<String> {
             found.extend(faults.map(|(_, words)| (*words).to_owned()));
             // Every node misses one that is gone: saying so would bury the cause.
             if look.groups.silent_nodes.is_empty() && is_set("onsale_cluster_silent_peers") {
-                found.push("does not hear a peer".to_owned());
+                found.push("cannot reach a peer".to_owned());
             }
         }
-        Some(Err(error)) if !is_silent => found.push(format!("shows no metrics: {error}")),
+        Some(Err(error)) if !is_silent => found.push(format!("returns no metrics: {error}")),
         _ => {}
     }
     let said = found.iter().map(|fault| format!("node {id} {fault}"));
@@ -313,8 +313,8 @@ mod tests {
         let expected = [
             "node 1 is not ready",
             "node 1 has a full disk",
-            "node 2 does not answer",
-            "node 3 shows no metrics: refused",
+            "node 2 is not responding",
+            "node 3 returns no metrics: refused",
             "groups without a leader: 4",
             "group 4: the replica on node 1 differs from the others",
             "the backup is 30 s behind",

@@ -116,7 +116,7 @@ fn spares(url: &str, addresses: Vec<String>) -> Vec<String> {
 fn choose(list: EventList, named: &[u64]) -> anyhow::Result<(Vec<EventEntry>, usize)> {
     let is_listed = |id: &&u64| list.events.iter().any(|entry| entry.event_id == **id);
     if let Some(id) = named.iter().find(|id| !is_listed(id)) {
-        bail!("there is no event {id}: `onsale ctl events list` shows them");
+        bail!("there is no event {id}. List events with `onsale ctl events list`");
     }
     let is_open = |entry: &EventEntry| entry.state == "opened";
     let open = list.events.iter().filter(|entry| is_open(entry)).count();

@@ -27,13 +27,14 @@ pub fn draw(board: &Board) -> String {
     }
     text += &format!("\n{}\n\n", nodes(&board.nodes));
     if board.events.is_empty() {
-        text += " No event is open.";
+        text += " No events.";
     } else {
         text += &events(&board.events);
     }
     if board.other_events > 0 {
         let others = board.other_events;
-        text += &format!("\n {others} more, not looked at: `onsale ctl top EVENT…` shows others");
+        text +=
+            &format!("\n {others} more not checked. Choose events with `onsale ctl top EVENT…`");
     }
     text
 }
@@ -76,7 +77,7 @@ fn nodes(rows: &[NodeRow]) -> String {
     for row in rows {
         table.add_row([
             row.node_id.to_string(),
-            row.state.clone(),
+            row.state.replace("silent", "unreachable"),
             row.leads.to_string(),
             number(row.lag),
             figure(row.calls_per_s, rate),
@@ -95,7 +96,15 @@ fn nodes(rows: &[NodeRow]) -> String {
 
 fn events(rows: &[EventRow]) -> String {
     let mut table = with(&[
-        "event", "name", "phase", "seats", "sold", "held", "free", "orders/s", "waiting",
+        "event",
+        "name",
+        "phase",
+        "seats",
+        "sold",
+        "held",
+        "available",
+        "orders/s",
+        "waiting",
     ]);
     for row in rows {
         table.add_row([
