@@ -45,11 +45,11 @@ const TRAIL_DELAY_MAX: Duration = Duration::from_secs(5);
 const LEADER_LIMIT: Duration = Duration::from_secs(10);
 const LEADER_PAUSE: Duration = Duration::from_millis(100);
 
-/// A group's trails are sealed.
+/// The result of recording the tree heads of a group's audit logs.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize, JsonSchema)]
 #[schemars(rename = "AuditSealed")]
 pub struct Sealed {
-    /// The records of the cluster's trail, with the seals among them.
+    /// The number of records in the cluster's audit log, including the tree heads.
     pub size: u64,
 }
 
@@ -58,7 +58,8 @@ fn name_frozen(refusal: Refusal, event_id: u64) -> Refusal {
     match refusal {
         Refusal::Problem(problem) if problem.is(Reason::SaleFrozen) => {
             let why = format!(
-                "the sale of event {event_id} is frozen: `onsale ctl events release` takes it up again"
+                "the sale of event {event_id} is frozen. Unfreeze it with `onsale ctl \
+                 events release`"
             );
             Problem::new(Reason::SaleFrozen, why)
                 .with("event_id", event_id)
@@ -69,7 +70,7 @@ fn name_frozen(refusal: Refusal, event_id: u64) -> Refusal {
 }
 
 fn has_moved(event_id: u64) -> Problem {
-    let why = format!("event {event_id} has moved to another group meanwhile: begin again");
+    let why = format!("event {event_id} moved to another group during the request. Try again");
     Problem::new(Reason::Conflict, why).with("event_id", event_id)
 }
 
@@ -216,7 +217,10 @@ impl Admin {
                 }
             }
             None => {
-                return Err(Problem::bad_request("trail: must be a name that a seal has").into());
+                return Err(Problem::bad_request(
+                    "trail: must be the name of an audit log, as given in a tree head",
+                )
+                .into());
             }
         };
         let end = asked.after.saturating_add(LINES_MAX);
@@ -292,7 +296,9 @@ impl Admin {
             Some(AuditLog::of_cluster(cluster.trail()))
         };
         let grown = timeout(TRAIL_DELAY_MAX, grown).await.ok().flatten();
-        let why = || format!("the cluster's trail has fewer than {size} records on this node");
+        let why = || {
+            format!("the cluster's audit log has fewer than {size} records on this node. Try again")
+        };
         grown.ok_or_else(|| Problem::new(Reason::NotReady, why()))
     }
 
@@ -376,7 +382,7 @@ impl Admin {
         let body = parts
             .map_err(|failure| silent(failure.to_string()))?
             .concat();
-        let unreadable = |error| silent(format!("answered something else: {error}"));
+        let unreadable = |error| silent(format!("returned an invalid response: {error}"));
         if is_answer {
             serde_json::from_slice(&body).map_err(unreadable)
         } else {

@@ -124,7 +124,7 @@ impl Admin {
         }
         Ok(Verdict::refusal(
             Why::Rules,
-            "the ticket has had as many scans as are kept, or is changing: try again",
+            "the ticket has reached its scan limit, or is being changed. Try again",
         ))
     }
 

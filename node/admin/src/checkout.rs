@@ -115,8 +115,11 @@ const SEE_LIMIT: std::time::Duration = std::time::Duration::from_secs(2);
 impl Checkout {
     fn failed(&self, why: &Failure) -> Problem {
         let provider = self.provider.name.as_str();
-        tracing::warn!(target: LOG_TARGET, provider, %why, "a call to a payment provider has failed");
-        let detail = format!("the payment provider {provider:?} does not answer, or refuses");
+        tracing::warn!(target: LOG_TARGET, provider, %why, "a call to a payment provider failed");
+        let detail = format!(
+            "the payment provider {provider:?} did not respond or refused the request. Try \
+             again later"
+        );
         Problem::new(Reason::NodeUnreachable, detail)
     }
 }

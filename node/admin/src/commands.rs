@@ -235,7 +235,10 @@ impl Answers for EachAnswer {
 }
 
 pub(crate) fn too_long() -> Problem {
-    Problem::new(Reason::TooLarge, "the command names too much at once")
+    Problem::new(
+        Reason::TooLarge,
+        "the request contains too many items. Split it into smaller requests",
+    )
 }
 
 /// What the sale decided, in the words of the API.

@@ -80,7 +80,8 @@ impl Admin {
                 Proposed::Committed { .. } => return Err(self.in_use(event_id).await?.into()),
                 Proposed::NotLeader { .. } => return Err(self.at_leader(group)),
                 Proposed::DiskFull => {
-                    let why = "the disk of the group's leader is full; nothing was tried";
+                    let why = "the disk of the group's leader is full, so no changes were made. Free \
+                         some disk space and try again";
                     return Err(Problem::new(Reason::DiskFull, why).into());
                 }
                 Proposed::TooLarge { .. } | Proposed::Unknown => {
@@ -109,15 +110,20 @@ impl Admin {
             ..
         } = self.summary(event_id).await?;
         let why = if frozen.is_some() {
-            "its sale is frozen: `onsale ctl events release` takes it up again"
+            "cannot delete the event: its sale is frozen. Unfreeze it with `onsale ctl \
+             events release`"
         } else if orders > 0 {
-            "people have bought from it, so it stays: `onsale ctl events close` ends its sale"
+            "cannot delete the event: it has orders. To end its sale, use `onsale ctl \
+             events close`"
         } else if phase == "open" || phase == "paused" {
-            "it is on sale: end that first, with `onsale ctl events close`"
+            "cannot delete the event: it is on sale. Close it first with `onsale ctl events \
+             close`"
         } else if holds == 0 {
-            "money of buyers is at a payment provider: `onsale ctl payments list` shows it; or on vouchers: `onsale ctl money balances`"
+            "cannot delete the event: buyers still have money at a payment provider or on \
+             vouchers. See `onsale ctl payments list` and `onsale ctl money balances`"
         } else {
-            "people hold seats: try again when they have paid or let go"
+            "cannot delete the event: buyers are holding seats. Try again when their holds \
+             have ended"
         };
         let problem = Problem::new(Reason::Conflict, why).with("phase", phase);
         Ok(problem.with("orders", orders).with("holds", holds))

@@ -32,13 +32,18 @@ impl Admin {
     ) -> Answer<Carried> {
         self.must_have_reached(DOCUMENTS_LEVEL)?;
         let handle = self.leading_replica(event_id)?;
-        let too_long = |_| Problem::new(Reason::TooLarge, "the command names too much at once");
+        let too_long = |_| {
+            Problem::new(
+                Reason::TooLarge,
+                "the request contains too many items. Split it into smaller requests",
+            )
+        };
         let mut document = document::to_proto(request).map_err(too_long)?;
         document.byline = self.byline().unwrap_or_default();
         let (bytes, max) = (document.encoded_len(), self.parts.cluster.entry_bytes_max());
         if bytes + AROUND_BYTES > max {
-            let why =
-                "the command is longer than an entry of the log may be: name fewer seats at once";
+            let why = "the request exceeds the maximum size of a log entry. Select fewer seats at \
+                 a time";
             let problem = Problem::new(Reason::TooLarge, why);
             return Err(problem.with("bytes", bytes).with("max", max).into());
         }
@@ -64,8 +69,9 @@ impl Admin {
             return Ok(());
         }
         let why = format!(
-            "this came with onsale {}, and the cluster's upgrade to it is not finished: `onsale ctl upgrade` \
-             shows which nodes are missing, `onsale ctl upgrade finish` finishes it",
+            "this feature requires onsale {}, and the cluster's upgrade to it is not \
+             finished. Run `onsale ctl upgrade` to see which nodes are missing, then \
+             `onsale ctl upgrade finish`",
             level::release(level)
         );
         Err(Problem::new(Reason::UpgradeUnfinished, why)

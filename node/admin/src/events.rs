@@ -70,7 +70,9 @@ impl Admin {
         let exported = handle.export().await;
         let exported = exported.map_err(|failure| self.read_failed(failure))?;
         if exported.state.hash_seed != blueprint.hash_seed {
-            return Err(another(sale_id, "with another plan or other rules").into());
+            return Err(
+                another(sale_id, "with a different seating plan or different rules").into(),
+            );
         }
         if entry.state == SaleState::Reserved {
             self.finish(sale_id, event.key, &blueprint.blocked).await?;
@@ -133,12 +135,15 @@ impl Admin {
             Proposed::NotLeader { .. } => Err(self.at_leader(handle.group())),
             Proposed::DiskFull => Err(Problem::new(
                 Reason::DiskFull,
-                "the disk of the group's leader is full; nothing was tried",
+                "the disk of the group's leader is full, so no changes were made. Free some \
+                 disk space and try again",
             )
             .into()),
-            Proposed::TooLarge { .. } => {
-                Err(Problem::new(Reason::Internal, "a release is a few bytes").into())
-            }
+            Proposed::TooLarge { .. } => Err(Problem::new(
+                Reason::Internal,
+                "internal error: the unfreeze command is too large",
+            )
+            .into()),
             Proposed::Unknown => Err(Problem::unknown_outcome().into()),
         }
     }
@@ -153,7 +158,7 @@ impl Admin {
             let _gone = done.send(Blueprint::draw(&event));
         };
         self.parts.components.lanes.run("plan", Box::pin(draw));
-        let unread = |_| Problem::new(Reason::Internal, "the plan could not be read");
+        let unread = |_| Problem::new(Reason::Internal, "the seating plan could not be read");
         drawn.await.map_err(unread)?
     }
 
@@ -174,7 +179,10 @@ impl Admin {
                     .copied()
                     .min_by_key(|group| sales_of(*group));
                 let group = least.ok_or_else(|| {
-                    Problem::new(Reason::NotReady, "the cluster has no sale groups yet")
+                    Problem::new(
+                        Reason::NotReady,
+                        "the cluster has no sale groups yet. Try again shortly",
+                    )
                 })?;
                 let entry = entry(sale_id, group, event);
                 let reserve = Change::ReserveSale(entry.reserve());
@@ -188,9 +196,11 @@ impl Admin {
         };
         let same = entry.reserve() == self::entry(sale_id, entry.group, event).reserve();
         if !same {
-            return Err(
-                another(sale_id, "with another name, venue, organiser, time or mode").into(),
-            );
+            return Err(another(
+                sale_id,
+                "with a different name, venue, organiser, time or mode",
+            )
+            .into());
         }
         Ok(entry)
     }
@@ -216,7 +226,8 @@ fn released(frozen: Option<&FreezeState>) -> Result<(), Problem> {
     };
     Err(Problem::new(
         Reason::SaleFrozen,
-        "the sale is frozen still: what it did before broke it again, this node's log tells how",
+        "the sale is still frozen, because replaying its commands failed again. See this \
+         node's log for the cause",
     )
     .with("frozen", frost_text(frost)))
 }
@@ -224,7 +235,7 @@ fn released(frozen: Option<&FreezeState>) -> Result<(), Problem> {
 fn another(sale_id: u64, how: &str) -> Problem {
     Problem::new(
         Reason::AlreadyExists,
-        format!("under this Idempotency-Key another event was created, {how}"),
+        format!("this Idempotency-Key was already used to create an event {how}. Use a new key"),
     )
     .with("event_id", sale_id)
 }

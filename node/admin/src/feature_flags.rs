@@ -72,7 +72,7 @@ impl Admin {
                 Err(failure) => return Err(map_failed(failure)),
             }
         }
-        let why = "the release is being changed elsewhere: look at it, and ask again";
+        let why = "another request is changing this feature flag. Check its state and try again";
         Err(Problem::new(Reason::Conflict, why).into())
     }
 }
@@ -81,11 +81,17 @@ impl Admin {
 fn step(map: &Map, asked: &SetRelease) -> Result<PutRelease, Problem> {
     let mut seed = [0; 16];
     let drawn = SystemRandom::new().fill(&mut seed);
-    drawn.map_err(|_| Problem::new(Reason::Internal, "the system gives no randomness"))?;
+    drawn.map_err(|_| {
+        Problem::new(
+            Reason::Internal,
+            "the system's random number generator failed",
+        )
+    })?;
     let known = map.releases.get(&asked.name);
     let put = asked.onto(known, seed)?;
     if known.is_none() && map.releases.len() >= RELEASES_MAX {
-        let why = format!("there are {RELEASES_MAX} releases already: remove one");
+        let why =
+            format!("the limit of {RELEASES_MAX} feature flags has been reached. Remove one first");
         return Err(Problem::new(Reason::Conflict, why));
     }
     let mut events = asked.event_ids.iter().flatten();

@@ -28,7 +28,8 @@ impl Admin {
         let state = state.ok_or_else(|| {
             Problem::new(
                 Reason::NotReady,
-                "this node has just begun to lead the sale and has no figures of it: ask again",
+                "this node has just become the sale's leader and has no statistics for it \
+                 yet. Try again shortly",
             )
         })?;
         Ok(state)
@@ -124,10 +125,11 @@ impl Admin {
             approved: approve,
             by,
             note: match version {
-                Some(version) => format!("the event is sold by price list {version} from now on"),
+                Some(version) => format!("the event now uses price list {version}"),
                 None if approve => {
-                    "written to this node's log; no price was changed: the event has no price list, so that is the shops' \
-                     to do".into()
+                    "written to this node's log; no price was changed: the event has no \
+                     price list, so the shops must change their own prices"
+                        .into()
                 }
                 None => "written to this node's log; no price was changed".into(),
             },
@@ -229,7 +231,7 @@ fn forecast(event_id: u64, state: &State) -> responses::Forecast {
     let note = match outlook {
         Some(_) => format!("made {age_s:.0} s ago"),
         None if now.sold == now.capacity => "sold out".into(),
-        None if state.is_selling() => "its curve says too little yet".into(),
+        None if state.is_selling() => "there is not enough sales history yet".into(),
         None => "it is not selling".into(),
     };
     responses::Forecast {

@@ -35,7 +35,8 @@ impl Admin {
     pub async fn take_invitation(&self, id: String) -> Result<Vec<u8>, Problem> {
         let map = self.parts.cluster.map();
         let unknown = || {
-            let why = "there is no such invitation: it has been taken, or is older than an hour";
+            let why = "there is no such invitation: it has already been used or is more than an hour \
+                 old. Create another with `onsale ctl nodes invite`";
             Problem::new(Reason::UnknownInvitation, why)
         };
         let known = map
@@ -53,7 +54,7 @@ impl Admin {
             Err(Refusal::Problem(problem)) => Err(problem),
             Err(Refusal::Elsewhere { .. }) => Err(Problem::new(
                 Reason::NoLeader,
-                "leadership is moving: ask again",
+                "the leader is changing. Try again",
             )),
         }
     }

@@ -97,7 +97,7 @@ impl Admin {
         let providers = &self.outside.providers;
         let unknown = || {
             Problem::bad_request(format!(
-                "provider: the nodes know [{}]",
+                "provider: must be one of the configured providers: [{}]",
                 providers.names().join(", ")
             ))
         };
@@ -118,9 +118,10 @@ impl Admin {
     pub async fn movements(&self, event_id: u64, by: Collected) -> Answer<Vec<u8>> {
         let collector = match (by.partner_id, by.provider) {
             (Some(_), Some(_)) => {
-                return Err(
-                    Problem::bad_request("name a provider or a partner_id, not both").into(),
-                );
+                return Err(Problem::bad_request(
+                    "specify either provider or partner_id, not both",
+                )
+                .into());
             }
             (Some(id), None) => Collector::Partner(self.partner_id(id)?),
             (None, name) => Collector::Provider(

@@ -38,7 +38,7 @@ impl Logs {
         let is_terminal = std::io::stderr().is_terminal();
         let writer = BoxMakeWriter::new(std::io::stderr);
         let (logs, subscriber) = Logs::to(writer, is_terminal, config)?;
-        subscriber.try_init().context("cannot start the logs")?;
+        subscriber.try_init().context("cannot initialise logging")?;
         Ok(logs)
     }
 

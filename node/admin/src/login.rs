@@ -15,11 +15,16 @@ pub(crate) type Token = (String, u64);
 
 pub(crate) fn not_looked(why: NotLooked) -> Problem {
     match why {
-        NotLooked::Busy => {
-            Problem::new(Reason::Busy, "too many log in at once").retry_after_ms(1000)
-        }
-        NotLooked::TooOften(over) => Problem::new(Reason::Busy, "this name was tried too often")
-            .retry_after_ms(over.retry_after.as_millis() as u32),
+        NotLooked::Busy => Problem::new(
+            Reason::Busy,
+            "too many people are signing in at once. Try again shortly",
+        )
+        .retry_after_ms(1000),
+        NotLooked::TooOften(over) => Problem::new(
+            Reason::Busy,
+            "too many sign-in attempts for this username. Try again in a minute",
+        )
+        .retry_after_ms(over.retry_after.as_millis() as u32),
     }
 }
 
@@ -37,7 +42,7 @@ impl Admin {
             // One answer for both: who is known here is nobody's business.
             Ok(false) => Err(Problem::new(
                 Reason::Unauthenticated,
-                "name or password is wrong",
+                "incorrect username or password",
             )),
             Err(why) => Err(not_looked(why)),
         }
@@ -79,7 +84,7 @@ impl Admin {
         signed.ok_or_else(|| {
             Problem::new(
                 Reason::NotReady,
-                "there is no key yet to sign with: ask again",
+                "the signing key is not available yet. Try again shortly",
             )
         })
     }

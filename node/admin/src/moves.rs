@@ -17,7 +17,8 @@ impl Admin {
         self.must_have_reached(MOVES_LEVEL)?;
         self.check_group(to)?;
         if to == ROOT_GROUP {
-            let why = "group: the root group carries no events; `onsale ctl groups list` shows the others";
+            let why = "group: the root group cannot hold events. Choose another from `onsale ctl \
+                 groups list`";
             return Err(Problem::bad_request(why).into());
         }
         self.must_be_finished(event_id).await?;
@@ -83,7 +84,7 @@ impl Admin {
 
 /// The refusal of what has to wait for the end of a move.
 pub(crate) fn moving(event_id: u64) -> Problem {
-    let why = "the event's move to another group has not ended yet: try again in some seconds";
+    let why = "the event is still being moved to another group. Try again in a few seconds";
     Problem::new(Reason::Conflict, why).with("event_id", event_id)
 }
 

@@ -23,7 +23,7 @@ impl Admin {
         if let Some(filter) = filter {
             logs.set_filter(&filter)
                 .map_err(|why| Problem::bad_request(format!("filter: {why}")))?;
-            tracing::info!(target: LOG_TARGET, filter, "what is logged was changed");
+            tracing::info!(target: LOG_TARGET, filter, "the log filter was changed");
         }
         let filter = logs.filter();
         Ok(LogFilter { filter })
@@ -37,7 +37,7 @@ impl Admin {
             tracer
                 .set_ratio(ratio)
                 .map_err(|why| Problem::bad_request(format!("ratio: {why}")))?;
-            tracing::info!(target: LOG_TARGET, ratio, "the share of traced calls was changed");
+            tracing::info!(target: LOG_TARGET, ratio, "the trace sampling ratio was changed");
         }
         let ratio = tracer.ratio();
         Ok(Sampling { ratio })
@@ -114,7 +114,8 @@ impl Admin {
                 true => Ok(()),
                 false => Err(Problem::new(
                     Reason::AlreadyExists,
-                    "the cluster has a node of this id with other addresses",
+                    "the cluster already has a node with this ID and different addresses. \
+                     Choose another ID",
                 )
                 .with("node_id", node.node_id)
                 .with("peer_address", &known.peer_address)
@@ -231,7 +232,7 @@ impl Admin {
         if !carries {
             return Err(Problem::new(
                 Reason::Conflict,
-                format!("node {to} carries no replica of group {group}"),
+                format!("node {to} has no replica of group {group}"),
             )
             .with("node_id", to)
             .into());

@@ -154,7 +154,7 @@ impl OrderWalk {
         let moved = || {
             Problem::new(
                 Reason::NotReady,
-                format!("event {event_id} has just left this node: ask again"),
+                format!("event {event_id} has just moved off this node. Try again"),
             )
         };
         let (replica, mut event) = self

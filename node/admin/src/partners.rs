@@ -46,14 +46,19 @@ impl Admin {
         let last = map.partners.keys().next_back().copied().unwrap_or(0);
         let id = match partner_id {
             Some(id) => id,
-            None => last
-                .checked_add(1)
-                .ok_or_else(|| Problem::new(Reason::Conflict, "no number is left for a partner"))?,
+            None => last.checked_add(1).ok_or_else(|| {
+                Problem::new(
+                    Reason::Conflict,
+                    "cannot assign the next partner ID: the highest ID is in use. Specify an \
+                     unused ID",
+                )
+            })?,
         };
         let channel = match channel {
             Some(channel) => channel,
-            None => u16::try_from(id)
-                .map_err(|_| Problem::bad_request("channel: must be given for so large an id"))?,
+            None => u16::try_from(id).map_err(|_| {
+                Problem::bad_request("channel: is required when the partner ID is above 65535")
+            })?,
         };
         let partner = Partner { id, name, channel };
         if let Some(known) = map.partners.get(&id)
@@ -61,7 +66,7 @@ impl Admin {
         {
             return Err(Problem::new(
                 Reason::AlreadyExists,
-                format!("partner {id} is {:?}", known.name),
+                format!("partner {id} already exists with the name {:?}", known.name),
             )
             .with("partner_id", id)
             .into());
@@ -98,7 +103,8 @@ impl Admin {
         if !by.role.may_appoint(role) || !by.knows(&organiser) {
             let own = by.organiser.as_deref().unwrap_or("all organisers");
             let why = format!(
-                "a key of the role {} makes none of the role {role} beyond {own}",
+                "your key (role {}, for {own}) cannot create this {role} key: a new key \
+                 cannot have more permissions or cover other organisers. Ask an operator",
                 by.role
             );
             return Err(Problem::new(Reason::Forbidden, why).into());
@@ -125,7 +131,8 @@ impl Admin {
                 self.must_have_reached(LEVEL)?;
                 if self.parts.cluster.map().keys.contains_key(&person.name) {
                     let why = format!(
-                        "there is a {:?} already: `keys revoke` ends it",
+                        "the user {:?} already exists. Choose another name, or remove the \
+                         user with `onsale ctl keys revoke`",
                         person.name
                     );
                     return Err(Problem::new(Reason::AlreadyExists, why).into());
@@ -173,7 +180,9 @@ impl Admin {
             .map_err(map_failed)?;
         let view = map.keys.get(&key_id).map(key_view);
         Ok(NewKey {
-            view: view.ok_or_else(|| Problem::new(Reason::UnknownKey, "it was revoked at once"))?,
+            view: view.ok_or_else(|| {
+                Problem::new(Reason::UnknownKey, "the new key has already been revoked")
+            })?,
             key: text,
         })
     }
@@ -187,7 +196,7 @@ impl Admin {
             return Ok(());
         }
         let why = format!(
-            "until: must be {} at the latest, when your own key ends",
+            "until: must be no later than {}, when your own key expires",
             moment_text(ends_ms)
         );
         Err(Problem::new(Reason::Forbidden, why))
@@ -196,7 +205,8 @@ impl Admin {
     pub async fn remove_key(&self, by: &Operator, key_id: String) -> Answer<()> {
         if key::parse(key_id.trim()).is_some() && !self.has_key(&key_id) {
             // A secret must not reach the log.
-            let why = "this is a whole key: name its id, the eight characters after `onsale_`";
+            let why = "this is a complete API key. Specify only its ID, the eight characters after \
+                 `onsale_`";
             return Err(Problem::new(Reason::UnknownKey, why).into());
         }
         if by.organiser.is_some() {
@@ -209,7 +219,7 @@ impl Admin {
             let unknown = || map_failed(MapFailure::Rejected(MapRejection::UnknownKey));
             let role = role_of(key.ok_or_else(unknown)?);
             if !by.role.may_dismiss(role) {
-                let why = format!("only an operator revokes a key of the role {role}");
+                let why = format!("only an operator can revoke a key with the role {role}");
                 return Err(Problem::new(Reason::Forbidden, why).into());
             }
         }

@@ -97,11 +97,11 @@ impl Admin {
                 Ok(_) => {}
                 Err(Refusal::Problem(problem)) if is_settled(&problem) => {}
                 Err(Refusal::Problem(problem)) => {
-                    tracing::warn!(target: LOG_TARGET, %payment, %problem, "news of a payment are not recorded");
+                    tracing::warn!(target: LOG_TARGET, %payment, %problem, "a payment update could not be recorded");
                     return Err(problem);
                 }
                 Err(Refusal::Elsewhere { node, .. }) => {
-                    let why = format!("node {node} has to record it");
+                    let why = format!("the payment must be recorded by node {node}. Try again");
                     return Err(Problem::new(Reason::NoLeader, why));
                 }
             }

@@ -89,7 +89,7 @@ impl Admin {
         if !keeps_books && policy.platform_pays != before.platform_pays {
             return Err(Problem::new(
                 Reason::Forbidden,
-                "platform_pays: only an operator changes it",
+                "platform_pays: only an operator can change this setting",
             )
             .into());
         }
@@ -128,7 +128,7 @@ impl Admin {
     ) -> Answer<Value> {
         if !(self.now_ms()..=starts_at_ms).contains(&answer_until_ms) {
             return Err(Problem::bad_request(
-                "answer_until: must lie between now and the new start",
+                "answer_until: must be between now and the new start time",
             )
             .into());
         }
@@ -146,8 +146,8 @@ impl Admin {
             .iter()
             .any(|way| (1..starts_at_ms).contains(&way.until_ms))
         {
-            let why =
-                "an entry rule ends before the new start: set a policy with the new hours first";
+            let why = "an entry rule ends before the new start time. Update the entry times in \
+                 the event's policy first";
             return Err(Problem::new(Reason::Conflict, why).into());
         }
         let change = EventChange {
@@ -178,7 +178,7 @@ impl Admin {
         let known = self.entry(event_id)?.name;
         if known.trim().to_lowercase() != name.trim().to_lowercase() {
             return Err(Problem::bad_request(format!(
-                "name: event {event_id} is called {known:?}"
+                "name: does not match, because event {event_id} is called {known:?}"
             ))
             .into());
         }

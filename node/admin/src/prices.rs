@@ -72,7 +72,8 @@ impl Admin {
             Some(version) => Problem::new(
                 Reason::Conflict,
                 format!(
-                    "the event has no price list {version}; those that nobody bought by are not kept for ever"
+                    "the event has no price list {version}. Old versions that no order used \
+                     are eventually deleted"
                 ),
             ),
             None => Problem::rejected(Rejection::NoPrices),

@@ -34,10 +34,16 @@ fn problem(failure: SearchFailure) -> Problem {
     match failure {
         SearchFailure::Rejected(why) => Problem::rejected(why),
         SearchFailure::Unread(event_id) => {
-            let why = format!("event {event_id} has no leader that answers, or is frozen");
+            let why = format!(
+                "cannot search event {event_id}: its leader is not responding, or its sale is \
+                 frozen"
+            );
             Problem::new(Reason::NoLeader, why).with("event_id", event_id)
         }
-        SearchFailure::NotReady => Problem::new(Reason::NotReady, "this node is still catching up"),
+        SearchFailure::NotReady => Problem::new(
+            Reason::NotReady,
+            "this node is still catching up. Try again shortly",
+        ),
     }
 }
 
@@ -160,14 +166,16 @@ impl Admin {
             findings = self.one_person(by, &query).await?;
         }
         // Some events may have erased their part, so no failure from here on is certain.
-        let unknown =
-            || Problem::unknown_outcome().because("the erasure may be incomplete: repeat it");
+        let unknown = || {
+            Problem::unknown_outcome().because("the erasure may be incomplete. Repeat the request")
+        };
         let mut done = Vec::new();
         for round in findings.erasures(place) {
             done.extend(self.serve_all(round).await.map_err(|_| unknown())?);
         }
         let indexes = privacy_search::indexes(place, &findings, &done).map_err(|_| {
-            let why = "an event is being moved, and its copy is not erased: repeat this when the move has ended";
+            let why = "an event is being moved, and its copy was not erased. Repeat the request when \
+                 the move has finished";
             Problem::unknown_outcome().because(why)
         })?;
         Ok(responses::Erased {
@@ -208,8 +216,8 @@ impl Admin {
         query.must_be_one_person()?;
         let findings = self.findings(by, query).await?;
         if findings.is_ambiguous {
-            let why =
-                "subject: several organisers use this number: search by it, then give an entry";
+            let why = "subject: several organisers use this ID. Search for it, then specify one \
+                 of its entries";
             return Err(Problem::bad_request(why).into());
         }
         Ok(findings)

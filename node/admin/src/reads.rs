@@ -170,13 +170,14 @@ impl Admin {
             Ok(feed) => Ok(following(feed)),
             Err(WatchFailure::Compacted) => Err(Problem::new(
                 Reason::Compacted,
-                "changes after that revision are no longer kept: take the seats anew",
+                "the changes after that revision are no longer available. Fetch the seats \
+                 again",
             )
             .with("from", from)
             .into()),
             Err(WatchFailure::FromTheFuture) => Err(Problem::new(
                 Reason::Conflict,
-                "this node has not come to that revision yet",
+                "this node has not reached that revision yet",
             )
             .with("from", from)
             .into()),
@@ -189,7 +190,7 @@ impl Admin {
             self.entry(event_id)?;
             return Err(Problem::new(
                 Reason::NoReplicaHere,
-                "this node carries no replica of the event's group",
+                "this node has no replica of the event's group. Use another node",
             )
             .into());
         };

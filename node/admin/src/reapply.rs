@@ -68,7 +68,7 @@ fn target(map: &Map, event_id: u64) -> Result<GroupId, Problem> {
     if stay.moving.is_some() {
         return Err(Problem::new(
             Reason::Busy,
-            "the event's last move has not ended yet",
+            "the event is still being moved. Try again in a few seconds",
         ));
     }
     let mut events: BTreeMap<GroupId, usize> = map.groups.keys().map(|group| (*group, 0)).collect();
@@ -77,8 +77,8 @@ fn target(map: &Map, event_id: u64) -> Result<GroupId, Problem> {
     }
     events.remove(&stay.group);
     let emptiest = events.into_iter().min_by_key(|(_, events)| *events);
-    let why =
-        "the cluster has only one sale group: the restore that wrote the recording adds a second";
+    let why = "the cluster has only one sale group, and two are needed. Use the cluster from the \
+         restore that wrote the recording, which has a second group";
     Ok(emptiest
         .ok_or_else(|| Problem::new(Reason::Conflict, why))?
         .0)

@@ -41,7 +41,7 @@ impl Admin {
         match failure {
             ReadFailure::Frozen => Problem::new(
                 Reason::SaleFrozen,
-                "the sale was frozen after a fault and is being looked at",
+                "the sale was frozen after an internal error. An operator must unfreeze it",
             )
             .into(),
             ReadFailure::Unproved(BarrierFailure::NotLeader { leader: Some(node) }) => {
@@ -57,11 +57,14 @@ impl Admin {
             CreateFailure::NotLeader => self.at_leader(group),
             CreateFailure::DiskFull => Problem::new(
                 Reason::DiskFull,
-                "the disk of the group's leader is full; nothing was created",
+                "the disk of the group's leader is full, so nothing was created. Free some \
+                 disk space and try again",
             )
             .into(),
             CreateFailure::TooLarge { bytes, bytes_max } => too_large(bytes, bytes_max).into(),
-            CreateFailure::Busy => Problem::new(Reason::Busy, "the group's queue is full").into(),
+            CreateFailure::Busy => {
+                Problem::new(Reason::Busy, "the group's queue is full. Try again shortly").into()
+            }
             CreateFailure::Unknown => Problem::unknown_outcome().into(),
         }
     }
@@ -84,8 +87,8 @@ impl Admin {
 pub(crate) fn too_large(bytes: usize, bytes_max: usize) -> Problem {
     Problem::new(
         Reason::TooLarge,
-        "the plan is longer than an entry of the log may be: shorter texts, or a larger \
-         log.segment_mib on every node",
+        "the seating plan exceeds the maximum size of a log entry. Shorten its labels, or \
+         increase log.segment_mib on every node",
     )
     .with("bytes", bytes)
     .with("max", bytes_max)
@@ -94,7 +97,7 @@ pub(crate) fn too_large(bytes: usize, bytes_max: usize) -> Problem {
 pub(crate) fn no_leader() -> Refusal {
     Problem::new(
         Reason::NoLeader,
-        "nobody leads the event's group at the moment; nothing was tried",
+        "the event's group has no leader, so no changes were made. Try again shortly",
     )
     .into()
 }
@@ -103,7 +106,8 @@ pub(crate) fn no_leader() -> Refusal {
 pub(crate) fn unfinished(event_id: u64) -> Problem {
     Problem::new(
         Reason::Conflict,
-        "its creation has not come to its end: repeat it with its Idempotency-Key",
+        "the event has not been fully created. Repeat the request that created it, with the \
+         same Idempotency-Key",
     )
     .with("event_id", event_id)
 }
@@ -125,10 +129,13 @@ pub(crate) fn armed(room: &RoomView) -> Option<Problem> {
     let why = match room.phase {
         RoomPhase::Open => return None,
         RoomPhase::AwaitsBeacon => {
-            "its waiting room opens the event once `onsale ctl queue beacon` has given the outside value".into()
+            "the waiting room will open the event once you supply the beacon value with \
+             `onsale ctl queue beacon`"
+                .into()
         }
         RoomPhase::Gathering => format!(
-            "its waiting room opens the event at {opens_at}; `onsale ctl queue move` changes that time"
+            "the waiting room opens the event at {opens_at}. To change that time, use \
+             `onsale ctl queue move`"
         ),
     };
     let phase = room.sale_phase;
@@ -155,11 +162,11 @@ pub(crate) fn room_fault(plan: &Plan, now_ms: u64) -> Option<String> {
     let for_everybody = |lane: &LaneRules| lane.channel.is_none() && lane.class.is_none();
     times_fault(plan.lobby_at_ms, plan.open_at_ms, now_ms).or_else(|| {
         let fault = if plan.pass_tickets == 0 || plan.pass_life_ms == 0 {
-            "pass_tickets and pass_life_s: must be at least 1"
+            "pass_tickets and pass_ttl_s: must be at least 1"
         } else if plan.lanes.iter().any(|lane| lane.weight == 0) {
             "lanes: each needs a weight of at least 1"
         } else if !plan.lanes.iter().any(for_everybody) {
-            "lanes: one must be for everybody, like *:*:1"
+            "lanes: one lane must accept all visitors, such as *:*:1"
         } else {
             return None;
         };
@@ -171,7 +178,9 @@ pub(crate) fn times_fault(lobby_at_ms: u64, open_at_ms: u64, now_ms: u64) -> Opt
     let show = |at_ms: u64| timestamp::show(at_ms as i64);
     if open_at_ms <= now_ms {
         let (opens_at, now) = (show(open_at_ms), show(now_ms / 1000 * 1000));
-        return Some(format!("opens_at: {opens_at} is in the past, it is {now}"));
+        return Some(format!(
+            "opens_at: {opens_at} is in the past (the time is now {now})"
+        ));
     }
     (open_at_ms < lobby_at_ms).then(|| {
         let (lobby_at, opens_at) = (show(lobby_at_ms), show(open_at_ms));
@@ -184,7 +193,7 @@ pub(crate) fn map_failed(failure: MapFailure) -> Refusal {
         MapFailure::Rejected(rejection) => rejected(rejection).into(),
         MapFailure::NoLeader => Problem::new(
             Reason::NoLeader,
-            "nobody leads the root group at the moment; nothing was tried",
+            "the root group has no leader, so no changes were made. Try again shortly",
         )
         .into(),
         MapFailure::Unknown => Problem::unknown_outcome().into(),
@@ -195,7 +204,7 @@ fn rejected(rejection: MapRejection) -> Problem {
     let reason = match rejection {
         MapRejection::Empty | MapRejection::BadValue => Reason::BadRequest,
         MapRejection::UnknownNode => {
-            let why = "it is not a member of the cluster: see `onsale ctl nodes list`";
+            let why = "the node is not a member of the cluster. See `onsale ctl nodes list`";
             return Problem::new(Reason::UnknownNode, why);
         }
         MapRejection::UnknownGroup => Reason::UnknownGroup,
@@ -265,7 +274,7 @@ mod tests {
         );
         says(
             |plan| plan.lanes[0].class = Some(1),
-            "lanes: one must be for everybody",
+            "lanes: one lane must accept all visitors",
         );
     }
 

@@ -87,13 +87,17 @@ impl Admin {
         let shut = || {
             Problem::new(
                 Reason::Conflict,
-                "visitors would find nothing: open the sale or its lobby first",
+                "cannot simulate buyers yet: open the sale or its lobby first",
             )
         };
         let stage = looked.await?.ok_or_else(shut)?;
         let turn = Arc::clone(&self.rehearsals).try_acquire_owned();
-        let turn =
-            turn.map_err(|_| Problem::new(Reason::Busy, "this node runs four rehearsals already"))?;
+        let turn = turn.map_err(|_| {
+            Problem::new(
+                Reason::Busy,
+                "this node is already running four simulations. Wait for one to finish",
+            )
+        })?;
         tokio::spawn(async move {
             let crowd: FuturesUnordered<_> = (0..visitors)
                 .map(|number| self.visit(&stage, key, number))

@@ -50,7 +50,9 @@ impl Admin {
         }
         let is_another = |known: &Order| known.hold != lost.hold || known.partner != partner;
         if known.as_ref().is_some_and(is_another) {
-            return Err(Problem::new(Reason::AlreadyExists, "another order has its id").into());
+            return Err(
+                Problem::new(Reason::AlreadyExists, "another order has the same ID").into(),
+            );
         }
         let kept = self.kept_seats(event_id, &lost).await?;
         if known.is_none() && lost.told != Acknowledged::Cancelled {
@@ -98,7 +100,8 @@ impl Admin {
             return Ok(());
         }
         let why = format!(
-            "it would get number {next} instead of {number}, and so new ticket codes (see --allow-new-codes)"
+            "the order would get number {next} instead of {number}, which changes its \
+             ticket codes. To accept that, pass --allow-new-codes"
         );
         Err(Problem::new(Reason::Conflict, why).into())
     }
@@ -185,7 +188,8 @@ impl Admin {
         if sold.await? {
             return Ok(());
         }
-        let why = "its money is recorded but has bought nothing: see `onsale ctl payments list`";
+        let why =
+            "the payment was recorded, but no order was created. See `onsale ctl payments list`";
         Err(Problem::new(Reason::Conflict, why).into())
     }
 
@@ -194,7 +198,7 @@ impl Admin {
         let lost = lost.clone();
         self.report(event_id, move |sale, _| {
             if sale.heads(&sale.hold(lost.hold)?.seats).as_slice() != lost.seats {
-                return Some("its hold has other seats".to_owned());
+                return Some("the order's hold has different seats".to_owned());
             }
             let priced = sale.price_of_hold(lost.hold);
             let now = priced.map(|priced| (priced.price.total, priced.by.list.currency.clone()));
@@ -276,8 +280,9 @@ impl Admin {
         ask: PlaceHold<'_>,
         kept: &[Kept],
     ) -> Answer<()> {
-        let mut record = record_of(lost.seller, key, Command::PlaceHold(ask))
-            .map_err(|_| Problem::bad_request("seats and price: more than a hold can ask for"))?;
+        let mut record = record_of(lost.seller, key, Command::PlaceHold(ask)).map_err(|_| {
+            Problem::bad_request("seats and price: exceed the limits of a single hold")
+        })?;
         record::note_pass(&mut record);
         let names = self.seat_names(&self.leading_replica(event_id)?).await?;
         let placed = self.take_over(event_id, key, record, kept).await;

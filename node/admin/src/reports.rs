@@ -235,7 +235,8 @@ impl Admin {
             let event = event.ok_or_else(|| Problem::unknown_event(event_id))?;
             let why = || {
                 format!(
-                    "pace counts the weeks before an event, and {:?} has no start: give it one",
+                    "the pace report counts the weeks before an event, but {:?} has no \
+                     start time. Set one first",
                     event.name
                 )
             };

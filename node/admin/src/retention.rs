@@ -32,7 +32,7 @@ impl Admin {
                         target: LOG_TARGET,
                         event_id,
                         why,
-                        "the retention of personal data is not kept yet"
+                        "expired personal data could not be erased yet"
                     );
                 }
             }

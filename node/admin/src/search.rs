@@ -144,7 +144,7 @@ impl Admin {
         self.parts.index.as_ref().ok_or_else(|| {
             Problem::new(
                 Reason::IndexOff,
-                "index.enabled is false on this node: ask another",
+                "search is disabled on this node (index.enabled is false). Use another node",
             )
         })
     }
@@ -191,7 +191,8 @@ fn absent(unknown: Reason, page: &Page, elsewhere: &Elsewhere) -> Problem {
         return Problem::new(
             Reason::NotReady,
             format!(
-                "the index of this node does not have it, but is behind in {missing} or more events: ask again"
+                "not found, but this node's index is behind for {missing} or more events. \
+                 Try again shortly"
             ),
         );
     }
@@ -201,13 +202,13 @@ fn absent(unknown: Reason, page: &Page, elsewhere: &Elsewhere) -> Problem {
         return Problem::new(
             Reason::NotReady,
             format!(
-                "the index of this node does not have it, but {sales} events are on other nodes: \
-                 ask those, too"
+                "not found in this node's index, but {sales} events are on other nodes. \
+                 Search those nodes too"
             ),
         )
         .with("nodes", nodes.join(", "));
     }
-    Problem::new(unknown, "the index of this node does not have it")
+    Problem::new(unknown, "not found in this node's index")
 }
 
 /// The index has one row for a hold and the order it became.

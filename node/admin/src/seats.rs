@@ -46,7 +46,8 @@ impl Admin {
         let purpose = list.purpose()?;
         match &purpose {
             Some(_) if !list.is_empty() => {
-                let why = "purpose: stands for all its seats, so none may be named beside it";
+                let why = "purpose: selects all seats blocked for that purpose, so it cannot be \
+                     combined with a list of seats";
                 return Err(Problem::bad_request(why).into());
             }
             Some(_) => {}

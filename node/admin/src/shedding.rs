@@ -60,7 +60,10 @@ impl Admin {
     pub async fn set_breaker(&self, name: String, open_for_s: Option<u32>) -> Answer<BreakerList> {
         let known: Vec<String> = self.parts.breakers.all().into_keys().collect();
         if !known.contains(&name) {
-            let why = format!("name: this node's breakers are [{}]", known.join(", "));
+            let why = format!(
+                "name: must be one of this node's circuit breakers: [{}]",
+                known.join(", ")
+            );
             return Err(Problem::bad_request(why).into());
         }
         self.put_brake(name, 0, open_for_s).await?;

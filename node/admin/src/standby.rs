@@ -66,7 +66,8 @@ impl Admin {
             RelistFailure::Map(failure) => map_failed(failure),
             RelistFailure::Unread(_) => {
                 let why = format!(
-                    "the takeover has begun and is not finished ({failure}): repeat the command"
+                    "the takeover started but did not finish ({failure}). Repeat the \
+                     command"
                 );
                 Problem::new(Reason::Conflict, why).into()
             }
@@ -81,7 +82,7 @@ impl Admin {
             lost_events: texts(mover.lost().await),
         };
         // The answer may get lost, and a repetition has nothing to report.
-        tracing::warn!(target: LOG_TARGET, ?taken, "this site takes over by force");
+        tracing::warn!(target: LOG_TARGET, ?taken, "this site is taking over by force");
         let finished = cluster.finish_seizure(&seized).await;
         finished.map_err(|failure| self.admin_failed(failure))?;
         Ok(taken)

@@ -109,7 +109,7 @@ fn find(sale: &Sale, event_id: u64, code: &str, now_ms: u64) -> Result<Found, St
     let current = TicketId::from(&ticket);
     if current != said.ticket {
         return Err(match current.print == said.ticket.print {
-            true => "the ticket was given out anew: this code is no longer good",
+            true => "the ticket was reissued, so this code is no longer valid",
             false => "the ticket's order no longer has this number: it was lost in a restore, or a test sale was reset",
         }
         .to_owned());

@@ -36,7 +36,7 @@ impl Admin {
             match put.await {
                 Ok(_) => {}
                 Err(MapFailure::Rejected(MapRejection::SaleExists)) => {
-                    let why = "this node has not heard of the event yet";
+                    let why = "this node does not know the event yet. Try again shortly";
                     return Err(Problem::new(Reason::NotReady, why));
                 }
                 Err(failure) => {
@@ -104,7 +104,8 @@ impl Admin {
         let told = self.outside.settle(SaleId(event_id), &refund, terms).await;
         let Some(told) = told.filter(|told| !told.is_empty()) else {
             let why = format!(
-                "the payment provider {:?} does not answer, or refuses",
+                "the payment provider {:?} did not respond or refused the request. Try \
+                 again later",
                 id.provider
             );
             return Err(Problem::new(Reason::NodeUnreachable, why).into());

@@ -108,9 +108,12 @@ impl Admin {
         let published = published.map_err(|failure| self.read_failed(failure))?;
         let published = published.ok_or_else(no_room)?;
         let keys = self.parts.place.pass_keys();
-        let key = keys
-            .last()
-            .ok_or_else(|| Problem::new(Reason::Internal, "there is no key to sign it with"))?;
+        let key = keys.last().ok_or_else(|| {
+            Problem::new(
+                Reason::Internal,
+                "cannot sign the evidence: there is no signing key",
+            )
+        })?;
         let mut file = Evidence::new(event_id, &published, key).to_bytes();
         file.push(b'\n');
         Ok(file.into())
@@ -180,9 +183,12 @@ impl Admin {
             self.make_pass_key().await?;
         }
         let keys = self.parts.place.pass_keys();
-        let secret = keys
-            .first()
-            .ok_or_else(|| Problem::new(Reason::NotReady, "this node has not heard of the key"))?;
+        let secret = keys.first().ok_or_else(|| {
+            Problem::new(
+                Reason::NotReady,
+                "this node has not received the signing key yet. Try again shortly",
+            )
+        })?;
         let seed = Sha256::new()
             .chain_update(b"onsale lobby seed of an event")
             .chain_update(secret.secret)

@@ -9,18 +9,18 @@ use anyhow::Context as _;
 use crate::note::{Key, as_signed};
 use crate::verify::{Kept, Verdict, verify};
 
-/// Check an export of the audit trails. Fails, and names the record, if anything in it was changed.
+/// Verify an audit log export. Fails and names the record if anything was changed.
 #[derive(clap::Args, Debug)]
 pub struct Args {
     /// The export, as written by `onsale ctl audit export`.
     pub export: PathBuf,
-    /// A checkpoint that you kept earlier: the export must continue it. May be given several times.
+    /// A checkpoint that you saved earlier, which the export must extend. Can be repeated.
     #[arg(long, value_name = "FILE")]
     pub checkpoint: Vec<PathBuf>,
-    /// The public key that must have signed the export, as `onsale ctl audit checkpoint` printed it.
+    /// The public key that must have signed the export, as printed by `onsale ctl audit checkpoint`.
     #[arg(long, value_name = "NAME+ID+KEY")]
     pub key: Option<String>,
-    /// Print JSON instead of sentences.
+    /// Print JSON instead of text.
     #[arg(long)]
     pub json: bool,
 }

@@ -19,29 +19,29 @@ pub const TRAIL_BEGINS: &str = "trail ";
 pub const CHECKPOINTS_PATH: &str = "/v1/audit/checkpoints";
 pub const LINES_PATH: &str = "/v1/audit/lines";
 
-/// A signed checkpoint over all trails.
+/// A signed checkpoint that covers all audit logs.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[schemars(rename = "AuditCheckpoint")]
 pub struct Signed {
-    /// A signed note by c2sp.org/tlog-checkpoint: the text to keep.
+    /// The text to save: a signed note in the c2sp.org/tlog-checkpoint format.
     pub checkpoint: String,
-    /// The key that verifies it, as NAME+ID+KEY.
+    /// The public key that verifies the checkpoint, as NAME+ID+KEY.
     pub key: String,
-    /// The records of the cluster's trail that it covers.
+    /// The number of records in the cluster's audit log that the checkpoint covers.
     pub size: u64,
 }
 
-/// A run of a trail's records.
+/// A range of records in one audit log.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct Lines {
-    /// The trail's name. The default is the cluster's.
+    /// The name of the audit log. Defaults to the cluster's.
     pub trail: Option<String>,
-    /// The group that keeps it, as its seals say.
+    /// The group that stores the audit log, as given in its latest tree head.
     pub group: u32,
-    /// The number of the last record that the caller has.
+    /// Return the records after this record number.
     pub after: u64,
-    /// The number of the last record that is wanted.
+    /// The number of the last record to return.
     pub through: Option<u64>,
 }
 

@@ -12,14 +12,14 @@ pub const DONE: &str = "done";
 /// The outcome of a call that may or may not have taken effect.
 pub const UNKNOWN: &str = "unknown";
 
-/// One record of an audit trail: a person's change, a posting of the books, or a seal.
+/// One record of an audit log: a change made by a user, a ledger posting or a tree head.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[schemars(rename = "AuditRecord")]
 pub struct Line {
     pub trail: String,
-    /// The place in the trail, from 1.
+    /// The record's position in its audit log, counted from 1.
     pub number: u64,
-    /// Log time.
+    /// The timestamp of the log entry.
     pub at: String,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub event_id: Option<u64>,
@@ -31,33 +31,33 @@ pub struct Line {
     pub seal: Option<Seal>,
 }
 
-/// A change that a person asked for.
+/// A change that a user requested.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[schemars(rename = "AuditedChange")]
 pub struct Change {
-    /// The id of a key, or the name under which a person logs in.
+    /// The key ID or username of the caller.
     pub actor: String,
     pub role: String,
-    /// Method and path as this document has them.
+    /// The HTTP method and path template.
     pub route: String,
-    /// The path with its ids.
+    /// The path with its IDs filled in.
     pub object: String,
     /// The call's idempotency key. All records of one call share it.
     pub call: String,
-    /// SHA-256 of the request's body in hex, where that holds no secret and nothing of buyers.
+    /// The SHA-256 of the request body in hexadecimal. Absent if the body may hold secrets or personal data.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub body_sha256: Option<String>,
-    /// The command that the log entry holds; absent for a call that needed none.
+    /// The command in the log entry. Absent if the call needed none.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub command: Option<String>,
     /// The key, partner or node that was changed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub subject: Option<String>,
-    /// `done`, `unknown`, or the reason of the rejection.
+    /// `done`, `unknown`, or the reason for the rejection.
     pub outcome: String,
 }
 
-/// A posting of an event's books.
+/// A posting in an event's ledger.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[schemars(rename = "AuditedPosting")]
 pub struct Money {
@@ -72,19 +72,19 @@ pub struct Money {
 pub struct Leg {
     pub account: String,
     pub currency: String,
-    /// Minor units. Plus is a debit, minus a credit.
+    /// The amount in minor units. Debits are positive and credits are negative.
     pub amount: i64,
 }
 
-/// The size and root that an event's trail had when a checkpoint was taken.
+/// A tree head: the size and root hash of an event's audit log when a checkpoint was taken.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[schemars(rename = "AuditSeal")]
 pub struct Seal {
     pub trail: String,
-    /// The group that keeps the trail.
+    /// The group that stores the audit log.
     pub group: u32,
     pub size: u64,
-    /// In base64.
+    /// The root hash in base64.
     pub root: String,
 }
 

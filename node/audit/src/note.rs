@@ -36,7 +36,7 @@ pub struct Signer {
 
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum NoteFault {
-    #[error("is no checkpoint: {0}")]
+    #[error("is not a valid checkpoint: {0}")]
     Malformed(&'static str),
     #[error("is not signed by {0}")]
     AnotherSigner(String),
@@ -93,13 +93,17 @@ impl Key {
                 root: STANDARD.decode(lines.next()?).ok()?.try_into().ok()?,
             })
         };
-        read().ok_or(NoteFault::Malformed("it lacks origin, size or root"))
+        read().ok_or(NoteFault::Malformed(
+            "the origin, size or root hash is missing",
+        ))
     }
 
     /// Returns the text of a note that this key has signed. Signatures of other keys, such as witnesses', are passed over.
     fn open<'a>(&self, note: &'a str) -> Result<&'a str, NoteFault> {
         let gap = note.rfind("\n\n");
-        let gap = gap.ok_or(NoteFault::Malformed("no signature follows an empty line"))?;
+        let gap = gap.ok_or(NoteFault::Malformed(
+            "the empty line before the signatures is missing",
+        ))?;
         let (text, signatures) = (&note[..=gap], &note[gap + 2..]);
         let mut is_signed = false;
         for line in signatures.lines() {
@@ -108,7 +112,8 @@ impl Key {
                 .and_then(|parts| parts.split_once(' '))
                 .and_then(|(name, bytes)| Some((name, STANDARD.decode(bytes).ok()?)))
                 .ok_or(NoteFault::Malformed(
-                    "a signature is not a long dash in UTF-8, a name and base64",
+                    "a signature line must consist of an em dash in UTF-8, a name and \
+                     base64 data",
                 ))?;
             if let Some(signature) = bytes.strip_prefix(&self.id()).filter(|_| name == self.name) {
                 Signature::from_slice(signature)
@@ -130,7 +135,10 @@ impl fmt::Display for Key {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("is no key like NAME+ID+KEY, as `onsale ctl audit checkpoint` prints it")]
+#[error(
+    "is not a valid public key. Use the NAME+ID+KEY value that `onsale ctl audit checkpoint` \
+     prints"
+)]
 pub struct NotAKey;
 
 impl FromStr for Key {

@@ -16,35 +16,35 @@ use crate::log::{AuditLog, Glance};
 const PAGE_SIZE: usize = 100;
 const PAGE_SIZE_MAX: usize = 1_000;
 
-/// A search as callers write it. Everything given must match.
+/// Search the audit log. A record must match every filter.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema, clap::Args)]
 #[serde(deny_unknown_fields)]
 pub struct Query {
-    /// At this moment or later, like 2026-09-01 or 2026-09-01T19:30+02:00.
+    /// Only records at or after this time, such as 2026-09-01 or 2026-09-01T19:30+02:00.
     #[arg(long)]
     pub from: Option<String>,
-    /// Before this moment.
+    /// Only records before this time.
     #[arg(long)]
     pub until: Option<String>,
-    /// The id of a key, or the name under which a person logs in.
+    /// Only changes made by this key ID or username.
     #[arg(long)]
     pub actor: Option<String>,
-    /// A part of the route, like `/prices` or `DELETE`.
+    /// Only changes whose route contains this text, such as `/prices` or `DELETE`.
     #[arg(long)]
     pub route: Option<String>,
-    /// The event's number. The records of a deleted event stay.
+    /// Only records of this event. A deleted event can still be found by its ID.
     #[arg(long = "event", value_name = "EVENT")]
     pub event_id: Option<u64>,
-    /// Only people's changes, or only postings.
+    /// Only changes made by users, or only ledger postings.
     #[arg(long, value_enum)]
     pub kind: Option<Kind>,
-    /// Only the trails that this group keeps; 0 is the cluster's.
+    /// Only the audit logs that this group stores. Group 0 stores the cluster's.
     #[arg(skip)]
     pub group: Option<u32>,
-    /// Go on where the page before ended.
+    /// The `next_page` token of the previous page.
     #[arg(long)]
     pub page: Option<String>,
-    /// Records of a page, 1 to 1,000. The default is 100.
+    /// Records per page, from 1 to 1,000. The default is 100.
     #[arg(long)]
     pub page_size: Option<usize>,
 }
@@ -62,9 +62,9 @@ pub enum Kind {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[schemars(rename = "AuditPage")]
 pub struct Page {
-    /// The newest first.
+    /// The matching records, newest first.
     pub records: Vec<Line>,
-    /// Absent on the last page.
+    /// The token for the next page. Absent on the last page.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub next_page: Option<String>,
 }
@@ -92,7 +92,12 @@ impl Search {
     pub fn new(query: Query, role: Role, own: Option<BTreeSet<u64>>) -> Result<Search, String> {
         let moment = |name: &str, text: &Option<String>| {
             let read = |text: &String| timestamp::read(text.trim()).map(|ms| ms.max(0) as u64);
-            let bad = || format!("{name}: must be like 2026-09-01 or 2026-09-01T19:30:00Z");
+            let bad = || {
+                format!(
+                    "{name}: must be a date or timestamp, such as 2026-09-01 or \
+                 2026-09-01T19:30:00Z"
+                )
+            };
             text.as_ref()
                 .map(|text| read(text).ok_or_else(bad))
                 .transpose()
@@ -100,7 +105,10 @@ impl Search {
         let until_ms = moment("until", &query.until)?.unwrap_or(u64::MAX);
         let mut end = (until_ms, String::new(), 0);
         if let Some(page) = &query.page {
-            end = end.min(read_place(page).ok_or("page: must be a next_page as it was given")?);
+            end = end.min(
+                read_place(page)
+                    .ok_or("page: must be the next_page value of an earlier response")?,
+            );
         }
         let page_size = query.page_size.unwrap_or(PAGE_SIZE);
         if !(1..=PAGE_SIZE_MAX).contains(&page_size) {

@@ -324,9 +324,9 @@ fn a_true_export_is_true_however_it_was_saved_and_says_what_is_proven() {
     let said = |key| verify(file.as_bytes(), &[], key).unwrap().to_string();
     assert!(
         said(None).starts_with("consistent:")
-            && said(None).contains("only that the file fits itself")
+            && said(None).contains("only that the file is internally consistent")
     );
-    assert!(said(Some(&signer().key)).contains("could have written all of it anew"));
+    assert!(said(Some(&signer().key)).contains("could have rewritten all records"));
 }
 
 #[test]
@@ -392,13 +392,14 @@ fn records_that_were_removed_inserted_swapped_or_cut_off_are_named() {
 #[test]
 fn a_record_with_a_new_hash_is_found_between_two_seals() {
     let said = forged(|lines, at| lines[at + 2] = rewritten(&lines[at + 2], "anna", "eve"));
-    let named = format!("records 3 to 4 of {CHANGES:?} do not fit the seal in cluster record 4");
+    let named =
+        format!("records 3 to 4 of {CHANGES:?} do not match the tree head in cluster record 4");
     assert!(said.starts_with(&named), "{said}");
 }
 
 #[test]
 fn real_books_may_never_go() {
-    let dropped = |name: &str| format!("the trail {name:?} was signed and is missing");
+    let dropped = |name: &str| format!("the audit log {name:?} was signed but is missing");
     assert_eq!(
         forged(|lines, at| drop(lines.drain(at - 1..at + 4))),
         dropped(CHANGES)
@@ -470,7 +471,7 @@ fn another_signer_is_found_by_the_key_or_by_a_kept_checkpoint() {
         .unwrap_err()
         .to_string();
     assert!(
-        said.starts_with("the kept checkpoint noon is not signed by"),
+        said.starts_with("the saved checkpoint noon is not signed by"),
         "{said}"
     );
 }
@@ -480,7 +481,7 @@ fn history_that_the_keys_holder_wrote_anew_is_found_only_by_a_kept_checkpoint() 
     let file = night("eve").0.export(&signer());
     assert!(verify(file.as_bytes(), &[], Some(&signer().key)).is_ok());
     let said = check(&file).unwrap_err().to_string();
-    let named = r#"records 1 to 3 of "cluster" do not fit the kept checkpoint noon"#;
+    let named = r#"records 1 to 3 of "cluster" do not match the saved checkpoint noon"#;
     assert!(said.starts_with(named), "{said}");
 
     let mut shorter = History::default();

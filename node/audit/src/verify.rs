@@ -68,7 +68,7 @@ pub fn verify(export: impl BufRead, kept: &[Kept], key: Option<&Key>) -> Result<
         }
         let (root, said_by) = (
             seal.root,
-            format!("the seal in {CLUSTER} record {}", line.number),
+            format!("the tree head in {CLUSTER} record {}", line.number),
         );
         let heads = sealed.entry(seal.trail).or_default();
         heads
@@ -156,7 +156,7 @@ fn checkpoints(signer: &Key, own: &str, kept: &[Kept]) -> Result<(Heads, u64), F
     let size = add("the export's checkpoint".into(), own)?;
     let mut kept_size = 0;
     for Kept { name, note } in kept {
-        kept_size = add(format!("the kept checkpoint {name}"), note)?.max(kept_size);
+        kept_size = add(format!("the saved checkpoint {name}"), note)?.max(kept_size);
         if kept_size > size {
             let name = name.clone();
             return Err(Fault::Behind {

@@ -15,15 +15,15 @@ use onsale_auth::pass::PassKey;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// Hashes, seeds and keys are in hexadecimal.
+/// Signed evidence of a waiting room's queue order. Hashes, seeds and keys are in hexadecimal.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Evidence {
     pub content: Content,
     pub key_id: String,
-    /// Ed25519, as `AdmissionService.ListPassKeys` tells it.
+    /// The Ed25519 public key, as returned by `AdmissionService.ListPassKeys`.
     pub public_key: String,
-    /// Over the JSON of `content`.
+    /// The signature over the JSON of `content`.
     pub signature: String,
 }
 
@@ -33,16 +33,16 @@ pub struct Evidence {
 pub struct Content {
     pub event_id: u64,
     pub commitment: String,
-    /// Over all who came before the lobby closed.
+    /// The root hash of all visitors who joined before the lobby closed.
     pub lobby_root: String,
     pub lobby_len: u64,
-    /// Of the lobby, by lane.
+    /// The number of lobby visitors in each lane.
     pub lane_lens: Vec<u32>,
-    /// Once the lobby was shuffled.
+    /// The shuffle seed, revealed once the lobby has been shuffled.
     pub seed: Option<String>,
     pub beacon: Option<String>,
     pub removals: Vec<Gone>,
-    /// Everybody, in the sequence of coming; nobody before the lobby was shuffled.
+    /// All visitors in order of arrival. Empty until the lobby has been shuffled.
     pub visitors: Vec<Came>,
 }
 
@@ -52,7 +52,7 @@ pub struct Content {
 pub struct Gone {
     pub number: u32,
     pub at_ms: u64,
-    /// As the operator numbered it; `null`: they left.
+    /// The operator's reason code for the removal, or `null` if the visitor left.
     pub reason: Option<u32>,
 }
 
@@ -63,13 +63,13 @@ pub struct Came {
     pub visitor: String,
     pub lane: u8,
     pub place: u32,
-    /// Tickets wanted together, where that is more than one.
+    /// The party size. Absent if it is 1.
     #[serde(default = "one", skip_serializing_if = "is_one")]
     pub party: u8,
-    /// So much was left, too little for the party, when others were let in before it.
+    /// The number of tickets that were available when the party was skipped for being too large.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub passed_with: Option<u8>,
-    /// How many were let in before.
+    /// The number of visitors who were admitted before this one.
     pub released_as: Option<u64>,
 }
 
@@ -95,13 +95,13 @@ pub struct Verdict {
 
 #[derive(Debug, thiserror::Error)]
 pub enum Untrue {
-    #[error("this is no evidence of a queue: {0}")]
+    #[error("this is not a valid queue evidence file: {0}")]
     Unreadable(String),
-    #[error("the file was changed: it is not written as evidence is")]
+    #[error("the file was changed: it is not in its original format. Download it again")]
     Rewritten,
     #[error("{field} is not {bytes} bytes in hexadecimal")]
     Hex { field: &'static str, bytes: usize },
-    #[error("the signature is not that of key {key_id} over this content")]
+    #[error("the signature does not match this content and key {key_id}")]
     Signature { key_id: String },
     #[error("signed by key {found}, not by {expected}")]
     OtherKey { found: String, expected: String },
@@ -114,28 +114,37 @@ struct Explained<'a>(&'a Misfit);
 impl fmt::Display for Explained<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.0 {
-            Misfit::SeedHidden => write!(f, "the lobby is not shuffled yet: the seed is secret"),
-            Misfit::Commitment => write!(f, "the seed is not the one that was promised"),
-            Misfit::Root => write!(f, "the list is not the one that was closed"),
-            Misfit::LobbyLen => write!(f, "the list is shorter than the lobby was"),
-            Misfit::LaneLen { lane } => write!(f, "lane {lane} had another length"),
+            Misfit::SeedHidden => write!(
+                f,
+                "the lobby has not been shuffled yet, so the seed is still secret"
+            ),
+            Misfit::Commitment => write!(f, "the seed does not match the commitment"),
+            Misfit::Root => write!(
+                f,
+                "the visitor list does not match the hash taken when the lobby closed"
+            ),
+            Misfit::LobbyLen => write!(
+                f,
+                "the visitor list is shorter than the recorded lobby size"
+            ),
+            Misfit::LaneLen { lane } => write!(f, "lane {lane} does not match its recorded length"),
             Misfit::Place { number, expected } => {
-                write!(f, "visitor {number} belongs at place {expected}")
+                write!(f, "visitor {number} belongs at position {expected}")
             }
             Misfit::Overtaken { number } => {
                 write!(
                     f,
-                    "visitor {number} was let in before somebody ahead of them"
+                    "visitor {number} was admitted before someone ahead of them"
                 )
             }
             Misfit::PassedOver { number } => {
                 write!(
                     f,
-                    "visitor {number} was passed over although enough was left"
+                    "visitor {number} was skipped although enough tickets were available"
                 )
             }
             Misfit::Removal { number } => {
-                write!(f, "visitor {number} was removed twice, or never was there")
+                write!(f, "visitor {number} was removed twice or never joined")
             }
         }
     }

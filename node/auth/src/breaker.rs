@@ -42,7 +42,7 @@ impl Kind {
     }
 }
 
-/// The state of a breaker.
+/// The state of a circuit breaker.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 #[schemars(rename = "BreakerState")]
@@ -80,7 +80,7 @@ struct State {
 
 /// The call is not to be made now.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("its breaker is open")]
+#[error("its circuit breaker is open")]
 pub struct Deferred;
 
 /// The permission for one call. Dropped without `settle`, it says nothing of the service.
@@ -173,10 +173,10 @@ impl Permit {
         }
         match (before >= FAILURES_MAX, state.failures >= FAILURES_MAX) {
             (false, true) => {
-                tracing::warn!(target: LOG_TARGET, breaker, "a breaker opens: its service fails")
+                tracing::warn!(target: LOG_TARGET, breaker, "a breaker opens because its service is failing")
             }
             (true, false) => {
-                tracing::info!(target: LOG_TARGET, breaker, "a breaker closes: its service answers")
+                tracing::info!(target: LOG_TARGET, breaker, "a breaker closes because its service has recovered")
             }
             _ => {}
         }

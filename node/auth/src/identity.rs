@@ -154,23 +154,25 @@ pub enum Refused {
     Missing,
     #[error("the API key is not valid")]
     Invalid,
-    #[error("the API key or token has ended: ask for a new one")]
+    #[error("the API key or token has expired. Request a new one")]
     Ended,
-    #[error("the API key or token is not valid yet: it begins later, or a clock is wrong")]
+    #[error("the API key or token is not valid yet. Check its start time and the system clocks")]
     NotYet,
-    #[error("the token was made for another service: its audience is not this one")]
+    #[error("the token was issued for another service: its audience does not match")]
     OtherAudience,
-    #[error("the token's issuer is not known here")]
+    #[error("the token's issuer is not listed in access.issuers")]
     OtherIssuer,
     #[error(
-        "the token must name exactly one role of Onsale, in the claim that `role_claim` of its issuer says"
+        "the token must name exactly one Onsale role, in the claim configured as \
+         `role_claim`"
     )]
     NoRole,
     #[error(
-        "the token must name exactly one organiser, in the claim that `organiser_claim` of its issuer says"
+        "the token must name exactly one organiser, in the claim configured as \
+         `organiser_claim`"
     )]
     NoOrganiser,
-    #[error("this key does not sell: calls of partners need the key of a partner or a box office")]
+    #[error("this key is not allowed to sell. Use a partner key or a box-office key")]
     SellsNothing,
     #[error(
         "this node cannot check API keys, because it has not joined its cluster yet or was removed from it: use another node"

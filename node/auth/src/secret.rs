@@ -19,5 +19,5 @@ pub fn read_key(path: &Path) -> anyhow::Result<[u8; 32]> {
     let text = fs::read(path)?;
     let digits = plan::encoding::utf8(&text);
     let key = hex::FromHex::from_hex(digits.trim_ascii()).ok();
-    key.context("it must hold 64 hexadecimal digits")
+    key.context("the file must contain 64 hexadecimal digits")
 }

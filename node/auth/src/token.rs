@@ -50,7 +50,7 @@ impl TryFrom<f64> for Moment {
             true => Ok(Moment {
                 ms: (seconds * 1000.0) as u64,
             }),
-            false => Err("is no moment"),
+            false => Err("is not a valid timestamp"),
         }
     }
 }

@@ -36,7 +36,8 @@ impl Trust<'_> {
             // The HTTP client would panic.
             if !tls::is_pair(&read(&folder.join(CALLER_CERTIFICATE))?, &key) {
                 bail!(
-                    "{}: {CALLER_CERTIFICATE} does not belong to {CALLER_KEY}; `onsale certs caller KEY_ID` makes both",
+                    "{}: {CALLER_CERTIFICATE} does not match {CALLER_KEY}. Create both with \
+                     `onsale certs caller KEY_ID`",
                     folder.display()
                 );
             }
@@ -80,7 +81,7 @@ fn certificates(file: &Path) -> anyhow::Result<Vec<Certificate<'static>>> {
         .collect::<Result<_, _>>()
         .with_context(|| format!("{}", file.display()))?;
     match found.is_empty() {
-        true => bail!("{}: has no certificate", file.display()),
+        true => bail!("{}: contains no PEM certificate", file.display()),
         false => Ok(found),
     }
 }

@@ -39,19 +39,22 @@ impl Watch {
             cluster,
             states: register_int_gauge_vec_with_registry!(
                 "onsale_releases",
-                "Behaviours that are released to some buyers (on), or that a node has switched off (returned).",
+                "Feature flags that are enabled for some buyers (on) or were rolled back \
+                 automatically (returned).",
                 &["state"],
                 registry
             )?,
             calls: register_int_counter_vec_with_registry!(
                 "onsale_release_calls_total",
-                "Calls in the judged windows of all releases, of buyers with (on) and without (off) the behaviour.",
+                "Calls in the evaluated windows of all feature flags, from buyers with (on) \
+                 and without (off) the feature.",
                 &["side"],
                 registry
             )?,
             faults: register_int_counter_vec_with_registry!(
                 "onsale_release_bad_calls_total",
-                "Calls in those windows that failed or were slow.",
+                "Calls in the evaluated windows of all feature flags that failed or were \
+                 slow.",
                 &["side", "fault"],
                 registry
             )?,
@@ -112,9 +115,11 @@ impl Watch {
             ..Byline::default()
         });
         match author::within(Some(author), self.cluster.change_map(change)).await {
-            Ok(_) => tracing::warn!(target: LOG_TARGET, name, finding, "a release is returned"),
+            Ok(_) => {
+                tracing::warn!(target: LOG_TARGET, name, finding, "a feature flag was rolled back")
+            }
             Err(why) => {
-                tracing::warn!(target: LOG_TARGET, name, finding, %why, "this node could not return a release")
+                tracing::warn!(target: LOG_TARGET, name, finding, %why, "this node could not roll back a feature flag")
             }
         }
     }

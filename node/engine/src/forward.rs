@@ -92,7 +92,7 @@ impl Passed {
     pub fn into_stream(self) -> impl Stream<Item = Result<Bytes, HopFailure>> {
         let broken = stream::once(self.passing).filter_map(|is_whole| async {
             let is_whole = is_whole.unwrap_or(false);
-            (!is_whole).then(|| Err(HopFailure::BrokeOff("in the middle of its answer".into())))
+            (!is_whole).then(|| Err(HopFailure::BrokeOff("the response is incomplete".into())))
         });
         ReceiverStream::new(self.body).map(Ok).chain(broken)
     }
@@ -104,7 +104,7 @@ pub enum HopFailure {
     #[error("cannot be reached: {0}")]
     Unreachable(String),
     /// It may have been carried out.
-    #[error("broke off: {0}")]
+    #[error("did not complete the request: {0}")]
     BrokeOff(String),
 }
 
@@ -117,7 +117,7 @@ impl Forward {
     pub async fn send(&self, address: &str, hop: Hop) -> Result<Passed, HopFailure> {
         let io = timeout(CONNECT_LIMIT, self.net.dial(address))
             .await
-            .map_err(|_| HopFailure::Unreachable("no answer in time".into()))?
+            .map_err(|_| HopFailure::Unreachable("the connection timed out".into()))?
             .map_err(|error| HopFailure::Unreachable(error.to_string()))?;
         let (mut sender, connection) = hyper::client::conn::http1::handshake(TokioIo::new(io))
             .await
@@ -138,7 +138,7 @@ impl Forward {
             .map_err(|error| HopFailure::Unreachable(error.to_string()))?;
         let answer = timeout(HEAD_LIMIT, sender.send_request(request))
             .await
-            .map_err(|_| HopFailure::BrokeOff("no answer in time".into()))?
+            .map_err(|_| HopFailure::BrokeOff("the response timed out".into()))?
             .map_err(|error| HopFailure::BrokeOff(error.to_string()))?;
 
         let status = answer.status().as_u16();

@@ -70,7 +70,7 @@ impl Violations {
             Err(_) => {
                 self.add(
                     field,
-                    format!("must be a UUID of 16 bytes, has {}", bytes.len()),
+                    format!("must be a UUID of 16 bytes, but has {}", bytes.len()),
                 );
                 0
             }
@@ -82,7 +82,7 @@ impl Violations {
         let key = self.uuid(field, bytes);
         let version = key >> 76 & 0xf;
         if key != 0 && version != 7 {
-            self.add(field, format!("must be a UUIDv7, is of version {version}"));
+            self.add(field, format!("must be a UUIDv7, but is version {version}"));
         }
         key
     }
@@ -123,7 +123,7 @@ impl Violations {
 
     pub fn section(&mut self, field: &str, section: u32) -> u16 {
         u16::try_from(section).unwrap_or_else(|_| {
-            self.add(field, "there are at most 65,535 sections");
+            self.add(field, "must be at most 65,535");
             0
         })
     }
@@ -132,7 +132,10 @@ impl Violations {
         match u16::try_from(quantity) {
             Ok(quantity) if (1..=SEATS_MAX).contains(&usize::from(quantity)) => quantity,
             _ => {
-                self.add(field, format!("must be 1 to {SEATS_MAX}, is {quantity}"));
+                self.add(
+                    field,
+                    format!("must be 1 to {SEATS_MAX}, but is {quantity}"),
+                );
                 0
             }
         }

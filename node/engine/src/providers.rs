@@ -131,7 +131,7 @@ impl Providers {
 pub enum NotTaken {
     #[error("{0}")]
     Signature(#[from] Fault),
-    #[error("they do not say how a payment stands")]
+    #[error("the provider's message has no valid payment status")]
     Unreadable,
     #[error("{0}")]
     NotOurs(#[from] NoPaymentId),
@@ -318,7 +318,7 @@ impl ProviderClient {
             has_answered = wire::is_up(passed.status);
             if passed.status != 200 {
                 let (provider, status) = (provider.name.as_str(), passed.status);
-                tracing::warn!(target: LOG_TARGET, provider, status, asked, "a payment provider refuses");
+                tracing::warn!(target: LOG_TARGET, provider, status, asked, "a payment provider refused a request");
                 return None;
             }
             serde_json::from_slice(&text).ok()
@@ -378,7 +378,7 @@ impl ProviderClient {
                 Ok(standing) => Some(Reply::Stands(standing)),
                 Err(why) => {
                     let provider = provider.name.as_str();
-                    tracing::warn!(target: LOG_TARGET, provider, %payment, %why, "a call to a payment provider has failed");
+                    tracing::warn!(target: LOG_TARGET, provider, %payment, %why, "a call to a payment provider failed");
                     matches!(why, Failure::Refused(_)).then_some(Reply::Refused)
                 }
             };

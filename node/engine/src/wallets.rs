@@ -56,16 +56,19 @@ impl WalletConfig {
     pub fn check(&self) -> Result<(), (&'static str, &'static str)> {
         let has_google = !self.google_issuer_id.is_empty() || is_set(&self.google_key_file);
         if has_google && !google::is_issuer_id(&self.google_issuer_id) {
-            return Err(("google_issuer_id", "must be the issuer's number"));
+            return Err(("google_issuer_id", "must be the numeric issuer ID"));
         }
         let has_apple = !self.apple_pass_type_id.is_empty()
             || !self.apple_team_id.is_empty()
             || !self.apple_signer.is_empty();
         if has_apple && !apple::is_pass_type_id(&self.apple_pass_type_id) {
-            return Err(("apple_pass_type_id", "must be like pass.example.tickets"));
+            return Err((
+                "apple_pass_type_id",
+                "must be a pass type ID, such as pass.example.tickets",
+            ));
         }
         if has_apple && !apple::is_team_id(&self.apple_team_id) {
-            return Err(("apple_team_id", "must be ten capitals or digits"));
+            return Err(("apple_team_id", "must be ten upper-case letters or digits"));
         }
         if !(1..=60_000).contains(&self.apple_signer_timeout_ms) {
             return Err(("apple_signer_timeout_ms", "must be 1 to 60000"));
@@ -149,7 +152,7 @@ fn images(folder: &Path) -> anyhow::Result<Images> {
     let total: usize = files.iter().map(|(_, bytes)| bytes.len()).sum();
     ensure!(
         total as u64 <= FILE_BYTES_MAX,
-        "the images are larger than 1 MiB together"
+        "the images are larger than 1 MiB in total"
     );
     Images::new(files).map_err(|why| anyhow!(why))
 }

@@ -80,7 +80,7 @@ impl IndexMetrics {
             )?,
             missing: IntGauge::new(
                 "onsale_index_sales_missing",
-                "Sales of this node that are missing in the index.",
+                "Sales on this node that are missing from the index.",
             )?,
             up: IntGauge::new("onsale_index_up", "1 while the index can be searched.")?,
         };

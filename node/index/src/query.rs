@@ -52,11 +52,14 @@ pub struct Page {
 pub enum QueryFault {
     #[error("too many searches are waiting; try again")]
     Busy,
-    #[error("the index of this node has stopped")]
+    #[error("this node's index has stopped. Use another node")]
     Stopped,
-    #[error("the index of this node is out of order; it is tried again every half minute")]
+    #[error(
+        "this node's index is unavailable, and the node tries to rebuild it every 30 seconds. \
+         Try again later or use another node"
+    )]
     Unavailable,
-    #[error("the page token is not one of ours")]
+    #[error("the page token is not valid. Use one from an earlier response")]
     PageToken,
 }
 

@@ -25,7 +25,7 @@ impl Batch {
 
 /// The store cannot be trusted any more: throw it away.
 #[derive(Debug, thiserror::Error)]
-#[error("the index store: {0}")]
+#[error("the index store failed: {0}")]
 pub struct StoreFault(pub String);
 
 /// Takes a key and a value; false ends the scan.

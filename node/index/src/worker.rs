@@ -445,7 +445,7 @@ impl Worker {
 
     /// Throws the whole store away. The comparison that follows finds every sale missing.
     fn renew(&mut self, cause: Cause, why: &str) {
-        tracing::warn!(target: LOG_TARGET, why, "the index is thrown away and built again");
+        tracing::warn!(target: LOG_TARGET, why, "discarding and rebuilding the index");
         self.metrics.throw_away(cause);
         // sled's folder is locked while it is open.
         self.index = None;
@@ -455,7 +455,7 @@ impl Worker {
         match self.opener.renew().and_then(IndexState::open) {
             Ok(index) => self.index = index,
             Err(fault) => {
-                tracing::error!(target: LOG_TARGET, %fault, "no index on this node for now")
+                tracing::error!(target: LOG_TARGET, %fault, "the index is unavailable on this node")
             }
         }
         if self.index.is_none() {

@@ -52,7 +52,7 @@ pub async fn join(
     while !cluster.has_joined() {
         match forward.send(address, hop.clone()).await {
             Err(failure) => {
-                tracing::warn!(target: LOG_TARGET, address, %failure, "cannot ask to be taken in yet")
+                tracing::warn!(target: LOG_TARGET, address, %failure, "cannot reach the cluster to join it; retrying")
             }
             Ok(mut passed) => {
                 let mut text = Vec::new();
@@ -63,10 +63,10 @@ pub async fn join(
                 match (passed.status, problem) {
                     (200..=299, _) => return Ok(()),
                     (_, Some(problem)) if problem.retry == "never" => {
-                        bail!("cluster.join: {address} refuses this node: {problem}")
+                        bail!("cluster.join: {address} refused this node: {problem}")
                     }
                     (status, _) => {
-                        tracing::warn!(target: LOG_TARGET, address, status, "cannot be taken in yet");
+                        tracing::warn!(target: LOG_TARGET, address, status, "the cluster has not accepted this node yet; retrying");
                     }
                 }
             }
@@ -98,7 +98,7 @@ pub async fn first_operator(cluster: &Cluster, admin: &Admin, page: &str) {
     let made = match random() {
         Ok(random) => key::make(random),
         Err(error) => {
-            return tracing::error!(target: LOG_TARGET, %error, "no operator key can be made");
+            return tracing::error!(target: LOG_TARGET, %error, "cannot generate the first operator key");
         }
     };
     let put = PutKey {
@@ -125,7 +125,9 @@ pub async fn first_operator(cluster: &Cluster, admin: &Admin, page: &str) {
         println!("onsale: operator key (shown once): {}", made.text);
         match link {
             Ok(secret) => println!("onsale: open {page}/#enter={secret}"),
-            Err(error) => tracing::warn!(target: LOG_TARGET, %error, "no link into the console"),
+            Err(error) => {
+                tracing::warn!(target: LOG_TARGET, %error, "cannot create a sign-in link for the console")
+            }
         }
     }
 }
@@ -142,7 +144,9 @@ async fn store_if_first<Stored: Future<Output = anyhow::Result<()>>>(
             None => {}
             Some(ids) if ids.is_empty() => match store().await {
                 Ok(()) => return true,
-                Err(error) => tracing::warn!(target: LOG_TARGET, %error, "no operator key yet"),
+                Err(error) => {
+                    tracing::warn!(target: LOG_TARGET, %error, "cannot store the first operator key yet; retrying")
+                }
             },
             // An attempt of unknown outcome may have stored it.
             Some(ids) => return ids.iter().any(|id| id == key_id),

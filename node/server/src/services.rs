@@ -119,7 +119,7 @@ impl Engine {
             components.seed,
         )
         .await
-        .context("the sale actors do not start")?;
+        .context("cannot start the sale actors")?;
         sales.work_in(Arc::clone(&components.lanes));
         if let Some(shelf) = &shelf {
             sales.rest_on(Arc::clone(shelf));
@@ -181,7 +181,7 @@ impl Engine {
             .net
             .listen(&partner_address)
             .await
-            .with_context(|| format!("node.partner_address {partner_address}"))?;
+            .with_context(|| format!("cannot listen on node.partner_address {partner_address}"))?;
         let incoming = match &tls {
             Some(tls) => tls.greet_all(Listener::Partners, incoming),
             None => incoming,

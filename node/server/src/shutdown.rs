@@ -49,7 +49,7 @@ pub async fn hand_over(cluster: &Cluster) {
         }
     };
     if timeout(HAND_OVER_LIMIT, gone).await.is_err() {
-        tracing::warn!(target: LOG_TARGET, "not all leadership was taken over in time");
+        tracing::warn!(target: LOG_TARGET, "timed out before the leadership of all groups was transferred");
     }
 }
 
@@ -59,7 +59,7 @@ async fn hand_over_one(cluster: &Cluster, group: &GroupStatus) -> bool {
         match cluster.transfer_leader(group.group, to).await {
             Ok(()) => return true,
             Err(failure) => {
-                tracing::warn!(target: LOG_TARGET, group = group.group, to, %failure, "leadership stays");
+                tracing::warn!(target: LOG_TARGET, group = group.group, to, %failure, "cannot transfer leadership");
             }
         }
     }

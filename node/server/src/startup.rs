@@ -87,7 +87,7 @@ pub async fn run(config: Config, logs: Logs) -> anyhow::Result<()> {
             () = signals.next() => break None,
             ended = &mut partners => break Some(match ended {
                 Ok(Err(failure)) => failure.into(),
-                Ok(Ok(())) | Err(_) => anyhow!("the partners' listener ended"),
+                Ok(Ok(())) | Err(_) => anyhow!("the gRPC listener for partners stopped unexpectedly"),
             }),
             begun = &mut beginning, if !has_begun => match begun {
                 Ok(Err(refused)) => break Some(refused),
@@ -100,17 +100,17 @@ pub async fn run(config: Config, logs: Logs) -> anyhow::Result<()> {
         return Err(failure);
     }
     let leave = async {
-        tracing::info!(target: LOG_TARGET, "leaving: not ready any more");
+        tracing::info!(target: LOG_TARGET, "shutting down: no longer ready");
         leaving.send_replace(true);
         shutdown::hand_over(&cluster).await;
-        tracing::info!(target: LOG_TARGET, "leaving: leads nothing any more");
+        tracing::info!(target: LOG_TARGET, "shutting down: leadership transfer finished");
         going_down.send_replace(true);
         http.stop().await;
         // What is left of partners' calls after this has had its deadline.
         let _drained = timeout(DRAIN + Duration::from_secs(1), &mut partners).await;
         shipping.finish(FLUSH_LIMIT).await;
         if !tracer.flush(FLUSH_LIMIT).await {
-            tracing::warn!(target: LOG_TARGET, "not all spans were told: the collector does not take them in time");
+            tracing::warn!(target: LOG_TARGET, "some spans were not exported because the collector timed out");
         }
         let _stopped = timeout(STOP_LIMIT, cluster.shutdown()).await;
         tracing::info!(target: LOG_TARGET, "left");
@@ -274,7 +274,8 @@ fn certificates(
         if !config.is_all_on_this_machine() {
             tracing::warn!(
                 target: LOG_TARGET,
-                "keys and sales cross the network as plain text: `onsale certs init` makes certificates, [tls] uses them"
+                "TLS is off, so keys and sales cross the network as plain text. Run `onsale \
+                 certs init` and set tls.directory"
             );
         }
         return Ok(None);
@@ -285,11 +286,11 @@ fn certificates(
         node: config.node.id,
         takes_plain: *plain_too,
     };
-    let tls = Tls::open(place, Arc::clone(&components.wall)).context("tls.folder")?;
+    let tls = Tls::open(place, Arc::clone(&components.wall)).context("tls.directory")?;
     monitoring::Certificates::register(registry, Arc::clone(&tls), Arc::clone(&components.wall))?;
     tokio::spawn(Arc::clone(&tls).follow(|renewed| match renewed {
         Ok(()) => tracing::info!(target: LOG_TARGET, "certificates were renewed"),
-        Err(fault) => tracing::warn!(target: LOG_TARGET, %fault, "new certificates cannot be used: the old ones stay"),
+        Err(fault) => tracing::warn!(target: LOG_TARGET, %fault, "the new certificates cannot be used; keeping the previous ones"),
     }));
     Ok(Some(tls))
 }
@@ -392,7 +393,7 @@ fn feed(
         return Ok(None);
     }
     let Some(feed) = sales.feed() else {
-        bail!("the sales' changes are read by somebody else");
+        bail!("internal error: the change feed already has a reader");
     };
     if !minds_holds {
         return Ok(Some(feed));
@@ -628,7 +629,10 @@ async fn open_folder(data_dir: &Path) -> anyhow::Result<Components> {
         match cluster::production::production(data_dir) {
             Err(error) if error.kind() == io::ErrorKind::WouldBlock => {
                 if Instant::now() > until {
-                    bail!("another process has it");
+                    bail!(
+                        "the directory is in use by another process. Stop that process or \
+                         choose another directory"
+                    );
                 }
                 tokio::time::sleep(Duration::from_millis(50)).await;
             }

@@ -41,10 +41,11 @@ pub enum Subject {
 
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum NotMade {
-    #[error("{0:?} is no name for a host or a cluster")]
+    #[error("{0:?} is not a valid host name or cluster name")]
     Name(String),
     #[error(
-        "its certificate was not made by `onsale certs init`: make this one with whatever made that"
+        "the CA certificate was not created by `onsale certs init`. Issue this certificate \
+         with the tool that created the CA"
     )]
     Foreign,
     #[error("{0}")]

@@ -98,7 +98,9 @@ impl Files {
                 Err(error) => {
                     let why = match error.kind() {
                         io::ErrorKind::NotFound => {
-                            "is missing; `onsale certs init` makes all that a cluster needs".into()
+                            "is missing. Create the cluster's certificates with `onsale \
+                             certs init`"
+                                .into()
                         }
                         _ => error.to_string(),
                     };
@@ -198,7 +200,7 @@ impl Files {
     fn chain(&self, name: &str) -> Result<Vec<CertificateDer<'static>>, Fault> {
         let read: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(self.bytes(name)).collect();
         match read {
-            Ok(chain) if chain.is_empty() => Err(self.fault(name, "has no certificate")),
+            Ok(chain) if chain.is_empty() => Err(self.fault(name, "contains no PEM certificate")),
             Ok(chain) => Ok(chain),
             Err(error) => Err(self.fault(name, error.to_string())),
         }
@@ -228,17 +230,17 @@ impl Files {
 
     /// A node that others would refuse is told so here, where somebody looks.
     fn must_be_ours(&self, peer: &CertifiedKey, node: u64, now_s: u64) -> Result<(), Fault> {
-        let renew = format!("`onsale certs node {node}` makes a new one");
-        let fault = |why: String| self.fault(PEER_CERTIFICATE, format!("{why}; {renew}"));
+        let renew = format!("Issue a new one with `onsale certs node {node}`");
+        let fault = |why: String| self.fault(PEER_CERTIFICATE, format!("{why}. {renew}"));
         let chain = &peer.cert;
         match Name::of(&chain[0]).map(|name| name.owner) {
             Some(Owner::Node(named)) if named == node => {}
             Some(Owner::Node(named)) => {
                 return Err(fault(format!(
-                    "is that of node {named}, and this is node {node}"
+                    "belongs to node {named}, but this is node {node}"
                 )));
             }
-            _ => return Err(fault("does not say which node's it is".into())),
+            _ => return Err(fault("does not contain a node ID".into())),
         }
         let roots = self.chain(NODES)?;
         let anchors: Result<Vec<_>, _> =
@@ -259,18 +261,19 @@ impl Files {
         match verified {
             Ok(_) => Ok(()),
             Err(webpki::Error::CertExpired { not_after, .. }) => {
-                Err(fault(format!("has ended on {}", day(not_after))))
+                Err(fault(format!("expired on {}", day(not_after))))
             }
             Err(webpki::Error::CertNotValidYet { not_before, .. }) => {
                 let begins = format!(
-                    "begins on {}: is this machine's clock right?",
+                    "is not valid until {}. Check this machine's clock",
                     day(not_before)
                 );
                 Err(self.fault(PEER_CERTIFICATE, begins))
             }
             Err(webpki::Error::UnknownIssuer | webpki::Error::InvalidSignatureForPublicKey) => {
-                let other =
-                    format!("was not signed by the authority in {NODES}: it is of another cluster");
+                let other = format!(
+                    "was not signed by the CA in {NODES}, so it belongs to another cluster"
+                );
                 Err(fault(other))
             }
             Err(error) => Err(fault(error.to_string())),

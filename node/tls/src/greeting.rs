@@ -27,7 +27,7 @@ const HANDSHAKE: u8 = 0x16;
 
 const SPEAKS_TLS: &[u8] =
     b"HTTP/1.1 400 Bad Request\r\ncontent-type: text/plain\r\nconnection: close\r\n\r\n\
-    This address speaks TLS: begin with https://\n";
+    This address requires TLS: use https://\n";
 
 /// Who calls at an address.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -106,7 +106,7 @@ impl Tls {
         }
         Err(io::Error::new(
             io::ErrorKind::InvalidData,
-            "the other end does not speak TLS",
+            "the other end does not use TLS",
         ))
     }
 }

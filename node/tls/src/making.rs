@@ -23,7 +23,7 @@ pub enum Failed {
     File { path: PathBuf, source: io::Error },
     #[error("{}: {source}", path.display())]
     Certificate { path: PathBuf, source: NotMade },
-    #[error("{} has an authority already: `onsale certs node` makes a certificate by it", .0.display())]
+    #[error("{} already contains a CA. Issue certificates from it with `onsale certs node`", .0.display())]
     There(PathBuf),
 }
 

@@ -5,8 +5,8 @@ use std::io;
 use rustls::pki_types::UnixTime;
 use rustls::{AlertDescription, CertificateError, Error, InconsistentKeys};
 
-const RENEW: &str =
-    "`onsale certs node` makes a new one for a node, `onsale certs caller` for a key";
+const RENEW: &str = "Issue a new certificate with `onsale certs node` for a node, or `onsale certs caller` \
+     for an API key";
 
 /// An error of a handshake, as the end that sees it would tell a person.
 pub fn explain(error: &io::Error) -> String {
@@ -16,7 +16,7 @@ pub fn explain(error: &io::Error) -> String {
     match inner {
         Some(error) => refused(error),
         None if error.kind() == io::ErrorKind::UnexpectedEof => {
-            "the other end hung up: does it speak TLS, and does it know this authority?".into()
+            "the other end closed the connection. Check that it uses TLS and trusts this CA".into()
         }
         None => error.to_string(),
     }
@@ -27,13 +27,16 @@ pub(crate) fn refused(error: &Error) -> String {
         Error::InvalidCertificate(fault) => certificate(fault),
         Error::AlertReceived(alert) => alerted(*alert),
         Error::InconsistentKeys(InconsistentKeys::KeyMismatch) => {
-            "does not belong to the key beside it: one of the two was replaced without the other; copy both, \
-             or make both with `onsale certs node`".into()
+            "does not match its private key. Copy both files, or create both with `onsale \
+             certs node`"
+                .into()
         }
         Error::NoCertificatesPresented => {
-            "the other end shows no certificate: it may speak without TLS, or have no certificate of a node".into()
+            "the other end presented no certificate. Check that it uses TLS and has a node \
+             certificate"
+                .into()
         }
-        Error::InvalidMessage(_) => "the other end does not speak TLS".into(),
+        Error::InvalidMessage(_) => "the other end does not use TLS".into(),
         other => other.to_string(),
     }
 }
@@ -41,21 +44,29 @@ pub(crate) fn refused(error: &Error) -> String {
 fn certificate(fault: &CertificateError) -> String {
     match fault {
         CertificateError::ExpiredContext { not_after, .. } => {
-            format!("the other end's certificate has ended on {}; {RENEW}", day(*not_after))
+            format!(
+                "the other end's certificate expired on {}. {RENEW}",
+                day(*not_after)
+            )
         }
         CertificateError::NotValidYetContext { not_before, .. } => format!(
-            "the other end's certificate begins on {}: one of the two clocks is wrong",
+            "the other end's certificate is not valid until {}. Check the clocks of both \
+             machines",
             day(*not_before)
         ),
         CertificateError::UnknownIssuer | CertificateError::BadSignature => {
-            format!("the other end's certificate was signed by an authority that is not known here: it is of another \
-                 cluster, or not of a node; {RENEW}")
+            format!(
+                "the other end's certificate was signed by an unknown CA: it belongs to another \
+                 cluster or is not a node certificate. {RENEW}"
+            )
         }
         CertificateError::NotValidForName | CertificateError::NotValidForNameContext { .. } => {
-            "the other end's certificate does not have the name that was called; `onsale certs node --host NAME` adds it".into()
+            "the other end's certificate does not include the requested host name. Add it \
+             with `onsale certs node ID --host NAME`"
+                .into()
         }
         CertificateError::InvalidPurpose | CertificateError::InvalidPurposeContext { .. } => {
-            format!("the other end's certificate was made for something else; {RENEW}")
+            format!("the other end's certificate was issued for a different purpose. {RENEW}")
         }
         other => format!("the other end's certificate cannot be used: {other:?}"),
     }
@@ -65,19 +76,21 @@ fn certificate(fault: &CertificateError) -> String {
 fn alerted(alert: AlertDescription) -> String {
     let why = match alert {
         AlertDescription::CertificateExpired => {
-            format!("has ended, or has not begun by its clock; {RENEW}")
+            format!("has expired or is not valid yet by the other end's clock. {RENEW}")
         }
         // Of an authority with the same name the signature does not fit.
         AlertDescription::UnknownCA | AlertDescription::DecryptError => {
-            format!("was signed by an authority that is not known there; {RENEW}")
+            format!("was signed by a CA that the other end does not trust. {RENEW}")
         }
-        AlertDescription::CertificateRequired => "is missing: only nodes are let in there".into(),
+        AlertDescription::CertificateRequired => {
+            "is missing, and only nodes may connect to that address".into()
+        }
         AlertDescription::BadCertificate | AlertDescription::AccessDenied => {
-            format!("is not one that it takes; {RENEW}")
+            format!("was not accepted. {RENEW}")
         }
-        other => return format!("the other end ended it: {other:?}"),
+        other => return format!("the other end aborted the TLS connection: {other:?}"),
     };
-    format!("the other end refuses: this certificate {why}")
+    format!("the other end refused the connection: our certificate {why}")
 }
 
 /// The day a moment is on, like `2026-12-24`.
@@ -85,8 +98,5 @@ pub(crate) fn day(at: UnixTime) -> String {
     let at = i64::try_from(at.as_secs())
         .ok()
         .and_then(|s| time::OffsetDateTime::from_unix_timestamp(s).ok());
-    at.map_or_else(
-        || "a day beyond all calendars".into(),
-        |at| at.date().to_string(),
-    )
+    at.map_or_else(|| "an out-of-range date".into(), |at| at.date().to_string())
 }

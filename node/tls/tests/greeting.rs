@@ -145,7 +145,7 @@ async fn certificates_that_are_not_a_nodes_are_refused_with_the_cause() {
     });
     let why = from_elsewhere.await;
     assert!(
-        why.contains("not known") && why.contains("`onsale certs node`"),
+        why.contains("unknown CA") && why.contains("`onsale certs node`"),
         "{why}"
     );
 }
@@ -164,7 +164,7 @@ async fn a_callers_certificate_does_not_open_the_address_for_nodes() {
     assert!(called.is_err(), "was let in");
     let why = tls::explain(&known.expect_err("was let in"));
     assert!(
-        why.contains("not of a node") && why.contains("`onsale certs node`"),
+        why.contains("not a node certificate") && why.contains("`onsale certs node`"),
         "{why}"
     );
 }
@@ -199,16 +199,19 @@ fn a_node_says_itself_what_is_wrong_with_its_certificate() {
     };
     says(
         spoilt(of(1), now_s() - 2 * YEAR_S),
-        &["peer.pem", "has ended on 20", "`onsale certs node 1`"],
+        &["peer.pem", "expired on 20", "`onsale certs node 1`"],
     );
-    says(spoilt(of(1), now_s() + YEAR_S), &["begins on 20", "clock"]);
+    says(
+        spoilt(of(1), now_s() + YEAR_S),
+        &["is not valid until 20", "clock"],
+    );
     says(
         spoilt(of(2), now_s()),
-        &["is that of node 2, and this is node 1"],
+        &["belongs to node 2, but this is node 1"],
     );
     says(
         spoilt(Subject::Hosts(vec!["a.example".into()]), now_s()),
-        &["does not say which node's"],
+        &["does not contain a node ID"],
     );
 
     let house = House::new("east");
@@ -217,10 +220,7 @@ fn a_node_says_itself_what_is_wrong_with_its_certificate() {
     let half = Tls::open(place(&house.of(1), 1), Arc::new(SystemWall));
     says(
         half.unwrap_err().to_string(),
-        &[
-            "one of the two was replaced without the other",
-            "`onsale certs node`",
-        ],
+        &["does not match its private key", "`onsale certs node`"],
     );
     std::fs::copy(other.of(1).join("peer.key"), house.of(1).join("peer.key")).unwrap();
     let foreign = Tls::open(place(&house.of(1), 1), Arc::new(SystemWall));
@@ -249,7 +249,7 @@ async fn a_renewed_certificate_is_taken_over_and_a_half_replaced_one_is_not() {
         one.fault()
             .unwrap()
             .why
-            .contains("replaced without the other")
+            .contains("does not match its private key")
     );
     let peers = house.open(2).between_nodes(Arc::new(Tcp));
     let (address, mut incoming) = listen(peers.as_ref()).await;
@@ -295,7 +295,7 @@ async fn who_speaks_without_tls_is_let_in_only_while_the_cluster_changes() {
     let (mut said, greeted) = (String::new(), incoming.next());
     let (read, greeted) = tokio::join!(plain.read_to_string(&mut said), greeted);
     read.unwrap();
-    assert!(said.contains("begin with https://"), "{said}");
+    assert!(said.contains("use https://"), "{said}");
     assert!(greeted.unwrap().is_err());
 
     let changing = Place {

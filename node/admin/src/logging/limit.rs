@@ -93,7 +93,7 @@ pub async fn tell(left: Arc<Left>) {
         for (what, lines_left_out) in left.take() {
             let (target, line) = (what.target(), what.line());
             let level = what.level().as_str();
-            tracing::warn!(target: OWN_TARGET, lines_left_out, target, line, level, "a place told too much");
+            tracing::warn!(target: OWN_TARGET, lines_left_out, target, line, level, "log lines were dropped by the rate limit");
         }
     }
 }

@@ -101,18 +101,18 @@ impl Dispatcher {
         from: Position,
     ) -> anyhow::Result<Round> {
         let turn = Arc::clone(&lane.turns).acquire_owned().await?;
-        let place = self.place.upgrade().context("the node stops")?;
-        let map = place.map().context("the node stops")?;
+        let place = self.place.upgrade().context("the node is shutting down")?;
+        let map = place.map().context("the node is shutting down")?;
         let sight = Decryptor::clear(place.master_file(), sale.id().0);
         drop(place);
         let event = map
             .sales
             .get(&sale.id().0)
             .cloned()
-            .context("the event is not in the map")?;
+            .context("the event is not in the cluster map")?;
         ensure!(
             serves(&lane.config, &event.organiser),
-            "it is for another organiser"
+            "the destination is restricted to another organiser"
         );
         let named = &lane.config.partner;
         let partners = map
@@ -122,7 +122,7 @@ impl Dispatcher {
         let only = match partners.collect::<Vec<_>>()[..] {
             _ if named.is_empty() => None,
             [partner] => Some(PartnerId(partner.id)),
-            _ => anyhow::bail!("no partner, or more than one, is called {named:?}"),
+            _ => anyhow::bail!("{named:?} does not identify exactly one partner"),
         };
         let (carries, first) = (lane.config.carries, from.next);
         let look = sale.read(move |sale| {
@@ -268,7 +268,7 @@ impl Lane {
     fn note_breaker(&self) {
         if self.breaker.failures() == 0 {
             let mut trouble = self.trouble.lock().unwrap_or_else(PoisonError::into_inner);
-            *trouble = "an operator holds its breaker open".into();
+            *trouble = "an operator has opened its circuit breaker".into();
         }
     }
 
@@ -278,7 +278,7 @@ impl Lane {
             destination = self.config.name,
             event_id,
             why,
-            "a letter is not delivered"
+            "a notification could not be delivered"
         );
         *self.trouble.lock().unwrap_or_else(PoisonError::into_inner) = why;
     }

@@ -7,7 +7,7 @@ use crate::note::NoteFault;
 pub enum Fault {
     #[error("the export cannot be read: {0}")]
     Unreadable(#[from] std::io::Error),
-    #[error("line 1 is not {FIRST_LINE:?}: this is no file of `onsale ctl audit export`")]
+    #[error("line 1 is not {FIRST_LINE:?}: this file was not written by `onsale ctl audit export`")]
     NoExport,
     #[error("the export was saved as UTF-16: save it as UTF-8")]
     Utf16,
@@ -18,15 +18,16 @@ pub enum Fault {
     #[error("{0} {1}")]
     Note(String, NoteFault),
     #[error(
-        "the kept checkpoint {name} covers {kept_size} records of the cluster's trail and the export has {size}: \
-         the export is older than the checkpoint, or history was cut off"
+        "the saved checkpoint {name} covers {kept_size} records of the cluster's audit log, \
+         but the export has {size}: the export is older than the checkpoint, or history was \
+         truncated"
     )]
     Behind {
         name: String,
         size: u64,
         kept_size: u64,
     },
-    #[error("record {number} of {trail:?} was changed: line {line} does not fit its hash")]
+    #[error("record {number} of {trail:?} was changed: line {line} does not match its hash")]
     Changed {
         trail: String,
         number: u64,
@@ -41,14 +42,15 @@ pub enum Fault {
         line: u64,
         found: String,
     },
-    #[error("record {number} of {trail:?} was added: nothing signed covers line {line}")]
+    #[error("record {number} of {trail:?} was added: no signature covers line {line}")]
     Added {
         trail: String,
         number: u64,
         line: u64,
     },
     #[error(
-        "record {number} of {trail:?} is missing: the trail is cut off, {size} records were signed"
+        "record {number} of {trail:?} is missing: the log is truncated ({size} records were \
+         signed)"
     )]
     Cut {
         trail: String,
@@ -56,7 +58,8 @@ pub enum Fault {
         size: u64,
     },
     #[error(
-        "records {first} to {last} of {trail:?} do not fit {said_by}: at least one was written anew"
+        "records {first} to {last} of {trail:?} do not match {said_by}: at least one was \
+         rewritten"
     )]
     Rewritten {
         trail: String,
@@ -64,8 +67,8 @@ pub enum Fault {
         last: u64,
         said_by: String,
     },
-    #[error("the trail {0:?} was signed and is missing")]
+    #[error("the audit log {0:?} was signed but is missing")]
     Dropped(String),
-    #[error("line {line} begins the trail {trail:?}, which was never sealed or is there twice")]
+    #[error("line {line} starts the audit log {trail:?}, which has no tree head or appears twice")]
     Unsealed { trail: String, line: u64 },
 }

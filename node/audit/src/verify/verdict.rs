@@ -30,30 +30,36 @@ impl fmt::Display for Verdict {
             kept_records,
             ended_trials,
         } = self;
-        let word = if *key_is_known { "true" } else { "consistent" };
+        let word = if *key_is_known {
+            "verified"
+        } else {
+            "consistent"
+        };
         let key = key.escape_debug();
         writeln!(
             f,
-            "{word}: {records} records in {trails} trails, signed by {key}"
+            "{word}: {records} records in {trails} audit logs, signed by {key}"
         )?;
         for trail in ended_trials {
             writeln!(
                 f,
-                "Not checked: {trail:?} was forgotten when its trial was reopened."
+                "Not checked: {trail:?} was discarded when the event's test data was reset."
             )?;
         }
         match (kept_checkpoints, key_is_known) {
             (0, false) => f.write_str(
-                "This proves only that the file fits itself. Anybody can write such a file with a key of their own: \
-                 give --key, and --checkpoint with one that you kept earlier.",
+                "This proves only that the file is internally consistent. Anyone can write \
+                 such a file with their own key. Pass --key, and --checkpoint with a \
+                 checkpoint that you saved earlier.",
             ),
             (0, true) => f.write_str(
-                "Whoever holds the cluster's key could have written all of it anew. Only --checkpoint with one that \
-                 you kept earlier rules that out.",
+                "Anyone who holds the cluster's key could have rewritten all records. To \
+                 rule that out, pass --checkpoint with a checkpoint that you saved earlier.",
             ),
             _ => write!(
                 f,
-                "{kept_records} records are as they were when you kept a checkpoint. The other {} rest on the key alone.",
+                "{kept_records} records are unchanged since your saved checkpoint. The \
+                 other {} are protected only by the cluster's key.",
                 records.saturating_sub(*kept_records)
             ),
         }

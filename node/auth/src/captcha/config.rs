@@ -127,7 +127,7 @@ impl CaptchaConfig {
             (
                 !is_private_line(self.address()),
                 "address",
-                "must begin with https://, or be on this machine",
+                "must begin with https://, unless it is a loopback address",
             ),
             (
                 !(1..=30_000).contains(&self.timeout_ms),

@@ -88,7 +88,7 @@ pub(super) fn ask(
         (200, Some(answer)) => judge(config, &answer),
         (400, Some(answer)) if !answer.success => judge(config, &answer),
         (400 | 413, _) => Finding::Refused("invalid"),
-        _ => Finding::Down(format!("HTTP {status} without a judgement")),
+        _ => Finding::Down(format!("HTTP {status} without a verification result")),
     }
 }
 
@@ -100,7 +100,7 @@ fn judge(config: &CaptchaConfig, answer: &Answer) -> Finding {
     }
     if let Some(code) = OF_THE_KEYS.into_iter().find(has) {
         let service = config.service.name();
-        tracing::warn!(target: LOG_TARGET, service, code, "a CAPTCHA service rejects the keys");
+        tracing::warn!(target: LOG_TARGET, service, code, "a CAPTCHA service rejected the site key or secret");
         return Finding::Refused("keys");
     }
     if !answer.success || !codes.is_empty() {

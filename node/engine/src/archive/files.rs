@@ -44,7 +44,7 @@ impl Folder {
         let (key, nonce) = file.key()?;
         bytes.reserve_exact(AES_256_GCM.tag_len());
         let sealed = key.seal_in_place_append_tag(nonce, Aad::empty(), &mut bytes);
-        sealed.map_err(|_| io::Error::other("the event is too large to be sealed"))?;
+        sealed.map_err(|_| io::Error::other("the event is too large to encrypt"))?;
         fs::create_dir_all(&self.path)?;
         fs::write(&file.path, bytes)?;
         Ok(file)
@@ -71,7 +71,7 @@ impl ArchivedBytes for File {
         let mut bytes = fs::read(&self.path).map_err(|error| named(&error))?;
         let (key, nonce) = self.key()?;
         let opened = key.open_in_place(nonce, Aad::empty(), &mut bytes);
-        let len = opened.map_err(|_| named(&"it is damaged"))?.len();
+        let len = opened.map_err(|_| named(&"the file is damaged"))?.len();
         bytes.truncate(len);
         Ok(bytes)
     }
@@ -80,7 +80,7 @@ impl ArchivedBytes for File {
 impl Drop for File {
     fn drop(&mut self) {
         if let Err(error) = fs::remove_file(&self.path) {
-            tracing::debug!(target: LOG_TARGET, %error, "the file of a resting event stays until the next start");
+            tracing::debug!(target: LOG_TARGET, %error, "cannot delete the file of an archived event until the next start");
         }
     }
 }

@@ -54,7 +54,10 @@ impl Search {
         }
         let currency = currency.trim().to_uppercase();
         if currency.is_empty() && price_least.or(*price_most).is_some() {
-            return Err(Fault("currency", "is needed beside a price".into()));
+            return Err(Fault(
+                "currency",
+                "is required when filtering by price".into(),
+            ));
         }
         let last_ms = if *until_ms == 0 {
             i64::MAX
@@ -73,12 +76,15 @@ impl Search {
                 )
             }),
             order: EventOrder::try_from(*order)
-                .map_err(|_| Fault("order", "is not known here".into()))?,
+                .map_err(|_| Fault("order", "is not a supported sort order".into()))?,
             skip: match page_token.as_str() {
                 "" => 0,
-                token => token
-                    .parse()
-                    .map_err(|_| Fault("page_token", "is not from an answer before".into()))?,
+                token => token.parse().map_err(|_| {
+                    Fault(
+                        "page_token",
+                        "must be a page token from an earlier response".into(),
+                    )
+                })?,
             },
             page_size: match *page_size as usize {
                 0 => PAGE_DEFAULT,

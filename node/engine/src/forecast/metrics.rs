@@ -108,12 +108,13 @@ impl ForecastMetrics {
         };
         let sales = counts(
             "onsale_forecast_sales",
-            "Selling sales this node leads, by the model that forecasts them.",
+            "Open sales this node leads, by forecast model.",
             "model",
         )?;
         let out_of_sight = counts(
             "onsale_forecast_out_of_sight_sales",
-            "Selling sales this node leads that have no forecast of their sell-out, or one that is far off.",
+            "Open sales this node leads whose sell-out time is unknown or beyond the \
+             forecast horizon.",
             "size",
         )?;
         let sold = gauges(
@@ -123,7 +124,8 @@ impl ForecastMetrics {
         )?;
         let sold_by_close = gauges(
             "onsale_forecast_sold_by_close_seats",
-            "Seats that sales this node leads are forecast to have sold when they close. Sales without a forecast that far count what they have sold.",
+            "Seats that sales this node leads are forecast to have sold when they close. A \
+             sale whose forecast does not reach that far counts its seats sold so far.",
             &["size", "bound"],
         )?;
         let sell_out = gauges(

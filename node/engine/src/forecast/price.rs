@@ -36,9 +36,12 @@ impl Why {
     pub fn text(self) -> &'static str {
         match self {
             Why::SellsOutEarly => {
-                "it will have sold out in less than half of the time until it closes"
+                "the event is forecast to sell out in less than half of the remaining time"
             }
-            Why::WillNotSellOut => "it will not have sold out when it closes, even at best",
+            Why::WillNotSellOut => {
+                "the event will not sell out before it closes, even on the most optimistic \
+                 forecast"
+            }
         }
     }
 }
@@ -46,18 +49,19 @@ impl Why {
 /// Why nothing is proposed.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum NoProposal {
-    #[error("nothing is foreseen of the sale")]
+    #[error("the sale has no forecast yet")]
     NoOutlook,
-    #[error("the sale has no closing time that is in sight: give the event a time when it starts")]
+    #[error("the sale has no closing time within the forecast horizon. Set the event's start time")]
     NoClosing,
-    #[error("the band of the forecast is too wide")]
+    #[error("the forecast is too uncertain")]
     TooUncertain,
     #[error("the sale is on course")]
     OnCourse,
-    #[error("no category has a step left between its floor and its cap")]
+    #[error("no category's price can move another step between its floor and its cap")]
     NoStepLeft,
     #[error(
-        "category {0}: its price must lie between its floor and its cap, and step and floor above 0"
+        "category {0}: the price must be between the floor and the cap, and the step and \
+         floor must be above 0"
     )]
     Unusable(String),
 }

@@ -113,7 +113,7 @@ impl Forwarded {
             timeout_ms,
             trace,
         } = batch;
-        let mismatch = || Status::invalid_argument("not as many records as call ids");
+        let mismatch = || Status::invalid_argument("the numbers of records and call IDs differ");
         let call_ids = CallIds::packed(call_ids).ok_or_else(mismatch)?;
         let count = call_ids.len();
         if Records::new(&records).count() != count {

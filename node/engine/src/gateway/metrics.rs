@@ -146,7 +146,8 @@ impl GatewayMetrics {
         )?;
         let calls = register_int_counter_vec_with_registry!(
             "onsale_gateway_calls_total",
-            "Calls in these batches, by command. Those that went there were forwarded.",
+            "Calls passed to the sale's owner, on this node (here) or another (there), by \
+             command.",
             &["to", "command"],
             registry
         )?;
@@ -162,7 +163,7 @@ impl GatewayMetrics {
         )?;
         let undecided = register_int_counter_vec_with_registry!(
             "onsale_gateway_undecided_calls_total",
-            "Calls answered without a decision of the sale, by command and reason.",
+            "Calls answered without a decision by the sale, by command and reason.",
             &["entry", "command", "ending"],
             registry
         )?;
@@ -175,7 +176,8 @@ impl GatewayMetrics {
         let answer_seconds = CallSeconds::new(
             registry,
             "onsale_gateway_answer_seconds",
-            "Time from receiving a batch of calls to answering each call, in seconds, repeats included.",
+            "Time from receiving a batch of calls to answering each call, including \
+             retries, in seconds.",
             ["command", "entry"],
             LINES.map(|(entry, command)| [command.label(), entry.label()]),
         )?;
@@ -185,7 +187,7 @@ impl GatewayMetrics {
             busy_calls: Full::ALL.map(|full| busy.with_label_values(&[full.label()])),
             repeated_calls: register_int_counter_with_registry!(
                 "onsale_gateway_repeated_calls_total",
-                "Calls sent again because there was no leader or no outcome.",
+                "Calls retried because there was no leader or the outcome was unknown.",
                 registry
             )?,
             under_way: register_int_gauge_with_registry!(

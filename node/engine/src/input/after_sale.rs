@@ -23,7 +23,7 @@ impl Violations {
         if from_zero.is_none() {
             self.add(
                 field,
-                "must be the ticket's place in its order, counted from 1",
+                "must be the ticket's position in its order, counted from 1",
             );
         }
         from_zero.unwrap_or(0)
@@ -37,7 +37,8 @@ impl Violations {
         if from_zero.is_none() || places.len() > TICKETS_MAX {
             self.add(
                 field,
-                "must be at most 1,000 places of tickets in their order, counted from 1",
+                "must list at most 1,000 positions of tickets in their order, counted from \
+                 1",
             );
         }
         from_zero.unwrap_or_default()
@@ -45,7 +46,7 @@ impl Violations {
 
     pub fn ticket(&mut self, field: &str, text: &str) -> TicketNumber {
         TicketId::read_short(text).unwrap_or_else(|| {
-            self.add(field, "must be a ticket's number, like 1042-3");
+            self.add(field, "must be a ticket number, such as 1042-3");
             TicketNumber::default()
         })
     }
@@ -191,7 +192,7 @@ impl ToRecord for MakeDealRequest {
                 if !new.hold_id.is_empty() {
                     check.add(
                         "exchange.seats",
-                        "stand in place of a hold: leave one of the two empty",
+                        "cannot be combined with a hold: leave one of the two empty",
                     );
                 }
                 (order.0, 0)

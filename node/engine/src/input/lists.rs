@@ -31,7 +31,7 @@ impl Lists {
         if lines.is_empty() || lines.len() > LINES_MAX {
             violations.add(
                 "lines",
-                format!("must be 1 to {LINES_MAX}, are {}", lines.len()),
+                format!("must have 1 to {LINES_MAX} items, but has {}", lines.len()),
             );
             return;
         }
@@ -43,7 +43,7 @@ impl Lists {
                 Some(Line::GeneralAdmission(general)) => {
                     self.general(&field, *general, violations);
                 }
-                None => violations.add(&field, "says no seats"),
+                None => violations.add(&field, "must specify which seats to hold"),
             }
         }
     }
@@ -72,11 +72,17 @@ impl Lists {
                     count: seats,
                 });
             } else if tickets != u32::from(seats) {
-                violations.add(&field, format!("are {tickets} for {seats} seats"));
+                violations.add(
+                    &field,
+                    format!("must have one ticket per seat, but has {tickets} for {seats} seats"),
+                );
             }
         }
         if self.wishes.tickets.len() > TYPES_MAX {
-            violations.add("lines", format!("must name at most {TYPES_MAX} types"));
+            violations.add(
+                "lines",
+                format!("must use at most {TYPES_MAX} ticket types"),
+            );
         }
         read_buyer(
             &request.codes,
@@ -93,7 +99,10 @@ impl Lists {
         let ChosenSeats { seats } = chosen;
         let field = format!("{field}.seats");
         if seats.is_empty() || self.seats.len() + seats.len() > SEATS_MAX {
-            violations.add(&field, format!("must be 1 to {SEATS_MAX} in all lines"));
+            violations.add(
+                &field,
+                format!("must have 1 to {SEATS_MAX} seats across all lines"),
+            );
             return;
         }
         for seat in seats {
@@ -131,7 +140,7 @@ impl Lists {
         if sections.len() > SECTIONS_MAX {
             violations.add(
                 &format!("{field}.sections"),
-                format!("must be at most {SECTIONS_MAX}"),
+                format!("must have at most {SECTIONS_MAX} items"),
             );
             return;
         }
@@ -183,7 +192,7 @@ pub fn read_buyer(
     violations: &mut Violations,
 ) {
     if codes.len() > CODES_MAX {
-        violations.add("codes", format!("must be at most {CODES_MAX}"));
+        violations.add("codes", format!("must have at most {CODES_MAX} items"));
         return;
     }
     for code in codes {

@@ -65,7 +65,7 @@ impl Violations {
             subject,
         } = contact;
         if !mail.trim().is_empty() && !mail.contains('@') {
-            self.add("contact.mail", "must be a mail address");
+            self.add("contact.mail", "must be an email address");
         }
         let joined = |address: &str| address.lines().collect::<Vec<_>>().join(", ");
         Person {
@@ -117,7 +117,7 @@ impl Personal for AskReminderRequest {
     fn person(&self, check: &mut Violations) -> Option<Person> {
         let person = check.contact(&self.contact.clone().unwrap_or_default());
         if person.mail.is_empty() && person.phone.is_empty() {
-            check.add("contact", "must have a mail address or a phone number");
+            check.add("contact", "must have an email address or a phone number");
         }
         Some(person)
     }

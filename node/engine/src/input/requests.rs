@@ -99,7 +99,7 @@ impl ToRecord for ReleaseSeatsRequest {
             let many = self.seats.len();
             check.add(
                 "seats",
-                format!("must be 1 to {SEATS_MAX} runs, are {many}"),
+                format!("must have 1 to {SEATS_MAX} seat runs, but has {many}"),
             );
             return Command::ReleaseHold { hold };
         }

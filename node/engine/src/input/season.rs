@@ -16,14 +16,14 @@ impl Violations {
         let most = EVENTS_MAX - 1;
         if !(1..=most).contains(&others.len()) {
             let many = others.len();
-            let why = format!("must be 1 to {most} events, are {many}");
+            let why = format!("must have 1 to {most} events, but has {many}");
             self.add("other_event_ids", why);
             return Vec::new();
         }
         let mut events = vec![SaleId(first)];
         for other in others {
             if events.contains(&SaleId(*other)) {
-                self.add("other_event_ids", format!("event {other} is named twice"));
+                self.add("other_event_ids", format!("event {other} is listed twice"));
             }
             events.push(SaleId(*other));
         }
@@ -39,10 +39,16 @@ impl Violations {
         let add = |sum: i64, total: &i64| sum.checked_add(*total).filter(|_| *total >= 0);
         match asked.totals.iter().try_fold(0, add) {
             _ if asked.totals.len() != 1 + asked.other_event_ids.len() => {
-                self.add("totals", "must be one for each event");
+                self.add("totals", "must have one amount for each event");
             }
-            None => self.add("totals", "must not be negative, nor their sum too large"),
-            Some(0) => self.add("totals", "nothing is to pay: call ConfirmSeason"),
+            None => self.add(
+                "totals",
+                "must not be negative, and their sum must fit in 64 bits",
+            ),
+            Some(0) => self.add(
+                "totals",
+                "there is nothing to pay: call ConfirmSeason instead",
+            ),
             Some(_) => {}
         }
         events.into_iter().zip(asked.totals.clone()).collect()
@@ -63,7 +69,7 @@ impl ToRecord for ConfirmSeasonRequest {
         let payment = payment.filter(|payment| !payment.as_bytes().is_empty());
         if payment.is_none() {
             let why = format!(
-                "must be 1 to {} bytes: StartSeasonPayment pays through a provider",
+                "must be 1 to {} bytes. To pay through a provider, call StartSeasonPayment",
                 PaymentReference::LEN_MAX
             );
             check.add("payment_reference", why);

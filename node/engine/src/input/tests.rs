@@ -76,7 +76,7 @@ fn a_key_of_another_version_is_named() {
     assert_eq!(violations[0].field, "idempotency_key");
     assert_eq!(
         violations[0].description,
-        "must be a UUIDv7, is of version 4"
+        "must be a UUIDv7, but is version 4"
     );
 }
 

@@ -29,17 +29,19 @@ impl Certificates {
             left: GaugeVec::new(
                 Opts::new(
                     "onsale_certificate_left_seconds",
-                    "Time until a certificate of the node ends, in seconds.",
+                    "Time until each of the node's certificates expires, in seconds.",
                 ),
                 &["certificate"],
             )?,
             unusable: IntGauge::new(
                 "onsale_certificates_unusable",
-                "1 while the certificates in the node's folder cannot be used and older ones are.",
+                "1 while the certificates in tls.directory are unusable and the node still \
+                 uses the previous ones.",
             )?,
             refused: IntCounter::new(
                 "onsale_tls_refused_total",
-                "Connections refused before their first call: no TLS, or a certificate that is not good.",
+                "Connections refused before their first call, because they did not use TLS \
+                 or had an invalid certificate.",
             )?,
         }))
     }

@@ -21,7 +21,8 @@ impl ChannelMetrics {
         let seats = IntGaugeVec::new(
             Opts::new(
                 "onsale_sale_channel_seats",
-                "Seats held and sold by channel in sales this node leads; beyond 32 channels as other.",
+                "Seats held and sold in sales this node leads, by channel. Channels beyond \
+                 the first 32 count as other.",
             ),
             &["channel"],
         )?;

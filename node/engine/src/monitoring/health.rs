@@ -36,7 +36,7 @@ impl Health {
             cluster,
             leaving,
             folder: folder.to_owned(),
-            ready: IntGauge::new("onsale_node_ready", "1 while the node is ready, as /readyz says.")?,
+            ready: IntGauge::new("onsale_node_ready", "1 while the node is ready, as reported by /readyz.")?,
             stopped: IntGauge::new(
                 "onsale_node_stopped_groups",
                 "Groups whose replica here was stopped because it differed from the majority.",
@@ -47,9 +47,10 @@ impl Health {
             )?,
             disk_free: Gauge::new(
                 "onsale_node_disk_free_bytes",
-                "Free space on that disk that the node may use, in bytes.",
+                "Space available to the node on the disk that holds its data directory, in \
+                 bytes.",
             )?,
-            disk: Gauge::new("onsale_node_disk_bytes", "Size of the disk that holds the node's data folder, in bytes.")?,
+            disk: Gauge::new("onsale_node_disk_bytes", "Size of the disk that holds the node's data directory, in bytes.")?,
         }))
     }
 

@@ -158,19 +158,21 @@ impl LedMetrics {
         registry.register(Box::new(phase_changes.clone()))?;
         let rounds = IntCounter::new(
             "onsale_observe_rounds_total",
-            "Times this node collected these figures from all sales it leads.",
+            "Times this node has collected metrics from all sales it leads.",
         )?;
         registry.register(Box::new(rounds.clone()))?;
         let unapplied = gauges(
             registry,
             "onsale_sale_unapplied_entries",
-            "Entries handed to a sale on this node and not yet applied by it, of the sale of each group that has most.",
+            "Largest backlog of unapplied log entries among the sales on this node, by \
+             group.",
             &["group"],
         )?;
         let held_up = gauges(
             registry,
             "onsale_queue_held_up_rooms",
-            "Waiting rooms that should be open, with visitors waiting and seats free, but admit nobody, by reason.",
+            "Waiting rooms that should be open but admit nobody, although visitors are \
+             waiting and seats are available, by reason.",
             &["why"],
         )?;
         let (sales, rooms) = (SaleGauges::new(registry)?, RoomGauges::new(registry)?);
@@ -178,7 +180,8 @@ impl LedMetrics {
             office: after_sale::OfficeMetrics::new(registry)?,
             silent: gauge(
                 "onsale_sale_silent",
-                "Sales this node leads that reported no figures: they are frozen, or slow to answer.",
+                "Sales this node leads that reported no metrics, because they are frozen or \
+                 slow to respond.",
             )?,
             oversold: gauge(
                 "onsale_sale_oversold_seats",
@@ -190,21 +193,25 @@ impl LedMetrics {
             )?,
             queued_most: gauge(
                 "onsale_sale_queued_commands_most",
-                "Commands queued by the sale on this node that has the most.",
+                "Length of the longest command queue among the sales on this node.",
             )?,
             unapplied,
             told_groups: Vec::new(),
             messages_most: gauge(
                 "onsale_sale_queued_messages_most",
-                "Messages queued for the sale on this node that has the most, committed entries included.",
+                "Length of the longest message queue among the sales on this node, \
+                 including committed entries.",
             )?,
             looks_due: gauge(
                 "onsale_queue_looks_due",
-                "Overdue admission rounds of the waiting rooms this node leads: the round before has not ended.",
+                "Admission rounds that are overdue because the previous round has not \
+                 finished, in waiting rooms this node leads.",
             )?,
             stalled: gauge(
                 "onsale_queue_stalled_rooms",
-                "Open waiting rooms that have admitted nobody for a minute, or for the time of three visitors at the intended pace, although visitors wait and seats are free.",
+                "Open waiting rooms that have admitted nobody for a minute, or for three \
+                 admission intervals at the target rate, although visitors are waiting and \
+                 seats are available.",
             )?,
             held_up: HeldUp::ALL.map(|why| held_up.with_label_values(&[why.name()])),
             phase_changes: PHASES.map(|phase| phase_changes.with_label_values(&[phase])),

@@ -70,19 +70,19 @@ impl Troubles {
                 target: LOG_TARGET,
                 event = sale.0,
                 why = trouble.name(),
-                "an event is in trouble"
+                "an event has a problem"
             );
         }
         if due.len() > LINES_MAX {
             let events = due.len() - LINES_MAX;
-            tracing::warn!(target: LOG_TARGET, events, "more events are in trouble");
+            tracing::warn!(target: LOG_TARGET, events, "more events have problems");
         }
         for (sale, trouble) in over.iter().take(LINES_MAX) {
             tracing::info!(
                 target: LOG_TARGET,
                 event = sale.0,
                 why = trouble.name(),
-                "an event's trouble is over"
+                "an event's problem is resolved"
             );
         }
     }

@@ -34,12 +34,12 @@ impl Process {
             open_files: Gauge::new("process_open_fds", "Open file descriptors.")?,
             open_files_max: Gauge::new(
                 "process_max_fds",
-                "File descriptors that may be open at most.",
+                "Maximum number of open file descriptors.",
             )?,
             threads: Gauge::new("process_threads", "Threads of the process.")?,
             started: Gauge::new(
                 "process_start_time_seconds",
-                "When the process started, Unix seconds.",
+                "Start time of the process, in Unix seconds.",
             )?,
         };
         process.started.set(started_ms as f64 / 1000.0);
@@ -47,7 +47,7 @@ impl Process {
         let build = IntGaugeVec::new(
             Opts::new(
                 "onsale_build_info",
-                "Always 1. The label says which version runs.",
+                "Always 1. The label gives the running version.",
             ),
             &["version"],
         )?;

@@ -91,12 +91,18 @@ impl MasterFile {
             Ok(()) => tracing::warn!(
                 target: LOG_TARGET,
                 file = %self.path.display(),
-                "a master key for personal data was made: keep a copy, apart from copies of the data folder"
+                "created a master key for personal data. Back it up, separately from the \
+                 data directory"
             ),
             Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {}
             Err(error) => return Err(error.into()),
         }
-        Ok(fs::File::open(self.path.parent().context("it is in no folder")?)?.sync_all()?)
+        Ok(fs::File::open(
+            self.path
+                .parent()
+                .context("the path has no parent directory")?,
+        )?
+        .sync_all()?)
     }
 
     fn refuse(&self, why: &anyhow::Error) -> Rejection {
@@ -104,7 +110,8 @@ impl MasterFile {
             target: LOG_TARGET,
             file = %self.path.display(),
             %why,
-            "personal data is refused: give all nodes the same file as privacy.master_key (`openssl rand -hex 32` makes a new one)"
+            "cannot process personal data without the master key. Give all nodes the same \
+             privacy.master_key file (`openssl rand -hex 32` generates a new key)"
         );
         Rejection::NoMasterKey
     }

@@ -165,7 +165,7 @@ impl Real {
         };
         let limit: Duration = self.config.timeout() * REQUESTS_A_STEP;
         let done = timeout(limit, whole).await.ok().flatten();
-        done.unwrap_or_else(|| Err(Failure::Unknown("the step took too long".into())))
+        done.unwrap_or_else(|| Err(Failure::Unknown("the operation timed out".into())))
     }
 }
 

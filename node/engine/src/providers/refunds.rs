@@ -108,7 +108,8 @@ impl ProviderClient {
         tracing::warn!(
             target: LOG_TARGET,
             provider = provider.name.as_str(), %payment, charge = charge.id, number, owed, paid,
-            "the provider has paid another amount under this refund's number, probably a refund that was lost in a restore or takeover. {advice}"
+            "the provider has paid a different amount under this refund's number, probably \
+             for a refund that was lost in a restore or takeover. {advice}"
         );
         is_covered.then_some(*number)
     }

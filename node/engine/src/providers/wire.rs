@@ -101,7 +101,7 @@ impl Wire for Https {
             .is_some_and(|until| *until > Instant::now())
         {
             return Err(Failure::Unknown(
-                "the provider has asked for a pause".into(),
+                "the provider has asked to retry later".into(),
             ));
         }
         let answer = self.exchange(request);
@@ -109,7 +109,7 @@ impl Wire for Https {
         let answer = answer.map_err(|error| {
             Failure::Unknown(match error {
                 // It would quote the address, which may carry a signature.
-                ureq::Error::BadUri(_) => "the address cannot be used".into(),
+                ureq::Error::BadUri(_) => "the URL is not valid".into(),
                 error => error.to_string(),
             })
         })?;

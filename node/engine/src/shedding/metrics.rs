@@ -19,7 +19,8 @@ impl ShedMetrics {
     pub fn new(registry: &Registry) -> prometheus::Result<ShedMetrics> {
         let classes = register_int_gauge_vec_with_registry!(
             "onsale_shed_classes",
-            "Classes of calls that are shed, by hand or by pressure: 1 is browsing, then watching, polls, holds, payments.",
+            "Number of call classes being shed, manually or automatically. The order is \
+             browsing, watching, polls, holds, payments.",
             &["by"],
             registry
         )?;
@@ -31,13 +32,14 @@ impl ShedMetrics {
         )?;
         let open = register_int_gauge_vec_with_registry!(
             "onsale_breakers_open",
-            "Breakers that are not closed, by the kind of their service.",
+            "Circuit breakers that are not closed, by kind of service.",
             &["kind"],
             registry
         )?;
         let deferred = register_int_counter_vec_with_registry!(
             "onsale_breaker_deferred_calls_total",
-            "Calls to outside services that an open breaker has put off, by the kind of service.",
+            "Calls to external services that an open circuit breaker deferred, by kind of \
+             service.",
             &["kind"],
             registry
         )?;

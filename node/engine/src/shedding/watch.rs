@@ -49,7 +49,7 @@ impl Watch {
             if std::mem::replace(&mut told, depths) != depths {
                 let name = |depth: u8| Class::at(depth.into()).map_or("nothing", Class::name);
                 let (by_hand, by_pressure) = (name(depths.0), name(depths.1));
-                tracing::warn!(target: LOG_TARGET, by_hand, by_pressure, "the last class that is shed changes");
+                tracing::warn!(target: LOG_TARGET, by_hand, by_pressure, "the load-shedding level changed");
             }
             self.metrics.observe_depths(depths.0, depths.1);
             self.metrics.observe_breakers(&self.breakers);

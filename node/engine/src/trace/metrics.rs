@@ -19,13 +19,15 @@ impl TraceMetrics {
     pub fn new(registry: &Registry) -> prometheus::Result<TraceMetrics> {
         let calls = register_int_counter_vec_with_registry!(
             "onsale_trace_calls_total",
-            "Calls and messages traced, by why: asked for by the caller, drawn at random, or sent by another node.",
+            "Calls and messages traced, by cause: requested by the caller, sampled at \
+             random, or forwarded by another node.",
             &["why"],
             registry
         )?;
         let spans = register_int_counter_vec_with_registry!(
             "onsale_trace_spans_total",
-            "Spans of these calls, by what became of them: exported, or dropped because the collector was slow or away.",
+            "Spans of traced calls, by outcome: exported, or dropped because the collector \
+             was slow or unreachable.",
             &["fate"],
             registry
         )?;

@@ -145,7 +145,7 @@ async fn tell(
             metrics.observe_dropped(spans);
             if !*is_away {
                 let why = status.message();
-                tracing::warn!(target: LOG_TARGET, why, "spans are dropped: the collector does not take them");
+                tracing::warn!(target: LOG_TARGET, why, "spans are dropped because the collector is not accepting them");
             }
             *is_away = true;
         }

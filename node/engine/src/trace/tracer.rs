@@ -50,7 +50,7 @@ impl From<&super::TraceConfig> for Settings {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("a share is a number from 0 to 1")]
+#[error("must be a number from 0 to 1")]
 pub struct NotARatio;
 
 /// Cheap to clone.

@@ -31,13 +31,14 @@ impl WaitMetrics {
         };
         let beyond_p90 = IntCounter::new(
             "onsale_queue_waits_beyond_p90_total",
-            "Visitors admitted later than the time quoted as enough for nine in ten.",
+            "Visitors admitted later than the 90th-percentile wait that was quoted to them.",
         )?;
         registry.register(Box::new(beyond_p90.clone()))?;
         let ended = IntCounterVec::new(
             Opts::new(
                 "onsale_queue_waits_followed_total",
-                "Visitors whose quoted wait was compared with the real one, by what became of them.",
+                "Visitors whose quoted wait was compared with their actual wait, by \
+                 outcome.",
             ),
             &["fate"],
         )?;
@@ -46,12 +47,14 @@ impl WaitMetrics {
         Ok(WaitMetrics {
             error_seconds: histogram(
                 "onsale_queue_wait_error_seconds",
-                "Difference between the wait quoted to a visitor and the real one, in seconds, in either direction.",
+                "Absolute difference between a visitor's quoted and actual wait, in \
+                 seconds.",
                 &ERROR_SECONDS,
             )?,
             ratio: histogram(
                 "onsale_queue_wait_ratio",
-                "Real wait divided by the wait quoted to the visitor: above 1 it was longer.",
+                "Actual wait divided by the quoted wait. Above 1, the visitor waited longer \
+                 than quoted.",
                 &RATIOS,
             )?,
             beyond_p90,

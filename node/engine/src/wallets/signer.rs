@@ -51,12 +51,12 @@ impl Signer {
         let _running = self.running.acquire().await.map_err(|_| Unsigned::Busy)?;
         let signed = tokio::time::timeout(self.timeout, self.run(manifest)).await;
         signed
-            .unwrap_or_else(|_| Err(anyhow!("took too long")))
+            .unwrap_or_else(|_| Err(anyhow!("the signer timed out")))
             .map_err(|why| {
                 tracing::warn!(
                     target: LOG_TARGET,
                     why = format!("{why:#}"),
-                    "wallet.apple_signer does not sign"
+                    "wallet.apple_signer failed to sign a pass"
                 );
                 Unsigned::Failed
             })
@@ -71,9 +71,9 @@ impl Signer {
             .stderr(Stdio::null())
             .kill_on_drop(true)
             .spawn()
-            .context("does not start")?;
+            .context("cannot start the signer")?;
         let pipes = child.stdin.take().zip(child.stdout.take());
-        let (mut input, output) = pipes.context("has no pipes")?;
+        let (mut input, output) = pipes.context("cannot open the signer's input and output")?;
         // A manifest fits into a pipe. If the program has ended, its status says more than this error.
         let written = input.write_all(manifest).await;
         drop(input);
@@ -84,14 +84,14 @@ impl Signer {
             .await?;
         ensure!(
             signature.len() <= SIGNATURE_BYTES_MAX,
-            "writes more than 64 KiB"
+            "the signer wrote more than 64 KiB"
         );
         let status = child.wait().await?;
-        ensure!(status.success(), "ends with {status}");
-        written.context("does not read the manifest")?;
+        ensure!(status.success(), "the signer failed with {status}");
+        written.context("the signer did not read the manifest")?;
         ensure!(
             apple::is_signature(&signature),
-            "writes no CMS signature in DER"
+            "the signer's output is not a DER-encoded CMS signature"
         );
         Ok(signature)
     }

@@ -6,15 +6,15 @@ use onsale_backup::drill::drill;
 
 use super::backup_source::Source;
 
-/// Restore a backup into a temporary folder and check it. Prints the orders, the seconds taken and the seconds lost.
+/// Restore a backup into a temporary directory, and report the orders, the time taken and the data loss.
 #[derive(clap::Args, Debug)]
 pub struct Args {
     #[command(flatten)]
     pub source: Source,
-    /// Where the temporary folder is made [default: TMPDIR]
+    /// Where to create the temporary directory [default: TMPDIR]
     #[arg(long = "in", value_name = "DIR")]
     pub scratch: Option<PathBuf>,
-    /// Fail if a restore would lose more than this.
+    /// Fail if a restore would lose more than this many seconds of data.
     #[arg(long, value_name = "SECONDS", default_value_t = 60)]
     pub max_loss_s: u64,
 }

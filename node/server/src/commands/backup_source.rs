@@ -9,13 +9,13 @@ use crate::config::Config;
 
 #[derive(clap::Args, Debug)]
 pub struct Source {
-    /// The backup: a folder, or s3://BUCKET/PREFIX [default: backup.to of --config]
+    /// The backup location: a directory or s3://BUCKET/PREFIX [default: backup.to in --config]
     #[arg(long, value_name = "BACKUP", required_unless_present = "config")]
     pub from: Option<String>,
-    /// A node's configuration. Its section on backups says how an object store is reached.
+    /// A node's configuration file. Its backup section supplies the object store's endpoint and credentials.
     #[arg(long, value_name = "FILE")]
     pub config: Option<PathBuf>,
-    /// The key of an encrypted backup [default: backup.key_file of --config]
+    /// The key file of an encrypted backup [default: backup.key_file in --config]
     #[arg(long, value_name = "FILE")]
     pub key_file: Option<PathBuf>,
 }
@@ -31,7 +31,10 @@ impl Source {
         if let Some(key_file) = &self.key_file {
             section.key_file.clone_from(key_file);
         }
-        ensure!(section.is_on(), "no backup is named: give --from");
+        ensure!(
+            section.is_on(),
+            "no backup is specified. Pass --from, or set backup.to in the configuration file"
+        );
         Ok((Backup::of(Store::open(&section)?)?, config))
     }
 }

@@ -15,50 +15,50 @@ pub struct Args {
 
 #[derive(Subcommand, Debug)]
 enum Verb {
-    /// Make the authorities of a new cluster, and the certificates of its first nodes.
+    /// Create the certificate authorities (CAs) of a new cluster and certificates for its first nodes.
     Init {
-        /// The folder for them. Keep it where only you read it, and not on the nodes.
-        #[arg(default_value = "certs")]
+        /// The output directory. Keep it private, and do not store it on the nodes.
+        #[arg(default_value = "certs", value_name = "DIR")]
         folder: PathBuf,
-        /// How many nodes, numbered from 1 on.
+        /// The number of nodes. Their IDs start at 1.
         #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u64).range(0..=100))]
         nodes: u64,
-        /// What the cluster is called in its certificates.
+        /// The cluster name to put in the certificates.
         #[arg(long, default_value = "onsale", value_name = "NAME")]
         cluster: String,
-        /// By what partners and people find the nodes, a name or an IP address; may be repeated. This machine's own
-        /// names are always in.
+        /// A host name or IP address that clients use to reach the nodes. Can be repeated.
+        /// Loopback names are always included.
         #[arg(long = "host", value_name = "NAME")]
         hosts: Vec<String>,
     },
-    /// Make certificates for a node, new or not. One that runs takes them over within ten seconds.
+    /// Issue or renew a node's certificates. A running node reloads changed files within ten seconds.
     Node {
-        /// The node's number.
+        /// The node ID.
         id: u64,
-        /// The folder of the authorities.
-        #[arg(default_value = "certs")]
+        /// The CA directory that `certs init` created.
+        #[arg(default_value = "certs", value_name = "DIR")]
         folder: PathBuf,
-        /// As for `certs init`; without it those of the last time.
+        /// A host name or IP address that clients use. Can be repeated. Defaults to the node's previous names.
         #[arg(long = "host", value_name = "NAME")]
         hosts: Vec<String>,
     },
-    /// Make a certificate that a caller shows instead of an API key.
+    /// Issue a client certificate that can be used instead of an API key.
     Caller {
-        /// The key's id, as `onsale ctl keys list` shows it. The certificate opens what the key does, and ends with it.
+        /// The key ID from `onsale ctl keys list`. The certificate has the key's permissions while the key is valid.
         key_id: String,
-        /// The folder of the authorities.
-        #[arg(default_value = "certs")]
+        /// The CA directory that `certs init` created.
+        #[arg(default_value = "certs", value_name = "DIR")]
         folder: PathBuf,
     },
-    /// Take the certificates of a new node from its cluster, by an invitation.
+    /// Download a new node's certificates from its cluster, using an invitation.
     Accept {
-        /// What `onsale ctl nodes invite` printed.
+        /// The invitation that `onsale ctl nodes invite` printed.
         invitation: String,
-        /// The HTTP address of any node, like https://10.0.0.1:7200.
+        /// The HTTP address of any node, such as https://10.0.0.1:7200.
         #[arg(long, value_name = "URL")]
         from: String,
-        /// Where the node's certificates go: its tls.folder.
-        #[arg(default_value = "certs")]
+        /// Where to write the certificates. Use this path as the node's tls.directory.
+        #[arg(default_value = "certs", value_name = "DIR")]
         folder: PathBuf,
     },
 }
@@ -76,20 +76,21 @@ pub fn run(args: Args) -> anyhow::Result<()> {
             for id in 1..=nodes {
                 let of_node = authorities.node(id, &hosts, now_s)?;
                 println!(
-                    "node {id}: tls.folder = {:?}",
+                    "node {id}: tls.directory = {:?}",
                     of_node.display().to_string()
                 );
             }
             let authority = folder.join(tls::folder::NODES);
             println!(
-                "callers trust {}; ctl by --authority or ONSALE_AUTHORITY",
+                "CA certificate for clients: {} (pass it to ctl with --ca-cert or \
+                 ONSALE_CA_CERT)",
                 authority.display()
             );
         }
         Verb::Node { id, folder, hosts } => {
             let of_node = Authorities::read(&folder)?.node(id, &hosts, now_s())?;
             println!(
-                "node {id}: tls.folder = {:?}",
+                "node {id}: tls.directory = {:?}",
                 of_node.display().to_string()
             );
         }
@@ -104,7 +105,8 @@ pub fn run(args: Args) -> anyhow::Result<()> {
         } => {
             let files = onsale_api::invitation::accept(&invitation, &from, &folder)?;
             println!(
-                "{files} files in {}: start the node with it as tls.folder",
+                "wrote {files} files to {}. Set tls.directory to this path and start the \
+                 node",
                 folder.display()
             );
         }

@@ -11,25 +11,27 @@ use onsale_backup::{now_ms, print, restore_point};
 use super::backup_source::Source;
 use crate::config::Config;
 
-/// Make one node's data folder from a backup. Start that node; the others join it with empty folders.
+/// Restore one node's data directory from a backup. Start that node, then let the others join with empty directories.
 #[derive(clap::Args, Debug)]
 pub struct Args {
     #[command(flatten)]
     pub source: Source,
-    /// The moment, like 2026-09-01T10:15:00+02:00 or "10 minutes ago". Without an offset it is UTC [default: all that the backup has]
+    /// The restore point, such as 2026-09-01T10:15:00+02:00 or "10 minutes ago". A timestamp without an offset is in
+    /// UTC [default: the end of the backup]
     #[arg(long, value_name = "T", value_parser = read_moment)]
     pub at: Option<u64>,
-    /// Make a copy for tests, which leaves the backed-up cluster running. Never sell on such a copy.
+    /// Restore a copy for testing and leave the original cluster running. Never sell from such a copy.
     #[arg(long)]
     pub no_fence: bool,
-    /// The folder to make, for the node of --config, or else for the lost cluster's first node. It must be empty or absent.
+    /// The data directory to create, which must be empty or absent. It is for the node in --config, or by default for
+    /// the original cluster's first node.
     #[arg(value_name = "DIR")]
     pub folder: PathBuf,
 }
 
 fn read_moment(text: &str) -> Result<u64, &'static str> {
     restore_point::read(text, now_ms())
-        .ok_or("it is no moment like 2026-09-01T10:15:00+02:00 or \"10 minutes ago\"")
+        .ok_or("expected a timestamp such as 2026-09-01T10:15:00+02:00 or \"10 minutes ago\"")
 }
 
 pub fn run(args: Args) -> anyhow::Result<()> {

@@ -10,7 +10,7 @@ use crate::config::Config;
 /// Arguments of the subcommand.
 #[derive(clap::Args, Debug)]
 pub struct Args {
-    /// Configuration in TOML; without it a cluster of one node in ./data.
+    /// The TOML configuration file. Without it, a single-node cluster runs in ./data.
     #[arg(long, value_name = "FILE")]
     pub config: Option<PathBuf>,
 }

@@ -7,7 +7,7 @@ use onsale_backup::verify::verify;
 
 use super::backup_source::Source;
 
-/// Check a backup: no hole, checksums, and a replay that comes to the cluster's digests.
+/// Check a backup for gaps and bad checksums, and replay it against the cluster's digests.
 #[derive(clap::Args, Debug)]
 pub struct Args {
     #[command(flatten)]
@@ -20,7 +20,8 @@ pub fn run(args: Args) -> anyhow::Result<()> {
     print(&verdict)?;
     ensure!(
         verdict.holes.is_empty(),
-        "the backup has holes or damage; the moments above can be restored"
+        "the backup has gaps or damaged files. Only the periods listed above can be \
+         restored"
     );
     Ok(())
 }

@@ -25,7 +25,7 @@ where
     Err(fault(
         key,
         format!(
-            "must be {} to {}, is {value}",
+            "must be {} to {}, but is {value}",
             allowed.start(),
             allowed.end()
         ),
@@ -43,7 +43,12 @@ impl Config {
         self.check_sale()?;
         self.check_shedding()?;
         self.check_payment()?;
-        self.post.check().map_err(|why| fault("post", why))?;
+        self.post.check().map_err(|line| {
+            let (key, why) = line
+                .split_once(": ")
+                .unwrap_or(("notifications", line.as_str()));
+            fault(key, why)
+        })?;
         let wallet = self.wallet.check();
         wallet.map_err(|(key, why)| fault(&format!("wallet.{key}"), why))?;
         let privacy = self.privacy.check(&self.node.data_dir);
@@ -64,12 +69,13 @@ impl Config {
         if is_empty(certificate) != is_empty(key) {
             return Err(fault(
                 "tls.certificate",
-                "needs tls.key beside it, and the other way round",
+                "must be set together with tls.key",
             ));
         }
         if !self.tls.is_on() && (*plain_too || !is_empty(certificate)) {
-            let why = "must be set for the rest of [tls]: `onsale certs init` makes one";
-            return Err(fault("tls.folder", why));
+            let why = "is required by the other [tls] settings. Create the directory with `onsale \
+                 certs init`";
+            return Err(fault("tls.directory", why));
         }
         Ok(())
     }
@@ -84,14 +90,14 @@ impl Config {
         for issuer in &self.access.issuers {
             let name = issuer.issuer.as_str();
             if name.trim().is_empty() || name == "onsale" || known.contains(&name) {
-                let why = format!("must be a name that no other has, is {name:?}");
+                let why = format!("must be unique, not empty and not \"onsale\", but is {name:?}");
                 return Err(fault(&key("issuer"), why));
             }
             known.push(name);
             if issuer.audience.is_empty() {
                 return Err(fault(
                     &key("audience"),
-                    "must be set: without it tokens for any service would do",
+                    "must be set, or tokens issued for any other service would be accepted",
                 ));
             }
             let is_near = |address: &str| {
@@ -99,7 +105,7 @@ impl Config {
                 is_loopback(host).then_some(())
             };
             if !issuer.keys.starts_with("https://") && is_near(&issuer.keys).is_none() {
-                let why = format!("must begin with https://, is {:?}", issuer.keys);
+                let why = format!("must begin with https://, but is {:?}", issuer.keys);
                 return Err(fault(&key("keys"), why));
             }
         }
@@ -114,7 +120,7 @@ impl Config {
             let is_plain = |letter: char| letter.is_ascii_alphanumeric() || letter == '-';
             if !(1..=NAME_MAX).contains(&name.len()) || !name.chars().all(is_plain) {
                 let why =
-                    format!("must be 1 to {NAME_MAX} letters, digits or hyphens, is {name:?}");
+                    format!("must be 1 to {NAME_MAX} letters, digits or hyphens, but is {name:?}");
                 return Err(fault(&key("name"), why));
             }
             if names.contains(&name) {
@@ -124,7 +130,7 @@ impl Config {
             let page = provider.page.to_ascii_lowercase();
             if !page.starts_with("https://") && !page.starts_with("http://") {
                 let why = format!(
-                    "must begin with https:// or http://, is {:?}",
+                    "must begin with https:// or http://, but is {:?}",
                     provider.page
                 );
                 return Err(fault(&key("page"), why));
@@ -134,7 +140,7 @@ impl Config {
                 Some(_) if !provider.address.is_empty() || !provider.decimals.is_empty() => {
                     return Err(fault(
                         &key("account"),
-                        "goes with neither address nor decimals",
+                        "cannot be combined with address or decimals",
                     ));
                 }
                 Some(account) => (account.check())
@@ -149,11 +155,11 @@ impl Config {
             if !provider.title.as_ref().is_none_or(is_title) {
                 return Err(fault(
                     &key("title"),
-                    "must have 1 to 127 bytes, and no /, = or &",
+                    "must be 1 to 127 bytes long and must not contain /, = or &",
                 ));
             }
             if provider.secret.len() < SECRET_MIN {
-                let why = format!("must have {SECRET_MIN} characters at least");
+                let why = format!("must have at least {SECRET_MIN} characters");
                 return Err(fault(&key("secret"), why));
             }
         }
@@ -165,7 +171,7 @@ impl Config {
         range("node.id", node.id, 1..=u64::from(u32::MAX))?;
         range("node.threads", node.threads, 1..=64)?;
         if node.data_dir.as_os_str().is_empty() {
-            return Err(fault("node.data_dir", "must name a folder"));
+            return Err(fault("node.data_dir", "must be the path of a directory"));
         }
         let addresses = [
             ("node.peer_address", &node.peer_address),
@@ -177,7 +183,8 @@ impl Config {
             let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b".-_".contains(&byte);
             if name.len() > 63 || !name.bytes().all(is_plain) {
                 let why = format!(
-                    "must be at most 63 letters, digits, dots, dashes and underscores, is {name:?}"
+                    "must be at most 63 letters, digits, dots, dashes and underscores, but \
+                     is {name:?}"
                 );
                 return Err(fault(key, why));
             }
@@ -185,7 +192,7 @@ impl Config {
         if !["text", "json"].contains(&node.log_format.as_str()) {
             return Err(fault(
                 "node.log_format",
-                format!("must be text or json, is {:?}", node.log_format),
+                format!("must be text or json, but is {:?}", node.log_format),
             ));
         }
         tracing_subscriber::EnvFilter::try_new(&node.log_filter)
@@ -199,14 +206,15 @@ impl Config {
         if ![1, 3, 5, 7].contains(&cluster.replicas) {
             return Err(fault(
                 "cluster.replicas",
-                format!("must be 1, 3, 5 or 7, is {}", cluster.replicas),
+                format!("must be 1, 3, 5 or 7, but is {}", cluster.replicas),
             ));
         }
         if !cluster.join.is_empty() {
             check_address("cluster.join", cluster.join_address())?;
             if cluster.join.trim().starts_with("https://") && !self.tls.is_on() {
                 let why = format!(
-                    "must be host:port with a port from 1 to 65535, and [tls] for https://, is {:?}",
+                    "{:?} requires TLS. Set tls.directory, or use host:port without \
+                     https://",
                     cluster.join
                 );
                 return Err(fault("cluster.join", why));
@@ -214,7 +222,8 @@ impl Config {
             if !cluster.founders.is_empty() {
                 return Err(fault(
                     "cluster.join",
-                    "a node either founds a cluster or joins one: remove cluster.founders or this",
+                    "cannot be combined with cluster.founders: a node either founds a \
+                     cluster or joins one",
                 ));
             }
         }
@@ -223,7 +232,8 @@ impl Config {
         if !alone && cluster.secret.is_empty() && !self.tls.is_on() && !self.is_on_this_machine() {
             return Err(fault(
                 "cluster.secret",
-                "must be set where [tls] is not: without it anybody who reaches the peer address is taken for a node",
+                "must be set when TLS is off, or anyone who can reach the peer address is \
+                 accepted as a node",
             ));
         }
         Ok(())
@@ -254,7 +264,10 @@ impl Config {
         {
             return Err(fault(
                 name,
-                format!("{address} is no address that another node can reach"),
+                format!(
+                    "other nodes cannot connect to {address}. Use a specific IP address or host \
+                     name"
+                ),
             ));
         }
         let node = &self.node;
@@ -267,12 +280,12 @@ impl Config {
         match founders.iter().find(|founder| founder.id == node.id) {
             None => Err(fault(
                 key,
-                format!("this node (node.id = {}) is not among them", node.id),
+                format!("must include this node (node.id = {})", node.id),
             )),
             Some(listed) if *listed != this => Err(fault(
                 key,
                 format!(
-                    "node {} is listed with other addresses than [node] says",
+                    "the addresses of node {} differ from those in [node]",
                     node.id
                 ),
             )),
@@ -305,7 +318,7 @@ impl Config {
             return Err(fault(
                 "raft.election_min_ms",
                 format!(
-                    "must be more than three heartbeats (3 x {} ms), is {}",
+                    "must be more than three heartbeats (3 x {} ms), but is {}",
                     raft.heartbeat_ms, raft.election_min_ms
                 ),
             ));
@@ -314,7 +327,7 @@ impl Config {
             return Err(fault(
                 "raft.election_max_ms",
                 format!(
-                    "must be more than raft.election_min_ms ({}), is {}",
+                    "must be more than raft.election_min_ms ({}), but is {}",
                     raft.election_min_ms, raft.election_max_ms
                 ),
             ));
@@ -338,7 +351,7 @@ impl Config {
             return Err(fault(
                 "log.segment_mib",
                 format!(
-                    "must be two entries or more (raft.entry_bytes_max = {})",
+                    "must be large enough for two entries (raft.entry_bytes_max = {})",
                     raft.entry_bytes_max
                 ),
             ));
@@ -425,7 +438,7 @@ impl Config {
                 "" => Ok(()),
                 other => Err(fault(
                     key,
-                    format!("must be http://host:port, is {other:?}"),
+                    format!("must be http://host:port, but is {other:?}"),
                 )),
             };
         };
@@ -434,7 +447,7 @@ impl Config {
             true => Ok(()),
             false => Err(fault(
                 key,
-                "this build has no export: build it with --features otlp",
+                "this build cannot export traces. Build it with --features otlp",
             )),
         }
     }
@@ -448,7 +461,7 @@ fn check_addresses(addresses: &[(&str, &String)]) -> Result<(), Fault> {
             .iter()
             .find(|(_, earlier)| earlier == address)
         {
-            return Err(fault(key, format!("{address} is already taken by {other}")));
+            return Err(fault(key, format!("{address} is already used by {other}")));
         }
     }
     Ok(())

@@ -115,18 +115,21 @@ fn a_bad_file_is_refused_with_the_place_and_the_reason() {
 #[test]
 fn a_value_out_of_range_is_refused_by_its_key() {
     let cases = [
-        ("[node]\nid = 0", "node.id: must be 1 to 4294967295, is 0"),
+        (
+            "[node]\nid = 0",
+            "node.id: must be 1 to 4294967295, but is 0",
+        ),
         (
             "[raft]\nheartbeat_ms = 400",
-            "raft.election_min_ms: must be more than three heartbeats (3 x 400 ms), is 1000",
+            "raft.election_min_ms: must be more than three heartbeats (3 x 400 ms), but is 1000",
         ),
         (
             "[raft]\nelection_max_ms = 1000",
-            "raft.election_max_ms: must be more than raft.election_min_ms (1000), is 1000",
+            "raft.election_max_ms: must be more than raft.election_min_ms (1000), but is 1000",
         ),
         (
             "[log]\nsync_max_ms = 99",
-            "log.sync_max_ms: must be 100 to 120000, is 99",
+            "log.sync_max_ms: must be 100 to 120000, but is 99",
         ),
         (
             "[node]\npeer_address = \"7300\"",
@@ -134,24 +137,24 @@ fn a_value_out_of_range_is_refused_by_its_key() {
         ),
         (
             "[node]\npeer_address = \"127.0.0.1:7100\"",
-            "node.partner_address: 127.0.0.1:7100 is already taken by node.peer_address",
+            "node.partner_address: 127.0.0.1:7100 is already used by node.peer_address",
         ),
         (
             "[node]\nlog_format = \"xml\"",
-            "node.log_format: must be text or json, is \"xml\"",
+            "node.log_format: must be text or json, but is \"xml\"",
         ),
         (
             "[cluster]\nreplicas = 2",
-            "cluster.replicas: must be 1, 3, 5 or 7, is 2",
+            "cluster.replicas: must be 1, 3, 5 or 7, but is 2",
         ),
         (
             "[cluster]\njoin = \"https://10.0.0.1:7200\"",
-            "cluster.join: must be host:port with a port from 1 to 65535, and [tls] for https://, \
-             is \"https://10.0.0.1:7200\"",
+            "cluster.join: \"https://10.0.0.1:7200\" requires TLS. Set tls.directory, or use \
+             host:port without https://",
         ),
         (
             "[sale]\nbatch_commands = 0",
-            "sale.batch_commands: must be 1 to 10000, is 0",
+            "sale.batch_commands: must be 1 to 10000, but is 0",
         ),
         (
             "[http]\noperator_key = \"short\"",
@@ -160,15 +163,15 @@ fn a_value_out_of_range_is_refused_by_its_key() {
         ),
         (
             "[trace]\nratio = 1.5",
-            "trace.ratio: must be 0 to 1, is 1.5",
+            "trace.ratio: must be 0 to 1, but is 1.5",
         ),
         (
             "[trace]\nratio = nan",
-            "trace.ratio: must be 0 to 1, is NaN",
+            "trace.ratio: must be 0 to 1, but is NaN",
         ),
         (
             "[trace]\notlp_endpoint = \"collector:4317\"",
-            "trace.otlp_endpoint: must be http://host:port, is \"collector:4317\"",
+            "trace.otlp_endpoint: must be http://host:port, but is \"collector:4317\"",
         ),
         (
             "[trace]\notlp_endpoint = \"http://collector\"",
@@ -206,7 +209,7 @@ fn a_collector_is_named_to_a_build_that_knows_it() {
         true => assert_eq!(refused, Ok(())),
         false => assert_eq!(
             refused.unwrap_err(),
-            "trace.otlp_endpoint: this build has no export: build it with --features otlp"
+            "trace.otlp_endpoint: this build cannot export traces. Build it with --features otlp"
         ),
     }
 }
@@ -233,11 +236,11 @@ fn founders_must_agree_with_the_node() {
     };
     assert_eq!(
         refusal(&founder(2, 1000)),
-        "cluster.founders: this node (node.id = 1) is not among them"
+        "cluster.founders: must include this node (node.id = 1)"
     );
     assert_eq!(
         refusal(&founder(1, 1000)),
-        "cluster.founders: node 1 is listed with other addresses than [node] says"
+        "cluster.founders: the addresses of node 1 differ from those in [node]"
     );
     assert_eq!(
         refusal(&(founder(2, 1000) + &founder(2, 2000))),

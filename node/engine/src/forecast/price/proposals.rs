@@ -30,7 +30,8 @@ pub struct Proposals {
 /// There is no such proposal to decide on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error(
-    "no such proposal waits for a decision on this node: it was decided, is old, or there is a newer one"
+    "no such proposal is pending on this node: it was already decided, has expired or was \
+     replaced"
 )]
 pub struct Undecided;
 

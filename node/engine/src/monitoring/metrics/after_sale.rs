@@ -52,9 +52,9 @@ impl OfficeTotals {
 
 impl OfficeMetrics {
     pub fn new(registry: &Registry) -> prometheus::Result<OfficeMetrics> {
-        let help = "Tickets of the sales this node leads, by what became of them after their sale.";
+        let help = "Tickets in sales this node leads, by after-sale state.";
         let tickets = gauges(registry, "onsale_office_tickets", help, &["state"])?;
-        let help = "Matters that wait for a person, in the sales this node leads.";
+        let help = "Items that need attention from staff, in sales this node leads.";
         let waiting = gauges(registry, "onsale_office_waiting", help, &["reason"])?;
         Ok(OfficeMetrics {
             tickets: ["entered", "returned", "exchanged", "resold"]
@@ -63,12 +63,14 @@ impl OfficeMetrics {
                 .map(|kind| waiting.with_label_values(&[kind])),
             imbalance: register_int_gauge_with_registry!(
                 "onsale_office_ledger_imbalance",
-                "Minor units by which the books of the sales this node leads miss zero. Always 0.",
+                "Ledger imbalance of the sales this node leads, in minor currency units. \
+                 Always 0.",
                 registry
             )?,
             post_behind: register_int_gauge_with_registry!(
                 "onsale_office_post_behind_seconds",
-                "Age of the oldest webhook or notice that is not delivered, over the sales this node leads.",
+                "Age of the oldest undelivered webhook or notification in sales this node \
+                 leads, in seconds.",
                 registry
             )?,
         })

@@ -70,7 +70,7 @@ impl SaleGauges {
             sales: gauges(
                 registry,
                 "onsale_sale_led",
-                "Sales this node leads that reported their figures, by size of the event.",
+                "Sales this node leads that reported their metrics, by event size.",
                 &["size"],
             )?,
             seats: gauges(
@@ -82,7 +82,8 @@ impl SaleGauges {
             orphans: gauges(
                 registry,
                 "onsale_sale_orphan_seats",
-                "Free seats with no free seat beside them, in sales this node leads.",
+                "Available seats with no available seat next to them, in sales this node \
+                 leads.",
                 &["size"],
             )?,
             holds: gauges(
@@ -100,7 +101,8 @@ impl SaleGauges {
             payments: gauges(
                 registry,
                 "onsale_sale_payments",
-                "Payments through providers that are not at rest, of the sales this node leads, by state. Size small has money for events that there are not, too.",
+                "Unsettled provider payments in sales this node leads, by state. Payments \
+                 for unknown events count under size small.",
                 &["size", "state"],
             )?,
         })

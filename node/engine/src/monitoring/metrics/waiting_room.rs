@@ -115,7 +115,8 @@ impl RoomGauges {
         let visitor_events = IntCounterVec::new(
             Opts::new(
                 "onsale_queue_visitor_events_total",
-                "Visitors of sales this node leads, by what became of them. Counting starts with the second look at a sale.",
+                "Waiting-room visitors in sales this node leads, by outcome. Counting \
+                 starts the second time a sale's metrics are collected.",
             ),
             &["size", "event"],
         )?;
@@ -130,17 +131,18 @@ impl RoomGauges {
             visitors: gauges(
                 registry,
                 "onsale_queue_visitors",
-                "Visitors who wait or hold an unused pass, in sales this node leads.",
+                "Visitors who are waiting or hold an unused pass, in sales this node leads.",
                 &["size", "state"],
             )?,
             visitor_events,
             target: rates(
                 "onsale_queue_outflow_target_per_second",
-                "Visitors a second that the open waiting rooms this node leads aim to admit, where visitors wait and seats are free.",
+                "Target admission rate, in visitors per second, of the open waiting rooms \
+                 this node leads that have waiting visitors and available seats.",
             )?,
             capacity: rates(
                 "onsale_queue_capacity_per_second",
-                "Measured capacity of the sales this node leads, in passes a second.",
+                "Measured capacity of the sales this node leads, in passes per second.",
             )?,
             wait: rates(
                 "onsale_queue_expected_wait_seconds",
