@@ -3,6 +3,7 @@
 //! `Components`. Which values make sense is said in `check`. Read by `serve` and by whoever starts
 //! local clusters.
 
+mod aliases;
 pub mod check;
 #[cfg(test)]
 mod tests;
@@ -342,19 +343,27 @@ impl Config {
         Ok(config)
     }
 
-    /// The text of the file at `path`, which errors name; nothing is read.
+    /// The text of the file at `path`, which errors name; nothing is read. Unlike `toml::from_str`, this
+    /// accepts the standard names of keys as well as the released ones.
     pub fn parse(text: &str, path: &Path) -> Result<Config, ConfigError> {
-        toml::from_str(text).map_err(|error| {
-            let at = error.span().map_or(0, |span| span.start);
+        let malformed = |at: usize, why: String| {
             let (line, key) = place(text, at);
             ConfigError::Malformed {
                 file: path.into(),
                 line,
                 key,
-                // The parser's message may go over lines; the first says it.
-                why: error.message().lines().next().unwrap_or("").to_owned(),
+                why,
             }
-        })
+        };
+        let refused = |error: toml::de::Error| {
+            // The parser's message may go over lines; the first says it.
+            let why = aliases::standardise(error.message().lines().next().unwrap_or(""));
+            malformed(error.span().map_or(0, |span| span.start), why)
+        };
+        let mut document = toml::de::DeTable::parse(text).map_err(refused)?;
+        aliases::resolve(document.get_mut())
+            .map_err(|conflict| malformed(conflict.span().start, conflict.into_inner()))?;
+        Config::deserialize(toml::Deserializer::from(document)).map_err(refused)
     }
 }
 

@@ -25,11 +25,15 @@ fn default_toml_lists_every_key_and_equals_the_default() {
     let file = folder().join("default.toml");
     assert_eq!(Config::read(&file).unwrap(), Config::default());
 
-    let listed: toml::Table = std::fs::read_to_string(file).unwrap().parse().unwrap();
+    let text = std::fs::read_to_string(file).unwrap();
+    let mut listed = toml::de::DeTable::parse(&text).unwrap().into_inner();
+    super::aliases::resolve(&mut listed).unwrap();
     let known = toml::Table::try_from(Config::default()).unwrap();
     for (table, keys) in &known {
         for key in keys.as_table().unwrap().keys() {
-            let set = listed.get(table).and_then(|keys| keys.get(key));
+            let set = listed
+                .get(table.as_str())
+                .and_then(|keys| keys.get_ref().get(key.as_str()));
             assert!(set.is_some(), "{table}.{key} is not in default.toml");
         }
     }
