@@ -8,6 +8,8 @@ const GREEN_MS = 3000;
 const element = (/** @type {string} */ id) => /** @type {HTMLInputElement} */ (document.getElementById(id));
 const setting = (/** @type {string} */ id) => element(id).value.trim();
 const SETTINGS = ["key", "event", "gate"];
+/** @type {Record<string, string>} Labels for the reasons whose advice does not speak for itself. */
+const REASONS = { already_redeemed: "Already checked in", ambiguous: "Several tickets match", blocked: "Blocked", rules: "Entry not allowed" };
 
 const counts = { passed: 0, refused: 0 };
 /** The ids of scans without an answer. The same ticket is asked again under its id, so it is not "already redeemed". */
@@ -33,12 +35,12 @@ async function call(path, body) {
 /** @param {string} colour @param {string} word */
 function show(colour, word, advice = "", ticket = "") {
   clearTimeout(fading);
-  if (colour === "yes") fading = setTimeout(() => show("", "Ready", "Last passed:", ticket), GREEN_MS);
+  if (colour === "yes") fading = setTimeout(() => show("", "Ready", "Last accepted:", ticket), GREEN_MS);
   element("verdict").className = colour;
   element("word").textContent = word;
   element("advice").textContent = advice;
   element("ticket").textContent = ticket;
-  element("count").textContent = `${counts.passed} passed, ${counts.refused} refused`;
+  element("count").textContent = `${counts.passed} accepted, ${counts.refused} rejected`;
 }
 
 /** @param {string} by @param {string} text @param {string} [shown] The number of a document. */
@@ -61,20 +63,20 @@ async function redeem(by, text, shown) {
       identified = { by, text };
       element("document").focus();
     } else if (shown) element("text").focus();
-    if (verdict.reason === "document_needed") return show("unknown", "Document", verdict.advice, ticket);
+    if (verdict.reason === "document_needed") return show("unknown", "Check ID", verdict.advice, ticket);
     counts[verdict.passes ? "passed" : "refused"] += 1;
     if (verdict.passes) show("yes", exit ? "✓ Goodbye" : "✓ Enter", "", ticket);
-    else show("no", "✕ Stop", `${verdict.reason.replaceAll("_", " ")}: ${verdict.advice}`, ticket);
+    else show("no", "✕ Stop", [REASONS[verdict.reason], verdict.advice].filter(Boolean).join(": "), ticket);
     navigator.vibrate?.(verdict.passes ? 60 : [200, 100, 200]);
   } catch (error) {
-    show("unknown", "No decision", `Scan again. ${/** @type {Error} */ (error).message}`);
+    show("unknown", "Not confirmed", `Scan again. ${/** @type {Error} */ (error).message}`);
   }
 }
 
 async function watchCamera() {
   const Detector = Reflect.get(window, "BarcodeDetector");
-  if (!isSecureContext) throw new Error("the page needs HTTPS for it");
-  if (!Detector) throw new Error("this browser cannot read codes");
+  if (!isSecureContext) throw new Error("it requires HTTPS");
+  if (!Detector) throw new Error("this browser cannot read QR codes");
   const detector = new Detector({ formats: ["qr_code"] });
   const video = /** @type {HTMLVideoElement} */ (document.getElementById("camera"));
   video.srcObject = await navigator.mediaDevices.getUserMedia({ video: { facingMode: "environment" } });
@@ -108,7 +110,7 @@ async function listEvents() {
       return new Option(event.starts_at ? `${event.name}, ${when}` : event.name, id, false, wasChosen);
     });
     element("event").replaceChildren(...options);
-    element("problem").textContent = options.length ? "" : "This key has no events.";
+    element("problem").textContent = options.length ? "" : "This API key does not have access to any events.";
   } catch (error) {
     element("problem").textContent = /** @type {Error} */ (error).message;
   }
@@ -130,7 +132,7 @@ element("setup").addEventListener("submit", async (submitted) => {
   element("setup").hidden = true;
   element("work").hidden = false;
   watchCamera().catch((error) => {
-    element("note").textContent = `No camera: ${error.message}. Use a reader, or type the ticket's number.`;
+    element("note").textContent = `Camera unavailable: ${error.message}. Use a barcode reader, or select “Ticket number” and type it.`;
     element("text").focus();
   });
 });

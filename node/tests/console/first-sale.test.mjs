@@ -10,10 +10,10 @@ const idOf = (page) => /events\/(\d+)/.exec(page.url())[1];
 test("two clicks lead from the first start to a ticket that opens the gate", async (t) => {
   const page = await tab(t, { key: null });
   await page.goto(rig.node.link);
-  await page.getByText("Start with").waitFor();
+  await page.getByText("Get started").waitFor();
   assert.doesNotMatch(page.url(), /enter/);
   await picture(page, "first-1-start");
-  await press(page, /sample theatre/);
+  await press(page, /Sample theatre/);
   await page.getByText("two-or-more").first().waitFor();
   await picture(page, "first-2-cart");
   await press(page, /Sell 2 tickets/);
@@ -23,7 +23,7 @@ test("two clicks lead from the first start to a ticket that opens the gate", asy
   assert.equal((await rig.node.call("POST", `/v1/events/${idOf(page)}/tickets/check`, { code })).is_good, true);
 
   await press(page, "Scan this ticket");
-  await press(page, "Check and admit");
+  await press(page, "Check in");
   await page.getByText("Welcome").waitFor();
   await picture(page, "first-4-gate");
 
@@ -31,11 +31,11 @@ test("two clicks lead from the first start to a ticket that opens the gate", asy
   await second.goto(rig.node.link);
   await second.getByText("this link was used").waitFor();
   await picture(second, "sign-in");
-  await second.getByLabel("Key or password").fill(rig.node.key);
+  await second.getByLabel("API key or password").fill(rig.node.key);
   await press(second, "Sign in");
   await second.getByRole("link", { name: "First night" }).waitFor();
   assert.equal(await second.evaluate(() => document.cookie + JSON.stringify(localStorage)), "{}");
   await press(second, "Sign out");
-  await second.getByLabel("Key or password").waitFor();
+  await second.getByLabel("API key or password").waitFor();
   assert.equal(await second.evaluate(async () => (await fetch("/v1/events")).status), 401);
 });

@@ -122,24 +122,24 @@ for (const role of ["organiser", "box-office", "scanner", "sre", "auditor", "ope
     const isAllowed = async (method, path) => (await rig.node.fetch(method, path, method === "GET" ? undefined : "[", key)).status !== 403;
     const [of, gone] = [`/v1/events/${id}`, "00000000-0000-7000-8000-000000000000"];
     const actions = {
-      home: [[/sample theatre/, "POST", "/v1/events"]],
-      now: [[/^Pause$/, "POST", `/v1/events/${queued}/pause`], [/^Close the sale$/, "POST", `${of}/block`], [/500 visitors/, "POST", `${of}/rehearsal`]],
+      home: [[/Sample theatre/, "POST", "/v1/events"]],
+      now: [[/^Pause$/, "POST", `/v1/events/${queued}/pause`], [/^End sales$/, "POST", `${of}/block`], [/500 buyers/, "POST", `${of}/rehearsal`]],
       sell: [[/^Sell 2/, "POST", `${of}/counter/orders`]],
-      order: [[/^Refund the order$/, "POST", `${of}/orders/${gone}/take-back`], [/new code/, "POST", `${of}/orders/${gone}/tickets/1/reissue`]],
-      queue: [[/^Set the pace$/, "PUT", `${of}/queue`]],
-      prices: [[/^Sell by this list$/, "PUT", `${of}/prices`]],
-      gate: [[/admit/, "POST", `${of}/gate/redeem`]],
-      details: [[/^Save$/, "PUT", `${of}/listing`], [/^Cancel the event$/, "POST", `${of}/cancel`], [/^Copy/, "POST", "/v1/events"]],
-      "report-settlement": [[/^Close the period$/, "POST", `${of}/books/close`]],
+      order: [[/^Refund order$/, "POST", `${of}/orders/${gone}/take-back`], [/^Reissue ticket$/, "POST", `${of}/orders/${gone}/tickets/1/reissue`]],
+      queue: [[/^Set admission rate$/, "PUT", `${of}/queue`]],
+      prices: [[/^Save prices$/, "PUT", `${of}/prices`]],
+      gate: [[/^Check in$/, "POST", `${of}/gate/redeem`]],
+      details: [[/^Save$/, "PUT", `${of}/listing`], [/^Cancel event$/, "POST", `${of}/cancel`], [/^Copy/, "POST", "/v1/events"]],
+      "report-settlement": [[/^Close period$/, "POST", `${of}/books/close`]],
       cluster: [[/^Drain$/, "POST", "/v1/nodes/x/drain"]],
-      access: [[/^Invite/, "POST", "/v1/keys"], [/^Add a partner$/, "POST", "/v1/partners"]],
+      access: [[/^Add a team member$/, "POST", "/v1/keys"], [/^Add a partner$/, "POST", "/v1/partners"]],
     };
     const refused = [];
     page.on("response", (answer) => answer.status() === 403 && refused.push(answer.url()));
     for (const [name, [hash, needed]] of Object.entries(pages)) {
       await go(page, hash);
       const mayOpen = await isAllowed("GET", needed);
-      assert.deepEqual(await page.locator("main .problem strong").allInnerTexts(), mayOpen ? [] : ["Your role may not do this"], name);
+      assert.deepEqual(await page.locator("main .problem strong").allInnerTexts(), mayOpen ? [] : ["You do not have permission to do this"], name);
       for (const [label, method, path] of actions[name] ?? []) {
         assert.equal((await page.getByRole("button", { name: label }).count()) > 0, await isAllowed(method, path), `${name}: ${label}`);
       }
@@ -155,20 +155,20 @@ test("a person who was invited signs in, and the viewer tries a call with their 
   await furnished;
   const page = await tab(t);
   await go(page, "#/access");
-  await press(page, "Invite a person");
+  await press(page, "Add a team member");
   await page.getByLabel("For signing in").fill("Ben@example.org");
-  await page.getByLabel("Limits it to").fill("Opera");
-  await press(page.getByRole("dialog"), "Invite a person");
+  await page.getByLabel("Limits access to").fill("Opera");
+  await press(page.getByRole("dialog"), "Add a team member");
   const password = await page.locator(".secret").innerText();
 
   const bens = await tab(t, { key: null });
   await bens.goto(`${rig.node.url}/#/api`);
-  await bens.getByLabel("Key or password").fill(password);
-  await bens.getByLabel("Only with a password").fill("ben@example.org");
+  await bens.getByLabel("API key or password").fill(password);
+  await bens.getByLabel("Username").fill("ben@example.org");
   await press(bens, "Sign in");
-  await bens.getByLabel("Find a call").fill("get /v1/session");
+  await bens.getByLabel("Search endpoints").fill("get /v1/session");
   await bens.getByText("GET /v1/session").click();
-  await press(bens, "Send this call");
+  await press(bens, "Send request");
   assert.match(await bens.locator("pre").innerText(), /^200 OK.*"role": "organiser"/s);
   await picture(bens, "api-tried");
 });

@@ -124,12 +124,12 @@ test("the page proves the place that the shop was told, in each lane and for lat
   for (const [number, count, more] of [[0, 40, /one of 40 who/], [REMOVED, 40, /under rule 4/], [EARLY + 2, 665, /behind the 660/], [444, 665, /lane 2 of 2/]]) {
     const link = await told(number);
     const text = await open(link, file);
-    assert.match(text, new RegExp(`^yes: [^]*Place ${link.place + 1} of ${count}\\n[^]*is signed by key`));
+    assert.match(text, new RegExp(`^yes: [^]*Position ${link.place + 1} of ${count}\\n[^]*is signed by key`));
     assert.match(text, more);
     assert.ok(text.includes(JSON.parse(early).content.lobby_root));
   }
   const { place, ...atJoining } = await told(444);
-  assert.match(await open(atJoining, file), new RegExp(`^yes: [^]*Place ${place + 1} of`));
+  assert.match(await open(atJoining, file), new RegExp(`^yes: [^]*Position ${place + 1} of`));
   await picture(page, "place-proven");
   assert.ok(await page.evaluate(() => document.documentElement.scrollWidth <= innerWidth));
   await page.evaluate(require("axe-core").source);
@@ -143,25 +143,25 @@ test("each forgery is named, and the program agrees", async (t) => {
   assert.match(await open(link, forged(file, () => {})), /^yes/);
   assert.ok(programAccepts(forged(file, () => {})));
   for (const [change, named] of [
-    [(content) => (content.seed = "00".repeat(32)), /did not use the secret number/],
-    [(content) => (content.beacon = null), /another place than the draw gives/],
-    [(content) => (content.visitors[7].visitor = "f".repeat(32)), /not the one that was closed/],
-    [(content) => (content.visitors[1].party = 5), /not the one that was closed/],
-    [(content) => content.lobby_len--, /not the one that was closed/],
-    [(content) => content.lane_lens[0]++, /not the one that was closed/],
-    [(content) => (content.visitors[50].place ^= 1), /Visitor 50 stands at another place/],
+    [(content) => (content.seed = "00".repeat(32)), /did not use the random seed/],
+    [(content) => (content.beacon = null), /position that does not match the draw/],
+    [(content) => (content.visitors[7].visitor = "f".repeat(32)), /differs from the one recorded/],
+    [(content) => (content.visitors[1].party = 5), /differs from the one recorded/],
+    [(content) => content.lobby_len--, /differs from the one recorded/],
+    [(content) => content.lane_lens[0]++, /differs from the one recorded/],
+    [(content) => (content.visitors[50].place ^= 1), /Visitor 50 has a position that does not match/],
     [(content) => content.removals.push(content.removals[0]), /Visitor 13 was removed twice/],
-    [(content) => (last(content).passed_with = 9), /Visitor 704 was passed over/],
-    [(content) => (last(content).released_as = 600), /Visitor 704 was let in before/],
+    [(content) => (last(content).passed_with = 9), /Visitor 704 was skipped/],
+    [(content) => (last(content).released_as = 600), /Visitor 704 was admitted before/],
   ]) {
     const changed = forged(file, change);
     assert.match(await open(link, changed), new RegExp(`^no: [^]*${named.source}`));
     assert.ok(!programAccepts(changed), named.source);
   }
   assert.match(await open(link, file.replace('"reason":4', '"reason":5')), /^no: [^]*changed after it was signed/);
-  assert.match(await open({ ...link, commitment: "ab".repeat(32) }, file), /^no: [^]*not the draw that you were promised/);
+  assert.match(await open({ ...link, commitment: "ab".repeat(32) }, file), /^no: [^]*draw does not match your link/);
   assert.match(await open({ ...link, number: 445 }, file), /^no: [^]*not in the list/);
-  assert.match(await open({ ...link, place: link.place + 100 }, file), /^no: [^]*The shop told you place/);
+  assert.match(await open({ ...link, place: link.place + 100 }, file), /^no: [^]*The shop reported position/);
   await picture(page, "place-untrue");
 });
 
@@ -170,7 +170,7 @@ test("what proves nothing accuses nobody, and a saved file does as well", async 
   const link = await told(3);
   assert.match(await open(link, early), /^open: [^]*has not taken place yet/);
   assert.match(await open(link, file.slice(0, -9)), /^open: [^]*incomplete/);
-  assert.match(await open(link, forged(file, (content) => (content.visitors[3] = null))), /^open: [^]*not the evidence of a queue/);
+  assert.match(await open(link, forged(file, (content) => (content.visitors[3] = null))), /^open: [^]*not a valid evidence file/);
   assert.match(await open({ ...link, commitment: "abc" }, file), /^open: [^]*“commitment” is missing/);
   assert.match(await open({ ...link, evidence: "night.json?<b>" }, undefined), /^open: [^]*cannot be loaded from night.json\?<b>/);
   await page.locator("#file").setInputFiles({ name: "night.json", mimeType: "application/json", buffer: Buffer.from(`\ufeff${file}\r\n`) });

@@ -34,7 +34,7 @@ test("100,000 seats follow 5,000 changes a second", async (t) => {
   const times = (await page.evaluate(() => window.frameTimes)).sort((a, b) => a - b).map(Math.round);
   t.diagnostic(`${rate} changes a second, ${times.length} frames: median ${times[times.length >> 1]} ms, longest ${times.at(-1)} ms`);
 
-  await until("figures and map have all", async () => (await figure(page, "Places held")) === "50,100" && (await onMap()) === "50,100");
+  await until("figures and map have all", async () => (await figure(page, "Held")) === "50,100" && (await onMap()) === "50,100");
   const amber = await page.locator("canvas").evaluate((canvas) => {
     const { data } = canvas.getContext("2d").getImageData(0, 0, canvas.width, canvas.height);
     const count = (red) => data.filter((value, at) => at % 4 === 0 && value === red).length;

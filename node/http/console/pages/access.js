@@ -23,7 +23,7 @@ function grant({ session, reload }, partners, isPerson) {
   const fields = [
     input(t(isPerson ? "sign.name" : "access.holder"), "name", { required: true }, isPerson ? t("access.name.hint") : undefined),
     field(t("access.role"), role), partnerField, field(t("event.organiser"), organiser, t("access.organiser.hint")),
-    input(t("until"), "until", { type: "datetime-local" }, ownZone),
+    input(t("access.expires"), "until", { type: "datetime-local" }, ownZone),
   ];
   ask(t(isPerson ? "access.invite" : "access.key"), fields, async (given, key) => {
     /** @type {Api["NewKey"]} */
@@ -53,7 +53,7 @@ export async function open(page) {
   const addPartner = () => ask(t("access.partner"), input(t("column.name"), "name", { required: true }), ({ name }, key) => send("POST", "/v1/partners", { name }, key).then(done));
   return [
     card(t("access.keys"),
-      rows.length > 0 && table(t("access.keys"), [t("column.name"), t("access.role"), t("event.organiser"), t("column.partner"), t("until"), ""], rows),
+      rows.length > 0 && table(t("access.keys"), [t("column.name"), t("access.role"), t("event.organiser"), t("column.partner"), t("access.expires"), ""], rows),
       may("keys:manage") && bar(button(t("access.invite"), () => grant(page, partners, true), "primary"), button(t("access.key"), () => grant(page, partners, false)))),
     card(t("access.partners"),
       partners.length ? table(t("access.partners"), [t("column.name"), `#${t("column.number")}`, `#${t("column.channel")}`], partners.map((one) => [one.name, one.partner_id, one.channel])) : quiet(t("access.partners.none")),
