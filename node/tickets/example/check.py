@@ -1,6 +1,7 @@
-"""An offline scanner that reads a code a line and prints `enter` or the reason: python check.py KIT.json GATE
+"""An offline scanner that reads one code per line and prints `enter` or the reason: python check.py BUNDLE.json GATE
 
-It follows ../README.md and needs `cryptography`. It knows no exits, and keeps its scans in memory only.
+It implements docs/reference/ticket-codes.md and needs `cryptography`. It does not handle exits, and keeps its scans
+in memory only.
 """
 
 import base64

@@ -1,4 +1,4 @@
-//! A scanner's kit: all that a gate needs without a network. `README.md` in this folder defines its JSON.
+//! A scanner's kit: all that a gate needs without a network. `docs/reference/ticket-codes.md` defines its JSON.
 
 use domain::entry;
 use schemars::JsonSchema;

@@ -46,15 +46,15 @@ pub struct Said {
 /// Why a code is none of the event's.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Fault {
-    #[error("the code is none of ours")]
+    #[error("unknown ticket")]
     Unreadable,
-    #[error("the code was not signed for this event")]
+    #[error("wrong performance, or the barcode is not genuine")]
     Forged,
-    #[error("the code is for another event")]
+    #[error("wrong performance: the ticket is for another event")]
     AnotherEvent,
-    #[error("the code was shown too long ago, or the phone's clock is wrong")]
+    #[error("the barcode has expired, or the phone's clock is wrong")]
     Stale,
-    #[error("that is no ticket number like 1042-3")]
+    #[error("not a valid ticket number: enter one like 1042-3")]
     NoNumber,
 }
 

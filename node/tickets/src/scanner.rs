@@ -106,7 +106,7 @@ impl Scanner {
         }
         // A hash in the kit would let its owner try all numbers.
         Verdict {
-            advice: "compare the name with the holder's document".into(),
+            advice: "compare the name with the attendee's ID document".into(),
             ..verdict
         }
     }

@@ -66,18 +66,19 @@ impl Verdict {
         let (reason, advice) = match fault {
             DocumentFault::Needed => (
                 DOCUMENT_NEEDED,
-                "enter the number of the holder's document".into(),
+                "enter the attendee's ID document number".into(),
             ),
             DocumentFault::Unknown => (
                 "document_unknown",
-                "no document is on file: send to the box office".into(),
+                "no ID document is on file: send the attendee to the box office".into(),
             ),
-            DocumentFault::Differs => {
-                (DOCUMENT_DIFFERS, "this is not the holder's document".into())
-            }
+            DocumentFault::Differs => (
+                DOCUMENT_DIFFERS,
+                "the ID document does not match the ticket".into(),
+            ),
             DocumentFault::Locked { wait_s } => (
                 "document_locked",
-                format!("too many wrong numbers: try again in {wait_s} s"),
+                format!("too many failed attempts: try again in {wait_s} s"),
             ),
         };
         Verdict {
@@ -100,15 +101,18 @@ impl Verdict {
         let listed = match (found, claim) {
             ([listed], _) => listed,
             ([], Claim::Medium(_)) => {
-                return Verdict::refusal(Reason::MediumInvalid, "no ticket has this medium");
+                return Verdict::refusal(
+                    Reason::MediumInvalid,
+                    "no ticket is linked to this wristband or card",
+                );
             }
             ([], _) if was_issued => {
                 return Verdict::refusal(
                     Reason::Canceled,
-                    "the ticket was returned, exchanged or resold",
+                    "the ticket was refunded, exchanged or resold",
                 );
             }
-            ([], _) => return Verdict::refusal(Reason::Invalid, "there is no such ticket"),
+            ([], _) => return Verdict::refusal(Reason::Invalid, "ticket not found"),
             (several, _) => {
                 let ids = several
                     .iter()
@@ -116,7 +120,7 @@ impl Verdict {
                 let numbers: Vec<String> = ids.map(|id| TicketId::short(id.number)).collect();
                 return Verdict::refusal(
                     Reason::Ambiguous,
-                    format!("choose by number: {}", numbers.join(", ")),
+                    format!("enter one of these ticket numbers: {}", numbers.join(", ")),
                 );
             }
         };
@@ -139,10 +143,16 @@ impl From<Fault> for Verdict {
 fn judge(claim: &Claim, listed: &Listed, entry: &CheckInPolicy, passage: &Passage) -> Verdict {
     if let (Claim::Code(said), Ok(known)) = (claim, listed.id.parse::<TicketId>()) {
         if said.ticket.print != known.print {
-            return Verdict::refusal(Reason::Invalid, "the code is of an earlier trial");
+            return Verdict::refusal(
+                Reason::Invalid,
+                "the barcode was issued before the event was reset",
+            );
         }
         if said.ticket.generation != known.generation {
-            return Verdict::refusal(Reason::Revoked, "the ticket has a newer code");
+            return Verdict::refusal(
+                Reason::Revoked,
+                "the ticket was reissued: ask for the new barcode",
+            );
         }
     }
     let scan = Scan::from(passage);
@@ -182,14 +192,14 @@ fn advice(obstacle: Obstacle, entry: &CheckInPolicy, before: &[Scan], now_ms: u6
     };
     let last = before.iter().rfind(|scan| scan.is_entry());
     let entered = last.map_or_else(String::new, |last| {
-        format!("entered at {}, {} ago", last.gate, span(last.at_ms))
+        format!("checked in at {}, {} ago", last.gate, span(last.at_ms))
     });
     match obstacle {
         Obstacle::Door { way } => format!("go to {}", entry.ways[way].doors.join(" or ")),
         Obstacle::Pause { until_ms } => format!("{entered}; may enter again in {}", span(until_ms)),
         Obstacle::Early { from_ms } => format!("entry begins in {}", span(from_ms)),
         Obstacle::Inside => format!("{entered} and has not left"),
-        Obstacle::UsedToday => format!("{entered}; not again today"),
+        Obstacle::UsedToday => format!("{entered}; no more entries today"),
         Obstacle::Weekday { weekdays } => {
             let days = [
                 "Monday",
@@ -204,10 +214,10 @@ fn advice(obstacle: Obstacle, entry: &CheckInPolicy, before: &[Scan], now_ms: u6
                 .filter(|bit| weekdays >> bit & 1 == 1)
                 .map(|bit| days[bit])
                 .collect();
-            format!("only on {}", days.join(" or "))
+            format!("valid only on {}", days.join(" or "))
         }
         Obstacle::Used => entered,
         Obstacle::Late { until_ms } => format!("entry ended {} ago", span(until_ms)),
-        Obstacle::NoWay => "tickets of this type and section give no entry".into(),
+        Obstacle::NoWay => "this ticket type and section are not valid for entry".into(),
     }
 }

@@ -35,102 +35,101 @@ pub use workload::Workload;
 /// Arguments of the subcommand.
 #[derive(clap::Args, Clone, Debug)]
 #[command(after_help = "\
-One operation is a hold and its confirmation, both acknowledged by a quorum that has synced its \
-disks; in the workload soldout it is one refused hold. The load is a closed loop in a process of \
-its own.
+One operation is a hold and its confirmation, each acknowledged after a quorum has synced it to disk. In the \
+soldout workload it is one rejected hold. The load generator is a closed loop and runs in a separate process \
+from the nodes.
 
-Connections go to the nodes that lead the events, as a partner does that asks where a call is \
-answered soonest; --spread connects to all nodes in turn, as a partner behind a load balancer, so \
-that most calls cross the gateway.
+By default, clients connect to each event's leader. With --spread they connect to all nodes in turn, as they \
+would through a load balancer, so most requests are forwarded.
 
-Workloads that sell more seats than there are re-open their event before it is sold out, under \
-load and inside the measured time, so that nothing is refused. The workload many sells its 1,000 \
-events in rounds; the clock stands still while they are re-opened.
+Workloads that would run out of seats reset their event before it sells out. The reset happens under load and \
+counts towards the measured time. The many workload sells its 1,000 events in rounds and does not count the \
+resets between rounds.
 
-With --overload each sale's queue holds twice the calls of --concurrency, and calls that are \
-refused come back after the delay they are told. Goodput is what is done then, as a part of what was \
-done before.
+With --overload, each sale's queue holds twice --concurrency requests, and rejected requests are retried after \
+the delay that the node returns. Goodput is the throughput under overload as a percentage of the throughput \
+before it.
 
-The workload queue fills a lobby over packed streams, opens it, asks for places over --sessions \
-streams to all nodes for --seconds, and watches places at one node; it has figures of its own.
+The queue workload fills a waiting room over packed streams and opens it. It then looks up positions on all \
+nodes over --sessions streams for --seconds, and watches positions on one node.
 
-The workload checkout is hot with a price list: the partner has the money and reports it. In the workload page each buyer \
-pays on the page of `onsale sandbox-pay`, which tells the nodes by signed news; what it costs is told by process.")]
+In the checkout workload the shop collects the payment and reports it. In the page workload each buyer pays at \
+`onsale sandbox-pay`, which sends signed webhooks; CPU time is reported separately for the nodes, the provider \
+and the load generator.")]
 pub struct Args {
-    /// What is sold.
+    /// Workload to run.
     #[arg(long, value_enum, default_value_t = Workload::Hot)]
     workload: Workload,
-    /// Packed calls in a session stream, or one plain gRPC call each.
+    /// How requests are sent.
     #[arg(long, value_enum, default_value_t = Mode::Stream)]
     mode: Mode,
-    /// How many calls a stream message may have.
+    /// Maximum number of requests per stream message.
     #[arg(long, default_value_t = 100, value_parser = clap::value_parser!(u32).range(1..=1000))]
     pack: u32,
-    /// How many calls are in progress at a time over all connections [default: 4096 by stream, 1024 with one call a
-    /// message, 64 by unary calls]
+    /// Number of requests in flight across all connections [default: 4096 in stream mode, 1024 with --pack 1, 64 in
+    /// unary mode]
     #[arg(long, value_parser = clap::value_parser!(u32).range(1..=65_536))]
     concurrency: Option<u32>,
-    /// How long to measure, in seconds.
+    /// Measurement time in seconds.
     #[arg(long, default_value_t = 10, value_parser = clap::value_parser!(u32).range(1..=3600))]
     seconds: u32,
-    /// How long to warm up before, in seconds.
+    /// Warm-up time in seconds.
     #[arg(long, default_value_t = 2, value_parser = clap::value_parser!(u32).range(0..=600))]
     warmup: u32,
-    /// How many nodes to start.
+    /// Number of nodes to start.
     #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u32).range(1..=16))]
     nodes: u32,
-    /// How many sale groups the cluster has.
+    /// Number of Raft groups for sales.
     #[arg(long, default_value_t = 8, value_parser = clap::value_parser!(u32).range(1..=128))]
     groups: u32,
-    /// Runtime threads of each node [default: 2, or 1 where the nodes would have more threads than the machine has
-    /// processors]
+    /// Runtime threads per node [default: 2, or 1 if the nodes would have more threads than the machine has CPUs]
     #[arg(long, value_parser = clap::value_parser!(u32).range(1..=64))]
     threads: Option<u32>,
-    /// How many connections to use.
+    /// Number of client connections.
     #[arg(long, default_value_t = 4, value_parser = clap::value_parser!(u32).range(1..=256))]
     sessions: u32,
-    /// Connect to all nodes in turn instead of those that lead.
+    /// Connect to all nodes in turn instead of only the leaders.
     #[arg(long)]
     spread: bool,
-    /// Time-outs of the cluster.
+    /// Heartbeat and election timeouts of the cluster.
     #[arg(long, value_enum, default_value_t)]
     profile: Profile,
-    /// How often to measure on the same nodes; the run with the median throughput is reported.
+    /// Number of runs on the same nodes. The run with the median throughput is reported.
     #[arg(long, default_value_t = 1, value_parser = clap::value_parser!(u32).range(1..=99))]
     repeat: u32,
-    /// Offer this many times as much afterwards, more than the sales' queues hold, and compare.
+    /// Run again with this multiple of the load, which overfills the request queues, and compare the results.
     #[arg(long, value_name = "TIMES", value_parser = clap::value_parser!(u32).range(2..=100))]
     overload: Option<u32>,
-    /// Let the nodes shed calls under --overload, and print when each class was first refused. Without it only their
-    /// queues refuse.
+    /// Enable load shedding during --overload, and print when each request class was first shed. Otherwise only full
+    /// queues reject requests.
     #[arg(long, requires = "overload", conflicts_with = "repeat")]
     shed: bool,
-    /// How many visitors the workload queue has.
+    /// Number of visitors in the queue workload.
     #[arg(long, default_value_t = 1_000_000, value_parser = clap::value_parser!(u64).range(1_000..=10_000_000))]
     visitors: u64,
-    /// How many places the workload queue watches.
+    /// Number of queue positions to watch in the queue workload.
     #[arg(long, default_value_t = 50_000, value_parser = clap::value_parser!(u32).range(1..=100_000))]
     watchers: u32,
-    /// How many tickets the workload gate has.
+    /// Number of tickets in the gate workload.
     #[arg(long, default_value_t = 40_000, value_parser = clap::value_parser!(u32).range(100..=200_000))]
     tickets: u32,
-    /// In the workload page, sell on to this many orders, cancel the event, and time the refunds.
+    /// In the page workload, keep selling up to this many orders, then cancel the event and time the refunds.
     #[arg(long, value_name = "ORDERS", value_parser = clap::value_parser!(u64).range(1..=150_000))]
     cancel_at: Option<u64>,
-    /// Have nodes and load speak TLS.
+    /// Use TLS between the nodes and for client connections.
     #[arg(long)]
     tls: bool,
-    /// Write the figures here as JSON; `-` is the standard output.
+    /// Write the results to this file as JSON. Use `-` for standard output.
     #[arg(long, value_name = "FILE")]
     json: Option<PathBuf>,
-    /// Compare by ratio with the figures that --json wrote of an earlier run.
+    /// Compare the results with the --json file of an earlier run.
     #[arg(long, value_name = "FILE")]
     against: Option<PathBuf>,
-    /// Seed of the load: which seats, which ids.
+    /// Random seed for seat choices and IDs.
     #[arg(long, default_value_t = 1)]
     seed: u64,
-    /// Keep the nodes' folders here.
-    #[arg(long, value_name = "FOLDER")]
+    /// Keep the nodes' data in this directory, which must be empty.
+    #[arg(long, value_name = "DIR")]
     data: Option<PathBuf>,
 }
 
@@ -139,7 +138,9 @@ const QUEUE_COMMANDS_MIN: usize = 1_000;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
 pub enum Mode {
+    /// Packed requests in a session stream.
     Stream,
+    /// One gRPC call per request.
     Unary,
 }
 
@@ -208,7 +209,10 @@ impl Args {
                 Workload::Queue | Workload::Page | Workload::Gate
             )
         {
-            bail!("--tls: the workload {} has none", self.workload.name());
+            bail!(
+                "--tls is not supported by the {} workload",
+                self.workload.name()
+            );
         }
         if self.shed
             && matches!(
@@ -217,17 +221,18 @@ impl Args {
             )
         {
             bail!(
-                "--shed: the workload {} has no overload",
+                "--shed is not supported by the {} workload",
                 self.workload.name()
             );
         }
         if self.cancel_at.is_some() && self.workload != Workload::Page {
-            bail!("--cancel-at is for the workload page");
+            bail!("--cancel-at requires --workload page");
         }
         let most = self.workload.concurrency_max();
         if self.concurrency() > most {
             bail!(
-                "--concurrency {}: the workload {} has seats for {most} operations under way",
+                "--concurrency {} is too high: the {} workload has enough seats for {most} \
+                 concurrent operations",
                 self.concurrency(),
                 self.workload.name(),
             );
@@ -235,7 +240,8 @@ impl Args {
         let per_session = self.concurrency().div_ceil(self.sessions() as u32);
         if self.mode == Mode::Stream && per_session > 16_384 {
             bail!(
-                "--concurrency {}: a session may have 16,384 calls outstanding, use more --sessions",
+                "--concurrency {} is too high: a session allows 16,384 requests in flight. \
+                 Increase --sessions.",
                 self.concurrency()
             );
         }
@@ -319,7 +325,7 @@ async fn measured(args: &Args) -> anyhow::Result<Report> {
         sale.queue_commands = QUEUE_COMMANDS_MIN.max(2 * args.concurrency() as usize);
         sale.batch_commands = sale.batch_commands.min(sale.queue_commands);
     }
-    let certificates = tempfile::tempdir().context("cannot make a folder for certificates")?;
+    let certificates = tempfile::tempdir().context("cannot create a directory for certificates")?;
     if args.tls {
         settings.base.tls = TlsConfig {
             folder: certificates.path().to_owned(),

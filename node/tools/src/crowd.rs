@@ -19,7 +19,7 @@ use setting::Setting;
 pub struct Args {
     #[command(flatten)]
     crowd: Crowd,
-    /// Nights simulated for each setting. The report shows their mean.
+    /// Number of simulation runs for each setting. The report shows their mean.
     #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u64).range(1..=100))]
     nights: u64,
 }

@@ -41,55 +41,56 @@ pub(crate) use report::grouped;
 
 /// Arguments of the subcommand.
 #[derive(clap::Args, Clone, Debug)]
-#[command(after_help = "\
-Three node processes with durable folders on loopback, two partners, a waiting room that lets some \
-hundred visitors in a second. Buyers think before they pay, so that the sale of the default venue \
-takes about half a minute and can be watched; `onsale bench` shows how fast it goes without people. \
-The exit status is not zero when a seat was sold twice, an acknowledged order or a place in the \
-room was lost, somebody was let in out of sequence, the replicas do not agree, or the house is not \
-sold out.")]
+#[command(
+    after_help = "Starts three nodes, a sandbox payment provider and two shops on this machine. Simulated \
+     buyers queue in a waiting room and buy every seat, and the leader is killed halfway \
+     through. The sale takes about half a minute because buyers pause before they pay; use \
+     `onsale bench` to measure throughput. The exit status is non-zero if the event does not \
+     sell out or the final audit fails, for example because a seat was sold twice, an order or \
+     queue position was lost, a visitor was admitted out of order, or the replicas differ."
+)]
 pub struct Args {
-    /// Sell this seating plan, in the JSON format of seats.pretix.eu, instead of the built-in bowl.
+    /// Use this seating plan (seats.pretix.eu JSON or a TOML sketch) instead of the built-in arena.
     #[arg(long, value_name = "FILE", conflicts_with = "seats")]
     plan: Option<PathBuf>,
-    /// Sell one of the examples in `config/events` instead.
+    /// Use one of the example events from `config/events`.
     #[arg(long, value_enum, conflicts_with_all = ["plan", "seats"])]
     example: Option<Example>,
-    /// Give new ids to seats that share one, instead of refusing the plan.
+    /// Assign new IDs to seats with duplicate IDs instead of rejecting the plan.
     #[arg(long, requires = "plan")]
     dedupe: bool,
-    /// How many seats the built-in bowl has.
+    /// Number of seats in the built-in arena.
     #[arg(long, value_parser = clap::value_parser!(u32).range(100..=i64::from(plan::BOWL_SEATS_MAX)))]
     seats: Option<u32>,
-    /// How many visitors come to the waiting room; without it five for each seat.
+    /// Number of visitors who join the waiting room. Defaults to five per seat.
     #[arg(long, value_parser = clap::value_parser!(u64).range(1..=10_000_000))]
     visitors: Option<u64>,
-    /// How often a random node is killed; without it the leader is, once, halfway. 0 kills none.
+    /// Number of times to kill a random node; 0 kills none. By default the leader is killed once, halfway through.
     #[arg(long, value_parser = clap::value_parser!(u32).range(0..=1000))]
     kills: Option<u32>,
-    /// About how long the crowd takes without the kills, in seconds.
+    /// Approximate duration of the sale in seconds, excluding failovers.
     #[arg(long, default_value_t = 22, value_parser = clap::value_parser!(u32).range(1..=3600))]
     seconds: u32,
-    /// Seed of the crowd and the kills.
+    /// Random seed for buyer behaviour and node kills.
     #[arg(long, default_value_t = 1)]
     seed: u64,
-    /// Time-outs of the cluster.
+    /// Heartbeat and election timeouts of the cluster.
     #[arg(long, value_enum, default_value_t)]
     profile: Profile,
-    /// Write the figures here as JSON; `-` is the standard output.
+    /// Write the results to this file as JSON. Use `-` for standard output.
     #[arg(long, value_name = "FILE")]
     json: Option<PathBuf>,
-    /// Leave the cluster up until Ctrl-C, and print its addresses and keys.
+    /// Keep the cluster running until Ctrl-C, and print its addresses and API keys.
     #[arg(long)]
     keep: bool,
-    /// Start Prometheus beside the nodes, if it is installed; with --keep it stays up with them.
+    /// Also start Prometheus, if it is installed. With --keep it keeps running too.
     #[arg(long)]
     observe: bool,
-    /// Keep the nodes' folders here; it must be empty.
-    #[arg(long, value_name = "FOLDER")]
+    /// Keep the nodes' data in this directory, which must be empty.
+    #[arg(long, value_name = "DIR")]
     data: Option<PathBuf>,
-    /// Back the night up into this folder, for `onsale replay`; it must be empty.
-    #[arg(long, value_name = "FOLDER")]
+    /// Back up the sale to this directory for `onsale replay`. It must be empty.
+    #[arg(long, value_name = "DIR")]
     backup: Option<PathBuf>,
 }
 
@@ -166,7 +167,7 @@ fn tell(args: &Args, report: &Report) -> anyhow::Result<()> {
 /// Waits for Ctrl-C with the cluster up.
 async fn keep(kept: &Kept) -> anyhow::Result<()> {
     eprintln!(
-        "\n  The cluster is up until Ctrl-C; its folder is {}",
+        "\n  The cluster keeps running until you press Ctrl-C. Its data directory is {}",
         kept.local.folder().display()
     );
     for node in kept.local.nodes() {
@@ -180,7 +181,7 @@ async fn keep(kept: &Kept) -> anyhow::Result<()> {
     }
     eprintln!("    operator key {}", kept.local.operator_key());
     for partner in &kept.partners {
-        eprintln!("    key of {}: {}", partner.name, partner.key);
+        eprintln!("    API key for {}: {}", partner.name, partner.key);
     }
     eprintln!("    event {}", kept.event);
     tokio::signal::ctrl_c()
@@ -197,19 +198,22 @@ fn venue(args: &Args) -> anyhow::Result<Venue> {
                 .with_context(|| format!("cannot read the plan {}", file.display()))?
                 .len();
             if length > plan::BYTES_MAX as u64 {
-                bail!("the plan {} is {length} bytes long", file.display());
+                bail!("the plan {} is too large ({length} bytes)", file.display());
             }
             let bytes = std::fs::read(file)
                 .with_context(|| format!("cannot read the plan {}", file.display()))?;
             (bytes, file.display().to_string())
         }
-        (None, Some(seats)) => (plan::bowl(seats).to_json(), format!("a bowl of {seats}")),
+        (None, Some(seats)) => (
+            plan::bowl(seats).to_json(),
+            format!("for an arena of {seats} seats"),
+        ),
         (None, None) => match &files {
             Some(files) => (files.sketch.clone().into(), "of the example".to_owned()),
-            None => (plan::BOWL.to_vec(), "our bowl".to_owned()),
+            None => (plan::BOWL.to_vec(), "of the built-in arena".to_owned()),
         },
     };
-    let unusable = |fault| anyhow::anyhow!("the plan {of} is not usable: {fault}");
+    let unusable = |fault| anyhow::anyhow!("the plan {of} is not valid: {fault}");
     let bytes = plan::drawn(bytes).map_err(unusable)?;
     let options = plan::Options {
         dedupe: args.dedupe,

@@ -63,7 +63,7 @@ impl Settings {
     /// This very program.
     pub fn of_this_program(nodes: usize, profile: Profile) -> anyhow::Result<Settings> {
         let executable =
-            std::env::current_exe().context("cannot tell where this program's file is")?;
+            std::env::current_exe().context("cannot find the path of the onsale executable")?;
         Ok(Settings {
             executable,
             nodes,
@@ -141,9 +141,12 @@ impl Local {
         let (folder, temporary) = match &settings.data {
             Some(folder) => {
                 std::fs::create_dir_all(folder)
-                    .with_context(|| format!("cannot make the folder {}", folder.display()))?;
+                    .with_context(|| format!("cannot create the directory {}", folder.display()))?;
                 if folder.read_dir()?.next().is_some() {
-                    bail!("the folder {} is not empty", folder.display());
+                    bail!(
+                        "the directory {} is not empty. Choose a new or empty directory.",
+                        folder.display()
+                    );
                 }
                 (folder.canonicalize()?, None)
             }
@@ -151,7 +154,7 @@ impl Local {
                 let temporary = tempfile::Builder::new()
                     .prefix("onsale-")
                     .tempdir()
-                    .context("cannot make a folder for the nodes")?;
+                    .context("cannot create a data directory for the nodes")?;
                 (temporary.path().to_owned(), Some(temporary))
             }
         };
@@ -180,8 +183,10 @@ impl Local {
     /// Starts nodes that were set up before, each from its own configuration file, and waits until all are
     /// ready. Folders and files stay where they are when the nodes end.
     pub fn resume(executable: PathBuf, files: &[PathBuf]) -> anyhow::Result<Local> {
-        let first = files.first().context("no configuration file is given")?;
-        let folder = first.parent().context("a file lies in a folder")?;
+        let first = files.first().context("no configuration file was given")?;
+        let folder = first
+            .parent()
+            .context("the configuration file has no parent directory")?;
         let base = Config::read(first)?;
         let mut local = Local {
             executable,
@@ -279,8 +284,8 @@ impl Local {
         let id = self.nodes[index].id;
         match process.terminate(within)? {
             Some(status) if status.success() && !self.has_panicked(index)? => Ok(()),
-            Some(status) => bail!("node {id} ended with {status}{}", self.last_words(index)),
-            None => bail!("node {id} did not end within {} s", within.as_secs()),
+            Some(status) => bail!("node {id} exited with {status}{}", self.last_words(index)),
+            None => bail!("node {id} did not stop within {} s", within.as_secs()),
         }
     }
 
@@ -304,7 +309,7 @@ impl Local {
             bail!("node {id} is not running");
         };
         if let Some(status) = process.ended()? {
-            bail!("node {id} ended with {status}{}", self.last_words(index));
+            bail!("node {id} exited with {status}{}", self.last_words(index));
         }
         Ok(())
     }
@@ -451,7 +456,7 @@ impl Local {
             return String::new();
         };
         let lines: Vec<&str> = text.lines().rev().take(LAST_WORDS).collect();
-        let mut words = format!("; the end of {}:", log.display());
+        let mut words = format!("; last lines of {}:", log.display());
         for line in lines.iter().rev() {
             words.push_str("\n  ");
             words.push_str(line);
@@ -481,7 +486,7 @@ impl Drop for Local {
                     None => "is not running".to_owned(),
                     Some(process) => match process.ended() {
                         Ok(None) => "runs".to_owned(),
-                        Ok(Some(status)) => format!("ended with {status}"),
+                        Ok(Some(status)) => format!("exited with {status}"),
                         Err(error) => error.to_string(),
                     },
                 };

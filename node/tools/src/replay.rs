@@ -7,7 +7,7 @@
 //!                            └► study ─► sentences, assumptions, table ─► text, page
 //! ```
 //!
-//! It needs no node and writes nothing to the backup. `config/replay.md` is its manual.
+//! It needs no node and writes nothing to the backup. `docs/how-to/replay.md` is its manual.
 
 mod assumptions;
 mod ids;
@@ -36,23 +36,23 @@ use self::study::Study;
 
 #[derive(clap::Args, Debug)]
 #[command(after_help = format!(
-    "Each --set is one other night; commas join settings of one night.\n\n{}",
+    "Each --set simulates one scenario. Use commas to combine settings in a scenario.\n\n{}",
     settings::help()
 ))]
 pub struct Args {
-    /// The backup: a folder, or s3://BUCKET/PREFIX.
+    /// Backup location: a directory or s3://BUCKET/PREFIX.
     #[arg(long, value_name = "BACKUP")]
     from: String,
-    /// The event's id. It may be left out if the backup has only one.
+    /// Event ID. Optional if the backup contains only one event.
     #[arg(long, value_name = "ID")]
     event: Option<u64>,
-    /// Also play the night with this changed, as in `hold_ttl=600` or `pace=3000,prices=dearer.toml`.
+    /// Also simulate the sale with these settings, such as `hold_ttl=600` or `pace=3000,prices=dearer.toml`.
     #[arg(long = "set", value_name = "KEY=VALUE", num_args = 1..)]
     wishes: Vec<String>,
-    /// Write the figures here as JSON; `-` is the standard output.
+    /// Write the results to this file as JSON. Use `-` for standard output.
     #[arg(long, value_name = "FILE")]
     json: Option<PathBuf>,
-    /// Write a page with pictures here. It loads nothing from anywhere.
+    /// Write a self-contained HTML report with charts to this file.
     #[arg(long, value_name = "FILE")]
     html: Option<PathBuf>,
 }
@@ -60,7 +60,7 @@ pub struct Args {
 pub fn run(args: Args) -> anyhow::Result<()> {
     ensure!(
         args.wishes.len() <= NIGHTS_MAX,
-        "--set: at most {NIGHTS_MAX} nights fit side by side"
+        "--set: at most {NIGHTS_MAX} scenarios can be compared at a time"
     );
     let wishes = args.wishes.iter().map(|typed| Wish::read(typed));
     let wishes = wishes.collect::<anyhow::Result<Vec<_>>>()?;

@@ -29,28 +29,33 @@ pub use switches::Switches;
 /// Arguments of the subcommand.
 #[derive(clap::Args, Clone, Debug)]
 #[command(after_help = "\
-Name it in the nodes' configuration, under [payment]: config/default.toml shows how. Its books end with it. A person \
-pays on the page that StartPayment gives; a program posts `do=pay` or `do=give-up` to the same address. What it does wrong \
-can be changed while it runs, by GET and PUT of /v1/switches with the secret as bearer token: shares from 0 to 1 of news that \
-`misbehave`, of payments that are a cent `short` or made `twice`, of refunds that fail at once (`refund_fails`) or later \
-(`refund_returns`); and `is_down`. GET /v1/statement lists all money as CSV.")]
+Add the sandbox under [payment] in the node configuration, as shown in config/default.toml. It keeps payments \
+in memory only. To pay, open the payment page in a browser, or POST `do=pay` or `do=give-up` to the same URL.
+
+To inject faults while it runs, use GET and PUT on /v1/switches with the secret as a bearer token. `is_down` \
+simulates an outage. The other switches are fractions from 0 to 1: `misbehave` (unreliable webhooks), `short` \
+(payments one cent short), `twice` (double charges), `refund_fails` (refunds that fail immediately) and \
+`refund_returns` (refunds that fail later).
+
+GET /v1/statement returns all transactions as CSV.")]
 pub struct Args {
-    /// Where it listens, `host:port`.
+    /// Address to listen on, as `host:port`.
     #[arg(long, default_value = "127.0.0.1:7400")]
     pub listen: String,
-    /// The secret that the nodes' configuration has for it.
+    /// Shared secret. It must match the one in the node configuration.
     #[arg(long, env = "ONSALE_SANDBOX_SECRET", hide_env_values = true)]
     pub secret: String,
-    /// Where nodes take its news, like http://127.0.0.1:7200/payments/sandbox/news; several are tried in turn.
+    /// URL to send webhooks to, such as http://127.0.0.1:7200/payments/sandbox/webhook. Repeat the option to try
+    /// several nodes in turn.
     #[arg(long = "news", value_name = "URL", required = true)]
     pub news: Vec<String>,
-    /// The authority of the nodes' certificates, for news by https://: a file like certs/nodes.pem.
+    /// CA certificate (PEM) used to verify https:// webhook URLs, such as certs/nodes.pem.
     #[arg(long, env = "ONSALE_AUTHORITY", value_name = "FILE")]
     pub authority: Option<PathBuf>,
-    /// The share of its news that come twice, late or never, from 0 to 1.
+    /// Fraction of webhooks to duplicate, delay or drop, from 0 to 1.
     #[arg(long, default_value_t = 0.0)]
     pub misbehave: f64,
-    /// Seed of what it does wrong.
+    /// Random seed for the injected faults.
     #[arg(long, default_value_t = 1)]
     pub seed: u64,
 }
@@ -79,14 +84,16 @@ pub fn run(args: Args) -> anyhow::Result<()> {
         seed,
     } = args;
     if !(0.0..=1.0).contains(&misbehave) {
-        bail!("--misbehave is a share from 0 to 1, not {misbehave}");
+        bail!("--misbehave must be between 0 and 1, not {misbehave}");
     }
     let targets: Vec<news::Target> = (news.iter())
         .map(|url| {
-            news::Target::new(url, authority.as_deref()).with_context(|| format!("--news {url}"))
+            news::Target::new(url, authority.as_deref())
+                .with_context(|| format!("invalid --webhook-url {url}"))
         })
         .collect::<anyhow::Result<_>>()?;
-    let listener = TcpListener::bind(&listen).with_context(|| format!("--listen {listen}"))?;
+    let listener = TcpListener::bind(&listen)
+        .with_context(|| format!("cannot listen on {listen} (--listen)"))?;
     let switches = Switches {
         misbehave,
         ..Switches::default()

@@ -21,12 +21,15 @@ const SILENCE: Duration = Duration::from_secs(31);
 
 /// Arguments of the subcommand.
 #[derive(clap::Args, Clone, Debug)]
-#[command(after_help = "\
-Name it in the nodes' configuration, as the `address` of an entry in [[access.captchas]]: http://127.0.0.1:7401/SERVICE, \
-where SERVICE is turnstile, hcaptcha, recaptcha-v2 or recaptcha-v3. There is no widget, and anybody can pass: a shop sends \
-a token like good.1, and each is taken once. config/access.md lists the tokens that are refused or cause an outage.")]
+#[command(
+    after_help = "Set the `address` of an [[access.captchas]] entry in the node configuration to \
+     http://127.0.0.1:7401/SERVICE, where SERVICE is turnstile, hcaptcha, recaptcha-v2 or \
+     recaptcha-v3. There is no widget, and anyone can pass: the shop sends a token such as \
+     good.1. Each token is accepted once. docs/how-to/captcha.md lists the tokens that simulate \
+     a rejection or an outage."
+)]
 pub struct Args {
-    /// Where it listens, `host:port`.
+    /// Address to listen on, as `host:port`.
     #[arg(long, default_value = "127.0.0.1:7401")]
     pub listen: String,
     #[command(flatten)]
@@ -36,22 +39,23 @@ pub struct Args {
 /// The one site that is registered with the service.
 #[derive(clap::Args, Clone, Debug)]
 pub struct Site {
-    /// The secret that the nodes' configuration has for it.
+    /// Shared secret. It must match the one in the node configuration.
     #[arg(long, env = "ONSALE_SANDBOX_SECRET", hide_env_values = true)]
     pub secret: String,
-    /// The site key, which hCaptcha compares.
+    /// Site key that hCaptcha requests must send.
     #[arg(long, default_value = "sandbox")]
     pub site_key: String,
-    /// The site or Android package that good tokens come from.
+    /// Hostname or Android package to report for valid tokens.
     #[arg(long, default_value = "localhost")]
     pub hostname: String,
-    /// The action that good tokens name.
+    /// Action to report for valid tokens.
     #[arg(long, default_value = "join")]
     pub action: String,
 }
 
 pub fn run(Args { listen, site }: Args) -> anyhow::Result<()> {
-    let listener = TcpListener::bind(&listen).with_context(|| format!("--listen {listen}"))?;
+    let listener = TcpListener::bind(&listen)
+        .with_context(|| format!("cannot listen on {listen} (--listen)"))?;
     let (site, spent) = (Data::new(site), Data::new(Mutex::new(Spent::default())));
     println!(
         "onsale: sandbox CAPTCHAs on http://{}",

@@ -17,21 +17,23 @@ use prices::Currency;
 pub struct Named {
     /// The provider's name in the configuration.
     pub provider: String,
-    /// A node's configuration, with the provider under [[payment.providers]].
+    /// Node configuration file that lists the provider under [[payment.providers]].
     #[arg(long, value_name = "FILE")]
     pub config: PathBuf,
 }
 
 /// Arguments of `try-provider`.
 #[derive(clap::Args, Clone, Debug)]
-#[command(after_help = "\
-It begins a payment and closes it unpaid. Then it begins one for you to pay, and refunds that in two parts. Each step is \
-sent twice and must take effect once. On a live account real money moves, and fees may stay with the provider. It \
-receives no callbacks: config/providers.md says how to try those.")]
+#[command(
+    after_help = "Starts a payment and closes it unpaid. Then starts a second payment for you to pay, and \
+     refunds it in two parts. Each request is sent twice and must take effect only once. A live \
+     account moves real money, and the provider may keep its fees. Webhooks are not tested: see \
+     docs/how-to/payment-providers.md."
+)]
 pub struct Args {
     #[command(flatten)]
     pub named: Named,
-    /// The currency, like EUR. Alipay, WeChat Pay and UnionPay take CNY only.
+    /// Currency code, such as EUR. Alipay, WeChat Pay and UnionPay accept only CNY.
     #[arg(long)]
     pub currency: String,
     /// The amount in minor units: 200 is 2.00 EUR.
@@ -40,7 +42,7 @@ pub struct Args {
     /// Seconds to wait for you to pay, and for each refund.
     #[arg(long, default_value_t = 600, value_parser = clap::value_parser!(u64).range(1..=3_600))]
     pub wait_s: u64,
-    /// Milliseconds between two questions to the provider.
+    /// Interval between status requests to the provider, in milliseconds.
     #[arg(long, default_value_t = 3_000, value_parser = clap::value_parser!(u64).range(10..=60_000))]
     pub every_ms: u64,
 }
@@ -50,7 +52,7 @@ pub struct Args {
 pub struct StatementArgs {
     #[command(flatten)]
     pub named: Named,
-    /// The day, like 2026-09-01: in UTC at Stripe and PayPal, in Beijing at the others.
+    /// Statement date, such as 2026-09-01. Stripe and PayPal use UTC; the other providers use Beijing time.
     #[arg(long)]
     pub day: Date,
     /// The file to write, for `onsale ctl money reconcile`.
@@ -63,17 +65,25 @@ impl Named {
         let providers = Providers::from(&Config::read(&self.config)?.payment);
         let Some(provider) = providers.find(&self.provider) else {
             let (file, names) = (self.config.display(), providers.names().join(", "));
-            bail!("{file} has no provider {:?}, only [{names}]", self.provider);
+            bail!(
+                "{file} has no provider {:?}. Choose one of [{names}].",
+                self.provider
+            );
         };
         provider.open()?;
         let real = provider.real().cloned();
-        real.with_context(|| format!("{} has no account: it is a sandbox", self.provider))
+        real.with_context(|| {
+            format!(
+                "{} is a sandbox provider and has no account. Choose a real provider.",
+                self.provider
+            )
+        })
     }
 }
 
 pub fn fetch_statement(args: StatementArgs) -> anyhow::Result<()> {
     let fetched = args.named.open()?.statement(args.day);
-    let file = fetched.with_context(|| format!("the statement of {}", args.day))?;
+    let file = fetched.with_context(|| format!("cannot fetch the statement for {}", args.day))?;
     std::fs::write(&args.out, &file).with_context(|| args.out.display().to_string())?;
     println!("{}: {} bytes", args.out.display(), file.len());
     Ok(())
@@ -81,8 +91,12 @@ pub fn fetch_statement(args: StatementArgs) -> anyhow::Result<()> {
 
 pub fn run(args: Args) -> anyhow::Result<()> {
     let currency = Currency::of(&args.currency);
-    let currency =
-        currency.with_context(|| format!("--currency {}: is not of ISO 4217", args.currency))?;
+    let currency = currency.with_context(|| {
+        format!(
+            "--currency {} is not an ISO 4217 currency code",
+            args.currency
+        )
+    })?;
     let trial = Trial {
         real: args.named.open()?,
         currency,
@@ -97,10 +111,11 @@ pub fn run(args: Args) -> anyhow::Result<()> {
         trial
             .refund(&terms, &charge)
             .await
-            .with_context(|| format!("refund the rest of {charge} by hand"))
+            .with_context(|| format!("refund the rest of {charge} manually"))
     })?;
     println!(
-        "All steps worked. Tomorrow `onsale fetch-statement` should show one charge and two refunds."
+        "All steps passed. Tomorrow, `onsale fetch-statement` should show one charge and \
+         two refunds."
     );
     Ok(())
 }
@@ -126,7 +141,7 @@ impl Trial {
         };
         ensure!(
             self.real.takes(&terms),
-            "the provider cannot take {}",
+            "the provider does not accept {}",
             self.show(terms.amount)
         );
         Ok(terms)
@@ -141,8 +156,8 @@ impl Trial {
             self.real
                 .begin(terms.clone(), terms.started_s + self.args.wait_s)
         };
-        begin().await.context("beginning a payment")?;
-        begin().await.context("beginning the same payment again")
+        begin().await.context("cannot start a payment")?;
+        begin().await.context("cannot start the same payment again")
     }
 
     async fn close_unpaid(&self) -> anyhow::Result<()> {
@@ -152,23 +167,23 @@ impl Trial {
             .real
             .ask(terms.clone())
             .await
-            .context("asking about a payment")?;
+            .context("cannot query a payment")?;
         ensure!(
             standing.is_open,
-            "a payment that was just begun is not open"
+            "a payment that was just started is not open"
         );
         for _ in 0..2 {
             let standing = self
                 .real
                 .close(terms.clone())
                 .await
-                .context("closing a payment")?;
+                .context("cannot close a payment")?;
             ensure!(
                 standing.charges.is_empty(),
-                "a payment that nobody paid has money"
+                "the provider reports a charge for an unpaid payment"
             );
         }
-        println!("ok: began {}, asked about it and closed it", terms.id);
+        println!("ok: started, queried and closed {}", terms.id);
         Ok(())
     }
 
@@ -183,7 +198,7 @@ impl Trial {
             Begun::Address(url) => url,
             Begun::Form(url, fields) => file(page::form(&url, &fields))?,
             Begun::Code(code) => file(page::code(self.real.title(), &terms, &code, ""))?,
-            Begun::Ended => bail!("a payment that was just begun has ended"),
+            Begun::Ended => bail!("a payment that was just started has already ended"),
         };
         println!("Pay {} in a browser: {address}", self.show(terms.amount));
         let ended = self
@@ -197,14 +212,18 @@ impl Trial {
             .real
             .close(terms.clone())
             .await
-            .context("closing the payment")?;
+            .context("cannot close the payment")?;
         let [charge] = &closed.charges[..] else {
-            ended.context("waiting for the money")?;
-            bail!("{} has {} charges, not one", terms.id, closed.charges.len());
+            ended.context("the payment was not received")?;
+            bail!(
+                "{} has {} charges, expected one",
+                terms.id,
+                closed.charges.len()
+            );
         };
         ensure!(
             (charge.amount, &charge.currency) == (terms.amount, &terms.currency),
-            "{} took {} minor units of {:?}: refund it by hand",
+            "{} charged {} minor units of {:?}: refund it manually",
             charge.id,
             charge.amount,
             charge.currency
@@ -234,7 +253,7 @@ impl Trial {
             let ended = ended.await.with_context(|| format!("refund {number}"))?;
             ensure!(
                 state(&ended) == Some(RefundState::Done),
-                "refund {number} has failed"
+                "refund {number} failed"
             );
             println!("ok: refunded {}", self.show(amount));
         }
@@ -252,11 +271,11 @@ impl Trial {
             match step().await {
                 Ok(standing) if has_ended(&standing) => return Ok(standing),
                 Ok(_) => {}
-                Err(why @ Failure::Unknown(_)) => println!("asking again: {why}"),
+                Err(why @ Failure::Unknown(_)) => println!("retrying: {why}"),
                 Err(why) => return Err(why.into()),
             }
             tokio::time::sleep(Duration::from_millis(self.args.every_ms)).await;
         }
-        bail!("it has not ended within {} s", self.args.wait_s)
+        bail!("timed out after {} s", self.args.wait_s)
     }
 }

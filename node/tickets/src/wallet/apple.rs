@@ -187,7 +187,7 @@ impl Images {
             .iter()
             .find(|(_, bytes)| !bytes.starts_with(icon::PNG))
         {
-            return Err(format!("{name} is no PNG file"));
+            return Err(format!("{name} is not a PNG file"));
         }
         if !files.iter().any(|(name, _)| name == "icon.png") {
             return Err("has no icon.png".into());

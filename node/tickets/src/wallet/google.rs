@@ -121,7 +121,8 @@ impl Account {
             .and_then(|der| RsaKeyPair::from_pkcs8(&der).ok());
         Ok(Account {
             email: email.into(),
-            key: key.ok_or("private_key is no RSA key of 2048 to 4096 bits in PKCS #8")?,
+            key: key
+                .ok_or("private_key is not an RSA key of 2048 to 4096 bits in PKCS #8 format")?,
         })
     }
 
@@ -150,7 +151,7 @@ impl Account {
                 signed.as_bytes(),
                 &mut signature,
             )
-            .map_err(|_| "the service account's key does not sign")?;
+            .map_err(|_| "cannot sign with the service account's key")?;
         Ok(format!("{signed}.{}", URL_SAFE_NO_PAD.encode(signature)))
     }
 }

@@ -35,7 +35,10 @@ impl Earlier {
     pub fn read(file: &Path, workload: &str) -> anyhow::Result<Earlier> {
         let read = || {
             if std::fs::metadata(file)?.len() > BYTES_MAX {
-                bail!("it has more than {BYTES_MAX} bytes, so it is no result of `bench --json`");
+                bail!(
+                    "the file is larger than {BYTES_MAX} bytes, so it is not a result of `bench \
+                     --json`"
+                );
             }
             Earlier::parse(&std::fs::read_to_string(file)?, workload)
         };
@@ -44,13 +47,13 @@ impl Earlier {
 
     fn parse(text: &str, workload: &str) -> anyhow::Result<Earlier> {
         let figures: Map<String, Value> = serde_json::from_str(text.trim_start_matches('\u{feff}'))
-            .context("it is no result of `bench --json`")?;
+            .context("the file is not a result of `bench --json`")?;
         match figures.get("workload").and_then(Value::as_str) {
             Some(known) if known == workload => Ok(Earlier(figures)),
             Some(other) => {
-                bail!("it measured the workload {other:?}, and this run would measure {workload:?}")
+                bail!("the file is for the workload {other:?}, but this run uses {workload:?}")
             }
-            None => bail!("it names no workload, so it is no result of `bench --json`"),
+            None => bail!("the file names no workload, so it is not a result of `bench --json`"),
         }
     }
 
@@ -68,10 +71,13 @@ impl Earlier {
                 if old.is_null() {
                     writeln!(
                         differences,
-                        "  perhaps not alike: {key} was not recorded and is {new}"
+                        "  may not be comparable: {key} was not recorded and is now {new}"
                     )?;
                 } else if old != new {
-                    writeln!(differences, "  not alike: {key} was {old} and is {new}")?;
+                    writeln!(
+                        differences,
+                        "  not comparable: {key} was {old} and is now {new}"
+                    )?;
                 }
             } else if let (Some(old), Some(new)) = (old.as_f64(), new.as_f64())
                 && old > 0.0
@@ -102,7 +108,7 @@ mod tests {
         assert_eq!(json["against"], json!({"ops_per_s": 2.5, "p50_ms": 0.5}));
         assert_eq!(json["ops_per_s"], 250.0);
         assert!(
-            text.contains("2.50") && text.contains("nodes was 3 and is 5"),
+            text.contains("2.50") && text.contains("nodes was 3 and is now 5"),
             "{text}"
         );
     }
@@ -110,8 +116,8 @@ mod tests {
     #[test]
     fn a_file_that_cannot_be_compared_is_refused_by_cause() {
         for (text, cause) in [
-            ("", "no result"),
-            ("[1]", "no result"),
+            ("", "not a result"),
+            ("[1]", "not a result"),
             ("{}", "names no workload"),
             (r#"{"workload": "many"}"#, "\"many\""),
         ] {

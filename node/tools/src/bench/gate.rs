@@ -39,8 +39,7 @@ impl GateReport {
 
     pub fn text(&self) -> String {
         format!(
-            "gate, {} tickets, {} gates: {:.0} scans/s, p50 {:.1} ms, p99 {:.1} ms\n  \
-             without a network: a kit of {} kB in {:.2} s, {:.0} us a code, {:.0} scans/s uploaded\n",
+            "gate, {} tickets, {} gates: {:.0} scans/s, p50 {:.1} ms, p99 {:.1} ms\n  offline: {} kB bundle in {:.2} s, {:.0} us per code, {:.0} scans/s uploaded\n",
             self.tickets,
             self.gates,
             self.scans_per_s,
@@ -101,7 +100,7 @@ pub async fn measured(args: &Args) -> anyhow::Result<GateReport> {
         let told: Value = serde_json::from_slice(&gates[0].read(event, "gate")?)?;
         ensure!(
             told["entered"] == codes.len() && told["conflicts"] == json!([]),
-            "the gates counted {told}"
+            "unexpected check-in totals: {told}"
         );
         Ok(report)
     });
@@ -123,7 +122,7 @@ fn online(
         )?;
         ensure!(
             verdict.passes,
-            "a good ticket is refused: {}",
+            "a valid ticket was rejected: {}",
             verdict.advice
         );
         Ok(began.elapsed().as_secs_f64() * 1e3)
@@ -137,8 +136,9 @@ fn online(
             scope.spawn(move || codes.iter().map(|code| scan(gate, code)).collect())
         });
         for thread in threads.collect::<Vec<_>>() {
-            let times: anyhow::Result<Vec<f64>> =
-                thread.join().map_err(|_| anyhow!("a gate broke off"))?;
+            let times: anyhow::Result<Vec<f64>> = thread
+                .join()
+                .map_err(|_| anyhow!("a gate stopped unexpectedly"))?;
             took_ms.extend(times?);
         }
         anyhow::Ok(())
@@ -155,7 +155,7 @@ fn offline(api: &Api, event: u64, codes: &[String], report: &mut GateReport) -> 
     (report.kit_bytes, report.kit_s) = (kit.len(), began.elapsed().as_secs_f64());
     let kit: Kit = serde_json::from_slice(&kit)?;
     let (at_ms, mut scans) = (kit.made_at_ms, Vec::new());
-    let mut scanner = Scanner::new(kit).context("the kit is damaged")?;
+    let mut scanner = Scanner::new(kit).context("the offline bundle is corrupt")?;
     let began = Instant::now();
     for (scan_id, code) in (0..).zip(codes) {
         let passage = Passage {
@@ -167,7 +167,7 @@ fn offline(api: &Api, event: u64, codes: &[String], report: &mut GateReport) -> 
         let verdict = scanner.judge(&scanner.read(code, at_ms)?, &passage);
         ensure!(
             verdict.passes,
-            "a good ticket is refused: {}",
+            "a valid ticket was rejected: {}",
             verdict.advice
         );
         let passed = Passed {

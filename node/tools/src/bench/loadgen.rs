@@ -154,7 +154,7 @@ async fn measurement(local: &Local, args: &Args, scene: &Scene) -> anyhow::Resul
     tokio::select! {
         figures = run => figures,
         Some(ended) = tasks.join_next() => match ended {
-            Ok(Ok(())) => bail!("a connection ended"),
+            Ok(Ok(())) => bail!("a connection closed unexpectedly"),
             Ok(Err(error)) => Err(error.context("a connection failed")),
             Err(panic) => bail!("a connection failed: {panic}"),
         },
@@ -307,12 +307,14 @@ async fn reopen_when_low(
     loop {
         stock.low.notified().await;
         let done_below = shared.flight.done_below(stock.started());
-        asks.send(()).await.context("the re-opening thread ended")?;
+        asks.send(())
+            .await
+            .context("the thread that resets events stopped")?;
         answered
             .recv()
             .await
-            .context("the re-opening thread ended")?
-            .context("cannot re-open the event")?;
+            .context("the thread that resets events stopped")?
+            .context("cannot reset the event")?;
         stock.reopened(done_below);
     }
 }
@@ -326,12 +328,12 @@ async fn reopen_all(api: &Api, events: &[u64]) -> anyhow::Result<()> {
         calls.spawn(api::off(move || {
             part.iter().try_for_each(|event| {
                 api.command(*event, "reopen")
-                    .context("cannot re-open an event")
+                    .context("cannot reset an event")
             })
         }));
     }
     while let Some(call) = calls.join_next().await {
-        call.context("a re-opening panicked")??;
+        call.context("an event reset panicked")??;
     }
     Ok(())
 }

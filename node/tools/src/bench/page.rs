@@ -62,9 +62,7 @@ impl PageReport {
 
     pub fn text(&self) -> String {
         format!(
-            "page, {} buyers at a time, {} nodes: {:.0} paid orders/s\n  \
-             from hold to order p50 {:.0} ms, p99 {:.0} ms\n  \
-             CPU an order: nodes {:.0} us, provider {:.0} us, load {:.0} us\n",
+            "page, {} concurrent buyers, {} nodes: {:.0} paid orders/s\n  from hold to order p50 {:.0} ms, p99 {:.0} ms\n  CPU per order: nodes {:.0} us, provider {:.0} us, load {:.0} us\n",
             self.concurrency,
             self.nodes,
             self.orders_per_s,
@@ -122,7 +120,7 @@ pub async fn measured(args: &Args) -> anyhow::Result<PageReport> {
         () = sleep(args.seconds()) => {}
         Some(ended) = buyers.join_next() => match ended? {
             Err(error) => return Err(error),
-            Ok(()) => bail!("a buyer went home"),
+            Ok(()) => bail!("a simulated buyer stopped unexpectedly"),
         },
     }
     let orders = shop.paid.load(Ordering::Relaxed) - paid;
@@ -206,9 +204,9 @@ async fn open(local: &Local, provider: &Running) -> anyhow::Result<Shop> {
     .await?;
     let leader = event.leader.and_then(|id| local.index_of(id));
     let mut nodes = local.partner_addresses();
-    nodes.swap(0, leader.context("nobody leads the event")?);
+    nodes.swap(0, leader.context("the event has no leader")?);
     let net: Arc<dyn Net> = Arc::new(Tcp);
-    let key = Bearer::new(&key).context("the node made a key that is no text")?;
+    let key = Bearer::new(&key).context("the node returned a malformed API key")?;
     let waiting = Waiting::default();
     let channel = connect::connect(&net, &nodes[0]).await?;
     let mut sales = SalesServiceClient::with_interceptor(channel, key.clone());
@@ -254,7 +252,7 @@ async fn buy(shop: Arc<Shop>, mut keys: Keys) -> anyhow::Result<()> {
         let bought = buy_one(&shop, &mut browser, (&hold, &key, &order));
         timeout(LIMIT, bought)
             .await
-            .context("a purchase took too long")??;
+            .context("a purchase timed out")??;
         shop.paid.fetch_add(1, Ordering::Relaxed);
         let took_us = began.elapsed().as_micros() as u64;
         let mut latency_us = shop
@@ -281,7 +279,7 @@ async fn buy_one(
     match shop.holds.call(shop.event, *hold, place, LIMIT).await? {
         Answer::Done { .. } => {}
         Answer::Rejected { why, .. } => {
-            bail!("a hold was refused, perhaps because all is sold: {why:?}")
+            bail!("a hold was rejected, possibly because the event is sold out: {why:?}")
         }
     }
     let (paid, is_paid) = oneshot::channel();
@@ -289,7 +287,10 @@ async fn buy_one(
     (shop.waiting.lock().unwrap_or_else(PoisonError::into_inner)).insert(id, paid);
     let begun = shop.payments.begin(shop.event, key, (hold, order)).await?;
     let page = begun.url;
-    let (_, path) = page.split_at(page.find("/pay").context("a page without a path")?);
+    let (_, path) = page.split_at(
+        page.find("/pay")
+            .context("the payment page URL has no path")?,
+    );
     let request = Request::post(path)
         .header("host", &shop.provider)
         .body(Full::new(Bytes::from_static(b"do=pay")))?;
@@ -299,7 +300,7 @@ async fn buy_one(
     // Else the connection cannot be used again.
     answer.into_body().collect().await?;
     if !status.is_success() {
-        bail!("the payment page answers {status}");
+        bail!("the payment page returned {status}");
     }
-    is_paid.await.context("the feed of orders has ended")
+    is_paid.await.context("the order feed closed unexpectedly")
 }

@@ -76,10 +76,7 @@ impl QueueReport {
 
     pub fn text(&self) -> String {
         format!(
-            "queue, {} visitors, {} nodes: {:.0} joins/s in {:.1} s, {:.0} bytes a visitor and node\n  \
-             shuffled {:.0} ms after the opening\n  \
-             {:.0} places told a second\n  \
-             {} watched places, {:.0} bytes each\n",
+            "queue, {} visitors, {} nodes: {:.0} joins/s in {:.1} s, {:.0} bytes per visitor per node\n  shuffled {:.0} ms after the opening\n  {:.0} position lookups/s\n  {} watched positions, {:.0} bytes each\n",
             self.visitors,
             self.nodes,
             self.joins_per_s,
@@ -175,10 +172,10 @@ async fn open(local: &Local, visitors: u64) -> anyhow::Result<Room> {
     .await?;
     let leader = event.leader.and_then(|id| local.index_of(id));
     let mut addresses = local.partner_addresses();
-    addresses.swap(0, leader.context("nobody leads the event")?);
+    addresses.swap(0, leader.context("the event has no leader")?);
     Ok(Room {
         net: Arc::new(Tcp),
-        key: Bearer::new(&key).context("the node made a key that is no text")?,
+        key: Bearer::new(&key).context("the node returned a malformed API key")?,
         event: event.event_id,
         visitors,
         addresses,
@@ -278,7 +275,7 @@ async fn shuffle(room: &Room, api: api::Api) -> anyhow::Result<f64> {
             return Ok(opens.elapsed().as_secs_f64() * 1000.0);
         }
         if opens.elapsed() > Duration::from_secs(60) {
-            bail!("the lobby is not shuffled a minute after its opening");
+            bail!("the draw did not take place within a minute of the opening");
         }
     }
 }
@@ -333,7 +330,7 @@ async fn ask(room: &Room, session: u64, until: Instant) -> anyhow::Result<u64> {
         for result in response.results {
             match result.result {
                 Some(Told::Status(status)) => told += status.places.len() as u64,
-                other => bail!("a question was answered with {other:?}"),
+                other => bail!("a position lookup returned {other:?}"),
             }
             requests.send(question(result.call_id)).await?;
         }

@@ -147,20 +147,17 @@ impl Report {
     pub fn text(&self) -> String {
         let mut text = String::new();
         let operation = match self.workload == Workload::Soldout.name() {
-            true => "a refused hold",
+            true => "a rejected hold",
             false => "hold and confirm",
         };
         let pack = match self.mode {
-            "stream" => format!(", {} a message", self.pack),
+            "stream" => format!(", {} per message", self.pack),
             _ => String::new(),
         };
         // Writing to a string does not fail.
         let _ = write!(
             text,
-            "{} by {}{pack}, {} outstanding, {} nodes: {:.0} operations/s ({operation})\n  \
-             latency p50 {:.2} ms, p99 {:.2} ms, most {:.1} ms\n  \
-             CPU per operation: nodes {:.2} us, load {:.2} us\n  \
-             {:.0} commands an entry, {} syncs, {:.1} s measured\n",
+            "{} by {}{pack}, {} in flight, {} nodes: {:.0} operations/s ({operation})\n  latency p50 {:.2} ms, p99 {:.2} ms, max {:.1} ms\n  CPU per operation: nodes {:.2} us, load {:.2} us\n  {:.0} commands per log entry, {} syncs, {:.1} s measured\n",
             self.workload,
             self.mode,
             self.concurrency,
@@ -176,20 +173,19 @@ impl Report {
             self.seconds,
         );
         if self.refused > 0 && self.workload != Workload::Soldout.name() {
-            let _ = writeln!(text, "  REFUSED {}: {:?}", self.refused, self.refusals);
+            let _ = writeln!(text, "  REJECTED {}: {:?}", self.refused, self.refusals);
         }
         if self.failed + self.unknown > 0 {
             let _ = writeln!(
                 text,
-                "  repeated: {} without effect, {} unknown",
+                "  retried: {} not applied, {} with an unknown outcome",
                 self.failed, self.unknown
             );
         }
         if let Some(overload) = &self.overload {
             let _ = writeln!(
                 text,
-                "  overload, {} outstanding: {:.0} operations/s, goodput {:.0} %; {} calls refused \
-                 for now, {} unknown; p99 {:.1} ms; nodes {:.0?} MiB, before {:.0?}",
+                "  overload, {} in flight: {:.0} operations/s, goodput {:.0}%; {} requests temporarily rejected, {} unknown; p99 {:.1} ms; nodes {:.0?} MiB, before {:.0?}",
                 overload.concurrency,
                 overload.ops_per_s,
                 overload.goodput * 100.0,

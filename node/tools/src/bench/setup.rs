@@ -43,12 +43,16 @@ pub async fn prepare(local: &Local, args: &Args) -> anyhow::Result<Scene> {
     let ids: Vec<u64> = events.iter().map(|(id, _)| *id).collect();
     let leaders = events
         .iter()
-        .map(|(_, leader)| local.index_of(*leader).context("an unknown node leads"))
+        .map(|(_, leader)| {
+            local
+                .index_of(*leader)
+                .context("the leader is not a known node")
+        })
         .collect::<anyhow::Result<Vec<usize>>>()?;
     let mut scene = Scene {
         net: local.net()?,
         wall: Arc::new(MachineClock),
-        key: Bearer::new(&key).context("the node made a key that is no text")?,
+        key: Bearer::new(&key).context("the node returned a malformed API key")?,
         api,
         events: ids,
         connections: Vec::new(),
@@ -114,7 +118,7 @@ fn leaders(api: &Api) -> anyhow::Result<Vec<(u32, u64)>> {
             return Ok(led);
         }
         if Instant::now() > until {
-            bail!("leadership of the groups does not come to rest");
+            bail!("timed out waiting for group leadership to stabilise");
         }
         before = led;
         std::thread::sleep(Duration::from_millis(500));

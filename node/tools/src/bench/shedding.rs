@@ -21,12 +21,7 @@ use crate::load::nodes::Keyed;
 
 const ASK_EVERY: Duration = Duration::from_millis(50);
 const CLASSES: [&str; 6] = [
-    "browsing",
-    "watching",
-    "polls",
-    "holds",
-    "payments",
-    "core chain",
+    "browsing", "watching", "polls", "holds", "payments", "critical",
 ];
 
 /// The probes of each class: how many were shed, and the time of the first of those.
@@ -66,7 +61,10 @@ impl Probes {
                 );
                 format!("  {class:<12}{said}, {count} of {} probes\n", self.rounds)
             });
-        format!("shed under the overload:\n{}", lines.collect::<String>())
+        format!(
+            "requests shed during the overload:\n{}",
+            lines.collect::<String>()
+        )
     }
 }
 

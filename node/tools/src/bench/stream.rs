@@ -186,7 +186,7 @@ impl Connection {
 
     fn answered(&mut self, answers: &[u8]) -> anyhow::Result<()> {
         for answer in Answers::new(answers) {
-            self.answer(&answer.context("the node answers nonsense")?);
+            self.answer(&answer.context("the node sent a malformed response")?);
         }
         Ok(())
     }

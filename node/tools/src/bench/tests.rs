@@ -84,9 +84,9 @@ fn the_report_has_the_keys_that_are_compared() {
     assert_eq!(json["server_cpu_us_per_op"], 4.0);
     assert_eq!(
         report.text(),
-        "hot by stream, 10 a message, 4096 outstanding, 3 nodes: 500 operations/s (hold and \
-         confirm)\n  latency p50 1.25 ms, p99 2.50 ms, most 3.0 ms\n  CPU per operation: nodes \
-         4.00 us, load 1.00 us\n  1000 commands an entry, 9 syncs, 2.0 s measured\n"
+        "hot by stream, 10 per message, 4096 in flight, 3 nodes: 500 operations/s (hold and \
+         confirm)\n  latency p50 1.25 ms, p99 2.50 ms, max 3.0 ms\n  CPU per operation: nodes \
+         4.00 us, load 1.00 us\n  1000 commands per log entry, 9 syncs, 2.0 s measured\n"
     );
     let mut compared = report.clone();
     compared.compare(Report {
@@ -97,7 +97,11 @@ fn the_report_has_the_keys_that_are_compared() {
     });
     let json: serde_json::Value = serde_json::from_str(&compared.json()).unwrap();
     assert_eq!(json["overload"]["goodput"], 0.9);
-    assert!(compared.text().contains("goodput 90 %; 77 calls refused"));
+    assert!(
+        compared
+            .text()
+            .contains("goodput 90%; 77 requests temporarily rejected")
+    );
     let faster = Report {
         ops_per_s: 900.0,
         ..report.clone()

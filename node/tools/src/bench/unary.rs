@@ -38,7 +38,7 @@ pub async fn run(seat: Seat, channel: Channel, key: Bearer) -> anyhow::Result<()
     match workers.join_next().await {
         Some(Ok(Err(error))) => Err(error),
         Some(Err(panic)) => bail!("a worker failed: {panic}"),
-        Some(Ok(Ok(()))) | None => bail!("a worker ended"),
+        Some(Ok(Ok(()))) | None => bail!("a worker stopped unexpectedly"),
     }
 }
 

@@ -2,25 +2,23 @@
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
 pub enum Workload {
-    /// Chosen free seats over 100 sections of 1,000.
+    /// Specific seats, spread over 100 sections of 1,000.
     Uniform,
-    /// One section of 20,000, the best seat available.
+    /// The best available seat in one section of 20,000.
     Hot,
-    /// As hot, by a price list with rules: a hold with its price, then the payment that the partner reports.
+    /// Like hot, with a price list and a payment that the shop reports.
     Checkout,
-    /// As checkout, but each buyer pays on the page of a provider, which tells the nodes. Measured in `page`; what is said here
-    /// of holds is never asked of it.
+    /// Like checkout, but each buyer pays on a provider's payment page.
     Page,
-    /// Tickets are scanned at gates, with and without a network.
+    /// Ticket scans at check-in, online and offline.
     Gate,
-    /// Five sections of 20,000, asked in turn for the best 4 adjacent seats.
+    /// The best four adjacent seats, from five sections of 20,000 in turn.
     Group4,
-    /// One section of 20,000 that is sold out: holds are refused.
+    /// Rejected holds in a sold-out section of 20,000.
     Soldout,
-    /// 1,000 events of 100 seats, the best seat of each in turn.
+    /// The best available seat, from 1,000 events of 100 seats in turn.
     Many,
-    /// A waiting room: joins, the shuffle, places asked for and watched. Measured in `queue`; what
-    /// is said here of holds is never asked of it.
+    /// A waiting room: joins, the draw, position lookups and position streams.
     Queue,
 }
 

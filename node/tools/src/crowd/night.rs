@@ -135,7 +135,10 @@ pub fn run(
         night.rush();
     }
     let violations = domain::invariants::check(&night.sale);
-    ensure!(violations.is_empty(), "the sale is broken: {violations:?}");
+    ensure!(
+        violations.is_empty(),
+        "the sale violates its invariants: {violations:?}"
+    );
     night.tally.nights += 1;
     night.tally.selling_ms += night.last_order_ms - OPEN_AT_MS;
     Ok(())
@@ -167,7 +170,7 @@ impl Night<'_> {
         let mut lanes = vec![VecDeque::new(); plan.lanes.len()];
         ensure!(
             self.ask(OPERATOR, Command::OpenRoom(Box::new(plan))),
-            "the room cannot be armed"
+            "cannot enable the waiting room"
         );
         let (mut door, mut joined) = (Door::new(), Vec::new());
         for index in 0..self.entrants.len() {
@@ -190,8 +193,15 @@ impl Night<'_> {
         }
         self.now_ms = OPEN_AT_MS;
         self.ask(OPERATOR, Command::ExpireHolds);
-        let lines = self.sale.room().context("the room is gone")?.lines();
-        ensure!(lines.len() == joined.len(), "the room has other visitors");
+        let lines = self
+            .sale
+            .room()
+            .context("the waiting room no longer exists")?
+            .lines();
+        ensure!(
+            lines.len() == joined.len(),
+            "the waiting room contains unexpected visitors"
+        );
         let mut places: Vec<_> = lines.iter().zip(joined).collect();
         places.sort_by_key(|(line, _)| line.place);
         for (line, index) in places {
@@ -207,7 +217,10 @@ impl Night<'_> {
             self.wake_bots(false);
             let used = self.buy_until(self.now_ms + LOOK_MS);
             self.ask(OPERATOR, Command::ExpireHolds);
-            let room = self.sale.room().context("the room is gone")?;
+            let room = self
+                .sale
+                .room()
+                .context("the waiting room no longer exists")?;
             let census = room.census();
             if census.waiting == 0 {
                 break;

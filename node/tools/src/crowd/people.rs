@@ -30,28 +30,29 @@ const SHOPS: [PartnerId; 2] = [PartnerId(1), PartnerId(2)];
 /// The event and the numbers of its visitors.
 #[derive(clap::Args, Clone, Copy, Debug)]
 pub struct Crowd {
-    /// Tickets on sale.
+    /// Number of tickets on sale.
     #[arg(long, default_value_t = 20_000, value_parser = value_parser!(u32).range(1..=200_000))]
     pub seats: u32,
-    /// Fans who come. Each buys for a party of one to five.
+    /// Number of genuine fans. Each buys one to five tickets.
     #[arg(long, default_value_t = 40_000, value_parser = value_parser!(u32).range(1..=1_000_000))]
     pub fans: u32,
-    /// Invented visitors of scripts: few addresses, proof of work, no CAPTCHAs.
+    /// Number of fake visitors run by scripts. They share a few IP addresses and solve proof of work, but not
+    /// CAPTCHAs.
     #[arg(long, default_value_t = 50_000, value_parser = value_parser!(u32).range(..=1_000_000))]
     pub scripted: u32,
-    /// Invented visitors of solver farms: an address and a device each, CAPTCHAs solved.
+    /// Number of fake visitors run by CAPTCHA farms. Each has its own IP address and device.
     #[arg(long, default_value_t = 20_000, value_parser = value_parser!(u32).range(..=1_000_000))]
     pub farmed: u32,
-    /// Bought identities of real persons, run by bots. They pass every check before the gate.
+    /// Number of bots that use identities bought from real people. They pass every check before check-in.
     #[arg(long, default_value_t = 10_000, value_parser = value_parser!(u32).range(..=1_000_000))]
     pub identities: u32,
-    /// Resellers who buy by hand under their own names, as much as they may.
+    /// Number of resellers who buy manually under their own names, up to the ticket limit.
     #[arg(long, default_value_t = 1_000, value_parser = value_parser!(u32).range(..=1_000_000))]
     pub resellers: u32,
-    /// Fans and resellers whom a shop knows from earlier events, in percent.
+    /// Percentage of fans and resellers who are returning customers.
     #[arg(long, default_value_t = 60, value_parser = value_parser!(u32).range(..=100))]
     pub regulars_percent: u32,
-    /// The same for bought identities.
+    /// Percentage of bought identities that are returning customers.
     #[arg(long, default_value_t = 5, value_parser = value_parser!(u32).range(..=100))]
     pub bought_regulars_percent: u32,
 }

@@ -11,19 +11,20 @@ const HEADINGS: [&str; 12] = [
     "farms",
     "bought",
     "resellers",
-    "lying low",
+    "if bots wait",
     "regulars",
     "newcomers",
-    "shut out",
-    "in vain",
+    "excluded",
+    "no seats",
     "minutes",
 ];
 const LEGEND: &str = "\
-touts to resellers: their share of the tickets sold, in percent
-lying low: the share of all touts if their bots hold passes back, so that more are let in
-regulars, newcomers: such fans who got tickets, in percent
-shut out, in vain: fans who did not get into the lobby, and who were let in and found nothing, in percent
-minutes: from the opening to the last purchase
+touts: percentage of tickets bought by scripts, farms, bought identities and resellers together
+if bots wait: the touts' percentage if bots delay using their passes, so that more visitors are admitted
+regulars, newcomers: percentage of returning and first-time fans who got tickets
+excluded: percentage of fans who could not join the waiting room
+no seats: percentage of fans who were admitted but found no seats
+minutes: time from the opening to the last purchase
 ";
 
 pub struct Row {
@@ -54,7 +55,8 @@ fn part(some: u64, all: u64) -> f64 {
 pub fn write(crowd: &Crowd, rows: &[Row]) -> String {
     let lines = rows.iter().map(|row| line(&cells(row)));
     format!(
-        "Touts and their bought identities are {:.1} % of the real persons.\n\n{}{}{}\n{LEGEND}",
+        "Touts and their bought identities are {:.1}% of the real \
+         people.\n\n{}{}{}\n{LEGEND}",
         100.0 * crowd.touts_share_of_persons(),
         line(&HEADINGS.map(str::to_owned)),
         line(&HEADINGS.map(|_| "---".to_owned())),

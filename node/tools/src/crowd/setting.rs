@@ -32,7 +32,7 @@ pub fn ladder() -> Vec<Setting> {
         ("+ CAPTCHA for all", |next| next.asks_captcha = true),
         ("+ verified accounts", |next| next.asks_account = true),
         ("+ shared buyers", |next| next.shares_buyers = true),
-        ("+ 4 tickets a pass", |next| next.pass_tickets = 4),
+        ("+ 4 tickets per pass", |next| next.pass_tickets = 4),
         ("+ names before the draw", |next| {
             next.registers_names = true
         }),

@@ -29,7 +29,7 @@ fn without_a_room_bots_take_everything() {
 
 #[test]
 fn in_a_room_the_draw_decides_and_not_the_speed() {
-    let tally = night(&CROWD, "+ 4 tickets a pass", Tactic::AtOnce);
+    let tally = night(&CROWD, "+ 4 tickets per pass", Tactic::AtOnce);
     // 1,100 touts want four tickets each; some 3,300 fans get in and stay, and want 2.4 each.
     assert!((0.3..0.42).contains(&tally.touts_share()), "{tally:?}");
     assert!(tally.of_fans(tally.let_in_for_nothing) < 0.02, "{tally:?}");

@@ -56,7 +56,7 @@ pub fn audit(
         ..Findings::default()
     };
     check_places(
-        "told to buyers",
+        "confirmed to buyers",
         told.iter().map(|told| (&told.order, &told.seats[..])),
         standing,
         &mut findings,
@@ -89,10 +89,10 @@ fn check_replica(
             .count()
     {
         findings.oversold += 1;
-        findings.fault(|| format!("node {node} holds two orders of one id"));
+        findings.fault(|| format!("node {node} has two orders with the same ID"));
     }
     let seats = check_places(
-        &format!("of node {node}"),
+        &format!("on node {node}"),
         live.values().map(|order| (&order.order, &order.seats[..])),
         standing,
         findings,
@@ -102,7 +102,7 @@ fn check_replica(
         findings.oversold += seats.abs_diff(replica.sold_in_planes);
         findings.fault(|| {
             format!(
-                "node {node} marks {} places as sold, its orders have {seats}",
+                "node {node} marks {} seats as sold, but its orders contain {seats}",
                 replica.sold_in_planes
             )
         });
@@ -113,7 +113,10 @@ fn check_replica(
             Some(_) => {
                 findings.lost_orders += 1;
                 findings.fault(|| {
-                    format!("order {} has other seats on node {node}", text(&told.order))
+                    format!(
+                        "order {} has different seats on node {node}",
+                        text(&told.order)
+                    )
                 });
             }
             None => {
@@ -180,7 +183,10 @@ fn check_places<'a>(
         if sold > capacity {
             findings.oversold += sold - capacity;
             findings.fault(|| {
-                format!("{sold} places of {capacity} in section {section} are sold {whose}")
+                format!(
+                    "section {section} has a capacity of {capacity}, but {sold} tickets are in \
+                     orders {whose}"
+                )
             });
         }
     }
@@ -201,7 +207,8 @@ fn agree(replicas: &[Replica], findings: &mut Findings) {
             findings.replicas_agree = false;
             findings.fault(|| {
                 format!(
-                    "node {} stands at index {} with digest {:016x}, node {} at {} with {:016x}",
+                    "node {} is at index {} with digest {:016x}, but node {} is at {} with \
+                     {:016x}",
                     first.node,
                     first.applied_index,
                     first.digest,

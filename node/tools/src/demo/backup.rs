@@ -19,9 +19,12 @@ pub fn configure(args: &Args, settings: &mut Settings) -> anyhow::Result<()> {
         return Ok(());
     };
     let shown = folder.display();
-    std::fs::create_dir_all(folder).with_context(|| format!("--backup: cannot make {shown}"))?;
+    std::fs::create_dir_all(folder).with_context(|| format!("--backup: cannot create {shown}"))?;
     let is_empty = folder.read_dir()?.next().is_none();
-    ensure!(is_empty, "--backup: the folder {shown} is not empty");
+    ensure!(
+        is_empty,
+        "--backup: the directory {shown} is not empty. Choose a new or empty directory."
+    );
     settings.base.backup.to = folder.canonicalize()?.display().to_string();
     Ok(())
 }
@@ -38,11 +41,11 @@ pub async fn catch_up(args: &Args, flags: &str) -> anyhow::Result<()> {
         match api::off(move || Ok(Backup::open(&from)?.covered_until_ms())).await {
             Ok(covered_ms) if covered_ms >= Some(over_ms) => break,
             _ if Instant::now() < until => sleep(LOOK_EVERY).await,
-            Ok(_) => bail!("the backup does not catch up"),
+            Ok(_) => bail!("timed out waiting for the backup to catch up"),
             Err(error) => return Err(error),
         }
     }
     let folder = folder.display();
-    eprintln!("    play it again: onsale replay --from {folder} {flags}");
+    eprintln!("    To replay this sale: onsale replay --from {folder} {flags}");
     Ok(())
 }

@@ -54,14 +54,16 @@ pub async fn open(kept: &Kept, orders: &[Held], kinds: bool) -> anyhow::Result<D
         let mut is_gone = false;
         if turn % 10 == 0 {
             let returned = unless_bound(counter.give_back(&held.order, &[1]).await, kinds);
-            free = returned.context("a return is refused")?.unwrap_or_default();
+            free = returned
+                .context("a refund was rejected")?
+                .unwrap_or_default();
             is_gone = !free.is_empty();
             doors.returned_tickets += u64::from(is_gone);
         } else if turn % 10 == 1 && !free.is_empty() {
             let seats = std::mem::take(&mut free);
             let taken: i64 = seats.iter().map(|run| i64::from(run.count)).sum();
             let deal = unless_bound(counter.exchange(&held.order, &[1], seats).await, kinds);
-            if let Some(deal) = deal.context("an exchange is refused")? {
+            if let Some(deal) = deal.context("an exchange was rejected")? {
                 if let Some(payment) = deal.payment {
                     api::off(move || provider::press(&payment.url)).await?;
                 }
@@ -129,7 +131,7 @@ pub fn audit(
     let gone = before.sold_in_planes as i64 - now.sold_in_planes as i64;
     ensure!(
         gone == doors.freed_places,
-        "{gone} seats came free for {} returned tickets",
+        "{gone} seats were released for {} refunded tickets",
         doors.returned_tickets
     );
     reconcile(&kept.local, &kept.provider, kept.event, doors)?;

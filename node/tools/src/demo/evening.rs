@@ -80,11 +80,11 @@ impl Evening {
         venue: &Venue,
     ) -> anyhow::Result<Evening> {
         eprintln!(
-            "\n  Tonight: {}; {} places for sale",
+            "\n  Simulating an on-sale: {}, {} seats",
             venue.name,
             grouped(venue.places)
         );
-        eprintln!("  Starting three nodes and a payment provider ...");
+        eprintln!("  Starting three nodes and a sandbox payment provider ...");
         let provider = Provider::new()?;
         let mut settings = settings;
         provider.configure(&mut settings.base);
@@ -146,7 +146,7 @@ impl Evening {
         let for_sale = first.free + first.held + first.sold;
         if for_sale != venue.places {
             bail!(
-                "the plan has {} places for sale, the event {for_sale}",
+                "the plan has {} seats for sale, but the event has {for_sale}",
                 venue.places
             );
         }
@@ -202,14 +202,14 @@ impl Evening {
         let party = |id: &Id| Party::of(&sale.offer, id).tickets();
         let took = queue::gather(sale.event, &crowds, &party).await?;
         screen.tell(&format!(
-            "{} visitors came to the lobby in {:.1} s, {} a second",
+            "{} visitors joined the waiting room in {:.1} s ({} per second)",
             grouped(self.visitors),
             took.as_secs_f64(),
             grouped((self.visitors as f64 / took.as_secs_f64()) as u64)
         ));
         screen.tell(&format!(
-            "Doors open: at most {:.0} a second are let in; {} sells through a session stream, {} \
-             by plain calls",
+            "On sale: admitting up to {:.0} visitors per second to {} (streaming gRPC) and \
+             {} (unary gRPC)",
             self.per_s, self.kept.partners[0].name, self.kept.partners[1].name
         ));
         let mut admitted = queue::follow(sale.event, crowds);
@@ -260,7 +260,7 @@ impl Evening {
             if now_leads.is_some() && now_leads != known_leader {
                 if let (Some(before), Some(now)) = (known_leader, now_leads) {
                     screen.tell(&format!(
-                        "node {now} leads the sale now, after node {before}"
+                        "Node {now} took over from node {before} as leader"
                     ));
                 }
                 known_leader = now_leads;
@@ -273,7 +273,7 @@ impl Evening {
         // The last desks hear the last answers.
         let closing = async { while desks.join_next().await.is_some() {} };
         if tokio::time::timeout(STANDSTILL, closing).await.is_err() {
-            bail!("some desks never closed");
+            bail!("timed out waiting for the last buyers to finish");
         }
         let duration = ended.unwrap_or_default();
         // Otherwise the room offers each returned ticket to the next visitors, and the log never stands still for the audit.
@@ -281,7 +281,7 @@ impl Evening {
         api::off(move || api.pause_queue(event)).await?;
         eprintln!("  Waiting for the last payments ...");
         settle(&self.api, self.sale.event).await?;
-        eprintln!("  Checking the books of three replicas and of the payment provider ...");
+        eprintln!("  Auditing the three replicas and the payment provider ...");
         let (findings, passes_spent_twice, till) = self.audit().await?;
         let admissions = Admissions {
             passes_spent_twice,
@@ -496,7 +496,7 @@ pub async fn settle(api: &Api, event: u64) -> anyhow::Result<()> {
         }
         if Instant::now() > until {
             bail!(
-                "{} payments are still open, {} refunds due",
+                "{} payments and {} refunds are still pending",
                 payments.open,
                 payments.owing
             );
@@ -518,7 +518,7 @@ async fn first_view(
         }
         tokio::time::sleep(STEP).await;
     }
-    bail!("no node shows the seats of the event")
+    bail!("no node returned the event's seat map")
 }
 
 fn offer(house: &House) -> Offer {
@@ -543,13 +543,13 @@ fn observed(local: &Local) -> anyhow::Result<Option<Observer>> {
         .collect();
     let observer = Observer::start(&local.folder().join("prometheus"), &nodes)?;
     match &observer {
-        None => eprintln!("    Prometheus is not installed: nobody watches"),
+        None => eprintln!("    Prometheus is not installed, so --observe has no effect"),
         Some(seen) if seen.is_where_grafana_looks() => eprintln!(
-            "    Prometheus http://{}/, for a Grafana with grafana/provisioning",
+            "    Prometheus http://{}/ (for dashboards, start Grafana with grafana/provisioning)",
             seen.address
         ),
         Some(seen) => eprintln!(
-            "    Prometheus http://{}/; Grafana's provisioning looks for it at port 9090",
+            "    Prometheus http://{}/ (grafana/provisioning expects port 9090)",
             seen.address
         ),
     }
@@ -557,7 +557,7 @@ fn observed(local: &Local) -> anyhow::Result<Option<Observer>> {
 }
 
 fn bearer(partner: &Partner) -> anyhow::Result<Bearer> {
-    Bearer::new(&partner.key).context("the node made a key that is no text")
+    Bearer::new(&partner.key).context("the node returned a malformed API key")
 }
 
 /// Gives up an evening on which nothing happens any more, or never did.
@@ -574,7 +574,7 @@ fn standstill(
     let trouble = trouble.unwrap_or_default();
     match acknowledged {
         Some(_) => {
-            bail!("the sale stands still: nothing was acknowledged for {seconds} s {trouble}")
+            bail!("the sale has stalled: nothing was acknowledged for {seconds} s {trouble}")
         }
         None => bail!("the sale never began: nothing was acknowledged in {seconds} s {trouble}"),
     }
@@ -613,7 +613,7 @@ mod tests {
             assert!(standstill(acknowledged, short, None).is_ok());
         }
         assert!(standstill(Some(Duration::ZERO), 10 * long, None).is_ok());
-        for (acknowledged, words) in [(None, "never began"), (Some(long), "stands still")] {
+        for (acknowledged, words) in [(None, "never began"), (Some(long), "has stalled")] {
             let given_up = standstill(acknowledged, long, Some("BUSY"));
             let said = given_up.expect_err("is given up").to_string();
             assert!(said.contains(words) && said.ends_with("BUSY"), "{said}");

@@ -14,11 +14,11 @@ const YEAR_S: u64 = 31_556_952;
 
 #[derive(clap::ValueEnum, Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Example {
-    /// Day and weekend passes, tables, camping, batches.
+    /// Day and weekend passes, tables, camping and ticket batches.
     Festival,
-    /// Time slots and yearly cards.
+    /// Time slots and annual passes.
     Museum,
-    /// Trips over the legs of a line.
+    /// Train journeys with several legs.
     Railway,
     /// Season tickets: the same seats in four concerts, all or none.
     Season,
@@ -49,12 +49,14 @@ impl Files {
             Example::Festival => files!("festival"),
             Example::Museum => files!("museum"),
             Example::Railway => files!("railway"),
-            Example::Season => anyhow::bail!("a season is several events, and has its own evening"),
+            Example::Season => anyhow::bail!("the season example cannot run as a single event"),
         };
         let next_year = 1971 + SystemTime::now().duration_since(UNIX_EPOCH)?.as_secs() / YEAR_S;
         let [sketch, prices, policy] =
             texts.map(|text| text.replace("2027-", &format!("{next_year}-")));
-        let policy = policy.parse().context("the example's policy is no TOML")?;
+        let policy = policy
+            .parse()
+            .context("the example's policy is not valid TOML")?;
         Ok(Files {
             sketch,
             prices,

@@ -168,11 +168,11 @@ impl Kills {
         local.kill(node);
         let id = local.nodes()[node].id;
         let what = if Some(node) == leader {
-            ", which led the sale"
+            " (the leader)"
         } else {
             ""
         };
-        screen.tell(&format!("kill -9: node {id}{what}"));
+        screen.tell(&format!("Killed node {id}{what} with SIGKILL"));
         self.done += 1;
         self.state = State::Down {
             node,
@@ -196,7 +196,7 @@ impl Kills {
         if !ready {
             if Instant::now() > until {
                 anyhow::bail!(
-                    "node {id} did not come back within {} s",
+                    "node {id} did not recover within {} s",
                     READY_WITHIN.as_secs()
                 );
             }
@@ -205,7 +205,7 @@ impl Kills {
         let silence = ledger.book().silence().unwrap_or_default();
         self.silences.push(silence);
         screen.tell(&format!(
-            "node {id} is back and has caught up; the longest silence was {} ms",
+            "Node {id} restarted and caught up; the longest pause in sales was {} ms",
             silence.as_millis()
         ));
         self.state = State::Waiting;

@@ -152,12 +152,12 @@ impl Observer {
             let words = folder.join("prometheus.log");
             if let Some(status) = self.process.try_wait()? {
                 bail!(
-                    "Prometheus has ended at once, {status}: {}",
+                    "Prometheus exited during startup, {status}: {}",
                     words.display()
                 );
             }
             if Instant::now() > until {
-                bail!("Prometheus does not listen: {}", words.display());
+                bail!("Prometheus is not listening: {}", words.display());
             }
             sleep(Duration::from_millis(50));
         }

@@ -81,7 +81,9 @@ pub async fn gather(
             let with_party = |id: &Id| (*id, party(id));
             let batch: Vec<(Id, u8)> = batch.iter().map(with_party).collect();
             let joined = visitors.join(event, &batch, 0);
-            within(joined).await.context("visitors cannot join")
+            within(joined)
+                .await
+                .context("visitors cannot join the waiting room")
         })
         .buffer_unordered(JOINS_AT_ONCE * crowds.len())
         .try_collect::<()>()
@@ -174,7 +176,7 @@ async fn line_up(event: u64, visitors: &Visitors, ids: Vec<Id>) -> anyhow::Resul
             return Ok(line.into_iter().map(|(_, id)| id).collect());
         }
         if Instant::now() > until {
-            bail!("the lobby is not shuffled");
+            bail!("the waiting room's draw did not take place");
         }
         tokio::time::sleep(LOOK_EVERY).await;
     }
@@ -195,7 +197,8 @@ async fn within<T>(call: impl Future<Output = Result<T, GaveUp>>) -> Result<T, G
 
 /// Compares who was told that they are in the room with what is published of it.
 pub fn audit(file: &[u8], joined: &[Id]) -> anyhow::Result<Admissions> {
-    let evidence: Evidence = serde_json::from_slice(file).context("the evidence is unreadable")?;
+    let evidence: Evidence =
+        serde_json::from_slice(file).context("cannot parse the draw evidence")?;
     let Content { visitors, .. } = &evidence.content;
     let listed: HashSet<&str> = visitors.iter().map(|came| came.visitor.as_str()).collect();
     let lost = joined

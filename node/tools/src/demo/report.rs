@@ -151,7 +151,7 @@ impl Report {
         claim(
             figures.seats_sold == figures.seats_total,
             format!(
-                "{} of {} seats were sold",
+                "only {} of {} seats were sold",
                 figures.seats_sold, figures.seats_total
             ),
         );
@@ -161,7 +161,7 @@ impl Report {
         );
         claim(
             figures.lost_orders == 0,
-            format!("{} acknowledged orders were lost", figures.lost_orders),
+            format!("{} confirmed orders were lost", figures.lost_orders),
         );
         claim(
             figures.replicas_agree && self.findings.replicas == self.nodes,
@@ -170,29 +170,35 @@ impl Report {
         claim(
             figures.admitted_in_sequence == 0 && self.admissions.is_proved,
             format!(
-                "{} visitors were let in out of sequence, or the evidence is not true",
+                "{} visitors were admitted out of order, or the draw evidence is invalid",
                 figures.admitted_in_sequence
             ),
         );
         claim(
             figures.passes_spent_twice == 0,
-            format!("{} passes were spent twice", figures.passes_spent_twice),
+            format!(
+                "{} queue passes were used beyond their ticket limit",
+                figures.passes_spent_twice
+            ),
         );
         claim(
             figures.join_lost == 0,
-            format!("{} visitors lost their place", figures.join_lost),
+            format!("{} visitors lost their queue position", figures.join_lost),
         );
         claim(
             figures.ledger_imbalance == 0,
             format!(
-                "the books are out by {} {}",
+                "the ledger is unbalanced by {} {}",
                 money(figures.ledger_imbalance),
                 figures.currency
             ),
         );
         claim(
             figures.paid_without_ticket == 0,
-            format!("{} paid and got nothing", figures.paid_without_ticket),
+            format!(
+                "{} buyers paid but received no ticket",
+                figures.paid_without_ticket
+            ),
         );
         claim(
             figures.ticket_without_payment == 0,
@@ -201,7 +207,7 @@ impl Report {
         claim(
             self.told_differently == 0,
             format!(
-                "{} repeated calls were answered otherwise",
+                "{} duplicate requests got a different response",
                 self.told_differently
             ),
         );
@@ -209,26 +215,26 @@ impl Report {
         claim(
             doors.wrong_entries == 0,
             format!(
-                "{} tickets entered wrongly or not at all",
+                "{} tickets were wrongly accepted or rejected at check-in",
                 doors.wrong_entries
             ),
         );
         claim(
             doors.recon_mismatches == 0,
             format!(
-                "the provider's statement differs {} times",
+                "the provider's statement has {} mismatches",
                 doors.recon_mismatches
             ),
         );
         claim(
             doors.recon_overlooked == 0,
             format!(
-                "{} planted differences were overlooked",
+                "reconciliation missed {} injected errors",
                 doors.recon_overlooked
             ),
         );
         if let Some(Err(fault)) = &self.trails {
-            broken.push(format!("the audit trails are not true: {fault}"));
+            broken.push(format!("the audit log failed verification: {fault}"));
         }
         broken
     }
@@ -242,7 +248,7 @@ impl Report {
         let figures = &self.figures;
         let mut text = String::new();
         let title = match figures.seats_sold == figures.seats_total {
-            true => "S O L D   O U T",
+            true => "SOLD OUT",
             false => "NOT SOLD OUT",
         };
         let mut line = |label: &str, value: String| {
@@ -258,7 +264,7 @@ impl Report {
         line(
             "seats",
             format!(
-                "{} of {} sold in {:.1} s, {:.0} a second",
+                "{} of {} sold in {:.1} s ({:.0} per second)",
                 grouped(figures.seats_sold),
                 grouped(figures.seats_total),
                 figures.duration_s,
@@ -268,29 +274,29 @@ impl Report {
         line(
             "waiting room",
             format!(
-                "{} came, {} were let in, {} of them never used their pass",
+                "{} joined, {} admitted, of whom {} did not show up",
                 grouped(figures.visitors),
                 grouped(figures.admitted),
                 grouped(self.no_shows)
             ),
         );
         line(
-            "of the pace allowed",
-            format!("{:.0} % was used", figures.utilisation * 100.0),
+            "admission rate",
+            format!("{:.0}% of the limit", figures.utilisation * 100.0),
         );
         let bought = self.orders.saturating_sub(self.latecomers);
         line(
             "orders",
             format!(
-                "{} of parties, {} of latecomers, who take the last single places",
+                "{} in the main sale, {} for the last single seats",
                 grouped(bought),
                 grouped(self.latecomers)
             ),
         );
         line(
-            "parties",
+            "buyers",
             format!(
-                "{} served; {} let go of their seats, {} never paid, {} found nothing",
+                "{} served; {} released their seats, {} never paid, {} found no seats",
                 grouped(self.parties),
                 grouped(self.released),
                 grouped(figures.holds_expired),
@@ -298,25 +304,25 @@ impl Report {
             ),
         );
         line("holds", format!("{} placed", grouped(self.holds)));
-        line("refusals", refusals(&self.refusals));
+        line("requests rejected", refusals(&self.refusals));
         line(
             "groups seated apart",
             match figures.split_groups {
                 0 => "none".to_owned(),
-                groups => format!("{}, each had agreed to it", grouped(groups)),
+                groups => format!("{}, all with the buyer's consent", grouped(groups)),
             },
         );
         line(
             "orphan seats",
             format!(
-                "{} single seats were left between parties",
+                "{} single seats were left between groups",
                 grouped(figures.orphan_seats)
             ),
         );
         line(
-            "a hold took",
+            "hold latency",
             format!(
-                "p50 {:.1} ms, p99 {:.1} ms, the longest {} ms",
+                "p50 {:.1} ms, p99 {:.1} ms, max {} ms",
                 figures.hold_p50_ms,
                 figures.hold_p99_ms,
                 grouped(self.hold_max_ms.round() as u64)
@@ -327,41 +333,41 @@ impl Report {
             match self.kills {
                 0 => "none".to_owned(),
                 kills => format!(
-                    "{kills}; the longest silence between two acknowledged writes was {} ms",
+                    "{kills}; the longest pause in sales was {} ms",
                     grouped(figures.failover_gap_ms.round() as u64)
                 ),
             },
         );
         line(
-            "calls repeated",
+            "requests retried",
             format!(
-                "{} after trouble, {} of unknown outcome",
+                "{} after an error, {} with an unknown outcome",
                 grouped(self.retries),
                 grouped(self.unknown)
             ),
         );
         line(
-            "impatient buyers",
+            "duplicate requests",
             match self.told_differently {
                 0 => format!(
-                    "{} pressed the button twice, and were told the same twice",
+                    "{} sent, each got the original response",
                     grouped(self.pressed_twice)
                 ),
                 differently => format!(
-                    "{} pressed the button twice, {differently} WERE TOLD OTHERWISE",
+                    "{} sent, {differently} GOT A DIFFERENT RESPONSE",
                     grouped(self.pressed_twice)
                 ),
             },
         );
         if self.given_up > 0 {
-            line("calls given up", grouped(self.given_up));
+            line("requests abandoned", grouped(self.given_up));
         }
         let (revenue, orders) = (figures.revenue_minor, figures.paid_orders);
         line("", String::new());
         line(
             "",
             format!(
-                "  The night earned {} {} with {} orders, fees included",
+                "  Revenue: {} {} from {} orders, including fees",
                 money(revenue),
                 figures.currency,
                 grouped(orders)
@@ -371,7 +377,7 @@ impl Report {
         line(
             "tickets issued",
             format!(
-                "{}; {} payments came late, {} of them were refunded",
+                "{}; {} payments arrived late, of which {} were refunded",
                 grouped(figures.tickets_issued),
                 grouped(figures.late_payments),
                 grouped(figures.auto_refunds)
@@ -382,16 +388,16 @@ impl Report {
         }
         let doors = &figures.doors;
         line(
-            "afterwards",
+            "after the sale",
             format!(
-                "{} tickets were returned, {} exchanged",
+                "{} tickets refunded, {} exchanged",
                 doors.returned_tickets, doors.exchanged
             ),
         );
         line(
-            "at two gates at once",
+            "check-in at two gates",
             format!(
-                "{} entered; {} second showings and dead codes were refused",
+                "{} admitted; {} duplicate or voided tickets rejected",
                 doors.entered, doors.refused_entries
             ),
         );
@@ -399,18 +405,18 @@ impl Report {
         line(
             "",
             format!(
-                "  Audit of {} replicas against what buyers were told",
+                "  Audit: {} replicas compared with the confirmations that buyers received",
                 self.findings.replicas
             ),
         );
         line("", String::new());
-        line("oversold", grouped(figures.oversold));
-        line("acknowledged orders lost", grouped(figures.lost_orders));
+        line("seats sold twice", grouped(figures.oversold));
+        line("confirmed orders lost", grouped(figures.lost_orders));
         line(
             "replicas",
             match figures.replicas_agree {
                 true => format!(
-                    "agree at index {}, digest {:016x}",
+                    "agree at log index {}, digest {:016x}",
                     grouped(self.findings.applied_index),
                     self.findings.digest
                 ),
@@ -418,7 +424,7 @@ impl Report {
             },
         );
         line(
-            "books out of balance by",
+            "ledger imbalance",
             format!("{} {}", money(figures.ledger_imbalance), figures.currency),
         );
         line(
@@ -429,44 +435,47 @@ impl Report {
             "tickets without payment",
             grouped(figures.ticket_without_payment),
         );
-        line("wrong entries", grouped(doors.wrong_entries));
+        line("check-in errors", grouped(doors.wrong_entries));
         line(
-            "statement differs",
+            "payment reconciliation",
             format!(
-                "{} times; of {} faults planted in a copy, {} were overlooked",
+                "{} mismatches (self-test: {} errors injected, {} missed)",
                 doors.recon_mismatches, doors.recon_planted, doors.recon_overlooked
             ),
         );
-        line("joins lost", grouped(figures.join_lost));
-        line("passes spent twice", grouped(figures.passes_spent_twice));
+        line("queue positions lost", grouped(figures.join_lost));
         line(
-            "let in out of sequence",
+            "queue passes overspent",
+            grouped(figures.passes_spent_twice),
+        );
+        line(
+            "admitted out of order",
             match self.admissions.is_proved {
                 true => format!(
-                    "{}, by the published evidence, computed anew",
+                    "{}, verified from the draw evidence",
                     grouped(figures.admitted_in_sequence)
                 ),
-                false => "THE PUBLISHED EVIDENCE IS NOT TRUE".to_owned(),
+                false => "THE DRAW EVIDENCE IS INVALID".to_owned(),
             },
         );
         if let Some(trails) = &self.trails {
             line(
-                "audit trails",
+                "audit log",
                 match trails {
                     Ok(verdict) => format!(
-                        "{} records verified, {} of them by a checkpoint kept before a node was killed",
+                        "{} records verified, {} of them against a checkpoint saved earlier",
                         grouped(verdict.records),
                         grouped(verdict.kept_records)
                     ),
-                    Err(fault) => format!("NOT TRUE: {fault}"),
+                    Err(fault) => format!("VERIFICATION FAILED: {fault}"),
                 },
             );
         }
         if self.findings.untold_orders > 0 {
             line(
-                "orders nobody heard of",
+                "unacknowledged orders",
                 format!(
-                    "{}: their buyers gave up waiting",
+                    "{} (the buyers timed out before the response arrived)",
                     self.findings.untold_orders
                 ),
             );
@@ -520,12 +529,12 @@ fn refusals(by_reason: &BTreeMap<u16, u64>) -> String {
 
 fn in_words(reason: u16) -> &'static str {
     match RejectionReason::try_from(i32::from(reason)) {
-        Ok(RejectionReason::SeatTaken) => "somebody was quicker",
-        Ok(RejectionReason::NotEnoughAdjacent) => "too few side by side",
-        Ok(RejectionReason::SoldOut) => "nothing of the kind left",
-        Ok(RejectionReason::NoSuchSeats) => "there are no such seats",
-        Ok(RejectionReason::HoldExpired) => "paid too late",
-        Ok(RejectionReason::PassSpent) => "the pass was used up",
+        Ok(RejectionReason::SeatTaken) => "seat taken",
+        Ok(RejectionReason::NotEnoughAdjacent) => "no adjacent seats",
+        Ok(RejectionReason::SoldOut) => "category sold out",
+        Ok(RejectionReason::NoSuchSeats) => "no matching seats",
+        Ok(RejectionReason::HoldExpired) => "hold expired",
+        Ok(RejectionReason::PassSpent) => "pass used up",
         Ok(reason) => reason.as_str_name().trim_start_matches("REJECTION_REASON_"),
         Err(_) => "for another reason",
     }

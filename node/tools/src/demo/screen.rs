@@ -93,7 +93,7 @@ impl Screen {
 
 fn seats(glance: &Glance) -> String {
     format!(
-        "{} sold, {} held, {} free",
+        "{} sold, {} held, {} available",
         grouped(glance.sold),
         grouped(glance.held),
         grouped(glance.free)
@@ -102,11 +102,11 @@ fn seats(glance: &Glance) -> String {
 
 fn rates(glance: &Glance) -> String {
     let leader = match glance.leader {
-        Some(node) => format!("node {node} leads"),
-        None => "nobody leads".to_owned(),
+        Some(node) => format!("leader: node {node}"),
+        None => "no leader".to_owned(),
     };
     let what = if glance.leftovers {
-        ", single places left"
+        ", only single seats left"
     } else {
         ""
     };

@@ -46,7 +46,7 @@ const PATIENCE: Duration = Duration::from_secs(60);
 pub fn run(args: &Args) -> anyhow::Result<()> {
     let has_venue = args.plan.is_some() || args.seats.is_some();
     if has_venue || args.keep || args.observe {
-        bail!("--example season takes none of --plan, --seats, --keep and --observe");
+        bail!("--example season cannot be combined with --plan, --seats, --keep or --observe");
     }
     let file = args.json.as_ref().filter(|file| file.as_os_str() != "-");
     let write = |text: &str| match file {
@@ -98,7 +98,7 @@ async fn sell_out(args: &Args) -> anyhow::Result<(Findings, anyhow::Result<()>)>
     let crowd = Arc::new(Crowd::new(shop, seats()?)?);
     let for_sale = crowd.for_sale();
     eprintln!(
-        "  {for_sale} seats in each of {} events, in the Raft groups {groups:?}",
+        "  {for_sale} seats in each of {} events, in Raft groups {groups:?}",
         events.len()
     );
 
@@ -131,7 +131,7 @@ async fn sell_out(args: &Args) -> anyhow::Result<(Findings, anyhow::Result<()>)>
         passes_spent_twice: audit::passes_spent_twice(&replicas.concat(), queue::PASS_TICKETS),
         ..queue::audit(&api.evidence(events[0])?, &joined)?
     };
-    eprintln!("  Some parts are taken back, and two gates open at each event ...");
+    eprintln!("  Refunding some tickets and checking in at two gates per event ...");
     let night = Night::pass(&local, &provider, &crowd, &replicas).await?;
     let backed_up = super::backup::catch_up(args, &format!("--event {}", events[0])).await;
     Ok((findings.with(&room, night), backed_up))
@@ -157,7 +157,7 @@ async fn rush(
             buyers.spawn(Arc::clone(crowd).serve(visitor?, rng));
         }
         while let Some(ended) = buyers.try_join_next() {
-            ended.context("a buyer has failed")??;
+            ended.context("a simulated buyer failed")??;
         }
         let sold = crowd.sold();
         let stand = (sold, for_sale);
@@ -193,7 +193,7 @@ async fn rush(
 
 /// Puts the example on as an organiser does, with `events apply`. Returns its events, which are not open yet.
 fn put_on(program: &Path, local: &Local) -> anyhow::Result<Vec<u64>> {
-    let folder = tempfile::tempdir().context("cannot make a folder for the example")?;
+    let folder = tempfile::tempdir().context("cannot create a directory for the example")?;
     // Its evenings are still to come, whenever this runs.
     let season = SEASON.replace("2027-", "2127-");
     let season = season.replace("open = true", "open = false");
@@ -217,7 +217,8 @@ fn put_on(program: &Path, local: &Local) -> anyhow::Result<Vec<u64>> {
     let said = String::from_utf8_lossy(&applied.stderr);
     ensure!(applied.status.success(), "events apply: {said}");
     let mut report: serde_json::Value = serde_json::from_slice(&applied.stdout)?;
-    serde_json::from_value(report["event_ids"].take()).context("events apply names no events")
+    serde_json::from_value(report["event_ids"].take())
+        .context("`events apply` returned no event IDs")
 }
 
 /// Returns section and number of every seat that is for sale.

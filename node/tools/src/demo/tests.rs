@@ -36,7 +36,7 @@ fn bad_flags_and_files_end_with_one_line() {
     assert!(text.contains("cannot read the plan"), "{text}");
     std::fs::write(path("bad.json"), "{\"zones\": 7}").unwrap();
     let text = refused(format!("--plan {}", path("bad.json")));
-    assert!(text.contains("is not usable"), "{text}");
+    assert!(text.contains("is not valid"), "{text}");
     assert_eq!(text.lines().count(), 1, "{text}");
 }
 

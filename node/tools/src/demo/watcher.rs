@@ -40,7 +40,7 @@ pub fn doors(
 
 /// The layout, from the first node that has it.
 pub async fn seat_map(doors: &[Door], event: u64) -> anyhow::Result<SeatMap> {
-    let mut last = anyhow::anyhow!("there is no node");
+    let mut last = anyhow::anyhow!("no node is available");
     for _ in 0..20 {
         for door in doors {
             let request = GetSeatMapRequest {
@@ -54,9 +54,9 @@ pub async fn seat_map(doors: &[Door], event: u64) -> anyhow::Result<SeatMap> {
             match answer {
                 Ok(answer) => {
                     let map = answer.into_inner().seat_map.unwrap_or_default();
-                    return SeatMap::decode(map).context("the seat map does not decode");
+                    return SeatMap::decode(map).context("cannot decode the seat map");
                 }
-                Err(status) => last = anyhow::anyhow!("no seat map: {status}"),
+                Err(status) => last = anyhow::anyhow!("cannot read the seat map: {status}"),
             }
         }
         tokio::time::sleep(EVERY).await;

@@ -16,9 +16,9 @@ use super::unary::Unary;
 #[derive(Debug, thiserror::Error)]
 pub enum GaveUp {
     /// It may still have happened.
-    #[error("no answer within the time allowed")]
+    #[error("the request timed out")]
     TimedOut,
-    #[error("the node says {0:?}")]
+    #[error("the node returned {0:?}")]
     Failed(proto::channel::v1::FailureReason),
     #[error("{0}")]
     Status(String),

@@ -101,7 +101,7 @@ impl Net for Tcp {
     async fn listen(&self, _: &str) -> io::Result<Incoming> {
         Err(io::Error::new(
             io::ErrorKind::Unsupported,
-            "a partner's client does not listen",
+            "a partner client cannot accept connections",
         ))
     }
 }

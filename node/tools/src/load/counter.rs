@@ -59,7 +59,7 @@ impl Counter {
             LIMIT,
             self.nodes.persist(|channel| send(channel, message.clone())),
         );
-        told.await.context("no node answers")??.map_err(|why| {
+        told.await.context("no node is reachable")??.map_err(|why| {
             let reason = pb::RejectionReason::try_from(i32::from(why.reason)).unwrap_or_default();
             anyhow!("{}", reason.as_str_name())
         })

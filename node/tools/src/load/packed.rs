@@ -249,7 +249,7 @@ impl Runs<'_> {
 
 /// The server sent bytes that are no answers.
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
-#[error("packed answers are malformed at byte {at}")]
+#[error("the packed responses are malformed at byte {at}")]
 pub struct Malformed {
     pub at: usize,
 }

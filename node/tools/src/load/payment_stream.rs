@@ -102,11 +102,11 @@ impl PaymentStream {
             order_id: Bytes::copy_from_slice(order),
             ..StartPaymentRequest::default()
         };
-        let ended = "the stream of payments has ended";
+        let ended = "the payment stream has closed";
         (self.mailbox.send(Ask { request, reply }).await).context(ended)?;
         match told.await.context(ended)? {
             Outcome::Payment(begun) => Ok(begun.payment.unwrap_or_default()),
-            other => bail!("a payment was not begun: {other:?}"),
+            other => bail!("cannot start a payment: {other:?}"),
         }
     }
 }

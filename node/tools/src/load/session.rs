@@ -49,14 +49,14 @@ impl Stream {
         self.requests
             .send(request)
             .await
-            .map_err(|_| Status::unavailable("the stream is over"))
+            .map_err(|_| Status::unavailable("the stream has closed"))
     }
 
     /// The next packed answers; an error means that the stream is over.
     pub async fn answers(&mut self) -> Result<Bytes, Status> {
         match self.answers.message().await? {
             Some(response) => Ok(response.packed),
-            None => Err(Status::unavailable("the node ended the stream")),
+            None => Err(Status::unavailable("the node closed the stream")),
         }
     }
 }

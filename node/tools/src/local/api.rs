@@ -202,7 +202,7 @@ impl Api {
     pub fn set_prices(&self, event: u64, list: &str) -> anyhow::Result<()> {
         let path = format!("/v1/events/{event}/prices");
         self.persist_raw(Method::Put, &path, list.as_bytes())
-            .context("cannot sell by the price list")?;
+            .context("cannot set the price list")?;
         Ok(())
     }
 
@@ -245,7 +245,7 @@ impl Api {
     pub fn arm_queue(&self, event: u64, queue: &ArmQueue) -> anyhow::Result<()> {
         let path = format!("/v1/events/{event}/queue");
         self.persist_raw(Method::Post, &path, &serde_json::to_vec(queue)?)
-            .context("cannot arm the waiting room")?;
+            .context("cannot enable the waiting room")?;
         Ok(())
     }
 
@@ -368,7 +368,7 @@ impl Api {
     /// Without patience: the first node that answers, or an error.
     pub fn event_now(&self, event: u64) -> anyhow::Result<Event> {
         let path = format!("/v1/events/{event}");
-        let mut last = anyhow!("there is no node");
+        let mut last = anyhow!("no node is available");
         for address in &self.addresses {
             match self.once(address, &Method::Get, &path, b"", None) {
                 Ok(body) => return Ok(serde_json::from_slice(&body)?),
@@ -382,11 +382,11 @@ impl Api {
         let body = serde_json::to_vec(&serde_json::json!({ "name": name }))?;
         let PartnerId { partner_id } = self
             .persist(Method::Post, "/v1/partners", &body)
-            .context("cannot make a partner")?;
+            .context("cannot create a partner")?;
         let body = serde_json::to_vec(&serde_json::json!({ "partner_id": partner_id }))?;
         let Key { key } = self
             .persist(Method::Post, "/v1/keys", &body)
-            .context("cannot make a key")?;
+            .context("cannot create an API key")?;
         Ok(Partner {
             partner_id,
             name: name.to_owned(),
@@ -416,7 +416,7 @@ impl Api {
 
     /// Asks one node to finish the upgrade, once: a refusal names the nodes in the way.
     pub fn finish_upgrade(&self) -> anyhow::Result<Upgrade> {
-        let address = self.addresses.first().context("there is no node")?;
+        let address = self.addresses.first().context("no node is available")?;
         let key = idempotency_key();
         let path = "/v1/upgrade/finish";
         match self.once(address, &Method::Post, path, b"{}", Some(&key)) {
@@ -467,7 +467,7 @@ impl Api {
                 Ok(bytes) => return Ok(Dump { node, bytes }),
                 Err(Refusal::Passing(_)) if Instant::now() < until => std::thread::sleep(PAUSE),
                 Err(Refusal::Final(error) | Refusal::Passing(error)) => {
-                    return Err(error.context(format!("no dump of node {node}")));
+                    return Err(error.context(format!("cannot get a state dump from node {node}")));
                 }
             }
         }
@@ -481,7 +481,7 @@ impl Api {
     ) -> anyhow::Result<T> {
         let answer = self.persist_raw(method, path, body)?;
         serde_json::from_slice(&answer)
-            .with_context(|| format!("{path} was answered with something unexpected"))
+            .with_context(|| format!("{path} returned an unexpected response"))
     }
 
     /// Asks one node after the other, under one idempotency key, until one has decided.
@@ -496,7 +496,7 @@ impl Api {
                 Err(Refusal::Passing(_)) => std::thread::sleep(PAUSE),
             }
         }
-        bail!("there is no node")
+        bail!("no node is available")
     }
 
     fn once(
@@ -521,20 +521,24 @@ impl Api {
                 .send(body),
         };
         let mut response =
-            sent.map_err(|error| Refusal::Passing(anyhow!("{address} does not answer: {error}")))?;
+            sent.map_err(|error| Refusal::Passing(anyhow!("cannot reach {address}: {error}")))?;
         let status = response.status();
         let answer = response
             .body_mut()
             .with_config()
             .limit(BODY_BYTES_MAX)
             .read_to_vec()
-            .map_err(|error| Refusal::Passing(anyhow!("{address} broke off: {error}")))?;
+            .map_err(|error| {
+                Refusal::Passing(anyhow!(
+                    "the response from {address} was interrupted: {error}"
+                ))
+            })?;
         if status.is_success() {
             return Ok(answer);
         }
         let error = match serde_json::from_slice::<Problem>(&answer) {
             Ok(problem) => anyhow!("{}: {}", problem.reason, problem.detail),
-            Err(_) => anyhow!("{path} was answered with status {status}"),
+            Err(_) => anyhow!("{path} returned status {status}"),
         };
         // The map of a node that starts may lag: a new event, partner or replica is unknown to it.
         let may_pass = status.is_server_error() || matches!(status.as_u16(), 404 | 409 | 429);
@@ -612,10 +616,7 @@ fn get_open(address: &str, path: &str) -> anyhow::Result<String> {
         response = ask("https")?;
     }
     if !response.status().is_success() {
-        bail!(
-            "{address}{path} was answered with status {}",
-            response.status()
-        );
+        bail!("{address}{path} returned status {}", response.status());
     }
     let body = response
         .body_mut()
@@ -631,5 +632,5 @@ pub async fn off<T: Send + 'static>(
 ) -> anyhow::Result<T> {
     tokio::task::spawn_blocking(work)
         .await
-        .context("a call of the cluster API panicked")?
+        .context("a request to the cluster API panicked")?
 }

@@ -90,7 +90,10 @@ impl Provider {
         let until = Instant::now() + STARTS_WITHIN;
         while std::net::TcpStream::connect(&self.address).is_err() {
             if Instant::now() > until {
-                bail!("the payment provider does not start: see {}", log.display());
+                bail!(
+                    "the sandbox payment provider did not start: see {}",
+                    log.display()
+                );
             }
             std::thread::sleep(Duration::from_millis(20));
         }
@@ -148,13 +151,15 @@ fn sandbox_api() -> ureq::Agent {
 fn row(line: &str) -> anyhow::Result<Row> {
     let cells: Vec<&str> = line.split(',').collect();
     let [_, kind, payment, reference, amount, _, _] = cells[..] else {
-        bail!("a row of the statement has other cells: {line}");
+        bail!("a statement row has the wrong number of columns: {line}");
     };
     Ok(Row {
         payment: payment.to_owned(),
         is_refund: kind == "refund",
         reference: reference.to_owned(),
-        amount: amount.parse().context("an amount that is none")?,
+        amount: amount
+            .parse()
+            .context("the statement has an invalid amount")?,
     })
 }
 

@@ -40,7 +40,7 @@ fn a_node_that_ends_at_once_is_reported_with_its_last_words() {
         panic!("it started");
     };
     let text = format!("{error:#}");
-    assert!(text.contains("node 2 ended with exit status: 3"), "{text}");
+    assert!(text.contains("node 2 exited with exit status: 3"), "{text}");
     assert!(text.contains("disk on fire"), "{text}");
 }
 

@@ -13,16 +13,19 @@ pub fn of(study: &Study, meant: &Intentions) -> Vec<String> {
     if meant.open_holds > 0 {
         let open = count(meant.open_holds as u64, "hold");
         list.say(format!(
-            "The log ends with {open} open. They count as lapsed."
+            "The log ends with {open} open. Open holds count as expired."
         ));
     }
     if list.others.is_empty() {
-        list.say("Requests that the leader refused without a log entry, in a full house, are in no figure.");
+        list.say(
+            "Requests that the leader rejected as sold out without a log entry are not counted.",
+        );
         return list.said;
     }
     list.say(
-        "The same people come at the same times, and operators act at the same times. Each visitor asks for the same seats \
-         as long after being let in, and pays, gives up or returns tickets as long after the hold.",
+        "The same people arrive at the same times, and operators act at the same times. \
+         Each visitor requests the same seats with the same delay after admission, and \
+         pays, gives up or returns tickets with the same delay after the hold.",
     );
     list.of_settings(meant);
     if study.nights[0].night.figures.visitors > 0 {
@@ -64,41 +67,56 @@ impl List<'_> {
         let mut settings = self.others.iter().map(|night| &night.settings);
         if settings.clone().any(|set| set.hold_ttl_ms.is_some()) {
             self.say(
-                "Nobody hurries for a shorter hold time, and a hold that lapses before the money comes is lost. \
-                 A longer one rescues only buyers whose late attempt to pay is in the log.",
+                "A shorter hold time does not make buyers faster, and a hold that expires \
+                 before payment is lost. A longer hold time helps only buyers whose late \
+                 payment attempt is in the log.",
             );
             if meant.extensions > 0 {
                 let extensions = count(meant.extensions, "extension");
-                self.say(format!("Shops extend holds when they did, and by the time that they named ({extensions}). A shop that \
-                     extends just before the deadline loses those holds with a shorter hold time, where it really would not."));
+                self.say(format!(
+                    "Shops extend holds at the original times and by the original durations \
+                     ({extensions}). With a shorter hold time, a shop that extends just before \
+                     the deadline loses those holds, although in reality it would not."
+                ));
             }
             if meant.own_hold_times > 0 {
                 let own = count(meant.own_hold_times, "hold");
                 self.say(format!(
-                    "Shops named a time of their own for {own}. The new hold time replaces that too."
+                    "Shops set their own hold time for {own}. The new hold time overrides \
+                     it."
                 ));
             }
         }
         if settings.any(|set| set.prices.is_some()) {
-            self.say("Nobody buys more, less or other seats because of the price. The new list holds all night.");
+            self.say(
+                "Prices do not affect how many or which seats people buy. The new price list \
+                 applies to the whole sale.",
+            );
         }
     }
 
     fn of_room(&mut self) {
         self.say_of(
-            "Admission follows the log while about as many seats are free as on the real night. After that, or with another \
-             pace, the leader's own control law decides, on a cluster that keeps up",
-            |night| Some(format!("from {} on", duration(night.guesses.steered_from_ms?))),
+            "Admission follows the log while about as many seats are available as in the \
+             real sale. After that, or with a different admission rate, it is simulated \
+             for a cluster that is not overloaded",
+            |night| {
+                Some(format!(
+                    "from {} on",
+                    duration(night.guesses.steered_from_ms?)
+                ))
+            },
         );
         self.say("Nobody leaves the queue because it is slower.");
         self.say_counted(
-            "A visitor who never got in, or only after the sell-out, does what one did who got in, with the same shop and size of \
-             party. That includes staying away",
+            "A visitor who was not admitted before the sell-out behaves like an admitted \
+             visitor with the same shop and party size, and so may not show up",
             |guesses| guesses.visitors_never_let_in,
         );
         self.say_counted(
-            "A visitor who got in and left no trace stayed away, unless the house was too full just then: the leader refuses \
-             such requests without a log entry. Those visitors are taken to have asked",
+            "An admitted visitor with no logged request counts as a no-show, unless too few \
+             seats were available at the time. The leader rejects such requests without a \
+             log entry, so those visitors are assumed to have requested seats",
             |guesses| guesses.visitors_without_trace,
         );
         self.say_of(
@@ -109,11 +127,13 @@ impl List<'_> {
 
     fn of_rush(&mut self) {
         self.say(
-            "People who were told \"sold out\" without a log entry are unknown, and nobody is invented for them. Seats that \
-             come back late may stay unsold here, so seats, money and buyers turned away are lower bounds.",
+            "Buyers who were rejected as sold out without a log entry are unknown and are \
+             not simulated. Seats released late may therefore stay unsold, so seats, \
+             revenue and buyers turned away are lower bounds.",
         );
         self.say_of(
-            "Without a waiting room, a buyer who got seats on the real night and finds none keeps trying",
+            "Without a waiting room, a buyer who got seats in the real sale but finds \
+             none in the scenario keeps trying",
             |night| {
                 let served = grouped(night.guesses.holds_after_waiting);
                 let patience = duration(night.settings.patience_ms());
@@ -124,27 +144,33 @@ impl List<'_> {
 
     fn of_buyers(&mut self) {
         self.say_counted(
-            "A buyer whose seats are gone takes the best of their category, else any that are left, which counts as an assumed purchase",
+            "A buyer whose seats are taken gets the best available in the same category, or \
+             else any remaining seats, which counts as an assumed purchase",
             |guesses| guesses.holds_of_other_seats,
         );
         self.say_counted(
-            "A buyer who was refused on the real night and gets a hold here goes on as another buyer of the same shop did",
+            "A buyer who was rejected in the real sale but gets a hold in the scenario \
+             behaves like another buyer from the same shop",
             |guesses| guesses.holds_never_granted,
         );
         self.say_counted(
-            "Buyers who come too late to pay try again as often as those did who really were",
+            "Buyers who miss the payment deadline try again as often as such buyers did in \
+             the real sale",
             |guesses| guesses.buyers_who_come_back,
         );
         self.say_counted(
-            "A payment that could not begin on the real night is made, in the night's median time",
+            "A payment that could not start in the real sale succeeds after the median \
+             payment time",
             |guesses| guesses.payments_never_begun,
         );
         self.say_counted(
-            "Blocks, leases and exchanges of seats that are taken here are left out",
+            "Blocks, leases and exchanges are skipped if their seats are taken in the \
+             scenario",
             |guesses| guesses.commands_refused,
         );
         self.say_of(
-            "The operator stopped the sale when it had sold out, and leaves it open on a night that has not",
+            "The operator stopped the real sale once it had sold out, and leaves it open \
+             in a scenario that has not sold out",
             |night| night.guesses.stayed_open.then(|| "left open".to_owned()),
         );
     }

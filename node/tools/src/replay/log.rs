@@ -97,7 +97,7 @@ impl Sieve {
 
     /// Takes the snapshot behind which the entries begin.
     pub fn restore(&mut self, state: Bytes) -> anyhow::Result<()> {
-        let group = pb::GroupSnapshot::decode(state).context("the snapshot is unreadable")?;
+        let group = pb::GroupSnapshot::decode(state).context("cannot decode the snapshot")?;
         self.level = level::read(group.log_level.as_ref())?;
         let arriving = group.arrivals.iter().find(|it| it.sale_id == self.sale);
         let whole = arriving.filter(|it| it.pieces.iter().any(|piece| piece.digest.is_some()));
@@ -125,7 +125,7 @@ impl Sieve {
     /// Takes the payload of the next committed entry.
     pub fn add(&mut self, payload: Bytes) -> anyhow::Result<()> {
         use pb::part::Body as Said;
-        let entry = pb::Entry::decode(payload).context("an entry is unreadable")?;
+        let entry = pb::Entry::decode(payload).context("cannot decode a log entry")?;
         for part in entry.parts {
             let at_ms = part.at_ms;
             match part.body {
@@ -149,7 +149,9 @@ impl Sieve {
                     number,
                     step: Some(step),
                 })) => self.take_step(number, step),
-                Some(Said::MoveStep(_)) | None => bail!("its log is of a later version"),
+                Some(Said::MoveStep(_)) | None => {
+                    bail!("its log was written by a newer version. Use that version of onsale.")
+                }
             }
         }
         Ok(())
@@ -234,4 +236,5 @@ impl Sieve {
     }
 }
 
-pub const FROZEN: &str = "its sale was frozen by a fault, which a replay does not repeat";
+pub const FROZEN: &str =
+    "its sale was frozen by an internal error, which a replay cannot reproduce";

@@ -21,7 +21,7 @@ pub fn write(study: &Study, venue: &Venue) -> String {
         .filter(|part| !part.is_empty());
     let about = escape(&about.collect::<Vec<_>>().join(" · "));
     let heading = match study.nights.len() {
-        1 => "played again",
+        1 => "replay",
         _ => "what if?",
     };
     let span_ms = curves::span_ms(study);
@@ -31,8 +31,8 @@ pub fn write(study: &Study, venue: &Venue) -> String {
          <meta http-equiv=\"Content-Security-Policy\" content=\"default-src 'none'; style-src 'unsafe-inline'\">\n\
          <title>{event}: {heading}</title>\n<style>\n{STYLE}</style>\n<main>\n\
          <h1>{event}: {heading}</h1>\n<p class=\"about\">{about}</p>\n\
-         <div class=\"cards\">{}</div>\n{}\n{}\n{}\n<h2>All figures</h2>\n{}\n\
-         <h2>What was checked</h2>\n{}\n<h2>What is assumed</h2>\n{}\n</main></html>\n",
+         <div class=\"cards\">{}</div>\n{}\n{}\n{}\n<h2>All results</h2>\n{}\n\
+         <h2>Checks</h2>\n{}\n<h2>Assumptions</h2>\n{}\n</main></html>\n",
         cards(study),
         curves::draw(study, span_ms),
         house::draw(study, venue),

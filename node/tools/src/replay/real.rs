@@ -150,7 +150,7 @@ impl Reader {
                 self.appoint(line, Appointment::StopSoldOut { sold });
             }
             Command::ReopenSale => {
-                self.meant.obstacle = Some("it is a trial that was begun anew");
+                self.meant.obstacle = Some("it is a test event that was reset");
             }
             Command::Service(service) if matches!(**service, Service::PinSeason { .. }) => {
                 self.meant.obstacle = Some(SEASON);
@@ -339,7 +339,7 @@ impl Reader {
     }
 }
 
-const SEASON: &str = "it is part of a season ticket, whose other events decide too";
+const SEASON: &str = "it is part of a season ticket, so its sales depend on other events";
 
 fn is_season(service: &Service) -> bool {
     use Service::{BuySeason, PaySeason};

@@ -35,20 +35,20 @@ pub fn of_night(study: &Study, number: usize) -> Vec<String> {
             .and(real.sold_99_percent_ms)
             .is_some()
     {
-        says.push("It would have sold out about as fast, as far as the model can tell.".to_owned());
+        says.push("It would have sold out about as fast, within the model's accuracy.".to_owned());
     }
     says.extend([pair.buyers(), pair.channels(), pair.waits()].concat());
     if says.is_empty() {
         let nothing = match pair.model {
             Some(_) => "No difference is larger than the model's own error.",
-            None => "Nothing would have changed that is worth telling.",
+            None => "Nothing would have changed significantly.",
         };
         says.push(nothing.to_owned());
     }
     let all = &pair.other.all;
     if all.seats_sold_assumed > 0 {
         says.push(format!(
-            "{} of the seats sold ({}) rest on assumed purchases.",
+            "{} of the seats sold ({}) are assumed purchases.",
             percent(all.seats_sold_assumed, all.seats_sold),
             grouped(all.seats_sold_assumed)
         ));
@@ -69,13 +69,13 @@ fn of_real_night(study: &Study, real: &Figures) -> Vec<String> {
         count(all, "seat")
     ));
     says.push(format!(
-        "{} of {} lapsed.",
+        "{} of {} expired.",
         grouped(real.holds_lapsed),
         count(real.holds, "hold")
     ));
     if let Some(ms) = real.all.wait_median_ms.filter(|_| real.visitors > 0) {
         says.push(format!(
-            "{} of {} were let in, half of them within {}.",
+            "{} of {} were admitted, half of them within {}.",
             grouped(real.let_in),
             count(real.visitors, "visitor"),
             duration(ms)
@@ -89,15 +89,18 @@ pub fn of_model(study: &Study) -> Vec<String> {
     let mut says = Vec::new();
     if study.nights.len() > 1 {
         says.push(
-            "With nothing changed, the model reproduces every figure of the real night.".to_owned(),
+            "With no settings changed, the model reproduces every result of the real \
+             sale."
+                .to_owned(),
         );
     }
     if let Some(model) = &study.steered_unchanged {
         let real = &study.nights[0].night.figures;
         let after = |figures: &Figures| figures.sold_99_percent_ms.map_or("never".into(), duration);
         says.push(format!(
-            "With nothing changed but admission computed, it sells {} (really {}) and sells out after {} (really {}). \
-             That is the model's error: the sentences leave out what lies within it, and name it where it matters.",
+            "With no settings changed and admission simulated, it sells {} (real: {}) and \
+             sells out after {} (real: {}). This is the model's error. The summaries omit \
+             smaller differences, and mention the error where it matters.",
             count(model.all.seats_sold, "seat"),
             grouped(real.all.seats_sold),
             after(model),
@@ -130,7 +133,7 @@ impl Difference {
     fn instead(self, show: impl Fn(u64) -> String) -> String {
         let model = self
             .model
-            .map(|model| format!(" (unchanged, the model gives {})", show(model)));
+            .map(|model| format!(" (model baseline: {})", show(model)));
         format!(
             "instead of {}{}",
             show(self.real),
@@ -170,8 +173,14 @@ impl Pair<'_> {
         let taken =
             code.map(|code| format!(", for at least {}", money(all.money.unsigned_abs(), code)));
         vec![
-            format!("At least {} would have been sold{}.", count(all.seats_sold, "seat"), taken.unwrap_or_default()),
-            "It may have sold out all the same: the log lacks the people who were told \"sold out\".".to_owned(),
+            format!(
+                "At least {} would have been sold{}.",
+                count(all.seats_sold, "seat"),
+                taken.unwrap_or_default()
+            ),
+            "It might still have sold out: the log does not record buyers who were rejected \
+             as sold out."
+                .to_owned(),
         ]
     }
 
@@ -208,7 +217,7 @@ impl Pair<'_> {
         let free = u64::from(column.guesses.free_when_stopped);
         if found.other < found.real && free > 0 {
             says.push(format!(
-                "The operator stops the sale at the real night's time, with {} still free.",
+                "The operator stops the sale at the original time, with {} still available.",
                 count(free, "seat")
             ));
         }
@@ -225,7 +234,7 @@ impl Pair<'_> {
         } = found;
         if real == 0 {
             return vec![format!(
-                "It would have taken {}, with fees and taxes.",
+                "It would have earned {}, including fees and taxes.",
                 money(other, code)
             )];
         }
@@ -240,13 +249,13 @@ impl Pair<'_> {
             ""
         };
         let mut says = vec![format!(
-            "It would have taken {bound}{} {way} ({sign}{}), with fees and taxes.",
+            "It would have earned {bound}{} {way} ({sign}{}), including fees and taxes.",
             money(sure, code),
             percent(sure, real)
         )];
         if column.settings.prices.is_some() && other > real {
             says.push(format!(
-                "The gain is gone if these prices leave {} of the seats unsold.",
+                "The gain is lost if these prices leave {} of the seats unsold.",
                 percent(sure, other)
             ));
         }
@@ -264,12 +273,24 @@ impl Pair<'_> {
                 )
             }));
         };
-        tell(|of| of.too_late_to_pay, "buyer", "come too late to pay");
-        tell(|of| of.holds_lapsed, "hold", "lapsed");
+        tell(
+            |of| of.too_late_to_pay,
+            "buyer",
+            "missed the payment deadline",
+        );
+        tell(|of| of.holds_lapsed, "hold", "expired");
         let by_allotment = |of: &Figures| of.turned_away_by_allotment;
-        tell(by_allotment, "buyer", "been turned away by an allotment");
+        tell(
+            by_allotment,
+            "buyer",
+            "been turned away by a channel allocation",
+        );
         let by_prices = |of: &Figures| of.turned_away_by_price_list;
-        tell(by_prices, "buyer", "asked for what the price list refuses");
+        tell(
+            by_prices,
+            "buyer",
+            "requested tickets that the price list does not allow",
+        );
         let for_seats = |of: &Figures| {
             let by_rules = of.turned_away_by_allotment + of.turned_away_by_price_list;
             of.all.turned_away - by_rules - of.turned_away_otherwise
@@ -309,7 +330,7 @@ impl Pair<'_> {
         let mut tell = |of: fn(&Figures) -> Option<u64>, who: &str| {
             says.extend(self.times_differ(of).map(|found| {
                 let (other, instead) = (duration(found.other), found.instead(duration));
-                format!("{who} who got in would have waited up to {other}, {instead}.")
+                format!("{who} who were admitted would have waited up to {other}, {instead}.")
             }));
         };
         tell(|of| of.all.wait_median_ms, "Half of those");

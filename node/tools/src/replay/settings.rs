@@ -20,11 +20,11 @@ const PATIENCE_MS: u64 = 900_000;
 const TIME_MAX_S: u64 = 30 * 86_400;
 
 const KEYS: [(&str, &str); 6] = [
-    ("hold_ttl=TIME", "how long a hold lives: 600, 600s, 10m, 1h"),
-    ("pace=N", "visitors let in a minute at most"),
-    ("cap.CHANNEL=N", "most seats of a channel, or none"),
-    ("floor.CHANNEL=N", "seats kept for a channel alone"),
-    ("prices=FILE", "another price list"),
+    ("hold_ttl=TIME", "hold time, such as 600, 600s, 10m or 1h"),
+    ("pace=N", "maximum visitors admitted per minute"),
+    ("cap.CHANNEL=N", "maximum seats for a channel, or none"),
+    ("floor.CHANNEL=N", "seats reserved for a channel"),
+    ("prices=FILE", "a different price list"),
     (
         "patience=TIME",
         "how long buyers keep trying without a waiting room",
@@ -78,7 +78,7 @@ impl Wish {
         let changes = pairs.iter().map(|pair| Change::read(pair));
         let changes = changes.collect::<anyhow::Result<_>>().map_err(|why| {
             let keys = KEYS.map(|(key, what)| format!("{key} ({what})")).join("; ");
-            anyhow!("--set {typed}: {why:#}. These can be set: {keys}")
+            anyhow!("--set {typed}: {why:#}. Available settings: {keys}")
         })?;
         Ok(Wish { typed, changes })
     }
@@ -91,7 +91,7 @@ impl Wish {
             let (before, words) = change.put(&mut settings, source, real)?;
             ensure!(
                 !before,
-                "it sets one thing twice: give each night a --set of its own"
+                "a setting is given twice: use a separate --set for each scenario"
             );
             said.push(words);
         }
@@ -101,12 +101,12 @@ impl Wish {
 
 impl Change {
     fn read(pair: &str) -> anyhow::Result<Change> {
-        let (key, value) = pair.split_once('=').context("it is no KEY=VALUE")?;
+        let (key, value) = pair.split_once('=').context("expected KEY=VALUE")?;
         let (key, value) = (key.trim(), value.trim());
         let (key, channel) = key.split_once('.').unwrap_or((key, ""));
         let number = |least: u32| {
             let number = value.parse().ok().filter(|number| *number >= least);
-            number.with_context(|| format!("{value:?} is no whole number from {least} on"))
+            number.with_context(|| format!("{value:?} is not a whole number of at least {least}"))
         };
         Ok(match (key, channel) {
             ("hold_ttl" | "hold_ttl_s", "") => Change::HoldTtl(time_ms(value, 1)?),
@@ -117,7 +117,7 @@ impl Change {
             ("cap", _) if value == "none" => Change::Cap(channel.into(), u32::MAX),
             ("cap", _) => Change::Cap(channel.into(), number(0)?),
             ("floor", _) => Change::Floor(channel.into(), number(0)?),
-            _ => bail!("there is no such setting"),
+            _ => bail!("unknown setting"),
         })
     }
 
@@ -135,10 +135,16 @@ impl Change {
                 format!("holds of {}", duration((*ms).into())),
             ),
             Change::Pace(per_minute) => {
-                ensure!(has_room, "nobody came through a waiting room here");
+                ensure!(
+                    has_room,
+                    "pace does not apply, because no visitors came through a waiting room"
+                );
                 (
                     settings.per_minute.replace(*per_minute).is_some(),
-                    format!("up to {} let in a minute", grouped((*per_minute).into())),
+                    format!(
+                        "up to {} admitted per minute",
+                        grouped((*per_minute).into())
+                    ),
                 )
             }
             Change::Cap(named, most) => {
@@ -151,7 +157,7 @@ impl Change {
             }
             Change::Floor(named, kept) => {
                 let (channel, name) = channel(source, named)?;
-                let words = format!("{} kept for {name}", count((*kept).into(), "seat"));
+                let words = format!("{} reserved for {name}", count((*kept).into(), "seat"));
                 (settings.floors.insert(channel, *kept).is_some(), words)
             }
             Change::Prices(file, text) => {
@@ -161,7 +167,10 @@ impl Change {
                 (settings.prices.replace(list).is_some(), words)
             }
             Change::Patience(ms) => {
-                ensure!(!has_room, "behind a waiting room nobody keeps trying");
+                ensure!(
+                    !has_room,
+                    "patience does not apply to an event with a waiting room"
+                );
                 (
                     settings.patience_ms.replace(*ms).is_some(),
                     format!("buyers who keep trying for {}", duration((*ms).into())),
@@ -214,8 +223,8 @@ fn time_ms(value: &str, least_s: u64) -> anyhow::Result<u32> {
     // In a replay setting, a number without a unit means seconds.
     let seconds = units::duration::seconds(value).or_else(|| value.trim().parse().ok());
     let seconds = seconds.filter(|seconds| (least_s..=TIME_MAX_S).contains(seconds));
-    let seconds =
-        seconds.with_context(|| format!("{value:?} is no time from {least_s} s to 30 days"))?;
+    let seconds = seconds
+        .with_context(|| format!("{value:?} is not a duration between {least_s} s and 30 days"))?;
     Ok(seconds as u32 * 1000)
 }
 
@@ -231,7 +240,7 @@ fn channel(source: &Source, named: &str) -> anyhow::Result<(u16, String)> {
     }
     let all = source.channels.iter();
     let all = listed(all.map(|(number, names)| format!("{number} ({})", names.join(", "))));
-    bail!("{named:?} names no single channel; there are {all}")
+    bail!("{named:?} does not match exactly one channel. Choose from {all}")
 }
 
 fn read_prices(file: &Path) -> anyhow::Result<String> {
@@ -239,7 +248,7 @@ fn read_prices(file: &Path) -> anyhow::Result<String> {
     let found = std::fs::metadata(file).with_context(cannot)?;
     ensure!(
         found.is_file() && found.len() <= prices::BYTES_MAX as u64,
-        "a price list is a file of at most 1 MiB"
+        "the price list must be a file of at most 1 MiB"
     );
     let bytes = std::fs::read(file).with_context(cannot)?;
     let text = price_list::text(&bytes).map_err(|problem| anyhow!(problem.detail))?;

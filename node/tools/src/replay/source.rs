@@ -49,7 +49,7 @@ pub fn read(from: &str, event: Option<u64>) -> anyhow::Result<Source> {
         let end = starts.last().map(|start| start.end);
         let start = starts.iter().find(|start| Some(start.end) == end);
         let start =
-            start.with_context(|| format!("the backup has no beginning of group {group}"))?;
+            start.with_context(|| format!("the backup has no starting point for group {group}"))?;
         let snapshot = backup.snapshot(group, start)?;
         let items = backup.items(group, start.first()..history.end())?;
         Ok((snapshot.map(|snapshot| snapshot.state), items))
@@ -73,12 +73,12 @@ fn choose(map: &Map, wanted: Option<u64>) -> anyhow::Result<&SaleEntry> {
     if let Some(event) = wanted.map_or(only, |id| map.sales.get(&id)) {
         return Ok(event);
     }
-    ensure!(!map.sales.is_empty(), "the backup has no event");
+    ensure!(!map.sales.is_empty(), "the backup contains no events");
     let events = map.sales.values().rev();
     let events = listed(events.map(|one| format!("{} ({})", one.sale_id, printable(&one.name))));
     match wanted {
         Some(id) => bail!("the backup has no event {id}; it has {events}"),
-        None => bail!("name an event with --event: the backup has {events}"),
+        None => bail!("choose an event with --event: the backup has {events}"),
     }
 }
 
@@ -95,11 +95,11 @@ pub fn follow<Items: Iterator<Item = anyhow::Result<Item>>>(
         .context("the backup of its group does not have it yet")?;
     ensure!(
         stay.fenced_by == 0,
-        "the backup ends while it is being moved: try again when the move has ended"
+        "the backup ends while it is being moved: try again when the move has finished"
     );
     ensure!(
         stay.digests > 0,
-        "the backup has no digest yet to compare with: try again when the sale is at rest"
+        "the backup has no digest to compare with yet: try again when the sale is idle"
     );
     // A sale's digest runs on through its moves, so the last group's digests cover the earlier stays.
     proof.commands_unchecked = stay.commands - stay.commands_checked;
@@ -127,8 +127,8 @@ pub fn follow<Items: Iterator<Item = anyhow::Result<Item>>>(
                 ));
             }
             Origin::Midway => bail!(
-                "its on-sale had begun when the backup began, or went on after a hole, and a snapshot does not tell what \
-                 people did"
+                "its on-sale had begun before the backup started, or continued after a gap \
+                 in the backup. A snapshot does not record what buyers did."
             ),
             Origin::Move => {}
         }
@@ -137,7 +137,8 @@ pub fn follow<Items: Iterator<Item = anyhow::Result<Item>>>(
             if let Some(at) = stays.iter().position(|earlier| earlier.fenced_by == by) {
                 break stays.swap_remove(at);
             }
-            let gone = "it was moved, and the backup does not have its time in the group that it came from";
+            let gone =
+                "it was moved, and the backup does not have its history from the previous group";
             stays.extend(read(unread.next().context(gone)?)?.0);
         };
     }
@@ -167,8 +168,8 @@ fn read_group(
                 let reached = witness.digest()?;
                 ensure!(
                     reached == digest,
-                    "the digests DIFFER behind entry {index} of group {group}: the cluster recorded {digest:016x}, the replay \
-                     reached {reached:016x}"
+                    "the digests DIFFER after entry {index} of group {group}: the cluster \
+                     recorded {digest:016x}, but the replay computed {reached:016x}"
                 );
                 if sieve.note_digest() {
                     (proof.last_digest, proof.last_digest_index) =

@@ -76,7 +76,7 @@ impl Study {
             lacks_demand: real.intentions.lacks_demand,
             nights: vec![Column {
                 set: String::new(),
-                title: "The real night".to_owned(),
+                title: "The real sale".to_owned(),
                 says: Vec::new(),
                 guesses: Guesses::default(),
                 night: real.night.clone(),
@@ -115,7 +115,8 @@ impl Study {
         let (found, known) = (control.night.figures.known(), &real.night.figures);
         ensure!(
             found == *known,
-            "the model does not reproduce this night, so it cannot tell of others. Unchanged it gives {}, and the log {}",
+            "cannot simulate scenarios, because the model does not reproduce the real \
+             sale. With no settings changed the model gives {}, but the log gives {}",
             serde_json::to_string(&found)?,
             serde_json::to_string(known)?
         );
@@ -173,7 +174,8 @@ fn other_night(
 
 fn digests_sentence(proof: &Proof) -> String {
     let equal = format!(
-        "Digests equal: {} replayed, and all digests that the cluster recorded were reached ({}, the last {} behind entry {}).",
+        "Digests equal: {} replayed, matching every digest that the cluster recorded ({} in \
+         total; the last is {}, after entry {}).",
         count(proof.commands as u64, "command"),
         grouped(proof.digests_equal),
         proof.last_digest,

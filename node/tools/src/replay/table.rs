@@ -27,7 +27,7 @@ pub fn rows(study: &Study) -> Vec<Row> {
     };
     table.count("Seats sold", |of| of.all.seats_sold);
     table.part("assumed purchases", |of| of.all.seats_sold_assumed);
-    table.money("Money with fees and taxes", false, |of| of.all.money);
+    table.money("Revenue with fees and taxes", false, |of| of.all.money);
     if table.any(|of| of.all.money_assumed != 0) {
         table.money("assumed purchases", true, |of| of.all.money_assumed);
     }
@@ -35,16 +35,16 @@ pub fn rows(study: &Study) -> Vec<Row> {
     table.time("Sold out (99 %) after", false, |of| of.sold_99_percent_ms);
     table.time("Last seat sold after", false, |of| of.sold_out_ms);
     table.count("Holds", |of| of.holds);
-    table.count("Holds lapsed", |of| of.holds_lapsed);
-    table.part("buyer came too late to pay", |of| of.too_late_to_pay);
+    table.count("Holds expired", |of| of.holds_lapsed);
+    table.part("payment was too late", |of| of.too_late_to_pay);
     table.count("Buyers turned away", |of| of.all.turned_away);
     table.part("assumed", |of| of.all.turned_away_assumed);
-    table.part("by an allotment", |of| of.turned_away_by_allotment);
+    table.part("by a channel allocation", |of| of.turned_away_by_allotment);
     table.part("by the price list", |of| of.turned_away_by_price_list);
     table.part("by a pause or a limit", |of| of.turned_away_otherwise);
     if table.any(|of| of.visitors > 0) {
-        table.count("Visitors let in", |of| of.let_in);
-        table.count("Visitors never let in", |of| of.visitors - of.let_in);
+        table.count("Visitors admitted", |of| of.let_in);
+        table.count("Visitors never admitted", |of| of.visitors - of.let_in);
     }
     table.time("Wait, median", false, |of| of.all.wait_median_ms);
     table.time("Wait, 90th percentile", false, |of| of.all.wait_p90_ms);
@@ -70,7 +70,7 @@ impl Table<'_> {
             cells: Vec::new(),
         });
         self.add("seats sold", true, |of| grouped(share(of).seats_sold));
-        self.money("money", true, |of| share(of).money);
+        self.money("revenue", true, |of| share(of).money);
         self.add("turned away", true, |of| grouped(share(of).turned_away));
         self.time("wait, median", true, |of| share(of).wait_median_ms);
         self.time("wait, 90th percentile", true, |of| share(of).wait_p90_ms);

@@ -204,7 +204,7 @@ fn a_log_that_does_not_lead_to_the_recorded_digests_is_refused() {
     let refusal = |items| source_of(items).err().expect("is refused").to_string();
     let mut shorter = items.clone();
     shorter.remove(100);
-    assert!(refusal(shorter).contains("digests DIFFER behind entry 256"));
+    assert!(refusal(shorter).contains("digests DIFFER after entry 256"));
     let mut bare = items.clone();
     bare.retain(|item| matches!(item, Item::Entry { .. }));
     assert!(refusal(bare).contains("no digest"));
@@ -243,7 +243,7 @@ fn bad_settings_are_refused_with_their_cause() {
     ] {
         let said = Wish::read(typed).unwrap_err().to_string();
         assert!(
-            said.contains("These can be set: hold_ttl=TIME"),
+            said.contains("Available settings: hold_ttl=TIME"),
             "{typed}: {said}"
         );
     }
@@ -253,8 +253,8 @@ fn bad_settings_are_refused_with_their_cause() {
     let source = Evening::pass(Terms { seats: 300, ..RUSH }).source();
     for (typed, cause) in [
         ("pace=100", "waiting room"),
-        ("cap.Nobody=5", "there are 1 (Web), 2 (Corner"),
-        ("floor.1=301", "must fit into the house"),
+        ("cap.Nobody=5", "Choose from 1 (Web), 2 (Corner"),
+        ("floor.1=301", "must not exceed the venue's capacity"),
         ("floor.1=20,cap.web=10", "above its cap"),
         ("hold_ttl=5,hold_ttl=6", "twice"),
         (&format!("prices={}", file.display()), "sold in EUR"),

@@ -140,7 +140,10 @@ pub fn play(
         world.guesses.free_when_stopped = world.sale.free_to_admit();
     }
     let broken = domain::invariants::check_cheap(&world.sale);
-    ensure!(broken.is_none(), "the sale broke: {broken:?}");
+    ensure!(
+        broken.is_none(),
+        "the sale violates its invariants: {broken:?}"
+    );
     Ok(Played {
         night: world.tally.finish(&world.sale),
         guesses: world.guesses,
@@ -240,9 +243,12 @@ impl World<'_> {
         };
         match self.apply(request) {
             Outcome::Rejected(Rejection::RulesInvalid) if is_changed => bail!(
-                "the event refuses these rules: no floor may be above its cap, and all floors together must fit into the house"
+                "these allocations are not valid: no floor may be above its cap, and the \
+                 floors together must not exceed the venue's capacity"
             ),
-            Outcome::Rejected(why) if is_changed => bail!("the event refuses it: {why:?}"),
+            Outcome::Rejected(why) if is_changed => {
+                bail!("the event rejects this setting: {why:?}")
+            }
             outcome => Ok(outcome),
         }
     }

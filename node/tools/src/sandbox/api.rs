@@ -106,7 +106,7 @@ pub async fn switch(
         return refused;
     }
     if let Some(name) = switches.fault() {
-        let why = format!("{name} is a share from 0 to 1");
+        let why = format!("{name} must be between 0 and 1");
         return HttpResponse::BadRequest().json(json!({ "detail": why }));
     }
     desk.books().switches = *switches;

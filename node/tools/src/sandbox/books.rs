@@ -24,9 +24,9 @@ pub struct Books {
 /// Why a page takes no money.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum NotTaken {
-    #[error("This order is paid.")]
+    #[error("This order has already been paid.")]
     Paid,
-    #[error("The time to pay is over. No money was taken.")]
+    #[error("This payment has expired. You have not been charged.")]
     Over,
 }
 

@@ -43,7 +43,8 @@ impl Target {
         let net: Arc<dyn Net> = match scheme {
             "http" => Arc::new(Tcp),
             "https" => {
-                let authority = authority.context("needs --authority, like certs/nodes.pem")?;
+                let authority = authority
+                    .context("an https:// URL requires --ca-cert, such as certs/nodes.pem")?;
                 let client = tls::Client::new(Arc::new(Tcp), authority, None);
                 Arc::new(
                     client
@@ -51,11 +52,11 @@ impl Target {
                         .for_http_1(),
                 )
             }
-            _ => bail!("must begin with http:// or https://"),
+            _ => bail!("the URL must begin with http:// or https://"),
         };
-        let (address, path) = rest.split_once('/').context("has no path")?;
+        let (address, path) = rest.split_once('/').context("the URL has no path")?;
         if !address.contains(':') {
-            bail!("needs a port, like {scheme}://{address}:7200/{path}");
+            bail!("the URL needs a port, such as {scheme}://{address}:7200/{path}");
         }
         Ok(Target {
             net,

@@ -24,7 +24,7 @@ fn read(request: &HttpRequest, desk: &Desk) -> Result<Ask, HttpResponse> {
     Ask::from_query(request.query_string(), desk.key.secret()).map_err(|fault| {
         told(
             StatusCode::BAD_REQUEST,
-            "This is no payment",
+            "Invalid payment link",
             &fault.to_string(),
             None,
         )
@@ -57,7 +57,7 @@ pub async fn show(request: HttpRequest, desk: Data<Desk>) -> HttpResponse {
         rows += &row(&name, &value);
     }
     let form = "<form method=\"post\"><button name=\"do\" value=\"pay\">Pay</button>\
-                <button name=\"do\" value=\"give-up\" class=\"quiet\">Give up</button></form>";
+                <button name=\"do\" value=\"give-up\" class=\"quiet\">Cancel</button></form>";
     page(
         StatusCode::OK,
         &price(&ask),
@@ -72,10 +72,10 @@ pub async fn pay(request: HttpRequest, desk: Data<Desk>, pressed: String) -> Htt
     };
     let gives_up = pressed == GIVE_UP;
     if !gives_up && pressed != PAY {
-        let why = format!("Post {PAY} or {GIVE_UP}.");
+        let why = format!("The request body must be {PAY} or {GIVE_UP}.");
         return told(
             StatusCode::BAD_REQUEST,
-            "Nothing was paid",
+            "Payment not made",
             &why,
             Some(&ask),
         );
@@ -88,7 +88,7 @@ pub async fn pay(request: HttpRequest, desk: Data<Desk>, pressed: String) -> Htt
         Ok(standing) => standing,
         Err(why) => {
             let why = why.to_string();
-            return told(StatusCode::CONFLICT, "Nothing was paid", &why, Some(&ask));
+            return told(StatusCode::CONFLICT, "Payment not made", &why, Some(&ask));
         }
     };
     let way: Way = desk.books().way();
@@ -99,7 +99,12 @@ pub async fn pay(request: HttpRequest, desk: Data<Desk>, pressed: String) -> Htt
             .finish();
     }
     match gives_up {
-        true => told(StatusCode::OK, "Given up", "No money was taken.", None),
+        true => told(
+            StatusCode::OK,
+            "Payment cancelled",
+            "You have not been charged.",
+            None,
+        ),
         false => told(
             StatusCode::OK,
             "Paid",

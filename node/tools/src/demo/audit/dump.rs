@@ -39,18 +39,18 @@ pub struct Held {
 
 #[derive(Debug, thiserror::Error)]
 pub enum Unreadable {
-    #[error("the snapshot of node {node} is no SaleSnapshot: {source}")]
+    #[error("cannot decode the snapshot of node {node}: {source}")]
     Envelope {
         node: u64,
         source: prost::DecodeError,
     },
-    #[error("the snapshot of node {node} has no contents")]
+    #[error("the snapshot of node {node} is empty")]
     Empty { node: u64 },
     #[error("the sale is frozen on node {node}: {why}")]
     Frozen { node: u64, why: String },
-    #[error("the orders of node {node} are damaged at byte {at}")]
+    #[error("the orders of node {node} are corrupt at byte {at}")]
     Orders { node: u64, at: usize },
-    #[error("the prices of node {node} are damaged")]
+    #[error("the prices of node {node} are corrupt")]
     Prices { node: u64 },
 }
 

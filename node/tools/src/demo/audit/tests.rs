@@ -123,7 +123,7 @@ fn a_seat_sold_twice_is_found() {
     assert_eq!(findings.oversold, 1);
     assert_eq!(findings.lost_orders, 1);
     assert!(
-        findings.faults[0].contains("told to buyers"),
+        findings.faults[0].contains("confirmed to buyers"),
         "{findings:?}"
     );
 }
@@ -148,7 +148,7 @@ fn lost_and_changed_orders_are_found() {
     let findings = audit(&told, &[sound, broken], &standing());
     assert_eq!((findings.oversold, findings.lost_orders), (0, 2));
     assert!(
-        findings.faults[0].contains("other seats on node 2"),
+        findings.faults[0].contains("different seats on node 2"),
         "{findings:?}"
     );
     assert!(

@@ -66,7 +66,7 @@ impl Evening {
             .map(|replica| takings::compare(&replica, &statement, hold_ttl_ms));
         let wrong =
             |takings: &Takings| takings.paid_without_ticket + takings.ticket_without_payment;
-        eprintln!("  Some tickets come back, and two gates open ...");
+        eprintln!("  Refunding some tickets and checking in at two gates ...");
         let mut doors =
             doors::open(&self.kept, &replicas[0].orders, self.sale.kinds.is_some()).await?;
         let later = self.replicas().await?;

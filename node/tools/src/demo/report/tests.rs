@@ -75,42 +75,42 @@ fn report() -> Report {
 #[test]
 fn the_report_reads_like_a_box_office() {
     let text = "
-  S O L D   O U T    The Bowl
+  SOLD OUT    The Bowl
 
-    seats                     20,000 of 20,000 sold in 26.3 s, 760 a second
-    waiting room              100,000 came, 11,200 were let in, 1,100 of them never used their pass
-    of the pace allowed       81 % was used
-    orders                    7,400 of parties, 144 of latecomers, who take the last single places
-    parties                   9,100 served; 450 let go of their seats, 712 never paid, 31 found nothing
+    seats                     20,000 of 20,000 sold in 26.3 s (760 per second)
+    waiting room              100,000 joined, 11,200 admitted, of whom 1,100 did not show up
+    admission rate            81% of the limit
+    orders                    7,400 in the main sale, 144 for the last single seats
+    buyers                    9,100 served; 450 released their seats, 712 never paid, 31 found no seats
     holds                     8,900 placed
-    refusals                  1,402: 1,300 somebody was quicker, 100 too few side by side, 2 nothing of the kind left
-    groups seated apart       9, each had agreed to it
-    orphan seats              14 single seats were left between parties
-    a hold took               p50 2.3 ms, p99 9.9 ms, the longest 2,201 ms
-    nodes killed              1; the longest silence between two acknowledged writes was 2,140 ms
-    calls repeated            88 after trouble, 40 of unknown outcome
-    impatient buyers          301 pressed the button twice, and were told the same twice
+    requests rejected         1,402: 1,300 seat taken, 100 no adjacent seats, 2 category sold out
+    groups seated apart       9, all with the buyer's consent
+    orphan seats              14 single seats were left between groups
+    hold latency              p50 2.3 ms, p99 9.9 ms, max 2,201 ms
+    nodes killed              1; the longest pause in sales was 2,140 ms
+    requests retried          88 after an error, 40 with an unknown outcome
+    duplicate requests        301 sent, each got the original response
 
-  The night earned 1,234,567.50 EUR with 7,544 orders, fees included
+  Revenue: 1,234,567.50 EUR from 7,544 orders, including fees
 
-    tickets issued            20,000; 41 payments came late, 3 of them were refunded
+    tickets issued            20,000; 41 payments arrived late, of which 3 were refunded
     Stalls                    channel 1: 1,200 tickets, 114,000.00; channel 2: 1,200 tickets, 57,000.00
-    afterwards                0 tickets were returned, 0 exchanged
-    at two gates at once      0 entered; 0 second showings and dead codes were refused
+    after the sale            0 tickets refunded, 0 exchanged
+    check-in at two gates     0 admitted; 0 duplicate or voided tickets rejected
 
-  Audit of 3 replicas against what buyers were told
+  Audit: 3 replicas compared with the confirmations that buyers received
 
-    oversold                  0
-    acknowledged orders lost  0
-    replicas                  agree at index 12,345, digest 0000000000abcdef
-    books out of balance by   0.00 EUR
+    seats sold twice          0
+    confirmed orders lost     0
+    replicas                  agree at log index 12,345, digest 0000000000abcdef
+    ledger imbalance          0.00 EUR
     paid without a ticket     0
     tickets without payment   0
-    wrong entries             0
-    statement differs         0 times; of 0 faults planted in a copy, 0 were overlooked
-    joins lost                0
-    passes spent twice        0
-    let in out of sequence    0, by the published evidence, computed anew
+    check-in errors           0
+    payment reconciliation    0 mismatches (self-test: 0 errors injected, 0 missed)
+    queue positions lost      0
+    queue passes overspent    0
+    admitted out of order     0, verified from the draw evidence
 ";
     assert_eq!(report().text(), text);
     assert_eq!(report().broken_claims(), Vec::<String>::new());

@@ -265,13 +265,13 @@ impl Crowd {
             let again = self.shop.confirm(hold, order).await?;
             ensure!(
                 again == bought,
-                "one key, two answers: {bought:?}, {again:?}"
+                "one idempotency key got two different responses: {bought:?}, {again:?}"
             );
         }
         let is_other = bought
             .as_ref()
             .is_ok_and(|bought| bought.seats != held.seats);
-        ensure!(!is_other, "other seats were sold than held");
+        ensure!(!is_other, "the seats sold differ from the seats held");
         Ok(bought.is_ok())
     }
 
@@ -288,7 +288,7 @@ impl Crowd {
         };
         ensure!(
             begun.amount == held.total,
-            "the provider is to take {}, not {}",
+            "the payment amount is {}, expected {}",
             begun.amount,
             held.total
         );
@@ -297,7 +297,10 @@ impl Crowd {
             let is_same = again
                 .as_ref()
                 .is_ok_and(|it| it.started_at_ms == begun.started_at_ms);
-            ensure!(is_same, "one key, two payments: {begun:?}, {again:?}");
+            ensure!(
+                is_same,
+                "one idempotency key started two payments: {begun:?}, {again:?}"
+            );
         }
         meanwhile.await?;
         if !begun.url.is_empty() {
@@ -326,7 +329,7 @@ impl Crowd {
         let cancelled = self.shop.cancel(order).await?;
         ensure!(
             cancelled.is_ok(),
-            "a cancellation is refused: {cancelled:?}"
+            "a cancellation was rejected: {cancelled:?}"
         );
         self.tally().cancelled.insert(order);
         Ok(())

@@ -79,8 +79,11 @@ impl Findings {
         found.compare(tally, replicas);
         for (count, what) in [
             (found.partly_sold, "orders differ between the events"),
-            (found.against_the_answer, "orders contradict their answer"),
-            (found.mispriced, "orders cost another total than was quoted"),
+            (
+                found.against_the_answer,
+                "orders contradict the response to the buyer",
+            ),
+            (found.mispriced, "order totals differ from the quote"),
             ((seats - found.seats_sold) as usize, "seats are not sold"),
         ] {
             if count > 0 {
@@ -94,25 +97,37 @@ impl Findings {
     pub fn with(mut self, room: &Admissions, night: Night) -> Findings {
         let doors = &night.doors;
         for (count, what) in [
-            (room.out_of_sequence, "visitors were let in out of sequence"),
-            (u64::from(!room.is_proved), "evidence is not true"),
-            (room.join_lost, "visitors lost their place"),
-            (room.passes_spent_twice, "passes were spent twice"),
-            (night.paid_without_ticket, "buyers paid and got nothing"),
+            (room.out_of_sequence, "visitors were admitted out of order"),
+            (u64::from(!room.is_proved), "draw evidence file is invalid"),
+            (room.join_lost, "visitors lost their queue position"),
+            (
+                room.passes_spent_twice,
+                "queue passes were used beyond their ticket limit",
+            ),
+            (
+                night.paid_without_ticket,
+                "buyers paid but received no ticket",
+            ),
             (night.ticket_without_payment, "season tickets were not paid"),
-            (night.wrong_refunds, "payments did not go back exactly once"),
+            (
+                night.wrong_refunds,
+                "payments were not refunded exactly once",
+            ),
             (
                 night.ledger_imbalance.unsigned_abs(),
-                "minor units are missing or extra in the books",
+                "minor units are missing or extra in the ledger",
             ),
-            (doors.wrong_entries, "tickets entered wrongly or not at all"),
+            (
+                doors.wrong_entries,
+                "tickets were wrongly accepted or rejected at check-in",
+            ),
             (
                 doors.recon_mismatches,
-                "differences to the provider's statement",
+                "mismatches with the provider's statement",
             ),
             (
                 doors.recon_overlooked,
-                "planted differences were overlooked",
+                "injected errors were missed by reconciliation",
             ),
         ] {
             if count > 0 {
@@ -214,30 +229,30 @@ impl Findings {
         format!(
             "
   Box office
-    {visitors} visitors came, {admitted} were let in
+    {visitors} visitors joined, {admitted} admitted
     {seats_sold} of {seats} seats sold in each of {events} events, as {season_tickets} season tickets
-    {refused} purchases refused, {cancelled} cancelled, {walked_away} buyers walked away, {pressed_twice} pressed twice
-    {tickets_issued} tickets issued, {returned_tickets} taken back by the organiser
-    the provider keeps {at_provider} EUR and has sent {refunds} payments back whole
-    at the gates {entered} entered, {refused_entries} showings were refused
+    {refused} purchases rejected, {cancelled} cancelled, {walked_away} abandoned, {pressed_twice} submitted twice
+    {tickets_issued} tickets issued, {returned_tickets} refunded by the organiser
+    the provider holds {at_provider} EUR and refunded {refunds} payments in full
+    check-in: {entered} admitted, {refused_entries} scans rejected
     nodes killed: {kills}
 
   Audit of {replicas} replicas: {verdict}
     sold in some events and not in others  {partly_sold}
     seats sold twice                       {oversold}
     orders lost                            {lost_orders}
-    orders that contradict their answer    {against_the_answer}
+    orders that contradict the response    {against_the_answer}
     totals that differ from the quote      {mispriced}
-    visitors let in out of sequence        {out_of_sequence}
-    places in the room lost                {join_lost}
-    passes spent twice                     {passes_spent_twice}
+    visitors admitted out of order         {out_of_sequence}
+    queue positions lost                   {join_lost}
+    queue passes overspent                 {passes_spent_twice}
     paid without a ticket                  {paid_without_ticket}
     tickets without payment                {ticket_without_payment}
     payments not refunded exactly once     {wrong_refunds}
-    the events' books are out by           {ledger_imbalance}
-    wrong entries                          {wrong_entries}
-    differences to the statement           {recon_mismatches}
-    planted differences overlooked         {recon_overlooked} of {recon_planted}
+    ledger imbalance                       {ledger_imbalance}
+    check-in errors                        {wrong_entries}
+    payment reconciliation mismatches      {recon_mismatches}
+    injected statement errors missed       {recon_overlooked} of {recon_planted}
 "
         )
     }

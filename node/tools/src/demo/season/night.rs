@@ -178,7 +178,7 @@ pub async fn settle(api: &Api, events: &[u64]) -> anyhow::Result<()> {
         }
         ensure!(
             Instant::now() < until,
-            "the events' accounts for season tickets are out by {between}"
+            "the events' season ticket accounts are unbalanced by {between}"
         );
         sleep(STEP).await;
     }

@@ -175,7 +175,7 @@ impl Shop {
         });
         let told = told
             .await?
-            .map_err(|why| anyhow!("GetPayment is refused: {why}"))?;
+            .map_err(|why| anyhow!("cannot read a payment: {why}"))?;
         Ok(told.payment.unwrap_or_default())
     }
 
@@ -191,7 +191,7 @@ impl Shop {
         });
         let told = told
             .await?
-            .map_err(|why| anyhow!("GetTickets is refused: {why}"))?;
+            .map_err(|why| anyhow!("cannot read an order's tickets: {why}"))?;
         Ok(told.tickets.into_iter().map(|ticket| ticket.code).collect())
     }
 
@@ -224,8 +224,8 @@ impl Shop {
             };
             match judge(&status) {
                 Verdict::Rejected { why, .. } => return Ok(Err(why.reason)),
-                Verdict::Final => bail!("a call is refused: {status}"),
-                _ if Instant::now() > until => bail!("a call finds no answer: {status}"),
+                Verdict::Final => bail!("a request was rejected: {status}"),
+                _ if Instant::now() > until => bail!("a request got no response: {status}"),
                 Verdict::Later(delay) => sleep(delay).await,
                 Verdict::Unknown | Verdict::Elsewhere => sleep(PAUSE).await,
             }

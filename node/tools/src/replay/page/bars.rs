@@ -21,12 +21,12 @@ pub fn draw(study: &Study) -> String {
     });
     if let Some(code) = &study.nights[0].night.currency {
         let show = |amount| money(amount, code);
-        pictures += &picture(study, "Money with fees and taxes", show, |of| {
+        pictures += &picture(study, "Revenue with fees and taxes", show, |of| {
             let all = &of.all;
             (all.money.unsigned_abs(), all.money_assumed.unsigned_abs())
         });
     }
-    pictures += &picture(study, "Holds lapsed", grouped, |of| (of.holds_lapsed, 0));
+    pictures += &picture(study, "Holds expired", grouped, |of| (of.holds_lapsed, 0));
     pictures += &picture(study, "Buyers turned away", grouped, |of| {
         (of.all.turned_away, of.all.turned_away_assumed)
     });
@@ -49,7 +49,7 @@ pub fn draw(study: &Study) -> String {
         });
     }
     format!(
-        "<h2>Side by side</h2>\n<p class=\"note\">The pale end of a bar is assumed: the log has no such request.</p>\n\
+        "<h2>Comparison</h2>\n<p class=\"note\">The pale end of a bar shows assumed requests, which are not in the log.</p>\n\
          <div class=\"figures\">{pictures}</div>"
     )
 }

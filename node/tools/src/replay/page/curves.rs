@@ -39,7 +39,7 @@ pub fn draw(study: &Study, span_ms: u64) -> String {
     let mut pictures = picture(study, "Seats sold", span_ms, sold);
     pictures += &picture(study, "Seats on hold", span_ms, |point| point.held.into());
     if study.nights[0].night.figures.visitors > 0 {
-        pictures += &picture(study, "Visitors let in", span_ms, |point| point.let_in);
+        pictures += &picture(study, "Visitors admitted", span_ms, |point| point.let_in);
     }
     // A night that is ten times as long squeezes the real one into a corner.
     let real_ms = (rush_ms(&study.nights[0].night) * 3 / 2).max(1_000);
@@ -48,7 +48,7 @@ pub fn draw(study: &Study, span_ms: u64) -> String {
         pictures += &picture(study, &title, real_ms, sold);
     }
     format!(
-        "<h2>The course of the night</h2>\n<p class=\"legend\">{}</p>\n<div class=\"figures large\">{pictures}</div>",
+        "<h2>Sales over time</h2>\n<p class=\"legend\">{}</p>\n<div class=\"figures large\">{pictures}</div>",
         names.collect::<String>()
     )
 }
