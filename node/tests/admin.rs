@@ -1,6 +1,7 @@
 //! The operators' API as somebody else's program meets it: a real cluster, asked at any of its nodes.
 
 mod after_sale;
+mod aliases;
 mod ask;
 mod audit;
 mod backup;

@@ -328,7 +328,12 @@ pub const WORDS: &[&str] = &[
 ];
 
 pub fn corpus() -> Vec<Vec<u8>> {
-    let inputs: [(u8, &str); 36] = [
+    let inputs: [(u8, &str); 38] = [
+        (2, r#"{"hold_ttl_s":600,"hold_lifetime_max_s":7200}"#),
+        (
+            10,
+            r#"{"lobby_at":"2026-09-01","opens_at":"2026-09-02","pass_ttl_s":60,"max_active":50}"#,
+        ),
         (
             23,
             r#"{"id":"00112233445566778899aabbccddeeff","sealed":"AAAA"}"#,

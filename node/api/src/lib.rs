@@ -3,6 +3,7 @@
 //! [`requests`] are checked and become the values in [`operation`]; [`responses`] and [`problem`] go back. Their names and
 //! doc comments appear in the OpenAPI document, so a renamed type needs `#[schemars(rename)]`.
 
+pub mod aliases;
 pub mod feature_flags;
 pub mod forecast;
 pub mod gap;

@@ -5,7 +5,7 @@ use jiff::tz::TimeZone;
 
 use crate::timestamp;
 
-/// `2027-06-01T10:00:00Z (2027-06-01 12:00 here)`. What is no moment is repeated as it is.
+/// `2027-06-01T10:00:00Z (2027-06-01 12:00 local time)`. What is no moment is repeated as it is.
 pub fn repeated(text: &str) -> String {
     let Some(unix_ms) = timestamp::read(text) else {
         return text.to_owned();

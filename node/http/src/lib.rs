@@ -4,6 +4,7 @@
 //! work to the main runtime (`call`), where `onsale_admin` does it.
 
 mod after_sale;
+mod aliases;
 mod audit;
 mod box_office;
 mod call;

@@ -5,12 +5,14 @@
 mod additions;
 
 use actix_web::http::Method;
+use onsale_api::aliases::standard_route;
 use onsale_api::problem::Problem;
 use onsale_auth::role::Role;
 use schemars::SchemaGenerator;
 use schemars::generate::SchemaSettings;
 use serde_json::{Value, json};
 
+use crate::aliases;
 use crate::route_table::{About, RouteTable, Row};
 
 const SCHEMAS: &str = "/components/schemas";
@@ -37,7 +39,14 @@ pub(crate) fn document(rows: &RouteTable) -> Value {
     };
     let (mut paths, mut parts) = (json!({}), Vec::new());
     for row in rows.iter() {
-        paths[row.path][row.method.as_str().to_lowercase()] = operation(row, &mut schemas);
+        let method = row.method.as_str().to_lowercase();
+        let mut released = operation(row, &mut schemas);
+        if let Some(standard) = standard_route(row.path) {
+            paths[standard][&method] = released.clone();
+            paths[standard][&method]["operationId"] = name(&row.method, standard).into();
+            aliases::deprecate(&mut released, standard);
+        }
+        paths[row.path][&method] = released;
         parts.push(json!({ "name": row.about.part }));
     }
     parts.dedup();
@@ -72,6 +81,7 @@ pub(crate) fn document(rows: &RouteTable) -> Value {
             } },
         },
     });
+    aliases::describe_fields(&mut document["components"]["schemas"]);
     point_at_inputs(&mut document);
     document
 }
@@ -85,7 +95,7 @@ fn operation(row: &Row, schemas: &mut Schemas) -> Value {
         ..
     } = &row.about;
     let mut operation = json!({
-        "operationId": name(row),
+        "operationId": name(&row.method, row.path),
         "tags": [part],
         "summary": summary,
         "parameters": parameters(row, &mut schemas.inputs),
@@ -121,13 +131,13 @@ fn operation(row: &Row, schemas: &mut Schemas) -> Value {
 }
 
 /// Names an operation after its method and path: `get_events_by_event_id_seats`.
-fn name(row: &Row) -> String {
-    let path = row.path.strip_prefix("/v1").unwrap_or(row.path);
+fn name(method: &Method, path: &str) -> String {
+    let path = path.strip_prefix("/v1").unwrap_or(path);
     let words = path
         .replace('{', "by_")
         .replace('}', "")
         .replace(['/', '-', '.'], "_");
-    row.method.as_str().to_lowercase() + &words
+    method.as_str().to_lowercase() + &words
 }
 
 fn parameters(row: &Row, inputs: &mut SchemaGenerator) -> Vec<Value> {

@@ -127,15 +127,16 @@ async fn wrong_method(request: HttpRequest) -> HttpResponse {
     response
 }
 
-/// Counts each call, and logs each that may have changed something.
+/// Resolves aliases, counts each call, and logs each that may have changed something.
 async fn observe(
-    request: ServiceRequest,
+    mut request: ServiceRequest,
     next: Next<impl MessageBody + 'static>,
 ) -> Result<ServiceResponse<impl MessageBody>, Error> {
     // Most refusals wait for nothing. Without this, a connection that sends thousands of requests at once keeps the worker
     // from other connections and from its clock, by which it then takes them for overdue.
     tokio::task::yield_now().await;
     let begun = Instant::now();
+    crate::aliases::rewrite(&mut request);
     let traced = trace(&request);
     let mut response = crate::call::recording::close(next.call(request).await?).await;
     if let Some(traced) = &traced {

@@ -49,7 +49,7 @@ pub struct CounterOrder {
     #[serde(default)]
     name: String,
     /// The email address that receives the tickets, if the event policy enables email.
-    #[serde(default)]
+    #[serde(default, alias = "email")]
     mail: String,
     /// The seller's customer number for the buyer, used to export and erase personal data.
     #[serde(default)]
@@ -162,7 +162,7 @@ impl CounterOrder {
         let payment = PaymentReference::new(self.payment_reference.trim().as_bytes());
         let payment =
             payment.ok_or_else(|| Problem::bad_request("payment_reference: is too long"))?;
-        let mail = personal("mail", &self.mail)?;
+        let mail = personal("email", &self.mail)?;
         if !mail.is_empty() && !mail.contains('@') {
             return Err(Problem::bad_request(format!(
                 "email: {mail:?} is not a valid email address"

@@ -38,6 +38,7 @@ pub struct SubjectQuery {
     partner_id: Option<u32>,
     /// The partner's customer number for the person.
     subject: Option<String>,
+    #[serde(alias = "email")]
     mail: Option<String>,
     phone: Option<String>,
     document: Option<String>,
@@ -85,7 +86,7 @@ impl SubjectQuery {
     pub fn wanted(&self) -> Result<Wanted, Problem> {
         let ways = [
             ("subject", &self.subject, self.partner().map(Field::Subject)),
-            ("mail", &self.mail, Some(Field::Mail)),
+            ("email", &self.mail, Some(Field::Mail)),
             ("phone", &self.phone, Some(Field::PhoneTail)),
             ("document", &self.document, Some(Field::Document)),
             ("name", &self.name, Some(Field::Name)),

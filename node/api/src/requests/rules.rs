@@ -13,6 +13,8 @@ use crate::problem::Problem;
 #[serde(deny_unknown_fields, default)]
 pub struct Rules {
     pub hold_ttl_s: u32,
+    /// The maximum lifetime of a hold in seconds, including extensions.
+    #[serde(alias = "hold_lifetime_max_s")]
     pub hold_life_max_s: u32,
     /// The maximum number of seats per buyer. 0 means no limit.
     pub buyer_limit: u32,
@@ -64,7 +66,7 @@ impl Rules {
             return Err(Problem::bad_request("rules.hold_ttl_s: must be 1 or more"));
         }
         let hold_ttl_ms = milliseconds("rules.hold_ttl_s", self.hold_ttl_s)?;
-        let hold_life_max_ms = milliseconds("rules.hold_life_max_s", life_s)?;
+        let hold_life_max_ms = milliseconds("rules.hold_lifetime_max_s", life_s)?;
         within_life("rules.hold_ttl_s", self.hold_ttl_s, life_s)?;
         let mut channels = Vec::with_capacity(self.channels.len());
         for listed in self.channels {

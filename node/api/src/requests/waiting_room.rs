@@ -22,7 +22,8 @@ pub struct ArmQueue {
     /// Delays admission until a public random value is submitted after the lobby closes.
     #[serde(default)]
     pub beacon: bool,
-    #[serde(default = "pass_life_s")]
+    /// How long a pass is valid, in seconds. Defaults to 600.
+    #[serde(default = "pass_life_s", alias = "pass_ttl_s")]
     pub pass_life_s: u32,
     #[serde(default = "pass_tickets")]
     pub pass_tickets: u16,
@@ -31,6 +32,7 @@ pub struct ArmQueue {
     pub per_minute: Option<u32>,
     /// The maximum number of admitted visitors with an unused pass. Unlimited if omitted.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(alias = "max_active")]
     pub at_the_desk: Option<u32>,
     /// Admission slows down when the 99th percentile of hold latency exceeds this many milliseconds.
     #[serde(default = "hold_ms")]
@@ -98,7 +100,7 @@ impl ArmQueue {
             lobby_at_ms,
             open_at_ms,
             waits_for_beacon: beacon,
-            pass_life_ms: milliseconds("pass_life_s", pass_life_s)?,
+            pass_life_ms: milliseconds("pass_ttl_s", pass_life_s)?,
             pass_tickets,
             ceilings: Ceilings {
                 per_minute,
@@ -120,6 +122,8 @@ pub struct QueueSettings {
     pub closed: bool,
     /// The maximum number of visitors admitted per minute. Unlimited if omitted.
     pub per_minute: Option<u32>,
+    /// The maximum number of admitted visitors with an unused pass. Unlimited if omitted.
+    #[serde(alias = "max_active")]
     pub at_the_desk: Option<u32>,
     pub hold_ms: u32,
     /// The weight of each lane. Empty leaves the weights unchanged.

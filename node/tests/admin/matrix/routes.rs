@@ -1,6 +1,7 @@
 //! The HTTP routes as rows of the matrix, each with a request that succeeds.
 
 use actors::codec::snapshot;
+use onsale_api::aliases::standard_route;
 use onsale_backup::reapply::Recording;
 use onsale_http::Policy;
 use prost::Message as _;
@@ -25,6 +26,8 @@ const SCANNER: &str = r#"{"role": "scanner", "organiser": "Opera"}"#;
 struct Route {
     method: &'static str,
     path: &'static str,
+    /// The pattern that is requested: `path` or its alias.
+    requested: &'static str,
     policy: Policy,
 }
 
@@ -32,9 +35,18 @@ pub fn rows() -> impl Iterator<Item = Box<dyn Row>> {
     let route = |(method, path, policy): (String, _, _)| Route {
         method: method.leak(),
         path,
+        requested: path,
         policy,
     };
     let mut routes: Vec<_> = onsale_http::policies().into_iter().map(route).collect();
+    let alias = |route: &Route| {
+        standard_route(route.path).map(|requested| Route {
+            requested,
+            ..*route
+        })
+    };
+    let mut aliases: Vec<_> = routes.iter().filter_map(alias).collect();
+    routes.append(&mut aliases);
     // Nodes that are taken in and never start would hold up an upgrade.
     routes.sort_by_key(|route| {
         (
@@ -47,7 +59,7 @@ pub fn rows() -> impl Iterator<Item = Box<dyn Row>> {
 
 impl Row for Route {
     fn name(&self) -> String {
-        format!("{} {}", self.method, self.path)
+        format!("{} {}", self.method, self.requested)
     }
 
     fn refusal(&self, credential: &Credential) -> Option<&'static str> {
@@ -79,7 +91,7 @@ impl Row for Route {
     }
 
     fn sample<'a>(&self, house: &'a House) -> Sample<'a> {
-        let (method, path, row) = (self.method, self.filled_path(house), self.path);
+        let (method, path, row) = (self.method, self.filled_path(house), self.requested);
         let body = self.body(house, &path);
         Box::new(move |credential| {
             let mut asked = Asked::nobody(method, &path).body(&body);
@@ -154,7 +166,7 @@ impl Route {
     /// Makes what the path names.
     fn filled_path(&self, house: &House) -> String {
         let event = std::cell::LazyCell::new(|| self.event(house));
-        let parts = self.path.split('/').map(|part| match part {
+        let parts = self.requested.split('/').map(|part| match part {
             "{event_id}" => event.to_string(),
             "{destination}" => "mail".into(),
             "{order_id}" if self.path.contains("/leases/") => {
