@@ -37,6 +37,7 @@ pub struct Problem {
 
 /// What is refused outside the sale.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[cfg_attr(test, derive(clap::ValueEnum))] // Lists the variants for the test of the error reference.
 pub enum Reason {
     BadRequest,
     Unauthenticated,

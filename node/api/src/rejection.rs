@@ -98,49 +98,19 @@ pub fn phase_name(phase: Phase) -> &'static str {
 mod tests {
     use std::collections::BTreeSet;
 
-    use domain::rejection::Packed;
-
     use super::*;
 
-    /// The table of reasons on the page for partners' developers.
-    fn table() -> String {
-        let mut table = String::from("| reason | again | meaning |\n|---|---|---|\n");
-        for number in Rejection::NUMBERS {
-            // Some depend on the phase, or on how many seats are held.
-            let cases = [0, 1, 2, 3, 1 << 32].into_iter().filter_map(|a| {
-                let reason = *number;
-                Rejection::unpack(Packed {
-                    reason,
-                    a,
-                    ..Packed::default()
-                })
-            });
-            let cases: Vec<Rejection> = cases.collect();
-            let retries: BTreeSet<&str> =
-                cases.iter().map(|case| retry_name(case.retry())).collect();
-            let retries: Vec<&str> = retries.into_iter().collect();
-            let (name, about) = (name(cases[0]), cases[0].about());
-            let retries = retries.join("` or `");
-            table += &format!("| {name} | `{retries}` | {} |\n", about.sentence);
-        }
-        table
-    }
-
-    /// The table of what is wrong with a pass.
-    fn faults() -> String {
-        let mut table = String::from("| fault | meaning |\n|---|---|\n");
-        for fault in &PassFault::ALL[1..] {
-            table += &format!("| {} | {} |\n", fault_name(*fault), fault.sentence());
-        }
-        table
-    }
-
     #[test]
-    fn the_page_for_partners_has_every_reason() {
-        let page = concat!(env!("CARGO_MANIFEST_DIR"), "/../../proto/README.md");
+    fn pass_faults_are_documented() {
+        let page = concat!(
+            env!("CARGO_MANIFEST_DIR"),
+            "/../../docs/reference/errors.md"
+        );
         let page = std::fs::read_to_string(page).expect("the page is there");
-        for table in [table(), faults()] {
-            assert!(page.contains(&table), "its table should be\n{table}");
+        let (_, table) = page.split_once("| `fault` |").expect("has the table");
+        for fault in &PassFault::ALL[1..] {
+            let row = format!("| `{}` |", fault_name(*fault));
+            assert!(table.contains(&row), "errors.md lacks {row}");
         }
     }
 

@@ -3,6 +3,8 @@
 
 #[cfg(test)]
 mod additions;
+#[cfg(test)]
+mod manual;
 
 use actix_web::http::Method;
 use onsale_api::aliases::standard_route;
@@ -70,7 +72,7 @@ pub(crate) fn document(rows: &RouteTable) -> Value {
             "parameters": { "IdempotencyKey": {
                 "name": "Idempotency-Key",
                 "in": "header",
-                "description": "A UUIDv7. A command that is retried with the same key takes effect only \
+                "description": "A UUIDv7. A sale command that is retried with the same key takes effect only \
                      once.",
                 "schema": { "type": "string", "pattern": "^[0-9a-f]{8}-[0-9a-f]{4}-7[0-9a-f]{3}-[0-9a-f]{4}-[0-9a-f]{12}$" },
             } },

@@ -1,6 +1,8 @@
 //! Every bad input in each form of call, against one node: refused by name, without effect, and
 //! without harm to what comes after it on the same connection.
 
+mod documented;
+
 use std::time::Duration;
 
 use bytes::Bytes;

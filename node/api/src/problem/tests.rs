@@ -85,3 +85,20 @@ fn a_problem_survives_being_written_and_read() {
     assert_eq!(serde_json::from_str::<Problem>(&text).unwrap(), problem);
     assert!(text.contains("\"type\":\"urn:onsale:problem:no-leader\""));
 }
+
+#[test]
+fn reasons_are_documented_with_their_status() {
+    let page = concat!(
+        env!("CARGO_MANIFEST_DIR"),
+        "/../../docs/reference/errors.md"
+    );
+    let page = std::fs::read_to_string(page).unwrap();
+    for reason in <Reason as clap::ValueEnum>::value_variants() {
+        let (status, name, ..) = reason.row();
+        let (start, cell) = (format!("| `{name}` |"), format!("| {status} |"));
+        let is_listed = page
+            .lines()
+            .any(|row| row.starts_with(&start) && row.contains(&cell));
+        assert!(is_listed, "errors.md lacks {name} with status {status}");
+    }
+}
