@@ -232,7 +232,9 @@ impl AfterSaleService for AfterSale {
         mut request: Request<pb::MakeDealRequest>,
     ) -> Answer<pb::MakeDealResponse> {
         let Entrance::Partners(partners) = &self.entrance else {
-            return Err(Status::unimplemented("peers forward commands"));
+            return Err(Status::unimplemented(
+                "this method is not available on the peer port",
+            ));
         };
         let asked = request.get_mut();
         let at_provider = asked

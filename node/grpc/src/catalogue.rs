@@ -78,7 +78,10 @@ impl CatalogueService for Catalogue {
         let after = match page_token.as_str() {
             "" => 0,
             token => u64::from_str_radix(token, 16).unwrap_or_else(|_| {
-                violations.add("page_token", "is not from an answer before");
+                violations.add(
+                    "page_token",
+                    "must be empty, or the next_page_token of an earlier response",
+                );
                 0
             }),
         };
@@ -189,7 +192,8 @@ impl CatalogueService for Catalogue {
         if message.if_none_match == answer.etag && message.page_token.is_empty() {
             return Ok(Response::new(answer));
         }
-        let unreadable = |fault| status::internal(&format!("the layout is unreadable: {fault}"));
+        let unreadable =
+            |fault| status::internal(&format!("cannot read the event's seat map: {fault}"));
         let unpacked = self.seat_maps.unpacked(print, &layout);
         let unpacked = unpacked.map_err(|fault| unreadable(fault.to_string()))?;
         if message.page_bytes == 0 {
@@ -197,7 +201,7 @@ impl CatalogueService for Catalogue {
             return Ok(Response::new(answer));
         }
         let page = seat_map_page::page(&unpacked, start, message.page_bytes as usize);
-        let (page, next) = page.ok_or_else(|| unreadable("it is no seat map".into()))?;
+        let (page, next) = page.ok_or_else(|| unreadable("it is not a valid seat map".into()))?;
         answer.seat_map = Some(page);
         if let Some(Start { section, row }) = next {
             answer.next_page_token = format!("{}.{section}.{row}", answer.etag);
@@ -222,7 +226,7 @@ fn page_start(message: &GetSeatMapRequest, etag: &str) -> Result<Start, Status> 
             if !message.page_token.is_empty() {
                 violations.add(
                     "page_token",
-                    "is not from an answer before about this layout",
+                    "is not a page token for this seat map. Start again from the first page",
                 );
             }
             Start::default()

@@ -13,7 +13,9 @@ pub fn get(
     request: &Request<GetFlagsRequest>,
 ) -> Result<GetFlagsResponse, Status> {
     let Entrance::Partners(partners) = entrance else {
-        return Err(Status::unimplemented("every node knows the releases"));
+        return Err(Status::unimplemented(
+            "this method is not available on the peer port",
+        ));
     };
     let (caller, asked) = (partners.admitted(request)?, request.get_ref());
     let mut violations = Violations::default();

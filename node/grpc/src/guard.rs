@@ -32,12 +32,13 @@ fn admit<B>(guard: &Guard, request: &http::Request<B>, policy: Policy) -> Result
     if !caller.role.may(policy.right) {
         let (right, role) = (policy.right, caller.role);
         return Err(status::forbidden(&format!(
-            "this needs {right}, which is not for the role {role}"
+            "this call requires the permission {right}, which the role {role} does not have"
         )));
     }
     if policy.scope == Scope::Cluster && caller.organiser.is_some() {
         return Err(status::forbidden(
-            "this rpc serves events of all organisers, and this key is for one: use the unary calls",
+            "this method covers all organisers, but the API key is limited to one. Use the \
+             unary methods instead",
         ));
     }
     shedder.admit(policy.class).map_err(status::shed)?;

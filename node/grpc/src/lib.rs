@@ -139,7 +139,7 @@ impl Partners {
     /// Returns the partner that the guard has let in.
     fn caller<T>(&self, request: &Request<T>) -> Result<Caller, Status> {
         let caller = request.extensions().get().cloned();
-        caller.ok_or_else(|| status::internal("the call has passed no guard"))
+        caller.ok_or_else(|| status::internal("internal error: the request was not authenticated"))
     }
 
     /// The partner that calls, if it may call once more at this moment.
@@ -225,7 +225,7 @@ impl Entrance {
                         bound: Bound::default(),
                     })
                 })
-                .ok_or_else(|| Status::unauthenticated("the peer names no partner")),
+                .ok_or_else(|| Status::unauthenticated("the forwarded request has no partner ID")),
         }
     }
 

@@ -61,7 +61,7 @@ pub async fn serve<S>(
     let mut incoming = Box::pin(incoming.take_until(down(partners)));
     while let Some(accepted) = incoming.next().await {
         let Ok(io) = accepted.inspect_err(
-            |error| tracing::debug!(target: LOG_TARGET, %error, "a partner's connection was not accepted"),
+            |error| tracing::debug!(target: LOG_TARGET, %error, "cannot accept a partner's connection"),
         ) else {
             continue;
         };

@@ -132,7 +132,8 @@ impl RpcMetrics {
     pub fn new(registry: &Registry) -> prometheus::Result<RpcMetrics> {
         let seconds = register_histogram_vec_with_registry!(
             "onsale_rpc_seconds",
-            "Time from a call's headers to the answer's, in seconds. Streams count until they are open.",
+            "Time from request headers to response headers, in seconds. For streams, this \
+             is the time to open.",
             &["method"],
             SECONDS.to_vec(),
             registry
@@ -153,7 +154,7 @@ impl RpcMetrics {
         Ok(RpcMetrics {
             requests: register_int_counter_vec_with_registry!(
                 "onsale_rpc_requests_total",
-                "Calls and streams of partners that have ended.",
+                "Completed partner calls and streams.",
                 &["method", "code"],
                 registry
             )?,
@@ -168,7 +169,7 @@ impl RpcMetrics {
             in_flight: labels.map(|label| in_flight.with_label_values(&[label])),
             connections: register_int_gauge_with_registry!(
                 "onsale_rpc_connections",
-                "Open connections of partners.",
+                "Open partner connections.",
                 registry
             )?,
             session_messages: register_int_counter_with_registry!(
@@ -180,7 +181,8 @@ impl RpcMetrics {
             nested_calls: calls.with_label_values(&["nested"]),
             refused_calls: register_int_counter_with_registry!(
                 "onsale_session_refused_calls_total",
-                "Calls received in sessions and refused at once: malformed, or beyond a limit.",
+                "Session calls refused immediately because they were malformed or exceeded \
+                 a limit.",
                 registry
             )?,
         })

@@ -134,7 +134,7 @@ fn read(SaleId(event): SaleId, position: &str) -> Result<OrderMark, Status> {
             let mut violations = Violations::default();
             violations.add(
                 "position",
-                "must be as a message about this event had it, or empty",
+                "must be empty, or a position from an earlier message for this event",
             );
             let violations = violations.none(()).err().unwrap_or_default();
             Err(status::bad_request(violations))

@@ -37,10 +37,13 @@ impl Page {
         let provider = providers.find(&request.provider);
         if provider.is_none() {
             let why = match providers.names().as_slice() {
-                [] => {
-                    "no payment provider is configured: see [payment] in config/default.toml".into()
-                }
-                names => format!("there is no such provider, only {}", names.join(", ")),
+                [] => "no payment provider is configured. Ask the operator to add one under \
+                     [[payment.providers]]"
+                    .into(),
+                names => format!(
+                    "must be one of the configured providers: {}",
+                    names.join(", ")
+                ),
             };
             violations.add("provider", why);
         }
@@ -88,7 +91,8 @@ impl Page {
                 provider,
                 amount,
                 currency,
-                "the provider cannot take such an amount"
+                "cannot create a payment page: the provider does not support this amount or \
+                 currency"
             );
             String::new()
         });
@@ -119,13 +123,18 @@ fn wishes(request: &StartPaymentRequest, violations: &mut Violations) -> PageOpt
         .chars()
         .any(|letter| letter.is_control() || letter.is_whitespace())
     {
-        violations.add("return_url", "must not have blanks or control characters");
+        violations.add(
+            "return_url",
+            "must not contain spaces or control characters",
+        );
     }
     let is_long = |text: &String| text.len() > OPTION_BYTES_MAX;
     let mut texts = options.iter().flat_map(|(name, value)| [name, value]);
     if options.len() > OPTIONS_MAX || texts.any(is_long) {
-        let most =
-            format!("may be {OPTIONS_MAX}, names and values of {OPTION_BYTES_MAX} bytes each");
+        let most = format!(
+            "must have at most {OPTIONS_MAX} entries, with names and values of at most \
+                 {OPTION_BYTES_MAX} bytes each"
+        );
         violations.add("options", most);
     }
     // Sorted, so that a link is the same when it is asked for again.

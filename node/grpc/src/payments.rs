@@ -69,7 +69,9 @@ impl PaymentsService for Payments {
         request: Request<StartPaymentRequest>,
     ) -> Result<Response<StartPaymentResponse>, Status> {
         let Entrance::Partners(partners) = &self.entrance else {
-            return Err(Status::unimplemented("peers forward commands"));
+            return Err(Status::unimplemented(
+                "this method is not available on the peer port",
+            ));
         };
         let mut request = request;
         let page = Page::of(request.get_mut(), &partners.config.providers);

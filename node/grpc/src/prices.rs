@@ -111,7 +111,7 @@ fn read_quote(message: &QuoteTicketsRequest) -> Result<Asked, Vec<tonic_types::F
     for (index, line) in message.lines.iter().take(TICKETS_MAX + 1).enumerate() {
         let field = format!("lines[{index}]");
         let Some(tickets) = &line.tickets else {
-            check.add(&field, "says no tickets");
+            check.add(&field, "must specify tickets");
             continue;
         };
         let category = u16::try_from(line.category).unwrap_or_else(|_| {
@@ -129,7 +129,7 @@ fn read_quote(message: &QuoteTicketsRequest) -> Result<Asked, Vec<tonic_types::F
         }
     }
     if !(1..=TICKETS_MAX).contains(&spots.len()) {
-        check.add("lines", format!("must be 1 to {TICKETS_MAX} tickets"));
+        check.add("lines", format!("must contain 1 to {TICKETS_MAX} tickets"));
     }
     read_buyer(&message.codes, &message.member, &mut wishes, &mut check);
     wishes.trip = read_trip(message.trip.as_ref(), &mut check);

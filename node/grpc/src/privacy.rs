@@ -23,7 +23,9 @@ const LEVEL: cluster::level::Level = 2;
 
 fn partners(entrance: &Entrance) -> Result<&Partners, Status> {
     let Entrance::Partners(partners) = entrance else {
-        return Err(Status::unimplemented("peers forward commands"));
+        return Err(Status::unimplemented(
+            "this method is not available on the peer port",
+        ));
     };
     if partners.router.log_level() < LEVEL {
         return Err(status::upgrade_unfinished(LEVEL));
@@ -71,7 +73,7 @@ fn wanted(person: Option<&pb::Person>, partner: PartnerId) -> Result<Wanted, Sta
         Some(KnownBy::Document(text)) => (Field::Document, text),
         Some(KnownBy::Entry(id)) => {
             return Wanted::entry(id)
-                .ok_or_else(|| malformed("person.entry", "must be an entry's id, like 12.3"));
+                .ok_or_else(|| malformed("person.entry", "must be an entry ID, such as 12.3"));
         }
         None => return Err(malformed("person", "is missing")),
     };
@@ -116,7 +118,10 @@ impl<'a> Asked<'a> {
             .await
             .map_err(failed)?;
         if findings.is_ambiguous {
-            return Err(malformed("person.subject", "is used by several organisers"));
+            return Err(malformed(
+                "person.subject",
+                "is used by several organisers. Search by email address or entry ID instead",
+            ));
         }
         Ok(Asked {
             partners,
@@ -209,7 +214,7 @@ pub(crate) fn erasure(
     partners.admitted_to_report(request)?;
     let indexes = receipt::read(&request.get_ref().receipt);
     let indexes = indexes
-        .ok_or_else(|| malformed("receipt", "must be one that EraseSubject has returned"))?;
+        .ok_or_else(|| malformed("receipt", "must be a receipt returned by EraseSubject"))?;
     let cluster = partners.router.cluster().filter(|cluster| cluster.ready());
     let cluster = cluster.ok_or_else(|| failed(SearchFailure::NotReady))?;
     if cluster.predates_restore(&indexes) {

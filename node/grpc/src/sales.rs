@@ -68,7 +68,9 @@ impl Sales {
         }
         let layout = reads::in_time(until, replica.layout()).await?;
         let names = self.names.of(&layout, seats);
-        names.map_err(|fault| status::internal(&format!("the layout is unreadable: {fault}")))
+        names.map_err(|fault| {
+            status::internal(&format!("cannot read the event's seat map: {fault}"))
+        })
     }
 
     /// What a hold that was just placed costs. It is held all the same where that cannot be told.
@@ -118,7 +120,9 @@ impl Sales {
         request: Request<M>,
     ) -> Result<Decided<M>, Status> {
         let Entrance::Partners(partners) = &self.entrance else {
-            return Err(Status::unimplemented("peers forward commands"));
+            return Err(Status::unimplemented(
+                "this method is not available on the peer port",
+            ));
         };
         let caller = partners.admitted(&request)?;
         let deadline = deadline::of_call(request.metadata(), partners.config.timeout)?;

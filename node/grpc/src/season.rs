@@ -75,7 +75,9 @@ impl Seasons {
         others: &[u64],
     ) -> Result<Instant, Status> {
         let Entrance::Partners(partners) = &self.entrance else {
-            return Err(Status::unimplemented("peers forward commands"));
+            return Err(Status::unimplemented(
+                "this method is not available on the peer port",
+            ));
         };
         let bound = partners.caller(request)?.bound();
         let mut check = Violations::default();

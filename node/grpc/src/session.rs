@@ -258,7 +258,8 @@ impl Session {
                     room -= self.keep_out(call_id, Obstacle::Malformed(violations));
                 }
                 Some(Ok(_)) if self.says_too_much() => {
-                    let why = "came with a release to which the cluster's upgrade is not finished";
+                    let why = "uses a feature that is unavailable until the cluster's upgrade is \
+                         finished";
                     let violations = vec![FieldViolation::new("call", why)];
                     room -= self.keep_out(call_id, Obstacle::Malformed(violations));
                 }

@@ -35,8 +35,8 @@ const DISK_FULL_WAIT: Duration = Duration::from_secs(1);
 /// The delay for a payment whose provider's breaker is held open.
 pub const HELD_OFF_RETRY_MS: u32 = 5_000;
 
-const UNTRIED: &str =
-    ": this attempt was not tried, but an earlier one with the same key may stand";
+const UNTRIED: &str = ". This attempt had no effect, but an earlier one with the same idempotency key may \
+     have succeeded";
 const EARLIER_ATTEMPTS: (&str, &str) = ("earlier_attempts", "may_stand");
 
 /// What is in the way, by name.
@@ -100,26 +100,34 @@ pub fn failed(reason: FailureReason, retry_after_ms: u32) -> Status {
         FailureReason::UnknownEvent => (Code::NotFound, "there is no such event", None),
         FailureReason::Busy => (
             Code::ResourceExhausted,
-            "too many calls are waiting",
+            "too many calls are waiting. Retry after the delay",
             Some(asked.max(Duration::from_millis(1))),
         ),
         FailureReason::NoLeader => (
             Code::Unavailable,
-            "nobody leads the sale at the moment",
+            "the event currently has no leader. Retry after the delay",
             Some(asked.max(ELECTION)),
         ),
-        FailureReason::DeadlinePassed => (Code::DeadlineExceeded, "the deadline is past", None),
+        FailureReason::DeadlinePassed => (
+            Code::DeadlineExceeded,
+            "the deadline passed before the call was processed",
+            None,
+        ),
         FailureReason::SaleFrozen => (
             Code::Unavailable,
-            "the sale was frozen after a fault and is being looked at",
+            "the sale was frozen after an internal error. An operator must unfreeze it",
             Some(Duration::from_secs(30)),
         ),
         FailureReason::DiskFull => (
             Code::ResourceExhausted,
-            "the disk of the sale's leader is full",
+            "the disk of the event's leader is full. Retry after the delay",
             Some(asked.max(DISK_FULL_WAIT)),
         ),
-        FailureReason::Forbidden => (Code::PermissionDenied, "partners may not call this", None),
+        FailureReason::Forbidden => (
+            Code::PermissionDenied,
+            "partners are not allowed to make this call",
+            None,
+        ),
     };
     status(code, failure_name(reason), message, retry)
 }
@@ -127,7 +135,8 @@ pub fn failed(reason: FailureReason, retry_after_ms: u32) -> Status {
 /// The call is shed. Its key is not looked at, so the answer to a command speaks of this attempt alone, and says so.
 pub fn shed(shed: Shed) -> Status {
     let class = shed.class.name();
-    let mut message = format!("calls of the class {class} are shed for now");
+    let mut message =
+        format!("calls of the class {class} are temporarily refused by load shedding");
     let mut metadata = vec![("shed", class)];
     if shed.class >= onsale_api::shedding::Class::Holds {
         message += UNTRIED;
@@ -138,7 +147,7 @@ pub fn shed(shed: Shed) -> Status {
 
 /// An operator has opened the breaker of the provider at which a payment was to begin.
 pub fn provider_held_off(provider: &str) -> Status {
-    let message = format!("payments at {provider} are stopped for now{UNTRIED}");
+    let message = format!("payments through {provider} are temporarily suspended{UNTRIED}");
     let metadata = [("breaker", provider), EARLIER_ATTEMPTS];
     put_off(message, &metadata, HELD_OFF_RETRY_MS)
 }
@@ -163,7 +172,8 @@ pub fn unknown() -> Status {
     status(
         Code::Unknown,
         "UNKNOWN_OUTCOME",
-        "the command may still happen: retry with the same idempotency key",
+        "the outcome is unknown, and the command may still take effect. Retry with the same \
+         idempotency key",
         Some(LATER_MIN),
     )
 }
@@ -186,20 +196,20 @@ pub fn challenge_required(asked: proto::channel::v1::SessionChallenge) -> Status
     let details = ErrorDetails::with_error_info("CHALLENGE_REQUIRED", DOMAIN, metadata);
     Status::with_error_details(
         Code::FailedPrecondition,
-        "too many come like this: meet the challenge and join again",
+        "this visitor must complete a challenge. Join again with the solution",
         details,
     )
 }
 
 /// Refuses the pass of a ticket that has no codes.
 pub fn ticket_on_offer() -> Status {
-    let message = "the ticket is up for resale, and has no codes until the offer ends";
+    let message = "the ticket is listed for resale and has no codes until the offer ends";
     status(Code::FailedPrecondition, "TICKET_ON_OFFER", message, None)
 }
 
 /// Reports that the operator's program gave no signature for a pass.
 pub fn signer_failed() -> Status {
-    let message = "the pass cannot be signed at the moment; the node's log has the cause";
+    let message = "cannot sign the wallet pass. See the node's log for the cause";
     status(Code::Unavailable, "SIGNER_FAILED", message, Some(LATER))
 }
 
@@ -240,7 +250,7 @@ pub fn over_limit(over: OverLimit) -> Status {
     status(
         Code::ResourceExhausted,
         "RATE_LIMITED",
-        "too many calls per second",
+        "the rate limit was exceeded. Retry after the delay",
         Some(over.retry_after),
     )
 }
@@ -258,7 +268,8 @@ pub fn upgrade_unfinished(level: Level) -> Status {
     let details = ErrorDetails::with_error_info("UPGRADE_UNFINISHED", DOMAIN, metadata);
     let release = level::release(level);
     let why = format!(
-        "this call came with onsale {release}, and the cluster's upgrade to it is not finished"
+        "this call requires onsale {release}, and the cluster's upgrade to it is not \
+         finished. Ask the operator to finish it"
     );
     Status::with_error_details(Code::FailedPrecondition, why, details)
 }
@@ -296,7 +307,8 @@ pub fn compacted() -> Status {
     status(
         Code::OutOfRange,
         "COMPACTED",
-        "changes after that revision are no longer kept: take a snapshot and watch from its revision",
+        "changes after that revision are no longer available. Fetch a new snapshot and \
+         watch from its revision",
         None,
     )
 }
@@ -306,7 +318,7 @@ pub fn revision_ahead() -> Status {
     status(
         Code::OutOfRange,
         "REVISION_AHEAD",
-        "this replica has not reached that revision",
+        "this replica has not reached that revision. Retry after the delay",
         Some(LATER_MIN),
     )
 }
@@ -345,7 +357,9 @@ pub fn of_transport(told: &Status, bytes_max: usize) -> Option<Status> {
 fn too_large(bytes_max: usize) -> Status {
     let metadata = HashMap::from([("bytes_max".to_owned(), bytes_max.to_string())]);
     let details = ErrorDetails::with_error_info("TOO_LARGE", DOMAIN, metadata);
-    let message = format!("a message may have {bytes_max} bytes");
+    let message = format!(
+        "the message exceeds the limit of {bytes_max} bytes. Split it into smaller requests"
+    );
     Status::with_error_details(Code::InvalidArgument, message, details)
 }
 
@@ -358,7 +372,7 @@ pub fn shutting_down() -> Status {
     status(
         Code::Unavailable,
         "SHUTTING_DOWN",
-        "this node is going down: connect to another",
+        "this node is shutting down. Connect to another node",
         Some(LATER_MIN),
     )
 }

@@ -116,10 +116,13 @@ impl Tickets {
         let draws = message.draw;
         if draws && kept.len() > DRAWN_MAX {
             let mut violations = Violations::default();
-            let what = format!("is for at most {DRAWN_MAX} tickets at once: name the places");
+            let what = format!(
+                "is limited to {DRAWN_MAX} tickets per call. Select tickets with the places \
+                 field"
+            );
             violations.add("draw", what);
             return Err(violations.none(()).err().map_or_else(
-                || status::internal("refused without a reason"),
+                || status::internal("internal error: the call was rejected without a reason"),
                 status::bad_request,
             ));
         }
@@ -173,7 +176,7 @@ impl Tickets {
             };
             let names = self.names.of(&layout, &SeatRuns::One(run));
             let unreadable =
-                |fault| status::internal(&format!("the layout is unreadable: {fault}"));
+                |fault| status::internal(&format!("cannot read the event's seat map: {fault}"));
             Ok(names.map_err(unreadable)?.pop().unwrap_or_default())
         };
         (tickets

@@ -67,7 +67,9 @@ impl Admission {
     fn partners(&self) -> Result<&Partners, Status> {
         match &self.rooms.entrance {
             Entrance::Partners(partners) => Ok(partners),
-            Entrance::Peers(_) => Err(Status::unimplemented("peers forward commands")),
+            Entrance::Peers(_) => Err(Status::unimplemented(
+                "this method is not available on the peer port",
+            )),
         }
     }
 
@@ -110,7 +112,7 @@ fn one(bytes: &[u8]) -> Result<VisitorId, Status> {
 pub fn many(bytes: &[bytes::Bytes]) -> Result<Vec<VisitorId>, Status> {
     let mut violations = Violations::default();
     if !(1..=VISITORS_MAX).contains(&bytes.len()) {
-        violations.add("visitors", format!("must be 1 to {VISITORS_MAX}"));
+        violations.add("visitors", format!("must have 1 to {VISITORS_MAX} entries"));
     }
     let visitors = bytes.iter().take(VISITORS_MAX).enumerate();
     let visitors = visitors
@@ -131,7 +133,10 @@ fn party_sizes(message: &JoinManyRequest) -> Result<impl Iterator<Item = u32>, S
     let (sizes, visitors) = (&message.party_sizes, message.visitors.len());
     let mut violations = Violations::default();
     if !sizes.is_empty() && sizes.len() != visitors {
-        violations.add("party_sizes", "must be none, or one for each visitor");
+        violations.add(
+            "party_sizes",
+            "must be empty, or have one entry for each visitor",
+        );
     }
     let known = sizes.iter().copied();
     let sizes = known.chain(std::iter::repeat(1)).take(visitors);
@@ -176,7 +181,10 @@ impl AdmissionService for Admission {
             .map_err(status::over_limit)?;
         let mut violations = Violations::default();
         if message.enqueue_tokens.len() > visitors.len() {
-            violations.add("enqueue_tokens", "must be no more than the visitors");
+            violations.add(
+                "enqueue_tokens",
+                "must not have more entries than there are visitors",
+            );
         }
         violations.none(()).map_err(status::bad_request)?;
         let stamp = Stamp::of(&caller);
@@ -331,7 +339,7 @@ impl AdmissionService for Admission {
             number: place.number,
         };
         let pass = pass::sign(&partners.pass_keys.pass_keys(), &claims, now_ms)
-            .ok_or_else(|| status::internal("there is no key to sign passes with"))?;
+            .ok_or_else(|| status::internal("cannot issue a pass: no signing key is available"))?;
         Ok(Response::new(ClaimResponse {
             pass_token: pass,
             ends_ms: place.pass_ends_ms,

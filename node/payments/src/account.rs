@@ -93,7 +93,7 @@ pub enum Heard {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Failure {
     /// The request may have had its effect.
-    #[error("no usable answer: {0}")]
+    #[error("no usable response: {0}")]
     Unknown(String),
     #[error("refused: {0}")]
     Refused(String),
@@ -104,7 +104,9 @@ pub enum Failure {
 impl Terms {
     fn short_id(&self) -> Result<String, Failure> {
         let short = self.id.short();
-        short.ok_or_else(|| Failure::Refused("the event's number is too large".into()))
+        short.ok_or_else(|| {
+            Failure::Refused("the event ID is too large for this provider's order reference".into())
+        })
     }
 }
 

@@ -76,7 +76,7 @@ impl std::fmt::Display for PaymentId {
 
 /// A text that names no payment.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("no id of a payment of ours")]
+#[error("not a valid Onsale payment ID")]
 pub struct NoPaymentId;
 
 impl std::str::FromStr for PaymentId {

@@ -32,9 +32,9 @@ pub struct Ask {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum AskFault {
-    #[error("the link was changed, or signed with another secret")]
+    #[error("the link was modified or signed with a different secret")]
     Signature,
-    #[error("the link says not what is to be paid")]
+    #[error("the link has no valid payment details")]
     Unreadable,
 }
 

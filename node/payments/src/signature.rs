@@ -23,9 +23,9 @@ pub use signer::Signer;
 pub enum Fault {
     #[error("the signature is missing or cannot be read")]
     Unreadable,
-    #[error("the signature does not fit")]
+    #[error("the signature does not match")]
     Wrong,
-    #[error("the message is too old, or from the future: {by_s} s")]
+    #[error("the message's timestamp differs from this machine's clock by {by_s} s")]
     Untimely { by_s: u64 },
     #[error("the key cannot be read")]
     Key,

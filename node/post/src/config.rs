@@ -43,7 +43,8 @@ impl Config {
     }
 
     fn routes(&self) -> Result<Vec<Route>, String> {
-        let inside = Inside::read(&self.inside).map_err(|cause| format!("post.inside: {cause}"))?;
+        let inside = Inside::read(&self.inside)
+            .map_err(|cause| format!("notifications.allow_private: {cause}"))?;
         let mut names = BTreeSet::new();
         let mut routes = Vec::new();
         for config in &self.destinations {
@@ -112,7 +113,7 @@ pub struct DestinationConfig {
 impl DestinationConfig {
     fn route(&self, inside: &Inside) -> Result<Route, String> {
         if !text::is_name(&self.name, 24) {
-            return Err("name: must be 1 to 24 of a-z, 0-9, - and _".into());
+            return Err("name: must be 1 to 24 characters from a-z, 0-9, - and _".into());
         }
         if self.per_s == 0 {
             return Err("per_s: must be at least 1".into());
@@ -135,7 +136,10 @@ impl DestinationConfig {
     }
 
     fn fault(&self, key_and_cause: &str) -> String {
-        format!("post.destinations[{:?}].{key_and_cause}", self.name)
+        format!(
+            "notifications.destinations[{:?}].{key_and_cause}",
+            self.name
+        )
     }
 }
 

@@ -8,13 +8,13 @@ use crate::{Carries, Letter, Undelivered};
 pub fn encode(letter: &Letter, carries: Carries) -> Result<Vec<u8>, Undelivered> {
     if letter.id.is_empty() || letter.kind.is_empty() || letter.source.is_empty() {
         return Err(Undelivered::refused(
-            "the letter lacks an id, a kind or a source",
+            "the notification has no ID, type or source",
         ));
     }
     let time = i64::try_from(letter.at_ms)
         .ok()
         .and_then(|at_ms| Timestamp::from_millisecond(at_ms).ok())
-        .ok_or_else(|| Undelivered::refused("the letter's time is out of range"))?;
+        .ok_or_else(|| Undelivered::refused("the notification's timestamp is out of range"))?;
     let mut event = json!({
         "specversion": "1.0",
         "id": letter.id,

@@ -55,8 +55,8 @@ pub struct Guard {
 impl Guard {
     /// Judges a literal address at once. A name is judged whenever it is resolved.
     pub fn new(host: &str, port: u16, inside: &Inside) -> Result<Self, String> {
-        let name =
-            ServerName::try_from(host.to_owned()).map_err(|_| format!("{host:?} is not a host"))?;
+        let name = ServerName::try_from(host.to_owned())
+            .map_err(|_| format!("{host:?} is not a valid host name"))?;
         let guard = Self {
             host: name,
             port,
@@ -112,7 +112,7 @@ impl Guard {
         std::thread::Builder::new().spawn(move || sender.send(wanted.to_socket_addrs()))?;
         receiver
             .recv_timeout(timeout)
-            .map_err(|_| io::Error::other("the look-up of the host timed out"))?
+            .map_err(|_| io::Error::other("the DNS lookup timed out"))?
     }
 
     fn allows(&self, address: IpAddr) -> bool {
@@ -121,7 +121,7 @@ impl Guard {
 
     fn refusal(&self) -> String {
         format!(
-            "{} is inside the network and not named in post.inside",
+            "{} is not a public address. To allow it, add it to notifications.allow_private",
             self.host.to_str()
         )
     }

@@ -10,7 +10,8 @@ use crate::sms::{self, SmsService};
 use crate::smtp::{Mailbox, Security};
 use crate::{Carries, DestinationConfig};
 
-const FORMS: &str = "to: must be an address with https://, http://, smtps://, smtp:// or file:";
+const FORMS: &str =
+    "to: must be a URL that begins with https://, http://, smtps://, smtp:// or file:";
 
 /// The checked way to a destination.
 pub enum Route {
@@ -40,7 +41,7 @@ impl Route {
 fn guard(uri: &Uri, usual_port: u16, inside: &Inside) -> Result<Guard, String> {
     let authority = uri.authority().ok_or(FORMS)?;
     if authority.as_str().contains('@') {
-        return Err("to: must not contain a login".into());
+        return Err("to: must not contain a username or password".into());
     }
     let port = match authority.port_u16() {
         None if authority.as_str() == authority.host() => usual_port,
@@ -54,9 +55,13 @@ fn guard(uri: &Uri, usual_port: u16, inside: &Inside) -> Result<Guard, String> {
 fn webhook(config: &DestinationConfig, guard: Guard, uri: Uri) -> Result<Route, String> {
     if uri.scheme_str() == Some("http") {
         if !guard.is_named() {
-            return Err("to: http:// needs a host named in post.inside; use https://".into());
+            return Err(
+                "to: http:// requires a host listed in notifications.allow_private. List it, or \
+                 use https://"
+                    .into(),
+            );
         }
-        unused("http://", &[("authority", &config.authority)])?;
+        unused("http://", &[("ca_cert", &config.authority)])?;
     }
     if let Some(service) = config.service {
         return Ok(Route::Sms(service, uri, guard));
@@ -77,10 +82,10 @@ fn webhook(config: &DestinationConfig, guard: Guard, uri: Uri) -> Result<Route, 
 
 fn smtp(config: &DestinationConfig, guard: Guard, uri: &Uri) -> Result<Route, String> {
     if config.carries != Carries::Mail {
-        return Err("carries: must be \"mail\" for a mail server".into());
+        return Err("carries: must be \"email\" for an SMTP server".into());
     }
     if uri.path().len() > 1 || uri.query().is_some() {
-        return Err("to: a mail server has only a host and a port".into());
+        return Err("to: an SMTP URL must contain only a host and a port".into());
     }
     if config.user.is_empty() != config.secret.is_empty() {
         return Err("user: must be set together with secret".into());
@@ -98,15 +103,15 @@ fn smtp(config: &DestinationConfig, guard: Guard, uri: &Uri) -> Result<Route, St
 
 fn folder(config: &DestinationConfig, path: &str) -> Result<Route, String> {
     if path.is_empty() {
-        return Err("to: file: must be followed by a folder".into());
+        return Err("to: file: must be followed by a directory".into());
     }
     unused(
-        "a folder",
+        "a directory",
         &[
             ("secret", &config.secret),
             ("user", &config.user),
             ("from", &config.from),
-            ("authority", &config.authority),
+            ("ca_cert", &config.authority),
         ],
     )?;
     Ok(Route::Folder(path.into()))

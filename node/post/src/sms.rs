@@ -53,7 +53,7 @@ struct Call {
 /// Checks the keys of a destination that concern SMS services. Errors begin with the key.
 pub fn check(config: &DestinationConfig) -> Result<(), String> {
     if config.service != Some(SmsService::Aliyun) && !config.templates.is_empty() {
-        return Err("templates: has an effect only for the service \"aliyun\"".into());
+        return Err("templates: applies only to the service \"aliyun\"".into());
     }
     let Some(service) = config.service else {
         if config.country.is_empty() {
@@ -69,7 +69,7 @@ pub fn check(config: &DestinationConfig) -> Result<(), String> {
     }
     let is_plain = |byte: u8| byte.is_ascii_graphic() && !b":,".contains(&byte);
     if config.user.is_empty() || !config.user.bytes().all(is_plain) {
-        return Err("user: must be the account or the key's id at the service".into());
+        return Err("user: must be the account ID or API key ID for the SMS service".into());
     }
     for (key, value) in [("secret", &config.secret), ("from", &config.from)] {
         if value.is_empty() {
@@ -104,7 +104,9 @@ impl Sms {
 impl Adapter for Sms {
     fn deliver(&self, letter: &Letter) -> Result<Receipt, Undelivered> {
         let notice = letter.notice.as_ref();
-        let notice = notice.ok_or_else(|| Undelivered::refused("the letter is no notice"))?;
+        let notice = notice.ok_or_else(|| {
+            Undelivered::refused("the notification has no text to send as an SMS")
+        })?;
         let number = phone::international(&notice.to, &self.config.country);
         let message = Message {
             id: &letter.id,
@@ -180,7 +182,7 @@ fn failure(answer: &Answer, code: Option<&str>, is_final: bool) -> Undelivered {
     let status = answer.status.as_u16();
     let why = match code {
         Some(code) => text::excerpt(&format!("HTTP {status}, code {code}")),
-        None => format!("HTTP {status} without a code of the service"),
+        None => format!("HTTP {status} without an error code"),
     };
     answer.failure(is_final, why)
 }

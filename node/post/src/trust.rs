@@ -13,10 +13,10 @@ pub fn authorities(file: &str) -> Result<Vec<CertificateDer<'static>>, String> {
     }
     let found: Vec<_> = CertificateDer::pem_file_iter(file)
         .and_then(Iterator::collect)
-        .map_err(|error| format!("authority: {file}: {error}"))?;
+        .map_err(|error| format!("ca_cert: {file}: {error}"))?;
     let (usable, _) = RootCertStore::empty().add_parsable_certificates(found.clone());
     if usable == 0 {
-        return Err(format!("authority: {file}: has no certificate"));
+        return Err(format!("ca_cert: {file}: contains no PEM certificate"));
     }
     Ok(found)
 }

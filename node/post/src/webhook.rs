@@ -33,7 +33,9 @@ impl Webhook {
 impl Adapter for Webhook {
     fn deliver(&self, letter: &Letter) -> Result<Receipt, Undelivered> {
         if !letter.id.bytes().all(|byte| byte.is_ascii_graphic()) {
-            return Err(Undelivered::refused("the letter's id is not visible ASCII"));
+            return Err(Undelivered::refused(
+                "the notification's ID is not visible ASCII",
+            ));
         }
         let body = envelope::encode(letter, self.carries)?;
         let now_s = Timestamp::now().as_second().to_string();

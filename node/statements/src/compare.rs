@@ -71,7 +71,7 @@ pub fn compare<'a>(
             broken -= 1;
         } else if let Some(failure) = take(&mut failures, has_failed) {
             let detail = format!(
-                "our {} is done, but the money came back",
+                "our {} is recorded as complete, but the provider reversed it",
                 movement.describe()
             );
             verdicts.push(Verdict::Differs(failure, (DifferenceKind::State, detail)));
@@ -162,13 +162,13 @@ fn disagreement(ours: &Movement, row: &Row) -> Option<Fault> {
     }
     if ours.is_done == row.is_pending {
         let states = if ours.is_done {
-            "with us, but not at the provider"
+            "in our records, but not at the provider"
         } else {
-            "at the provider, but not with us"
+            "at the provider, but not in our records"
         };
         return Some((
             DifferenceKind::State,
-            format!("the {} is done {states}", row.describe()),
+            format!("the {} is complete {states}", row.describe()),
         ));
     }
     // A fee with fractions of a minor unit may be rounded either way.
@@ -179,7 +179,7 @@ fn disagreement(ours: &Movement, row: &Row) -> Option<Fault> {
         [money::round(row.fee_milli.into()), expected].map(|fee| money::show(fee, &row.currency));
     Some((
         DifferenceKind::Fee,
-        format!("the provider took {taken}, and we expected {expected}"),
+        format!("the provider charged {taken}, and we expected {expected}"),
     ))
 }
 
@@ -189,14 +189,20 @@ fn extra(order: &Order, row: &Row) -> Fault {
         .iter()
         .any(|ours| row.is(ours.kind) && ours.amount == row.amount);
     let (kind, remark) = if is_second {
-        (DifferenceKind::Twice, "in addition to the one in our books")
+        (
+            DifferenceKind::Twice,
+            "in addition to the one in our ledger",
+        )
     } else if row.is(Kind::Charge) && order.tickets == 0 {
         (
             DifferenceKind::PaymentWithoutTicket,
             "for an order without tickets",
         )
     } else {
-        (DifferenceKind::AtProviderOnly, "that the order lacks")
+        (
+            DifferenceKind::AtProviderOnly,
+            "that is not recorded for the order",
+        )
     };
     (
         kind,
@@ -213,7 +219,7 @@ fn tickets(order: &Order) -> Option<Fault> {
         return Some((
             DifferenceKind::TicketWithoutPayment,
             format!(
-                "we keep no money for the order (valid tickets: {})",
+                "no payment remains for the order (valid tickets: {})",
                 order.tickets
             ),
         ));

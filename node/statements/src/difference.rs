@@ -22,7 +22,7 @@ pub struct Difference {
     pub action: &'static str,
 }
 
-/// The kinds of fault. The crate's README defines each.
+/// The kinds of fault. docs/how-to/reconciliation.md defines each.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum DifferenceKind {
@@ -94,7 +94,7 @@ impl fmt::Display for Difference {
             subject => write!(f, "{} ({subject}): {}. ", self.kind, self.detail)?,
         }
         if let Some(proposal) = &self.proposal {
-            write!(f, "Amount and day fit {proposal}. ")?;
+            write!(f, "Possible match by amount and day: {proposal}. ")?;
         }
         f.write_str(self.action)
     }

@@ -11,8 +11,8 @@ use jiff::tz::TimeZone;
 use crate::formats::{self, Context, camt, unionpay};
 use crate::{Error, Item, Options};
 
-const UNKNOWN: &str = "the format is not known: expected a statement of Stripe, Alipay, WeChat Pay, PayPal or the \
-    sandbox with its header line, UnionPay's ZM file, or camt.053";
+const UNKNOWN: &str = "unknown format: expected a Stripe, Alipay, WeChat Pay, PayPal or sandbox statement with \
+     its header line, a UnionPay ZM file, or camt.053";
 
 /// Reads one statement as a stream and passes each finding to `emit`.
 ///
@@ -78,7 +78,8 @@ fn unzip(file: BufReader<File>, context: &mut Context<'_>) -> io::Result<()> {
     match statements[..] {
         [index] => decode(&mut archive.by_index(index)?, context),
         _ => Err(io::Error::other(format!(
-            "the archive holds {} files besides summaries: unpack it and name each statement",
+            "the archive holds {} files besides summaries. Unpack it and pass each \
+             statement separately",
             statements.len()
         ))),
     }

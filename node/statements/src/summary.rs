@@ -55,9 +55,9 @@ impl fmt::Display for Summary {
                 self.repeated,
             ),
             ("rows skipped", self.skipped),
-            ("rows that concern no order", self.unrelated),
-            ("our movements outside the period", self.outside),
-            ("refunds still awaited", self.awaited),
+            ("rows unrelated to orders", self.unrelated),
+            ("our transactions outside the period", self.outside),
+            ("pending refunds", self.awaited),
         ] {
             if count > 0 {
                 writeln!(f, "{name}: {count}")?;

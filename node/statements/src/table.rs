@@ -209,7 +209,8 @@ impl<'a> Cells<'a> {
         let id = self.get(names);
         if id.contains('\u{fffd}') {
             Err(format!(
-                "column {names}: {id:?} is in another encoding than the start of the file"
+                "column {names}: {id:?} uses a different encoding from the start of the \
+                 file"
             ))
         } else if id.contains("E+") && id.replace(',', ".").parse::<f64>().is_ok() {
             Err(format!(

@@ -172,7 +172,7 @@ fn a_missing_day_is_one_difference_and_the_edges_are_none() {
         (named(&found), summary.outside),
         (vec![("", DayMissing)], 2)
     );
-    assert!(found[0].detail.contains("2026-09-02 (our movements: 3"));
+    assert!(found[0].detail.contains("2026-09-02 (our transactions: 3"));
     let (found, _) = run(
         &files,
         &orders,
@@ -249,7 +249,7 @@ fn a_broken_row_costs_only_itself() {
     for (old, new, cause) in [
         ("5000", "\"5000", "quote"),
         (",30", "", "6 cells"),
-        ("charge", "gift", "kind"),
+        ("charge", "gift", "unknown transaction type"),
         ("ch_a", "4.2E+27", "spreadsheet"),
         ("1788264000000", "01/09/2026 12:00", "year first"),
         ("EUR", &long, "64 KiB"),

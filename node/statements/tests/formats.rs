@@ -273,7 +273,7 @@ fn unionpay_has_fixed_widths_no_year_and_short_references() {
 fn an_unreadable_file_is_refused_with_its_cause() {
     for (text, cause) in [
         ("", "empty"),
-        ("a,b\n1,2", "format is not known"),
+        ("a,b\n1,2", "unknown format"),
         ("time,kind,payment,id,currency,fee", "once: amount"),
         ("<!DOCTYPE a><a/>", "DOCTYPE"),
         ("<Document>\n<a>", "line 2: the file ends"),

@@ -26,7 +26,9 @@ impl Seasons {
         mut request: Request<pb::StartSeasonPaymentRequest>,
     ) -> Result<pb::Payment, Status> {
         let Entrance::Partners(partners) = &self.entrance else {
-            return Err(Status::unimplemented("peers forward commands"));
+            return Err(Status::unimplemented(
+                "this method is not available on the peer port",
+            ));
         };
         let mut check = Violations::default();
         let parts = check.parts(request.get_ref());
@@ -42,7 +44,7 @@ impl Seasons {
         if (parts.iter()).any(|(event, _)| is_trial(*event) != is_trial(SaleId(first))) {
             check.add(
                 "other_event_ids",
-                "must all be in test mode if the first event is, and else none",
+                "must all have the same test mode setting as the first event",
             );
         }
         check.none(()).map_err(status::bad_request)?;

@@ -82,7 +82,9 @@ pub fn refused(seen: &pb::GetSeasonResponse) -> Status {
         })?;
         Some(at_event(refusal.event_id, status::rejected(why, 0)))
     };
-    read().unwrap_or_else(|| status::internal("the refusal of a season ticket cannot be read"))
+    read().unwrap_or_else(|| {
+        status::internal("cannot decode the reason why the season ticket was rejected")
+    })
 }
 
 /// Adds to a status the event that it comes from.

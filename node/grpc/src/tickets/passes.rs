@@ -35,7 +35,7 @@ impl Tickets {
         if !google::is_issuer_id(issuer_id) {
             return Err(malformed(
                 "issuer_id",
-                "must be an issuer's number, unless the operator has set one",
+                "must be a numeric issuer ID, or empty if the operator has configured one",
             ));
         }
         let face = self
@@ -77,13 +77,15 @@ impl Tickets {
         if !apple::is_pass_type_id(pass_type_id) {
             return Err(malformed(
                 "pass_type_id",
-                "must be like pass.example.tickets, unless the operator has set one",
+                "must be a pass type ID such as pass.example.tickets, or empty if the \
+                 operator has configured one",
             ));
         }
         if !apple::is_team_id(team_id) {
             return Err(malformed(
                 "team_id",
-                "must be ten capitals or digits, unless the operator has set one",
+                "must be ten upper-case letters or digits, or empty if the operator has \
+                 configured one",
             ));
         }
         let face = self
@@ -126,7 +128,9 @@ impl Tickets {
     fn partners(&self) -> Result<&Partners, Status> {
         match &self.entrance {
             Entrance::Partners(partners) => Ok(partners),
-            Entrance::Peers(_) => Err(Status::unimplemented("peers ask for tickets")),
+            Entrance::Peers(_) => Err(Status::unimplemented(
+                "this method is not available on the peer port",
+            )),
         }
     }
 

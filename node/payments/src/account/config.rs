@@ -10,7 +10,7 @@ use super::wire::Wire;
 use super::{Account, Terms, alipay, paypal, stripe, unionpay, wechatpay};
 use crate::signature::{Signer, is_rsa_key};
 
-/// `api` is the address of the provider's live or test system. config/providers.md explains the other keys.
+/// `api` is the address of the provider's live or test system. docs/how-to/payment-providers.md explains the other keys.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "kind", rename_all = "lowercase", deny_unknown_fields)]
 pub enum AccountConfig {
@@ -119,7 +119,7 @@ impl AccountConfig {
                     return Err(("api_v3_key", "must have 32 characters"));
                 }
                 if wechatpay_keys.is_empty() {
-                    return Err(("wechatpay_keys", "must name a key"));
+                    return Err(("wechatpay_keys", "must contain at least one key"));
                 }
                 (
                     api,
@@ -148,7 +148,10 @@ impl AccountConfig {
         let is_word =
             |text: &str| !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_graphic());
         match texts.into_iter().find(|(_, text)| !is_word(text)) {
-            Some((key, _)) => Err((key, "must be visible ASCII, and not empty")),
+            Some((key, _)) => Err((
+                key,
+                "must be non-empty and contain only visible ASCII characters",
+            )),
             None => Ok(()),
         }
     }
@@ -274,12 +277,12 @@ fn read(file: &Path) -> Result<String, String> {
 }
 
 fn signer(file: &Path) -> Result<Signer, String> {
-    let why = "is no unencrypted RSA private key in PEM of at least 2048 bits";
+    let why = "is not an unencrypted RSA private key of at least 2048 bits in PEM format";
     Signer::read(&read(file)?).map_err(|_| format!("{}: {why}", file.display()))
 }
 
 fn public_key(file: &Path) -> Result<String, String> {
-    let why = "is no RSA public key or certificate in PEM";
+    let why = "is not an RSA public key or certificate in PEM format";
     let pem = Some(read(file)?).filter(|pem| is_rsa_key(pem));
     pem.ok_or_else(|| format!("{}: {why}", file.display()))
 }

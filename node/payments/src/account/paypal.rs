@@ -287,9 +287,9 @@ pub fn to_theirs(amount: i64, currency: &str) -> Result<Value, Failure> {
     let value = match currency {
         "JPY" => amount.to_string(),
         "HUF" | "TWD" if amount % 100 == 0 => (amount / 100).to_string(),
-        "HUF" | "TWD" => return refused("has no decimals at PayPal"),
+        "HUF" | "TWD" => return refused("must be a whole amount at PayPal"),
         _ if CURRENCIES.split(' ').any(|known| known == currency) => decimal(amount),
-        _ => return refused("is no currency of PayPal's"),
+        _ => return refused("is not supported by PayPal"),
     };
     Ok(json!({ "currency_code": currency, "value": value }))
 }

@@ -204,7 +204,7 @@ impl Stripe {
             }
         }
         Ok(Err(Failure::Refused(
-            "every key has a stored failure".into(),
+            "Stripe has stored a failure for every idempotency key tried".into(),
         )))
     }
 
@@ -288,7 +288,7 @@ impl Stripe {
                 None => return Ok(()),
             }
         }
-        Err(Failure::Unknown("the list is too long".into()))
+        Err(Failure::Unknown("Stripe returned too many pages".into()))
     }
 }
 
@@ -361,7 +361,11 @@ pub fn to_theirs(amount: i64, currency: &str) -> Result<i64, Failure> {
     let converted = (amount / ours)
         .checked_mul(theirs)
         .filter(|_| amount % step == 0);
-    converted.ok_or_else(|| Failure::Refused(format!("{currency} goes in steps of {step}")))
+    converted.ok_or_else(|| {
+        Failure::Refused(format!(
+            "{currency} amounts must be multiples of {step} minor units"
+        ))
+    })
 }
 
 fn to_ours(amount: i64, currency: &str) -> Result<i64, Failure> {

@@ -33,7 +33,7 @@ pub fn plain(id: &str) -> Result<&str, Failure> {
     if (1..=255).contains(&id.len()) && id.bytes().all(is_plain) {
         Ok(id)
     } else {
-        Err(missing("an id"))
+        Err(missing("an ID"))
     }
 }
 

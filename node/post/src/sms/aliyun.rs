@@ -115,11 +115,11 @@ pub(super) fn check(config: &DestinationConfig) -> Result<(), String> {
         .parse()
         .is_ok_and(|uri: Uri| uri.path() != "/" || uri.query().is_some())
     {
-        return Err("to: this service has only a host".into());
+        return Err("to: must not have a path or query for this service".into());
     }
     if config.templates.is_empty() {
         return Err(
-            "templates: this service sends only approved templates; name at least one".into(),
+            "templates: this service sends only approved templates. Configure at least one".into(),
         );
     }
     for (occasion, template) in &config.templates {

@@ -19,7 +19,11 @@ pub fn international(typed: &str, country: &str) -> Result<String, &'static str>
     let bare = typed.replace(|c: char| c.is_whitespace() || "-./()".contains(c), "");
     let number = match bare.strip_prefix('+').or(bare.strip_prefix("00")) {
         Some(number) => number.to_owned(),
-        None if country.is_empty() => return Err("the phone number names no country"),
+        None if country.is_empty() => {
+            return Err(
+                "the phone number has no country code, and the destination does not set country",
+            );
+        }
         // North America dials 1 where others dial 0, and no area code begins with it.
         None if country == "1" => format!("1{}", bare.strip_prefix('1').unwrap_or(&bare)),
         None => format!("{country}{}", bare.strip_prefix('0').unwrap_or(&bare)),

@@ -55,9 +55,9 @@ pub fn compose(from: &Mailbox, letter: &Letter) -> Result<(Mailbox, String), Und
     let notice = letter
         .notice
         .as_ref()
-        .ok_or_else(|| Undelivered::refused("a mail needs a notice"))?;
+        .ok_or_else(|| Undelivered::refused("the notification has no text to send as an email"))?;
     let to = Mailbox::new(&notice.name, notice.to.trim())
-        .ok_or_else(|| Undelivered::refused("the recipient is not an ASCII mail address"))?;
+        .ok_or_else(|| Undelivered::refused("the recipient is not a valid ASCII email address"))?;
     let words = notice.words();
     let mut builder = MessageBuilder::new()
         .from(from.header())

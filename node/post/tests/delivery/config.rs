@@ -40,5 +40,10 @@ fn the_table_is_checked_as_a_whole() {
     config.destinations.push(config.destinations[0].clone());
     assert!(config.check().unwrap_err().contains("twice"));
     config.inside.push("10.0.0.0/33".into());
-    assert!(config.check().unwrap_err().starts_with("post.inside"));
+    assert!(
+        config
+            .check()
+            .unwrap_err()
+            .starts_with("notifications.allow_private")
+    );
 }

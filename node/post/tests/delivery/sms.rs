@@ -156,7 +156,7 @@ fn a_fault_of_one_recipient_is_final_and_any_other_is_tried_later() {
             200,
             json!({ "messages": [] }),
             "postponed",
-            "without a code",
+            "without an error code",
         ),
         (
             "aliyun",
@@ -199,7 +199,13 @@ fn a_fault_of_one_recipient_is_final_and_any_other_is_tried_later() {
     }
     for name in ["twilio", "vonage", "aliyun"] {
         for status in [200, 302, 400, 503] {
-            cases.push((name, status, json!("<html>"), "postponed", "without a code"));
+            cases.push((
+                name,
+                status,
+                json!("<html>"),
+                "postponed",
+                "without an error code",
+            ));
         }
     }
     for (name, status, body, kind, cause) in cases {

@@ -139,7 +139,7 @@ fn a_name_that_resolves_to_the_inside_is_not_called() {
         assert_fails(
             open_with(&[], config).deliver(&letter()),
             "postponed",
-            "post.inside",
+            "notifications.allow_private",
         );
     }
     assert!(listener.accept().is_err());

@@ -65,7 +65,7 @@ impl Format for Alipay {
         let (kind, sum) = match cells.get("业务类型") {
             "交易" => (RowKind::Charge, &mut self.charges),
             "退款" => (RowKind::Refund, &mut self.refunds),
-            other => return Err(format!("the kind {other:?} is not known")),
+            other => return Err(format!("unknown transaction type {other:?}")),
         };
         self.is_complete = false;
         sum.rows += 1;

@@ -18,7 +18,7 @@ impl Format for Sandbox {
             "refund_failed" => RowKind::RefundFailed,
             "dispute" => RowKind::Dispute,
             "dispute_won" => RowKind::DisputeWon,
-            other => return Err(format!("the kind {other:?} is not known")),
+            other => return Err(format!("unknown transaction type {other:?}")),
         };
         let (at_ms, offset_s) = match cells.get("time").parse() {
             Ok(at_ms @ ..100_000_000_000_000) => (at_ms, 0),

@@ -58,7 +58,7 @@ fn number(text: &str) -> Result<i64, String> {
 }
 
 fn row(line: &str) -> Result<Row, String> {
-    let fields = fields(line).ok_or("the fields do not have their widths")?;
+    let fields = fields(line).ok_or("the row does not match the fixed-width layout")?;
     let amount = number(fields[AMOUNT])?;
     let fee = match fields[FEE].split_at_checked(1) {
         None => 0,
@@ -89,14 +89,16 @@ fn row(line: &str) -> Result<Row, String> {
             amount: -amount,
             ..row
         }),
-        other => Err(format!("the kind {other:?} is not known")),
+        other => Err(format!("unknown transaction type {other:?}")),
     }
 }
 
 /// Reads a time without a year, `MMDDhhmmss`. The year and month of the order are digits 3 to 6 of the query id.
 fn sent_at_ms(query_id: &str, sent: &str) -> Result<u64, String> {
     if !is_number(query_id) || query_id.len() < 6 || !is_number(sent) || sent.len() != 10 {
-        return Err(format!("{sent:?} and {query_id:?} give no time"));
+        return Err(format!(
+            "{sent:?} and {query_id:?} do not form a valid timestamp"
+        ));
     }
     let is_next_year = &query_id[4..6] == "12" && sent.starts_with("01");
     let year = 2000 + number(&query_id[2..4])? + i64::from(is_next_year);

@@ -96,7 +96,7 @@ impl Format for Wechat {
                 is_pending: !matches!(cells.get("退款状态"), "SUCCESS" | ""),
                 ..row
             }),
-            other => Err(format!("the state {other:?} is not known")),
+            other => Err(format!("unknown transaction status {other:?}")),
         }
     }
 

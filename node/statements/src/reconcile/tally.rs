@@ -67,7 +67,8 @@ impl<'a> Tally<'a> {
             let midnight = time::show(day * time::DAY_MS);
             let date = midnight.trim_end_matches("T00:00:00Z");
             let detail = format!(
-                "no statement covers {date} (our movements: {count}, for example of {example:?})"
+                "no statement covers {date} (our transactions: {count}, for example for \
+                 {example:?})"
             );
             self.report(Difference::new(DifferenceKind::DayMissing, detail));
         }
@@ -137,7 +138,10 @@ impl<'a> Tally<'a> {
         {
             self.summary.unrelated += 1;
         } else {
-            let detail = format!("the provider has a {} that fits no order", row.describe());
+            let detail = format!(
+                "the provider has a {} that matches no order",
+                row.describe()
+            );
             let difference = self.of_row(
                 &row.reference,
                 entry,

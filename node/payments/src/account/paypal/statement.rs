@@ -29,7 +29,9 @@ pub fn fetch(paypal: &Paypal, day: Date) -> Result<Vec<u8>, Failure> {
             return Ok(rows.into_bytes());
         }
     }
-    Err(Failure::Unknown("the list is too long".into()))
+    Err(Failure::Unknown(
+        "the transaction search returned too many pages".into(),
+    ))
 }
 
 fn add(rows: &mut Rows, found: &serde_json::Value) -> Result<(), Failure> {
@@ -59,7 +61,7 @@ fn add(rows: &mut Rows, found: &serde_json::Value) -> Result<(), Failure> {
     };
     let at = word(&found["transaction_initiation_date"]).parse::<Timestamp>();
     rows.add(Row {
-        at_ms: at.map_err(|_| missing("a time"))?.as_millisecond(),
+        at_ms: at.map_err(|_| missing("a timestamp"))?.as_millisecond(),
         kind,
         payment,
         id: &id,
