@@ -96,7 +96,9 @@ pub fn mend(cut: &mut Cut) -> anyhow::Result<CarriedOver> {
                     "pause event {event} now, and cancel it again after `orders reinstate`"
                 ));
                 mended.notes.push(format!(
-                    "event {event} was cancelled later. If it was on sale, it is paused. Run `orders reinstate` first, and only then cancel it again or resume it"
+                    "event {event} was cancelled after the restore point. If it was on \
+                     sale, it is now paused. Run `orders reinstate` before you cancel it \
+                     again or resume it"
                 ));
             }
             let mut state = carry_on(&sale, changed.as_ref(), &paid_later.unwrap_or_default())?;
@@ -110,7 +112,8 @@ pub fn mend(cut: &mut Cut) -> anyhow::Result<CarriedOver> {
                 );
                 if sale.ticket_secret().is_none() && last.ticket_secret().is_some() {
                     mended.manual_steps.push(format!(
-                        "try a code of event {event} with `tickets check`. If it fails, all its buyers need their codes again"
+                        "test a ticket code of event {event} with `tickets check`. If it \
+                         fails, resend the tickets to all buyers of the event"
                     ));
                 }
                 let lines = gap::between(event, Some(&sale), last, &cut.seen);
@@ -142,7 +145,8 @@ pub fn mend(cut: &mut Cut) -> anyhow::Result<CarriedOver> {
             let staff = if key.operator { "an operator" } else { "staff" };
             let owner = owner.map_or(staff, |partner| &partner.name);
             mended.notes.push(format!(
-                "key {id} of {owner} was made later and is not restored: make a new one"
+                "key {id} of {owner} was created later and is not restored. Create a new \
+                 key"
             ));
         }
     }
@@ -272,7 +276,9 @@ fn carry_on(
     }
     // Better now than when the node starts.
     let checked = Sale::restore(state.clone());
-    checked.map_err(|fault| anyhow!("a restored sale would be unsound: {fault}"))?;
+    checked.map_err(|fault| {
+        anyhow!("cannot restore an event because its state would be invalid: {fault}")
+    })?;
     Ok(state)
 }
 
@@ -287,7 +293,7 @@ fn reconcile(
         let carries = cut.map.sales.values().any(|sale| sale.group == *group);
         anyhow::ensure!(
             cut.groups.contains_key(group) || !carries,
-            "the backup has nothing of group {group}, which carries events"
+            "the backup has no data for group {group}, which contains events"
         );
         cut.groups.entry(*group).or_default();
     }
@@ -298,7 +304,7 @@ fn reconcile(
             entry.state = SaleState::Reserved;
             cut.map.stays.remove(event);
             notes.push(format!(
-                "event {event} was being created or deleted: repeat that"
+                "event {event} was being created or deleted. Repeat that command"
             ));
         }
     }
@@ -315,12 +321,13 @@ fn reconcile(
         let mut reserve = later.map_or_else(unnamed, |entry| entry.reserve());
         reserve.group_id = *group;
         let listed = cut.map.apply(&Change::ReserveSale(reserve));
-        listed.with_context(|| format!("event {event} cannot be listed"))?;
+        listed.with_context(|| format!("cannot add event {event} to the cluster map"))?;
         if !begun.contains(event) {
-            notes.push(format!("event {event} was being created: repeat that"));
+            notes.push(format!("event {event} was being created. Create it again"));
         } else if later.is_none() {
             notes.push(format!(
-                "event {event} has lost its name and its organiser: `events change` sets them"
+                "event {event} has lost its name and organiser. Set them with `events \
+                 change`"
             ));
         }
     }
@@ -341,7 +348,7 @@ fn mend_releases(cut: &mut Cut, notes: &mut Vec<String>) {
         let later: Vec<_> = last.into_iter().chain(unreached).collect();
         if last.is_none() || later.iter().any(|put| put.is_removed) {
             notes.push(format!(
-                "release {name} was removed later, and is removed again"
+                "feature flag {name} was removed later, and stays removed"
             ));
             return false;
         }
@@ -353,7 +360,8 @@ fn mend_releases(cut: &mut Cut, notes: &mut Vec<String>) {
         }
         if *release != before {
             notes.push(format!(
-                "release {name} was switched off, lowered or returned later, and stays so"
+                "feature flag {name} was later switched off, reduced or rolled back, and \
+                 that change is kept"
             ));
         }
         true

@@ -47,7 +47,8 @@ impl Claim {
             // Another node may have begun just now.
             ensure!(
                 !has_parts(store)? || store.get(CLUSTER)?.is_some(),
-                "{store} holds parts of a backup without the file `{CLUSTER}`: empty it, or name another place"
+                "{store} contains parts of a backup but no `{CLUSTER}` file. Empty it, or \
+                 set backup.to to another location"
             );
             let text = format!("{BEGUN}{}\n{}\n", crate::now_ms(), ours.join("\n"));
             store.put_if_absent(CLUSTER, text.into())?;
@@ -58,8 +59,9 @@ impl Claim {
         let known: BTreeSet<String> = first.lines().map(str::to_owned).chain(later).collect();
         ensure!(
             ours.iter().any(|name| known.contains(name)),
-            "{store} holds the backup of another cluster, and is left as it is: name an empty place as backup.to. \
-             A restored cluster is a new one, too"
+            "{store} contains the backup of another cluster and was not changed. Set \
+             backup.to to an empty location. A restored cluster also counts as a new \
+             cluster"
         );
         if claim.term() != takeover.term {
             claim = Claim::renew(store, takeover)?;
@@ -79,16 +81,18 @@ impl Claim {
         }
         ensure!(
             found.term() < takeover.term,
-            "{store} holds the backup of a site that has taken over by force, and this node does not know of that"
+            "{store} contains the backup of a site that has taken over by force, and this \
+             node does not know about that takeover"
         );
         ensure!(
             !is_used,
-            "{store} holds the backup from before the forced takeover, and is left as it is: it may have orders that \
-             were lost. Name an empty place as backup.to on every node"
+            "{store} contains the backup from before the forced takeover and was not \
+             changed, because it may contain lost orders. Set backup.to to an empty \
+             location on every node"
         );
         ensure!(
             !takeover.is_unfinished,
-            "the backup at {store} begins when the forced takeover is finished"
+            "the backup at {store} will start when the forced takeover is finished"
         );
         let text = String::from_utf8_lossy(&found.0);
         let kept: Vec<&str> = text

@@ -68,16 +68,16 @@ impl BackupConfig {
             return Err(("backup.to", "must be outside node.data_dir"));
         }
         if !(50..=60_000).contains(&self.every_ms) {
-            return Err(("backup.every_ms", "must be 50 to 60000"));
+            return Err(("backup.every_ms", "must be between 50 and 60000"));
         }
         if !(1..=36_500).contains(&self.keep_days) {
-            return Err(("backup.keep_days", "must be 1 to 36500"));
+            return Err(("backup.keep_days", "must be between 1 and 36500"));
         }
         if self.patience_s > 3_600 {
-            return Err(("backup.patience_s", "must be 0 to 3600"));
+            return Err(("backup.patience_s", "must be between 0 and 3600"));
         }
         if self.access_key_id.is_empty() != self.secret_access_key.is_empty() {
-            let why = "needs backup.secret_access_key beside it, and the other way round";
+            let why = "must be set together with backup.secret_access_key";
             return Err(("backup.access_key_id", why));
         }
         if self.use_role && !self.access_key_id.is_empty() {

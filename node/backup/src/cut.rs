@@ -68,7 +68,7 @@ impl Cut {
         for group in backup.groups() {
             let start = backup.history(group)?.starts().pop();
             let start =
-                start.with_context(|| format!("the backup has nothing of group {group} yet"))?;
+                start.with_context(|| format!("the backup has no data for group {group} yet"))?;
             let mut playback = Playback::begin(backup, group, &start).await?;
             playback.play(|_, _| false, |_| ()).await?;
             cut.digests += playback.digests;
@@ -116,7 +116,12 @@ impl Cut {
         let starts = backup.history(group)?.starts();
         let mut covering = starts.iter();
         let start = covering.rfind(|start| start.span.is_some_and(|span| span.contains(at_ms)));
-        let start = start.with_context(|| format!("group {group} lacks {}", moment(at_ms)))?;
+        let start = start.with_context(|| {
+            format!(
+                "the backup of group {group} does not cover {}",
+                moment(at_ms)
+            )
+        })?;
         let mut playback = Playback::begin(backup, group, start).await?;
         // An entry cannot be younger than its copy, whatever the clock that stamped it said.
         let is_later =

@@ -35,14 +35,19 @@ pub fn drill(
     let temporary = tempfile::Builder::new()
         .prefix("onsale-drill-")
         .tempdir_in(scratch);
-    let temporary = temporary.with_context(|| format!("--in {}", scratch.display()))?;
+    let temporary = temporary.with_context(|| {
+        format!(
+            "cannot create a temporary directory in {} (--in)",
+            scratch.display()
+        )
+    })?;
     let folder = temporary.path().join("data");
     block_on(async {
         let restored = async {
             let restored = restore(&backup, &Options::default(), &folder).await?;
             start_on(&folder, &restored)
                 .await
-                .context("the restored folder")?;
+                .context("the check of the restored directory failed")?;
             anyhow::Ok(restored)
         };
         let (restored, taken) = (restored.await, begun.elapsed());
@@ -52,7 +57,7 @@ pub fn drill(
                 .store
                 .put(&format!("{}/{group}", layout::REPAIRS), Bytes::new())?;
             print(format_args!(
-                "group {group}: its leader is asked for a new snapshot"
+                "group {group}: requested a new snapshot from its leader"
             ))?;
         }
         let restored = restored?;
@@ -71,7 +76,8 @@ pub fn drill(
         print(verdict)?;
         ensure!(
             drill.lost_ms <= max_loss_s.saturating_mul(1_000),
-            "the backup is more than {} s behind (--max-loss-s). Check that every node has the same backup.to and reaches it",
+            "the backup is more than {} s behind (--max-loss-s). Check that every node has \
+             the same backup.to and can reach it",
             max_loss_s
         );
         let sealed = layout::seal(layout::DRILL, &drill);
@@ -100,7 +106,10 @@ async fn start_on(folder: &Path, restored: &Restored) -> anyhow::Result<()> {
     let checked = async {
         let until = Instant::now() + READY_WITHIN;
         while !cluster.ready() {
-            ensure!(Instant::now() < until, "its node does not become ready");
+            ensure!(
+                Instant::now() < until,
+                "the node did not become ready in time"
+            );
             tokio::time::sleep(Duration::from_millis(20)).await;
         }
         for (event, orders) in &restored.mended.orders {
@@ -116,7 +125,7 @@ async fn start_on(folder: &Path, restored: &Restored) -> anyhow::Result<()> {
             let found = summary.counts.orders;
             ensure!(
                 found == *orders || summary.frozen.is_some(),
-                "event {event} has {found} orders, not {orders}"
+                "event {event} has {found} orders, but should have {orders}"
             );
         }
         Ok(())

@@ -46,7 +46,8 @@ pub fn add_later_events(cut: &mut Cut, notes: &mut Vec<String>) -> anyhow::Resul
                 ..snapshot::write(&settings_of(last)?, level)
             });
             notes.push(format!(
-                "event {event} was created later. It is restored without orders, waiting room or listing, and is not on sale"
+                "event {event} was created later. It is restored without its orders, \
+                 waiting room or listing, and is not on sale"
             ));
         }
     }

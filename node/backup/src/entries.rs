@@ -74,7 +74,10 @@ impl Entries {
             Some((name, chunk)) if name.first <= next => (name, chunk?),
             later => {
                 let last = later.map_or(self.end, |(name, _)| name.first) - 1;
-                bail!("group {group} has a hole: its entries {next} to {last} are missing");
+                bail!(
+                    "the backup of group {group} has a hole: log entries {next} to {last} are \
+                     missing"
+                );
             }
         };
         self.recent.retain(|entry| entry.index >= name.first);
@@ -85,7 +88,7 @@ impl Entries {
         let known = self.recent.iter().filter(is_repeated).map(content);
         ensure!(
             known.eq(chunk.entries.iter().filter(is_repeated).map(content)),
-            "{} contradicts the chunk before it: two clusters have written here",
+            "{} contradicts the previous chunk: two clusters have written to this location",
             Object::Chunk(name).name(group)
         );
         let digests = chunk.digests.iter().map(|one| (one.index, one.digest));

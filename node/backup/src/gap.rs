@@ -32,7 +32,7 @@ pub(crate) fn between(event_id: u64, then: Option<&Sale>, last: &Sale, seen: &Se
             }
             (_, Some(_)) => (
                 Acknowledged::Shrunk,
-                Some("some of its tickets have gone back"),
+                Some("some of its tickets were returned"),
             ),
             (_, None) if is_paid => (Acknowledged::Confirmed, unlike_a_purchase(last, order.id)),
             (_, None) => (
@@ -78,7 +78,10 @@ pub(crate) fn between(event_id: u64, then: Option<&Sale>, last: &Sale, seen: &Se
             let place = u32::from(known.ticket.place) + 1;
             lines.push(Line {
                 event_id,
-                by_hand: Some(format!("its ticket {place} was given away: the new code is good, but its buyer can read it")),
+                by_hand: Some(format!(
+                    "its ticket {place} was transferred: the new code is valid, but the \
+                     original buyer can read it"
+                )),
                 what: of_order(Acknowledged::Given, last, &order),
             });
         }
@@ -110,7 +113,7 @@ fn unlike_a_purchase(sale: &Sale, id: OrderId) -> Option<&'static str> {
     } else if case.is_some_and(|case| case.lease.is_some() || case.gathering.is_some()) {
         Some("it is a lease or a group purchase")
     } else if case.is_some_and(|case| !case.gone.is_empty()) {
-        Some("some of its tickets have gone back")
+        Some("some of its tickets were returned")
     } else {
         None
     }
@@ -119,14 +122,15 @@ fn unlike_a_purchase(sale: &Sale, id: OrderId) -> Option<&'static str> {
 /// Says why cancelling an order again could move money twice.
 fn unlike_a_cancel(sale: &Sale, id: OrderId) -> Option<&'static str> {
     if sale.season(id).is_some() {
-        return Some("it is a part of a season ticket");
+        return Some("it is part of a season ticket");
     }
     let is_partners = sale
         .funds(id)
         .iter()
         .all(|fund| fund.source == Source::Partner);
     (sale.payment(id).is_some() || !is_partners).then_some(
-        "its money may have gone back already: look at the provider before it is cancelled",
+        "it may already have been refunded: check with the payment provider before you \
+         cancel it",
     )
 }
 

@@ -192,7 +192,8 @@ impl History {
             .last()
             .map_or(String::new(), |(_, damage)| format!(" ({damage})"));
         Some(format!(
-            "group {group} has a hole: objects with its entries from {first} on are missing{cause}"
+            "the backup of group {group} has a hole: objects with log entries from {first} \
+             onwards are missing{cause}"
         ))
     }
 

@@ -126,10 +126,10 @@ pub fn seal(name: &str, message: &impl Message) -> Bytes {
 pub fn unseal<M: Message + Default>(name: &str, bytes: &Bytes) -> Result<M, Damage> {
     let damage = |why| Damage::new(name, why);
     let parts = bytes.split_at_checked(HEADER_BYTES);
-    let (header, body) = parts.ok_or_else(|| damage("it is cut short"))?;
+    let (header, body) = parts.ok_or_else(|| damage("it is truncated"))?;
     if !header.starts_with(MAGIC) {
         return Err(damage(
-            "its header is unknown, or a later version of onsale wrote it",
+            "its header is not recognised; a newer version of Onsale may have written it",
         ));
     }
     if !header.ends_with(&checksum(name, body).to_le_bytes()) {

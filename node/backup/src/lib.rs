@@ -1,4 +1,4 @@
-//! Continuous backup, and the way back from it. `config/backup.md` is the operator's manual.
+//! Continuous backup and restore. `docs/how-to/backup-and-restore.md` is the operator's manual.
 //!
 //! ```text
 //! shipping ─┬─ shipper    one group's log and snapshots, on its leader

@@ -17,23 +17,27 @@ impl BackupMetrics {
         let metrics = BackupMetrics {
             lag: Gauge::new(
                 "onsale_backup_lag_seconds",
-                "Time for which the backup has lacked something that was committed, in the worst group. Every node looks at all groups.",
+                "Time for which committed data has been missing from the backup, in the \
+                 group that is furthest behind. Every node measures all groups.",
             )?,
             drill_age: Gauge::new(
                 "onsale_backup_drill_age_seconds",
-                "Time since the last drill that restored the backup, or since the backup began if none has.",
+                "Time since the last successful backup drill, or since the backup started \
+                 if no drill has succeeded.",
             )?,
             written: IntCounter::new(
                 "onsale_backup_written_bytes_total",
-                "Bytes of entries and snapshots that this node has written to the backup.",
+                "Bytes of log entries and snapshots that this node has written to the \
+                 backup.",
             )?,
             failures: IntCounter::new(
                 "onsale_backup_failures_total",
-                "Attempts to write, read or shorten the backup that failed. Each is repeated.",
+                "Failed attempts to write, read or prune the backup. Each is retried.",
             )?,
             holes: IntCounter::new(
                 "onsale_backup_holes_total",
-                "Times that entries left the log before the backup had them, so that it went on from a snapshot.",
+                "Number of times that log entries were discarded before they were backed \
+                 up, so that the backup continued from a snapshot.",
             )?,
             retention_failing: IntGauge::new(
                 "onsale_backup_retention_failing",

@@ -103,7 +103,8 @@ impl Playback {
                     let found = self.digest().await?;
                     ensure!(
                         found == digest,
-                        "group {group} after entry {index}: the replay has the digest {found:016x}, the cluster had {digest:016x}"
+                        "digest mismatch in group {group} after entry {index}: the replay \
+                         computed {found:016x}, but the cluster recorded {digest:016x}"
                     );
                     self.digests += 1;
                 }

@@ -61,9 +61,9 @@ impl Iterator for ReadAhead {
         }
         let (chunk, _, fetch) = self.begun.pop_front()?;
         let wait = || {
-            fetch?
-                .join()
-                .map_err(|_| anyhow!("a read of the backup panicked"))?
+            fetch?.join().map_err(|_| {
+                anyhow!("internal error: a thread panicked while reading the backup")
+            })?
         };
         Some((chunk, wait()))
     }

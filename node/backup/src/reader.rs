@@ -96,7 +96,7 @@ impl Backup {
 
     pub fn history(&self, group: GroupId) -> anyhow::Result<&History> {
         let history = self.groups.get(&group);
-        history.with_context(|| format!("the backup has nothing of group {group}"))
+        history.with_context(|| format!("the backup has no data for group {group}"))
     }
 
     /// Returns the moments to which all groups can be restored, sorted.
@@ -128,7 +128,10 @@ impl Backup {
         if spans.is_empty() {
             let mut groups = self.groups.iter();
             let missing = groups.find_map(|(group, history)| history.missing(*group));
-            bail!(missing.unwrap_or("the backup covers no moment of all groups yet".into()));
+            bail!(
+                missing
+                    .unwrap_or("the backup has no restore point that covers all groups yet".into())
+            );
         }
         Ok(spans)
     }
@@ -163,7 +166,7 @@ impl Backup {
         let start = start.context("the backup has no cluster map yet")?;
         let root = LoneRoot::default();
         let machine = root.machine();
-        let waits = "the root group's machine waits for nothing";
+        let waits = "internal error: the root group's state machine did not finish immediately";
         if let Some(snapshot) = self.snapshot(ROOT_GROUP, &start)? {
             let restored = machine.restore(snapshot.state).now_or_never();
             restored.context(waits)??;
@@ -200,7 +203,9 @@ impl Backup {
 
     fn oldest(&self, group: GroupId) -> anyhow::Result<Start> {
         let oldest = self.history(group)?.starts().first().copied();
-        oldest.with_context(|| format!("group {group} has no snapshot, and its log no beginning"))
+        oldest.with_context(|| {
+            format!("group {group} has no snapshot, and the start of its log is missing")
+        })
     }
 }
 
@@ -218,7 +223,10 @@ pub(crate) fn read_base(store: &Store, group: GroupId, base: Base) -> anyhow::Re
     let (index, state) = unpacked.map_err(|error| Damage::new(&name, error))?;
     ensure!(
         index == base.index,
-        Damage::new(&name, format_args!("it holds the state at {index}"))
+        Damage::new(
+            &name,
+            format_args!("it contains the state at entry {index}, which does not match its name")
+        )
     );
     Ok(Snapshot { index, state })
 }

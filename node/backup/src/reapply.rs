@@ -97,13 +97,15 @@ impl Recording {
     pub fn merge(&self, current: &SaleState, choices: &Choices) -> anyhow::Result<(Sale, Report)> {
         ensure!(
             continues(&self.base, current),
-            "the recording is not of this event, or of a later restore point than this cluster's"
+            "the recording belongs to another event, or to a later restore point than this \
+             cluster's"
         );
         let versions = Versions::new(&self.base, &self.recorded, current);
         let mut plan = plan::make(&versions, choices);
         let state = assemble::state(&versions, &mut plan);
         let sale = Sale::restore(state).context(
-            "the recorded orders do not fit the event. If its inventory changed after the restore point, set that policy again",
+            "the recorded orders conflict with the event. If its inventory changed after \
+             the restore point, set that policy again",
         )?;
         self.check(&sale, current)?;
         Ok((sale, plan.report))
@@ -161,7 +163,7 @@ impl Recording {
         decoder.take(RECORDING_BYTES_MAX).read_to_end(&mut bytes)?;
         let both = log::GroupSnapshot::decode(bytes::Bytes::from(bytes))?;
         let [base, recorded] = both.sales.as_slice() else {
-            bail!("it does not have two states");
+            bail!("it does not contain exactly two states");
         };
         let read = |stored: &log::SaleSnapshot| {
             let state = chapters::read(&stored.chapters)?;
@@ -169,7 +171,10 @@ impl Recording {
             anyhow::Ok(state)
         };
         let (base, recorded) = (read(base)?, read(recorded)?);
-        ensure!(continues(&base, &recorded), "its states are of two events");
+        ensure!(
+            continues(&base, &recorded),
+            "its states belong to different events"
+        );
         Ok(Recording { base, recorded })
     }
 }
@@ -191,7 +196,7 @@ pub fn read_request(request: &Reapply) -> Result<(Recording, Choices), Problem> 
     };
     let damaged = |why| {
         Problem::bad_request(format!(
-            "recording: is not as the restore wrote it: {why:#}"
+            "recording: is damaged or was edited after the restore: {why:#}"
         ))
     };
     Ok((

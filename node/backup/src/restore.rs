@@ -73,13 +73,15 @@ pub async fn restore(
             let mut nodes = cut.later_map.nodes.values();
             let first = nodes.find(|node| node.state == NodeState::Active);
             first
-                .context("the backup names no node: give --config")?
+                .context(
+                    "the backup lists no active node. Pass a node's configuration with --config",
+                )?
                 .clone()
         }
     };
     let mut notes: Vec<String> = backup
         .damage()
-        .map(|damage| format!("left out: {damage}"))
+        .map(|damage| format!("skipped: {damage}"))
         .collect();
     notes.extend(converge::sales(&mut cut.later_groups)?);
     if options.at_ms.is_none() {
@@ -89,11 +91,9 @@ pub async fn restore(
             .groups
             .iter()
             .filter_map(|(group, history)| history.missing(*group));
-        notes.extend(
-            holes.map(|hole| {
-                format!("{hole}. Orders and refunds from there on are NOT in {GAP_FILE}")
-            }),
-        );
+        notes.extend(holes.map(|hole| {
+            format!("{hole}. Orders and refunds from that point on are NOT in {GAP_FILE}")
+        }));
         earlier::add_later_events(&mut cut, &mut notes)?;
     }
     let mut mended = mend(&mut cut)?;
@@ -128,7 +128,7 @@ pub async fn restore(
         index: cluster::restore::first_index_after(ends.max().unwrap_or(0)),
     };
     let written = target.write(contents, options.segment_mib, &gap).await;
-    written.with_context(|| format!("cannot make {}", folder.display()))?;
+    written.with_context(|| format!("cannot create {}", folder.display()))?;
     Ok(Restored {
         folder: folder.to_owned(),
         node,
@@ -196,7 +196,8 @@ fn predecessors(
         );
         if folders.len() == before {
             notes.push(format!(
-                "old node {} cannot be fenced off, because the backup does not identify it: keep it switched off",
+                "old node {} cannot be fenced off, because the backup does not identify it. \
+                 Keep it switched off",
                 node.id
             ));
         }
@@ -217,12 +218,12 @@ impl fmt::Display for Restored {
         let (events, orders) = (mended.orders.len(), self.orders());
         writeln!(
             f,
-            "restored to {at}: {events} events, {orders} orders; {} digests were equal",
+            "restored to {at}: {events} events, {orders} orders; {} digests matched",
             self.digests
         )?;
         writeln!(
             f,
-            "repeated from later: {} entries of personal data erased, {} keys revoked",
+            "later changes applied again: {} personal data entries erased, {} keys revoked",
             mended.erased, mended.revoked
         )?;
         for note in &mended.notes {
@@ -235,7 +236,8 @@ impl fmt::Display for Restored {
             };
             writeln!(
                 f,
-                "told later to {} (channel {}): {} orders confirmed, {} cancelled, {} shrunk, {} holds released",
+                "acknowledged later to {} (channel {}): {} orders confirmed, {} cancelled, \
+                 {} partly returned, {} holds released",
                 channel.partner,
                 channel.channel,
                 count(&[Acknowledged::Confirmed, Acknowledged::ConfirmedAndCancelled]),
@@ -246,13 +248,14 @@ impl fmt::Display for Restored {
         }
         writeln!(
             f,
-            "next: start node {} on {folder} with node.peer_address {} and a new, empty place as backup.to",
+            "next: start node {} on {folder} with node.peer_address {} and backup.to set to \
+             a new, empty location",
             node.id, node.peer_address
         )?;
         if mended.sealed > 0 {
             writeln!(
                 f,
-                "  give it the old privacy.master_key: {} entries are sealed under it",
+                "  give it the old privacy.master_key: {} entries are encrypted with it",
                 mended.sealed
             )?;
         }
@@ -265,7 +268,7 @@ impl fmt::Display for Restored {
         }
         writeln!(
             f,
-            "  ask the partners what they were told after {}",
+            "  ask partners for orders and refunds that were acknowledged after {}",
             self.gap.complete_until
         )?;
         if !self.fenced.is_empty() {
@@ -277,22 +280,20 @@ impl fmt::Display for Restored {
             old.dedup();
             writeln!(
                 f,
-                "  it stops these old nodes for good when it reaches them: {}\n  old nodes that it cannot reach can sell \
+                "  it permanently stops these old nodes when it reaches them: {}\n  old nodes that it cannot reach can sell \
                  the same seats: keep them switched off until their data directories are empty",
                 old.join(", ")
             )?;
         }
         write!(
             f,
-            "  the others start on empty directories, with their old cluster.founders or cluster.join = {:?}",
+            "  start the other nodes on empty directories, with their old cluster.founders or cluster.join = {:?}",
             node.http_address
         )?;
         if self.is_earlier_copy {
             write!(
                 f,
-                "\nAll of the above applies to this copy only. After a forced takeover or `nodes recover`, start no node on it.\n\
-                 `orders reinstate` brings only orders into the running cluster. There, you must also:\n  \
-                 repeat the lost erasures and changes of settings"
+                "\nAll of the above applies to this copy only. After a forced takeover or `nodes recover`, do not start a node on it.\n`orders reinstate` brings only orders into the running cluster. In that cluster, you must also:\n  repeat the lost erasures and changes to settings"
             )?;
             for step in &mended.manual_steps {
                 write!(f, "\n  {step}")?;

@@ -116,7 +116,8 @@ impl Shipping {
         let until = Instant::now() + limit;
         while !overseer.is_finished() {
             if Instant::now() > until {
-                return tracing::warn!(target: LOG_TARGET, "the backup may lack the last entries: its store is slow");
+                return tracing::warn!(target: LOG_TARGET, "the last log entries may be missing from the backup because the store is \
+                     slow");
             }
             tokio::time::sleep(LOOK_EVERY / 5).await;
         }
@@ -169,7 +170,8 @@ impl Shared {
         let terms = [self.find(claim)?.term(), self.cluster.seizure_term()];
         anyhow::ensure!(
             terms == [claim.term(); 2],
-            "a site has taken over by force, and {} is left as it is: after that, name an empty place as backup.to",
+            "a site has taken over by force, so nothing more is written to {}. After the \
+             takeover, set backup.to to an empty location",
             self.store
         );
         Ok(())
@@ -192,7 +194,8 @@ impl Shared {
         }
         claim.find(&self.store)?.with_context(|| {
             format!(
-                "{} was emptied, unmounted or exchanged: bring it back, or restart all nodes to begin a new backup there",
+                "{} was emptied, unmounted or replaced. Bring it back, or restart all nodes \
+                 to start a new backup there",
                 self.store
             )
         })
@@ -235,7 +238,7 @@ impl Shared {
                     match self.spawn("backup-log", move |shared| shared.ship(group)) {
                         Ok(thread) => drop(place.insert(thread)),
                         Err(error) => {
-                            tracing::error!(target: LOG_TARGET, group, %error, "the group is not backed up")
+                            tracing::error!(target: LOG_TARGET, group, %error, "cannot start the backup of this group")
                         }
                     }
                 }
@@ -398,15 +401,17 @@ impl Complaints {
         shared.metrics.failures.inc();
         if self.0.is_none_or(|at| at.elapsed() > COMPLAIN_EVERY) {
             self.0 = Some(Instant::now());
-            tracing::error!(target: LOG_TARGET, why = format!("{error:#}"), "the backup fails");
+            tracing::error!(target: LOG_TARGET, why = format!("{error:#}"), "the backup failed");
         }
     }
 }
 
 fn diverged(store: &Store) -> anyhow::Error {
     anyhow::anyhow!(
-        "{store} has entries that this cluster lacks, and is left as it is. If the cluster runs on older copies of its \
-         data, name an empty place as backup.to. If it has its newest data back, delete `{}` there and restart the nodes",
+        "{store} contains log entries that this cluster does not have, so the backup has \
+         stopped. If the cluster runs on older copies of its data, set backup.to to an \
+         empty location. If it has its newest data back, delete `{}` from the backup and \
+         restart the nodes",
         layout::DIVERGED
     )
 }

@@ -50,14 +50,14 @@ impl Store {
     pub fn open(config: &BackupConfig) -> anyhow::Result<Store> {
         let place = config.to.as_str();
         let objects: Arc<dyn Objects> = match place.split_once("://") {
-            None if place.is_empty() => bail!("no backup is named"),
+            None if place.is_empty() => bail!("no backup location is set. Use --from or backup.to"),
             None => Arc::new(directory::Folder(place.into())),
             Some(("s3", bucket)) => {
                 let variable = |name: &str| std::env::var(name).ok();
                 Arc::new(bucket::Bucket::open(bucket, config, variable)?)
             }
             Some((scheme, _)) => {
-                bail!("{scheme}:// is not known: name a folder, or s3://BUCKET/PREFIX")
+                bail!("{scheme}:// is not supported. Use a directory or s3://BUCKET/PREFIX")
             }
         };
         let key_file = Some(&config.key_file).filter(|path| !path.as_os_str().is_empty());
@@ -82,7 +82,7 @@ impl Store {
         let Some(cipher) = &self.cipher else {
             ensure!(
                 !is_encrypted,
-                "{self} is encrypted: name its key as backup.key_file, or with --key-file"
+                "{self} is encrypted. Provide its key with backup.key_file or --key-file"
             );
             return Ok(object);
         };
@@ -91,7 +91,8 @@ impl Store {
             None if name != CLUSTER => Err(Damage::new(name, "it cannot be decrypted").into()),
             None if is_encrypted => bail!("{self} was encrypted with another key"),
             None => bail!(
-                "{self} is not encrypted: use it without a key. An encrypted backup needs an empty place"
+                "{self} is not encrypted. Use it without a key, or start an encrypted \
+                 backup in an empty location"
             ),
         }
     }
@@ -100,7 +101,7 @@ impl Store {
     pub(crate) fn read(&self, name: &str) -> anyhow::Result<Bytes> {
         Ok(self
             .get(name)?
-            .ok_or_else(|| Damage::new(name, "it is gone"))?)
+            .ok_or_else(|| Damage::new(name, "it no longer exists"))?)
     }
 
     pub(crate) fn put(&self, name: &str, bytes: Bytes) -> anyhow::Result<()> {
@@ -150,9 +151,9 @@ impl Store {
                 let deletions: Vec<_> = names.iter().map(|name| spawn(name)).collect();
                 let mut deletions = deletions.into_iter();
                 deletions.try_for_each(|deletion| {
-                    deletion?
-                        .join()
-                        .map_err(|_| anyhow!("a deletion panicked"))?
+                    deletion?.join().map_err(|_| {
+                        anyhow!("internal error: a thread panicked while deleting backup objects")
+                    })?
                 })
             })
         })

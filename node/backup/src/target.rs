@@ -43,7 +43,8 @@ impl Target {
             // A new volume has that one.
             ensure!(
                 name == "lost+found",
-                "{} is not empty: it has {name:?}. Nothing was changed",
+                "{} is not empty: it contains {name:?}. Nothing was changed. Restore into \
+                 an empty directory",
                 folder.display()
             );
         }

@@ -251,7 +251,7 @@ fn a_place_follows_a_forced_takeover_only_while_it_holds_nothing() {
         assert!(
             take(3_000, is_unfinished)
                 .unwrap_err()
-                .contains("Name an empty place")
+                .contains("Set backup.to to an empty location on every node")
         );
     }
     assert_eq!(written(), before);
@@ -307,7 +307,7 @@ fn a_damaged_head_is_left_out() {
     assert_eq!(place.spans(), [(0, 100)]);
     assert_eq!(
         place.backup().damaged_heads,
-        ["heads/7 is damaged: it is cut short"]
+        ["heads/7 is damaged: it is truncated"]
     );
     let later = place.chunk(2, 3, 200, "a");
     let listed = place

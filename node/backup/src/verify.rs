@@ -67,7 +67,8 @@ async fn verify_group(
         if let Some(reached) = reached.take() {
             ensure!(
                 playback.digest().await? == reached,
-                "group {group}: the snapshot at entry {} is not the state that the log leads to",
+                "group {group}: the snapshot at entry {} does not match the state replayed \
+                 from the log",
                 playback.index
             );
             verdict.digests += 1;
@@ -80,12 +81,12 @@ async fn verify_group(
             Some(next) if next > start.end => {
                 let (first, last) = (start.end, next - 1);
                 let cause = if history.marks.iter().any(|mark| mark.index + 1 == first) {
-                    "the store was away for too long"
+                    "the store was unavailable for too long"
                 } else {
                     "objects are missing or damaged"
                 };
                 verdict.holes.push(format!(
-                    "group {group} lacks its entries {first} to {last}: {cause}"
+                    "group {group} is missing log entries {first} to {last}: {cause}"
                 ));
             }
             _ => reached = Some(playback.digest().await?),
@@ -98,7 +99,8 @@ impl fmt::Display for Verdict {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(
             f,
-            "{} groups, {} snapshots and {} entries replayed; {} digests are equal to the cluster's",
+            "{} groups, {} snapshots and {} entries replayed; {} digests match the \
+             cluster's",
             self.groups, self.snapshots, self.entries, self.digests
         )?;
         for span in &self.spans {

@@ -124,13 +124,15 @@ impl Ticket<'_> {
         if self.any_is(Standing::Cancelled) {
             if !self.cancel() {
                 note =
-                    Some("was cancelled, but some events still have their part: take those back");
+                    Some("was cancelled, but is still valid for some events. Refund those parts");
             }
         } else if self.any_is(Standing::Sold) && !self.sell() {
             note = Some(if self.cancel() {
-                "was sold in the last seconds, but only some events have it, so it is cancelled: tell its buyer"
+                "was sold in the last seconds and reached only some of its events, so it is \
+                 cancelled. Notify the buyer"
             } else {
-                "is sold in only some of its events: take those parts back, or sell the others"
+                "is sold in only some of its events. Refund those parts, or sell the \
+                 remaining ones"
             });
         }
         // No decision will come for a round that the first event has ended, or has never heard of.

@@ -103,7 +103,8 @@ impl Plan {
             if choices.skipped.contains(&id.0) {
                 // Its next refund would reuse this one's number, and the provider would take it for a retry.
                 if current.order.is_some() && recorded.refunded() > current.refunded() {
-                    let why = "it is left out, but its provider has paid the refund, which cannot be undone: put its line back";
+                    let why = "it is left out, but the payment provider has paid its refund, which \
+                         cannot be undone. Put its line back";
                     self.report.unfit.insert(id, why.into());
                 }
             } else if id == *culprit {
@@ -187,7 +188,10 @@ fn merge_family(
         current.is_ahead_of(recorded) && !current.is_early_report_of(recorded)
     });
     if let Some((id, _)) = overtaken.filter(|_| is_ahead) {
-        return Err((id, "has changed in another way since the restore".into()));
+        return Err((
+            id,
+            "has changed in a conflicting way since the restore".into(),
+        ));
     }
     let is_untouched = members().all(|(_, [base, _, current])| {
         (&base.payment, &base.season, &base.hold)
@@ -197,7 +201,7 @@ fn merge_family(
     let mut records = Vec::new();
     for (id, sides @ [_, recorded, current]) in members() {
         if is_ahead && current.hold.is_some() && *recorded == Record::default() {
-            return Err((id, "is being paid for with the same hold".into()));
+            return Err((id, "has a payment in progress for the same hold".into()));
         }
         let mut merged = merge_record(sides, takes_money, is_ahead);
         let postings = missing_postings(recorded, current);
@@ -214,7 +218,8 @@ fn merge_family(
             && !choices.allows_new_codes
         {
             let why = format!(
-                "would get new ticket codes, because number {} was given out again after the restore (see --allow-new-codes)",
+                "would get new ticket codes, because order number {} was reused after the \
+                 restore (see --allow-new-codes)",
                 number + 1
             );
             return Err((id, why));

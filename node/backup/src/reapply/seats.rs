@@ -63,7 +63,7 @@ impl Occupancy {
                     }
                 };
                 if !is_available {
-                    return Err((*id, "has places that are now held, sold or blocked".into()));
+                    return Err((*id, "has seats that are now held, sold or blocked".into()));
                 }
                 occupy(&mut self.0, run, true);
             }

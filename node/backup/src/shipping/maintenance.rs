@@ -46,7 +46,8 @@ pub fn run(shared: &Shared) {
             shared.metrics.retention_failing.set(0);
         } else if pruned.is_none_or(|at| at.elapsed() > RETENTION_EVERY) {
             pruned = Some(Instant::now());
-            let outcome = prune(shared).context("backup.keep_days is not kept");
+            let outcome =
+                prune(shared).context("cannot delete backup objects older than backup.keep_days");
             shared
                 .metrics
                 .retention_failing
@@ -66,7 +67,7 @@ fn prune(shared: &Shared) -> anyhow::Result<()> {
     shared.confirm(&claim)?;
     let deleted = retention::enforce(&backup, now_ms().saturating_sub(shared.keep_ms))?;
     if deleted > 0 {
-        tracing::info!(target: LOG_TARGET, deleted, "old objects of the backup are deleted");
+        tracing::info!(target: LOG_TARGET, deleted, "deleted expired backup objects");
     }
     Ok(())
 }
@@ -91,7 +92,8 @@ fn pass(
                 tracing::error!(
                     target: LOG_TARGET,
                     group,
-                    "the backup is damaged: a new snapshot makes later states restorable again"
+                    "the backup is damaged; a new snapshot will make later states \
+                     restorable again"
                 );
                 shared.ask_for_snapshot(group);
                 store.delete(&format!("{}/{group}", layout::REPAIRS))?;

@@ -190,7 +190,7 @@ impl Shipper {
         };
         if !is_same {
             let why = format!(
-                "the backup has an entry {} that this cluster has not",
+                "the backup contains log entry {}, which this cluster does not have",
                 newest.last
             );
             return Err(self.shared.note_divergence(why));
@@ -282,7 +282,7 @@ impl Shipper {
                 group,
                 from,
                 until,
-                "the backup has a hole: no moment in between can be restored"
+                "the backup has a hole; no point in time within it can be restored"
             );
         }
         (place.next, place.base, place.bytes_since_base) = (base.index + 1, base, 0);
@@ -293,7 +293,7 @@ impl Shipper {
     fn keep_bases(&mut self, claim: &Claim, place: &mut Place) -> anyhow::Result<()> {
         if let Some(upload) = self.upload.take_if(|upload| upload.is_finished()) {
             let Ok(base) = upload.join() else {
-                bail!("the upload of a snapshot panicked");
+                bail!("internal error: a thread panicked while uploading a snapshot");
             };
             (place.base, place.bytes_since_base, place.asked) = (base?, 0, None);
         }
@@ -333,7 +333,7 @@ impl Shipper {
     fn status(&self) -> anyhow::Result<GroupStatus> {
         let mut all = self.shared.cluster.status().into_iter();
         let status = all.find(|status| status.group == self.group);
-        status.context("the group has left this node")
+        status.context("the group is no longer on this node")
     }
 }
 
@@ -343,7 +343,8 @@ fn put_base(shared: &Shared, claim: &Claim, group: GroupId, least: u64) -> anyho
     let reading = shared.cluster.snapshot_file(group);
     let newest = shared.runtime.block_on(reading)?;
     let newest = newest.filter(|(index, _)| *index >= least);
-    let (index, file) = newest.with_context(|| format!("no snapshot reaches entry {least} yet"))?;
+    let (index, file) =
+        newest.with_context(|| format!("no snapshot includes entry {least} yet"))?;
     let (at_ms, length) = (now_ms(), file.len() as u64);
     let base = Base { index, at_ms };
     let name = Object::Base(base).name(group);

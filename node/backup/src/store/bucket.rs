@@ -72,7 +72,7 @@ impl Bucket {
         let is_plain = |letter: char| letter.is_ascii_alphanumeric() || "-._".contains(letter);
         ensure!(
             !bucket.is_empty() && bucket.chars().all(is_plain),
-            "{bucket:?} is no name of a bucket: write s3://BUCKET/PREFIX"
+            "{bucket:?} is not a valid bucket name. Use the form s3://BUCKET/PREFIX"
         );
         let given = |value: &str| (!value.is_empty()).then(|| value.to_owned());
         let variable = |name: &str| given(variable(name)?.trim());
@@ -103,7 +103,8 @@ impl Bucket {
             let uri = endpoint.parse::<ureq::http::Uri>().ok();
             ensure!(
                 uri.is_some_and(|uri| matches!(uri.scheme_str(), Some("http" | "https"))),
-                "the endpoint must be like https://store.example:9000, is {endpoint:?}"
+                "{endpoint:?} is not a valid endpoint. Use a URL such as \
+                 https://store.example:9000"
             );
             let is_plain_text = endpoint.starts_with("http://");
             let in_host = format!("://{bucket}.");
@@ -149,7 +150,7 @@ impl Bucket {
         let task = runtime.spawn(async move { reply.send(request.await).is_ok() });
         let answer = answer.recv_timeout(limit);
         task.abort();
-        Ok(answer.context("the store does not answer")??)
+        Ok(answer.context("the object store did not respond")??)
     }
 }
 
@@ -169,8 +170,9 @@ fn with_credentials(
     let (id, secret, token) = if config.access_key_id.is_empty() {
         let keys = variable("AWS_ACCESS_KEY_ID").zip(variable("AWS_SECRET_ACCESS_KEY"));
         let (id, secret) = keys.context(
-            "an object store needs credentials: backup.access_key_id and backup.secret_access_key, \
-             AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or backup.use_role",
+            "the object store needs credentials. Set backup.access_key_id and \
+             backup.secret_access_key, or AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or \
+             backup.use_role",
         )?;
         (id, secret, variable("AWS_SESSION_TOKEN"))
     } else {

@@ -382,7 +382,7 @@ async fn unfenced_copy_names_what_the_running_cluster_still_needs() {
     let said = restored.unwrap().to_string();
     for step in [
         "pause event 7 now",
-        "try a code of event 7",
+        "test a ticket code of event 7",
         "revoke key lost again",
     ] {
         assert!(said.contains(step), "{said}");

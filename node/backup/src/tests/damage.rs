@@ -30,7 +30,7 @@ async fn restore_point_before_the_damage_stays_usable() {
         let restored = restore::restore(&backup, &at(MOMENT_MS), &folder)
             .await
             .unwrap();
-        assert!(restored.to_string().contains(&format!("left out: {late}")));
+        assert!(restored.to_string().contains(&format!("skipped: {late}")));
         assert_eq!(restored.orders(), 1);
     }
 }
