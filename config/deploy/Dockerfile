@@ -1,6 +1,6 @@
 # From the repository's root: docker build -f config/deploy/Dockerfile -t onsale:0.2.0 .
 
-# Both images are of one Debian release: the program needs a glibc as new as the one it was built with.
+# Both images must use the same Debian release, so that the program finds the glibc that it was built with.
 ARG BUILD_IMAGE=rust:1.95.0-bookworm
 ARG RUN_IMAGE=gcr.io/distroless/cc-debian12:nonroot
 
@@ -11,11 +11,11 @@ RUN --mount=type=cache,target=/usr/local/cargo/registry --mount=type=cache,targe
     cargo build --release --locked -p onsale --bin onsale \
     && strip -o /onsale target/release/onsale
 
-# `--build-context program=FOLDER` replaces this stage by a folder with a built `onsale`.
+# `--build-context program=DIRECTORY` replaces this stage with a directory that contains a built `onsale`.
 FROM scratch AS program
 COPY --from=build /onsale /onsale
 
-# The run image has no mkdir. A new volume takes its owner from this folder.
+# The run image has no mkdir. A new volume takes its owner from this directory.
 FROM ${BUILD_IMAGE} AS data
 RUN mkdir -p /empty/onsale
 

@@ -1,4 +1,4 @@
-# Three nodes, Prometheus and Grafana on one machine. README.md has the steps.
+# Three nodes, Prometheus and Grafana on one machine. See docs/how-to/deploy.md.
 name: onsale
 
 x-confined: &confined
@@ -22,10 +22,10 @@ services:
     hostname: onsale-1
     environment:
       ONSALE_URL: https://onsale-1:7200
-      ONSALE_AUTHORITY: /etc/onsale/nodes.pem
+      ONSALE_CA_CERT: /etc/onsale/nodes.pem
     ports: ["127.0.0.1:7101:7100", "127.0.0.1:7201:7200"]
     volumes:
-      - ${ONSALE_CLUSTER:?give --env-file the compose.env that prepare wrote}/node-1:/etc/onsale:ro
+      - ${ONSALE_CLUSTER:?pass the compose.env that prepare wrote with --env-file}/node-1:/etc/onsale:ro
       - data-1:/var/lib/onsale
 
   onsale-2:
@@ -33,7 +33,7 @@ services:
     hostname: onsale-2
     environment:
       ONSALE_URL: https://onsale-2:7200
-      ONSALE_AUTHORITY: /etc/onsale/nodes.pem
+      ONSALE_CA_CERT: /etc/onsale/nodes.pem
     ports: ["127.0.0.1:7102:7100", "127.0.0.1:7202:7200"]
     volumes:
       - ${ONSALE_CLUSTER}/node-2:/etc/onsale:ro
@@ -44,7 +44,7 @@ services:
     hostname: onsale-3
     environment:
       ONSALE_URL: https://onsale-3:7200
-      ONSALE_AUTHORITY: /etc/onsale/nodes.pem
+      ONSALE_CA_CERT: /etc/onsale/nodes.pem
     ports: ["127.0.0.1:7103:7100", "127.0.0.1:7203:7200"]
     volumes:
       - ${ONSALE_CLUSTER}/node-3:/etc/onsale:ro

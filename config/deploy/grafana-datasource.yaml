@@ -1,4 +1,4 @@
-# The data source of grafana/provisioning, at the name that Prometheus has in compose.yaml.
+# The data source from grafana/provisioning, with the host name that Prometheus has in compose.yaml.
 apiVersion: 1
 datasources:
   - name: Prometheus

@@ -1,4 +1,4 @@
-# Restores node 1's volume while the StatefulSet is scaled to 0. The steps are in ../backup.md.
+# Restores node 1's volume while the StatefulSet is scaled to 0. See docs/how-to/backup-and-restore.md.
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:
@@ -29,7 +29,7 @@ spec:
       containers:
         - name: restore
           image: onsale:0.2.0
-          # Name the old backup after --from.
+          # Set --from to the location of the old backup.
           args: [restore, --from, "s3://tickets/onsale", --config, /etc/onsale/onsale-1/onsale.toml, /var/lib/onsale]
           securityContext:
             allowPrivilegeEscalation: false

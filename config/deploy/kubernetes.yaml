@@ -1,4 +1,4 @@
-# Three nodes on Kubernetes 1.31 or later. README.md has the steps.
+# Three nodes on Kubernetes 1.31 or later. See docs/how-to/deploy.md.
 apiVersion: v1
 kind: Namespace
 metadata:
@@ -6,7 +6,7 @@ metadata:
   labels:
     pod-security.kubernetes.io/enforce: restricted
 ---
-# Gives each node its name. Nodes become ready only after they have found each other.
+# Gives each node its DNS name. Nodes become ready only after they have found each other.
 apiVersion: v1
 kind: Service
 metadata:
@@ -19,7 +19,7 @@ spec:
   ports:
     - {name: peers, port: 7300, targetPort: peers}
 ---
-# Leads partners and people to the nodes that are ready.
+# Routes client traffic to the nodes that are ready.
 apiVersion: v1
 kind: Service
 metadata:
@@ -67,7 +67,7 @@ spec:
   replicas: 3
   # Pod onsale-N is node N.
   ordinals: {start: 1}
-  # No node is ready before all three founders run.
+  # No node is ready until all three are running.
   podManagementPolicy: Parallel
   minReadySeconds: 30
   persistentVolumeClaimRetentionPolicy: {whenDeleted: Retain, whenScaled: Retain}
@@ -110,7 +110,7 @@ spec:
             # For `kubectl exec … -- onsale ctl`.
             - name: ONSALE_URL
               value: https://$(POD).nodes.onsale.svc.cluster.local:7200
-            - name: ONSALE_AUTHORITY
+            - name: ONSALE_CA_CERT
               value: /etc/onsale/$(POD)/nodes.pem
           ports:
             - {name: partners, containerPort: 7100}
@@ -133,11 +133,11 @@ spec:
             periodSeconds: 2
             timeoutSeconds: 2
             failureThreshold: 3
-          # Lets balancers drop the pod before it closes its ports.
+          # Lets load balancers remove the pod before it closes its ports.
           lifecycle:
             preStop:
               sleep: {seconds: 5}
-          # No CPU limit: a throttled node takes its disk for hung and ends itself.
+          # No CPU limit: a throttled node mistakes the delay for a hung disk and exits.
           resources:
             requests: {cpu: "2", memory: 2Gi}
             limits: {memory: 2Gi}
@@ -145,7 +145,7 @@ spec:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities: {drop: [ALL]}
-          # Whole Secrets, since a subPath would never show renewed certificates.
+          # Mounts whole Secrets, because a subPath mount never receives renewed certificates.
           volumeMounts:
             - {name: data, mountPath: /var/lib/onsale}
             - {name: node-1, mountPath: /etc/onsale/onsale-1, readOnly: true}

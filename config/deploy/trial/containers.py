@@ -98,7 +98,7 @@ class Compose(Deployment):
     def __init__(self, work: Path) -> None:
         super().__init__(work)
         run(DEPLOY / "prepare", "compose", self.folder)
-        expect(self.folder.stat().st_mode & 0o077 == 0, "only its owner can open the folder of keys")
+        expect(self.folder.stat().st_mode & 0o077 == 0, "only its owner can open the key directory")
         services = compose(self.folder)["services"]
         chown, data = re.findall(r"--chown=(\S+) \S+ (\S+)", instruction("COPY"))[0]
         command = json.loads(instruction("ENTRYPOINT")) + json.loads(instruction("CMD"))

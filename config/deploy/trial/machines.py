@@ -66,7 +66,7 @@ class Machines(Deployment):
 
         user = int(on(root, "id", "-u", setting("User")[0]))
         group = int(on(root, "getent", "group", setting("Group")[0]).split(":")[2])
-        env = {"ONSALE_URL": f"https://{name}:7200", "ONSALE_AUTHORITY": "/etc/onsale/nodes.pem"}
+        env = {"ONSALE_URL": f"https://{name}:7200", "ONSALE_CA_CERT": "/etc/onsale/nodes.pem"}
         return Host(name, root, (user, group), setting("ExecStart")[0].split(), env)
 
     def deliver(self) -> None:

@@ -137,7 +137,7 @@ class Trial:
 
     def open_sale(self) -> None:
         certificate = self.deployment.folder / "nodes.pem"
-        ctl = ["onsale", "ctl", "--json", f"--url=https://{self.nodes[0].name}:7200", f"--authority={certificate}"]
+        ctl = ["onsale", "ctl", "--json", f"--url=https://{self.nodes[0].name}:7200", f"--ca-cert={certificate}"]
         ctl.append(f"--key={self.key}")
         plan = DEPLOY / "../plans/theatre.json"
         self.event = str(json.loads(persist(ctl, "events", "create", "--name=Trial", f"--plan={plan}"))["event_id"])
@@ -160,18 +160,18 @@ class Trial:
         def get(path: str) -> tuple[int, str]:
             return request(http.client.HTTPConnection(prometheus.address, 9090, timeout=5), path)
 
-        wait_for("Prometheus reads all nodes", lambda: '"3"]' in get("/api/v1/query?query=sum(onsale_node_ready)")[1])
-        expect("NodeDown" in get("/api/v1/rules")[1], "Prometheus has the alarms")
+        wait_for("Prometheus scrapes all nodes", lambda: '"3"]' in get("/api/v1/query?query=sum(onsale_node_ready)")[1])
+        expect("NodeDown" in get("/api/v1/rules")[1], "Prometheus has the alert rules")
         expect(get("/user/node-down.md")[0] == 200, "Prometheus serves the runbooks")
         prometheus.stop(signal.SIGKILL, 10)
-        print("Prometheus reads all nodes over TLS, and has the alarms and their pages")
+        print("Prometheus scrapes all nodes over TLS, and has the alert rules and runbooks")
 
         def is_renewed(number: int, node: Host) -> bool:
             served = ssl.get_server_certificate((node.address, 7100), timeout=5)
             return served in (self.deployment.folder / f"node-{number}/server.pem").read_text()
 
         wait_for("renewed certificates", lambda: all(is_renewed(*each) for each in enumerate(self.nodes, 1)))
-        print("running nodes take renewed certificates")
+        print("running nodes load renewed certificates")
 
     def restart_in_turn(self) -> None:
         for position, node in enumerate(self.nodes):
@@ -179,7 +179,7 @@ class Trial:
             self.sell(self.nodes[position - 1])
             self.start(node)
             self.await_ready()
-        print("each node ends on SIGTERM, the others sell, and it returns at a new address")
+        print("each node exits on SIGTERM, the others sell, and it returns at a new address")
 
     def lose_majority(self) -> None:
         survivor, *lost = self.nodes
