@@ -177,6 +177,7 @@ impl<'t> Reader<'t> {
             table,
             at: value.span(),
             known: Vec::new(),
+            released: Vec::new(),
         })
     }
 }
@@ -186,6 +187,8 @@ pub struct Fields<'a, 'i> {
     table: &'a DeTable<'i>,
     at: Range<usize>,
     known: Vec<&'static str>,
+    /// Earlier names of keys. They are accepted, but errors do not suggest them.
+    released: Vec<&'static str>,
 }
 
 impl<'a, 'i> Fields<'a, 'i> {
@@ -194,6 +197,7 @@ impl<'a, 'i> Fields<'a, 'i> {
             table: table.get_ref(),
             at: 0..0,
             known: Vec::new(),
+            released: Vec::new(),
         }
     }
 
@@ -202,7 +206,29 @@ impl<'a, 'i> Fields<'a, 'i> {
     }
 
     pub fn get(&mut self, name: &'static str) -> Option<&'a Value<'i>> {
-        self.known.push(name);
+        if !self.known.contains(&name) {
+            self.known.push(name);
+        }
+        self.find(name)
+    }
+
+    /// Returns a key's value under its name or the name that it was released with. Giving both is an error.
+    pub fn renamed(
+        &mut self,
+        name: &'static str,
+        released: &'static str,
+        reader: &mut Reader<'_>,
+    ) -> Option<&'a Value<'i>> {
+        self.released.push(released);
+        let (new, old) = (self.get(name), self.find(released));
+        if let (Some(_), Some(old)) = (new, old) {
+            let what = format!("`{released}` is an older name for `{name}`: keep only `{name}`");
+            reader.fault(old.span(), what);
+        }
+        new.or(old)
+    }
+
+    fn find(&self, name: &str) -> Option<&'a Value<'i>> {
         let mut fields = self.table.iter();
         let found = fields.find(|(key, _)| key.get_ref().eq_ignore_ascii_case(name));
         found.map(|(_, value)| value)
@@ -229,7 +255,7 @@ impl<'a, 'i> Fields<'a, 'i> {
     pub fn end(self, reader: &mut Reader<'_>) {
         for (key, at, _) in self.all() {
             let is_known = |known: &&str| key.eq_ignore_ascii_case(known);
-            if !self.known.iter().any(is_known) {
+            if !self.known.iter().chain(&self.released).any(is_known) {
                 let known = self.known.join(", ");
                 reader.fault(at, format!("unknown key {key:?}, expected one of: {known}"));
             }

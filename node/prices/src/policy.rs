@@ -85,6 +85,8 @@ impl Reading<'_> {
         });
         let (remind_at_ms, opens_at_ms) = reminder.first().copied().unwrap_or_default();
         let mut entry = self.entry(&mut fields);
+        let transfer = fields.renamed("transfer", "handover", &mut self.reader);
+        let destinations = fields.renamed("notifications", "post", &mut self.reader);
         let policy = Policy {
             source: source.to_owned(),
             starts_at_ms: self.known.starts_at_ms,
@@ -92,14 +94,12 @@ impl Reading<'_> {
             groups: self.rows(fields.get("groups"), 1, Self::groups).pop(),
             entry,
             returns: self.rows(fields.get("returns"), 1, Self::returns).pop(),
-            handover: self
-                .choice(fields.get("handover"), &ways)
-                .unwrap_or_default(),
+            handover: self.choice(transfer, &ways).unwrap_or_default(),
             sellers: self.rows(fields.get("sellers"), PARTNERS_MAX, Self::seller),
             referrals: self.rows(fields.get("referrals"), PARTNERS_MAX, Self::referral),
             suppliers: self.rows(fields.get("suppliers"), ROWS_MAX, Self::supplier),
             platform_pays: self.names(fields.get("platform_pays"), &self.known.rules),
-            destinations: self.names(fields.get("post"), &self.known.destinations),
+            destinations: self.names(destinations, &self.known.destinations),
             remind_at_ms,
             opens_at_ms,
             watch: self

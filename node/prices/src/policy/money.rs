@@ -11,7 +11,8 @@ use crate::fields::{Fields, Value};
 
 impl Reading<'_> {
     pub(super) fn returns(&mut self, fields: &mut Fields<'_, '_>) -> Option<Returns> {
-        let mut ladder = self.rows(fields.get("ladder"), ROWS_MAX, Self::rung);
+        let tiers = fields.renamed("refund_tiers", "ladder", &mut self.reader);
+        let mut ladder = self.rows(tiers, ROWS_MAX, Self::rung);
         ladder.sort_by_key(|rung| Reverse(rung.before_ms));
         if ladder
             .windows(2)

@@ -1,6 +1,42 @@
 //! Files as people save them, and their faults.
 
+use domain::stored::Stored as _;
+
 use crate::policy::shop::read;
+
+/// A key, the name that it was released with, and a value.
+const RENAMED: [(&str, &str, &str); 3] = [
+    ("transfer", "handover", "'face value'"),
+    ("notifications", "post", "'mail'"),
+    (
+        "returns.refund_tiers",
+        "returns.ladder",
+        "{ before = '48 h', percent = 80 }",
+    ),
+];
+
+#[test]
+fn both_names_of_a_key_store_the_same_bytes() {
+    let stored = |text: &str| {
+        let mut policy = read(&format!("returns.never = 'press'\n{text}")).unwrap();
+        policy.source.clear();
+        policy.to_bytes()
+    };
+    for (name, released, value) in RENAMED {
+        let [new, old] = [name, released].map(|key| stored(&format!("{key} = {value}")));
+        assert_eq!(new, old, "{name}");
+        assert_ne!(new, stored(""), "{name}");
+    }
+}
+
+#[test]
+fn both_names_of_a_key_at_once_are_an_error() {
+    for (name, released, value) in RENAMED {
+        let errors = read(&format!("{name} = {value}\n{released} = {value}")).unwrap_err();
+        assert_eq!((errors.0.len(), errors.0[0].line), (1, 2), "{errors}");
+        assert!(errors.0[0].what.contains("is an older name"), "{errors}");
+    }
+}
 
 #[test]
 fn the_example_is_read_however_it_was_saved() {
