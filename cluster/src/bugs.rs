@@ -93,11 +93,11 @@ deliberate_bugs! {
     /// Nothing is written down when a replica leaves its node.
     LeaveUnnoted => "a replica that leaves its node leaves no note",
     /// A call that names another folder of this node is answered.
-    NameUnchecked => "the name of a folder is not checked",
+    NameUnchecked => "the identity of a data directory is not checked",
     /// The first founder does not wait until all of them have said that they are new.
     FoundedAlone => "a founder founds alone",
     /// A node runs on whatever folder is mounted.
-    OthersFolderTaken => "the folder of another node is taken",
+    OthersFolderTaken => "the data directory of another node is accepted",
     /// The log alone is taken for the whole folder.
-    HalfFolderTaken => "half a folder is taken",
+    HalfFolderTaken => "an incomplete data directory is accepted",
 }

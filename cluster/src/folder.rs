@@ -67,23 +67,26 @@ impl Folder {
 /// Why a node does not start on what it found.
 #[derive(Debug, thiserror::Error)]
 pub enum BadFolder {
-    #[error("the disk failed: {0}")]
+    #[error("disk error: {0}")]
     Io(#[from] io::Error),
     #[error(
-        "the {gone} of this node is gone while its {left} is still here. If a volume is not mounted, mount \
-         it and start again. If it is lost, empty the whole folder, start again, and have the others take \
-         the node back: onsale ctl nodes replace {node}"
+        "this node's {gone} is missing, but its {left} still exists. If a volume is not \
+         mounted, mount it and restart. If the data is lost, empty the whole data \
+         directory, restart, and run `onsale ctl nodes replace {node}`"
     )]
     Half {
         gone: &'static str,
         left: &'static str,
         node: NodeId,
     },
-    #[error("this is the folder of node {found}, and node.id is {configured}: correct one of them")]
+    #[error(
+        "the data directory belongs to node {found}, but node.id is {configured}. Correct \
+         node.id or node.data_dir"
+    )]
     OtherNode { found: NodeId, configured: NodeId },
     #[error(
-        "the file `identity` in the folder of the log is damaged ({0}): bring it back, or empty the whole \
-         folder and replace the node"
+        "the file `identity` in the log directory is damaged ({0}). Restore the file, or \
+         empty the whole data directory and replace the node"
     )]
     Damaged(&'static str),
 }
@@ -110,7 +113,7 @@ impl Found {
         if !has_log && (identity.is_some() || life.is_some() || has_snapshots) {
             let left = match identity.is_some() {
                 true => "identity",
-                false => "folder of snapshots",
+                false => "snapshot directory",
             };
             let gone = "log";
             return Err(BadFolder::Half { gone, left, node });
@@ -143,7 +146,7 @@ impl Found {
                 }
                 let is_half = self.life_of_snapshots != Some(known.name.life);
                 if is_used && is_half && !planted(Bug::HalfFolderTaken) {
-                    let (gone, left) = ("folder of snapshots", "log");
+                    let (gone, left) = ("snapshot directory", "log");
                     return Err(BadFolder::Half { gone, left, node });
                 }
                 let life = known.name.life;
@@ -190,14 +193,14 @@ fn print(folder: &Folder) -> String {
 
 fn parse(text: &str) -> Result<Folder, &'static str> {
     let (said, checksum) = text.rsplit_once("checksum ").ok_or("it has no checksum")?;
-    let checksum =
-        u32::from_str_radix(checksum.trim(), 16).map_err(|_| "its checksum is no number")?;
+    let checksum = u32::from_str_radix(checksum.trim(), 16)
+        .map_err(|_| "its checksum is not a valid number")?;
     if checksum != crc32fast::hash(said.as_bytes()) {
         return Err("its checksum does not match");
     }
     let mut lines = said.lines();
     if lines.next() != Some(FORMAT) {
-        return Err("its format is not known to this version");
+        return Err("this version does not support its format");
     }
     let mut value = |name: &str| {
         let line = lines.next()?.strip_prefix(name)?;

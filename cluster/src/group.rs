@@ -27,9 +27,9 @@ pub type ProposeReply = Box<dyn FnOnce(Proposed) + Send>;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum BarrierFailure {
-    #[error("this replica does not lead")]
+    #[error("this replica is not the leader")]
     NotLeader { leader: Option<NodeId> },
-    #[error("leadership could not be proved in time")]
+    #[error("timed out while confirming leadership")]
     Unproved,
 }
 

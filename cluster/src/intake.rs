@@ -12,11 +12,11 @@ use crate::wire::{self, Malformed};
 /// Why bytes are not what they should be.
 #[derive(Debug, thiserror::Error)]
 pub enum Unreadable {
-    #[error("no such message: {0}")]
+    #[error("invalid message: {0}")]
     Message(#[from] prost::DecodeError),
     #[error(transparent)]
     Frame(#[from] Malformed),
-    #[error("no snapshot: {0}")]
+    #[error("invalid snapshot: {0}")]
     Snapshot(String),
 }
 
@@ -25,7 +25,7 @@ pub fn lane_request(frame: &[u8]) -> Result<Vec<u8>, Unreadable> {
     use pb::lane_request::Request;
     let mut frame = pb::LaneRequest::decode(frame)?;
     frame.request = Some(match frame.request.take() {
-        None => return Err(Malformed("a frame without request").into()),
+        None => return Err(Malformed("the frame has no request").into()),
         Some(Request::Append(append)) => Request::Append(wire::append(wire::read_append(append)?)),
         Some(Request::Vote(ballot)) => Request::Vote(wire::ballot(&wire::read_ballot(ballot)?)),
         Some(Request::PreVote(ballot)) => {
@@ -49,7 +49,7 @@ pub fn lane_response(frame: &[u8]) -> Result<Vec<u8>, Unreadable> {
     use pb::lane_response::Response;
     let mut frame = pb::LaneResponse::decode(frame)?;
     frame.response = Some(match frame.response.take() {
-        None => return Err(Malformed("a frame without response").into()),
+        None => return Err(Malformed("the frame has no response").into()),
         Some(Response::Append(append)) => {
             Response::Append(wire::appended(wire::read_appended(append)?))
         }
@@ -67,9 +67,15 @@ pub fn lane_response(frame: &[u8]) -> Result<Vec<u8>, Unreadable> {
 /// The first chunk of a snapshot that a leader sends.
 pub fn snapshot_chunk(chunk: &[u8]) -> Result<Vec<u8>, Unreadable> {
     let mut request = pb::InstallSnapshotRequest::decode(chunk)?;
-    let header = request.header.as_mut().ok_or(Malformed("no header"))?;
+    let header = request
+        .header
+        .as_mut()
+        .ok_or(Malformed("the header is missing"))?;
     header.vote = Some(wire::vote(&wire::read_vote(header.vote)?));
-    let membership = header.membership.take().ok_or(Malformed("no membership"))?;
+    let membership = header
+        .membership
+        .take()
+        .ok_or(Malformed("the membership is missing"))?;
     let stored = wire::read_membership(membership)?;
     header.membership = Some(wire::membership(
         stored.log_id().as_ref(),

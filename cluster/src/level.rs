@@ -31,8 +31,8 @@ pub const fn release(level: Level) -> &'static str {
 /// A level that only later versions know.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error(
-    "log level {level} is not known here, only levels up to {HIGHEST} are: start onsale {release} or later \
-     on this node"
+    "log level {level} is not supported by this version (the highest is {HIGHEST}): start \
+     onsale {release} or later on this node"
 )]
 pub struct LaterLevel {
     pub level: Level,

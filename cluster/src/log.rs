@@ -75,7 +75,7 @@ impl Default for Config {
 /// Why a log cannot be opened.
 #[derive(Debug, thiserror::Error)]
 pub enum OpenFault {
-    #[error("the disk failed: {0}")]
+    #[error("disk error: {0}")]
     Io(#[from] io::Error),
     /// The log is not what was written. It is left as it is: the node must be rebuilt from its
     /// peers.
@@ -86,7 +86,7 @@ pub enum OpenFault {
         why: &'static str,
     },
     /// The file that tells how far the log was acknowledged is not what was written.
-    #[error("the mark of the log is corrupt: {0}")]
+    #[error("the log's acknowledgement mark is corrupt: {0}")]
     Mark(&'static str),
 }
 

@@ -23,7 +23,7 @@ pub enum MachineFault {
     Unreadable { index: u64, why: String },
     #[error("the snapshot cannot be restored: {0}")]
     BadSnapshot(String),
-    #[error("the machine has stopped")]
+    #[error("the state machine has stopped")]
     Stopped,
 }
 

@@ -58,32 +58,36 @@ impl ClusterMetrics {
         };
         let timestamp = Opts::new(
             "onsale_raft_snapshot_timestamp_seconds",
-            "When this replica's newest snapshot was written or installed, Unix seconds; before the first since its start, the start.",
+            "Unix time at which this replica last wrote or installed a snapshot, or its \
+             start time if it has done neither since it started.",
         );
         let batch_sizes = HistogramOpts::new(
             "onsale_raft_proposals_per_entry",
-            "Proposals that travelled together in one entry.",
+            "Proposals batched into one log entry.",
         )
         .buckets(prometheus::exponential_buckets(1.0, 2.0, 9)?);
         let silent_peers = IntGauge::new(
             "onsale_cluster_silent_peers",
-            "Other nodes that did not answer this node's last request.",
+            "Peers that did not respond to this node's last request.",
         )?;
         let strangers = IntGauge::new(
             "onsale_cluster_lost_folders",
-            "Other nodes whose data folder is not the one the cluster knows: it was lost, or is not mounted.",
+            "Peers running on a data directory that the cluster does not recognise, because \
+             the original is lost or not mounted.",
         )?;
         let absent_nodes = IntGauge::new(
             "onsale_cluster_absent_nodes",
-            "Nodes that were silent for longer than cluster.repair_after_s and are planned without.",
+            "Nodes marked absent after being unreachable for longer than \
+             cluster.repair_after_s.",
         )?;
         let standby_lag = Gauge::new(
             "onsale_cluster_standby_lag_seconds",
-            "Seconds of sales that this standby may lack, in the group where that is most. 0 on other nodes.",
+            "Replication lag of this standby's slowest group, in seconds. 0 on other nodes.",
         )?;
         let underreplicated = IntGauge::new(
             "onsale_cluster_underreplicated_groups",
-            "Groups on this node whose living voters tolerate fewer failures than cluster.replicas promises.",
+            "Groups on this node whose live voters tolerate fewer failures than \
+             cluster.replicas requires.",
         )?;
         Ok(ClusterMetrics {
             underreplicated: register(registry, underreplicated)?,
@@ -91,9 +95,9 @@ impl ClusterMetrics {
             standby_lag: register(registry, standby_lag)?,
             leader: gauge(
                 "onsale_raft_leader",
-                "1 where this node leads the group and a quorum has confirmed it lately.",
+                "1 if this node leads the group and a quorum has recently confirmed it.",
             )?,
-            term: gauge("onsale_raft_term", "The group's term as seen here.")?,
+            term: gauge("onsale_raft_term", "The group's Raft term on this node.")?,
             commit_index: gauge(
                 "onsale_raft_commit_index",
                 "Index of the last committed entry.",
@@ -104,20 +108,22 @@ impl ClusterMetrics {
             )?,
             snapshot_index: gauge(
                 "onsale_raft_snapshot_index",
-                "Index of the last entry in this replica's snapshot. The log is kept from a little before it.",
+                "Index of the last entry in this replica's snapshot. The log is retained \
+                 from shortly before it.",
             )?,
             snapshot_timestamp: register(registry, GaugeVec::new(timestamp, GROUP)?)?,
             snapshot_write_seconds: snapshot_seconds(
                 "onsale_raft_snapshot_write_seconds",
-                "Time to write a snapshot durably, from the decision to take it, in seconds, retries included.",
+                "Time from deciding to take a snapshot until it is durable, including \
+                 retries, in seconds.",
             )?,
             snapshot_install_seconds: snapshot_seconds(
                 "onsale_raft_snapshot_install_seconds",
-                "Time to install a leader's snapshot, from its arrival, in seconds.",
+                "Time to install a snapshot after receiving it from the leader, in seconds.",
             )?,
             in_flight: gauge(
                 "onsale_raft_in_flight_entries",
-                "Entries proposed here that have no outcome yet.",
+                "Entries proposed by this node that have no outcome yet.",
             )?,
             elections_won: counter(
                 "onsale_raft_elections_won_total",
@@ -127,7 +133,10 @@ impl ClusterMetrics {
                 "onsale_raft_pre_votes_total",
                 "Pre-votes requested by this node.",
             )?,
-            entries: counter("onsale_raft_entries_total", "Entries proposed here.")?,
+            entries: counter(
+                "onsale_raft_entries_total",
+                "Entries proposed by this node.",
+            )?,
             proposals_per_entry: register(registry, Histogram::with_opts(batch_sizes)?)?,
             digest_agreed: gauge(
                 "onsale_raft_digest_agreed_index",
@@ -135,7 +144,8 @@ impl ClusterMetrics {
             )?,
             digest_mismatches: counter(
                 "onsale_raft_digest_mismatches_total",
-                "Times this replica's digest differed from another one: the replica stopped, or no majority could decide.",
+                "Digest mismatches on this replica. Either the replica stopped, or no \
+                 majority could settle the mismatch.",
             )?,
             silent_peers: register(registry, silent_peers)?,
             strangers: register(registry, strangers)?,

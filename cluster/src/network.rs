@@ -143,7 +143,9 @@ impl<R: AsyncRuntime> Client<R> {
             pb::lane_response::Response::Append(response) => {
                 wire::read_appended(response).map_err(network_error)
             }
-            _ => Err(network_error(wire::Malformed("append answered otherwise"))),
+            _ => Err(network_error(wire::Malformed(
+                "unexpected response to an append request",
+            ))),
         }
     }
 
@@ -176,7 +178,9 @@ impl<R: AsyncRuntime> Client<R> {
                     last_log_id: answer.last_log_id,
                 })
             }
-            _ => Err(network_error(wire::Malformed("vote answered otherwise"))),
+            _ => Err(network_error(wire::Malformed(
+                "unexpected response to a vote request",
+            ))),
         }
     }
 }
@@ -275,7 +279,7 @@ impl<R: AsyncRuntime> RaftNetworkV2<Types<R>> for Client<R> {
                 Ok(vote) => Ok(SnapshotResponse::new(vote)),
                 Err(failure) => {
                     // Unreachable: openraft then waits before it sends the whole file again.
-                    let text = format!("snapshot to node {}: {failure}", self.target);
+                    let text = format!("cannot send a snapshot to node {}: {failure}", self.target);
                     Err(StreamingError::Unreachable(Unreachable::from_string(text)))
                 }
             },
@@ -299,7 +303,7 @@ impl<R: AsyncRuntime> RaftNetworkV2<Types<R>> for Client<R> {
             pb::lane_response::Response::TransferLeader(answer) if answer.accepted => Ok(Ok(())),
             pb::lane_response::Response::TransferLeader(answer) => Err(network_error(answer.why)),
             _ => Err(network_error(wire::Malformed(
-                "transfer answered otherwise",
+                "unexpected response to a leadership transfer",
             ))),
         }
     }

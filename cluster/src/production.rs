@@ -75,7 +75,7 @@ pub struct Abort;
 
 impl Halt for Abort {
     fn halt(&self, why: &str) {
-        eprintln!("onsale: ending the process: {why}");
+        eprintln!("onsale: fatal error: {why}");
         std::process::abort();
     }
 }
@@ -89,7 +89,7 @@ impl Lanes for Threads {
         let thread = std::thread::Builder::new().name(name.into());
         if let Err(error) = thread.spawn(move || runtime.block_on(future)) {
             // A node without its writer is no node.
-            Abort.halt(&format!("no thread for {name}: {error}"));
+            Abort.halt(&format!("cannot start the {name} thread: {error}"));
         }
     }
 

@@ -48,16 +48,17 @@ pub enum ReplicaStartFailure {
 /// A leadership that is not handed over.
 #[derive(Debug, thiserror::Error)]
 pub enum HandOverRefused {
-    #[error("this replica does not lead")]
+    #[error("this replica is not the leader")]
     NotLeader { leader: Option<NodeId> },
-    #[error("node {0} is no voter of the group")]
+    #[error("node {0} is not a voter of the group")]
     NotAVoter(NodeId),
     #[error("node {0} lags too far behind")]
     Lags(NodeId),
     #[error("node {0} does not answer")]
     Silent(NodeId),
     #[error(
-        "node {0} would not lead the group now: its replica has just started, is behind, or has stopped"
+        "node {0} cannot lead the group now: its replica has just started, is behind, or \
+         has stopped"
     )]
     NotAble(NodeId),
     #[error("the replica has stopped")]
@@ -67,7 +68,7 @@ pub enum HandOverRefused {
 /// A change of members that did not happen, or not certainly.
 #[derive(Debug, thiserror::Error)]
 pub enum MembersFailure {
-    #[error("this replica does not lead")]
+    #[error("this replica is not the leader")]
     NotLeader { leader: Option<NodeId> },
     #[error("{0}")]
     Refused(String),

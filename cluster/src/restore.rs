@@ -97,7 +97,9 @@ pub async fn make_folder(
         index,
     } = contents;
     if !map.groups.keys().eq(states.keys()) {
-        return Err(io::Error::other("the states are not those of the map"));
+        return Err(io::Error::other(
+            "the groups to restore do not match the cluster map",
+        ));
     }
     let id = node.id;
     let found = Found::look(components, id).await;
@@ -109,7 +111,9 @@ pub async fn make_folder(
 
     let written = async {
         if !log.groups().is_empty() {
-            return Err(io::Error::other("the folder is in use"));
+            return Err(io::Error::other(
+                "the data directory already contains data: restore into an empty one",
+            ));
         }
         let level = Reached::default();
         level.reach(map.log_level());

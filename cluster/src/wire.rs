@@ -53,7 +53,7 @@ pub fn vote(vote: &Vote) -> pb::Vote {
 }
 
 pub fn read_vote(vote: Option<pb::Vote>) -> Result<Vote, Malformed> {
-    let vote = vote.ok_or(Malformed("no vote"))?;
+    let vote = vote.ok_or(Malformed("the vote is missing"))?;
     Ok(Vote {
         leader_id: LeaderId {
             term: vote.term,
@@ -121,7 +121,7 @@ pub fn read_membership(from: pb::Membership) -> Result<StoredMembership, Malform
         return Ok(StoredMembership::new(log_id, Membership::default()));
     }
     let membership =
-        Membership::new(configs, members).map_err(|_| Malformed("impossible membership"))?;
+        Membership::new(configs, members).map_err(|_| Malformed("invalid membership"))?;
     Ok(StoredMembership::new(log_id, membership))
 }
 
@@ -162,7 +162,7 @@ fn entry(entry: Entry) -> pb::LogEntry {
 
 fn read_entry(from: pb::LogEntry) -> Result<Entry, Malformed> {
     use pb::log_entry::Payload as From;
-    let payload = match from.payload.ok_or(Malformed("entry without payload"))? {
+    let payload = match from.payload.ok_or(Malformed("an entry has no payload"))? {
         From::Blank(pb::Blank {}) => EntryPayload::Blank,
         From::Application(bytes) => EntryPayload::Normal(Payload(bytes)),
         From::Membership(members) => {
@@ -193,14 +193,21 @@ pub fn appended(outcome: Appended) -> pb::AppendResponse {
 
 pub fn read_appended(response: pb::AppendResponse) -> Result<Appended, Malformed> {
     use pb::append_response::Outcome;
-    Ok(match response.outcome.ok_or(Malformed("no outcome"))? {
-        Outcome::Accepted(accepted) => Ok(accepted.matching.map(read_log_id)),
-        Outcome::Conflict(conflict) => {
-            let at = conflict.conflict.ok_or(Malformed("conflict nowhere"))?;
-            Err(AppendRefused::Conflict(read_log_id(at)))
-        }
-        Outcome::HigherVote(higher) => Err(AppendRefused::HigherVote(read_vote(Some(higher))?)),
-    })
+    Ok(
+        match response
+            .outcome
+            .ok_or(Malformed("the outcome is missing"))?
+        {
+            Outcome::Accepted(accepted) => Ok(accepted.matching.map(read_log_id)),
+            Outcome::Conflict(conflict) => {
+                let at = conflict
+                    .conflict
+                    .ok_or(Malformed("a conflict has no log position"))?;
+                Err(AppendRefused::Conflict(read_log_id(at)))
+            }
+            Outcome::HigherVote(higher) => Err(AppendRefused::HigherVote(read_vote(Some(higher))?)),
+        },
+    )
 }
 
 pub fn ballot(request: &Ballot) -> pb::VoteRequest {

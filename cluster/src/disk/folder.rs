@@ -44,7 +44,7 @@ impl FolderDisk {
     fn path(&self, name: &str) -> io::Result<PathBuf> {
         let plain = !name.is_empty() && !name.contains('/') && !name.starts_with('.');
         if !plain || name == LOCK {
-            let why = format!("{name:?} is no plain file name");
+            let why = format!("{name:?} is not a valid file name");
             return Err(io::Error::new(io::ErrorKind::InvalidInput, why));
         }
         Ok(self.path.join(name))

@@ -78,7 +78,10 @@ impl Files {
         self.shared.lock().full = full;
         self.shared.metrics.set_full(full);
         if full {
-            tracing::warn!("no room for the next segment of the log: no sale is taken");
+            tracing::warn!(
+                "no disk space for the next log segment: this node refuses sales until space is \
+                 freed"
+            );
             segment::remove_unfinished(&*self.disk).await?;
             return Ok(None);
         }

@@ -75,7 +75,7 @@ impl MarkFile {
             twin = Some(file);
         }
         if !whole {
-            return Ok(Err("a file has another length"));
+            return Ok(Err("a file has the wrong length"));
         }
         let copies: Vec<_> = bytes.chunks(SECTOR).map(decode).collect();
         let is_damaged = |copies: &[Result<_, ()>]| copies.iter().any(Result::is_err);
@@ -89,7 +89,7 @@ impl MarkFile {
             .filter_map(|(at, copy)| copy.ok().flatten().map(|(turn, mark)| (mark, turn, at)))
             .max_by_key(|(mark, turn, _)| (mark.sequence, *turn));
         let Some((mark, turn, at)) = newest else {
-            return Ok(Err("no copy is whole"));
+            return Ok(Err("no copy is intact"));
         };
         let files = MarkFile {
             file,
@@ -116,7 +116,7 @@ impl MarkFile {
             }
         }
         if self.damaged {
-            tracing::warn!("a damaged mark of the log is written anew");
+            tracing::warn!("rewriting a damaged copy of the log's acknowledgement mark");
             self.write(last).await?;
             self.write(last).await?;
             self.damaged = false;

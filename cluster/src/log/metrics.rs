@@ -42,38 +42,41 @@ impl LogMetrics {
             fsync_seconds: Histogram::with_opts(
                 HistogramOpts::new(
                     "onsale_log_fsync_seconds",
-                    "Duration of a sync of the log, in seconds.",
+                    "Duration of a log fsync, in seconds.",
                 )
                 .buckets(from_50_us),
             )?,
             under_way_seconds: Gauge::new(
                 "onsale_log_write_under_way_seconds",
-                "Time that the present write of the log has taken so far, with its sync, in seconds. 0 without one.",
+                "Elapsed time of the log write in progress, including its fsync, in \
+                 seconds. 0 when idle.",
             )?,
             fsyncs: IntCounter::new(
                 "onsale_log_fsyncs_total",
-                "Syncs of the log; each answers everything written with it.",
+                "Log fsyncs. Each one covers a whole batch of writes.",
             )?,
             mark_fsyncs: IntCounter::new(
                 "onsale_log_mark_fsyncs_total",
-                "Syncs of the small file that says how far the log was acknowledged.",
+                "Fsyncs of the mark file, which records how much of the log was \
+                 acknowledged.",
             )?,
             written_bytes: IntCounter::new(
                 "onsale_log_written_bytes_total",
                 "Bytes written to the log, framing and padding included.",
             )?,
             batch_frames: Histogram::with_opts(
-                HistogramOpts::new("onsale_log_batch_frames", "Frames in one write of the log.")
+                HistogramOpts::new("onsale_log_batch_frames", "Frames per log write.")
                     .buckets(from_1_frame),
             )?,
             cache_bytes: IntGauge::new(
                 "onsale_log_cache_bytes",
                 "Bytes of recent entries kept in memory.",
             )?,
-            segments: IntGauge::new("onsale_log_segments", "Segment files of the log in use.")?,
+            segments: IntGauge::new("onsale_log_segments", "Log segment files in use.")?,
             full: IntGauge::new(
                 "onsale_log_disk_full",
-                "1 while the disk has no room for the next segment and sales are refused.",
+                "1 while the disk has no space for the next log segment and the node \
+                 refuses sales.",
             )?,
         })
     }

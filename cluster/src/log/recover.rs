@@ -55,7 +55,7 @@ pub async fn recover(disk: &dyn Disk, segment_bytes: u64) -> Result<Recovered, O
         .collect();
     numbers.sort_unstable();
     if let Some(last) = numbers.last().filter(|last| **last > COUNT_MAX) {
-        return Err(corrupt(*last, 0, "the number is beyond all that are given"));
+        return Err(corrupt(*last, 0, "the segment number is out of range"));
     }
     let has = |wanted| names.iter().any(|name| name == wanted);
     let has_twin = has(mark::TWIN);
@@ -98,7 +98,12 @@ pub async fn recover(disk: &dyn Disk, segment_bytes: u64) -> Result<Recovered, O
     if let Some((segment, from, to)) = torn
         && !planted(Bug::TornTailKept)
     {
-        tracing::warn!(segment = segment.number, from, to, "a torn write is cut");
+        tracing::warn!(
+            segment = segment.number,
+            from,
+            to,
+            "truncating a torn write at the end of the log"
+        );
         let zeros = vec![0; (to - from) as usize];
         segment.file.write_at(from, &zeros).await?;
         segment.file.sync().await?;
@@ -219,13 +224,17 @@ async fn look(disk: &dyn Disk, numbers: &[u64], mark: Mark) -> Result<Found, Ope
                         break;
                     }
                     if found.torn.is_some() || !found.unused.is_empty() {
-                        return Err(corrupt(number, from, "a batch stands behind a torn one"));
+                        return Err(corrupt(number, from, "a batch follows a torn batch"));
                     }
                     found
                         .replay
                         .batch(number, from, &frames, &mut highest, at == 0)?;
                     if read.sequence == mark.sequence && read.chain != mark.chain {
-                        return Err(corrupt(number, from, "the batch is not the one marked"));
+                        return Err(corrupt(
+                            number,
+                            from,
+                            "the batch does not match the acknowledgement mark",
+                        ));
                     }
                     if read.sequence > mark.sequence {
                         extend(&mut found.unmarked, number, from, scan.offset());

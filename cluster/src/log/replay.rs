@@ -84,7 +84,7 @@ impl Replay {
             .map(|(group, known)| (*group, known.state.marks))
             .eq(stated);
         same.then_some(())
-            .ok_or("the checkpoint contradicts the segments before")
+            .ok_or("the checkpoint contradicts earlier segments")
     }
 
     fn frame(
@@ -96,7 +96,7 @@ impl Replay {
         let header = frame.header;
         let group = header.group;
         if header.index > COUNT_MAX {
-            return Err("an index is beyond all that are written");
+            return Err("an index is out of range");
         }
         let id = log_id(header.term, header.index);
         let replayed = self.groups.entry(group).or_default();
@@ -112,7 +112,7 @@ impl Replay {
                 };
                 state
                     .push_slot(id, header.len, 0, Some(place))
-                    .ok_or("an entry does not follow the one before")?;
+                    .ok_or("an entry is out of order")?;
                 let highest = highest.entry(group).or_insert(id.index);
                 *highest = id.index.max(*highest);
             }
@@ -137,7 +137,9 @@ impl Replay {
                 highest.remove(&group);
                 self.cuts.push((group, Cut::Forget));
             }
-            Kind::Checkpoint | Kind::GroupState => return Err("a checkpoint stands in a segment"),
+            Kind::Checkpoint | Kind::GroupState => {
+                return Err("a checkpoint appears in the middle of a segment");
+            }
         }
         Ok(())
     }

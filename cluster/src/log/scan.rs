@@ -47,7 +47,7 @@ enum Found {
 impl<'a> Scan<'a> {
     pub fn new(number: u64, bytes: &'a [u8]) -> Result<Self, OpenFault> {
         if bytes.len() < SECTOR || bytes[..SECTOR] != segment_header(number, bytes.len() as u64) {
-            let why = "the file's header is damaged or the file was cut";
+            let why = "the file is truncated or its header is damaged";
             return Err(corrupt(number, 0, why));
         }
         Ok(Scan {
@@ -80,12 +80,12 @@ impl<'a> Scan<'a> {
     pub fn next(&mut self, last: Mark) -> Result<Scanned, OpenFault> {
         let sequence = last.sequence.saturating_add(1);
         if sequence > COUNT_MAX {
-            return Err(self.corrupt("the sequence number is beyond all that are written"));
+            return Err(self.corrupt("the sequence number is out of range"));
         }
         match self.found(sequence, 0) {
             None => return Ok(Scanned::End(Tail::Clean)),
             Some(Found::Damage) => {
-                return Err(self.corrupt("a sector is not what was written here"));
+                return Err(self.corrupt("a sector has unexpected contents"));
             }
             Some(Found::Nothing) => return self.tail(sequence, None),
             Some(Found::Stamped) => {}
@@ -94,18 +94,18 @@ impl<'a> Scan<'a> {
             .filter(|header| header.sequence == sequence)
             .ok_or_else(|| self.corrupt("a batch header is damaged"))?;
         if header.chain != last.chain {
-            return Err(self.corrupt("the batch does not follow the one before"));
+            return Err(self.corrupt("the batch is out of order"));
         }
         let sectors = header.sectors();
         if self.offset + sectors * SECTOR > self.bytes.len() {
-            return Err(self.corrupt("a batch reaches beyond the file"));
+            return Err(self.corrupt("a batch extends past the end of the file"));
         }
         for at in 1..sectors {
             match self.found(sequence, at) {
                 Some(Found::Stamped) => {}
                 Some(Found::Nothing) => return self.tail(sequence, Some(sectors)),
                 Some(Found::Damage) | None => {
-                    return Err(self.corrupt("a sector is not what was written here"));
+                    return Err(self.corrupt("a sector has unexpected contents"));
                 }
             }
         }
@@ -132,7 +132,7 @@ impl<'a> Scan<'a> {
             let body_at = at + FRAME_HEADER;
             let body_end = body_at + frame.len as usize;
             if body_end > len {
-                return Err(self.corrupt("a frame reaches beyond its batch"));
+                return Err(self.corrupt("a frame extends past the end of its batch"));
             }
             let body = data.slice(body_at..body_end);
             if super::format::crc(0, &body) != frame.body_crc {
@@ -147,7 +147,7 @@ impl<'a> Scan<'a> {
             at = body_end;
         }
         if frames.len() != header.frames as usize {
-            return Err(self.corrupt("a batch has another number of frames"));
+            return Err(self.corrupt("a batch has the wrong number of frames"));
         }
         self.offset += header.sectors() * SECTOR;
         self.batches += 1;
@@ -170,7 +170,7 @@ impl<'a> Scan<'a> {
                     to = Some((self.offset + (at + 1) * SECTOR) as u64);
                 }
                 Found::Stamped | Found::Damage => {
-                    return Err(self.corrupt("something stands behind the end of the log"));
+                    return Err(self.corrupt("there is data after the end of the log"));
                 }
             }
             at += 1;

@@ -73,7 +73,8 @@ impl<R> GroupLog<R> {
                     Piece::Cached(entry) => cached.push(entry),
                     Piece::Stored { place, index, term } => {
                         let used = state.segments.get(&place.segment);
-                        let used = used.ok_or_else(|| io::Error::other("a segment is gone"))?;
+                        let used =
+                            used.ok_or_else(|| io::Error::other("a log segment is missing"))?;
                         wanted.push(Wanted {
                             file: used.segment.file.clone(),
                             place,

@@ -123,7 +123,7 @@ impl Writer {
                 state.wants_segment = false;
                 state.writing_since = Some(Instant::now());
             }
-            rotated.map_err(|e| ("taking a segment", e))?;
+            rotated.map_err(|e| ("switching to a new segment", e))?;
             self.begin(write);
             if !self.fits(write, first_len(pending)) {
                 let why = "an entry is larger than a segment";
@@ -217,7 +217,7 @@ impl Writer {
 
     async fn rotate(&mut self) -> io::Result<()> {
         let segment = self.prepared.recv().await;
-        let segment = segment.ok_or_else(|| io::Error::other("no segment can be prepared"))?;
+        let segment = segment.ok_or_else(|| io::Error::other("cannot prepare a log segment"))?;
         self.position.segment = segment;
         self.position.offset = SECTOR as u64;
         self.position.unused = true;
@@ -275,7 +275,9 @@ impl Writer {
                 write.effects.push(Effect::Turned);
                 write.done.push(done);
             }
-            Request::Turn { done } => done(Err(io::Error::other("no further segment is ready"))),
+            Request::Turn { done } => {
+                done(Err(io::Error::other("the next log segment is not ready")))
+            }
             Request::Close => {}
         }
         None

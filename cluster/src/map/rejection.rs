@@ -4,37 +4,37 @@ use proto::cluster::v1 as pb;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum MapRejection {
-    #[error("the change is empty or of a kind not known here")]
+    #[error("the change is empty, or this version does not support it")]
     Empty,
     #[error("a value is missing or out of range")]
     BadValue,
     #[error("no such node")]
     UnknownNode,
-    #[error("the node still carries replicas")]
+    #[error("the node still has replicas: drain it and wait until they have moved")]
     NodeInUse,
     #[error("no such group")]
     UnknownGroup,
-    #[error("the placement moved on since this was planned")]
+    #[error("the replica placement changed after this change was planned: try again")]
     EpochMoved,
-    #[error("a group needs distinct nodes that may carry replicas")]
+    #[error("a group needs distinct nodes that are eligible to hold replicas")]
     BadPlacement,
-    #[error("the sale exists with other properties")]
+    #[error("the sale already exists with different properties")]
     SaleExists,
     #[error("no such sale")]
     UnknownSale,
-    #[error("a sale does not go back to this state")]
+    #[error("a sale cannot return to this state")]
     BadSaleState,
     #[error("no such partner")]
     UnknownPartner,
     #[error("no such key")]
     UnknownKey,
-    #[error("the key exists with other properties")]
+    #[error("the key already exists with different properties")]
     KeyExists,
-    #[error("no more money is listed that is for no event: send some of it back first")]
+    #[error("the list of payments for unknown events is full: refund some of them first")]
     TooManyStrays,
-    #[error("there are too many invitations that nobody has taken yet")]
+    #[error("too many invitations are unused: use them or wait until they expire")]
     TooManyInvitations,
-    #[error("there is no such invitation: it has been taken, or has ended")]
+    #[error("no such invitation: it has been used or has expired")]
     UnknownInvitation,
 }
 

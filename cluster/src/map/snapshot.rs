@@ -9,7 +9,7 @@ use crate::level;
 use super::{ApiKey, Map, NodeEntry, Partner, PassKey, Placement, SaleEntry, SaleState, Seizure};
 
 #[derive(Debug, thiserror::Error)]
-#[error("the map's snapshot cannot be read: {0}")]
+#[error("cannot read the cluster map's snapshot: {0}")]
 pub struct BadMapSnapshot(String);
 
 impl Map {
@@ -140,7 +140,8 @@ impl Map {
         for placed in &sales {
             let state = SaleState::read(placed.state()).map_err(rejected)?;
             let sale = placed.sale.as_ref();
-            let sale = sale.ok_or_else(|| BadMapSnapshot("a state without a sale".into()))?;
+            let sale =
+                sale.ok_or_else(|| BadMapSnapshot("a state refers to an unknown sale".into()))?;
             let sale = SaleEntry::read(sale, state);
             map.sales.insert(sale.sale_id, sale);
         }

@@ -27,9 +27,9 @@ pub(crate) const WINDOW: usize = 32;
 pub(crate) enum LaneFailure {
     #[error("peer unreachable: {0}")]
     Unreachable(String),
-    #[error("the connection broke")]
+    #[error("the connection was lost")]
     Broken,
-    #[error("no answer in time")]
+    #[error("the request timed out")]
     TimedOut,
     #[error("refused by the peer: {0}")]
     Refused(String),

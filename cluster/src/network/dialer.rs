@@ -51,7 +51,7 @@ impl Dialer {
         match tokio::time::timeout(self.limit, connecting).await {
             Ok(Ok(channel)) => Ok(channel),
             Ok(Err(error)) => Err(describe(&error)),
-            Err(_) => Err("no connection in time".into()),
+            Err(_) => Err("the connection timed out".into()),
         }
     }
 

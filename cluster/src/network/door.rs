@@ -140,7 +140,9 @@ impl DoorLayer {
     fn check<B>(&self, request: &http::Request<B>) -> Result<(), Status> {
         let headers = request.headers();
         if !self.secret.is_shown(headers) {
-            return Err(Status::unauthenticated("not a peer"));
+            return Err(Status::unauthenticated(
+                "the caller is not authenticated as a peer",
+            ));
         }
         let text = |header| headers.get(header).and_then(|value| value.to_str().ok());
         let name = |header| text(header).and_then(Name::read);
@@ -148,7 +150,8 @@ impl DoorLayer {
             && name(FROM).is_none_or(|from| from.node != *certified)
         {
             return Err(Status::unauthenticated(format!(
-                "this is called with the certificate of node {certified}, in the name of another"
+                "the caller has the certificate of node {certified} but claims to be \
+                 another node"
             )));
         }
         if request.uri().path() == MEET {

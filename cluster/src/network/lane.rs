@@ -45,7 +45,7 @@ impl Lane {
             return Ok(open);
         }
         if attempts.not_before.is_some_and(|at| Instant::now() < at) {
-            return Err(LaneFailure::Unreachable("waiting to dial again".into()));
+            return Err(LaneFailure::Unreachable("waiting to reconnect".into()));
         }
         let dialing = &self.dialing;
         let opened = Connection::open(

@@ -53,7 +53,7 @@ pub(crate) struct PeerLink {
 pub(crate) enum NotMet {
     #[error("{0}")]
     Nobody(String),
-    #[error("it runs an older version, which does not tell")]
+    #[error("it runs an older version that cannot report its identity")]
     Older,
 }
 
@@ -186,7 +186,7 @@ impl Peers {
         };
         match tokio::time::timeout(dialing.limit, meeting).await {
             Ok(met) => met,
-            Err(_) => Err(NotMet::Nobody("no answer in time".into())),
+            Err(_) => Err(NotMet::Nobody("the request timed out".into())),
         }
     }
 

@@ -129,7 +129,7 @@ impl<S: Stream<Item = Append> + Unpin> Pipeline<S> {
                 // Out of sequence: nothing more on this connection can be trusted.
                 self.subscription.connection.close();
                 Err(LaneFailure::Malformed(wire::Malformed(
-                    "an answer out of sequence",
+                    "a response arrived out of order",
                 )))
             }
         }

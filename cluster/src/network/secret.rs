@@ -13,7 +13,7 @@ pub(crate) struct PeerSecret {
 
 /// A secret that cannot stand in a header.
 #[derive(Debug, thiserror::Error)]
-#[error("the peer secret has characters that cannot be sent")]
+#[error("cluster.secret contains characters that are not allowed in a header: use printable ASCII")]
 pub struct BadSecret;
 
 impl PeerSecret {

@@ -27,7 +27,7 @@ pub(crate) enum SendFailure {
     Unreachable(String),
     #[error("the file cannot be read: {0}")]
     Unreadable(std::io::Error),
-    #[error("the peer took no chunk in time")]
+    #[error("timed out while sending a chunk to the peer")]
     Stalled,
     #[error("refused: {0}")]
     Refused(String),

@@ -141,7 +141,7 @@ impl PeerService for PeerServer {
         let asked = request.into_inner().change.unwrap_or_default();
         let change = asked
             .change
-            .ok_or_else(|| Status::invalid_argument("no change"))?;
+            .ok_or_else(|| Status::invalid_argument("the request contains no change"))?;
         let outcome = match self.map.propose(change, asked.record).await {
             Changed::Applied(map) => Outcome::Version(map.version),
             Changed::Rejected(rejection) => {
@@ -210,7 +210,7 @@ impl PeerService for PeerServer {
         let replica = self
             .replicas
             .get(request.group_id)
-            .ok_or_else(|| Status::not_found("no replica of this group"))?;
+            .ok_or_else(|| Status::not_found("this node has no replica of the group"))?;
         let outcome = match self.components.enter(replica.hand_over(request.to)).await {
             Ok(()) => Outcome::Begun(pb::Begun {}),
             Err(HandOverRefused::NotLeader { leader }) => Outcome::NotLeader(pb::NotLeader {
@@ -225,7 +225,7 @@ impl PeerService for PeerServer {
 }
 
 fn stops() -> Status {
-    Status::unavailable("the node stops")
+    Status::unavailable("the node is shutting down")
 }
 
 /// One lane of one peer, until its connection ends.
@@ -258,10 +258,10 @@ impl LaneServer {
                     self.answer_alone(id, request);
                     Ok(())
                 }
-                None => Err(Malformed("a frame without request")),
+                None => Err(Malformed("the frame has no request")),
             };
             if let Err(malformed) = taken {
-                tracing::warn!(%malformed, "closing a peer's lane");
+                tracing::warn!(%malformed, "closing a peer's replication stream");
                 return;
             }
         }
@@ -272,7 +272,7 @@ impl LaneServer {
         let append = wire::read_append(append)?;
         if !self.feeds.is_current(id) {
             let Some(replica) = self.replicas.get(id.group) else {
-                self.answer(id, refused("no replica of this group here"))
+                self.answer(id, refused("this node has no replica of the group"))
                     .await;
                 return Ok(());
             };
@@ -291,7 +291,7 @@ impl LaneServer {
                 Some(replica) => answer(replica.as_ref(), request)
                     .await
                     .unwrap_or_else(refused),
-                None => refused("no replica of this group here"),
+                None => refused("this node has no replica of the group"),
             };
             // A lane that closed meanwhile needs no answer.
             answers.send(Ok(id.response(response))).await.ok();

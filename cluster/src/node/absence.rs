@@ -138,7 +138,7 @@ impl Inner {
             return true;
         };
         if vigil.said.get(&node) != Some(&why) {
-            tracing::warn!(node, why, "a dead node keeps its replicas");
+            tracing::warn!(node, why, "cannot move the replicas of an unreachable node");
             vigil.said.insert(node, why);
         }
         false
@@ -150,7 +150,7 @@ impl Inner {
         if found.is_absent {
             tracing::warn!(
                 node,
-                "a dead node is given up: its replicas and its vote move"
+                "marking an unreachable node absent and moving its replicas and its vote"
             );
         } else {
             tracing::info!(node, "an absent node is back");

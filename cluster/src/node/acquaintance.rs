@@ -25,15 +25,17 @@ use crate::wire;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Stranger {
     #[error(
-        "the cluster knows node {node} with another folder; this one is empty and takes no part. If its volume \
-         is not mounted, stop, mount it and start again. If the folder is lost: onsale ctl nodes replace {node}"
+        "the cluster knows node {node} by a different data directory. This one is empty, so \
+         the node cannot participate. If its volume is not mounted, stop the node, mount \
+         the volume and restart. If the data is lost, run `onsale ctl nodes replace {node}`"
     )]
     EmptyFolder { node: NodeId },
     #[error(
-        "another cluster knows node {node} with another folder; this one was empty and has begun a cluster of \
-         its own. If its volume is not mounted, stop, mount it and start again. If the folder is lost: name a \
-         node of that cluster as cluster.join, empty the folder, start again, and then: onsale ctl nodes \
-         replace {node}"
+        "another cluster knows node {node} by a different data directory. This one was \
+         empty, so the node created a cluster of its own. If its volume is not mounted, \
+         stop the node, mount the volume and restart. If the data is lost, set cluster.join \
+         to a node of that cluster, empty the data directory, restart, and run `onsale ctl \
+         nodes replace {node}`"
     )]
     OtherCluster { node: NodeId },
     #[error(
@@ -126,7 +128,7 @@ impl Inner {
             if now != stranger {
                 match now {
                     Some(why) => tracing::error!("{why}"),
-                    None => tracing::info!("this node takes part"),
+                    None => tracing::info!("this node is participating in the cluster"),
                 }
                 stranger = now;
             }
@@ -183,20 +185,21 @@ impl Inner {
             let (here, all) = (lives.len(), founders.len());
             let waits = waits.join("; ");
             return Err(format!(
-                "a new cluster needs all its founders: {here} of {all} are here, waiting for {waits}"
+                "a new cluster needs all its founders: {here} of {all} are ready, waiting \
+                 for {waits}"
             ));
         }
         if founders.iter().map(|founder| founder.id).min() != Some(this) {
             return Ok(());
         }
         let founded = self.found(&lives).await;
-        founded.map_err(|failure| format!("the cluster cannot be founded: {failure}"))
+        founded.map_err(|failure| format!("cannot create the cluster: {failure}"))
     }
 
     /// Why another founder's answer forbids to found a cluster now.
     fn unfit_to_found(&self, id: NodeId, met: &pb::MeetResponse) -> Option<String> {
         if met.node_id != id {
-            return Some(format!("says that it is node {}", met.node_id));
+            return Some(format!("identifies itself as node {}", met.node_id));
         }
         if met.is_member {
             let known = met.known_life.is_some();
@@ -204,12 +207,13 @@ impl Inner {
             if met.was_expelled && !known {
                 self.inviter.store(id, Ordering::Release);
             }
-            return Some("belongs to a cluster already".into());
+            return Some("already belongs to a cluster".into());
         }
         if met.founders != founders_hash(&self.config.founders) {
-            return Some("has another list of founders".into());
+            return Some("has a different list of founders".into());
         }
-        (met.version != VERSION).then(|| format!("runs version {}, this is {VERSION}", met.version))
+        (met.version != VERSION)
+            .then(|| format!("runs version {} instead of {VERSION}", met.version))
     }
 
     /// Writes the first membership. Founders are never consulted again: a root group that has a
@@ -262,8 +266,8 @@ impl Inner {
                 .is_some_and(|life| !self.folder.is_meant_by(life));
             if knows_another && is_newer {
                 let why = format!(
-                    "this folder was replaced: the cluster knows node {this} by a newer one. Nothing in \
-                     this folder is needed; delete it"
+                    "this data directory was replaced: the cluster knows node {this} by a \
+                     newer one. It is no longer needed, so delete it"
                 );
                 return self.components.halt.halt(&why);
             }

@@ -91,8 +91,9 @@ impl Inner {
                     peer = entry.peer_address,
                     partner = entry.partner_address,
                     http = entry.http_address,
-                    "the cluster knows this node by other addresses than its configuration has. If they have \
-                     changed, run `onsale ctl nodes set-address {node} --peer-address {}`",
+                    "this node's configured addresses differ from those that the cluster \
+                     has recorded. If they have changed, run `onsale ctl nodes set-address \
+                     {node} --peer-address {}`",
                     this.peer_address
                 );
             }

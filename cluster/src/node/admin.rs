@@ -19,18 +19,18 @@ use crate::types::{GroupId, NodeId, ROOT_GROUP};
 pub enum MapFailure {
     #[error("{0}")]
     Rejected(MapRejection),
-    #[error("the root group has no leader that could be reached")]
+    #[error("the root group has no reachable leader: check that a majority of nodes is running")]
     NoLeader,
-    #[error("the outcome is unknown: it may still happen")]
+    #[error("the outcome is unknown: the change may still take effect")]
     Unknown,
 }
 
 /// An operator's wish that was not carried out.
 #[derive(Debug, thiserror::Error)]
 pub enum AdminFailure {
-    #[error("no replica of group {0} here")]
+    #[error("this node has no replica of group {0}")]
     UnknownGroup(GroupId),
-    #[error("group {0} has no leader that could be reached")]
+    #[error("group {0} has no reachable leader: check that a majority of its nodes is running")]
     NoLeader(GroupId),
     #[error("{0}")]
     Refused(String),
@@ -69,11 +69,14 @@ impl Cluster {
     pub async fn rebuild(&self, group: GroupId) -> Result<(), AdminFailure> {
         let inner = &self.inner;
         if group == ROOT_GROUP {
-            let why = "the root group is not rebuilt: join a new node, drain and remove this one";
+            let why = "the root group's replica cannot be rebuilt: add a new node, then drain and \
+                 remove this one";
             return Err(AdminFailure::Refused(why.into()));
         }
         if !inner.check.is_stopped(group) {
-            let why = format!("the replica of group {group} here has not stopped");
+            let why = format!(
+                "this node's replica of group {group} has not stopped, so it needs no rebuild"
+            );
             return Err(AdminFailure::Refused(why));
         }
         let map = self.map();
@@ -116,8 +119,8 @@ impl Cluster {
     pub async fn promote(&self, node: NodeId) -> Result<(), AdminFailure> {
         if self.map().is_standby(node) {
             let why = format!(
-                "node {node} is a standby: `onsale ctl standby take-over` makes its whole site sell. To give this \
-                 one node a vote, drain it first"
+                "node {node} is a standby. To move sales to its site, run `onsale ctl \
+                 standby take-over`. To make only this node a voter, drain it first"
             );
             return Err(AdminFailure::Refused(why));
         }
@@ -188,7 +191,7 @@ impl Inner {
                 return Ok(());
             };
             if begun.elapsed() > self.patience() {
-                let why = format!("group {waits} may still count on the node: try again later");
+                let why = format!("group {waits} may still depend on the node: try again later");
                 return Err(AdminFailure::Refused(why));
             }
             sleep(self.config.heartbeat()).await;

@@ -139,7 +139,7 @@ impl Inner {
                 Step::MoveLeader { group, from, to } => {
                     moving.what = Some((group, to, Instant::now()));
                     if let Err(failure) = self.hand_over_at(from, group, to).await {
-                        tracing::info!(group, %failure, "a leadership stays");
+                        tracing::info!(group, %failure, "leadership transfer failed");
                     }
                 }
             }

@@ -214,7 +214,8 @@ impl CrossCheck {
                     tracing::error!(
                         group,
                         index,
-                        "replicas differ and no majority tells which is right: compare them"
+                        "replicas differ and no majority shows which is correct: compare \
+                         them before rebuilding one"
                     );
                     self.metrics.group(group).count_digest_mismatch();
                 }
@@ -224,7 +225,8 @@ impl CrossCheck {
                 tracing::error!(
                     group,
                     index,
-                    "this replica's digest differs from the majority's: it stops until it is rebuilt"
+                    "this replica's digest differs from the majority's: it is stopped until \
+                     you run `onsale ctl groups rebuild`"
                 );
                 self.metrics.group(group).count_digest_mismatch();
                 if planted(Bug::DifferenceUnheeded) {
@@ -299,9 +301,13 @@ impl Inner {
         match timeout(self.config.request_limit(), client.list_digests(request)).await {
             Ok(Ok(answer)) => return Some(answer.into_inner()),
             Ok(Err(status)) => {
-                tracing::debug!(node, why = status.message(), "a peer tells no digests");
+                tracing::debug!(
+                    node,
+                    why = status.message(),
+                    "cannot fetch digests from a peer"
+                );
             }
-            Err(_) => tracing::debug!(node, "a peer tells no digests in time"),
+            Err(_) => tracing::debug!(node, "timed out while fetching digests from a peer"),
         }
         None
     }
@@ -320,7 +326,7 @@ impl Inner {
             if !planted(Bug::StopForgotten)
                 && let Err(error) = self.snapshots.mark_stopped(group).await
             {
-                tracing::error!(group, %error, "the stop is not on the disk");
+                tracing::error!(group, %error, "cannot record on disk that the replica has stopped");
             }
             self.replicas.remove(group);
             replica.shutdown().await;
@@ -344,7 +350,7 @@ impl Inner {
             let Some(by) = self.let_go(group, since) else {
                 continue;
             };
-            tracing::info!(group, "a stopped replica is cleared away");
+            tracing::info!(group, "removing a stopped replica");
             if self.forget(group, by).await {
                 self.check.cleared(group);
             }

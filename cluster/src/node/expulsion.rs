@@ -31,8 +31,9 @@ impl Inner {
             return Err(StartFailure::PredecessorRuns(*node));
         }
         tracing::warn!(
-            "no node of the cluster before the restore answers. Each is stopped when it is reached, but one that \
-             stays out of reach can sell the same seats: keep them switched off until their data directories are empty"
+            "no node of the backed-up cluster responds. Each one is stopped when it is \
+             reached, but an unreachable one can sell the same seats: keep them switched \
+             off until their data directories are empty"
         );
         let written = self.snapshots.write_note(UNCHECKED_NOTE, String::new());
         written.await.map_err(StartFailure::Snapshots)
@@ -44,7 +45,7 @@ impl Inner {
             let map = self.published.map();
             // A node that joined after the takeover knows of it from the map alone.
             if let Err(error) = self.fence.extend(&map.seizure).await {
-                tracing::warn!(%error, "the expelled folders are not written down");
+                tracing::warn!(%error, "cannot save the list of expelled data directories");
             }
             if self.leads_root() || self.fence.unfinished(&map).is_some() {
                 let seizure = self.fence.seizure();
@@ -94,7 +95,7 @@ impl Inner {
             expelled: vec![this],
         };
         if let Err(error) = self.fence.extend(&seizure).await {
-            tracing::error!(%error, "this folder's expulsion is not written down");
+            tracing::error!(%error, "cannot record that this data directory was expelled");
         }
     }
 }

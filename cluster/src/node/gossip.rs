@@ -151,7 +151,7 @@ impl Gossip {
     fn answers(&self, node: NodeId) {
         self.lock_strangers().remove(&node);
         if self.silent().remove(&node) {
-            tracing::info!(node, "a peer answers again");
+            tracing::info!(node, "a peer is reachable again");
         }
     }
 
@@ -163,14 +163,15 @@ impl Gossip {
                 tracing::error!(
                     node,
                     why,
-                    "a node runs on another folder than the cluster counts on: lost, or not mounted"
+                    "a peer runs on an unrecognised data directory: the original is lost or \
+                     not mounted"
                 );
             }
             return;
         }
         self.lock_strangers().remove(&node);
         if self.silent().insert(node) {
-            tracing::warn!(node, why, "a peer does not answer");
+            tracing::warn!(node, why, "a peer is unreachable");
         }
     }
 
@@ -330,7 +331,7 @@ impl Inner {
             }
             Ok(Err(status)) if status.message() == EXPELLED => self.leave_as_expelled().await,
             Ok(Err(status)) => self.gossip.is_silent(node, status.message()),
-            Err(_) => self.gossip.is_silent(node, "not in time"),
+            Err(_) => self.gossip.is_silent(node, "the request timed out"),
         }
         None
     }

@@ -110,7 +110,7 @@ impl Cluster {
 }
 
 fn no_replica(group: GroupId) -> io::Error {
-    io::Error::other(format!("no replica of group {group} is here"))
+    io::Error::other(format!("this node has no replica of group {group}"))
 }
 
 /// How far each group's log has waited long enough to be purged.

@@ -58,7 +58,7 @@ fn missing_text(wanted: Level, missing: &BTreeMap<NodeId, Option<Level>>) -> Str
     });
     let nodes: Vec<String> = nodes.collect();
     format!(
-        "the log level cannot rise to {wanted}: {}",
+        "cannot raise the log level to {wanted}: {}",
         nodes.join(", ")
     )
 }
@@ -153,13 +153,13 @@ impl Inner {
                 Ok(written) if written >= Some(reached) => {
                     tracing::info!(
                         level = reached,
-                        "older versions of onsale refuse this folder"
+                        "older versions of onsale can no longer open this data directory"
                     );
                     fenced = reached;
                 }
                 Ok(_) => self.write_fence().await,
                 Err(error) => {
-                    tracing::warn!(%error, "the root group's snapshot cannot be looked at")
+                    tracing::warn!(%error, "cannot read the root group's snapshot")
                 }
             }
         }
@@ -171,7 +171,7 @@ impl Inner {
             return;
         };
         if let Err(why) = root.take_snapshot().await {
-            tracing::warn!(why, "the root group takes no snapshot");
+            tracing::warn!(why, "cannot take a snapshot of the root group");
         }
     }
 }
@@ -197,7 +197,7 @@ mod tests {
         };
         assert_eq!(
             failure.to_string(),
-            "the log level cannot rise to 2: node 2 knows log levels up to 1 only, node 3 does not answer"
+            "cannot raise the log level to 2: node 2 knows log levels up to 1 only, node 3 does not answer"
         );
     }
 

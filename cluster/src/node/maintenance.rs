@@ -57,7 +57,9 @@ impl Inner {
             self.log.metrics().set_under_way(hangs);
             if hangs > self.config.sync_max() {
                 // A leader with a hung disk must not go on, and a follower is of no use.
-                self.components.halt.halt("the log's sync hangs");
+                self.components
+                    .halt
+                    .halt("a log fsync is stuck: check the disk");
                 return;
             }
             let slow = hangs > self.config.election_min() / 2;
@@ -65,7 +67,10 @@ impl Inner {
             let due = retreated.is_none_or(|at| hangs >= at + self.config.election_max());
             if slow && due {
                 retreated = Some(hangs);
-                tracing::warn!(?hangs, "the log's sync hangs: handing leaderships over");
+                tracing::warn!(
+                    ?hangs,
+                    "a log fsync is stuck: transferring leadership to other nodes"
+                );
                 // In a task of its own: this loop must go on watching.
                 let inner = self.clone();
                 self.components
@@ -115,7 +120,7 @@ impl Inner {
                 done = done.and(replica.take_snapshot().await);
             }
             if let Err(why) = done {
-                tracing::warn!(group, why, "the log is not shortened");
+                tracing::warn!(group, why, "cannot compact the log");
             }
         }
     }

@@ -69,7 +69,7 @@ impl Inner {
         let step = next_step(map, self.config.node_id, status, &leaving, &self.alive())?;
         // Refused or unfinished: seen and planned again with the next tick.
         let taken = timeout(self.patience(), self.take(replica, map, &step)).await;
-        let taken = taken.unwrap_or_else(|_| Err("not in time".to_owned()));
+        let taken = taken.unwrap_or_else(|_| Err("the request timed out".to_owned()));
         Some((format!("{step:?}"), taken.err().unwrap_or_default()))
     }
 
@@ -131,19 +131,26 @@ impl Inner {
         address: &str,
     ) -> Result<u64, String> {
         if group != ROOT_GROUP {
-            let root = self.replicas.get(ROOT_GROUP).ok_or("the node stops")?;
+            let root = self
+                .replicas
+                .get(ROOT_GROUP)
+                .ok_or("the node is shutting down")?;
             let life = root.surely_listed(node);
             return life.ok_or_else(|| format!("the root group does not list node {node} yet"));
         }
         // A node of the cluster that this one was restored from knows this node's number, too.
         let is_this_folder = |life| self.folder.is_meant_by(life);
         match self.peers.meet(address, &self.folder).await {
-            Ok(met) if met.node_id != node => {
-                Err(format!("at {address} answers node {}", met.node_id))
+            Ok(met) if met.node_id != node => Err(format!(
+                "the address {address} belongs to node {}",
+                met.node_id
+            )),
+            Ok(met) if met.is_member && !met.known_life.is_some_and(is_this_folder) => {
+                Err(format!(
+                    "node {node} at {address} belongs to another cluster: empty its data \
+                     directory first"
+                ))
             }
-            Ok(met) if met.is_member && !met.known_life.is_some_and(is_this_folder) => Err(
-                format!("node {node} at {address} belongs to another cluster: empty its folder"),
-            ),
             Ok(met) => Ok(met.life),
             // Its folder has no life that could be named.
             Err(NotMet::Older) => Ok(0),
@@ -161,7 +168,10 @@ impl Inner {
     ) -> Result<(), String> {
         match step.clone() {
             MemberStep::AddLearner(node) => {
-                let entry = map.nodes.get(&node).ok_or("the node left the map")?;
+                let entry = map
+                    .nodes
+                    .get(&node)
+                    .ok_or("the node is no longer in the cluster")?;
                 let address = entry.peer_address.clone();
                 let group = replica.handle().id();
                 let life = self.life_to_add(group, node, &address).await?;
@@ -172,7 +182,9 @@ impl Inner {
                 // A newcomer's last known lag says nothing about whether it still runs.
                 for node in voters.difference(&replica.status().voters) {
                     if !self.answers(*node).await {
-                        return Err(format!("node {node} does not answer, so it gets no vote"));
+                        return Err(format!(
+                            "node {node} does not answer, so it cannot become a voter"
+                        ));
                     }
                 }
                 let set = replica.set_voters(voters).await;
@@ -200,7 +212,12 @@ fn say(said: &mut BTreeMap<GroupId, (String, String)>, group: GroupId, told: (St
     let (step, why) = &told;
     match why.is_empty() {
         true => tracing::info!(group, step, "members"),
-        false => tracing::info!(group, step, why, "members are not changed yet"),
+        false => tracing::info!(
+            group,
+            step,
+            why,
+            "the membership change is not complete yet"
+        ),
     }
     said.insert(group, told);
 }

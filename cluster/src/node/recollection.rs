@@ -57,7 +57,8 @@ impl Inner {
                 group = known.group_id,
                 has,
                 acknowledged = known.index,
-                "this folder is an older copy of itself: the replica does not vote before it has caught up"
+                "this data directory is an outdated copy: the replica will not vote until \
+                 it has caught up"
             );
             replica.must_reach(known.index).await;
         }
@@ -79,8 +80,8 @@ impl Inner {
         let met = self.meet_members().await;
         if heard_within(&met, since) {
             let why = format!(
-                "another process runs as node {} in the name of this folder: one of the two folders is a copy. \
-                 Delete the copy",
+                "another process is running as node {} with this data directory's identity, \
+                 so one of the two directories is a copy. Delete the copy",
                 self.config.node_id
             );
             self.components.halt.halt(&why);

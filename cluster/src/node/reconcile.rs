@@ -55,7 +55,7 @@ impl Inner {
     /// that a log which is forgotten in memory is gone from the disk too.
     async fn leftovers(&self) -> BTreeSet<GroupId> {
         let mut groups = self.snapshots.groups().await.unwrap_or_else(|error| {
-            tracing::warn!(%error, "the snapshots cannot be listed");
+            tracing::warn!(%error, "cannot list the snapshots");
             BTreeSet::new()
         });
         groups.retain(|group| !self.log.holds(*group));
@@ -75,7 +75,7 @@ impl Inner {
                 continue;
             }
             if let Err(error) = self.snapshots.remove(group).await {
-                tracing::warn!(group, %error, "a moved group's snapshots stay behind");
+                tracing::warn!(group, %error, "cannot delete the snapshots of a moved group");
                 leftovers.insert(group);
             }
         }
@@ -91,13 +91,13 @@ impl Inner {
             if !self.log.holds(group)
                 && let Err(error) = self.prepare_copy(group).await
             {
-                tracing::error!(group, %error, "a replica does not start");
+                tracing::error!(group, %error, "cannot start a replica");
                 continue;
             }
             match (self.start_sale)(group).await {
                 Ok(replica) => self.replicas.insert(group, replica),
                 // Tried again with the next tick; the node is not ready meanwhile.
-                Err(failure) => tracing::error!(group, %failure, "a replica does not start"),
+                Err(failure) => tracing::error!(group, %failure, "cannot start a replica"),
             }
         }
     }
@@ -142,7 +142,7 @@ impl Inner {
                 continue;
             };
             if let Err(failure) = replica.initialize(members).await {
-                tracing::warn!(group, %failure, "a group is not initialised");
+                tracing::warn!(group, %failure, "cannot initialise a group");
             }
         }
     }
@@ -218,16 +218,16 @@ impl Inner {
             false => self.snapshots.note_let_go(group, by.members_index).await,
         };
         if let Err(error) = noted {
-            tracing::warn!(group, %error, "a moved group stays: that it left cannot be written down");
+            tracing::warn!(group, %error, "keeping a moved group's data: cannot record that it left this node");
             return false;
         }
         let vote = Vote::new_committed(by.term, by.leader);
         if let Err(error) = self.log.forget(group, Some(vote)).await {
-            tracing::warn!(group, %error, "a moved group's log stays behind");
+            tracing::warn!(group, %error, "cannot delete the log of a moved group");
             return false;
         }
         if let Err(error) = self.snapshots.remove(group).await {
-            tracing::warn!(group, %error, "a moved group's snapshots stay behind");
+            tracing::warn!(group, %error, "cannot delete the snapshots of a moved group");
             return false;
         }
         true

@@ -75,7 +75,7 @@ impl Inner {
             },
             Ok(Err(status)) if status.code() == tonic::Code::Unimplemented => {
                 let why =
-                    format!("node {leader} leads and runs an older version: upgrade it first");
+                    format!("the leader, node {leader}, runs an older version: upgrade it first");
                 Err(AdminFailure::Refused(why))
             }
             Ok(Err(_)) | Err(_) => Ok(false),
@@ -97,8 +97,8 @@ impl Inner {
             .map(|(voter, _)| voter.to_string())
             .collect();
         format!(
-            "the root group has no leader: {} of its {} voters are left, missing are nodes {}. Nothing can be \
-             replaced before a majority is back",
+            "the root group has no leader: {} of its {} voters are left (missing nodes: \
+             {}). Nothing can be replaced until a majority is back",
             voters.len() - missing.len(),
             voters.len(),
             missing.join(", ")
@@ -110,31 +110,39 @@ impl Inner {
         let map = self.published.map();
         let entry = map.nodes.get(&node);
         let entry = entry.ok_or_else(|| format!("there is no node {node}"))?;
-        let root = self.replicas.get(ROOT_GROUP).ok_or("the node stops")?;
+        let root = self
+            .replicas
+            .get(ROOT_GROUP)
+            .ok_or("the node is shutting down")?;
         let address = at.unwrap_or(&entry.peer_address);
         let met = match self.peers.meet(address, &self.folder).await {
             Ok(met) => met,
             Err(NotMet::Nobody(why)) => {
                 return Err(format!(
-                    "nobody answers at {address} ({why}): start node {node} there with an empty folder, or \
-                     name where it is with --at"
+                    "no node answers at {address} ({why}). Start node {node} there with an \
+                     empty data directory, or give its address with --at"
                 ));
             }
             Err(older) => return Err(format!("node {node}: {older}")),
         };
         if met.node_id != node {
-            return Err(format!("at {address} answers node {}", met.node_id));
+            return Err(format!(
+                "the address {address} belongs to node {}",
+                met.node_id
+            ));
         }
         if root.surely_listed(node) == Some(met.life) {
             return Err(format!(
-                "nothing to replace: node {node} answers with the folder that the cluster knows. If only its \
-                 address has changed, use `onsale ctl nodes set-address`"
+                "nothing to replace: node {node} still has the data directory that the \
+                 cluster knows. If only its address has changed, use `onsale ctl nodes \
+                 set-address`"
             ));
         }
         if met.is_member {
             return Err(format!(
-                "the folder of node {node} at {address} is not empty: if it is the one that was missing, the \
-                 cluster takes it back by itself; else empty it and start again"
+                "the data directory of node {node} at {address} is not empty. If it is the \
+                 original directory, the node rejoins automatically. Otherwise empty it and \
+                 restart the node"
             ));
         }
         self.all_can_replace(&map, node).await?;
@@ -155,7 +163,10 @@ impl Inner {
         };
         let settled = timeout(self.patience(), counted_on).await;
         settled.map_err(|_| {
-            format!("the root group has not taken node {node} in yet: type it again to see how it stands")
+            format!(
+                "the root group has not added node {node} yet: repeat the command to see its \
+                 progress"
+            )
         })
     }
 
@@ -219,7 +230,7 @@ impl Inner {
         let written = self.change_map(change).await;
         written
             .map(drop)
-            .map_err(|failure| format!("{failure}: type it again"))
+            .map_err(|failure| format!("{failure}. Repeat the command"))
     }
 
     pub(super) fn replacing(&self) -> MutexGuard<'_, BTreeMap<NodeId, u64>> {

@@ -127,12 +127,12 @@ impl Inner {
     async fn put_up_fence(&self, seizure: &Seizure) -> Result<(), String> {
         let _seizing = self.seizing.lock().await;
         if seizure.term <= self.published.map().seizure.term {
-            return Err("a later takeover has ended meanwhile".into());
+            return Err("a later takeover has already finished".into());
         }
         let written = self.fence.extend(seizure).await;
-        written.map_err(|error| format!("the fence cannot be written: {error}"))?;
+        written.map_err(|error| format!("cannot write the fence file: {error}"))?;
         self.erasures.forget_hearsay();
-        tracing::warn!(term = seizure.term, "a forced takeover begins");
+        tracing::warn!(term = seizure.term, "starting a forced takeover");
         let replicas = self.replicas.all();
         let ended = (replicas.iter())
             .map(|(_, replica)| append(replica.as_ref(), seizure.term, None, Vec::new()));
@@ -142,7 +142,7 @@ impl Inner {
     async fn force_members(&self, force: pb::ForceMembers) -> Result<(), String> {
         let _seizing = self.seizing.lock().await;
         if self.fence.seizure().term != force.term {
-            return Err("another takeover is under way".into());
+            return Err("another takeover is in progress".into());
         }
         let peers = force.members.into_iter().map(|member| {
             let (address, life) = (member.peer_address, member.life);
@@ -173,7 +173,7 @@ impl Inner {
         tracing::warn!(
             group,
             last = last.index,
-            "this copy goes on without the lost site"
+            "this replica continues without the lost site"
         );
         let entry = Entry {
             log_id: LogId::new(CommittedLeaderId::new(term), last.index + 1),
@@ -200,5 +200,5 @@ async fn append(
     let appended = replica.append(append).await?;
     appended
         .map(drop)
-        .map_err(|_| format!("group {group} has gone on to a later term"))
+        .map_err(|_| format!("group {group} has advanced to a later term"))
 }

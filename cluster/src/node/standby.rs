@@ -155,27 +155,30 @@ impl Cluster {
 
 fn may_stand_by(map: &Map, node: NodeId) -> Result<(), String> {
     if map.log_level() < Description::LEVEL {
-        return Err("standbys need log level 2: `onsale ctl upgrade finish` raises it".into());
+        return Err(
+            "standbys need log level 2: run `onsale ctl upgrade finish` to raise it".into(),
+        );
     }
     let is_active = |node: &NodeId| map.nodes[node].state == NodeState::Active;
     if is_active(&node) || map.carries(node).next().is_some() {
-        return Err(format!("node {node} may carry replicas: drain it first"));
+        return Err(format!("node {node} may hold replicas: drain it first"));
     }
     let site = map.site(node);
     if site.is_empty() {
         return Err(format!(
-            "node {node} has named no site yet: start it with node.site set"
+            "node {node} has no site: set node.site and restart it"
         ));
     }
     let mut active = map.nodes.keys().copied().filter(is_active);
     if let Some(other) = active.find(|other| map.site(*other) == site) {
         return Err(format!(
-            "node {other} sells at site {site}: a standby must stand at another one"
+            "node {other} sells at site {site}: a standby must be at a different site"
         ));
     }
     match map.standbys().find(|other| map.site(*other) != site) {
         Some(other) => Err(format!(
-            "node {other} stands by at site {:?}, and node {node} is at {site}: all standbys share one site",
+            "node {other} is a standby at site {:?}, but node {node} is at {site}: all \
+             standbys must share one site",
             map.site(other)
         )),
         None => Ok(()),
@@ -249,7 +252,7 @@ impl Inner {
         let store = self.snapshots.clone();
         self.components.spawn(async move {
             if let Err(error) = store.write_note(NOTE, note).await {
-                tracing::warn!(%error, "how far this standby has come is not written down");
+                tracing::warn!(%error, "cannot save this standby's replication progress");
             }
         });
     }

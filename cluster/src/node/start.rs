@@ -37,19 +37,19 @@ use crate::types::ROOT_GROUP;
 
 #[derive(Debug, thiserror::Error)]
 pub enum StartFailure {
-    #[error("the configuration cannot be used: {0}")]
+    #[error("invalid configuration: {0}")]
     Config(&'static str),
     #[error(transparent)]
     Folder(#[from] BadFolder),
-    #[error("the log cannot be opened: {0}")]
+    #[error("cannot open the log: {0}")]
     Log(#[from] crate::log::OpenFault),
-    #[error("the snapshots cannot be opened: {0}")]
+    #[error("cannot open the snapshots: {0}")]
     Snapshots(io::Error),
     #[error("cannot listen on {address}: {source}")]
     Listen { address: String, source: io::Error },
     #[error(transparent)]
     Secret(#[from] BadSecret),
-    #[error("metrics cannot be registered: {0}")]
+    #[error("cannot register metrics: {0}")]
     Metrics(#[from] prometheus::Error),
     #[error(transparent)]
     Replica(#[from] ReplicaStartFailure),
@@ -65,7 +65,7 @@ pub enum StartFailure {
          the old cluster first. For a test copy, restore with --no-fence"
     )]
     PredecessorRuns(crate::types::NodeId),
-    #[error("the cluster cannot be founded: {0}")]
+    #[error("cannot create the cluster: {0}")]
     Found(String),
 }
 
@@ -136,10 +136,10 @@ async fn start_inner<R: AsyncRuntime>(
     registry: &Registry,
 ) -> Result<Arc<Inner>, StartFailure> {
     if config.node_id == 0 {
-        return Err(StartFailure::Config("a node's id is not 0"));
+        return Err(StartFailure::Config("node.id must not be 0"));
     }
     if config.secret.is_empty() {
-        return Err(StartFailure::Config("peers need a secret"));
+        return Err(StartFailure::Config("cluster.secret must be set"));
     }
     let secret = PeerSecret::new(&config.secret)?;
     let metrics = ClusterMetrics::new(registry)?;
@@ -171,7 +171,7 @@ async fn start_inner<R: AsyncRuntime>(
         let node = config.node_id;
         tracing::info!(
             node,
-            "the data folder was empty: this node knows of no earlier event or order"
+            "the data directory was empty: this node starts without events or orders"
         );
     }
     let restored = snapshots.read_note(crate::restore::NOTE).await;
@@ -307,7 +307,7 @@ impl Inner {
                 _ = stopped.wait_for(|stopped| *stopped) => {}
                 ended = router.serve_with_incoming(incoming) => {
                     if let Err(error) = ended {
-                        tracing::error!(%error, "the peer listener ended");
+                        tracing::error!(%error, "the peer listener stopped");
                     }
                 }
             }

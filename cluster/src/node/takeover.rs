@@ -69,14 +69,15 @@ impl Cluster {
         let map = self.map();
         let nodes = must_stand_at(&map, site).map_err(AdminFailure::Refused)?;
         if self.inner.fence.unfinished(&map).is_some() {
-            let why = "a forced takeover has begun here: repeat it with --force";
+            let why = "a forced takeover has already started on this node: repeat the command with \
+                 --force";
             return Err(AdminFailure::Refused(why.into()));
         }
         if sells_alone(&map, &nodes) {
             return Ok(());
         }
         if let Some(other) = map.standbys().find(|node| !nodes.contains(node)) {
-            let why = format!("node {other} stands by at another site than {site}: drain it first");
+            let why = format!("node {other} is a standby outside site {site}: drain it first");
             return Err(AdminFailure::Refused(why));
         }
         let survey = self.survey(Some(site)).await;
@@ -119,7 +120,7 @@ impl Inner {
         without: &BTreeSet<NodeId>,
     ) -> Result<Option<Seized>, String> {
         let directing = self.directing.try_lock();
-        let _directing = directing.map_err(|_| "this node is directing a takeover already")?;
+        let _directing = directing.map_err(|_| "this node is already coordinating a takeover")?;
         let map = self.published.map();
         let mut nodes = must_stand_at(&map, site)?;
         if self.fence.unfinished(&map).is_none() {
@@ -131,16 +132,18 @@ impl Inner {
             }
         }
         if let Some(stray) = without.iter().find(|node| !nodes.contains(node)) {
-            return Err(format!("--without {stray}: that is no node of site {site}"));
+            return Err(format!(
+                "--without {stray}: that node is not at site {site}"
+            ));
         }
         nodes.retain(|node| !without.contains(node));
         if !nodes.contains(&self.config.node_id) {
             return Err(format!(
-                "a forced takeover must be asked of a node of site {site}"
+                "a forced takeover must run on a node of site {site}: select one with --url"
             ));
         }
         let answers = self.all_take(&nodes, |_| None).await.map_err(|why| {
-            format!("{why}. If that node is dead for good, name it with --without")
+            format!("{why}. If that node is permanently lost, exclude it with --without")
         })?;
         let seized = self.force(&map, site, nodes, answers, loss).await;
         seized.map(Some)
@@ -222,12 +225,13 @@ impl Inner {
                 "node {node} still answers, so it is not lost. Leave it out of --lost, or stop it first"
             )),
             Some(node) if is_near(node) => Err(format!(
-                "node {node} of this site still answers, and is no standby by the map here. Ask another standby, \
-                 whose map may be newer. If it is none, stop it first"
+                "node {node} of this site still answers, but this node does not know it as \
+                 a standby. Try another standby, whose cluster map may be newer. If node \
+                 {node} is not a standby, stop it first"
             )),
             Some(node) => Err(format!(
-                "node {node} still answers. If its site has a majority, take over without --force, which loses \
-                 nothing. Else stop that node first"
+                "node {node} still answers. If its site has a majority, take over without \
+                 --force, which loses nothing. Otherwise stop that node first"
             )),
         }
     }
@@ -313,7 +317,10 @@ impl Inner {
         if node == self.config.node_id {
             return self.take_step(step).await;
         }
-        let mut client = self.link(node).ok_or("it has left the map")?.client();
+        let mut client = self
+            .link(node)
+            .ok_or("it is no longer in the cluster")?
+            .client();
         match timeout(
             self.patience(),
             client.take_over(pb::TakeOverRequest { step }),
@@ -340,7 +347,7 @@ fn must_stand_at(map: &Map, site: &str) -> Result<Vec<NodeId>, String> {
     let nodes = nodes_at(map, site);
     if site.is_empty() || nodes.is_empty() {
         return Err(format!(
-            "no node stands by at a site {site:?}: `onsale ctl nodes list` shows the sites"
+            "site {site:?} has no standby nodes: `onsale ctl nodes list` shows the sites"
         ));
     }
     Ok(nodes)
@@ -359,5 +366,5 @@ fn next_term(seen: Term, place: usize, nodes: usize) -> Term {
 }
 
 fn interrupted(why: String) -> String {
-    format!("the takeover has begun and is not finished ({why}): repeat the command")
+    format!("the takeover has started but is not finished ({why}): repeat the command")
 }

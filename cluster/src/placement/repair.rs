@@ -24,7 +24,9 @@ pub(crate) fn may_give_up(map: &Map, observed: &Observed, dead: NodeId) -> Resul
         .filter(|node| observed.alive.contains(node))
         .collect();
     if living.len() * 2 <= active(map).count() {
-        return Err("half of the nodes or more are silent, which looks like a partition".into());
+        return Err(
+            "at least half of the nodes are unreachable, which suggests a network partition".into(),
+        );
     }
     if living.len() < LIVING_MIN {
         return Err(format!("only {} nodes would be left", living.len()));

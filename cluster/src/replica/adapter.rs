@@ -290,7 +290,7 @@ impl<R: AsyncRuntime> RaftSnapshotBuilder<Types<R>> for Builder {
         let state = state
             .unwrap_or_else(PoisonError::into_inner)
             .take()
-            .ok_or_else(|| io::Error::other("a builder builds once"))?;
+            .ok_or_else(|| io::Error::other("internal error: a snapshot builder was used twice"))?;
         let fault = |fault| self.progress.fault(fault);
         let encode = state.map_err(fault)?.await.map_err(fault)?;
         let state = self.store.run(|_| async { Ok(encode()) }).await?;
@@ -315,7 +315,7 @@ impl Builder {
             let saved = self.store.save(self.group, &self.meta, state.clone());
             match saved.await {
                 Err(error) if !self.progress.is_over() => {
-                    tracing::warn!(group = self.group, %error, "a snapshot is not written yet");
+                    tracing::warn!(group = self.group, %error, "cannot write a snapshot: retrying");
                     tokio::time::sleep(SAVE_RETRY).await;
                 }
                 saved => return saved,

@@ -66,7 +66,8 @@ impl Candidacy {
         let index = index.max(known);
         if let Err(error) = self.snapshots.note_let_go(self.group, index).await {
             let group = self.group;
-            tracing::warn!(group, %error, "a replica that is behind its word may forget so");
+            tracing::warn!(group, %error, "cannot record that this replica lacks acknowledged entries: after a restart it \
+                 may vote too early");
         }
     }
 
@@ -78,7 +79,7 @@ impl Candidacy {
                 Ok(()) => self.missing_to.store(0, Ordering::Release),
                 Err(error) => {
                     let group = self.group;
-                    tracing::warn!(group, %error, "a replica that came back does not vote yet");
+                    tracing::warn!(group, %error, "cannot record that this replica has caught up, so it does not vote yet");
                 }
             }
         }

@@ -49,8 +49,7 @@ type Raft<R> = openraft::Raft<Types<R>, Adapter>;
 const HAND_OVER_LAG_MAX: u64 = 1_000;
 
 /// What a replica answers that began a moment ago, or came back and has not the group's log yet.
-const NO_VOTE: &str =
-    "this replica does not count yet: it has begun lately, or has to catch up first";
+const NO_VOTE: &str = "this replica cannot vote yet: it has just started or is catching up";
 
 /// What all replicas of a node are started with.
 pub(crate) struct Starting {
@@ -82,7 +81,8 @@ pub(crate) async fn start<R: AsyncRuntime>(
     // Without this openraft would begin with an empty state behind the entries that are gone.
     let covered = newest.as_ref().and_then(|(meta, _)| meta.last_log_id);
     if starting.log.purged(group) > covered {
-        let why = "its snapshot is gone, and with it the entries that it stood for";
+        let why = "its snapshot is missing, and the log no longer has the entries that the snapshot \
+             covered";
         return Err(failure(why.into()));
     }
     let (snapshots, settled) = (starting.snapshots.clone(), starting.settled.clone());

@@ -40,22 +40,22 @@ const EXPANDS: usize = 16;
 
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum Damage {
-    #[error("shorter than its header says")]
+    #[error("the file is truncated")]
     Short,
     #[error("not a snapshot")]
     NotASnapshot,
-    #[error("version {0} is not known here")]
+    #[error("format version {0} is not supported")]
     UnknownVersion(u16),
     /// Not damaged, but not for this version either.
     #[error(transparent)]
     Later(#[from] LaterLevel),
-    #[error("a snapshot of group {0}")]
+    #[error("it belongs to group {0}")]
     OtherGroup(GroupId),
     #[error("the header's checksum does not match")]
     Header,
     #[error("the state's checksum does not match")]
     State,
-    #[error("the meta part cannot be read")]
+    #[error("its metadata cannot be read")]
     Meta,
 }
 

@@ -53,7 +53,7 @@ impl Receiving {
     pub(crate) async fn finish(self, length: u64, checksum: u32) -> io::Result<SnapshotFile> {
         let arrived = self.hasher.finalize();
         if self.length != length || arrived != checksum {
-            let text = "the received snapshot is not what was announced";
+            let text = "the received snapshot has the wrong length or checksum";
             return Err(io::Error::new(io::ErrorKind::InvalidData, text));
         }
         let file = self.file.clone();

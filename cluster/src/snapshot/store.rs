@@ -406,7 +406,7 @@ impl SnapshotStore {
                 done.send(job(disk).await).ok();
             })
         });
-        let stopped = || io::Error::other("the snapshot lane has stopped");
+        let stopped = || io::Error::other("the snapshot thread has stopped");
         self.jobs.send(boxed).await.map_err(|_| stopped())?;
         outcome.await.map_err(|_| stopped())?
     }

@@ -162,7 +162,7 @@ fn a_sale_that_no_group_has_stops_a_forced_takeover_until_its_loss_is_accepted()
         };
         stage.on(2, east.seize("east", &loss, &BTreeSet::new()))
     };
-    for (accepted, named) in [(&[][..], "too: 7, 8."), (&[7, 9], "too: 8.")] {
+    for (accepted, named) in [(&[][..], "time: 7, 8."), (&[7, 9], "time: 8.")] {
         stage.until("it is refused", |_| {
             let why = seize(accepted).err().expect("is refused").to_string();
             why.contains(named) && why.ends_with("Nothing was changed")

@@ -64,7 +64,9 @@ impl Feeds {
         }
         match feed.requests.try_send((id.request, append)) {
             Ok(()) | Err(mpsc::error::TrySendError::Closed(_)) => Ok(()),
-            Err(mpsc::error::TrySendError::Full(_)) => Err(Malformed("more than a window")),
+            Err(mpsc::error::TrySendError::Full(_)) => {
+                Err(Malformed("too many append requests are in flight"))
+            }
         }
     }
 }

@@ -17,23 +17,23 @@ pub(super) async fn receive(
     let mut request = stream
         .message()
         .await?
-        .ok_or_else(|| Status::invalid_argument("no snapshot"))?;
+        .ok_or_else(|| Status::invalid_argument("the snapshot stream is empty"))?;
     let header = request
         .header
         .take()
-        .ok_or_else(|| Status::invalid_argument("no header"))?;
+        .ok_or_else(|| Status::invalid_argument("the snapshot header is missing"))?;
     let malformed = |malformed: wire::Malformed| Status::invalid_argument(malformed.to_string());
     let vote = wire::read_vote(header.vote).map_err(malformed)?;
     let meta = SnapshotMeta {
         last_log_id: header.last_log_id.map(wire::read_log_id),
         last_membership: match header.membership {
             Some(membership) => wire::read_membership(membership).map_err(malformed)?,
-            None => return Err(Status::invalid_argument("no membership")),
+            None => return Err(Status::invalid_argument("the snapshot has no membership")),
         },
     };
     let replica = replicas
         .get(header.group_id)
-        .ok_or_else(|| Status::not_found("no replica of this group"))?;
+        .ok_or_else(|| Status::not_found("this node has no replica of the group"))?;
     let disk = |error: std::io::Error| Status::internal(error.to_string());
 
     let mut receiving = snapshots.receive(header.group_id).await.map_err(disk)?;

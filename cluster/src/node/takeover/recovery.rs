@@ -29,7 +29,7 @@ impl Inner {
         loss: &Loss,
     ) -> Result<Option<Seized>, String> {
         let directing = self.directing.try_lock();
-        let _directing = directing.map_err(|_| "this node is directing a recovery already")?;
+        let _directing = directing.map_err(|_| "this node is already coordinating a recovery")?;
         let map = self.published.map();
         if lost.contains(&self.config.node_id) || !map.nodes.contains_key(&self.config.node_id) {
             return Err("this node is not a survivor with data. Name one with --url".into());

@@ -90,7 +90,10 @@ impl Survey {
     /// Checks that no sale is endangered but those whose loss is accepted. A site that is fenced off cannot come back.
     pub(super) fn must_keep_sales(&self, loss: &Loss, is_fenced: bool) -> Result<(), String> {
         let mut sales = self.endangered_sales(loss.since_ms).map_err(|group| {
-            format!("the best copy of group {group} is still applying its log, and cannot tell its events yet")
+            format!(
+                "the best copy of group {group} is still applying its log and cannot list its \
+                 events yet"
+            )
         })?;
         sales.retain(|sale| !loss.sales.contains(sale));
         if sales.is_empty() {
@@ -102,9 +105,10 @@ impl Survey {
             false => "bring the other site back or restore a backup",
         };
         Err(format!(
-            "these events may be lost, with orders from before the moment too: {}. They were being moved, created or \
-             deleted, and no group here is known to have all of them. To keep their orders, {way_out} instead. \
-             To accept the loss, add --lose-event for each",
+            "these events may be lost, including orders from before the --lose-since time: \
+             {}. They were being moved, created or deleted, and no remaining group is known \
+             to have a complete copy. To keep their orders, {way_out} instead. To accept \
+             the loss, add --lose-event for each",
             ids.join(", ")
         ))
     }
@@ -123,8 +127,9 @@ impl Survey {
         {
             None => Ok(()),
             Some((node, (_, group))) => Err(format!(
-                "node {node} has not caught up with group {group}, or hears no leader of it. Nothing was changed. \
-                 If the other site is lost, only --force takes over"
+                "node {node} has not caught up with group {group}, or cannot reach its \
+                 leader. Nothing was changed. If the other site is lost, take over with \
+                 --force"
             )),
         }
     }
@@ -143,8 +148,9 @@ impl Survey {
         {
             None => Ok(()),
             Some((group, _)) => Err(format!(
-                "group {group} may lack what was sold before the moment of --lose-since. Nothing was changed. \
-                 Without --lose-since the command shows how far each group has come"
+                "group {group} may lack orders from before the --lose-since time. Nothing \
+                 was changed. Run the command without --lose-since to see how current each \
+                 group is"
             )),
         }
     }
@@ -186,8 +192,10 @@ pub(super) fn divide(
     for (node, answer) in answers {
         let this = answer.members.iter().find(|member| member.node_id == *node);
         voters.push(
-            this.ok_or_else(|| format!("node {node} is no member yet: name it with --without"))?
-                .clone(),
+            this.ok_or_else(|| {
+                format!("node {node} is not a member yet: exclude it with --without")
+            })?
+            .clone(),
         );
         let others = answer
             .members
@@ -215,7 +223,8 @@ pub(super) fn divide(
         .find(|voter| seizure.expels(voter.node_id, voter.life))
     {
         Some(voter) => Err(format!(
-            "an earlier attempt has expelled node {}: stop it, and name it with --without",
+            "an earlier attempt has expelled node {}: stop it, and exclude it with \
+             --without",
             voter.node_id
         )),
         None => Ok((voters, seizure)),
