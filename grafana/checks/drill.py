@@ -81,7 +81,7 @@ class Drill:
         self.tell(f"{self.name} {time.monotonic() - self.begun:6.1f} s  {text}", flush=True)
 
     def sleep(self, seconds):
-        self.say(f"{seconds} s pass")
+        self.say(f"waiting {seconds} s")
         time.sleep(seconds)
 
     def wait(self, seconds, what, look):
@@ -92,7 +92,7 @@ class Drill:
             if found:
                 return found
             if time.monotonic() > until:
-                raise TimeoutError(f"{self.name}: not within {seconds} s: {what}")
+                raise TimeoutError(f"{self.name}: timed out after {seconds} s waiting until {what}")
             time.sleep(0.5)
 
     def read_configs(self):
@@ -127,13 +127,12 @@ class Drill:
 
     def group(self):
         """Number and leader of the event's group."""
-        lines = (self.ctl("events", "list", quiet=True) or "").splitlines()
-        group, leader = lines[-1].split()[-2:]
-        return group, int(leader)
+        event = json.loads(self.ctl("events", "list", "--json", quiet=True) or "{}")["events"][-1]
+        return str(event["group"]), int(event["leader"])
 
     def hush(self):
         """Nobody calls any more; the nodes go on."""
-        self.say("the load stands still")
+        self.say("the load is paused")
         os.kill(self.demo.pid, signal.SIGSTOP)
 
     def resume(self):
@@ -152,7 +151,7 @@ class Drill:
                 continue
             if str(self.data / f"node-{node}.toml").encode() in words:
                 return int(entry.name)
-        raise LookupError(f"node {node} does not run")
+        raise LookupError(f"node {node} is not running")
 
     def signal(self, node, what):
         self.say(f"$ kill -{what.name.removeprefix('SIG')} $PID_OF_NODE_{node}")
@@ -180,7 +179,7 @@ class Drill:
             except OSError:
                 return True
 
-        self.wait(30, f"node {node} is gone", is_gone)
+        self.wait(30, f"node {node} has exited", is_gone)
 
     def start(self, node, env=(), program=None):
         self.say(f"$ onsale serve --config node-{node}.toml")
@@ -220,13 +219,13 @@ class Drill:
         pid, until = self.pid(node), time.monotonic() + seconds
         while time.monotonic() < until:
             if self.pid(node) != pid or (node in self.started and self.started[node].poll() is not None):
-                raise LookupError(f"node {node} has ended")
+                raise LookupError(f"node {node} has exited")
             time.sleep(1)
-        self.say(f"node {node} lives {seconds} s later")
+        self.say(f"node {node} is still running after {seconds} s")
 
     def slow_sync(self, node, ms):
         """Holds up each sync of the log by so long, with strace at the thread that syncs."""
-        self.say(f"each sync of node {node} takes {ms} ms more")
+        self.say(f"each fsync on node {node} is delayed by {ms} ms")
         slowed = self.slowed.pop(node, None)
         if slowed:
             slowed.terminate()
@@ -263,7 +262,7 @@ class Drill:
 
     def heal(self):
         subprocess.run(["nft", "delete", "table", "inet", "drill"], check=True)
-        self.say("the net is whole")
+        self.say("the network is restored")
 
     def visit(self, event, visitors):
         """So many come to the event's room, through a partner of their own: a call of `JoinMany`, by hand."""
@@ -281,7 +280,7 @@ class Drill:
              f"http://{address}/onsale.channel.v1.AdmissionService/JoinMany"], capture_output=True, text=True)
         if "grpc-status: 0" not in done.stdout.lower():
             raise LookupError(f"visitors cannot join: {done.stdout}{done.stderr}")
-        self.say(f"{visitors} visitors come to event {event}")
+        self.say(f"{visitors} visitors joined the waiting room of event {event}")
 
     def small_disk(self, node, mib):
         """The node's folder on a disk of its own; the node is stopped and started for it."""
@@ -318,13 +317,13 @@ class Drill:
 
     def until_burns(self, *alarms, seconds=240, node=None):
         for alarm in alarms:
-            self.wait(seconds, f"{alarm} burns", lambda: self.burns(alarm, node))
-            self.say(f"{alarm} BURNS")
+            self.wait(seconds, f"{alarm} fires", lambda: self.burns(alarm, node))
+            self.say(f"{alarm} is FIRING")
 
     def until_over(self, *alarms, seconds=420, node=None):
         for alarm in alarms:
-            self.wait(seconds, f"{alarm} is over", lambda: not self.burns(alarm, node))
-            self.say(f"{alarm} is over")
+            self.wait(seconds, f"{alarm} is resolved", lambda: not self.burns(alarm, node))
+            self.say(f"{alarm} is resolved")
 
     def until(self, text, holds, seconds=120):
         """The expression has values, and `holds` is true of each."""
@@ -342,7 +341,7 @@ class Drill:
         """What else burns."""
         burning = self.query('ALERTS{alertstate="firing"}')
         names = sorted({label.partition("alertname=")[2].partition(",")[0] for label in burning})
-        self.say(f"burning now: {', '.join(names) or 'nothing'}")
+        self.say(f"firing now: {', '.join(names) or 'nothing'}")
 
 
 def in_net(call, *arguments):
