@@ -1,5 +1,6 @@
 //! The command line: one subcommand, one module.
 
+use std::ffi::OsString;
 use std::io::Write as _;
 use std::process::ExitCode;
 
@@ -63,12 +64,20 @@ pub enum Command {
 impl Cli {
     /// Reads the command line and does what it says. Whatever is wrong, with a flag, a file or the
     /// work itself, ends as one line on standard error and a status that is not zero.
-    pub fn run(arguments: impl IntoIterator<Item = std::ffi::OsString>) -> ExitCode {
-        let parsed = with_one_line_errors(Cli::command())
-            .try_get_matches_from(arguments)
-            .and_then(|matches| Cli::from_arg_matches(&matches));
-        match parsed {
-            Ok(cli) => match cli.command.run() {
+    pub fn run(arguments: impl IntoIterator<Item = OsString>) -> ExitCode {
+        let arguments: Vec<_> = arguments.into_iter().collect();
+        let names = ctl::EventNames::default();
+        let parse = || Cli::parse_with(&names, &arguments);
+        let run = |cli: Cli| -> anyhow::Result<()> {
+            match &cli.command {
+                Command::Ctl(args) => args.look_up(&names)?,
+                Command::VerifyQueue(args) => args.look_up(&names)?,
+                _ => return cli.command.run(),
+            }
+            parse()?.command.run()
+        };
+        match parse() {
+            Ok(cli) => match run(cli) {
                 Ok(()) => ExitCode::SUCCESS,
                 Err(error) => {
                     eprintln!("onsale: {}", one_line(&said(&error)));
@@ -85,6 +94,17 @@ impl Cli {
                 ExitCode::from(USAGE)
             }
         }
+    }
+
+    fn parse_with(names: &ctl::EventNames, arguments: &[OsString]) -> Result<Cli, clap::Error> {
+        let command = with_one_line_errors(Cli::command()).mut_subcommands(|command| {
+            if matches!(command.get_name(), "ctl" | "verify-queue") {
+                names.accept(command)
+            } else {
+                command
+            }
+        });
+        Cli::from_arg_matches(&command.try_get_matches_from(arguments)?)
     }
 }
 

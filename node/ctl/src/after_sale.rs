@@ -21,12 +21,13 @@ pub enum AfterSaleCommand {
     #[command(subcommand)]
     Returns(Returns),
     /// Show the number of check-ins, and conflicts between offline gates.
+    #[command(name = "check-ins", alias = "entries")]
     Entries {
         /// Event ID or unique name.
         event: u64,
     },
     /// Inspect and redeliver webhooks, emails and SMS messages.
-    #[command(subcommand)]
+    #[command(subcommand, name = "notifications", alias = "post")]
     Post(Post),
     /// List unusual orders that have not been reviewed.
     Unusual {
@@ -64,6 +65,7 @@ pub enum Returns {
         order: Option<String>,
     },
     /// Refund an order's tickets in full, regardless of the policy.
+    #[command(name = "refund", alias = "take-back")]
     TakeBack {
         /// Event ID or unique name.
         event: u64,
@@ -105,6 +107,7 @@ pub enum Post {
         event: u64,
     },
     /// Redeliver notifications with their original IDs.
+    #[command(name = "redeliver", alias = "rewind")]
     Rewind {
         /// Event ID or unique name.
         event: u64,
@@ -159,6 +162,7 @@ pub fn run(client: &Client, noun: AfterSaleCommand) -> anyhow::Result<Shown> {
         }
         AfterSaleCommand::Unusual { event, reviewed } => {
             let path = format!("/v1/events/{event}/unusual");
+            let before: Option<Value> = reviewed.and_then(|_| client.get(&path).ok());
             if let Some(through) = reviewed {
                 client.order(
                     "POST",
@@ -166,11 +170,10 @@ pub fn run(client: &Client, noun: AfterSaleCommand) -> anyhow::Result<Shown> {
                     &json!({ "through": through }),
                 )?;
             }
-            report(
-                client.get(&path)?,
-                "waiting",
-                &[("orders", "number order_id at detail")],
-            )
+            let after: Value = client.get(&path)?;
+            let is_same = before.as_ref() == Some(&after);
+            report(after, "waiting", &[("orders", "number order_id at detail")])
+                .unchanged_if(is_same, "those orders were already reviewed")
         }
     })
 }

@@ -20,6 +20,9 @@ use super::args::Apply;
 use super::{Shown, events};
 use crate::client::Client;
 
+const UP_TO_DATE: &str = "the file has no changes to apply";
+const NOT_CONFIRMED: &str = "repeat the command with --yes to apply these changes";
+
 #[derive(Debug, Serialize)]
 struct Report {
     event_id: Option<u64>,
@@ -65,14 +68,15 @@ fn apply_one(client: &Client, wanted: &Wanted, yes: bool) -> anyhow::Result<Show
     let stays = (report.stays.iter()).map(|what| format!("\n  left unchanged: {what}"));
     let stays: String = stays.collect();
     if steps.is_empty() {
-        let said = format!("{name}: nothing is to be changed{stays}");
-        return Shown::new(&report, said);
+        let shown = Shown::new(&report, format!("{name}: nothing to apply{stays}"))?;
+        return Ok(shown.unchanged_if(true, UP_TO_DATE));
     }
     let plan = format!("{name}:\n  {}{stays}", report.changes.join("\n  "));
     if !yes && !is_wanted(&plan)? {
         report.applied = false;
-        let said = format!("{plan}\nNothing was changed; --yes does it.");
-        return Shown::new(&report, said);
+        // On standard error too, for scripts that discard the output.
+        eprintln!("warning: the changes to {name:?} were NOT applied");
+        return Ok(Shown::new(&report, plan)?.unchanged_if(true, NOT_CONFIRMED));
     }
     for (at, step) in steps.into_iter().enumerate() {
         let done = carry_out(client, wanted, report.event_id, step);

@@ -10,6 +10,8 @@ use clap::{Args as ClapArgs, Subcommand};
 pub use self::waiting_room::{Arm, Ceiling, Queue, SetQueue};
 pub use events::{Apply, Change, ChannelChange, Create, Events, RuleChanges, Seats, SetRules};
 
+const GLOBAL: &str = "Global options";
+
 /// Manage a cluster through any of its nodes.
 #[derive(ClapArgs, Debug)]
 pub struct Args {
@@ -17,6 +19,7 @@ pub struct Args {
     #[arg(
         long,
         global = true,
+        help_heading = GLOBAL,
         env = "ONSALE_URL",
         default_value = "http://127.0.0.1:7200"
     )]
@@ -25,22 +28,37 @@ pub struct Args {
     #[arg(
         long,
         global = true,
+        help_heading = GLOBAL,
         env = "ONSALE_KEY",
         hide_env_values = true,
-        default_value = ""
+        default_value = "",
+        hide_default_value = true
     )]
     pub key: String,
     /// CA certificate (PEM) used to verify the node. Defaults to the system trust store.
-    #[arg(long, global = true, env = "ONSALE_AUTHORITY", value_name = "FILE")]
+    #[arg(
+        long = "ca-cert",
+        alias = "authority",
+        env = "ONSALE_CA_CERT",
+        global = true,
+        help_heading = GLOBAL,
+        value_name = "FILE"
+    )]
     pub authority: Option<PathBuf>,
     /// Authenticate with a client certificate: the directory created by `onsale certs caller`.
-    #[arg(long, global = true, env = "ONSALE_CERTIFICATE", value_name = "DIR")]
+    #[arg(
+        long,
+        global = true,
+        help_heading = GLOBAL,
+        env = "ONSALE_CERTIFICATE",
+        value_name = "DIR"
+    )]
     pub certificate: Option<PathBuf>,
     /// Print JSON instead of tables.
-    #[arg(long, global = true)]
+    #[arg(long, global = true, help_heading = GLOBAL)]
     pub json: bool,
     /// Safely retry a command whose outcome is unknown, using the key (a UUIDv7) that it printed.
-    #[arg(long, global = true, value_name = "UUID")]
+    #[arg(long, global = true, help_heading = GLOBAL, value_name = "UUID")]
     pub idempotency_key: Option<String>,
     #[command(subcommand)]
     pub noun: Noun,
@@ -128,7 +146,7 @@ pub enum Noun {
     /// Restart or upgrade nodes one at a time, and stop at the first problem.
     Rollout(super::rollout::Rollout),
     /// Roll out feature flags to a percentage of buyers, with automatic rollback.
-    #[command(subcommand)]
+    #[command(subcommand, name = "flags", alias = "release")]
     Release(crate::feature_flags::Release),
     /// Shed load by temporarily rejecting classes of partner calls, or show what is being shed.
     Shed(crate::shedding::Shed),
@@ -145,6 +163,7 @@ pub enum Noun {
     /// Show the internal state of an event's sale, for debugging.
     Observe {
         /// Event ID or unique name.
+        #[arg(value_name = "EVENT")]
         sale: u64,
     },
 }
@@ -177,6 +196,7 @@ pub enum Prices {
     /// Preview the price of a cart, with its discounts, fees and tax.
     Explain(Explain),
     /// Set an event's price list. Existing holds and orders keep their prices.
+    #[command(name = "set", alias = "put")]
     Put {
         /// Event ID or unique name.
         event: u64,

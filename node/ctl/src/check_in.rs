@@ -5,12 +5,14 @@
 
 mod booth;
 
+use std::collections::BTreeMap;
 use std::io::{BufRead as _, IsTerminal as _, Write as _};
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use anyhow::Context as _;
+use clap::builder::PossibleValue;
 use domain::rejection::Rejection;
 use onsale_api::problem::Problem;
 use onsale_api::requests::{Redeem, Upload};
@@ -20,7 +22,8 @@ use serde_json::{Value, json};
 use tickets::Verdict;
 
 use self::booth::Booth;
-use crate::client::Client;
+use crate::client::{self, Client};
+use crate::event_names;
 use crate::files;
 
 /// A visitor waits this long for the cluster before the gate decides alone.
@@ -31,18 +34,18 @@ const RENEW_EVERY: Duration = Duration::from_secs(120);
 #[derive(clap::Args, Debug)]
 pub struct Args {
     /// Event ID or unique name.
-    event: u64,
+    event: String,
     /// Name of this gate, such as north-1.
     #[arg(long)]
     name: String,
     /// What each input line contains. Use `number` and `name` only where staff type the input.
-    #[arg(long, value_parser = ["code", "medium", "number", "name"], default_value = "code")]
+    #[arg(long, value_parser = input_kinds(), default_value = "code")]
     by: String,
     /// Record exits instead of entries.
     #[arg(long)]
     exit: bool,
     /// Directory for the offline bundle and the scans. Defaults to `gate-ID-NAME`, from the event ID and the gate name.
-    #[arg(long, value_name = "DIR")]
+    #[arg(long = "data-dir", alias = "folder", value_name = "DIR")]
     folder: Option<PathBuf>,
     /// URLs of the nodes' HTTP APIs, separated by commas.
     #[arg(
@@ -53,14 +56,34 @@ pub struct Args {
     )]
     url: Vec<String>,
     /// API key that can check tickets in, such as a scanner's.
-    #[arg(long, env = "ONSALE_KEY", hide_env_values = true, default_value = "")]
+    #[arg(
+        long,
+        env = "ONSALE_KEY",
+        hide_env_values = true,
+        default_value = "",
+        hide_default_value = true
+    )]
     key: String,
     /// CA certificate (PEM) used to verify the nodes. Defaults to the system trust store.
-    #[arg(long, env = "ONSALE_AUTHORITY", value_name = "FILE")]
+    #[arg(
+        long = "ca-cert",
+        alias = "authority",
+        env = "ONSALE_CA_CERT",
+        value_name = "FILE"
+    )]
     authority: Option<PathBuf>,
     /// Print a line of JSON for each scan.
     #[arg(long)]
     json: bool,
+}
+
+fn input_kinds() -> [PossibleValue; 4] {
+    [
+        PossibleValue::new("code").help("The text of the ticket's QR code"),
+        PossibleValue::new("medium").help("The ID of a card or wristband linked to the ticket"),
+        PossibleValue::new("number").help("The ticket number, such as 12-1"),
+        PossibleValue::new("name").help("The ticket holder's name"),
+    ]
 }
 
 /// A longer line is the next ticket's code.
@@ -78,28 +101,24 @@ struct Gate {
 
 pub fn run(args: Args) -> anyhow::Result<()> {
     args.ask("")?;
+    let ca_cert = client::ca_cert(args.authority.as_deref());
     let trust = Trust {
-        authority: args.authority.as_deref(),
+        authority: ca_cert.as_deref(),
         shows: None,
     };
     let nodes = args
         .url
         .iter()
         .map(|url| Client::new(url.trim(), &args.key, trust, None));
-    let usual = || {
-        format!(
-            "gate-{}-{}",
-            args.event,
-            crate::operations::escape(&args.name)
-        )
-        .into()
-    };
+    let nodes: Vec<Client> = nodes.collect::<Result<_, _>>()?;
+    let event = args.event_id(&nodes)?;
+    let usual = || format!("gate-{}-{}", event, crate::operations::escape(&args.name)).into();
     let gate = Arc::new(Gate {
-        path: format!("/v1/events/{}/gate", args.event),
-        nodes: nodes.collect::<Result<_, _>>()?,
+        path: format!("/v1/events/{event}/gate"),
+        nodes,
         booth: Mutex::new(Booth::open(
             args.folder.clone().unwrap_or_else(usual),
-            args.event,
+            event,
         )?),
         renewed: Mutex::default(),
     });
@@ -178,6 +197,33 @@ fn refusal_for_key(why: &anyhow::Error) -> Option<Verdict> {
 }
 
 impl Args {
+    /// Returns the event's ID. The ID of a name is saved, so that the same command also starts the gate offline.
+    fn event_id(&self, nodes: &[Client]) -> anyhow::Result<u64> {
+        if let Some(id) = event_names::id(&self.event)? {
+            return Ok(id);
+        }
+        let directory = self.folder.clone().unwrap_or_else(|| ".".into());
+        let gate = crate::operations::escape(&self.name);
+        let file = directory.join(format!("gate-{gate}.events.json"));
+        let mut saved: BTreeMap<String, u64> = files::read(&file).unwrap_or_default();
+        let name = event_names::folded(&self.event);
+        let mut failure = anyhow::anyhow!("--url names no node");
+        for node in nodes {
+            match event_names::list(&node.within(PATIENCE * 2), &self.event) {
+                Ok(events) => {
+                    let id = event_names::find(&events, &self.event)?;
+                    saved.insert(name, id);
+                    std::fs::create_dir_all(&directory)
+                        .with_context(|| format!("cannot create {}", directory.display()))?;
+                    files::write(&file, &saved)?;
+                    return Ok(id);
+                }
+                Err(error) => failure = error,
+            }
+        }
+        saved.get(&name).copied().ok_or(failure)
+    }
+
     /// Returns the document number in a line, unless the line may be the next visitor's ticket.
     fn document<'a>(&self, text: &'a str) -> Option<&'a str> {
         let unmarked = (self.by == "code").then_some(text);

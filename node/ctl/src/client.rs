@@ -1,6 +1,7 @@
 //! One blocking HTTP client. What goes wrong becomes one line: who did not answer, or the problem
 //! as the cluster put it.
 
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::{anyhow, bail};
@@ -215,6 +216,12 @@ impl Client {
             ),
         }
     }
+}
+
+/// Falls back on the released name of `ONSALE_CA_CERT`: clap reads only one variable for an option.
+pub fn ca_cert(given: Option<&Path>) -> Option<PathBuf> {
+    let released = || std::env::var_os("ONSALE_AUTHORITY").map(PathBuf::from);
+    given.map(Path::to_owned).or_else(released)
 }
 
 /// Names the cause of a failed handshake, and what helps.

@@ -17,10 +17,11 @@ use serde_json::value::RawValue;
 
 use super::args::{Change, ChannelChange, Create, Events, RuleChanges, Seats, SetRules};
 use super::{Shown, apply, plans, tables};
+use crate::catalogue::Catalogue;
 use crate::client::Client;
 use crate::problems;
 
-pub fn run(client: &Client, verb: Events) -> anyhow::Result<Shown> {
+pub fn run(client: &Client, verb: Events, as_json: bool) -> anyhow::Result<Shown> {
     match verb {
         Events::List { trouble: true } => {
             let list = problems::look(client)?;
@@ -28,13 +29,19 @@ pub fn run(client: &Client, verb: Events) -> anyhow::Result<Shown> {
         }
         Events::List { trouble: false } => {
             let list: EventList = client.get("/v1/events")?;
-            Shown::new(&list, tables::events(&list))
+            let catalogue = Catalogue::read_if(client, !as_json);
+            Shown::new(&list, tables::events(&list, &catalogue))
         }
         Events::Create(create) => created(client, create),
         Events::Apply(apply) => apply::run(client, apply),
         Events::Show { event } => {
             let summary: EventSummary = client.get(&format!("/v1/events/{event}"))?;
-            Shown::new(&summary, tables::event(&summary))
+            let mut shown = summary.clone();
+            let catalogue = Catalogue::read_if(client, !as_json && summary.phase == "closed");
+            if catalogue.phase(event) == "cancelled" {
+                shown.phase = "cancelled".into();
+            }
+            Shown::new(&summary, tables::event(&shown))
         }
         Events::Change(change) => described(client, change),
         Events::Delete { event } => {
@@ -53,7 +60,8 @@ pub fn run(client: &Client, verb: Events) -> anyhow::Result<Shown> {
         Events::Move { event, to } => {
             let path = format!("/v1/events/{event}/move");
             let moved: Moved = client.post(&path, &MoveEvent { group: to })?;
-            Shown::new(&moved, moved_text(&moved))
+            let stayed = moved.from_group == moved.to_group;
+            Ok(Shown::new(&moved, moved_text(&moved))?.unchanged_if(stayed, "no move was needed"))
         }
         Events::Seats { event } => {
             let layout: Layout = client.get(&format!("/v1/events/{event}/layout"))?;
@@ -290,11 +298,17 @@ fn list(seats: Vec<Seats>, purpose: Option<String>) -> SeatList {
 fn on_seats(client: &Client, event: u64, verb: &str, list: SeatList) -> anyhow::Result<Shown> {
     let path = format!("/v1/events/{event}/{verb}");
     let applied: Applied = client.post(&path, &list)?;
-    let nothing = match (&list.purpose, applied.seats) {
-        (Some(purpose), 0) if verb == "unblock" => format!(": no seat is kept for {purpose:?}"),
-        _ => String::new(),
-    };
-    Shown::new(&applied, tables::applied(&applied) + &nothing)
+    let mut shown = Shown::new(&applied, tables::applied(&applied))?;
+    match (&list.purpose, applied.seats) {
+        (Some(purpose), 0) if verb == "unblock" => {
+            shown = shown.unchanged_if(true, &format!("no seat is blocked for {purpose:?}"));
+        }
+        (Some(purpose), 0) => {
+            shown.table = format!("The seats were already blocked. Their reason is {purpose:?}.");
+        }
+        _ => {}
+    }
+    Ok(shown)
 }
 
 fn set_rules(client: &Client, event: u64, changes: RuleChanges) -> anyhow::Result<Shown> {

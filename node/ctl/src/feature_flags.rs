@@ -4,6 +4,7 @@ use clap::{Args, Subcommand};
 use onsale_api::feature_flags::Side;
 use onsale_api::requests::SetRelease;
 use onsale_api::responses::ReleaseList;
+use serde_json::{Value, json};
 
 use crate::client::Client;
 use crate::{Shown, tables};
@@ -86,7 +87,28 @@ pub fn run(client: &Client, verb: Release) -> anyhow::Result<Shown> {
             ..SetRelease::default()
         },
     };
-    shown(&client.put("/v1/releases", &asked)?)
+    let before = client.get::<ReleaseList>("/v1/releases").ok();
+    let after: ReleaseList = client.put("/v1/releases", &asked)?;
+    let is_same = before.is_some_and(|before| settings(&before) == settings(&after));
+    Ok(shown(&after)?.unchanged_if(is_same, "the flag already has these settings"))
+}
+
+/// Returns what `set` can change, without the counts of calls.
+fn settings(list: &ReleaseList) -> Vec<Value> {
+    let flags = list.releases.iter();
+    flags
+        .map(|it| {
+            json!([
+                it.name,
+                it.state,
+                it.percent,
+                it.value,
+                it.channels,
+                it.event_ids,
+                it.tolerance
+            ])
+        })
+        .collect()
 }
 
 fn shown(list: &ReleaseList) -> anyhow::Result<Shown> {

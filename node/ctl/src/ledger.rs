@@ -1,6 +1,6 @@
 //! `onsale ctl money …`: books, settlement and reconciliation.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, BufRead as _, Write as _};
 use std::path::PathBuf;
 
@@ -9,9 +9,9 @@ use onsale_api::requests::{BookTransfer, Collected, Period};
 use onsale_api::responses::EventList;
 use serde_json::{Value, json};
 
-use crate::Shown;
 use crate::client::Client;
 use crate::reports::report;
+use crate::{Shown, event_names};
 
 #[derive(Subcommand, Debug)]
 pub enum Money {
@@ -44,6 +44,7 @@ pub enum Money {
         until: Option<String>,
     },
     /// Record a transfer that is not part of an order, such as a payout, fee or voucher.
+    #[command(name = "record", alias = "book")]
     Book {
         /// Event ID or unique name.
         event: u64,
@@ -113,6 +114,7 @@ pub fn run(client: &Client, verb: Money, as_json: bool) -> anyhow::Result<Shown>
                 "",
                 &[("events", "event_id closed_until")],
             )
+            .unchanged_if(closed.is_empty(), "there are no events outside test mode")
         }
         Money::Book { event, transfer } => {
             client.order("POST", &path(event, "/transfers"), &transfer)?;
@@ -130,7 +132,7 @@ fn rows(list: &Value) -> impl Iterator<Item = &Value> {
     list.as_array().into_iter().flatten()
 }
 
-/// Reads `1,2`, or finds all events that are not trials.
+/// Reads `1,Aida`, or finds all events that are not trials.
 fn numbers(client: &Client, events: &str) -> anyhow::Result<Vec<u64>> {
     if events.eq_ignore_ascii_case("all") {
         let all = client.get::<EventList>("/v1/events")?.events.into_iter();
@@ -139,11 +141,25 @@ fn numbers(client: &Client, events: &str) -> anyhow::Result<Vec<u64>> {
             .map(|event| event.event_id)
             .collect());
     }
-    let numbers: Result<std::collections::BTreeSet<u64>, _> =
-        events.split(',').map(|one| one.trim().parse()).collect();
-    numbers
-        .map(Vec::from_iter)
-        .map_err(|_| anyhow::anyhow!("{events:?} is neither numbers of events like 1,2 nor `all`"))
+    let parts = || events.split(',').map(str::trim);
+    let has_names = parts().any(|part| part.parse::<u64>().is_err());
+    let known = if has_names {
+        event_names::list(client, events)?
+    } else {
+        Vec::new()
+    };
+    // A name may have a comma in it.
+    let whole = event_names::folded(events);
+    if known
+        .iter()
+        .any(|it| event_names::folded(&it.name) == whole)
+    {
+        return Ok(vec![event_names::find(&known, events)?]);
+    }
+    let ids: anyhow::Result<BTreeSet<u64>> = parts()
+        .map(|part| event_names::find(&known, part))
+        .collect();
+    ids.map(Vec::from_iter)
 }
 
 /// Adds up the settlements of events by party.

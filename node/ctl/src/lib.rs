@@ -5,9 +5,11 @@ mod after_sale;
 mod apply;
 mod args;
 mod audit;
+mod catalogue;
 pub mod check_in;
 mod client;
 mod compat;
+mod event_names;
 mod events;
 mod feature_flags;
 mod files;
@@ -15,6 +17,7 @@ mod leases;
 mod ledger;
 mod nodes;
 mod operations;
+mod order_details;
 mod payments;
 mod plans;
 mod prices;
@@ -29,6 +32,7 @@ mod standby;
 mod tables;
 mod tickets;
 mod top;
+mod unchanged;
 pub mod verify_queue;
 mod waiting_room;
 
@@ -46,11 +50,14 @@ use serde::Serialize;
 use self::client::Client;
 
 pub use args::Args;
+pub use event_names::EventNames;
 
 /// What a command has to show, in both forms.
 struct Shown {
     json: serde_json::Value,
     table: String,
+    /// Why the command changed nothing, if that is so.
+    unchanged: Option<String>,
 }
 
 impl Shown {
@@ -58,6 +65,7 @@ impl Shown {
         Ok(Shown {
             json: serde_json::to_value(value)?,
             table,
+            unchanged: None,
         })
     }
 
@@ -66,27 +74,49 @@ impl Shown {
         Shown {
             json: serde_json::json!({ "done": said }),
             table: said.to_owned(),
+            unchanged: None,
         }
+    }
+
+    /// Marks a command that succeeded without effect. A bare acknowledgement would contradict that, so it is dropped.
+    fn unchanged_if(mut self, is_unchanged: bool, why: &str) -> Shown {
+        if is_unchanged {
+            self.unchanged = Some(why.to_owned());
+            if self
+                .json
+                .get("done")
+                .or(self.json.get("log_index"))
+                .is_some()
+            {
+                self.table.clear();
+            }
+        }
+        self
+    }
+}
+
+impl Args {
+    /// Looks up the events that the command line names.
+    pub fn look_up(&self, names: &EventNames) -> anyhow::Result<()> {
+        names.look_up(|| self.client())
+    }
+
+    fn client(&self) -> anyhow::Result<Client> {
+        let ca_cert = client::ca_cert(self.authority.as_deref());
+        let trust = Trust {
+            authority: ca_cert.as_deref(),
+            shows: self.certificate.as_deref(),
+        };
+        Client::new(&self.url, &self.key, trust, self.idempotency_key.as_deref())
     }
 }
 
 pub fn run(args: Args) -> anyhow::Result<()> {
-    let Args {
-        url,
-        key,
-        authority,
-        certificate,
-        json,
-        idempotency_key,
-        noun,
-    } = args;
-    let trust = Trust {
-        authority: authority.as_deref(),
-        shows: certificate.as_deref(),
-    };
-    let client = Client::new(&url, &key, trust, idempotency_key.as_deref())?;
+    let client = args.client()?;
+    let Args { json, noun, .. } = args;
+    let already = unchanged::reason(&client, &noun);
     let shown = match noun {
-        args::Noun::Events { verb } => events::run(&client, verb)?,
+        args::Noun::Events { verb } => events::run(&client, verb, json)?,
         args::Noun::Plan { verb } => plans::run(verb)?,
         args::Noun::Prices { verb } => prices::run(&client, verb)?,
         args::Noun::Tickets { verb } => tickets::run(&client, verb)?,
@@ -96,7 +126,7 @@ pub fn run(args: Args) -> anyhow::Result<()> {
         args::Noun::Audit(verb) => audit::run(&client, verb)?,
         args::Noun::Leases(verb) => leases::run(&client, verb)?,
         args::Noun::Orders { verb } => operations::orders(&client, verb, json)?,
-        args::Noun::Holds { verb } => operations::holds(&client, verb)?,
+        args::Noun::Holds { verb } => operations::holds(&client, verb, json)?,
         args::Noun::Privacy(verb) => privacy::run(&client, verb)?,
         args::Noun::Queue { verb } => waiting_room::run(&client, verb)?,
         args::Noun::Partners { verb } => operations::partners(&client, verb)?,
@@ -109,15 +139,33 @@ pub fn run(args: Args) -> anyhow::Result<()> {
         args::Noun::Shed(asked) => shedding::shed(&client, asked)?,
         args::Noun::Breakers(verb) => shedding::breakers(&client, verb)?,
         args::Noun::Groups { verb } => operations::groups(&client, verb)?,
-        args::Noun::Top(top) => top::run(&client, top, json)?,
+        args::Noun::Top(top) => match top::run(&client, top, json)? {
+            Some(shown) => shown,
+            None => return Ok(()),
+        },
         args::Noun::Observe { sale } => operations::observe(&client, sale)?,
     };
-    let text = match json {
-        true => serde_json::to_string_pretty(&shown.json)?,
-        false => shown.table,
+    let shown = shown.unchanged_if(already.is_some(), already.unwrap_or_default());
+    print(shown, json)
+}
+
+fn print(shown: Shown, json: bool) -> anyhow::Result<()> {
+    let notice = shown
+        .unchanged
+        .map(|why| format!("Nothing was changed: {why}."));
+    let text = match notice {
+        notice if json => {
+            if let Some(notice) = notice {
+                eprintln!("{notice}");
+            }
+            serde_json::to_string_pretty(&shown.json)?
+        }
+        Some(notice) if shown.table.is_empty() => notice,
+        Some(notice) => format!("{}\n{notice}", shown.table.trim_end()),
+        None => shown.table,
     };
     match writeln!(std::io::stdout(), "{text}") {
-        // Whoever read has seen enough: `| head`.
+        // The reader has seen enough: `| head`.
         Err(error) if error.kind() == std::io::ErrorKind::BrokenPipe => Ok(()),
         written => Ok(written?),
     }

@@ -60,10 +60,8 @@ pub fn recover(client: &Client, asked: &Recover) -> anyhow::Result<Shown> {
         .within(standby::WATCHED)
         .post("/v1/cluster/recover", asked)?;
     if taken.forced_from.is_none() {
-        return Shown::new(
-            &taken,
-            "Nothing was changed: those nodes are not members.".to_owned(),
-        );
+        let shown = Shown::new(&taken, String::new())?;
+        return Ok(shown.unchanged_if(true, "those nodes are not members"));
     }
     let mut lines = vec![
         "Sales have resumed on the surviving nodes. The last orders before the failure may \

@@ -10,14 +10,22 @@ use serde_json::{Value, json};
 
 use super::args::{self, Groups, Holds, InItsPartnersName, Keys, Nodes, Orders, Partners, Search};
 use super::{Shown, replacement, tables};
+use crate::catalogue::Catalogue;
 use crate::client::Client;
-use crate::nodes;
+use crate::{nodes, order_details};
 
 pub fn orders(client: &Client, verb: Orders, json: bool) -> anyhow::Result<Shown> {
+    let table = |page: &OrderPage| {
+        if json {
+            return String::new();
+        }
+        let details = order_details::read(client, &page.orders);
+        tables::orders(page, &Catalogue::read(client), &details)
+    };
     match verb {
         Orders::List(search) => {
             let page: OrderPage = client.get(&format!("/v1/orders{}", query(&search)))?;
-            Shown::new(&page, tables::orders(&page))
+            Shown::new(&page, table(&page))
         }
         Orders::Show { order } => {
             let row: OrderRow = client.get(&format!("/v1/orders/{}", escape(&order)))?;
@@ -25,7 +33,7 @@ pub fn orders(client: &Client, verb: Orders, json: bool) -> anyhow::Result<Shown
                 orders: vec![row.clone()],
                 ..OrderPage::default()
             };
-            Shown::new(&row, tables::orders(&page) + &tables::which(&row.places))
+            Shown::new(&row, table(&page) + &tables::which(&row.places))
         }
         Orders::Reinstate(args) => super::reinstate::run(client, &args, json),
         Orders::Cancel(InItsPartnersName { id, event }) => {
@@ -39,11 +47,12 @@ pub fn orders(client: &Client, verb: Orders, json: bool) -> anyhow::Result<Shown
     }
 }
 
-pub fn holds(client: &Client, verb: Holds) -> anyhow::Result<Shown> {
+pub fn holds(client: &Client, verb: Holds, json: bool) -> anyhow::Result<Shown> {
+    let table = |page: &HoldPage| tables::holds(page, &Catalogue::read_if(client, !json));
     match verb {
         Holds::List(search) => {
             let page: HoldPage = client.get(&format!("/v1/holds{}", query(&search)))?;
-            Shown::new(&page, tables::holds(&page))
+            Shown::new(&page, table(&page))
         }
         Holds::Show { hold } => {
             let row: HoldRow = client.get(&format!("/v1/holds/{}", escape(&hold)))?;
@@ -51,7 +60,7 @@ pub fn holds(client: &Client, verb: Holds) -> anyhow::Result<Shown> {
                 holds: vec![row.clone()],
                 ..HoldPage::default()
             };
-            Shown::new(&row, tables::holds(&page) + &tables::which(&row.places))
+            Shown::new(&row, table(&page) + &tables::which(&row.places))
         }
         Holds::Release(InItsPartnersName { id, event }) => {
             let path = format!("/v1/holds/{}", escape(&id));

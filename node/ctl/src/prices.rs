@@ -36,6 +36,7 @@ pub fn run(client: &Client, verb: Prices) -> anyhow::Result<Shown> {
 fn put(client: &Client, event: u64, file: &Path) -> anyhow::Result<Shown> {
     read(file)?;
     let path = format!("/v1/events/{event}/prices");
+    let before = get_prices(client, event, None).ok().map(|it| it.version);
     let applied: Applied = client.put_text(&path, bytes(file)?)?;
     let prices = get_prices(client, event, None)?;
     let mut table = format!("event {event} uses price list version {}", prices.version);
@@ -43,7 +44,12 @@ fn put(client: &Client, event: u64, file: &Path) -> anyhow::Result<Shown> {
         let names = prices.not_in_plan.join(", ");
         table += &format!("\npriced, but not in the seating plan: {names}");
     }
-    Shown::new(&applied, table)
+    let is_same = before == Some(prices.version) && !client.has_idempotency_key();
+    let why = format!(
+        "the event already uses this price list (version {})",
+        prices.version
+    );
+    Ok(Shown::new(&applied, table)?.unchanged_if(is_same, &why))
 }
 
 fn get_prices(

@@ -1,5 +1,6 @@
 //! `onsale ctl privacy`: an event's terms for personal data, and finding, exporting and erasing a person.
 
+use clap::builder::PossibleValue;
 use clap::{ArgGroup, Args, Subcommand};
 use serde::Serialize;
 use serde_json::{Value, json};
@@ -27,7 +28,7 @@ pub enum Privacy {
         #[arg(long, value_name = "true|false")]
         real_names: Option<bool>,
         /// Purpose that --statement and --keep-days apply to.
-        #[arg(long, value_parser = ["contact", "admission", "reminder"], requires = "term")]
+        #[arg(long, value_parser = purposes(), requires = "term")]
         purpose: Option<String>,
         /// Your description of the purpose.
         #[arg(long)]
@@ -59,7 +60,7 @@ pub struct Person {
     #[arg(long, requires = "partner_id")]
     subject: Option<String>,
     /// Email address.
-    #[arg(long)]
+    #[arg(long = "email", alias = "mail", value_name = "ADDRESS")]
     mail: Option<String>,
     /// Phone number.
     #[arg(long)]
@@ -73,6 +74,14 @@ pub struct Person {
     /// Full name. Only `privacy find` accepts it.
     #[arg(long)]
     name: Option<String>,
+}
+
+fn purposes() -> [PossibleValue; 3] {
+    [
+        PossibleValue::new("contact").help("The buyer's contact details"),
+        PossibleValue::new("admission").help("Ticket holders' names and documents"),
+        PossibleValue::new("reminder").help("Contact details for on-sale reminders"),
+    ]
 }
 
 pub fn run(client: &Client, verb: Privacy) -> anyhow::Result<Shown> {
@@ -97,7 +106,7 @@ pub fn run(client: &Client, verb: Privacy) -> anyhow::Result<Shown> {
             let json: Value = client.post("/v1/subjects/erase", &person)?;
             let erasure = report(json["erasure"].clone(), ERASURE, &[]).table;
             let table = format!("erased: {}\n{erasure}", json["erased"]);
-            Shown { json, table }
+            Shown::new(&json, table)?.unchanged_if(json["erased"] == 0, "no personal data matches")
         }
         Privacy::Erasure { receipt } => {
             let query = receipt.map(|receipt| format!("?receipt={}", escape(&receipt)));
@@ -122,5 +131,9 @@ fn entries(json: Value) -> Shown {
     }
     let columns = "entry partner_id purpose kept_until texts";
     let table = report(shown, "", &[("entries", columns)]).table;
-    Shown { json, table }
+    Shown {
+        json,
+        table,
+        unchanged: None,
+    }
 }

@@ -1,4 +1,4 @@
-//! `onsale ctl events list --trouble`: every event that is open is asked after, and those are shown that
+//! `onsale ctl events list --problems`: every event that is open is asked after, and those are shown that
 //! are frozen, have no leader, do not answer, or whose waiting room is shut though visitors wait and
 //! seats are free. What an alarm does not say, because no metric has a label for an event.
 
@@ -24,6 +24,8 @@ pub struct TroubleList {
 pub struct Troubled {
     pub event_id: u64,
     pub name: String,
+    #[serde(skip)]
+    pub starts_at: String,
     pub leader: Option<u64>,
     pub why: Vec<String>,
 }
@@ -59,6 +61,7 @@ fn ask(client: &Client, entry: &EventEntry) -> Option<Troubled> {
     (!why.is_empty()).then(|| Troubled {
         event_id: entry.event_id,
         name: entry.name.clone(),
+        starts_at: entry.starts_at.clone().unwrap_or_default(),
         leader: entry.leader,
         why,
     })

@@ -116,7 +116,8 @@ pub fn run(client: &Client, args: &Args, json: bool) -> anyhow::Result<Shown> {
     }
     let shown = Shown::new(&report, report.text())?;
     if report.unfit.is_empty() {
-        return Ok(shown);
+        let is_unchanged = !args.dry_run && report.reinstated + report.other_changes == 0;
+        return Ok(shown.unchanged_if(is_unchanged, "there is nothing left to reinstate"));
     }
     println!(
         "{}",

@@ -54,6 +54,7 @@ pub fn report(json: Value, lines: &str, tables: &[(&str, &str)]) -> Shown {
     Shown {
         table: parts.join("\n"),
         json,
+        unchanged: None,
     }
 }
 

@@ -48,8 +48,9 @@ pub struct Rollout {
     prometheus: Option<String>,
     /// Alerts that do not stop the rollout, such as UnusualOrders,IndexLag.
     #[arg(
-        long,
-        value_name = "ALARMS",
+        long = "ignore-alert",
+        alias = "despite",
+        value_name = "ALERTS",
         value_delimiter = ',',
         requires = "prometheus"
     )]
@@ -92,7 +93,8 @@ pub fn run(client: &Client, asked: Rollout) -> anyhow::Result<Shown> {
         watched.context("no node needs a restart, but the cluster is unhealthy")?;
     }
     let said = format!("nodes restarted: {}", listed(&restarted));
-    Shown::new(&serde_json::json!({ "restarted": restarted }), said)
+    let shown = Shown::new(&serde_json::json!({ "restarted": restarted }), said)?;
+    Ok(shown.unchanged_if(restarted.is_empty(), "no node needed a restart"))
 }
 
 impl Course {

@@ -21,7 +21,7 @@ pub struct Shed {
     time: Option<u32>,
     /// End manual shedding. Overloaded nodes continue to shed automatically.
     #[arg(long, conflicts_with_all = ["class", "time"])]
-    off: bool,
+    pub off: bool,
 }
 
 #[derive(Subcommand, Debug)]

@@ -2,6 +2,7 @@
 //! between: they are piped into `grep`.
 
 mod forecast;
+mod orders;
 pub mod payments;
 mod prices;
 mod seats;
@@ -10,19 +11,21 @@ use comfy_table::presets::NOTHING;
 use comfy_table::{CellAlignment, ContentArrangement, Table};
 use onsale_api::requests::Channel;
 use onsale_api::responses::{
-    EventEntry, EventList, EventSummary, FatalZone, GroupList, HoldPage, KeyList, NodeList,
-    NodeView, OrderPage, PartnerList, PassKeyList, Queue, Upgrade,
+    EventEntry, EventList, EventSummary, FatalZone, GroupList, KeyList, NodeList, NodeView,
+    PartnerList, PassKeyList, Queue, Upgrade,
 };
 use plan::Report;
 use serde_json::Value;
 
+use crate::catalogue::{Catalogue, start_ms};
 use crate::problems::{TroubleList, Troubled};
 
 pub use forecast::{forecast, price_decision, price_proposal, recommendations};
+pub use orders::{holds, orders};
 pub use prices::{earnings, prices, quote};
 pub use seats::{applied, blocked, layout, which};
 
-pub fn events(list: &EventList) -> String {
+pub fn events(list: &EventList, catalogue: &Catalogue) -> String {
     let mut table = with(&[
         "event",
         "name",
@@ -32,32 +35,18 @@ pub fn events(list: &EventList) -> String {
         "group",
         "leader",
     ]);
-    for entry in &list.events {
-        let EventEntry {
-            event_id,
-            name,
-            venue,
-            organiser: _,
-            starts_at,
-            test_mode,
-            state,
-            group,
-            leader,
-            moving: _,
-        } = entry;
-        let test = if *test_mode { " (test)" } else { "" };
+    let mut entries: Vec<&EventEntry> = list.events.iter().collect();
+    entries.sort_by_key(|entry| (start_ms(entry), entry.event_id));
+    for entry in entries {
+        let test = if entry.test_mode { " (test)" } else { "" };
         table.add_row([
-            event_id.to_string(),
-            format!("{name}{test}"),
-            venue.clone(),
-            starts_at.clone().unwrap_or_default(),
-            // Not yet on sale: `events open` does that, and `events show` says so.
-            match state.as_str() {
-                "opened" => "created".to_owned(),
-                _ => state.clone(),
-            },
-            group.to_string(),
-            number(*leader),
+            entry.event_id.to_string(),
+            format!("{}{test}", entry.name),
+            entry.venue.clone(),
+            catalogue.starts_at(entry),
+            catalogue.state(entry).to_owned(),
+            entry.group.to_string(),
+            number(entry.leader),
         ]);
     }
     numbers(&mut table, &[0, 5, 6]);
@@ -69,22 +58,24 @@ pub fn trouble(list: &TroubleList) -> String {
     if events.is_empty() {
         return format!("no problems found in {asked} events");
     }
-    let mut table = with(&["event", "name", "leader", "problem"]);
+    let mut table = with(&["event", "name", "starts at", "leader", "problem"]);
     for troubled in events {
         let Troubled {
             event_id,
             name,
+            starts_at,
             leader,
             why,
         } = troubled;
         table.add_row([
             event_id.to_string(),
             name.clone(),
+            starts_at.clone(),
             number(*leader),
             why.join("; "),
         ]);
     }
-    numbers(&mut table, &[0, 2]);
+    numbers(&mut table, &[0, 3]);
     table.to_string()
 }
 
@@ -174,68 +165,6 @@ fn quota_text(quota: &Channel) -> String {
         text += &format!(", hold time {hold_ttl_s} s");
     }
     text
-}
-
-pub fn orders(page: &OrderPage) -> String {
-    let mut table = with(&[
-        "order",
-        "event",
-        "partner",
-        "buyer",
-        "state",
-        "seats",
-        "placed at",
-    ]);
-    for row in &page.orders {
-        table.add_row([
-            row.order_id.clone(),
-            row.event_id.to_string(),
-            row.partner_id.to_string(),
-            row.buyer_key.as_ref().unwrap_or(&row.buyer).clone(),
-            row.state.clone(),
-            row.seats.to_string(),
-            row.placed_at.clone(),
-        ]);
-    }
-    numbers(&mut table, &[1, 2, 5]);
-    paged(
-        table,
-        page.next_page.as_deref(),
-        page.events_missing,
-        page.events_elsewhere,
-    )
-}
-
-pub fn holds(page: &HoldPage) -> String {
-    let mut table = with(&[
-        "hold",
-        "event",
-        "partner",
-        "buyer",
-        "state",
-        "seats",
-        "placed at",
-        "deadline",
-    ]);
-    for row in &page.holds {
-        table.add_row([
-            row.hold_id.clone(),
-            row.event_id.to_string(),
-            row.partner_id.to_string(),
-            row.buyer_key.as_ref().unwrap_or(&row.buyer).clone(),
-            row.state.clone(),
-            row.seats.to_string(),
-            row.placed_at.clone(),
-            row.deadline.clone(),
-        ]);
-    }
-    numbers(&mut table, &[1, 2, 5]);
-    paged(
-        table,
-        page.next_page.as_deref(),
-        page.events_missing,
-        page.events_elsewhere,
-    )
 }
 
 pub fn partners(list: &PartnerList) -> String {

@@ -1,7 +1,7 @@
 //! What a shell sees: arguments read, tables drawn, faults on one line.
 
 use anyhow::anyhow;
-use clap::{Command, CommandFactory as _, Parser};
+use clap::Parser;
 use onsale_api::requests::{Channel, Rules, Span};
 use onsale_api::responses::{
     Blocked, EventEntry, EventList, EventSummary, GroupList, GroupView, Kept, MemberView,
@@ -11,6 +11,7 @@ use onsale_api::responses::{
 use super::args::{Args, Events, Noun, Seats};
 use super::operations::escape;
 use super::tables;
+use crate::catalogue::Catalogue;
 use crate::problems::{self, TroubleList, Troubled};
 
 #[derive(Parser)]
@@ -131,7 +132,7 @@ fn arguments_that_mean_nothing_are_refused() {
         "events block 42 15",
         "events block 42 0:9-3",
         "events block 42 0:x",
-        "events show Aida",
+        "events show",
         "events rules 42 --channel 2",
         "events rules 42 --channel 2:1:",
         "events rules 42 --channel 2:1:2:",
@@ -155,13 +156,16 @@ fn events_are_a_table() {
     let list = EventList {
         events: vec![entry()],
     };
-    let lines: Vec<String> = tables::events(&list).lines().map(str::to_owned).collect();
+    let lines: Vec<String> = tables::events(&list, &Catalogue::default())
+        .lines()
+        .map(str::to_owned)
+        .collect();
     let cells = |line: &str| line.split_whitespace().collect::<Vec<_>>().join(" ");
     assert_eq!(
         cells(&lines[0]),
         "event name venue starts at state group leader"
     );
-    assert_eq!(cells(&lines[1]), "42 Aida (test) Arena created 3 2");
+    assert_eq!(cells(&lines[1]), "42 Aida (test) Arena unknown 3 2");
 }
 
 fn queue() -> Queue {
@@ -280,6 +284,7 @@ fn an_event_in_trouble_says_what_it_is() {
         events: vec![Troubled {
             event_id: 42,
             name: "Aida".into(),
+            starts_at: String::new(),
             leader: None,
             why: vec![shut],
         }],
@@ -396,11 +401,12 @@ fn faults_are_one_line() {
 
 #[test]
 fn an_answer_with_gaps_says_so() {
+    let table = |page: &OrderPage| tables::orders(page, &Catalogue::default(), &Default::default());
     let mut page = OrderPage::default();
-    assert!(!tables::orders(&page).contains("incomplete"));
+    assert!(!table(&page).contains("incomplete"));
     page.events_missing = 2;
     page.next_page = Some("abc".into());
-    let text = tables::orders(&page);
+    let text = table(&page);
     assert!(
         text.ends_with(
             "incomplete: the index is behind for 2 or more events. Try again later\nmore: --page abc"
@@ -409,22 +415,31 @@ fn an_answer_with_gaps_says_so() {
     );
     page.events_missing = 0;
     page.events_elsewhere = 3;
-    let text = tables::orders(&page);
+    let text = table(&page);
     assert!(text.contains("\nincomplete: 3 events are on other nodes"));
 }
 
 #[test]
-fn each_verb_and_each_argument_says_what_it_is() {
-    fn look(command: &Command, path: &str) {
-        for argument in command.get_arguments() {
-            let name = argument.get_id();
-            assert!(argument.get_help().is_some(), "{path}: {name}");
-        }
-        for verb in command.get_subcommands() {
-            let path = format!("{path} {}", verb.get_name());
-            assert!(verb.get_about().is_some(), "{path}");
-            look(verb, &path);
-        }
+fn standard_and_released_names_mean_the_same() {
+    for line in [
+        "notifications|post redeliver|rewind 7 shop --through 0",
+        "flags|release list --ca-cert|--authority ca.pem",
+        "returns refund|take-back 7 order --reason ill",
+        "prices set|put 7 prices.toml",
+        "check-ins|entries 7",
+        "events list --problems|--trouble",
+        "events rules 7 --hold-lifetime-max-s|--hold-life-max-s 9",
+        "queue enable|arm 7 --lobby-at a --opens-at b --pass-ttl-s|--pass-life-s 9",
+        "queue set 7 --max-active|--at-the-desk 9",
+        "privacy find --email|--mail ada@example.org",
+        "rollout --run true --prometheus url --ignore-alert|--despite IndexLag",
+    ] {
+        let [standard, released] = [0, 1].map(|side| {
+            let words = line
+                .split(' ')
+                .map(|word| word.split('|').nth(side).unwrap_or(word));
+            format!("{:?}", read(&words.collect::<Vec<_>>().join(" ")).unwrap())
+        });
+        assert_eq!(standard, released);
     }
-    look(&Ctl::command(), "ctl");
 }

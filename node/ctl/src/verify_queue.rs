@@ -8,8 +8,8 @@ use clap::Args as ClapArgs;
 use onsale_audit::waiting_room::Evidence;
 use onsale_auth::trust::Trust;
 
-use crate::client::Client;
-use crate::waiting_room;
+use crate::client::{self, Client};
+use crate::{EventNames, waiting_room};
 
 /// Verify a waiting room's shuffle from its published evidence. Fails if the evidence was altered.
 #[derive(ClapArgs, Debug)]
@@ -24,8 +24,17 @@ pub struct Args {
     #[arg(long, env = "ONSALE_URL", default_value = "http://127.0.0.1:7200")]
     pub url: String,
     /// API key.
-    #[arg(long, env = "ONSALE_KEY", hide_env_values = true, default_value = "")]
+    #[arg(
+        long,
+        env = "ONSALE_KEY",
+        hide_env_values = true,
+        default_value = "",
+        hide_default_value = true
+    )]
     pub key: String,
+    /// CA certificate (PEM) used to verify the node. Defaults to the system trust store.
+    #[arg(long, env = "ONSALE_CA_CERT", value_name = "FILE")]
+    pub ca_cert: Option<PathBuf>,
     /// ID of the key that must have signed the evidence.
     #[arg(long, value_name = "KEY_ID")]
     pub signed_by: Option<String>,
@@ -34,27 +43,32 @@ pub struct Args {
     pub json: bool,
 }
 
+impl Args {
+    /// Looks up the events that the command line names.
+    pub fn look_up(&self, names: &EventNames) -> anyhow::Result<()> {
+        names.look_up(|| self.client())
+    }
+
+    fn client(&self) -> anyhow::Result<Client> {
+        let ca_cert = client::ca_cert(self.ca_cert.as_deref());
+        let trust = Trust {
+            authority: ca_cert.as_deref(),
+            shows: None,
+        };
+        Client::new(&self.url, &self.key, trust, None)
+    }
+}
+
 pub fn run(args: Args) -> anyhow::Result<()> {
-    let Args {
-        file,
-        event,
-        url,
-        key,
-        signed_by,
-        json,
-    } = args;
-    let bytes = match (&file, event) {
+    let bytes = match (&args.file, args.event) {
         (Some(file), _) => {
             std::fs::read(file).with_context(|| format!("cannot read {}", file.display()))?
         }
-        (None, Some(event)) => {
-            let client = Client::new(&url, &key, Trust::default(), None)?;
-            waiting_room::evidence(&client, event)?
-        }
+        (None, Some(event)) => waiting_room::evidence(&args.client()?, event)?,
         (None, None) => anyhow::bail!("specify an evidence file or --event"),
     };
-    let verdict = Evidence::verify(&bytes, signed_by.as_deref())?;
-    let text = match json {
+    let verdict = Evidence::verify(&bytes, args.signed_by.as_deref())?;
+    let text = match args.json {
         true => serde_json::to_string_pretty(&verdict)?,
         false => format!(
             "verified: event {}, {} visitors, {} of them in the lobby, {} admitted in \

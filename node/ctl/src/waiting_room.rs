@@ -173,9 +173,20 @@ fn change(
         hold_ms: queue.hold_ms,
         weights: Vec::new(),
     };
+    let before = settings.clone();
     change(&mut settings);
     let applied: Applied = client.put(&format!("/v1/events/{event}/queue"), &settings)?;
-    Shown::new(&applied, tables::applied(&applied))
+    if queue
+        .lanes
+        .iter()
+        .map(|lane| &lane.rules.weight)
+        .eq(&settings.weights)
+    {
+        settings.weights.clear();
+    }
+    let is_same = settings == before && !client.has_idempotency_key();
+    let shown = Shown::new(&applied, tables::applied(&applied))?;
+    Ok(shown.unchanged_if(is_same, "the waiting room is already in this state"))
 }
 
 fn put(

@@ -1,6 +1,11 @@
 //! `onsale ctl top` on a real cluster that loses a node.
 
+use std::cell::RefCell;
+use std::fs::File;
+use std::io::{BufRead as _, BufReader, Write as _};
+use std::os::fd::{AsRawFd as _, FromRawFd as _};
 use std::process::Command;
+use std::ptr::null_mut;
 
 use onsale::config::Config;
 use serde_json::Value;
@@ -54,4 +59,54 @@ fn the_board_shows_nodes_and_events_and_names_a_node_that_is_gone() {
         text.contains(" ! node 3 is not responding").then_some(text)
     });
     assert!(text.contains("Aida") && !text.contains('\x1b'), "{text}");
+}
+
+/// Returns the user's and the program's end of a new pseudo-terminal.
+fn terminal() -> (File, File) {
+    let (mut user, mut program) = (0, 0);
+    // SAFETY: the null arguments are optional, and nothing else owns the two new descriptors.
+    unsafe {
+        let status = libc::openpty(&mut user, &mut program, null_mut(), null_mut(), null_mut());
+        assert_eq!(status, 0);
+        (File::from_raw_fd(user), File::from_raw_fd(program))
+    }
+}
+
+fn modes(terminal: &File) -> [libc::tcflag_t; 3] {
+    // SAFETY: `termios` is plain data, and the descriptor is open.
+    unsafe {
+        let mut modes: libc::termios = std::mem::zeroed();
+        assert_eq!(libc::tcgetattr(terminal.as_raw_fd(), &mut modes), 0);
+        [modes.c_iflag, modes.c_oflag, modes.c_lflag]
+    }
+}
+
+#[test]
+fn q_and_ctrl_c_quit_and_restore_the_terminal() {
+    let cluster = start(1, Config::default());
+    until("the node responds", || top(&cluster, &[]).ok());
+    let url = format!("http://{}", cluster.nodes()[0].http_address);
+    for (keys, status) in [("xq", 0), ("\x03", 130)] {
+        let (mut user, program) = terminal();
+        let before = modes(&user);
+        let child = Command::new(env!("CARGO_BIN_EXE_onsale"))
+            .args(["ctl", "--url", &url, "--key", cluster.operator_key()])
+            .args(["top", "--every", "3600"])
+            .stdin(program.try_clone().expect("is open"))
+            .stdout(program)
+            .spawn()
+            .expect("the program starts");
+        let mut title = String::new();
+        BufReader::new(&user).read_line(&mut title).expect("draws");
+        let during = modes(&user);
+        user.write_all(keys.as_bytes()).expect("is typed");
+        let child = RefCell::new(child);
+        let ended = until("it quits", || {
+            child.borrow_mut().try_wait().expect("is a child")
+        });
+        assert_eq!(ended.code(), Some(status));
+        assert!(title.contains("q to quit"), "{title}");
+        assert_ne!(during, before);
+        assert_eq!(modes(&user), before);
+    }
 }

@@ -48,6 +48,12 @@ fn one_file_makes_an_event_and_changes_it() {
         (&asked["applied"], &asked["event_id"]),
         (&false.into(), &().into())
     );
+    let unconfirmed = node.run_ctl(&["events", "apply", &file]);
+    assert!(unconfirmed.status.success());
+    assert!(String::from_utf8_lossy(&unconfirmed.stderr).contains("NOT applied"));
+    let said = String::from_utf8_lossy(&unconfirmed.stdout);
+    assert!(said.contains("Nothing was changed: repeat the command with --yes"));
+    assert_eq!(evenings(&node), 0);
     let apply = ["events", "apply", &file, "--yes"];
     let made = node.ctl(&apply).expect("is made");
     assert_eq!(
@@ -98,6 +104,19 @@ fn one_file_makes_an_event_and_changes_it() {
     change(&file, "buyer_limit = 20\n", "");
     let same = node.ctl(&apply).expect("is the same");
     assert_eq!(same["changes"], serde_json::json!([]), "{same}");
+
+    // A rule has its standard name and its released one.
+    let rule = "[rules]\nhold_lifetime_max_s = 5000";
+    change(&file, "[rules]", rule);
+    node.ctl(&apply).expect("is changed");
+    let shown = node.ctl(&["events", "show", &event]).expect("is there");
+    assert_eq!(shown["rules"]["hold_life_max_s"], 5000, "{shown}");
+    change(&file, rule, "[rules]\nhold_life_max_s = 5000");
+    let same = String::from_utf8(node.run_ctl(&apply).stdout).expect("UTF-8");
+    assert!(
+        same.contains("Nothing was changed: the file has no"),
+        "{same}"
+    );
 
     // Another time may be another evening: nobody guesses.
     change(&file, "02-01T19:30", "02-02T19:30");

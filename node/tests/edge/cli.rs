@@ -1,5 +1,7 @@
 //! Whatever is wrong with a command line ends as one clear line and a status that is not zero.
 
+mod habits;
+
 use std::process::{Command, Output};
 
 fn onsale(arguments: &[&str]) -> Output {
@@ -226,4 +228,55 @@ fn bash_completes_commands_and_flags() {
         assert_eq!(String::from_utf8_lossy(&output.stdout), offered, "{typed}");
     }
     refused_with(&["completion", "sh"], &["bash", "fish", "zsh"]);
+}
+
+#[test]
+fn global_options_have_their_own_heading() {
+    let help = onsale(&["ctl", "events", "create", "--help"]).stdout;
+    let help = String::from_utf8(help).expect("UTF-8");
+    let (own, global) = help.split_once("Global options:").expect("has the heading");
+    assert!(
+        own.contains("--plan") && !global.contains("--plan"),
+        "{help}"
+    );
+    for option in [
+        "--url",
+        "--key",
+        "--ca-cert",
+        "--certificate",
+        "--json",
+        "--idempotency-key",
+    ] {
+        assert!(global.contains(option) && !own.contains(option), "{help}");
+    }
+}
+
+#[test]
+fn ca_certificate_comes_from_the_option_or_either_variable() {
+    let (new, old) = (
+        ("ONSALE_CA_CERT", "/no/new"),
+        ("ONSALE_AUTHORITY", "/no/old"),
+    );
+    for line in [
+        "ctl events list",
+        "gate 7 --name a",
+        "verify-queue --event 7",
+    ] {
+        for (variables, option, read) in [
+            (vec![old], None, "/no/old"),
+            (vec![old, new], None, "/no/new"),
+            (vec![old, new], Some("--ca-cert=/no/option"), "/no/option"),
+        ] {
+            // The missing file ends the command before it connects.
+            let output = Command::new(env!("CARGO_BIN_EXE_onsale"))
+                .args(line.split(' ').chain(option))
+                .args(["--url", "https://127.0.0.1:0"])
+                .env_clear()
+                .envs(variables)
+                .output()
+                .expect("the program starts");
+            let said = String::from_utf8_lossy(&output.stderr);
+            assert!(said.contains(read), "{line}: {said}");
+        }
+    }
 }

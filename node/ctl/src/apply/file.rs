@@ -53,6 +53,7 @@ pub struct EventFile {
 #[serde(deny_unknown_fields, default)]
 pub struct SomeRules {
     hold_ttl_s: Option<u32>,
+    #[serde(rename = "hold_lifetime_max_s", alias = "hold_life_max_s")]
     hold_life_max_s: Option<u32>,
     buyer_limit: Option<u32>,
     hold_seats_max: Option<u32>,

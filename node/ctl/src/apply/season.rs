@@ -39,11 +39,13 @@ pub fn run(client: &Client, path: &Path, said: &EventFile, yes: bool) -> anyhow:
         planned.with_context(|| wanted.said.name.clone())?;
     }
     let (mut reports, mut tables) = (Vec::new(), Vec::new());
+    let mut is_unchanged = true;
     for (done, wanted) in all.iter().enumerate() {
         let shown = super::apply_one(client, wanted, yes).with_context(|| {
             let name = &wanted.said.name;
             format!("{name} (the {done} events before it succeeded; the command is safe to repeat)")
         })?;
+        is_unchanged &= shown.unchanged.is_some();
         reports.push(shown.json);
         tables.push(shown.table);
     }
@@ -54,7 +56,12 @@ pub fn run(client: &Client, path: &Path, said: &EventFile, yes: bool) -> anyhow:
         tables.push(format!("season {}", ids.join(" ")));
     }
     let report = json!({ "event_ids": event_ids, "events": reports });
-    Shown::new(&report, tables.join("\n\n"))
+    let why = if reports.iter().all(|report| report["applied"] == true) {
+        super::UP_TO_DATE
+    } else {
+        super::NOT_CONFIRMED
+    };
+    Ok(Shown::new(&report, tables.join("\n\n"))?.unchanged_if(is_unchanged, why))
 }
 
 fn check(said: &EventFile) -> anyhow::Result<()> {

@@ -120,7 +120,8 @@ fn differing(from: &Rules, to: &Rules) -> String {
         Some(known) => format!("{name} from {known} to {value}"),
         None => format!("{name} {value}"),
     });
-    said.collect::<Vec<_>>().join(", ")
+    let said = said.collect::<Vec<_>>().join(", ");
+    said.replace("hold_life_max_s", "hold_lifetime_max_s")
 }
 
 /// Everything that the file says, of an event that is not there yet.

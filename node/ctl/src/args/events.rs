@@ -10,7 +10,7 @@ pub enum Events {
     /// List events by date, with the state of each sale. States can be up to two seconds old.
     List {
         /// List only events that are frozen, unresponsive or leaderless, or whose waiting room is stalled.
-        #[arg(long)]
+        #[arg(long = "problems", alias = "trouble")]
         trouble: bool,
     },
     /// Create an event from a seating plan. Then put it on sale with `events open`.
@@ -81,7 +81,7 @@ pub enum Events {
         #[arg(required = true, value_parser = seats)]
         seats: Vec<Seats>,
         /// Reason for blocking the seats. Also applies to those that are already blocked.
-        #[arg(long = "for", value_name = "PURPOSE")]
+        #[arg(long = "for", value_name = "REASON")]
         purpose: Option<String>,
     },
     /// Put blocked seats back on sale.
@@ -92,7 +92,7 @@ pub enum Events {
         #[arg(required_unless_present = "purpose", value_parser = seats)]
         seats: Vec<Seats>,
         /// Unblock all seats that were blocked for this reason.
-        #[arg(long = "for", value_name = "PURPOSE", conflicts_with = "seats")]
+        #[arg(long = "for", value_name = "REASON", conflicts_with = "seats")]
         purpose: Option<String>,
     },
     /// List blocked seats by reason.
@@ -160,10 +160,10 @@ pub struct Create {
     #[arg(long)]
     pub plan: PathBuf,
     /// Venue name.
-    #[arg(long, default_value = "")]
+    #[arg(long, default_value = "", hide_default_value = true)]
     pub venue: String,
     /// Organiser name.
-    #[arg(long, default_value = "")]
+    #[arg(long, default_value = "", hide_default_value = true)]
     pub organiser: String,
     /// Start time, such as 2026-09-01T19:30:00+02:00.
     #[arg(long)]
@@ -207,13 +207,17 @@ pub struct SetRules {
     pub rules: RuleChanges,
 }
 
-#[derive(ClapArgs, Debug, Default, PartialEq)]
+#[derive(ClapArgs, Clone, Debug, Default, PartialEq)]
 pub struct RuleChanges {
     /// Default duration of a hold.
     #[arg(long, value_name = "SECONDS")]
     pub hold_ttl_s: Option<u32>,
     /// Maximum lifetime of a hold, including extensions.
-    #[arg(long, value_name = "SECONDS")]
+    #[arg(
+        long = "hold-lifetime-max-s",
+        alias = "hold-life-max-s",
+        value_name = "SECONDS"
+    )]
     pub hold_life_max_s: Option<u32>,
     /// Maximum number of seats per buyer. Use 0 or `none` for no limit.
     #[arg(long, value_parser = limit)]

@@ -8,6 +8,7 @@ use onsale_api::requests::{QueueLane, TrustPurpose};
 #[derive(Subcommand, Debug)]
 pub enum Queue {
     /// Enable a waiting room for an announced event. The waiting room then opens the sale.
+    #[command(name = "enable", alias = "arm")]
     Arm(Arm),
     /// Show a waiting room's visitor counts, admission rate and lanes.
     Show {
@@ -106,7 +107,12 @@ pub struct Arm {
     #[arg(long)]
     pub beacon: bool,
     /// Time that an admitted visitor has to buy tickets.
-    #[arg(long, default_value_t = 600)]
+    #[arg(
+        long = "pass-ttl-s",
+        alias = "pass-life-s",
+        value_name = "SECONDS",
+        default_value_t = 600
+    )]
     pub pass_life_s: u32,
     /// Maximum number of tickets per admitted visitor.
     #[arg(long, default_value_t = 8)]
@@ -115,7 +121,7 @@ pub struct Arm {
     #[arg(long)]
     pub per_minute: Option<u32>,
     /// Maximum number of admitted visitors with an unused pass.
-    #[arg(long)]
+    #[arg(long = "max-active", alias = "at-the-desk", value_name = "VISITORS")]
     pub at_the_desk: Option<u32>,
     /// Slow admissions while the p99 latency of holds exceeds this many milliseconds.
     #[arg(long, default_value_t = 250)]
@@ -134,7 +140,7 @@ pub struct SetQueue {
     #[arg(long, value_parser = ceiling)]
     pub per_minute: Option<Ceiling>,
     /// Maximum number of admitted visitors with an unused pass. Use `none` for no limit.
-    #[arg(long, value_parser = ceiling)]
+    #[arg(long = "max-active", alias = "at-the-desk", value_name = "VISITORS", value_parser = ceiling)]
     pub at_the_desk: Option<Ceiling>,
     /// Slow admissions while the p99 latency of holds exceeds this many milliseconds.
     #[arg(long)]

@@ -59,6 +59,10 @@ pub struct NodeRow {
 pub struct EventRow {
     pub event_id: u64,
     pub name: String,
+    #[serde(skip)]
+    pub starts_at: String,
+    #[serde(skip)]
+    pub is_cancelled: bool,
     pub phase: Option<String>,
     pub seats: Option<SeatCounts>,
     pub orders_per_s: Option<f64>,
@@ -139,6 +143,8 @@ fn event_row(event: &Event, before: Option<&Look>) -> EventRow {
     EventRow {
         event_id,
         name: event.entry.name.clone(),
+        starts_at: event.starts_at.clone(),
+        is_cancelled: event.is_cancelled,
         phase: event.summary.as_ref().map(|summary| summary.phase.clone()),
         seats: event.summary.as_ref().map(|summary| summary.seats),
         orders_per_s: orders_per_s(),

@@ -1,5 +1,6 @@
 //! Asks a cluster for all that one board shows.
 
+use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::thread;
 use std::time::{Duration, Instant};
@@ -9,6 +10,7 @@ use onsale_api::problem::Problem;
 use onsale_api::responses::{EventEntry, EventList, EventSummary, GroupList, NodeList, Queue};
 
 use super::scrape::Scrape;
+use crate::catalogue::{Catalogue, start_ms};
 use crate::client::Client;
 use crate::problems;
 
@@ -17,6 +19,8 @@ pub const EVENTS_MAX: usize = 12;
 /// Longer than a node waits for its peers, so that it can name the silent ones.
 const CALL_LIMIT: Duration = Duration::from_secs(5);
 const METRICS_LIMIT: Duration = Duration::from_secs(2);
+/// Reading the catalogue touches every sale, so it is not done for each look.
+const CATALOGUE_EVERY: Duration = Duration::from_secs(15);
 
 /// A cluster at one moment.
 pub struct Look {
@@ -33,6 +37,8 @@ pub struct Look {
 
 pub struct Event {
     pub entry: EventEntry,
+    pub starts_at: String,
+    pub is_cancelled: bool,
     pub at: Instant,
     pub summary: Option<EventSummary>,
     pub queue: Option<Queue>,
@@ -44,6 +50,8 @@ pub struct Lookout {
     /// The nodes that may be asked when this one does not answer.
     spares: Vec<String>,
     named: Vec<u64>,
+    catalogue: Catalogue,
+    catalogue_at: Option<Instant>,
 }
 
 impl Lookout {
@@ -52,14 +60,29 @@ impl Lookout {
             client: client.within(CALL_LIMIT),
             spares: Vec::new(),
             named,
+            catalogue: Catalogue::default(),
+            catalogue_at: None,
         }
+    }
+
+    /// Looks with a recent catalogue, by which the events are chosen.
+    pub fn look_at_sales(&mut self) -> anyhow::Result<Look> {
+        if self
+            .catalogue_at
+            .is_none_or(|at| at.elapsed() > CATALOGUE_EVERY)
+        {
+            let catalogue = Catalogue::read(&self.client);
+            self.catalogue.0.extend(catalogue.0);
+            self.catalogue_at = Some(Instant::now());
+        }
+        self.look()
     }
 
     pub fn look(&mut self) -> anyhow::Result<Look> {
         let at = Instant::now();
         let nodes = self.nodes()?;
-        let client = &self.client;
-        let (entries, other_events) = choose(client.get("/v1/events")?, &self.named)?;
+        let (client, catalogue) = (&self.client, &self.catalogue);
+        let (entries, other_events) = choose(client.get("/v1/events")?, &self.named, catalogue)?;
         let (groups, metrics, events) = thread::scope(|scope| {
             let metrics = nodes.nodes.iter().map(|node| {
                 let there = client.at(&node.http_address).within(METRICS_LIMIT);
@@ -68,7 +91,7 @@ impl Lookout {
             });
             let metrics: Vec<_> = metrics.collect();
             let events = entries.into_iter();
-            let events = events.map(|entry| scope.spawn(move || ask(client, entry)));
+            let events = events.map(|entry| scope.spawn(move || ask(client, entry, catalogue)));
             let events: Vec<_> = events.collect();
             let groups = client.get("/v1/groups");
             let metrics = metrics.into_iter().map(|(id, task)| (id, joined(task)));
@@ -113,7 +136,11 @@ fn spares(url: &str, addresses: Vec<String>) -> Vec<String> {
 }
 
 /// Returns the events to show, and the number of others that are not closed.
-fn choose(list: EventList, named: &[u64]) -> anyhow::Result<(Vec<EventEntry>, usize)> {
+fn choose(
+    list: EventList,
+    named: &[u64],
+    catalogue: &Catalogue,
+) -> anyhow::Result<(Vec<EventEntry>, usize)> {
     let is_listed = |id: &&u64| list.events.iter().any(|entry| entry.event_id == **id);
     if let Some(id) = named.iter().find(|id| !is_listed(id)) {
         bail!("there is no event {id}. List events with `onsale ctl events list`");
@@ -122,13 +149,31 @@ fn choose(list: EventList, named: &[u64]) -> anyhow::Result<(Vec<EventEntry>, us
     let open = list.events.iter().filter(|entry| is_open(entry)).count();
     let mut shown = list.events;
     shown.retain(|entry| named.contains(&entry.event_id) || named.is_empty() && is_open(entry));
-    shown.sort_by_key(|entry| std::cmp::Reverse(entry.event_id));
+    shown.sort_by_key(|entry| {
+        let stage = match catalogue.phase(entry.event_id) {
+            "closed" | "cancelled" => 2,
+            "announced" => 1,
+            _ => 0,
+        };
+        let demand = catalogue
+            .0
+            .get(&entry.event_id)
+            .map_or(0, |it| it.popularity);
+        // An announced event has demand once its lobby fills.
+        (
+            stage == 2,
+            Reverse(demand),
+            stage,
+            start_ms(entry),
+            Reverse(entry.event_id),
+        )
+    });
     shown.truncate(EVENTS_MAX);
     let others = open - shown.iter().filter(|entry| is_open(entry)).count();
     Ok((shown, others))
 }
 
-fn ask(client: &Client, entry: EventEntry) -> Event {
+fn ask(client: &Client, entry: EventEntry, catalogue: &Catalogue) -> Event {
     let path = format!("/v1/events/{}", entry.event_id);
     let summary = client.get::<EventSummary>(&path);
     let at = Instant::now();
@@ -138,6 +183,8 @@ fn ask(client: &Client, entry: EventEntry) -> Event {
     };
     Event {
         at,
+        starts_at: catalogue.starts_at(&entry),
+        is_cancelled: catalogue.phase(entry.event_id) == "cancelled",
         summary: summary.as_ref().ok().cloned(),
         queue: queue.as_ref().ok().cloned().flatten(),
         trouble: problems::why(&entry, summary, queue),
@@ -153,6 +200,7 @@ fn joined<T>(task: thread::ScopedJoinHandle<'_, T>) -> T {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::catalogue::Listed;
 
     #[test]
     fn the_key_does_not_go_round_a_tunnel() {
@@ -162,7 +210,7 @@ mod tests {
     }
 
     #[test]
-    fn the_newest_open_events_are_shown_unless_others_are_named() {
+    fn the_busiest_events_are_shown_unless_others_are_named() {
         let entry = |event_id| EventEntry {
             moving: None,
             event_id,
@@ -175,12 +223,28 @@ mod tests {
             group: 1,
             leader: None,
         };
+        let sales = [
+            (1, "open", 5),
+            (2, "announced", 9),
+            (18, "announced", 0),
+            (19, "cancelled", 99),
+        ];
+        let sales = sales.map(|(id, phase, popularity)| {
+            let listed = Listed {
+                phase: phase.into(),
+                popularity,
+                ..Listed::default()
+            };
+            (id, listed)
+        });
+        let catalogue = Catalogue(sales.into());
         let chosen = |named: &[u64]| {
             let events = (1..=20).map(entry).collect();
-            let (shown, others) = choose(EventList { events }, named).ok()?;
+            let (shown, others) = choose(EventList { events }, named, &catalogue).ok()?;
             Some((shown.iter().map(|entry| entry.event_id).collect(), others))
         };
-        assert_eq!(chosen(&[]), Some(((8..=19).rev().collect(), 7)));
+        let busiest: Vec<u64> = [2, 1].into_iter().chain((8..=17).rev()).collect();
+        assert_eq!(chosen(&[]), Some((busiest, 7)));
         assert_eq!(chosen(&[3, 20]), Some((vec![20, 3], 18)));
         assert_eq!(chosen(&[3, 21]), None);
     }

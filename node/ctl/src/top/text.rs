@@ -98,7 +98,8 @@ fn events(rows: &[EventRow]) -> String {
     let mut table = with(&[
         "event",
         "name",
-        "phase",
+        "starts at",
+        "state",
         "seats",
         "sold",
         "held",
@@ -110,7 +111,12 @@ fn events(rows: &[EventRow]) -> String {
         table.add_row([
             row.event_id.to_string(),
             plain(&row.name).chars().take(NAME_CHARACTERS).collect(),
-            row.phase.clone().unwrap_or_else(|| "-".to_owned()),
+            row.starts_at.clone(),
+            if row.is_cancelled {
+                "cancelled".to_owned()
+            } else {
+                row.phase.clone().unwrap_or_else(|| "-".to_owned())
+            },
             row.seats.map(bar).unwrap_or_default(),
             number(row.seats.map(|seats| seats.sold)),
             number(row.seats.map(|seats| seats.held)),
@@ -119,7 +125,7 @@ fn events(rows: &[EventRow]) -> String {
             number(row.waiting),
         ]);
     }
-    numbers(&mut table, &[0, 4, 5, 6, 7, 8]);
+    numbers(&mut table, &[0, 5, 6, 7, 8, 9]);
     table.trim_fmt()
 }
 
@@ -173,6 +179,8 @@ mod tests {
             events: vec![EventRow {
                 event_id: 1,
                 name: name.into(),
+                starts_at: String::new(),
+                is_cancelled: false,
                 phase: None,
                 seats: None,
                 orders_per_s: None,

@@ -1,0 +1,110 @@
+//! What tables show of an event beyond its entry: the state of its sale, its local start time and its demand.
+
+use std::collections::BTreeMap;
+
+use onsale_api::responses::EventEntry;
+use onsale_api::timestamp;
+use serde::Deserialize;
+
+use crate::client::Client;
+use crate::operations::escape;
+
+/// The catalogue's events by ID.
+#[derive(Default)]
+pub struct Catalogue(pub BTreeMap<u64, Listed>);
+
+#[derive(Default, Deserialize)]
+pub struct Listed {
+    pub event_id: u64,
+    pub name: String,
+    /// With the offset of the venue.
+    pub starts_at: Option<String>,
+    pub phase: String,
+    /// Orders of the last 24 hours, plus waiting visitors.
+    pub popularity: u64,
+    pub sold_out: bool,
+}
+
+#[derive(Deserialize)]
+struct Page {
+    events: Vec<Listed>,
+    next_page: Option<String>,
+}
+
+impl Catalogue {
+    /// Reads as much as it can: a list must also work during an outage, and with a node that has no catalogue.
+    pub fn read(client: &Client) -> Catalogue {
+        let (mut events, mut next) = (BTreeMap::new(), Some(String::new()));
+        while let Some(token) = next {
+            let path = format!("/v1/catalogue?page_size=1000&page={}", escape(&token));
+            let Ok(page) = client.get::<Page>(&path) else {
+                break;
+            };
+            events.extend(page.events.into_iter().map(|it| (it.event_id, it)));
+            next = page.next_page.filter(|next| *next != token);
+        }
+        Catalogue(events)
+    }
+
+    pub fn read_if(client: &Client, is_needed: bool) -> Catalogue {
+        if is_needed {
+            Catalogue::read(client)
+        } else {
+            Catalogue::default()
+        }
+    }
+
+    pub fn phase(&self, event: u64) -> &str {
+        self.0.get(&event).map_or("unknown", |it| it.phase.as_str())
+    }
+
+    pub fn state(&self, entry: &EventEntry) -> &str {
+        match (entry.state.as_str(), self.0.get(&entry.event_id)) {
+            ("reserved", _) => "incomplete",
+            ("closed", None) => "closed",
+            (_, Some(it)) if it.sold_out && it.phase == "open" => "sold out",
+            _ => self.phase(entry.event_id),
+        }
+    }
+
+    pub fn starts_at(&self, entry: &EventEntry) -> String {
+        let local = self
+            .0
+            .get(&entry.event_id)
+            .and_then(|it| it.starts_at.as_deref());
+        local
+            .or(entry.starts_at.as_deref())
+            .and_then(date)
+            .unwrap_or_default()
+    }
+
+    /// Returns the name with the start time, which tells performances apart.
+    pub fn title(&self, event: u64) -> String {
+        let Some(listed) = self.0.get(&event) else {
+            return String::new();
+        };
+        match listed.starts_at.as_deref().and_then(date) {
+            Some(date) => format!("{}, {date}", listed.name),
+            None => listed.name.clone(),
+        }
+    }
+}
+
+/// Sorts events by their start, and those without one last.
+pub fn start_ms(entry: &EventEntry) -> i64 {
+    entry
+        .starts_at
+        .as_deref()
+        .and_then(timestamp::read)
+        .unwrap_or(i64::MAX)
+}
+
+/// Turns `2027-06-01T19:30:00+02:00` into `2027-06-01 19:30 +02:00`.
+fn date(text: &str) -> Option<String> {
+    let (day, time) = text.split_once('T')?;
+    let offset = match &time[time.find(['Z', '+', '-'])?..] {
+        "Z" | "+00:00" => "UTC",
+        offset => offset,
+    };
+    Some(format!("{day} {} {offset}", time.get(..5)?))
+}

@@ -1,0 +1,122 @@
+//! Lets an event's unique name stand for its ID.
+//!
+//! The command line is parsed twice. The first pass finds the names and the cluster to ask, and the second reads each
+//! name as its ID. So every `EVENT` argument takes names, and commands only ever see IDs.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use anyhow::{Context as _, bail, ensure};
+use clap::Command;
+use onsale_api::responses::{EventEntry, EventList};
+
+use crate::client::Client;
+
+/// The events that one error lists.
+const LISTED_MAX: usize = 12;
+
+/// The event names on a command line, each with its ID once that has been looked up.
+#[derive(Clone, Debug, Default)]
+pub struct EventNames(Arc<Mutex<BTreeMap<String, u64>>>);
+
+impl EventNames {
+    /// Makes the `EVENT` arguments of a command and its subcommands accept names. Their type must be `u64`.
+    pub fn accept(&self, command: Command) -> Command {
+        let command = command.mut_args(|arg| {
+            if !matches!(arg.get_value_names(), Some([name]) if name.as_str() == "EVENT") {
+                return arg;
+            }
+            let names = self.clone();
+            arg.value_parser(move |text: &str| names.parse(text))
+        });
+        command.mut_subcommands(|below| self.accept(below))
+    }
+
+    /// Finds the IDs. Calls the cluster only if there are names.
+    pub(crate) fn look_up(
+        &self,
+        client: impl FnOnce() -> anyhow::Result<Client>,
+    ) -> anyhow::Result<()> {
+        let mut ids = self.ids();
+        let Some(first) = ids.keys().next() else {
+            return Ok(());
+        };
+        let events = list(&client()?, first)?;
+        for (name, id) in ids.iter_mut() {
+            *id = find(&events, name)?;
+        }
+        Ok(())
+    }
+
+    fn parse(&self, text: &str) -> Result<u64, String> {
+        let given = id(text).map_err(|error| error.to_string())?;
+        Ok(given.unwrap_or_else(|| *self.ids().entry(text.to_owned()).or_default()))
+    }
+
+    fn ids(&self) -> MutexGuard<'_, BTreeMap<String, u64>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// Reads an ID, or returns `None` for a name. Digits are never a name, so a new event cannot redirect a script.
+pub fn id(text: &str) -> anyhow::Result<Option<u64>> {
+    let id: Option<u64> = text.trim().parse().ok();
+    let is_name = text.trim().bytes().any(|byte| !byte.is_ascii_digit());
+    ensure!(
+        id.is_some() || is_name,
+        "{text:?} is not a valid event ID or name"
+    );
+    Ok(id)
+}
+
+/// Returns a name without differences of letter case and spacing.
+pub fn folded(name: &str) -> String {
+    let words: Vec<&str> = name.split_whitespace().collect();
+    words.join(" ").to_uppercase().to_lowercase()
+}
+
+/// Lists the events that the caller may see, in order to find `name`.
+pub fn list(client: &Client, name: &str) -> anyhow::Result<Vec<EventEntry>> {
+    let list = client.get::<EventList>("/v1/events");
+    let list = list.with_context(|| format!("cannot look up the event {name:?}"))?;
+    Ok(list.events)
+}
+
+/// Returns the ID for an ID or a whole name. Part of a name is only suggested, because some commands cannot be undone.
+pub fn find(events: &[EventEntry], text: &str) -> anyhow::Result<u64> {
+    if let Some(id) = id(text)? {
+        return Ok(id);
+    }
+    let wanted = folded(text);
+    let (same, similar): (Vec<&EventEntry>, Vec<&EventEntry>) = events
+        .iter()
+        .filter(|event| folded(&event.name).contains(&wanted))
+        .partition(|event| folded(&event.name) == wanted);
+    match same.len() {
+        1 => Ok(same[0].event_id),
+        0 if similar.is_empty() => {
+            bail!("no event is named {text:?}. List events with `onsale ctl events list`")
+        }
+        0 => bail!(
+            "no event is named {text:?}. Similar names: {}",
+            listed(similar)
+        ),
+        count => bail!(
+            "{count} events are named {text:?}. Use an ID instead: {}",
+            listed(same)
+        ),
+    }
+}
+
+fn listed(mut events: Vec<&EventEntry>) -> String {
+    events.sort_by_key(|event| event.starts_at.clone());
+    let shown = events.iter().take(LISTED_MAX).map(|event| {
+        let starts_at = event.starts_at.as_deref().unwrap_or("no start time");
+        format!("{} ({:?}, {starts_at})", event.event_id, event.name)
+    });
+    let mut text = shown.collect::<Vec<_>>().join(", ");
+    if events.len() > LISTED_MAX {
+        text += " and more (see `onsale ctl events list`)";
+    }
+    text
+}

@@ -1,0 +1,65 @@
+//! Buyers' names, totals and refund states for a table of orders. The index has none of them; the order report does.
+
+use std::collections::BTreeMap;
+
+use onsale_api::responses::OrderRow;
+use onsale_api::timestamp;
+use serde_json::Value;
+
+use crate::client::Client;
+
+/// Bounds the cost for one event when a filter has picked a few orders from a long period.
+const PAGES_MAX: usize = 5;
+
+pub struct Details {
+    pub name: String,
+    pub state: String,
+    pub total: String,
+}
+
+/// Returns details by order ID. Orders are left out where the report is unavailable.
+pub fn read(client: &Client, orders: &[OrderRow]) -> BTreeMap<String, Details> {
+    let mut periods: BTreeMap<u64, (i64, i64)> = BTreeMap::new();
+    for order in orders {
+        let at = timestamp::read(&order.placed_at).unwrap_or_default();
+        let period = periods.entry(order.event_id).or_insert((at, at));
+        *period = (period.0.min(at), period.1.max(at));
+    }
+    let mut found = BTreeMap::new();
+    for (event, (first, last)) in periods {
+        let (from, until) = (timestamp::show(first), timestamp::show(last + 1));
+        let query = format!("event={event}&from={from}&until={until}&page_size=1000");
+        let mut page = String::new();
+        for _ in 0..PAGES_MAX {
+            let Ok(report) = client.get::<Value>(&format!("/v1/reports/orders?{query}{page}"))
+            else {
+                break;
+            };
+            let rows = report["rows"].as_array().into_iter().flatten();
+            found.extend(rows.map(|row| details(&report["columns"], row)));
+            let Some(next) = report["next_page"].as_str() else {
+                break;
+            };
+            page = format!("&page={next}");
+        }
+    }
+    found
+}
+
+fn details(columns: &Value, row: &Value) -> (String, Details) {
+    let cell = |name: &str| {
+        let at = columns
+            .as_array()
+            .into_iter()
+            .flatten()
+            .position(|it| it["name"] == name);
+        let text = at.and_then(|at| row[at].as_str()).unwrap_or_default();
+        text.replace(char::is_control, " ")
+    };
+    let details = Details {
+        name: cell("name"),
+        state: cell("state"),
+        total: format!("{} {}", cell("total"), cell("currency")),
+    };
+    (cell("order_id"), details)
+}

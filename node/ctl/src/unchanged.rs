@@ -1,0 +1,165 @@
+//! Detects commands that ask for what is already so, where the API's response does not show that.
+//!
+//! The result only affects the message. The command is sent either way, and a failed read is ignored.
+
+use std::time::Duration;
+
+use onsale_api::responses::EventSummary;
+use onsale_api::timestamp;
+use serde_json::{Value, json};
+
+use crate::after_sale::{AfterSaleCommand, Returns};
+use crate::args::{Events, Groups, Nodes, Noun, Queue, RuleChanges};
+use crate::client::Client;
+use crate::privacy::Privacy;
+use crate::{events, standby};
+
+const READ_LIMIT: Duration = Duration::from_secs(1);
+
+/// A path, the fields that the command would give its response, and what to say if it has them already.
+type Goal = (String, Value, &'static str);
+
+/// Returns why the command will have no effect. Call it before the command.
+pub fn reason(client: &Client, noun: &Noun) -> Option<&'static str> {
+    // A retry reports the outcome of its first attempt.
+    if client.has_idempotency_key() {
+        return None;
+    }
+    let client = client.within(READ_LIMIT);
+    if let Noun::Events {
+        verb: Events::Rules(set),
+    } = noun
+        && set.rules != RuleChanges::default()
+    {
+        let known: EventSummary = client.get(&format!("/v1/events/{}", set.event)).ok()?;
+        let is_same = events::changed(known.rules.clone(), set.rules.clone()) == known.rules;
+        return is_same.then_some("the event already has these rules");
+    }
+    let (path, wanted, why) = event_goal(noun).or_else(|| cluster_goal(noun))?;
+    has(&client.get::<Value>(&path).ok()?, &wanted).then_some(why)
+}
+
+fn event_goal(noun: &Noun) -> Option<Goal> {
+    let utc = |text: &str| {
+        timestamp::read(text)
+            .map(timestamp::show)
+            .unwrap_or_default()
+    };
+    Some(match noun {
+        Noun::Events {
+            verb: Events::Note { event, note },
+        } => (
+            format!("/v1/events/{event}"),
+            json!({ "note": note }),
+            "the event already has this note",
+        ),
+        Noun::Events {
+            verb: Events::Change(to),
+        } => (
+            format!("/v1/events/{}", to.event),
+            json!({
+                "name": to.name, "venue": to.venue, "organiser": to.organiser,
+                "starts_at": to.starts_at.as_deref().map(utc),
+            }),
+            "the event already has these details",
+        ),
+        Noun::Queue {
+            verb:
+                Queue::Move {
+                    event,
+                    lobby_at,
+                    opens_at,
+                },
+        } => (
+            format!("/v1/events/{event}/queue"),
+            json!({ "lobby_at": utc(lobby_at), "opens_at": utc(opens_at) }),
+            "the waiting room already has these times",
+        ),
+        Noun::AfterSaleCommand(AfterSaleCommand::Returns(Returns::CancelEvent {
+            event, ..
+        })) => (
+            format!("/v1/events/{event}/returns"),
+            json!({ "fate": "cancelled" }),
+            "the event was already cancelled",
+        ),
+        Noun::Privacy(Privacy::Set {
+            event,
+            real_names,
+            purpose,
+            statement,
+            keep_days,
+        }) => (
+            format!("/v1/events/{event}/privacy"),
+            json!({
+                "real_names": real_names,
+                "purposes": [{ "purpose": purpose, "statement": statement, "keep_days": keep_days }],
+            }),
+            "the event already has these privacy settings",
+        ),
+        _ => return None,
+    })
+}
+
+fn cluster_goal(noun: &Noun) -> Option<Goal> {
+    let in_state = |node: u64, state: &str, why: &'static str| {
+        let wanted = json!({ "nodes": [{ "node_id": node, "state": state, "silent": false }] });
+        ("/v1/nodes".to_owned(), wanted, why)
+    };
+    Some(match noun {
+        Noun::Nodes { verb } => match verb {
+            Nodes::Promote { node } => in_state(*node, "active", "the node is already active"),
+            Nodes::Drain { node } => in_state(*node, "draining", "the node is already draining"),
+            Nodes::LogFilter {
+                node,
+                filter: Some(filter),
+            } => (
+                format!("/v1/nodes/{node}/log-filter"),
+                json!({ "filter": filter }),
+                "the node already uses this filter",
+            ),
+            Nodes::Sampling {
+                node,
+                ratio: Some(ratio),
+            } => (
+                format!("/v1/nodes/{node}/sampling"),
+                json!({ "ratio": ratio }),
+                "the node already uses this ratio",
+            ),
+            _ => return None,
+        },
+        Noun::Standby(standby::Verb::Add { node }) => {
+            in_state(*node, "standby", "the node is already a standby")
+        }
+        Noun::Groups {
+            verb: Groups::Transfer { group, to },
+        } => (
+            "/v1/groups".to_owned(),
+            json!({ "groups": [{ "group_id": group, "leader": to }] }),
+            "that node already leads the group",
+        ),
+        Noun::Upgrade { verb: Some(_) } => (
+            "/v1/upgrade".to_owned(),
+            json!({ "finished": true }),
+            "the upgrade was already finished",
+        ),
+        Noun::Shed(shed) if shed.off => (
+            "/v1/shedding".to_owned(),
+            json!({ "by_hand": "" }),
+            "manual shedding was already off",
+        ),
+        _ => return None,
+    })
+}
+
+/// Returns whether `known` contains `wanted`, in which null matches anything and "" also matches an absent field.
+fn has(known: &Value, wanted: &Value) -> bool {
+    match (known, wanted) {
+        (_, Value::Null) => true,
+        (Value::Null, Value::String(text)) => text.is_empty(),
+        (_, Value::Object(fields)) => fields.iter().all(|(name, it)| has(&known[name], it)),
+        (Value::Array(known), Value::Array(items)) => items
+            .iter()
+            .all(|item| known.iter().any(|it| has(it, item))),
+        _ => known == wanted,
+    }
+}
