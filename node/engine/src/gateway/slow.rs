@@ -61,7 +61,7 @@ impl SlowBatches {
             took_ms = took.as_millis() as u64,
             trace_id = trace_id.map(|id| format!("{id:032x}")),
             left_out,
-            "slow calls in a session"
+            "slow calls of a session"
         );
     }
 }

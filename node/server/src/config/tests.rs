@@ -137,7 +137,7 @@ fn a_value_out_of_range_is_refused_by_its_key() {
         ),
         (
             "[node]\npeer_address = \"7300\"",
-            "node.peer_address: must be host:port with a port from 1 to 65535, is \"7300\"",
+            "node.peer_address: must be host:port with a port from 1 to 65535, not \"7300\"",
         ),
         (
             "[node]\npeer_address = \"127.0.0.1:7100\"",
@@ -179,7 +179,7 @@ fn a_value_out_of_range_is_refused_by_its_key() {
         ),
         (
             "[trace]\notlp_endpoint = \"http://collector\"",
-            "trace.otlp_endpoint: must be host:port with a port from 1 to 65535, is \"collector\"",
+            "trace.otlp_endpoint: must be host:port with a port from 1 to 65535, not \"collector\"",
         ),
     ];
     for (text, expected) in cases {
