@@ -305,4 +305,16 @@ mod tests {
         }
         assert!(!Role::Sre.may_appoint(Role::Scanner));
     }
+
+    #[test]
+    fn reference_lists_the_roles_of_every_right() {
+        let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/reference/roles.md");
+        let page = std::fs::read_to_string(path).unwrap();
+        for right in Right::ALL {
+            let roles = Role::ALL.into_iter().filter(|role| role.may(right));
+            let names: Vec<&str> = roles.map(Role::name).collect();
+            let row = format!("| `{right}` | {} |", names.join(", "));
+            assert!(page.contains(&row), "roles.md lacks {row}");
+        }
+    }
 }
