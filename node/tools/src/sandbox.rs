@@ -47,10 +47,20 @@ pub struct Args {
     pub secret: String,
     /// URL to send webhooks to, such as http://127.0.0.1:7200/payments/sandbox/webhook. Repeat the option to try
     /// several nodes in turn.
-    #[arg(long = "news", value_name = "URL", required = true)]
+    #[arg(
+        long = "webhook-url",
+        alias = "news",
+        value_name = "URL",
+        required = true
+    )]
     pub news: Vec<String>,
     /// CA certificate (PEM) used to verify https:// webhook URLs, such as certs/nodes.pem.
-    #[arg(long, env = "ONSALE_AUTHORITY", value_name = "FILE")]
+    #[arg(
+        long = "ca-cert",
+        alias = "authority",
+        env = "ONSALE_CA_CERT",
+        value_name = "FILE"
+    )]
     pub authority: Option<PathBuf>,
     /// Fraction of webhooks to duplicate, delay or drop, from 0 to 1.
     #[arg(long, default_value_t = 0.0)]
@@ -86,6 +96,8 @@ pub fn run(args: Args) -> anyhow::Result<()> {
     if !(0.0..=1.0).contains(&misbehave) {
         bail!("--misbehave must be between 0 and 1, not {misbehave}");
     }
+    // The variable's released name.
+    let authority = authority.or_else(|| std::env::var_os("ONSALE_AUTHORITY").map(PathBuf::from));
     let targets: Vec<news::Target> = (news.iter())
         .map(|url| {
             news::Target::new(url, authority.as_deref())
@@ -144,4 +156,23 @@ pub fn run(args: Args) -> anyhow::Result<()> {
 fn now_s() -> u64 {
     let since = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH);
     since.map_or(0, |since| since.as_secs())
+}
+
+#[cfg(test)]
+mod tests {
+    use clap::{Args as _, FromArgMatches as _};
+
+    use super::{Args, PathBuf};
+
+    #[test]
+    fn flags_accept_their_released_names() {
+        for (url, ca) in [("--webhook-url", "--ca-cert"), ("--news", "--authority")] {
+            let command = Args::augment_args(clap::Command::new("pay"));
+            let line = ["pay", "--secret=s", url, "URL", ca, "ca.pem"];
+            let args =
+                Args::from_arg_matches(&command.try_get_matches_from(line).unwrap()).unwrap();
+            assert_eq!(args.news, ["URL"]);
+            assert_eq!(args.authority, Some(PathBuf::from("ca.pem")));
+        }
+    }
 }

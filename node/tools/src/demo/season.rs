@@ -211,6 +211,7 @@ fn put_on(program: &Path, local: &Local) -> anyhow::Result<Vec<u64>> {
         .arg(folder.path().join("events/season.toml"))
         .env("ONSALE_KEY", local.operator_key())
         .env_remove("ONSALE_AUTHORITY")
+        .env_remove("ONSALE_CA_CERT")
         .env_remove("ONSALE_CERTIFICATE")
         .output()
         .context("cannot start `events apply`")?;
