@@ -1,5 +1,5 @@
-# Alertmanager beside grafana/prometheus.yaml: `alertmanager --config.file=grafana/alertmanager.yaml`. The three
-# addresses are yours to set: what wakes somebody, what opens a ticket, and what calls when Watchdog stops.
+# Example Alertmanager configuration: `alertmanager --config.file=grafana/alertmanager.yaml`.
+# Replace the three URLs with those of your pager, your ticket system and your dead man's switch.
 route:
   receiver: tickets
   group_by: [alertname]
@@ -14,11 +14,11 @@ route:
       receiver: pager
       repeat_interval: 30m
 inhibit_rules:
-  # A frozen sale gives no figures either.
+  # A frozen sale is also unresponsive.
   - source_matchers: [alertname="SaleFrozen"]
     target_matchers: [alertname="SaleSilent"]
     equal: [instance]
-  # The page says all that the ticket says.
+  # An alert that pages suppresses the ticket for the same problem.
   - source_matchers: [alertname=~"DiskNearlyFull|DiskFull"]
     target_matchers: [alertname="DiskFilling"]
     equal: [instance]
@@ -33,7 +33,7 @@ receivers:
   - name: tickets
     webhook_configs:
       - url: http://127.0.0.1:9095/tickets
-  # What calls when nothing comes for five minutes.
+  # This service must page you when it has received nothing for five minutes.
   - name: dead-man
     webhook_configs:
       - url: http://127.0.0.1:9095/dead-man

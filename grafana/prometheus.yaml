@@ -1,17 +1,16 @@
-# Prometheus for a cluster on one machine (config/three). From the repository's folder:
+# Prometheus for a cluster on one machine (config/three). Run it from the repository root:
 #
 #   prometheus --config.file=grafana/prometheus.yaml --web.user-assets=grafana/runbooks \
 #     --web.external-url=http://HOST:9090
 #
-# The job's name is what rules and boards go by. Scrape every 15 seconds or faster: rules look at rates of one
-# minute (ScrapesRare burns where it is slower). The pages of alarms are served under /user, and an alarm's link
-# begins with the external URL: it is to be one that people's browsers reach.
+# Alerts and dashboards need the job name `onsale` and a scrape interval of at most 15 seconds. Runbook links start
+# with the external URL, so browsers must be able to reach it. See docs/how-to/monitoring.md.
 global:
   scrape_interval: 5s
   evaluation_interval: 15s
 rule_files:
   - alerts/*.yaml
-# Without it alarms are seen on boards only, and nobody is woken: grafana/alertmanager.yaml.
+# Without Alertmanager, alerts appear only on dashboards and page nobody. See grafana/alertmanager.yaml.
 alerting:
   alertmanagers:
     - static_configs:
@@ -19,7 +18,7 @@ alerting:
             - 127.0.0.1:9093
 scrape_configs:
   - job_name: onsale
-    # As config/three has them; nodes without TLS need neither. The file is found from this one's folder.
+    # Remove scheme and tls_config for nodes without TLS. The path is relative to this file.
     scheme: https
     tls_config:
       ca_file: ../certs/nodes.pem

@@ -1,4 +1,4 @@
-# Replication: who leads, who lags, who differs.
+# Replication: leadership, lag and consistency.
 groups:
   - name: onsale-cluster
     interval: 15s
@@ -19,14 +19,14 @@ groups:
         labels:
           severity: page
         annotations:
-          summary: "Nobody leads group {{ $labels.group }}: its sales stand still"
+          summary: "Group {{ $labels.group }} has no leader, so its sales have stopped"
           runbook_url: "{{ $externalURL }}/user/group-without-leader.md"
       - alert: LeadershipRestless
         expr: sum by (group) (increase(onsale_raft_elections_won_total[10m])) > 4
         labels:
           severity: ticket
         annotations:
-          summary: "Leadership of group {{ $labels.group }} moves again and again"
+          summary: "The leader of group {{ $labels.group }} keeps changing"
           runbook_url: "{{ $externalURL }}/user/leadership-restless.md"
       - alert: ApplyLag
         expr: >-
@@ -36,7 +36,7 @@ groups:
         labels:
           severity: page
         annotations:
-          summary: "{{ $labels.instance }} is behind in applying group {{ $labels.group }}"
+          summary: "{{ $labels.instance }} is slow to apply committed entries of group {{ $labels.group }}"
           runbook_url: "{{ $externalURL }}/user/apply-lag.md"
       - alert: ReplicaBehind
         expr: >-
@@ -54,14 +54,14 @@ groups:
         labels:
           severity: page
         annotations:
-          summary: "A node runs on another folder than the cluster counts on: lost, or not mounted"
+          summary: "A node's data directory is lost or not mounted"
           runbook_url: "{{ $externalURL }}/user/folder-lost.md"
       - alert: NodeGivenUp
         expr: max(onsale_cluster_absent_nodes) > 0
         labels:
           severity: ticket
         annotations:
-          summary: "The cluster does without a node that was silent for too long"
+          summary: "A node was unreachable for too long and is marked absent"
           runbook_url: "{{ $externalURL }}/user/node-given-up.md"
       - alert: RedundancyReduced
         expr: max(onsale_cluster_underreplicated_groups) > 0
@@ -77,7 +77,7 @@ groups:
         labels:
           severity: page
         annotations:
-          summary: "The standby {{ $labels.instance }} is behind: a forced takeover would lose that much"
+          summary: "Standby {{ $labels.instance }} is over 30 seconds behind: a forced takeover could lose orders"
           runbook_url: "{{ $externalURL }}/user/standby-behind.md"
       - alert: PeerSilent
         expr: >-
@@ -87,5 +87,5 @@ groups:
         labels:
           severity: page
         annotations:
-          summary: "{{ $labels.instance }} does not hear other nodes of the cluster that are up"
+          summary: "{{ $labels.instance }} cannot reach peers that are up"
           runbook_url: "{{ $externalURL }}/user/peer-silent.md"

@@ -1,4 +1,4 @@
-# One node: is it there, does its disk keep up, does its index.
+# Nodes: availability, certificates, disks, backups and the search index.
 groups:
   - name: onsale-nodes
     interval: 15s
@@ -8,7 +8,7 @@ groups:
         labels:
           severity: none
         annotations:
-          summary: "Alarms are looked at: this one burns always, and its silence is the alarm"
+          summary: "This alert always fires. If it stops, alerting is broken"
           runbook_url: "{{ $externalURL }}/user/watchdog.md"
       - alert: NodesUnknown
         expr: absent(up{job="onsale"})
@@ -16,7 +16,7 @@ groups:
         labels:
           severity: page
         annotations:
-          summary: Prometheus knows no node of the job onsale, so most alarms are blind
+          summary: "Prometheus has no targets in the job onsale, so most alerts cannot fire"
           runbook_url: "{{ $externalURL }}/user/nodes-unknown.md"
       - alert: ScrapesRare
         expr: count_over_time(up{job="onsale"}[5m]) < 15
@@ -24,7 +24,7 @@ groups:
         labels:
           severity: ticket
         annotations:
-          summary: "{{ $labels.instance }} is scraped less often than every 15 seconds: alarms of one minute are blind"
+          summary: "{{ $labels.instance }} is scraped too rarely for alerts with one-minute windows"
           runbook_url: "{{ $externalURL }}/user/scrapes-rare.md"
       - alert: NodeDown
         expr: up{job="onsale"} == 0
@@ -32,7 +32,7 @@ groups:
         labels:
           severity: page
         annotations:
-          summary: "{{ $labels.instance }} does not answer"
+          summary: "{{ $labels.instance }} is down or unreachable"
           runbook_url: "{{ $externalURL }}/user/node-down.md"
       - alert: NodeNotReady
         expr: onsale_node_ready == 0
@@ -40,7 +40,7 @@ groups:
         labels:
           severity: page
         annotations:
-          summary: "{{ $labels.instance }} is up and not ready"
+          summary: "{{ $labels.instance }} is running but not ready"
           runbook_url: "{{ $externalURL }}/user/node-not-ready.md"
       - alert: CertificateEnds
         expr: min by (instance, certificate) (onsale_certificate_left_seconds) < 14 * 86400
@@ -48,7 +48,7 @@ groups:
         labels:
           severity: ticket
         annotations:
-          summary: "The {{ $labels.certificate }} certificate of {{ $labels.instance }} ends in {{ $value | humanizeDuration }}"
+          summary: "The {{ $labels.certificate }} certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
           runbook_url: "{{ $externalURL }}/user/certificate-ends.md"
       - alert: CertificatesUnusable
         expr: onsale_certificates_unusable == 1
@@ -56,7 +56,7 @@ groups:
         labels:
           severity: ticket
         annotations:
-          summary: "{{ $labels.instance }} cannot use the certificates in its folder and goes on with older ones"
+          summary: "{{ $labels.instance }} cannot load its new certificates and is still using the old ones"
           runbook_url: "{{ $externalURL }}/user/certificate-ends.md"
       - alert: FsyncSlow
         expr: >-
@@ -66,7 +66,7 @@ groups:
         labels:
           severity: ticket
         annotations:
-          summary: "One of 100 syncs of the log on {{ $labels.instance }} takes over 50 ms, or each takes seconds"
+          summary: "Log fsyncs on {{ $labels.instance }} are slow: p99 is over 50 ms, or writes stall for over a second"
           runbook_url: "{{ $externalURL }}/user/fsync-slow.md"
       - alert: DiskFilling
         expr: >-
@@ -77,7 +77,7 @@ groups:
         labels:
           severity: ticket
         annotations:
-          summary: "The disk of {{ $labels.instance }} fills up"
+          summary: "The disk of {{ $labels.instance }} is filling up"
           runbook_url: "{{ $externalURL }}/user/disk-filling.md"
       - alert: DiskNearlyFull
         expr: >-
@@ -88,14 +88,14 @@ groups:
         labels:
           severity: page
         annotations:
-          summary: "The disk of {{ $labels.instance }} has under 5 of 100 bytes free, or is full within half an hour"
+          summary: "The disk of {{ $labels.instance }} has under 5% free or will be full within 30 minutes"
           runbook_url: "{{ $externalURL }}/user/disk-filling.md"
       - alert: DiskFull
         expr: onsale_log_disk_full == 1
         labels:
           severity: page
         annotations:
-          summary: "The disk of {{ $labels.instance }} has no room for the log: it appends no sale"
+          summary: "The disk of {{ $labels.instance }} is full, so the node cannot record sales"
           runbook_url: "{{ $externalURL }}/user/disk-full.md"
       - alert: BackupBehind
         expr: onsale_backup_lag_seconds > 20
@@ -103,7 +103,7 @@ groups:
         labels:
           severity: page
         annotations:
-          summary: "The backup lacks what {{ $labels.instance }} has sold of late"
+          summary: "The backup from {{ $labels.instance }} is over 20 seconds behind"
           runbook_url: "{{ $externalURL }}/user/backup-behind.md"
       - alert: BackupUndrilled
         expr: max(onsale_backup_drill_age_seconds) > 2 * 86400
@@ -111,7 +111,7 @@ groups:
         labels:
           severity: ticket
         annotations:
-          summary: "No drill has restored the backup for two days"
+          summary: "No restore drill has succeeded for two days"
           runbook_url: "{{ $externalURL }}/user/backup-undrilled.md"
       - alert: BackupNotPruned
         expr: max(onsale_backup_retention_failing) > 0
@@ -119,7 +119,7 @@ groups:
         labels:
           severity: ticket
         annotations:
-          summary: "Expired objects of the backup cannot be deleted"
+          summary: "Expired backup objects cannot be deleted"
           runbook_url: "{{ $externalURL }}/user/backup-not-pruned.md"
       - alert: IndexLag
         expr: onsale_index_lag_changes > 100000 or onsale_index_sales_missing > 0
@@ -135,7 +135,7 @@ groups:
         labels:
           severity: ticket
         annotations:
-          summary: "The index of {{ $labels.instance }} cannot be used"
+          summary: "The search index of {{ $labels.instance }} is unavailable"
           runbook_url: "{{ $externalURL }}/user/index-down.md"
       - alert: FilesRunningOut
         expr: process_open_fds{job="onsale"} / process_max_fds{job="onsale"} > 0.8
@@ -146,7 +146,7 @@ groups:
           summary: "{{ $labels.instance }} has few file descriptors left"
           runbook_url: "{{ $externalURL }}/user/files-running-out.md"
       - alert: FiguresStandStill
-        # A round over so many sales takes longer than a minute: these have five.
+        # With very many sales, one collection takes over a minute, so those nodes get five minutes.
         expr: >-
           (rate(onsale_observe_rounds_total[1m]) == 0
           unless on (instance) sum by (instance) (onsale_sale_led) > 10000
@@ -156,5 +156,5 @@ groups:
         labels:
           severity: page
         annotations:
-          summary: "{{ $labels.instance }} does not look at its sales any more: alarms about them are blind"
+          summary: "{{ $labels.instance }} has stopped collecting sale metrics, so alerts on them cannot fire"
           runbook_url: "{{ $externalURL }}/user/figures-stand-still.md"

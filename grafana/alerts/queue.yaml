@@ -1,4 +1,4 @@
-# Waiting rooms: is anybody let in, and as fast as is aimed at.
+# Waiting rooms: stalls and the admission rate.
 groups:
   - name: onsale-queues
     interval: 15s
@@ -9,7 +9,7 @@ groups:
         labels:
           severity: page
         annotations:
-          summary: "A waiting room on {{ $labels.instance }} lets nobody in, though visitors wait and seats are free"
+          summary: "A waiting room on {{ $labels.instance }} admits nobody, although visitors are waiting and seats are available"
           runbook_url: "{{ $externalURL }}/user/queue-stalled.md"
       - alert: RoomAwaitsBeacon
         expr: onsale_queue_held_up_rooms{why="awaits_beacon"} > 0
@@ -17,7 +17,7 @@ groups:
         labels:
           severity: page
         annotations:
-          summary: "A waiting room on {{ $labels.instance }} is past its opening and awaits its beacon"
+          summary: "A waiting room on {{ $labels.instance }} is past its opening time and still needs its beacon value"
           runbook_url: "{{ $externalURL }}/user/room-held-up.md"
       - alert: RoomLeftShut
         expr: sum by (instance) (onsale_queue_held_up_rooms{why=~"paused|sale_not_open"}) > 0
@@ -25,7 +25,7 @@ groups:
         labels:
           severity: page
         annotations:
-          summary: "A waiting room on {{ $labels.instance }}, or its sale, has been paused or not opened for ten minutes past its opening"
+          summary: "A waiting room on {{ $labels.instance }} or its sale has been paused or unopened for ten minutes while visitors wait"
           runbook_url: "{{ $externalURL }}/user/room-held-up.md"
       - alert: OutflowBelowTarget
         expr: >-
@@ -36,5 +36,5 @@ groups:
         labels:
           severity: ticket
         annotations:
-          summary: "Waiting rooms let in less than half of what they aim at ({{ $labels.size }} events)"
+          summary: "Waiting rooms admit visitors at less than half of the target rate ({{ $labels.size }} events)"
           runbook_url: "{{ $externalURL }}/user/outflow-below-target.md"

@@ -1,4 +1,4 @@
-# What must never be true of a sale, and what stops one.
+# Sales: invariants, payments, load shedding and notifications.
 groups:
   - name: onsale-sales
     interval: 15s
@@ -8,7 +8,7 @@ groups:
         labels:
           severity: page
         annotations:
-          summary: "{{ $labels.instance }} leads a sale with more seats given out than there are"
+          summary: "{{ $labels.instance }} leads a sale that is oversold"
           runbook_url: "{{ $externalURL }}/user/seats-oversold.md"
       - alert: SaleFrozen
         expr: onsale_sale_frozen > 0
@@ -23,7 +23,7 @@ groups:
         labels:
           severity: page
         annotations:
-          summary: "{{ $labels.instance }} leads sales that have answered nothing for a minute"
+          summary: "{{ $labels.instance }} leads sales that have not responded for a minute"
           runbook_url: "{{ $externalURL }}/user/sale-silent.md"
       - alert: NothingSold
         expr: >-
@@ -35,7 +35,7 @@ groups:
         labels:
           severity: page
         annotations:
-          summary: "Seats are free and visitors are at the desk, and nobody has bought for five minutes ({{ $labels.size }} events)"
+          summary: "No orders for five minutes, although visitors are admitted and seats are available ({{ $labels.size }} events)"
           runbook_url: "{{ $externalURL }}/user/nothing-sold.md"
       - alert: MoneyUnmatched
         expr: sum(onsale_sale_payments{state="unmatched"}) > 0
@@ -43,7 +43,7 @@ groups:
         labels:
           severity: ticket
         annotations:
-          summary: "{{ $value }} orders have money that fits them in no way: somebody has to look"
+          summary: "{{ $value }} orders have unmatched payments that need review"
           runbook_url: "{{ $externalURL }}/user/money-unmatched.md"
       - alert: RefundsStuck
         expr: sum(onsale_sale_payments{state="refund_due"}) > 0
@@ -51,14 +51,14 @@ groups:
         labels:
           severity: ticket
         annotations:
-          summary: "Money of {{ $value }} orders has not gone back for ten minutes"
+          summary: "Refunds have been pending for ten minutes ({{ $value }} orders)"
           runbook_url: "{{ $externalURL }}/user/money-unmatched.md"
       - alert: ActorFailed
         expr: increase(onsale_sale_actors_failed_total[15m]) > 0
         labels:
           severity: page
         annotations:
-          summary: "An actor of {{ $labels.instance }} has ended by a fault of its own"
+          summary: "An actor on {{ $labels.instance }} has crashed"
           runbook_url: "{{ $externalURL }}/user/actor-failed.md"
       - alert: CallsShed
         expr: >-
@@ -68,7 +68,7 @@ groups:
         labels:
           severity: ticket
         annotations:
-          summary: More than 5 of 100 calls are told that the node is busy
+          summary: "More than 5% of calls return BUSY"
           runbook_url: "{{ $externalURL }}/user/calls-shed.md"
       - alert: ShedByPressure
         expr: max_over_time(onsale_shed_classes{by="pressure"}[30s]) > 0
@@ -76,7 +76,7 @@ groups:
         labels:
           severity: page
         annotations:
-          summary: "{{ $labels.instance }} sheds calls, because its checkouts suffer"
+          summary: "{{ $labels.instance }} is shedding load because checkouts are slow or refused"
           runbook_url: "{{ $externalURL }}/user/shedding.md"
       - alert: ShedByHand
         expr: max(onsale_shed_classes{by="hand"}) > 0
@@ -84,7 +84,7 @@ groups:
         labels:
           severity: ticket
         annotations:
-          summary: "An operator has the cluster shed calls"
+          summary: "An operator has turned on load shedding"
           runbook_url: "{{ $externalURL }}/user/shedding.md"
       - alert: BreakerOpen
         expr: max by (kind) (onsale_breakers_open) > 0
@@ -92,14 +92,14 @@ groups:
         labels:
           severity: ticket
         annotations:
-          summary: "Calls to a {{ $labels.kind }} service are put off"
+          summary: "A circuit breaker of kind {{ $labels.kind }} is open, so calls are deferred"
           runbook_url: "{{ $externalURL }}/user/breaker-open.md"
       - alert: ReleaseReturned
         expr: max(onsale_releases{state="returned"}) > 0
         labels:
           severity: ticket
         annotations:
-          summary: "A released behaviour was switched off, because its buyers fared worse"
+          summary: "A feature flag was rolled back because its buyers had more failed or slow calls"
           runbook_url: "{{ $externalURL }}/user/release-returned.md"
       - alert: BooksUneven
         expr: sum(onsale_office_ledger_imbalance) > 0
@@ -107,7 +107,7 @@ groups:
         labels:
           severity: ticket
         annotations:
-          summary: "The books miss zero by {{ $value }} minor units"
+          summary: "The ledger is unbalanced by {{ $value }} minor units"
           runbook_url: "{{ $externalURL }}/user/books-uneven.md"
       - alert: UnusualOrders
         expr: sum(onsale_office_waiting{reason="unusual_order"}) > 0
@@ -115,7 +115,7 @@ groups:
         labels:
           severity: ticket
         annotations:
-          summary: "{{ $value }} unusual orders wait for somebody to look at them"
+          summary: "{{ $value }} unusual orders need review"
           runbook_url: "{{ $externalURL }}/user/office-waits.md"
       - alert: LeaseOverdue
         expr: sum(onsale_office_waiting{reason="overdue_lease"}) > 0
@@ -131,7 +131,7 @@ groups:
         labels:
           severity: ticket
         annotations:
-          summary: "{{ $value }} webhooks or notices were refused by their receiver"
+          summary: "{{ $value }} webhooks or notifications were rejected by their destination"
           runbook_url: "{{ $externalURL }}/user/office-waits.md"
       - alert: PostBehind
         expr: max(onsale_office_post_behind_seconds) > 3600
@@ -139,5 +139,5 @@ groups:
         labels:
           severity: ticket
         annotations:
-          summary: "A webhook or notice has waited for {{ $value }} seconds"
+          summary: "A webhook or notification has been undelivered for {{ $value }} seconds"
           runbook_url: "{{ $externalURL }}/user/office-waits.md"

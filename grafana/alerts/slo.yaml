@@ -1,7 +1,7 @@
-# Objectives of partners' calls to sales, each command by itself (hold; confirm, which is the checkout; join):
-# 99.9 of 100 are decided by their sale, and 99 of 100 are answered within 250 ms. Calls are counted, not their
-# batches. Busy is no failure here: it has its own alarm. A rush lasts minutes, so the windows are minutes: the
-# fast pair spends a month's budget in two days, the slow pair in five.
+# Service level objectives for hold, confirm (checkout) and join, each measured separately: 99.9% of calls get a
+# decision, and 99% get a response within 250 ms. Calls are counted, not batches. BUSY has its own alert, CallsShed.
+# The windows are short because an on-sale lasts minutes. The fast alerts fire at a rate that would spend a month's
+# error budget in two days, and the slow alerts in five.
 groups:
   - name: onsale-objectives
     interval: 15s
@@ -43,7 +43,7 @@ groups:
         labels:
           severity: page
         annotations:
-          summary: "Calls to {{ $labels.command }} fail, 14 times as often as the objective allows"
+          summary: "Calls to {{ $labels.command }} are failing at 14 times the rate that the SLO allows"
           runbook_url: "{{ $externalURL }}/user/sell-errors-burn.md"
       - alert: SellErrorsBurnSlow
         expr: >-
@@ -53,7 +53,7 @@ groups:
         labels:
           severity: ticket
         annotations:
-          summary: "Calls to {{ $labels.command }} fail, 6 times as often as the objective allows"
+          summary: "Calls to {{ $labels.command }} are failing at 6 times the rate that the SLO allows"
           runbook_url: "{{ $externalURL }}/user/sell-errors-burn.md"
       - alert: SlowAnswersBurnFast
         expr: >-
@@ -63,7 +63,7 @@ groups:
         labels:
           severity: page
         annotations:
-          summary: "More than 14 of 100 answers to {{ $labels.command }} take over 250 ms"
+          summary: "More than 14% of {{ $labels.command }} calls take over 250 ms"
           runbook_url: "{{ $externalURL }}/user/slow-answers-burn.md"
       - alert: SlowAnswersBurnSlow
         expr: >-
@@ -73,5 +73,5 @@ groups:
         labels:
           severity: ticket
         annotations:
-          summary: "More than 6 of 100 answers to {{ $labels.command }} take over 250 ms"
+          summary: "More than 6% of {{ $labels.command }} calls take over 250 ms"
           runbook_url: "{{ $externalURL }}/user/slow-answers-burn.md"

@@ -15,7 +15,7 @@ def onsale(drill: Any, *words: str) -> None:
 
 
 def backup_fails(drill: Any) -> None:
-    """A backup of three days was never drilled, and its store goes away: BackupUndrilled, BackupBehind."""
+    """Takes the store away from a three-day-old backup that has had no drill: BackupUndrilled, BackupBehind."""
     place, away = drill.folder / "backup", drill.folder / "away"
     claim = place / "cluster"
     for node in 1, 2, 3:
@@ -27,7 +27,7 @@ def backup_fails(drill: Any) -> None:
     claim.write_text(re.sub(r"begun_ms \d+", f"begun_ms {begun_ms}", claim.read_text()))
     drill.until("max(onsale_backup_drill_age_seconds)", lambda age: age > 2 * 86400)
 
-    drill.say("a file stands where the backup was")
+    drill.say("replacing the backup directory with a file")
     place.rename(away)
     place.touch()
     drill.until_burns("BackupBehind", "BackupUndrilled")

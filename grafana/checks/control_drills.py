@@ -10,8 +10,7 @@ SOLD = 'sum(onsale_gateway_answered_calls_total{command="confirm",outcome="done"
 
 
 def checkouts_slow(drill: Drill) -> None:
-    """Syncs take 100 ms on nodes that allow a checkout 80 ms and take one call for many, then an operator sheds:
-    ShedByPressure, ShedByHand."""
+    """Delays fsyncs by 100 ms against a checkout limit of 80 ms, then sheds manually: ShedByPressure, ShedByHand."""
     drill.until(SOLD, lambda orders: orders > 0)
     drill.hush()
     for node in 1, 2, 3:
@@ -44,7 +43,7 @@ class Receiver(BaseHTTPRequestHandler):
 
 
 def receiver_down(drill: Drill) -> None:
-    """The receiver of a shop's webhooks refuses connections, and comes back: BreakerOpen."""
+    """Makes a webhook endpoint refuse connections: BreakerOpen."""
     with HTTPServer(("127.0.0.1", 0), Receiver, bind_and_activate=False) as receiver:
         receiver.server_bind()
         to = f"http://127.0.0.1:{receiver.server_port}"
@@ -55,7 +54,7 @@ def receiver_down(drill: Drill) -> None:
             drill.set(node, post__destinations=destinations, post__inside="['127.0.0.1']")
             drill.again(node)
         policy = drill.folder / "policy.toml"
-        policy.write_text('post = "shop"\n')
+        policy.write_text('notifications = "shop"\n')
         drill.wait(60, "the policy is set", lambda: drill.ctl("policy", "set", drill.event, str(policy)) is not None)
         drill.resume()
         drill.until(SOLD, lambda orders: orders > 0)
@@ -71,12 +70,12 @@ def receiver_down(drill: Drill) -> None:
 
 
 def release_bad(drill: Drill) -> None:
-    """Half of the buyers get a hold time that is longer than their event allows: ReleaseReturned."""
-    drill.ctl("release", "set", "hold-time", "--value", "80000", "--percent", "50")
+    """Sets a feature flag that gives half of the buyers an invalid hold time: ReleaseReturned."""
+    drill.ctl("flags", "set", "hold-time", "--value", "80000", "--percent", "50")
     drill.until_burns("ReleaseReturned")
     drill.hush()
-    drill.ctl("release", "list")
-    drill.ctl("release", "set", "hold-time", "--percent", "1", "--value", "300", "--again")
+    drill.ctl("flags", "list")
+    drill.ctl("flags", "set", "hold-time", "--percent", "1", "--value", "300", "--again")
     drill.until_over("ReleaseReturned")
 
 

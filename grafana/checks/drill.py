@@ -52,7 +52,7 @@ class Drill:
             self.key = self.configs[0]["http"]["operator_key"]
             self.prometheus = Prometheus(self.http, self.folder)
             self.prometheus.wait_until_up()
-            self.event = self.wait(120, "the doors open", self.read_event)
+            self.event = self.wait(120, "the sale opens", self.read_event)
         except BaseException:
             self.end()
             raise
@@ -105,7 +105,7 @@ class Drill:
 
     def read_event(self):
         """Its id, once the crowd is let in."""
-        if self.has_doors and "Doors open" not in Path(self.words.name).read_text():
+        if self.has_doors and "On sale: admitting" not in Path(self.words.name).read_text():
             return None
         events = json.loads(self.ctl("events", "list", "--json", quiet=True) or "{}")
         rows = events.get("events", events) if isinstance(events, dict) else events

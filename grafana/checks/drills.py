@@ -20,7 +20,7 @@ SMALL = {"seats": 600, "visitors": 600, "seconds": 5}
 
 
 def majority_lost(drill):
-    """Two of three nodes are killed: GroupWithoutLeader, NodeDown, SellErrorsBurn*."""
+    """Kills two of three nodes: GroupWithoutLeader, NodeDown, SellErrorsBurn*."""
     drill.until("onsale:answers:rate5m", lambda rate: rate > 0.5)
     _, leader = drill.group()
     stays = 1 + leader % 3
@@ -40,7 +40,7 @@ def majority_lost(drill):
 
 
 def leader_alone(drill):
-    """Of three nodes both that follow are killed, and the leader stays: GroupWithoutLeader."""
+    """Kills both followers: GroupWithoutLeader."""
     drill.until("onsale:answers:rate5m", lambda rate: rate > 0.5)
     group, leader = drill.group()
     for node in sorted({1, 2, 3} - {leader}):
@@ -57,7 +57,7 @@ def leader_alone(drill):
 
 
 def node_cut_off(drill):
-    """The leader is cut off from the others and from nobody else: PeerSilent."""
+    """Partitions the leader from its peers, but not from clients: PeerSilent."""
     drill.until("onsale:answers:rate5m", lambda rate: rate > 0.5)
     group, leader = drill.group()
     other = 1 + leader % 3
@@ -69,7 +69,7 @@ def node_cut_off(drill):
     drill.ctl("nodes", "list", node=other)
     drill.ctl("groups", "list", node=other)
     drill.others()
-    shell(drill, f"grep -h 'a peer does not answer' {drill.data}/*.log | tail -4")
+    shell(drill, f"grep -h 'a peer is unreachable' {drill.data}/*.log | tail -4")
     drill.heal()
     drill.until_over("PeerSilent")
     drill.until("onsale_cluster_silent_peers", lambda silent: silent == 0)
@@ -77,7 +77,7 @@ def node_cut_off(drill):
 
 
 def rooms_shut(drill):
-    """A room awaits its beacon, another is paused, and of a third the sale is: RoomAwaitsBeacon, RoomLeftShut."""
+    """Withholds a beacon, pauses a waiting room and pauses a sale: RoomAwaitsBeacon, RoomLeftShut."""
     plan = str(GRAFANA.parent / "config" / "plans" / "theatre.json")
 
     def moment(seconds):
@@ -88,7 +88,8 @@ def rooms_shut(drill):
     for name, more in ("drawn", ["--beacon"]), ("paused", []), ("stopped", []):
         made = json.loads(drill.ctl("events", "create", "--name", name, "--plan", plan, "--json", quiet=True))
         event = str(made["event_id"])
-        drill.ctl("queue", "arm", event, "--lobby-at", moment(0), "--opens-at", moment(5), "--per-minute", "60", *more)
+        drill.ctl("queue", "enable", event, "--lobby-at", moment(0), "--opens-at", moment(5),
+                  "--per-minute", "60", *more)
         drill.visit(event, 500)
         events.append(event)
     drawn, paused, stopped = events
@@ -98,21 +99,21 @@ def rooms_shut(drill):
     drill.say(f"$ onsale ctl events pause {stopped}")
     drill.until_burns("RoomAwaitsBeacon")
     drill.show("onsale_queue_held_up_rooms > 0")
-    drill.ctl("events", "list", "--trouble")
+    drill.ctl("events", "list", "--problems")
     drill.ctl("queue", "beacon", drawn, "5e" * 32)
     drill.until_over("RoomAwaitsBeacon")
     drill.until(LET_IN, lambda rate: rate > 0)
     drill.until_burns("RoomLeftShut", seconds=720)
     drill.others()
-    drill.ctl("events", "list", "--trouble")
+    drill.ctl("events", "list", "--problems")
     drill.ctl("queue", "resume", paused)
     drill.ctl("events", "resume", stopped)
     drill.until_over("RoomLeftShut")
-    drill.ctl("events", "list", "--trouble")
+    drill.ctl("events", "list", "--problems")
 
 
 def alone_after_start(drill):
-    """All nodes are killed and one is started: NodeNotReady."""
+    """Kills all nodes and restarts only one: NodeNotReady."""
     for node in 1, 2, 3:
         drill.kill(node)
     drill.start(2)
@@ -127,7 +128,7 @@ def alone_after_start(drill):
 
 
 def slow_disk(drill):
-    """Each sync of two nodes takes long: FsyncSlow, SlowAnswersBurn*."""
+    """Delays fsyncs on two nodes by 400 ms: FsyncSlow, SlowAnswersBurn*."""
     drill.until("onsale:answers:rate5m", lambda rate: rate > 0.5)
     group, leader = drill.group()
     follower = 1 + leader % 3
@@ -140,13 +141,13 @@ def slow_disk(drill):
     drill.ctl("groups", "transfer", group, str(follower))
     drill.until('histogram_quantile(0.99, sum by (le) (rate(onsale_gateway_answer_seconds_bucket{entry=~"unary|session"}[15s])))',
                 lambda seconds: seconds < 0.25, 60)
-    drill.say("its leadership moved away, partners wait no longer, though one disk is still slow")
+    drill.say("latency recovered after the leadership transfer, although one disk is still slow")
     drill.slow_sync(leader, 0)
     drill.until_over("FsyncSlow", "SlowAnswersBurnFast", "SlowAnswersBurnSlow", seconds=600)
 
 
 def room_stalled(drill):
-    """A room whose ceiling is 0: QueueStalled."""
+    """Limits a waiting room's admission rate to 0: QueueStalled."""
     drill.until_burns("QueueStalled")
     drill.show("onsale_queue_stalled_rooms > 0")
     drill.ctl("queue", "show", drill.event)
@@ -156,7 +157,7 @@ def room_stalled(drill):
 
 
 def leadership_moves(drill):
-    """Leadership is handed round: LeadershipRestless."""
+    """Transfers leadership seven times: LeadershipRestless."""
     group, leader = drill.group()
     for turn in range(1, 8):
         to = 1 + (leader + turn) % 3
@@ -168,9 +169,9 @@ def leadership_moves(drill):
 
 
 def partners_silent(drill):
-    """Partners stop calling while visitors are let in: NothingSold."""
+    """Stops partner traffic while visitors are being admitted: NothingSold."""
     drill.until("sum(rate(onsale_sale_orders_placed_total[15s]))", lambda rate: rate > 1)
-    drill.say("the load stands still")
+    drill.say("the load is paused")
     os.kill(drill.demo.pid, signal.SIGSTOP)
     drill.until_burns("NothingSold", seconds=600)
     drill.show("sum by (state) (onsale_queue_visitors)")
@@ -184,9 +185,9 @@ def partners_silent(drill):
 
 
 def disk_filling(drill):
-    """Something else takes most of a disk at once: DiskFilling, DiskNearlyFull."""
+    """Fills most of a disk with another file: DiskFilling, DiskNearlyFull."""
     folder = drill.small_disk(2, 800)
-    drill.wait(60, "is ready", drill.is_ready)
+    drill.wait(60, "all nodes are ready", drill.is_ready)
     room = os.statvfs(folder)
     fill(drill, folder / "else", room.f_bavail * room.f_frsize - int(0.12 * room.f_blocks * room.f_frsize))
     drill.until_burns("DiskFilling", "DiskNearlyFull", seconds=420, node=2)
@@ -202,11 +203,11 @@ def disk_filling(drill):
 
 
 def disk_full(drill):
-    """A follower's disk has no byte left while much is sold: DiskFull."""
+    """Fills a follower's disk completely under load: DiskFull."""
     _, leader = drill.group()
     follower = 1 + leader % 3
     folder = drill.small_disk(follower, 800)
-    drill.wait(60, "is ready", drill.is_ready)
+    drill.wait(60, "all nodes are ready", drill.is_ready)
     room = os.statvfs(folder)
     fill(drill, folder / "else", room.f_blocks * room.f_frsize)
     drill.until_burns("DiskFull", seconds=400)
@@ -222,7 +223,7 @@ def disk_full(drill):
 
 
 def index_broken(drill):
-    """A file stands where the index wants its folder: IndexDown."""
+    """Replaces the index directory with a file: IndexDown."""
     drill.stop(2)
     shell(drill, f"rm -rf {drill.data}/node-2/index && touch {drill.data}/node-2/index")
     drill.start(2)
@@ -238,7 +239,7 @@ def index_broken(drill):
 
 
 def files_few(drill):
-    """A limit just above what is open: FilesRunningOut."""
+    """Lowers the file descriptor limit to just above current use: FilesRunningOut."""
     pid = drill.pid(2)
     shell(drill, f"ls /proc/{pid}/fd | wc -l; ss -tn state established | wc -l")
     before = resource.prlimit(pid, resource.RLIMIT_NOFILE)
@@ -253,7 +254,7 @@ def files_few(drill):
 
 
 def node_stopped(drill):
-    """A node's process is stopped for a while, as a machine that is paused: NodeDown."""
+    """Suspends the leader's process: NodeDown."""
     drill.until("onsale:answers:rate5m", lambda rate: rate > 0.5)
     _, leader = drill.group()
     drill.signal(leader, signal.SIGSTOP)
@@ -267,7 +268,7 @@ def node_stopped(drill):
 
 
 def queue_small(drill):
-    """A sale that takes ten calls at a time, and more callers than its queue has room for: CallsShed."""
+    """Sends a sale more calls than its command queue holds: CallsShed."""
     drill.until("onsale:answers:rate5m", lambda rate: rate > 0.5)
     _, leader = drill.group()
     for node in sorted({1, 2, 3} - {leader}) + [leader]:
@@ -289,8 +290,7 @@ def queue_small(drill):
 
 
 def releases_slow(drill):
-    """Each sync of two nodes takes 0.9 s, which time-outs and what a hold may take bear, while a room lets in ten a
-    second: OutflowBelowTarget."""
+    """Delays fsyncs on two nodes by 0.9 s while a waiting room admits ten visitors a second: OutflowBelowTarget."""
     drill.until('sum(onsale_queue_visitors{state="waiting"})', lambda waiting: waiting >= 5000)
     drill.ctl("queue", "set", drill.event, "--per-minute", "600", "--hold-ms", "5000")
     drill.until(LET_IN, lambda rate: rate > 5)
@@ -318,7 +318,7 @@ def releases_slow(drill):
 
 
 def follower_behind(drill):
-    """Each sync of a follower takes 20 s, and its time-outs bear that: ReplicaBehind, FsyncSlow."""
+    """Delays a follower's fsyncs by 20 s, with its timeouts raised: ReplicaBehind, FsyncSlow."""
     drill.until("onsale:answers:rate5m", lambda rate: rate > 0.5)
     group, leader = drill.group()
     follower = 1 + leader % 3
@@ -340,7 +340,7 @@ def follower_behind(drill):
 
 
 def actor_slow(drill):
-    """A follower is a build whose actor sleeps for each entry (--slow): ApplyLag."""
+    """Runs a follower on a build that sleeps for each entry (--slow): ApplyLag."""
     drill.until("onsale:answers:rate5m", lambda rate: rate > 0.5)
     group, leader = drill.group()
     follower = 1 + leader % 3
@@ -361,7 +361,7 @@ def actor_slow(drill):
 
 
 def index_held_up(drill):
-    """A thousand sales on a node whose index may write a hundred rows a second: IndexLag."""
+    """Rebuilds the index of 1,000 sales at 100 rows a second: IndexLag."""
     sold = 'sum(onsale_sale_seats{state="sold"})'
     drill.until(sold, lambda seats: seats > 85000, seconds=300)
     drill.hush()
@@ -384,7 +384,7 @@ def index_held_up(drill):
 
 
 def flat_out(drill):
-    """Nothing is wrong, and three nodes do all that they can: no alarm of replication burns."""
+    """Runs a healthy cluster at full load: no replication alert may fire."""
     quiet = "ApplyLag|PeerSilent|ReplicaBehind|GroupWithoutLeader|LeadershipRestless"
     drill.sleep(180)
     drill.show("sum(max_over_time(onsale:answers:rate5m[3m]))")
@@ -397,7 +397,7 @@ def flat_out(drill):
     drill.say(f"of {quiet}, evaluations: {seen or 'none'}")
     drill.others()
     if any("firing" in alarm for alarm in seen):
-        raise LookupError("an alarm burned though nothing was wrong")
+        raise LookupError("an alert fired on a healthy cluster")
 
 
 # By name: what is done, and the crowd it is done to.

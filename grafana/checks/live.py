@@ -47,7 +47,7 @@ class Sale:
                 except (tomllib.TOMLDecodeError, KeyError):
                     pass
             time.sleep(0.1)
-        raise TimeoutError("the demo starts no nodes: " + self.said())
+        raise TimeoutError("the demo did not start its nodes: " + self.said())
 
     def wait(self):
         """Until it has reported."""
@@ -58,7 +58,7 @@ class Sale:
             if self.process.poll() is not None:
                 break
             time.sleep(0.5)
-        raise TimeoutError("the demo comes to no end: " + self.said())
+        raise TimeoutError("the demo did not finish: " + self.said())
 
     def said(self):
         return Path(self.words.name).read_text()[-2000:]
@@ -109,11 +109,11 @@ class Prometheus:
             try:
                 with urllib.request.urlopen(link, timeout=10) as page:
                     if name not in page.read().decode():
-                        faults.append(f"{name}: its page {link} is another's")
+                        faults.append(f"{name}: the runbook {link} does not mention this alert")
             except (OSError, ValueError) as error:
-                faults.append(f"{name}: its page {link} cannot be read: {error}")
+                faults.append(f"{name}: cannot read the runbook {link}: {error}")
         if not sent:
-            faults.append("no alarm burns, not even Watchdog")
+            faults.append("no alert is firing, not even Watchdog")
         return faults
 
     def wait_until_up(self):
@@ -123,7 +123,7 @@ class Prometheus:
                 return self.ask("status/runtimeinfo")
             except OSError:
                 time.sleep(0.2)
-        raise TimeoutError("Prometheus does not start")
+        raise TimeoutError("Prometheus did not start within 30 s")
 
     def stop(self):
         self.process.terminate()
@@ -185,7 +185,7 @@ def is_number(value):
 
 def reason(expression):
     if expression.kind == "alert":
-        return "an alarm is silent while nothing is wrong; each part of it has data, and its tests have it fire"
+        return "the alert does not fire in a healthy sale; its operands have data, and its tests make it fire"
     for part, why in reasons.MAY_BE_EMPTY:
         if part in expression.text:
             return why

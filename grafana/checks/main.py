@@ -1,4 +1,4 @@
-"""The arguments, the sequence of checks, and what is told of them."""
+"""Checks the dashboards, alerts and runbooks, and runs every query against Prometheus during a three-minute sale."""
 
 import argparse
 import json
@@ -13,13 +13,13 @@ from .expressions import GRAFANA
 
 def arguments():
     parser = argparse.ArgumentParser(prog="grafana/check", description=__doc__)
-    parser.add_argument("--json", metavar="FILE", help="write the figures here")
-    parser.add_argument("--onsale", metavar="PROGRAM", help="the program; else the newest of target/")
-    parser.add_argument("--static", action="store_true", help="start no node and no Prometheus")
+    parser.add_argument("--json", metavar="FILE", help="write the summary to this file")
+    parser.add_argument("--onsale", metavar="PROGRAM", help="the onsale binary (default: the newest in target/)")
+    parser.add_argument("--static", action="store_true", help="run only the checks that need no node or Prometheus")
     parser.add_argument("--metrics", metavar="FILE", type=Path,
-                        help="what a node that leads a sale tells: boards and rules name these metrics, and all of them")
-    parser.add_argument("--complete", action="store_true", help="what is SKIPPED is a fault")
-    parser.add_argument("--draw", metavar="FOLDER", type=Path, help="draw the boards over the sale")
+                        help="compare dashboards and rules with this /metrics output of a node that leads a sale")
+    parser.add_argument("--complete", action="store_true", help="fail if any check is skipped")
+    parser.add_argument("--draw", metavar="DIRECTORY", type=Path, help="save a picture of each dashboard here")
     return parser.parse_args()
 
 
@@ -65,21 +65,21 @@ def main():
         "alarms_tested": 0,
         "series_per_node": None,
     }
-    failed = static.generated() + static.boards() + static.alarms()
+    failed = static.generated() + static.boards() + static.alarms() + static.cited_panels()
     skipped = []
     if schema.is_here():
         failed += schema.faults()
     else:
-        skipped.append("Grafana's schema: there is no Python package grafana-foundation-sdk")
+        skipped.append("Grafana's schema: install the Python package grafana-foundation-sdk")
     if shutil.which("promtool"):
         faults, hold = static.promtool()
         failed += faults
         figures["alarms_tested"] = len(alarms & hold)
     else:
-        skipped.append("rules and their tests: there is no promtool")
+        skipped.append("rules and their tests: install promtool")
     onsale = program(given.onsale)
     if onsale is None:
-        skipped.append("commands and metrics: there is no program; build it or give --onsale")
+        skipped.append("commands and metrics: build onsale or pass --onsale")
     else:
         failed += static.commands(help_of(onsale))
     if given.metrics:
@@ -87,11 +87,11 @@ def main():
     if given.static or onsale is None:
         pass
     elif not shutil.which("prometheus"):
-        skipped.append("expressions: there is no Prometheus")
+        skipped.append("expressions: install Prometheus")
     else:
         pictures = given.draw
         if pictures is not None and not draw.is_here():
-            skipped.append("pictures: there is no Python package matplotlib")
+            skipped.append("pictures: install the Python package matplotlib")
             pictures = None
         if pictures is not None:
             pictures.mkdir(parents=True, exist_ok=True)

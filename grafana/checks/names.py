@@ -30,13 +30,13 @@ def faults(text):
         for metric in expression.metrics():
             name = base(metric, kinds)
             if name not in known and base(name, dict.fromkeys(known, "histogram")) not in known:
-                wrong.append(f"{expression.where}: no node tells {metric}")
+                wrong.append(f"{expression.where}: no node exports {metric}")
             if expression.kind in ("panel", "annotation"):
                 on_board.add(name)
     for name in sorted(set(kinds) - on_board - set(reasons.ON_NO_BOARD)):
-        wrong.append(f"{name}: on no board, and no reason is given")
+        wrong.append(f"{name}: add it to a dashboard, or give a reason in checks/reasons.py")
     for name in sorted(set(reasons.ON_NO_BOARD) & on_board):
-        wrong.append(f"{name}: is on a board, so it needs no reason")
+        wrong.append(f"{name}: is on a dashboard, so remove it from checks/reasons.py")
     return wrong
 
 

@@ -22,7 +22,8 @@ class SecuredNode:
         config = folder / "secured.toml"
         config.write_text(
             f"[node]\ndata_dir = '{folder / 'secured'}'\nhttp_address = '{self.address}'\n"
-            f"peer_address = '{peers}'\npartner_address = '{partners}'\n[tls]\nfolder = '{self.certs / 'node-1'}'\n"
+            f"peer_address = '{peers}'\npartner_address = '{partners}'\n"
+            f"[tls]\ndirectory = '{self.certs / 'node-1'}'\n"
         )
         with (folder / "secured.log").open("w") as log:
             self.process = subprocess.Popen([onsale, "serve", "--config", config], stdout=log, stderr=log)

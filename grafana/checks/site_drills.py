@@ -9,32 +9,32 @@ from .drill import Drill
 
 
 def node_dead(drill: Drill) -> None:
-    """One of four nodes is killed, and the others repair the cluster: NodeGivenUp."""
+    """Kills one of four nodes and lets the cluster repair itself: NodeGivenUp."""
     for node in (1, 2, 3):
         drill.set(node, cluster__repair_after_s=10)
         drill.again(node)
     add_fourth(drill)
-    until_node(drill, 4, "carries", lambda node: node["groups"] > 0)
+    until_node(drill, 4, "has replicas", lambda node: node["groups"] > 0)
     drill.kill(4)
     drill.until_burns("NodeGivenUp", seconds=90)
-    until_node(drill, 4, "carries nothing", lambda node: node["groups"] == 0)
+    until_node(drill, 4, "has no replicas", lambda node: node["groups"] == 0)
     drill.ctl("nodes", "list")
     drill.ctl("audit", "search")
     drill.start(4)
     drill.until_over("NodeGivenUp")
-    until_node(drill, 4, "carries again", lambda node: node["groups"] > 0)
+    until_node(drill, 4, "has replicas again", lambda node: node["groups"] > 0)
 
 
 def site_lost(drill: Drill) -> None:
-    """All nodes but a standby are killed, and it takes over by force: StandbyBehind."""
+    """Kills every node except a standby, then forces a takeover: StandbyBehind."""
     # A demo that comes to its audit stops its nodes.
     drill.hush()
     add_fourth(drill)
     drill.ctl("nodes", "drain", "3")
-    until_node(drill, 3, "carries nothing", lambda node: node["groups"] == 0)
+    until_node(drill, 3, "has no replicas", lambda node: node["groups"] == 0)
     drill.set(3, node__site='"east"')
     drill.again(3)
-    drill.wait(60, "node 3 stands by", lambda: drill.ctl("standby", "add", "3", node=1))
+    drill.wait(60, "node 3 is a standby", lambda: drill.ctl("standby", "add", "3", node=1))
     drill.sleep(20)
     drill.until("onsale_cluster_standby_lag_seconds", lambda lag: lag < 10)
     for node in (1, 2, 4):

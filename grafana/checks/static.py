@@ -32,21 +32,22 @@ def boards():
     uids = set()
     for file, board in expressions.boards():
         if board["uid"] in uids:
-            faults.append(f"{file}: uid {board['uid']} is another board's")
+            faults.append(f"{file}: uid {board['uid']} is used by another dashboard")
         uids.add(board["uid"])
         bottom = max(panel["gridPos"]["y"] + panel["gridPos"]["h"] for panel in board["panels"])
         if board["uid"] == NIGHT and bottom > SCREEN:
-            faults.append(f"{file}: is {bottom} rows high, and a screen has {SCREEN}")
+            faults.append(f"{file}: is {bottom} rows high, but a screen fits {SCREEN}")
     for file, panel in expressions.panels():
         where = f"{file}: {panel['title']}"
         if not panel["title"].endswith("?"):
-            faults.append(f"{where}: asks no question")
-        if not panel["description"].startswith("Good: "):
-            faults.append(f"{where}: does not say what good looks like")
-        if len(panel["fieldConfig"]["defaults"]["thresholds"]["steps"]) < 2 and "No limit: " not in panel["description"]:
+            faults.append(f"{where}: the title is not a question")
+        if not panel["description"].startswith("Healthy: "):
+            faults.append(f"{where}: the description does not say what is healthy")
+        steps = panel["fieldConfig"]["defaults"]["thresholds"]["steps"]
+        if len(steps) < 2 and "No threshold: " not in panel["description"]:
             faults.append(f"{where}: has no thresholds and does not say why")
-        if not panel["links"] and "No page: " not in panel["description"]:
-            faults.append(f"{where}: links no page and does not say why")
+        if not panel["links"] and "No runbook: " not in panel["description"]:
+            faults.append(f"{where}: has no runbook link and does not say why")
         for link in panel["links"]:
             page = link["url"].rpartition("/")[2]
             if not (RUNBOOKS / page).is_file():
@@ -64,24 +65,35 @@ def alarms():
         page = RUNBOOKS / rule.runbook.rpartition("/")[2]
         linked.add(page.name)
         if rule.runbook != f"{SERVED}/{page.name}" or not page.is_file():
-            faults.append(f"{rule.name}: no runbook {rule.runbook}: it is to be {SERVED}/PAGE.md")
+            faults.append(f"{rule.name}: no runbook {rule.runbook}: expected {SERVED}/PAGE.md")
         elif rule.name not in page.read_text():
             faults.append(f"{page.name} does not name {rule.name}")
         if rule.severity not in ("page", "ticket", "none"):
-            faults.append(f"{rule.name}: severity {rule.severity!r}")
+            faults.append(f"{rule.name}: invalid severity {rule.severity!r}")
         if rule.name not in fires:
-            faults.append(f"{rule.name}: no test has it fire")
+            faults.append(f"{rule.name}: no test expects it to fire")
         if rule.name not in silent:
-            faults.append(f"{rule.name}: no test has it silent")
+            faults.append(f"{rule.name}: no test expects it not to fire")
     pages = {page.name: page.read_text() for page in RUNBOOKS.glob("*.md")}
     index = pages.pop(INDEX)
-    faults += [f"{page}: no alarm links it" for page in sorted(set(pages) - linked)]
+    faults += [f"{page}: no alert links to it" for page in sorted(set(pages) - linked)]
     for page, text in sorted(pages.items()):
         if f"]({INDEX})" not in text:
             faults.append(f"{page}: does not link {INDEX}, which says how to reach the cluster")
         if f"]({page})" not in index:
             faults.append(f"{INDEX}: does not link {page}")
     return faults
+
+
+def cited_panels() -> list[str]:
+    """Reports the panels that runbooks cite as *Dashboard > Title?* and that do not exist."""
+    known = {f"{board['title']} > {panel['title']}" for _, board in expressions.boards() for panel in board["panels"]}
+    return [
+        f"{page.name}: unknown panel {cited}"
+        for page in sorted(RUNBOOKS.glob("*.md"))
+        for cited in re.findall(r"\*([\w -]+ > [^*]+)\*", " ".join(page.read_text().split()))
+        if cited not in known
+    ]
 
 
 def commands(help_of):
@@ -93,11 +105,11 @@ def commands(help_of):
             words = takewhile(re.compile(r"[a-z][a-z-]*$").match, text.split()[1:])
             said = help_of(list(words))
             if said is None:
-                faults.append(f"{page.name}: no command {text}")
+                faults.append(f"{page.name}: unknown command {text}")
                 continue
             for option in re.findall(r"--[a-z-]+", text):
                 if option not in said:
-                    faults.append(f"{page.name}: {text}: no option {option}")
+                    faults.append(f"{page.name}: {text}: unknown option {option}")
     return faults
 
 

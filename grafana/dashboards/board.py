@@ -32,9 +32,9 @@ class Why(str):
 
 
 # Of most panels without thresholds.
-FOLLOWS = Why("it goes up and down with the sale")
+FOLLOWS = Why("it varies with demand")
 # Of most panels without a page.
-NO_ALARM = Why("no alarm hangs on it")
+NO_ALARM = Why("no alert uses this panel")
 
 
 def panel(title, good, targets, unit="short", steps=NONE, runbook=None, kind="timeseries",
@@ -42,13 +42,13 @@ def panel(title, good, targets, unit="short", steps=NONE, runbook=None, kind="ti
     """`targets`: pairs of an expression and a legend. `good`: what good looks like. `steps` and `runbook` may
     each be the reason why there is none: `grafana/check` wants one or the other."""
     if not title.endswith("?"):
-        raise ValueError(f"{title}: a title asks a question")
-    told = [f"Good: {good}"]
+        raise ValueError(f"{title}: the title must be a question")
+    told = [f"Healthy: {good}"]
     if isinstance(steps, Why):
-        told.append(f"No limit: {steps}.")
+        told.append(f"No threshold: {steps}.")
         steps = NONE
     if isinstance(runbook, Why):
-        told.append(f"No page: {runbook}.")
+        told.append(f"No runbook: {runbook}.")
         runbook = None
     defaults = {
         "unit": unit,
@@ -166,9 +166,9 @@ ANNOTATIONS = [
                "{{instance}} leads group {{group}}"),
     # However long it was away: what was told before its start says nothing of it.
     annotation("Node starts", "(time() - process_start_time_seconds{job=\"onsale\"}) < 60", "blue",
-               "{{instance}} was started anew"),
+               "{{instance}} started"),
     # One that this node has not run in the last quarter of an hour: a restart of the same is no deploy.
-    annotation("Another version runs",
+    annotation("Version changes",
                "onsale_build_info unless on (instance, version) max_over_time(onsale_build_info[15m] offset 1m)",
                "purple", "{{instance}} runs {{version}}"),
     # Counted by the leader that saw the sale before and after, so that a failover opens nothing.
@@ -196,7 +196,7 @@ def query_variable(name, label, query):
 # A board has those that its expressions name. An event's class is its size: `observe::Size` has the limits.
 VARIABLES = [
     query_variable("node", "Node", "label_values(onsale_node_ready, instance)"),
-    query_variable("size", "Event class", "label_values(onsale_sale_led, size)"),
+    query_variable("size", "Event size", "label_values(onsale_sale_led, size)"),
     query_variable("channel", "Channel", "label_values(onsale_sale_channel_seats, channel)"),
 ]
 # Another board keeps the one that was chosen. At first it is that of `provisioning/datasources`, or else the default one.

@@ -1,7 +1,5 @@
 #!/usr/bin/env python3
-"""Writes the boards beside this file. `--check` writes nothing and says which are not what they would be.
-
-A board is edited here, in `boards/`, and never in its JSON."""
+"""Generates the dashboards' JSON from `boards/`. `--check` only reports the files that are out of date."""
 
 import json
 import sys
@@ -25,7 +23,7 @@ def main():
         elif not file.is_file() or file.read_text() != text:
             stale.append(file.name)
     if stale:
-        sys.exit("not what grafana/dashboards/generate.py writes: " + ", ".join(stale))
+        sys.exit("out of date (run grafana/dashboards/generate.py): " + ", ".join(stale))
 
 
 if __name__ == "__main__":

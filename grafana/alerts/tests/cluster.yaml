@@ -76,7 +76,7 @@ tests:
               severity: page
               group: "3"
             exp_annotations:
-              summary: "Nobody leads group 3: its sales stand still"
+              summary: "Group 3 has no leader, so its sales have stopped"
               runbook_url: /user/group-without-leader.md
   - name: "GroupWithoutLeader: leadership moves"
     interval: 15s
@@ -104,7 +104,7 @@ tests:
               severity: ticket
               group: "3"
             exp_annotations:
-              summary: "Leadership of group 3 moves again and again"
+              summary: "The leader of group 3 keeps changing"
               runbook_url: /user/leadership-restless.md
   - name: "LeadershipRestless: one failover"
     interval: 15s
@@ -134,7 +134,7 @@ tests:
               instance: "n1"
               job: "onsale"
             exp_annotations:
-              summary: "n1 is behind in applying group 3"
+              summary: "n1 is slow to apply committed entries of group 3"
               runbook_url: /user/apply-lag.md
   - name: "ApplyLag: ten do"
     interval: 15s
@@ -166,7 +166,7 @@ tests:
               instance: "n1"
               job: "onsale"
             exp_annotations:
-              summary: "n1 is behind in applying group 3"
+              summary: "n1 is slow to apply committed entries of group 3"
               runbook_url: /user/apply-lag.md
   - name: "ApplyLag: a sale has a batch before it"
     interval: 15s
@@ -224,7 +224,7 @@ tests:
           - exp_labels:
               severity: page
             exp_annotations:
-              summary: "A node runs on another folder than the cluster counts on: lost, or not mounted"
+              summary: "A node's data directory is lost or not mounted"
               runbook_url: /user/folder-lost.md
       - eval_time: 7m
         alertname: FolderLost
@@ -249,7 +249,7 @@ tests:
               instance: "n1"
               job: "onsale"
             exp_annotations:
-              summary: "n1 does not hear other nodes of the cluster that are up"
+              summary: "n1 cannot reach peers that are up"
               runbook_url: /user/peer-silent.md
   - name: "NodeGivenUp: from when a node is absent until it is back"
     interval: 15s
@@ -263,7 +263,7 @@ tests:
           - exp_labels:
               severity: ticket
             exp_annotations:
-              summary: "The cluster does without a node that was silent for too long"
+              summary: "A node was unreachable for too long and is marked absent"
               runbook_url: /user/node-given-up.md
       - eval_time: 3m
         alertname: NodeGivenUp
@@ -307,7 +307,7 @@ tests:
               instance: "n4"
               job: "onsale"
             exp_annotations:
-              summary: "The standby n4 is behind: a forced takeover would lose that much"
+              summary: "Standby n4 is over 30 seconds behind: a forced takeover could lose orders"
               runbook_url: /user/standby-behind.md
   - name: "PeerSilent: a node is down, which has its own alarm"
     interval: 15s
@@ -335,5 +335,5 @@ tests:
               severity: page
               group: "3"
             exp_annotations:
-              summary: "Nobody leads group 3: its sales stand still"
+              summary: "Group 3 has no leader, so its sales have stopped"
               runbook_url: /user/group-without-leader.md

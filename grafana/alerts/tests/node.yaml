@@ -12,7 +12,7 @@ tests:
           - exp_labels:
               severity: none
             exp_annotations:
-              summary: "Alarms are looked at: this one burns always, and its silence is the alarm"
+              summary: "This alert always fires. If it stops, alerting is broken"
               runbook_url: /user/watchdog.md
   - name: "NodesUnknown: the job has another name"
     interval: 15s
@@ -27,7 +27,7 @@ tests:
               severity: page
               job: "onsale"
             exp_annotations:
-              summary: "Prometheus knows no node of the job onsale, so most alarms are blind"
+              summary: "Prometheus has no targets in the job onsale, so most alerts cannot fire"
               runbook_url: /user/nodes-unknown.md
   - name: "NodesUnknown: all nodes are down, which NodeDown says"
     interval: 15s
@@ -52,7 +52,7 @@ tests:
               instance: "n1"
               job: "onsale"
             exp_annotations:
-              summary: "n1 is scraped less often than every 15 seconds: alarms of one minute are blind"
+              summary: "n1 is scraped too rarely for alerts with one-minute windows"
               runbook_url: /user/scrapes-rare.md
   - name: "ScrapesRare: every 15 seconds, and the node is new"
     interval: 15s
@@ -80,7 +80,7 @@ tests:
               instance: "n1"
               job: "onsale"
             exp_annotations:
-              summary: "n1 does not answer"
+              summary: "n1 is down or unreachable"
               runbook_url: /user/node-down.md
   - name: "NodeDown: a scrape is missed"
     interval: 15s
@@ -114,7 +114,7 @@ tests:
               instance: "n1"
               job: "onsale"
             exp_annotations:
-              summary: "n1 is up and not ready"
+              summary: "n1 is running but not ready"
               runbook_url: /user/node-not-ready.md
   - name: "NodeNotReady: it has just started"
     interval: 15s
@@ -144,7 +144,7 @@ tests:
               severity: ticket
               instance: "n1"
             exp_annotations:
-              summary: "One of 100 syncs of the log on n1 takes over 50 ms, or each takes seconds"
+              summary: "Log fsyncs on n1 are slow: p99 is over 50 ms, or writes stall for over a second"
               runbook_url: /user/fsync-slow.md
   - name: "FsyncSlow: each takes 20 s, and few end"
     interval: 5s
@@ -163,7 +163,7 @@ tests:
               severity: ticket
               instance: "n1"
             exp_annotations:
-              summary: "One of 100 syncs of the log on n1 takes over 50 ms, or each takes seconds"
+              summary: "Log fsyncs on n1 are slow: p99 is over 50 ms, or writes stall for over a second"
               runbook_url: /user/fsync-slow.md
   - name: "FsyncSlow: one took two seconds, once"
     interval: 5s
@@ -211,7 +211,7 @@ tests:
               instance: "n1"
               job: "onsale"
             exp_annotations:
-              summary: "The disk of n1 fills up"
+              summary: "The disk of n1 is filling up"
               runbook_url: /user/disk-filling.md
   - name: "DiskFilling: full in an hour at this rate"
     interval: 15s
@@ -229,7 +229,7 @@ tests:
               instance: "n1"
               job: "onsale"
             exp_annotations:
-              summary: "The disk of n1 fills up"
+              summary: "The disk of n1 is filling up"
               runbook_url: /user/disk-filling.md
   - name: "DiskFilling: most is free, whatever it loses"
     interval: 15s
@@ -269,7 +269,7 @@ tests:
               instance: "n1"
               job: "onsale"
             exp_annotations:
-              summary: "The disk of n1 has under 5 of 100 bytes free, or is full within half an hour"
+              summary: "The disk of n1 has under 5% free or will be full within 30 minutes"
               runbook_url: /user/disk-filling.md
   - name: "DiskNearlyFull: a fifth is free, and gone in half an hour"
     interval: 15s
@@ -287,7 +287,7 @@ tests:
               instance: "n1"
               job: "onsale"
             exp_annotations:
-              summary: "The disk of n1 has under 5 of 100 bytes free, or is full within half an hour"
+              summary: "The disk of n1 has under 5% free or will be full within 30 minutes"
               runbook_url: /user/disk-filling.md
   - name: "DiskNearlyFull: a fifth is free, and gone in hours"
     interval: 15s
@@ -325,7 +325,7 @@ tests:
               instance: "n1"
               job: "onsale"
             exp_annotations:
-              summary: "The disk of n1 has no room for the log: it appends no sale"
+              summary: "The disk of n1 is full, so the node cannot record sales"
               runbook_url: /user/disk-full.md
   - name: "DiskFull: there is room"
     interval: 15s
@@ -350,7 +350,7 @@ tests:
               instance: "n1"
               job: "onsale"
             exp_annotations:
-              summary: "The backup lacks what n1 has sold of late"
+              summary: "The backup from n1 is over 20 seconds behind"
               runbook_url: /user/backup-behind.md
   - name: "BackupBehind: one write was slow"
     interval: 15s
@@ -373,7 +373,7 @@ tests:
           - exp_labels:
               severity: ticket
             exp_annotations:
-              summary: "No drill has restored the backup for two days"
+              summary: "No restore drill has succeeded for two days"
               runbook_url: /user/backup-undrilled.md
   - name: "BackupUndrilled: there is no backup"
     interval: 15s
@@ -399,7 +399,7 @@ tests:
           - exp_labels:
               severity: ticket
             exp_annotations:
-              summary: "Expired objects of the backup cannot be deleted"
+              summary: "Expired backup objects cannot be deleted"
               runbook_url: /user/backup-not-pruned.md
   - name: "IndexLag: a million changes behind"
     interval: 15s
@@ -462,7 +462,7 @@ tests:
               instance: "n1"
               job: "onsale"
             exp_annotations:
-              summary: "The index of n1 cannot be used"
+              summary: "The search index of n1 is unavailable"
               runbook_url: /user/index-down.md
   - name: "IndexDown: it does"
     interval: 15s
@@ -520,7 +520,7 @@ tests:
               instance: "n1"
               job: "onsale"
             exp_annotations:
-              summary: "n1 does not look at its sales any more: alarms about them are blind"
+              summary: "n1 has stopped collecting sale metrics, so alerts on them cannot fire"
               runbook_url: /user/figures-stand-still.md
   - name: "FiguresStandStill: 50,000 sales and no round in ten minutes"
     interval: 15s
@@ -540,7 +540,7 @@ tests:
               instance: "n1"
               job: "onsale"
             exp_annotations:
-              summary: "n1 does not look at its sales any more: alarms about them are blind"
+              summary: "n1 has stopped collecting sale metrics, so alerts on them cannot fire"
               runbook_url: /user/figures-stand-still.md
   - name: "FiguresStandStill: 50,000 sales, and a round takes two minutes"
     interval: 15s
@@ -595,7 +595,7 @@ tests:
               instance: "n1"
               certificate: "peer"
             exp_annotations:
-              summary: "The peer certificate of n1 ends in 10d 0h 0m 0s"
+              summary: "The peer certificate of n1 expires in 10d 0h 0m 0s"
               runbook_url: /user/certificate-ends.md
   - name: "CertificateEnds: a month is left"
     interval: 15s
@@ -620,7 +620,7 @@ tests:
               instance: "n1"
               job: "onsale"
             exp_annotations:
-              summary: "n1 cannot use the certificates in its folder and goes on with older ones"
+              summary: "n1 cannot load its new certificates and is still using the old ones"
               runbook_url: /user/certificate-ends.md
   - name: "CertificatesUnusable: one was copied before the other"
     interval: 15s

@@ -17,7 +17,7 @@ tests:
               instance: "n1"
               job: "onsale"
             exp_annotations:
-              summary: "A waiting room on n1 lets nobody in, though visitors wait and seats are free"
+              summary: "A waiting room on n1 admits nobody, although visitors are waiting and seats are available"
               runbook_url: /user/queue-stalled.md
   - name: "QueueStalled: for one look only"
     interval: 15s
@@ -43,7 +43,7 @@ tests:
               instance: "n1"
               job: "onsale"
             exp_annotations:
-              summary: "A waiting room on n1 is past its opening and awaits its beacon"
+              summary: "A waiting room on n1 is past its opening time and still needs its beacon value"
               runbook_url: /user/room-held-up.md
   - name: "RoomAwaitsBeacon: the beacon came within the minute"
     interval: 15s
@@ -77,7 +77,7 @@ tests:
               severity: page
               instance: "n1"
             exp_annotations:
-              summary: "A waiting room on n1, or its sale, has been paused or not opened for ten minutes past its opening"
+              summary: "A waiting room on n1 or its sale has been paused or unopened for ten minutes while visitors wait"
               runbook_url: /user/room-held-up.md
   - name: "RoomLeftShut: a pause of five minutes"
     interval: 15s
@@ -113,7 +113,7 @@ tests:
               severity: ticket
               size: "small"
             exp_annotations:
-              summary: "Waiting rooms let in less than half of what they aim at (small events)"
+              summary: "Waiting rooms admit visitors at less than half of the target rate (small events)"
               runbook_url: /user/outflow-below-target.md
   - name: "OutflowBelowTarget: nine a second of ten"
     interval: 15s

@@ -17,7 +17,7 @@ tests:
               instance: "n1"
               job: "onsale"
             exp_annotations:
-              summary: "n1 leads a sale with more seats given out than there are"
+              summary: "n1 leads a sale that is oversold"
               runbook_url: /user/seats-oversold.md
   - name: "SeatsOversold: none"
     interval: 15s
@@ -67,7 +67,7 @@ tests:
               instance: "n1"
               job: "onsale"
             exp_annotations:
-              summary: "n1 leads sales that have answered nothing for a minute"
+              summary: "n1 leads sales that have not responded for a minute"
               runbook_url: /user/sale-silent.md
   - name: "SaleSilent: for a moment only"
     interval: 15s
@@ -97,7 +97,7 @@ tests:
               severity: page
               size: "middle"
             exp_annotations:
-              summary: "Seats are free and visitors are at the desk, and nobody has bought for five minutes (middle events)"
+              summary: "No orders for five minutes, although visitors are admitted and seats are available (middle events)"
               runbook_url: /user/nothing-sold.md
   - name: "NothingSold: a sale that sells"
     interval: 15s
@@ -173,7 +173,7 @@ tests:
               instance: "n1"
               job: "onsale"
             exp_annotations:
-              summary: "An actor of n1 has ended by a fault of its own"
+              summary: "An actor on n1 has crashed"
               runbook_url: /user/actor-failed.md
   - name: "ActorFailed: one failed an hour ago"
     interval: 15s
@@ -198,7 +198,7 @@ tests:
           - exp_labels:
               severity: ticket
             exp_annotations:
-              summary: "More than 5 of 100 calls are told that the node is busy"
+              summary: "More than 5% of calls return BUSY"
               runbook_url: /user/calls-shed.md
   - name: "CallsShed: one call in a hundred is"
     interval: 15s
@@ -229,7 +229,7 @@ tests:
               instance: n1
               job: onsale
             exp_annotations:
-              summary: "n1 sheds calls, because its checkouts suffer"
+              summary: "n1 is shedding load because checkouts are slow or refused"
               runbook_url: /user/shedding.md
   - name: "ShedByHand: for half a minute, then for good"
     interval: 15s
@@ -246,7 +246,7 @@ tests:
           - exp_labels:
               severity: ticket
             exp_annotations:
-              summary: "An operator has the cluster shed calls"
+              summary: "An operator has turned on load shedding"
               runbook_url: /user/shedding.md
   - name: "BreakerOpen: a hiccup, then an outage"
     interval: 15s
@@ -264,7 +264,7 @@ tests:
               severity: ticket
               kind: payment
             exp_annotations:
-              summary: "Calls to a payment service are put off"
+              summary: "A circuit breaker of kind payment is open, so calls are deferred"
               runbook_url: /user/breaker-open.md
   - name: "ReleaseReturned: none, then one"
     interval: 15s
@@ -281,7 +281,7 @@ tests:
           - exp_labels:
               severity: ticket
             exp_annotations:
-              summary: "A released behaviour was switched off, because its buyers fared worse"
+              summary: "A feature flag was rolled back because its buyers had more failed or slow calls"
               runbook_url: /user/release-returned.md
   - name: "MoneyUnmatched: a cent was missing"
     interval: 15s
@@ -295,7 +295,7 @@ tests:
           - exp_labels:
               severity: ticket
             exp_annotations:
-              summary: "1 orders have money that fits them in no way: somebody has to look"
+              summary: "1 orders have unmatched payments that need review"
               runbook_url: /user/money-unmatched.md
   - name: "RefundsStuck: a provider that does not answer"
     interval: 15s
@@ -312,7 +312,7 @@ tests:
           - exp_labels:
               severity: ticket
             exp_annotations:
-              summary: "Money of 3 orders has not gone back for ten minutes"
+              summary: "Refunds have been pending for ten minutes (3 orders)"
               runbook_url: /user/money-unmatched.md
   - name: "MoneyUnmatched: refunds are no such money"
     interval: 15s
@@ -337,7 +337,7 @@ tests:
           - exp_labels:
               severity: ticket
             exp_annotations:
-              summary: "The books miss zero by 3 minor units"
+              summary: "The ledger is unbalanced by 3 minor units"
               runbook_url: /user/books-uneven.md
       - eval_time: 15m
         alertname: BooksUneven
@@ -354,7 +354,7 @@ tests:
           - exp_labels:
               severity: ticket
             exp_annotations:
-              summary: "3 unusual orders wait for somebody to look at them"
+              summary: "3 unusual orders need review"
               runbook_url: /user/office-waits.md
       - eval_time: 15m
         alertname: UnusualOrders
@@ -388,7 +388,7 @@ tests:
           - exp_labels:
               severity: ticket
             exp_annotations:
-              summary: "3 webhooks or notices were refused by their receiver"
+              summary: "3 webhooks or notifications were rejected by their destination"
               runbook_url: /user/office-waits.md
       - eval_time: 15m
         alertname: LettersRefused
@@ -405,7 +405,7 @@ tests:
           - exp_labels:
               severity: ticket
             exp_annotations:
-              summary: "A webhook or notice has waited for 4000 seconds"
+              summary: "A webhook or notification has been undelivered for 4000 seconds"
               runbook_url: /user/office-waits.md
       - eval_time: 15m
         alertname: PostBehind

@@ -18,7 +18,7 @@ tests:
               severity: page
               command: "confirm"
             exp_annotations:
-              summary: "Calls to confirm fail, 14 times as often as the objective allows"
+              summary: "Calls to confirm are failing at 14 times the rate that the SLO allows"
               runbook_url: /user/sell-errors-burn.md
   - name: "SellErrorsBurnFast: one call in a thousand does"
     interval: 15s
@@ -68,7 +68,7 @@ tests:
               severity: ticket
               command: "confirm"
             exp_annotations:
-              summary: "Calls to confirm fail, 6 times as often as the objective allows"
+              summary: "Calls to confirm are failing at 6 times the rate that the SLO allows"
               runbook_url: /user/sell-errors-burn.md
   - name: "SellErrorsBurnSlow: one call in five hundred is"
     interval: 15s
@@ -109,7 +109,7 @@ tests:
               severity: page
               command: "confirm"
             exp_annotations:
-              summary: "More than 14 of 100 answers to confirm take over 250 ms"
+              summary: "More than 14% of confirm calls take over 250 ms"
               runbook_url: /user/slow-answers-burn.md
   - name: "SlowAnswersBurnFast: one answer in fifty is slow"
     interval: 15s
@@ -141,7 +141,7 @@ tests:
               severity: ticket
               command: "confirm"
             exp_annotations:
-              summary: "More than 6 of 100 answers to confirm take over 250 ms"
+              summary: "More than 6% of confirm calls take over 250 ms"
               runbook_url: /user/slow-answers-burn.md
   - name: "SlowAnswersBurnSlow: one answer in fifty is slow"
     interval: 15s
@@ -175,7 +175,7 @@ tests:
               severity: page
               command: "confirm"
             exp_annotations:
-              summary: "Calls to confirm fail, 14 times as often as the objective allows"
+              summary: "Calls to confirm are failing at 14 times the rate that the SLO allows"
               runbook_url: /user/sell-errors-burn.md
   - name: "SellErrorsBurnFast: holds fail and nobody confirms"
     interval: 15s
@@ -196,7 +196,7 @@ tests:
               severity: page
               command: "hold"
             exp_annotations:
-              summary: "Calls to hold fail, 14 times as often as the objective allows"
+              summary: "Calls to hold are failing at 14 times the rate that the SLO allows"
               runbook_url: /user/sell-errors-burn.md
   - name: "SlowAnswersBurnFast: other calls are slow, holds and checkouts are not"
     interval: 15s

@@ -1,4 +1,4 @@
-# Grafana reads this at start: the boards of this repository, from where they are mounted.
+# Loads the Onsale dashboards from this path when Grafana starts.
 apiVersion: 1
 providers:
   - name: onsale

@@ -1,4 +1,4 @@
-# Grafana reads this at start: the Prometheus that scrapes `/metrics` of each node's HTTP address.
+# The Prometheus server that scrapes the nodes. Set the URL to one that Grafana can reach.
 apiVersion: 1
 datasources:
   - name: Prometheus
