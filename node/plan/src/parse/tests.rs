@@ -185,7 +185,7 @@ fn unknown_fields_are_warned_about_and_left_out() {
     let odd = SEAT.replacen('{', r#"{"price":{"a":[1,2.5,"x",null,true]},"#, 1);
     let (plan, warnings) = parse(with_seat(&odd).as_bytes(), 10).expect("a plan");
     assert_eq!(plan.seats().count(), 1);
-    let expected = "zones[0].rows[0].seats[0]: unknown field \"price\" is left out";
+    let expected = "zones[0].rows[0].seats[0]: unknown field \"price\" is ignored";
     assert_eq!(warnings.listed, [expected]);
 
     let many = [odd.as_str(); 100].join(",");
