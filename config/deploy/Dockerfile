@@ -24,6 +24,7 @@ LABEL org.opencontainers.image.title="Onsale" \
       org.opencontainers.image.description="A replicated on-sale engine for tickets" \
       org.opencontainers.image.licenses="Apache-2.0"
 COPY --from=program /onsale /usr/bin/onsale
+COPY LICENSE /usr/share/doc/onsale/LICENSE
 COPY --from=data --chown=65532:65532 /empty/onsale /var/lib/onsale
 USER 65532:65532
 WORKDIR /var/lib/onsale
