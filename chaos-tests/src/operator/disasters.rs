@@ -1,4 +1,5 @@
-//! The routines that may lose the last seconds, from `backup.md`, `membership.md` and `sites.md` in `config/`.
+//! The routines that may lose the last seconds, from `backup-and-restore.md`, `restore-point.md`, `membership.md`
+//! and `standby-site.md` in `docs/how-to/`.
 //!
 //! Each one establishes the time before which everything must survive, and then kills the nodes in a rush.
 

@@ -1,5 +1,5 @@
-//! The routines that must lose nothing, from `membership.md`, `sites.md`, `moves.md`, `privacy.md`, `shedding.md` and
-//! `upgrade.md` in `config/`.
+//! The routines that must lose nothing, from `membership.md`, `standby-site.md`, `move-events.md`, `personal-data.md`,
+//! `load-shedding.md` and `upgrade.md` in `docs/how-to/`.
 
 use anyhow::{Context as _, Result, ensure};
 use rand::RngExt as _;
