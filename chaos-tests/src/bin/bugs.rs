@@ -41,33 +41,34 @@ mod hunt {
     use clap::Parser;
     use serde_json::json;
 
-    /// Deliberate bugs, and how many seeds it takes to find each.
+    /// Enable each deliberate bug in turn, and count the seeds needed to detect it.
     #[derive(Parser)]
     struct Args {
-        /// How often each bug of the domain is looked for, every time from other seeds.
+        /// Number of searches for each domain bug, each with different seeds.
         #[arg(long, default_value_t = 9)]
         rounds: u64,
-        /// As above, for bugs that whole clusters are needed for.
+        /// Number of searches for each bug that needs a simulated cluster.
         #[arg(long, default_value_t = 3)]
         cluster_rounds: u64,
-        /// Seeds after which a round gives up.
+        /// Maximum number of seeds in one search.
         #[arg(long, default_value_t = 200)]
         seeds_max: u64,
-        /// Only bugs with this in their name.
+        /// Search only for bugs whose name contains this text.
         #[arg(long)]
         only: Option<String>,
-        /// Hunts at once; as many as there are processors unless said.
+        /// Number of parallel searches. Defaults to the number of CPUs.
         #[arg(long)]
         jobs: Option<usize>,
-        /// Where to write the report.
+        /// Write the report to this file as JSON.
         #[arg(long)]
         json: Option<PathBuf>,
-        /// Runs one seed of a whole cluster with this bug and says what is wrong.
+        /// Simulate one cluster with this bug enabled, and print any violation.
         #[arg(long, requires = "seed", value_name = "NAME")]
         hunt: Option<String>,
+        /// Seed for --hunt.
         #[arg(long)]
         seed: Option<u64>,
-        /// Where the trace of the one seed goes.
+        /// Write the trace of --hunt to this file.
         #[arg(long, requires = "hunt")]
         trace: Option<PathBuf>,
     }

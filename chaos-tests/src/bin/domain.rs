@@ -12,19 +12,19 @@ use chaos_tests::layer1::shrink::{describe, shrink};
 use clap::Parser;
 use serde_json::json;
 
-/// The pure domain by seed: replicas of one log beside a naive reference.
+/// Simulate replicas of one sale under faults, and compare them with a reference model.
 #[derive(Parser)]
 struct Args {
-    /// One seed.
+    /// Run only this seed.
     #[arg(long, conflicts_with = "seeds")]
     seed: Option<u64>,
-    /// Seeds from A up to B, B not included.
+    /// Run the seeds in the range A..B, which excludes B.
     #[arg(long, value_parser = range, default_value = "0..1000")]
     seeds: Range<u64>,
-    /// Commands a seed.
+    /// Number of commands per seed.
     #[arg(long, default_value_t = 2_000)]
     commands: usize,
-    /// Where to write the report.
+    /// Write the report to this file as JSON.
     #[arg(long)]
     json: Option<PathBuf>,
 }

@@ -10,28 +10,28 @@ use chaos_tests::fuzz::{TARGETS, Target, target};
 use clap::Parser;
 use serde_json::json;
 
-/// Feeds whatever comes from outside or off a disk with anything at all.
+/// Fuzz the parsers of requests, files and stored data, without coverage guidance.
 #[derive(Parser)]
 struct Args {
-    /// Only this one; all in turn without it.
+    /// Run only this target. Defaults to all targets.
     #[arg(long, value_parser = named)]
     target: Option<&'static str>,
-    /// Names them and ends.
+    /// List the targets and exit.
     #[arg(long)]
     list: bool,
-    /// Time for each target.
+    /// Time to spend on each target, in seconds.
     #[arg(long, default_value_t = 10)]
     seconds: u64,
-    /// Of the changes to inputs.
+    /// Seed for the input mutations.
     #[arg(long, default_value_t = 1)]
     seed: u64,
-    /// Run this one input, given as digits of its bytes.
+    /// Run only this input, given in hexadecimal.
     #[arg(long, requires = "target")]
     hex: Option<String>,
-    /// Write the inputs that `cargo fuzz` may start from below this folder, and run nothing.
-    #[arg(long, value_name = "FOLDER")]
+    /// Write a starting corpus for `cargo fuzz` to this directory and exit.
+    #[arg(long, value_name = "DIR")]
     corpus: Option<PathBuf>,
-    /// Where to write the report.
+    /// Write the report to this file as JSON.
     #[arg(long)]
     json: Option<PathBuf>,
 }

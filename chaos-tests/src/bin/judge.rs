@@ -12,18 +12,18 @@ use chaos_tests::history::record::{read, write};
 use clap::Parser;
 use serde_json::json;
 
-/// Whether what clients saw could have come from a sale that does one thing at a time.
+/// Check that a history of client calls is linearizable.
 #[derive(Parser)]
 struct Args {
-    /// The history, one JSON value a line.
+    /// History file, with one JSON record per line.
     history: PathBuf,
-    /// Writes a legal history of so many operations instead of judging one.
+    /// Overwrite the file with a legal history of about this many operations, instead of checking it.
     #[arg(long)]
     generate: Option<usize>,
-    /// Draws the history that is written.
+    /// Seed for --generate.
     #[arg(long, default_value_t = 1)]
     seed: u64,
-    /// Where to write the report.
+    /// Write the report to this file as JSON.
     #[arg(long)]
     json: Option<PathBuf>,
 }

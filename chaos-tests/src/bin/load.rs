@@ -16,32 +16,34 @@ use chaos_tests::load::storm::{self, Storm, Times, Trigger};
 use clap::{Parser, ValueEnum};
 use serde::Serialize;
 
-/// What three real nodes do when more is offered than they can do.
+/// Measure real nodes under overload, retry storms and sustained load.
 #[derive(Parser)]
 struct Args {
+    /// Load test to run.
     #[arg(long, value_enum, default_value_t = Shape::All)]
     shape: Shape,
-    /// Measured time of each point of the curve, and of each part of a storm.
+    /// Measured time of each point of the curve, in seconds. It also scales the phases of a storm.
     #[arg(long, default_value_t = 10, value_parser = clap::value_parser!(u64).range(1..=600))]
     seconds: u64,
-    /// Only the storm that this starts.
+    /// Run only the storm with this trigger.
     #[arg(long, value_enum)]
     trigger: Option<Trigger>,
-    /// The part of the capacity that comes before and after a storm.
+    /// Load before and after a storm, as a fraction of capacity.
     #[arg(long, default_value_t = storm::CALM)]
     calm: f64,
-    /// Time of the soak.
+    /// Duration of the soak test, in seconds.
     #[arg(long, default_value_t = 120, value_parser = clap::value_parser!(u64).range(2..=86_400))]
     soak_seconds: u64,
+    /// Number of nodes.
     #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u64).range(1..=7))]
     nodes: u64,
-    /// Of who comes when.
+    /// Seed for the arrival times.
     #[arg(long, default_value_t = 1)]
     seed: u64,
-    /// The nodes' executable, instead of this one.
+    /// Program under test. Defaults to the node built into this tool.
     #[arg(long)]
     onsale: Option<PathBuf>,
-    /// Where to write the report.
+    /// Write the report to this file as JSON.
     #[arg(long)]
     json: Option<PathBuf>,
 }

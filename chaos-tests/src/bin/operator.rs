@@ -10,22 +10,22 @@ use anyhow::{Context as _, Result, ensure};
 use chaos_tests::operator::{self, Programs, Routine, Tally};
 use clap::{Parser, ValueEnum as _};
 
-/// Follow the manuals' routines in random order, on real nodes that sell and crash meanwhile.
+/// Run the manual's operating procedures in random order, on real nodes that sell and crash.
 #[derive(Parser)]
 struct Args {
-    /// The seeds, without B.
+    /// Run the seeds in the range A..B, which excludes B.
     #[arg(long, value_name = "A..B", value_parser = range, default_value = "0..20")]
     seeds: Range<u64>,
-    /// The number of seeds that run at a time. They mostly wait.
+    /// Number of seeds to run in parallel. They mostly wait, so this can exceed the number of CPUs.
     #[arg(long, default_value_t = 6, value_parser = clap::value_parser!(u16).range(1..))]
     jobs: u16,
-    /// The program under test.
+    /// Program under test.
     #[arg(long, value_name = "BIN", default_value = "target/debug/onsale")]
     onsale: PathBuf,
-    /// The release from which upgrades start, as `chaos-tests/released f52b6d6e` prints it.
+    /// Released program to upgrade from. `chaos-tests/released f52b6d6e` builds one and prints its path.
     #[arg(long, value_name = "BIN")]
     released: Option<PathBuf>,
-    /// Draw only from these routines.
+    /// Choose only from these routines, separated by commas.
     #[arg(long, value_delimiter = ',')]
     routines: Vec<Routine>,
 }

@@ -15,57 +15,57 @@ use chaos_tests::procs::sum::{Outcome, Sum};
 use chaos_tests::procs::{Trouble, leftovers, released, words};
 use clap::Parser;
 
-/// Real nodes, driven through the public API, under real faults.
+/// Inject faults into real nodes while buyers use the public API.
 #[derive(Parser)]
 #[command(
-    after_help = "`procs serve --config FILE` is the node itself, the same as `onsale serve`: \
-                        what is tested when no `onsale` as new as this program lies beside it."
+    after_help = "`procs serve --config FILE` runs a node, like `onsale serve`. Without --binary, \
+                        that node is tested unless this tool's directory has an `onsale` that is at least as new."
 )]
 struct Args {
-    /// Scenarios by name, with commas between, or `all`.
+    /// Scenarios to run, separated by commas, or `all`.
     #[arg(long, value_delimiter = ',', default_value = "all")]
     scenario: Vec<String>,
-    /// Names them and ends.
+    /// List the scenarios and exit.
     #[arg(long)]
     list: bool,
-    /// Takes back what runs left behind that were killed, and ends.
+    /// Remove the processes, mounts and other resources that killed runs left behind, and exit.
     #[arg(long)]
     cleanup: bool,
-    /// Draws what is left to chance.
+    /// Seed for random choices. It does not reproduce timing.
     #[arg(long, default_value_t = 1)]
     seed: u64,
-    /// Nodes, instead of what the scenario says: 3 or 5.
+    /// Number of nodes, from 3 to 5. Defaults to the scenario's own number.
     #[arg(long, value_parser = clap::value_parser!(u8).range(3..=5))]
     nodes: Option<u8>,
-    /// Leaders that each failover scenario loses.
+    /// Number of leader failures in each failover scenario.
     #[arg(long, default_value_t = 20)]
     kills: u32,
-    /// How often the faults of each scenario strike.
+    /// Number of times to inject each scenario's faults.
     #[arg(long, default_value_t = 1)]
     rounds: u32,
-    /// How long the mix goes on, seconds.
+    /// Duration of the `mix` scenario, in seconds.
     #[arg(long, default_value_t = 60)]
     seconds: u64,
+    /// Number of concurrent buyers.
     #[arg(long, default_value_t = 8)]
     buyers: u32,
-    /// The nodes' time-outs: fast, or default.
+    /// Timeout profile of the nodes.
     #[arg(long, default_value = "fast", value_parser = ["fast", "default"])]
     profile: String,
-    /// The node's program.
+    /// Program under test.
     #[arg(long, value_name = "FILE")]
     binary: Option<PathBuf>,
-    /// Another version of it, for the scenarios two_versions and upgrade; the released one when not given.
+    /// Older program for `two_versions`, `upgrade` and `mix`. Defaults to the first release.
     #[arg(long, value_name = "FILE")]
     second_binary: Option<PathBuf>,
-    /// Where the nodes' disks lie, instead of in memory: a disk that others are busy with makes faults
-    /// of its own.
-    #[arg(long, value_name = "FOLDER")]
+    /// Keep the nodes' disks in this directory instead of in memory. A busy disk adds faults of its own.
+    #[arg(long, value_name = "DIR")]
     work: Option<PathBuf>,
-    /// Where the figures go.
+    /// Write the report to this file as JSON.
     #[arg(long, value_name = "FILE")]
     json: Option<PathBuf>,
-    /// Where each scenario's history goes, one JSON value a line, as `judge` reads it.
-    #[arg(long, value_name = "FOLDER")]
+    /// Write each scenario's history to this directory, in the format that `judge` reads.
+    #[arg(long, value_name = "DIR")]
     histories: Option<PathBuf>,
 }
 

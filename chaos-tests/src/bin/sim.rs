@@ -16,70 +16,70 @@ use chaos_tests::sim::run::{Outcome, run};
 use chaos_tests::sim::sum::Sum;
 use clap::Parser;
 
-/// Real nodes on simulated links, disks and clocks, by seed.
+/// Simulate whole clusters deterministically, with network, disk, process and clock faults.
 #[derive(Parser)]
 struct Args {
-    /// One seed.
+    /// Run only this seed.
     #[arg(long, conflicts_with = "seeds")]
     seed: Option<u64>,
-    /// A range of seeds, `A..B`, without B.
+    /// Run the seeds in the range A..B, which excludes B.
     #[arg(long, value_parser = range, default_value = "0..20")]
     seeds: Range<u64>,
-    /// Where the figures go.
+    /// Write the report to this file as JSON.
     #[arg(long, value_name = "FILE")]
     json: Option<PathBuf>,
-    /// Where the whole trace of the one seed goes.
+    /// Write the full trace of --seed to this file.
     #[arg(long, value_name = "FILE", requires = "seed")]
     trace: Option<PathBuf>,
-    /// These faults instead of those drawn, by name, with commas between.
+    /// Inject these faults, separated by commas, instead of random ones.
     #[arg(long, value_parser = kind, value_delimiter = ',')]
     faults: Option<Vec<Kind>>,
-    /// The plan of power cuts of all nodes at once, instead of the drawn one.
+    /// Cut the power of all nodes at once during slow syncs, instead of using a random plan.
     #[arg(long)]
     power_cuts: bool,
-    /// Every run begins with one node and grows, instead of where it is drawn.
+    /// Start every run with one node, and grow the cluster.
     #[arg(long, conflicts_with = "power_cuts")]
     grown: bool,
-    /// A waiting room before every sale, instead of where it is drawn.
+    /// Give every sale a waiting room.
     #[arg(long)]
     rooms: bool,
-    /// A price list for every sale, and buyers who pay at a provider, instead of where it is drawn.
+    /// Give every sale a price list, and have buyers pay through a provider.
     #[arg(long, conflicts_with = "rooms")]
     prices: bool,
-    /// Buyers at all of five nodes spend the budget of one coupon at once, without any fault.
+    /// Have buyers on five nodes compete for one promo code's budget, without faults.
     #[arg(long, conflicts_with_all = ["rooms", "grown", "power_cuts"])]
     rush: bool,
-    /// Five nodes in three zones give up whichever is silent for a second, amid kills and partitions.
+    /// Run five nodes in three zones under kills and partitions, with automatic repair after one second.
     #[arg(long, conflicts_with_all = ["rush", "grown", "power_cuts"])]
     repairs: bool,
-    /// An operator moves sales between groups again and again, whatever faults strike.
+    /// Move sales between groups repeatedly during the other faults.
     #[arg(long)]
     moves: bool,
-    /// One more sale, of multi-day passes, train trips and time slots.
+    /// Add a sale of festival passes, trips and time slots.
     #[arg(long)]
     inventory: bool,
-    /// A second site takes over beside the drawn faults: as planned in even seeds, by force in odd ones.
+    /// Add takeovers by a standby site: planned in even seeds, forced in odd ones.
     #[arg(long, conflicts_with_all = ["grown", "large", "rush", "repairs"])]
     takeovers: bool,
-    /// Draws neither that sale nor takeovers. Every other option that changes the plan implies it.
+    /// Do not add --inventory or --takeovers at random. Every option that changes the plan implies this.
     #[arg(long)]
     plain: bool,
-    /// Twelve nodes with twelve sale groups and as many sales, instead of the drawn cluster.
+    /// Simulate twelve nodes, twelve sale groups and twelve sales.
     #[arg(long, conflicts_with_all = ["grown", "power_cuts", "rush"])]
     large: bool,
-    /// Nobody runs the waiting rooms while faults strike.
+    /// Send no operator commands to waiting rooms during faults.
     #[arg(long)]
     no_operators: bool,
-    /// Each seed in two processes, which must leave the same trace.
+    /// Run each seed in two processes, and fail if their traces differ.
     #[arg(long, conflicts_with = "trace")]
     twice: bool,
-    /// Seeds run at once; as many as there are processors unless said.
+    /// Number of seeds to run in parallel. Defaults to the number of CPUs.
     #[arg(long)]
     jobs: Option<usize>,
-    /// Shows the nodes' own logs, by this filter.
+    /// Print the nodes' logs that match this filter, such as `info`. Use it with --seed.
     #[arg(long, value_name = "FILTER")]
     log: Option<String>,
-    /// Tells the parent process the figures of the one seed.
+    /// Report the statistics of one seed to the parent process.
     #[arg(long, hide = true, requires = "seed")]
     child: bool,
 }

@@ -19,9 +19,9 @@ use super::tally::{Counts, SLOT_US};
 pub enum Trigger {
     /// The leader is killed, and started again when the trigger ends.
     LeaderKilled,
-    /// Ten times as many come.
+    /// Ten times as many visitors arrive.
     Overload,
-    /// The same load and the same time with nothing to recover from: what the others are to be read beside.
+    /// A control run with the same load and duration, but no disturbance.
     Nothing,
 }
 
