@@ -7,20 +7,20 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 pub struct Kit {
     pub event_id: u64,
-    /// The cluster's time when the kit was finished.
+    /// The cluster's time when the offline bundle was completed.
     pub made_at_ms: u64,
-    /// Base64 of 32 bytes each.
+    /// The public key, as 32 bytes in base64.
     pub public_key: String,
     pub rotating_key: String,
     pub is_cancelled: bool,
-    /// Holders have to show a document. The kit has nothing of its number.
+    /// Whether attendees must show an identity document. The bundle contains no document numbers.
     #[serde(default)]
     pub real_names: bool,
-    /// The ticket types of the present price list.
+    /// The ticket types of the current price list.
     pub types: Vec<String>,
     pub ways: Vec<Way>,
     pub offsets: Vec<(u64, i64)>,
-    /// The number of orders that the kit covers. Their tickets are listed, or have gone back.
+    /// The number of orders that the bundle covers. Any of their tickets that is not listed was returned.
     pub orders: u32,
     pub tickets: Vec<Listed>,
 }
@@ -29,7 +29,7 @@ pub struct Kit {
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct Listed {
-    /// The id in the text form of `TicketId`.
+    /// The ticket ID as text.
     pub id: String,
     #[serde(rename = "type")]
     pub kind: String,
@@ -54,7 +54,7 @@ pub struct Passage {
     pub exit: bool,
 }
 
-/// A passage as a scanner keeps and uploads it.
+/// A scan, as a scanner stores and uploads it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Passed {
     pub ticket: String,
@@ -66,7 +66,7 @@ pub struct Passed {
 #[schemars(inline)]
 pub struct Way(#[serde(with = "WayFields")] pub entry::Way);
 
-/// A scanner that passed over a condition it does not know would let too many in.
+/// An entry rule. A scanner must not ignore unknown conditions, or it would admit too many people.
 #[derive(Serialize, Deserialize, JsonSchema)]
 #[serde(remote = "entry::Way", deny_unknown_fields)]
 struct WayFields {

@@ -13,9 +13,9 @@ pub const NAMESAKES_MAX: usize = 10;
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Verdict {
     pub passes: bool,
-    /// The reason of a refusal, by pretix's name.
+    /// The reason for a refusal, using pretix's reason codes.
     pub reason: String,
-    /// The cause of a refusal, or the nearest way in.
+    /// An explanation of the refusal, or the closest entry rule that would admit the ticket.
     pub advice: String,
     pub ticket: String,
     pub ticket_type: String,
@@ -192,7 +192,7 @@ fn advice(obstacle: Obstacle, entry: &CheckInPolicy, before: &[Scan], now_ms: u6
     };
     let last = before.iter().rfind(|scan| scan.is_entry());
     let entered = last.map_or_else(String::new, |last| {
-        format!("checked in at {}, {} ago", last.gate, span(last.at_ms))
+        format!("entered at {}, {} ago", last.gate, span(last.at_ms))
     });
     match obstacle {
         Obstacle::Door { way } => format!("go to {}", entry.ways[way].doors.join(" or ")),
