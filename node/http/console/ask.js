@@ -3,7 +3,7 @@
 
 import { Problem, newKey } from "./api.js";
 import { bar, button, fill, h, values } from "./dom.js";
-import { has, t } from "./text.js";
+import { has, seatName, t } from "./text.js";
 
 export const notices = h("div", { class: "notices", role: "status" });
 
@@ -37,7 +37,7 @@ export function problemBox(error, again, wrote = false) {
   const known = `problem.${problem.reason}`;
   return h("div", { class: "problem", role: "alert" },
     h("strong", {}, has(known) ? t(known) : t("problem")),
-    problem.message && h("p", { lang: problem.reason ? "en" : null }, problem.message, problem.inTheWay.seat_name && ` (${problem.inTheWay.seat_name})`),
+    problem.message && h("p", { lang: problem.reason ? "en" : null }, problem.message, problem.inTheWay.seat_name && ` (${seatName(problem.inTheWay.seat_name)})`),
     wrote && h("p", {}, t(problem.isPartial ? "problem.partly" : "problem.unchanged")),
     problem.retry === "later" && again && button(t("problem.again"), again));
 }

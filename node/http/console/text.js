@@ -26,6 +26,12 @@ export function t(key, parameters = {}) {
 /** Translates a word of the API, or leaves one that a later version has added. @param {string} kind @param {string} word */
 export const word = (kind, word) => texts[`${kind}.${word}`] ?? word;
 
+/** Spells out a seat such as `Stalls/6/18`. Any other label, such as that of a standing area, is unchanged. @param {string} label */
+export function seatName(label) {
+  const [, section, row, seat] = /^([^/]+)\/([^/]+)\/([^/:]+)$/.exec(label) ?? [];
+  return seat ? t("map.seat", { section, row, seat }) : label;
+}
+
 /** Picks the reader's language from texts by language. @template T @param {Record<string, T>} texts */
 export const inLanguage = (texts) => texts[Object.keys(texts).find((tag) => tag.split("-")[0] === language) ?? ""];
 

@@ -1,7 +1,7 @@
 // Tickets as they are shown and printed, and a price with all its parts.
 
 import { h } from "./dom.js";
-import { inLanguage, moment, money, t } from "./text.js";
+import { inLanguage, moment, money, seatName, t } from "./text.js";
 
 /** @param {Api["Tariff"]} tariff @param {string} id */
 export const typeName = ({ types }, id) => inLanguage(types.find((type) => type.ticket_type === id)?.names ?? {}) || id;
@@ -14,7 +14,7 @@ export const tickets = ({ event, zone }, tariff, order, actions = () => null) =>
       h("div", {},
         h("strong", {}, event.name),
         h("p", {}, moment(event.starts_at, zone), event.starts_at && event.venue && " · ", event.venue),
-        h("p", { class: "place" }, ticket.place),
+        h("p", { class: "place" }, seatName(ticket.place)),
         h("p", {}, [ticket.number, typeName(tariff, ticket.ticket_type), ticket.holder].filter(Boolean).join(" · ")),
         event.test_mode && h("p", {}, t("ticket.test"))),
       h("div", { class: "bar unprinted" }, actions(ticket)))));

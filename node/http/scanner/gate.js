@@ -55,7 +55,8 @@ async function redeem(by, text, shown) {
     const scan = { gate: setting("gate"), [by]: text, document: shown, exit, scan_id: id };
     const verdict = await call(`/${setting("event")}/gate/redeem`, scan);
     unanswered.delete(subject);
-    const ticket = [verdict.holder, verdict.ticket_type, verdict.place].filter(Boolean).join(" · ");
+    const seat = verdict.place?.replace(/^([^/]+)\/([^/]+)\/([^/:]+)$/, "$1, Row $2, Seat $3");
+    const ticket = [verdict.holder, verdict.ticket_type, seat].filter(Boolean).join(" · ");
     const asks = ["document_needed", "document_differs"].includes(verdict.reason);
     element("identify").hidden = !asks;
     element("document").value = "";

@@ -19,6 +19,7 @@ test("two clicks lead from the first start to a ticket that opens the gate", asy
   await press(page, /Sell 2 tickets/);
   const code = await page.locator(".ticket").first().getAttribute("data-code");
   t.diagnostic(`from the process's start to the ticket: ${Date.now() - rig.startedAt} ms`);
+  assert.match(await page.locator(".ticket .place").first().innerText(), /^Stalls, Row [A-Z], Seat \d+$/);
   await picture(page, "first-3-sold");
   assert.equal((await rig.node.call("POST", `/v1/events/${idOf(page)}/tickets/check`, { code })).is_good, true);
 
@@ -29,7 +30,7 @@ test("two clicks lead from the first start to a ticket that opens the gate", asy
 
   const second = await tab(t, { key: null });
   await second.goto(rig.node.link);
-  await second.getByText("this link was used").waitFor();
+  await second.getByText("this link has already been used").waitFor();
   await picture(second, "sign-in");
   await second.getByLabel("API key or password").fill(rig.node.key);
   await press(second, "Sign in");

@@ -1,5 +1,6 @@
 // Measures lists, reports and exports on one node with 1,000 events, of which STADIUMS (10) have 100,000 orders each.
-// Each figure is the median of three. `check browser` installs what it needs; `config/console.md` has the command.
+// Each figure is the median of three. `check browser` installs what it needs. Run it with a release build:
+//   NODE_PATH=TOOLS/browser/node_modules ONSALE=PROGRAM node node/tests/console/measure.mjs
 
 import { execFileSync } from "node:child_process";
 import { randomBytes } from "node:crypto";

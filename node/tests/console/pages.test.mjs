@@ -163,8 +163,11 @@ test("a person who was invited signs in, and the viewer tries a call with their 
 
   const bens = await tab(t, { key: null });
   await bens.goto(`${rig.node.url}/#/api`);
-  await bens.getByLabel("API key or password").fill(password);
+  await bens.getByLabel("API key or password").fill("wrong");
   await bens.getByLabel("Username").fill("ben@example.org");
+  await press(bens, "Sign in");
+  await bens.getByText("Incorrect username or password").waitFor();
+  await bens.getByLabel("API key or password").fill(password);
   await press(bens, "Sign in");
   await bens.getByLabel("Search endpoints").fill("get /v1/session");
   await bens.getByText("GET /v1/session").click();

@@ -173,6 +173,21 @@ test("an organiser blocks seats, publishes texts, and copies the event with all 
   await page.getByText("2 events").waitFor();
 });
 
+test("hold time is edited in minutes, and saving keeps odd seconds", async (t) => {
+  const [page, id] = [await tab(t), await rig.node.theatre("Fidelio")];
+  await rig.node.call("PUT", `/v1/events/${id}/rules`, { ...(await summary(id)).rules, hold_ttl_s: 100 });
+  const hold = page.getByLabel("Hold time (minutes)");
+  for (const [minutes, seconds] of [["1.67", 100], ["7.5", 450]]) {
+    await go(page, `#/events/${id}/details`);
+    assert.equal(await hold.inputValue(), "1.67");
+    await hold.fill(minutes);
+    const before = await hold.elementHandle();
+    await hold.press("Enter");
+    await before.waitForElementState("hidden");
+    assert.equal((await summary(id)).rules.hold_ttl_s, seconds);
+  }
+});
+
 test("the page greys while its node is dead, and is right again afterwards", async (t) => {
   const [page, id] = [await tab(t), await rig.node.theatre("Otello")];
   await rig.node.sell(id, 3);

@@ -7,10 +7,10 @@ import { bar, button, card, check, field, h, input, quiet } from "../dom.js";
 import { table } from "../table.js";
 import { clockAt, language, momentOf, money, number, t } from "../text.js";
 
-const POLICY = `handover = "face value"
+const POLICY = `transfer = "face value"
 
 [returns]
-ladder = [{ before = "48 h", percent = 80 }]`;
+refund_tiers = [{ before = "48 h", percent = 80 }]`;
 
 /** A group of fields that can be there several times. Their names end in the group's number.
  * @template T @param {T[]} known @param {T} blank @param {string} add @param {(one: T, at: number) => Child} fields */
@@ -72,8 +72,10 @@ function rulesCard(page) {
   const { rules, note = "" } = page.event;
   /** @param {string} label @param {string} name @param {unknown} value @param {string} [hint] */
   const count = (label, name, value, hint) => input(t(label), name, { type: "number", min: 0, value }, hint && t(hint));
+  // Two decimals are enough for any number of seconds to be saved unchanged.
+  const hold = input(t("rules.hold"), "hold", { type: "number", min: 0, step: "any", value: Number((Number(rules.hold_ttl_s) / 60).toFixed(2)) });
   const fields = [
-    h("div", { class: "pair" }, count("rules.hold", "hold", rules.hold_ttl_s), count("rules.limit", "limit", rules.buyer_limit, "rules.limit.hint")),
+    h("div", { class: "pair" }, hold, count("rules.limit", "limit", rules.buyer_limit, "rules.limit.hint")),
     several(/** @type {Partial<Api["Channel"]>[]} */ (rules.channels), {}, t("rules.channel"), ({ channel, floor, cap }, at) =>
       h("div", { class: "fields" }, count("column.channel", `channel-${at}`, channel), count("rules.floor", `floor-${at}`, floor), count("rules.cap", `cap-${at}`, cap))),
     field(t("rules.note"), h("textarea", { name: "note", rows: 2, class: "prose" }, note)),
@@ -81,7 +83,7 @@ function rulesCard(page) {
   return card(t("rules"), editable(page, fields, async (given, key) => {
     const channels = filled(given, "channel").map((at) =>
       ({ ...rules.channels[Number(at)], channel: Number(given[`channel-${at}`]), floor: Number(given[`floor-${at}`]), cap: given[`cap-${at}`] ? Number(given[`cap-${at}`]) : null }));
-    await send("PUT", `${page.path}/rules`, { ...rules, hold_ttl_s: Number(given.hold), buyer_limit: Number(given.limit), channels }, key);
+    await send("PUT", `${page.path}/rules`, { ...rules, hold_ttl_s: Math.round(Number(given.hold) * 60), buyer_limit: Number(given.limit), channels }, key);
     if (given.note !== note) await send("PUT", `${page.path}/note`, { note: given.note.replaceAll("\r", "") }, stepKey(key, 1)).catch(partly);
   }));
 }

@@ -5,7 +5,7 @@ import { form, submit } from "../ask.js";
 import { card, field, figures, fill, h, input, link, quiet, refill, select } from "../dom.js";
 import { repeat } from "../live.js";
 import { exportLinks, reportTable, table } from "../table.js";
-import { moment, number, percent, t, word } from "../text.js";
+import { moment, number, percent, seatName, t, word } from "../text.js";
 
 /** Tells what was typed: a number like 12-3, a code, which is long and has no blanks, or else a name. @param {string} text */
 const claim = (text) => ({ [/^\d+\s*[-–/. ]\s*\d+$/.test(text) ? "number" : /^\S{40,}$/.test(text) ? "code" : "name"]: text });
@@ -42,7 +42,7 @@ export async function open({ path, signal, zone }) {
     /** @type {Api["Verdict"]} */
     const { passes, reason, advice, place, holder } = await send("POST", `${path}/gate/redeem`, { gate: given.gate, exit: given.way === "out", document: shown.value.trim() || undefined, ...claim(given.ticket.trim()) }, key);
     fill(verdict, h("div", { class: `verdict ${passes ? "open" : "bad"}` }, h("strong", {}, passes ? `✓ ${t("gate.passes")}` : `✕ ${word("gate", reason)}`),
-      h("p", {}, [place, holder].filter(Boolean).join(" · ")), advice && h("p", { lang: "en" }, advice)));
+      h("p", {}, [place && seatName(place), holder].filter(Boolean).join(" · ")), advice && h("p", { lang: "en" }, advice)));
     shown.value = "";
     if (reason === "document_needed") return shown.focus();
     ticket.value = "";

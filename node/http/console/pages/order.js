@@ -4,7 +4,7 @@ import { get, send, withQuery } from "../api.js";
 import { action, ask, notify, submit } from "../ask.js";
 import { bar, button, card, h, input, quiet } from "../dom.js";
 import { records, table } from "../table.js";
-import { moment, money, t, word } from "../text.js";
+import { moment, money, seatName, t, word } from "../text.js";
 import { line, tickets, typeName } from "../tickets.js";
 
 /** @param {{number: string}} ticket */
@@ -54,13 +54,13 @@ export async function open(page) {
     ...(order.refund_due ? [[t("order.due", { amount: amount(order.refund_due) })]] : []),
     ...(order.is_disputed ? [[t("order.disputed")]] : []),
   ];
-  const plain = order.tickets.map((ticket) => [ticket.number, ticket.place, typeName(tariff, ticket.ticket_type), ticket.holder]);
+  const plain = order.tickets.map((ticket) => [ticket.number, seatName(ticket.place), typeName(tariff, ticket.ticket_type), ticket.holder]);
   return h("div", { class: "split reversed" },
     h("div", { class: "unprinted" }, card(`${t("order.title", { number: row.number ?? "" })} · ${word("state", order.state)}`,
       (row.name || row.mail) && h("p", {}, [row.name, row.mail].filter(Boolean).join(" · ")),
       h("ol", { class: "timeline" }, steps.map(([what, when]) => h("li", {}, what, when && h("small", {}, when)))),
       order.currency && order.tickets.length > 0 && h("div", {},
-        order.tickets.map(({ place, price }) => line(place, amount(price ?? 0))), order.fees.map((fee) => line(fee.name, amount(fee.amount))), line(t("total"), amount(order.total), "sum")),
+        order.tickets.map(({ place, price }) => line(seatName(place), amount(price ?? 0))), order.fees.map((fee) => line(fee.name, amount(fee.amount))), line(t("total"), amount(order.total), "sum")),
       order.tickets.length > 0 && bar(
         printed && button(t("print"), () => print()),
         may("money:refund") ? action(t("order.refund"), () => refund(order.tickets)) : may("orders:manage") && button(t("order.cancel"), cancel)),

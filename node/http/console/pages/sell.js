@@ -7,7 +7,7 @@ import { rehearse } from "../create.js";
 import { bar, button, card, field, fill, h, input, link, quiet, select } from "../dom.js";
 import { FREE, STATES } from "../hall.js";
 import { legend, seatMap } from "../seat-map.js";
-import { money, number, t } from "../text.js";
+import { money, number, seatName, t } from "../text.js";
 import { line, sums, tickets, typeName } from "../tickets.js";
 
 /** @typedef {{section: number, seat: number, type: string}} Place */
@@ -116,7 +116,8 @@ export async function open(page) {
   }
 
   /** @param {Api["CartPlace"]} place @param {number} at */
-  function placeLine({ name }, at) {
+  function placeLine(place, at) {
+    const name = seatName(place.name);
     const [price, mine] = [cart?.price, places[at]];
     const ticket = price?.tickets[at];
     /** @param {Place[]} all */

@@ -1,9 +1,12 @@
 // The way in: a name with its password, or a key.
 
-import { send } from "../api.js";
+import { Problem, send } from "../api.js";
 import { form, problemBox, submit } from "../ask.js";
 import { card, h, input } from "../dom.js";
 import { t } from "../text.js";
+
+/** @param {Problem} error */
+const wrongPassword = (error) => Promise.reject(error.reason === "UNAUTHENTICATED" ? new Problem({ reason: "WRONG_PASSWORD" }) : error);
 
 /** @param {(session: Api["Session"]) => void} start @param {unknown} why */
 export function signIn(start, why) {
@@ -14,5 +17,5 @@ export function signIn(start, why) {
   document.title = `${t("sign.in")} · Onsale`;
   return card(null, h("h1", {}, "Onsale"), why ? problemBox(why, () => location.reload()) : null,
     form(fields, submit(t("sign.in")), async ({ name, secret }) =>
-      start(await send("POST", "/v1/session", name.trim() ? { name, password: secret } : { key: secret }))));
+      start(await (name.trim() ? send("POST", "/v1/session", { name, password: secret }).catch(wrongPassword) : send("POST", "/v1/session", { key: secret })))));
 }
