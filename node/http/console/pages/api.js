@@ -15,10 +15,13 @@ function resolved(document, part) {
   return inner ? { ...resolved(document, inner), ...(part.description && { description: part.description }) } : part;
 }
 
+/** Lists operations or fields, without those that have a newer name. @param {Part} parts @returns {[string, Part][]} */
+const current = (parts) => Object.entries(parts).filter(([, part]) => !part.deprecated);
+
 /** Lists a schema's fields; those of an object within appear when it is opened. @param {Part} document @param {Part} given @returns {Child} */
 function outline(document, given) {
   const schema = resolved(document, given);
-  return h("ul", { class: "schema", lang: "en" }, Object.entries(schema.properties ?? {}).map(([name, part]) => {
+  return h("ul", { class: "schema", lang: "en" }, current(schema.properties ?? {}).map(([name, part]) => {
     const one = resolved(document, /** @type {Part} */ (part));
     const inner = one.items ? resolved(document, one.items) : one;
     const choices = inner.enum ?? inner.oneOf?.flatMap((/** @type {Part} */ choice) => choice.enum ?? choice.const);
@@ -78,7 +81,7 @@ function described(document, path, method, operation) {
 /** @param {Page} page */
 export async function open({ signal }) {
   const document = await get("/v1/openapi.json", signal);
-  const calls = Object.entries(document.paths).flatMap(([path, methods]) => Object.entries(methods).map(([verb, operation]) => {
+  const calls = Object.entries(document.paths).flatMap(([path, methods]) => current(methods).map(([verb, operation]) => {
     const [method, within] = [verb.toUpperCase(), h("div")];
     const ontoggle = () => within.firstChild ?? fill(within, described(document, path, method, operation));
     const summary = h("summary", { lang: "en" }, h("code", {}, h("b", {}, method), ` ${path}`), h("small", {}, operation.summary));
