@@ -195,7 +195,7 @@ fn recording_of_another_event_is_refused() {
         .recording
         .merge(&other.export(), &Choices::default())
         .unwrap_err();
-    assert!(refusal.to_string().contains("not of this event"));
+    assert!(refusal.to_string().contains("belongs to another event"));
 }
 
 #[test]
@@ -218,7 +218,7 @@ fn refund_that_a_provider_has_paid_is_never_skipped_silently() {
                 ..Choices::default()
             };
             let (_, report) = history.merge(&history.base, &choices);
-            assert!(report.unfit[&id].contains("put its line back"));
+            assert!(report.unfit[&id].contains("Put its line back"));
             refunded += 1;
         }
     }

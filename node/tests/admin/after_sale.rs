@@ -126,7 +126,7 @@ impl Night {
             let said = String::from_utf8_lossy(&output.stderr);
             let passes = [
                 "No leader at the moment",
-                "A node did not answer",
+                "Node unreachable",
                 "The node is not ready",
                 "idempotency_key",
             ]

@@ -262,7 +262,7 @@ fn a_call_that_is_passed_on_has_one_record_and_any_node_finds_it() {
     }
     let table = onsale(&cluster, 2, "ctl audit search --route note --page-size 2").expect("finds");
     assert!(
-        table.contains("http.operator_key (operator)") && table.contains("more with --page"),
+        table.contains("http.operator_key (operator)") && table.contains("more: --page"),
         "{table}"
     );
 }
@@ -290,7 +290,7 @@ fn a_kept_checkpoint_holds_through_a_new_leader_and_a_restart_from_snapshots() {
         .expect("names the key")
         .to_owned();
     let again = onsale(&cluster, 0, "ctl audit checkpoint kept").expect_err("replaces none");
-    assert!(again.contains("cannot make the new file"), "{again}");
+    assert!(again.contains("cannot create kept"), "{again}");
     delete(&cluster, 0, &gone);
 
     let leader = until("somebody leads", || {
@@ -352,7 +352,7 @@ fn a_kept_checkpoint_holds_through_a_new_leader_and_a_restart_from_snapshots() {
     };
     let said = verify(&file).expect("is true");
     assert!(
-        said.starts_with("true: ") && said.contains(" in 4 trails"),
+        said.starts_with("verified: ") && said.contains(" in 4 audit logs"),
         "{said}"
     );
     assert_eq!(file.matches(r#""command":"open_sale""#).count(), 1);

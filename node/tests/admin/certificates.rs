@@ -101,7 +101,7 @@ async fn an_invitation_is_taken_once_and_only_members_speak_for_callers() {
     let (_, accept) = invited.split_once("onsale ").expect("names the command");
     node.run(&format!("{accept} fourth")).expect("is taken");
     let again = node.run(&format!("{accept} fifth")).expect_err("is spent");
-    assert!(again.contains("has been taken"), "{again}");
+    assert!(again.contains("has already been used"), "{again}");
     let key_id = node.new_key_id();
     assert_eq!(
         node.passed_on_by(&node.path("certs/node-1"), &key_id).await,
@@ -133,17 +133,17 @@ fn a_caller_is_told_what_is_wrong_with_a_certificate_and_what_helps() {
         });
     };
     ours.caller(&key_id, now_s - 800 * 86_400).expect("is made");
-    is_refused("certs", "has ended");
+    is_refused("certs", "has expired");
     let foreign = others.caller(&key_id, now_s).expect("is made");
     is_refused("others", "another cluster");
     let own = ours.caller(&key_id, now_s).expect("is made");
     showing("certs").expect("is let in");
     std::fs::copy(foreign.join(CALLER_KEY), own.join(CALLER_KEY)).expect("is copied");
-    is_refused("certs", "does not belong to");
+    is_refused("certs", "does not match");
     let mistrusted = node
         .run("ctl --key k --authority others/nodes.pem keys list")
         .expect_err("is refused");
-    assert!(mistrusted.contains("another authority"), "{mistrusted}");
+    assert!(mistrusted.contains("an unknown CA"), "{mistrusted}");
 }
 
 /// Nodes never ask about an event that does not exist, so only the news can have told them.

@@ -91,7 +91,7 @@ impl Shop {
             if output.status.success() {
                 return Some(Ok(String::from_utf8(output.stdout).unwrap()));
             }
-            let passes = said.contains("No leader") || said.contains("outcome is not known");
+            let passes = said.contains("No leader") || said.contains("Unknown outcome");
             (!passes).then_some(Err(said))
         })
     }

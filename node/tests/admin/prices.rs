@@ -83,7 +83,7 @@ fn a_rule_for_a_section_that_is_not_there_is_refused_with_its_place() {
     let refused = list("Gallery");
     assert_eq!((refused.status, &*refused.problem()), (400, "BAD_REQUEST"));
     let detail = refused.json()["detail"].to_string();
-    let place = "line 10, column 13: \\\"Gallery\\\" is no section here: there is ";
+    let place = "line 10, column 13: unknown section \\\"Gallery\\\", expected one of: ";
     assert!(
         detail.contains(place) && detail.contains("Stalls"),
         "{detail}"

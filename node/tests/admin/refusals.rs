@@ -33,7 +33,7 @@ fn bad_bodies_are_refused_by_name() {
         "]".repeat(400)
     );
     let cases = [
-        ("/v1/events", "", "a JSON body is needed"),
+        ("/v1/events", "", "a JSON body is required"),
         ("/v1/events", "{", "EOF"),
         ("/v1/events", "[]", "body: "),
         ("/v1/events", r#"{"plan": {}}"#, "missing field `name`"),
@@ -51,7 +51,7 @@ fn bad_bodies_are_refused_by_name() {
         (
             "/v1/events",
             r#"{"name": "a\u0007", "plan": {}}"#,
-            "name: must not have control",
+            "name: must not contain control",
         ),
         (
             "/v1/events",
@@ -81,13 +81,13 @@ fn bad_bodies_are_refused_by_name() {
         (
             "/v1/events",
             r#"{"name": "x", "plan": {}, "rules": {"hold_ttl_s": 61, "hold_life_max_s": 60}}"#,
-            "rules.hold_ttl_s: 61 s is longer than a hold may live",
+            "rules.hold_ttl_s: 61 s exceeds the maximum hold lifetime",
         ),
         (
             "/v1/events",
             r#"{"name": "x", "plan": {},
                 "rules": {"channels": [{"channel": 3, "hold_ttl_s": 7201}]}}"#,
-            "rules.channels.hold_ttl_s: 7201 s is longer than a hold may live",
+            "rules.channels.hold_ttl_s: 7201 s exceeds the maximum hold lifetime",
         ),
         (
             "/v1/events",
@@ -98,13 +98,13 @@ fn bad_bodies_are_refused_by_name() {
         (
             "/v1/events",
             r#"{"name": "x", "plan": {}, "starts_at": "soon"}"#,
-            "starts_at: \"soon\" is not a moment",
+            "starts_at: \"soon\" is not a valid timestamp",
         ),
         ("/v1/events", deep.as_str(), "expected a seating plan"),
         (
             "/v1/events/1/block",
             r#"{"seats": []}"#,
-            "seats: names no seat",
+            "seats: must list at least one seat",
         ),
         (
             "/v1/events/1/block",
@@ -127,11 +127,11 @@ fn bad_bodies_are_refused_by_name() {
             r#"{"name": "x", "partner_id": 0}"#,
             "partner_id: must be 1",
         ),
-        ("/v1/keys", r#"{}"#, "either a partner's"),
+        ("/v1/keys", r#"{}"#, "either a partner (partner_id)"),
         (
             "/v1/keys",
             r#"{"partner_id": 1, "operator": true}"#,
-            "either a partner's",
+            "either a partner (partner_id)",
         ),
         (
             "/v1/nodes",

@@ -175,7 +175,7 @@ fn a_rollout_stops_at_a_node_that_stays_away_and_goes_on_with_it() {
     let shop = Shop::open(&site.local);
     assert_eq!(
         site.roll(this, &["--to", VERSION]).unwrap().trim(),
-        "nodes restarted: none"
+        "nodes restarted: none\nNothing was changed: no node needed a restart."
     );
     let refused = site.roll(this, &["--to", "0.1.0"]).unwrap_err();
     assert!(
@@ -187,16 +187,16 @@ fn a_rollout_stops_at_a_node_that_stays_away_and_goes_on_with_it() {
         .roll(None, &["--nodes", "3", "--within-s", "2"])
         .unwrap_err();
     assert!(
-        stopped.contains("node 3 has not come back. Nodes done: none; left: 3"),
+        stopped.contains("node 3 has not come back. Nodes done: none; remaining: 3"),
         "{stopped}"
     );
     let refused = site.roll(this, &["--nodes", "2"]).unwrap_err();
-    assert!(refused.contains("node 3 does not answer"), "{refused}");
+    assert!(refused.contains("node 3 is not responding"), "{refused}");
     assert!(site.local.is_running(1));
     let unwell = site
         .roll(this, &["--nodes", "2", "--to", VERSION])
         .unwrap_err();
-    assert!(unwell.contains("the cluster is not well"), "{unwell}");
+    assert!(unwell.contains("the cluster is unhealthy"), "{unwell}");
 
     let done = site.roll(this, &[]).unwrap();
     assert!(
@@ -205,7 +205,7 @@ fn a_rollout_stops_at_a_node_that_stays_away_and_goes_on_with_it() {
     );
     let stopped = site.roll(this, &["--to", "99.0.0"]).unwrap_err();
     assert!(
-        stopped.contains(&format!("came back with {VERSION}, not 99.0.0")),
+        stopped.contains(&format!("restarted with {VERSION} instead of 99.0.0")),
         "{stopped}"
     );
     shop.close(&site.local);

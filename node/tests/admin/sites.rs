@@ -101,7 +101,7 @@ fn a_dead_nodes_replicas_move_within_its_zone_and_it_is_taken_back() {
             &local,
             0,
             &format!("nodes promote {}", index + 1),
-            "may carry",
+            "can host replicas",
         );
     }
     let voters = |local: &Local| -> Vec<Vec<u64>> {
@@ -183,7 +183,7 @@ fn a_second_site_takes_over_as_planned_and_the_first_takes_back_by_force() {
             &local,
             0,
             &format!("standby add {}", index + 1),
-            "stands by;",
+            "is now a standby",
         );
     }
     let shop = Shop::open(&local);
@@ -200,13 +200,18 @@ fn a_second_site_takes_over_as_planned_and_the_first_takes_back_by_force() {
         &local,
         0,
         "standby take-over east",
-        "Site east sells, with 3 replicas",
+        "Site east is now active, with 3 replicas",
     );
     println!(
         "planned takeover: longest pause {:.0?}",
         shop.longest_pause(before)
     );
-    until_says(&local, 0, "standby take-over east", "Site east sells");
+    until_says(
+        &local,
+        0,
+        "standby take-over east",
+        "Site east is now active",
+    );
     until_covered(&backed_up);
     let before = shop.sells_on();
     let sold = local.api().event_proved(shop.event).unwrap().seats.sold;
@@ -233,10 +238,15 @@ fn a_second_site_takes_over_as_planned_and_the_first_takes_back_by_force() {
     let force = format!("standby take-over west --force --lose-since {since}");
     println!(
         "{}",
-        until_says(&local, 0, &force, "Site west sells, with 3 replicas")
+        until_says(
+            &local,
+            0,
+            &force,
+            "Site west is now active, with 3 replicas"
+        )
     );
     let pause = shop.longest_pause(before);
-    until_says(&local, 1, &force, "Site west sells");
+    until_says(&local, 1, &force, "Site west is now active");
 
     (3..6).for_each(|index| local.restart(index).unwrap());
     for index in 3..6 {

@@ -75,7 +75,7 @@ fn a_creation_is_refused_before_it_leaves_anything_and_repeated_only_as_it_was()
         with(&plan, &["--buyer-limit", "4", "--test-mode"]),
     ] {
         let said = other.ask(&node).expect_err("is another event");
-        assert!(said.contains("another event was created"), "{said}");
+        assert!(said.contains("already used to create an event"), "{said}");
     }
     let id = event.to_string();
     let shown = node.ctl(&["events", "show", &id]).expect("is there");
@@ -116,7 +116,7 @@ fn an_event_whose_creation_broke_off_does_not_go_on_sale() {
     assert_eq!(state, "reserved");
     let opened = node.ctl(&["events", "open", &event.to_string()]);
     let said = opened.expect_err("seats that are off sale may be free");
-    assert!(said.contains("has not come to its end"), "{said}");
+    assert!(said.contains("has not been fully created"), "{said}");
 }
 
 fn block_a_seat(plan: &mut Plan) {
@@ -145,7 +145,10 @@ fn a_plan_longer_than_an_entry_of_the_log_is_refused_and_the_node_goes_on() {
     };
     for _ in 0..2 {
         let said = with(&large).ask(&node).expect_err("is refused");
-        assert!(said.contains("longer than an entry"), "{said}");
+        assert!(
+            said.contains("exceeds the maximum size of a log entry"),
+            "{said}"
+        );
     }
     assert_eq!(listed(&node), [], "nothing is left of it");
     with(&small).ask(&node).expect("is created");

@@ -157,7 +157,7 @@ async fn log_ins_by_the_thousand_are_turned_away_and_others_buy() {
                     &format!("content-length: {}", body.len()),
                     body.as_bytes(),
                 );
-                let is_busy = answer.contains("too many log in at once");
+                let is_busy = answer.contains("too many people are signing in at once");
                 assert!(is_busy || answer.starts_with("HTTP/1.1 401"), "{answer}");
                 busy.fetch_add(is_busy.into(), Ordering::Relaxed);
             }

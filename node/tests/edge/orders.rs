@@ -57,10 +57,13 @@ async fn an_operator_cancels_an_order_and_lets_a_hold_go() {
 
     let twice = node.ctl(&["orders", "cancel", &order, "--event", &event]);
     let twice = twice.expect_err("is cancelled already");
-    assert!(twice.contains("the order is cancelled already"), "{twice}");
+    assert!(twice.contains("the order is already cancelled"), "{twice}");
     let sold = node.ctl(&["holds", "release", &text(sold), "--event", &event]);
     let sold = sold.expect_err("has become an order");
-    assert!(sold.contains("the hold is an order already"), "{sold}");
+    assert!(
+        sold.contains("the hold has already been confirmed as an order"),
+        "{sold}"
+    );
 }
 
 /// A clerk reads and types what is printed on the seats: to take them off sale, and to tell a customer where to sit.

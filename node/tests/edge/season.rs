@@ -47,12 +47,12 @@ fn a_file_with_a_fault_makes_no_event_and_a_good_one_may_be_repeated() {
     let node = Node::start(|_| {});
     for (change, words) in [
         (("\"Brahms\"", "\"Haydn\""), "twice"),
-        (("2027-12-18", "2020-12-18"), "begun already"),
+        (("2027-12-18", "2020-12-18"), "starts_at is in the past"),
         (
             ("2027-12-18T19:30:00+01:00", "2027-12-18T19:30:00"),
             "offset",
         ),
-        (("open = true", "event = 7"), "belong to each"),
+        (("open = true", "event = 7"), "in each [[season]] table"),
     ] {
         let said = apply(&node, change).expect_err(words);
         assert!(said.contains(words), "{said}");

@@ -61,7 +61,7 @@ async fn a_room_that_waits_for_its_beacon_is_told_of_and_named() {
     armed.expect("has a room");
     let refused = node.ctl(&["events", "open", &event]);
     let refused = refused.expect_err("its room opens it");
-    assert!(refused.contains("its waiting room opens"), "{refused}");
+    assert!(refused.contains("the waiting room opens"), "{refused}");
     let mut admission = AdmissionServiceClient::new(node.channel().await);
     let visitors = (1..=VISITORS).map(|id| Bytes::copy_from_slice(&id.to_be_bytes()));
     let asked = node.with_key(JoinManyRequest {
@@ -80,7 +80,7 @@ async fn a_room_that_waits_for_its_beacon_is_told_of_and_named() {
     assert_eq!(found.len(), 1, "{found:?}");
     assert_eq!(found[0]["event_id"], event_id);
     let why = found[0]["why"][0].as_str().expect("says why");
-    assert_eq!(why, "its room awaits the beacon, 50 wait");
+    assert_eq!(why, "waiting room needs its beacon, 50 waiting");
 
     node.ctl(&["queue", "beacon", &event, BEACON])
         .expect("opens");

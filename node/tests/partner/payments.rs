@@ -218,7 +218,10 @@ async fn payments_begin_over_a_session_too() {
     let Some(Outcome::Failed(failed)) = &told[1].result else {
         panic!("{told:?}");
     };
-    assert!(failed.detail.contains("only sandbox"), "{failed:?}");
+    assert!(
+        failed.detail.contains("configured providers: sandbox"),
+        "{failed:?}"
+    );
     let Some(Outcome::Rejected(rejected)) = &told[2].result else {
         panic!("{told:?}");
     };
@@ -245,7 +248,7 @@ async fn a_node_without_providers_says_so() {
     assert!(
         details.field_violations[0]
             .description
-            .contains("config/default.toml")
+            .contains("[[payment.providers]]")
     );
 }
 

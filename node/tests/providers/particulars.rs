@@ -397,9 +397,9 @@ fn an_account_that_cannot_work_is_refused_by_its_key_and_no_secret_is_printed() 
         (
             "merchant.pem",
             "wechatpay.pem",
-            "is no unencrypted RSA private key",
+            "is not an unencrypted RSA private key",
         ),
-        ("wechatpay.pem", "merchant.pem", "is no RSA public key"),
+        ("wechatpay.pem", "merchant.pem", "is not an RSA public key"),
     ] {
         let said = read(from, to).unwrap_err();
         assert!(said.contains(why), "{said}");

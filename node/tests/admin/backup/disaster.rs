@@ -83,10 +83,10 @@ fn a_lost_cluster_comes_back_at_a_moment_and_takes_in_what_it_told_later() {
     let said = heir.restore(from, Some(at_ms)).unwrap();
     println!("{verified}{said}");
     must_say(&said, "1 events, 3 orders");
-    must_say(&said, "1 entries of personal data erased, 1 keys revoked");
+    must_say(&said, "1 personal data entries erased, 1 keys revoked");
     must_say(
         &said,
-        "4 orders confirmed, 1 cancelled, 0 shrunk, 1 holds released",
+        "4 orders confirmed, 1 cancelled, 0 partly returned, 1 holds released",
     );
     must_say(&heir.restore(from, None).unwrap_err(), "is not empty");
 
@@ -133,10 +133,10 @@ fn a_lost_cluster_comes_back_at_a_moment_and_takes_in_what_it_told_later() {
     hold(&new, event, 5);
     let gap = heir.gap();
     let said = ctl(&new, &["orders", "reinstate", text(&gap)]).unwrap_err();
-    must_say(&said, "5 reinstated, 0 were so already, 1 do not fit");
+    must_say(&said, "5 reinstated, 0 already applied, 1 in conflict");
     must_say(&said, later[3]["order_id"].as_str().unwrap());
     let again = ctl(&new, &["orders", "reinstate", text(&gap)]).unwrap_err();
-    must_say(&again, "0 reinstated, 5 were so already, 1 do not fit");
+    must_say(&again, "0 reinstated, 5 already applied, 1 in conflict");
     for order in &later[..3] {
         assert_eq!(printed(&new, order), order["tickets"]);
     }

@@ -55,7 +55,7 @@ fn seats_of_orders_that_do_not_fit_stay_off_sale_until_they_do() {
 
     for _ in 0..2 {
         let said = reinstate(&local, &lines).unwrap_err();
-        must_say(&said, "4 do not fit");
+        must_say(&said, "4 in conflict");
         must_say(&said, "[seats 0:1-2]; KEPT: 0:1-2\n");
         must_say(
             &said,
@@ -73,7 +73,7 @@ fn seats_of_orders_that_do_not_fit_stay_off_sale_until_they_do() {
     let release = format!("/v1/events/{event}/holds/{hold}/release");
     call(&local, "POST", &release, json!({}));
     let said = reinstate(&local, &lines).unwrap_err();
-    must_say(&said, "1 reinstated, 1 were so already, 2 do not fit");
+    must_say(&said, "1 reinstated, 1 already applied, 2 in conflict");
     must_say(&said, "KEPT: 0:10-10, 0:13-13; NOT KEPT: 0:11-12 blocked");
     assert!(!said.contains("new codes"), "{said}");
     assert_eq!(taken(&local, event), [0, 2, 5]);

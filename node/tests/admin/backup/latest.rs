@@ -29,7 +29,7 @@ fn latest_state_comes_back_without_manual_steps() {
     let heir = Heir::of(&old);
     let said = heir.restore(from, None).unwrap();
     must_say(&said, "1 events, 2 orders");
-    must_say(&said, "stops these old nodes for good");
+    must_say(&said, "permanently stops these old nodes");
     assert!(!said.contains("reinstate"), "{said}");
     must_say(
         &onsale(&["serve", "--config", text(&heir.file)]).unwrap_err(),

@@ -42,7 +42,7 @@ fn cluster_continues_from_its_last_node() {
         &refusal(&local, "--lost 2,7 --accept-data-loss"),
         "no node 7",
     );
-    for outcome in ["sells again", "Nothing was changed"] {
+    for outcome in ["Sales have resumed", "Nothing was changed"] {
         must_say(
             &recover(&local, "--lost 2,3 --accept-data-loss").unwrap(),
             outcome,

@@ -148,7 +148,7 @@ fn lines_without_a_recording_have_their_prices_and_their_money() {
     let heir = Heir::of(&old);
     must_say(
         &heir.restore(from, Some(at_ms)).unwrap(),
-        "told later to Late shop",
+        "acknowledged later to Late shop",
     );
     let (new, gap) = (heir.start(), heir.gap());
     heir.edit_gap(|gap| drop(gap.as_object_mut().unwrap().remove("recordings")));
@@ -171,7 +171,7 @@ fn lines_without_a_recording_have_their_prices_and_their_money() {
     assert_eq!(back["tickets"], family["tickets"]);
     assert_eq!(back["price"]["total"], family["price"]["total"]);
     let said = ctl(&new, &["orders", "reinstate", text(&gap), "--at-any-price"]).unwrap();
-    must_say(&said, "1 reinstated, 3 were so already");
+    must_say(&said, "1 reinstated, 3 already applied");
     assert_eq!(sold(&new, event), 4);
 
     // The provider's money stands behind its order again: a cancellation sends it back there.

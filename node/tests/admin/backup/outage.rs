@@ -67,7 +67,7 @@ fn selling_goes_on_while_the_store_is_away_and_the_hole_is_told() {
 
     must_say(
         &onsale(&["verify-backup", "--from", from]).unwrap_err(),
-        "was away for too long",
+        "was unavailable for too long",
     );
     let heir = Heir::of(&old);
     must_say(
@@ -95,6 +95,6 @@ fn selling_goes_on_while_the_store_is_away_and_the_hole_is_told() {
 
     // The erasure and two of the orders fell into the hole.
     let said = heir.restore(from, Some(before_ms)).unwrap();
-    must_say(&said, "1 entries of personal data erased");
+    must_say(&said, "1 personal data entries erased");
     must_say(&said, "4 orders confirmed");
 }

@@ -80,7 +80,7 @@ fn refunds_prices_scans_and_open_payments_come_back_with_the_providers_on() {
     });
     must_say(
         &reinstate(&new, &heir, &[]).unwrap(),
-        "0 reinstated, 4 were so already",
+        "0 reinstated, 4 already applied",
     );
 
     assert_eq!(
@@ -142,10 +142,10 @@ fn deleted_lines_and_an_early_buyer_change_no_code() {
     let early = sell(&new, event, 50);
     let said = reinstate(&new, &heir, &[]).unwrap_err();
     must_say(&said, "--allow-new-codes) [seats 0:1-1]; KEPT: 0:1-1");
-    must_say(&said, "1 reinstated, 0 were so already, 1 do not fit");
+    must_say(&said, "1 reinstated, 0 already applied, 1 in conflict");
     must_say(
         &reinstate(&new, &heir, &["--allow-new-codes"]).unwrap(),
-        "send them again",
+        "send them to the buyer",
     );
 
     assert!(

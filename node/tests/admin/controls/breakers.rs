@@ -75,7 +75,7 @@ fn open_breakers_defer_and_lose_nothing() {
     until("the provider's callback is heard all the same", || {
         shop.call::<_, ()>("get_order", &order).ok()
     });
-    shop.must_show_on_top("node 2 has an open breaker");
+    shop.must_show_on_top("node 2 has an open circuit breaker");
     let letters = || std::fs::read_dir(folder.path()).unwrap().count();
     assert_eq!(letters(), 0);
     shop.switch("close post:orders", "closed");

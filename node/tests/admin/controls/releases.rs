@@ -41,14 +41,14 @@ fn a_hold_time_reaches_its_buyers_and_a_retry_keeps_its_first_answer() {
     let shop = Shop::open(Config::default());
     for (wrong, why) in [
         ("set hold-tim --value 120", "name: must be"),
-        ("set hold-time", "value: must be the seconds"),
+        ("set hold-time", "value: must be the hold time in seconds"),
         (
             "set hold-time --value 120 --percent 101",
             "percent: must be",
         ),
         ("set hold-time --value 120 --event 7", "no event 7"),
         ("set hold-time --value 120 --channel 77", "channel 77"),
-        ("off shop-cart", "no release shop-cart"),
+        ("off shop-cart", "no feature flag shop-cart"),
     ] {
         let said = shop.ctl(&format!("release {wrong}")).unwrap_err();
         assert!(said.contains(why), "{said}");
@@ -142,7 +142,7 @@ fn a_release_whose_holds_are_rejected_is_returned_on_all_nodes_until_somebody_in
     });
     shop.must_have_audited("release hold-time returned: on node 2");
     shop.must_have_audited("release hold-time at 50.00 %, value 80000");
-    shop.must_show_on_top("a release was returned");
+    shop.must_show_on_top("a feature flag was rolled back");
     let refused = shop.ctl("release set hold-time --percent 60").unwrap_err();
     assert!(refused.contains("calls with it failed"), "{refused}");
     shop.release("set hold-time --percent 100 --value 90 --again", Some(90));

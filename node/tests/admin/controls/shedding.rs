@@ -115,7 +115,7 @@ fn by_hand_classes_go_in_sequence_and_a_hold_from_before_is_still_sold() {
     let is_busy = |failed: &pb::SessionFailed| failed.reason() == pb::FailureReason::Busy;
     assert!(matches!(&told.results[0].result, Some(Nested::Failed(it)) if is_busy(it)));
 
-    shop.must_show_on_top("shed by hand: browsing, watching, polls, holds, payments");
+    shop.must_show_on_top("shedding load manually: browsing, watching, polls, holds, payments");
     shop.must_have_audited("shedding of 5 classes for 600 s");
     shop.ctl("shed --off").unwrap();
     shop.must_shed(0);
