@@ -258,9 +258,10 @@ fn ca_certificate_comes_from_the_option_or_either_variable() {
         ("ONSALE_AUTHORITY", "/no/old"),
     );
     for line in [
-        "ctl events list",
-        "gate 7 --name a",
-        "verify-queue --event 7",
+        "ctl events list --url https://127.0.0.1:0",
+        "gate 7 --name a --url https://127.0.0.1:0",
+        "verify-queue --event 7 --url https://127.0.0.1:0",
+        "sandbox-pay --secret s --listen 127.0.0.1:0 --webhook-url https://127.0.0.1:0/webhook",
     ] {
         for (variables, option, read) in [
             (vec![old], None, "/no/old"),
@@ -270,7 +271,6 @@ fn ca_certificate_comes_from_the_option_or_either_variable() {
             // The missing file ends the command before it connects.
             let output = Command::new(env!("CARGO_BIN_EXE_onsale"))
                 .args(line.split(' ').chain(option))
-                .args(["--url", "https://127.0.0.1:0"])
                 .env_clear()
                 .envs(variables)
                 .output()

@@ -162,10 +162,13 @@ fn losses(old: &Argument, arg: &Arg) -> Vec<String> {
     let shorts = arg.get_all_short_aliases().unwrap_or_default();
     let is_short = |short| new.short == Some(short) || shorts.contains(&short);
     let most = |argument: &Argument| argument.takes.1.unwrap_or(usize::MAX);
+    // clap has one variable for each argument, so the commands read this released one themselves. `edge::cli` tests it.
+    let is_env_renamed = old.env.as_deref() == Some("ONSALE_AUTHORITY")
+        && new.env.as_deref() == Some("ONSALE_CA_CERT");
     #[rustfmt::skip] // A table.
     let checks = [
         (old.short.is_none_or(is_short), "has lost its short name"),
-        (old.env.is_none() || old.env == new.env, "has lost its environment variable"),
+        (old.env.is_none() || old.env == new.env || is_env_renamed, "has lost its environment variable"),
         (old.delimiter.is_none() || old.delimiter == new.delimiter, "has lost its delimiter"),
         (new.takes.0 <= old.takes.0 && most(&new) >= most(old), "takes another number of values"),
         (new.values.is_empty() || !old.values.is_empty(), "now accepts only listed values"),
