@@ -55,7 +55,9 @@ pub struct Query {
 #[serde(rename_all = "snake_case")]
 #[schemars(rename = "AuditKind")]
 pub enum Kind {
+    #[value(help = "Changes that people and programs made")]
     Changes,
+    #[value(help = "Ledger postings")]
     Money,
 }
 
@@ -214,7 +216,9 @@ impl Search {
         match glance {
             Glance::Change(byline) => {
                 (actor.as_ref()).is_none_or(|actor| *actor == byline.actor)
-                    && (route.as_ref()).is_none_or(|route| byline.route.contains(route))
+                    && (route.as_ref()).is_none_or(|route| {
+                        onsale_api::aliases::route_contains(&byline.route, route)
+                    })
                     && self.wants_event(byline.event_id)
                     && may_read(self.role, byline)
             }
