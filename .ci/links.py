@@ -10,7 +10,7 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parent.parent
 INDEX = "docs/README.md"
 FENCED = re.compile(r"^ *```.*?^ *```$", re.DOTALL | re.MULTILINE)
-LINK = re.compile(r"`[^`\n]*`|\]\(([^)\s]+)[^)]*\)|^\[[^\]]+\]: +(\S+)", re.MULTILINE)
+LINK = re.compile(r"`[^`\n]*`|\]\(([^)\s]+)[^)]*\)|^\[[^\]]+\]: +(\S+)|<img src=\"([^\"]+)", re.MULTILINE)
 MENTION = re.compile(r"(?<![\w/.-])(?:docs|config|node|proto|grafana|chaos-tests|\.ci)/[\w/-]+\.md\b")
 # Recordings of releases name the pages of their time, and the tests of this check name invented ones.
 NOT_READ = re.compile(r"node/tests/released/[0-9a-f]+/|\.ci/test_")
@@ -23,8 +23,8 @@ def anchors(page: str) -> set[str]:
 
 def links(path: str, page: str) -> Iterator[tuple[str, str]]:
     """Yields the path and the anchor of each link within the repository."""
-    for inline, reference in LINK.findall(FENCED.sub("", page)):
-        target, _, anchor = (inline or reference).partition("#")
+    for forms in LINK.findall(FENCED.sub("", page)):
+        target, _, anchor = "".join(forms).partition("#")
         if target and ":" not in target:
             yield posixpath.normpath(posixpath.join(posixpath.dirname(path), target)), anchor
         elif anchor and not target:

@@ -33,9 +33,10 @@ RETIRED = {
     r"whoever": "anyone who, the caller",
 }
 WORD = re.compile(
-    r"(?<![\w/.${-])(?:" + "|".join(f"({word})" for word in RETIRED) + r")(?![\w/}(=]|[.:-]\w|:\?| =)", re.IGNORECASE
+    r"(?<![\w/.:${-])(?:" + "|".join(f"({word})" for word in RETIRED) + r")(?![\w/}(=]|[.:-]\w|:\?| =)", re.IGNORECASE
 )
-CODE = re.compile(r"`[^`\n]+`")
+# Beside code spans: the header of a stored file, a stored message's name, and a key of Grafana's provisioning.
+CODE = re.compile(r"`[^`\n]+`|^onsale folder 1$|message Byline|  folder: ")
 EVERYTHING = re.compile(r"(?P<text>.+)", re.DOTALL)
 RUST_STRINGS = re.compile(
     r"""//[^\n]*|'(?:[^'\\]|\\.)'|\.expect\(\s*"(?:[^"\\]|\\.)*"|r(\#+)"(?P<raw>.*?)"\1|"(?P<text>(?:[^"\\]|\\.)*)\"""",

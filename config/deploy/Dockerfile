@@ -21,7 +21,7 @@ RUN mkdir -p /empty/onsale
 
 FROM ${RUN_IMAGE}
 LABEL org.opencontainers.image.title="Onsale" \
-      org.opencontainers.image.description="A replicated on-sale engine for tickets" \
+      org.opencontainers.image.description="A ticketing backend for high-demand on-sales" \
       org.opencontainers.image.licenses="Apache-2.0"
 COPY --from=program /onsale /usr/bin/onsale
 COPY LICENSE /usr/share/doc/onsale/LICENSE

@@ -6,6 +6,7 @@ mod admin;
 mod boards;
 mod bookers;
 mod edge;
+mod manual;
 mod membership;
 mod nodes;
 mod otlp;

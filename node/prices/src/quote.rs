@@ -38,7 +38,7 @@ pub struct Asked<'a> {
     pub section: Option<&'a str>,
 }
 
-/// Amounts in minor units.
+/// A price preview. Amounts are in minor units.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct Quote {
     pub currency: String,
@@ -46,7 +46,7 @@ pub struct Quote {
     /// Fees of the order as a whole.
     pub fees: Vec<(String, i64)>,
     pub skipped: Vec<Skipped>,
-    /// Within the total.
+    /// The tax included in the total.
     pub tax: i64,
     pub total: i64,
 }
@@ -55,11 +55,11 @@ pub struct Quote {
 pub struct Quoted {
     pub category: String,
     pub kind: String,
-    /// In the price list.
+    /// The list price.
     pub list: i64,
-    /// What each rule took off.
+    /// The discount from each rule.
     pub off: Vec<(String, i64)>,
-    /// After all rules.
+    /// The price after all rules.
     pub price: i64,
     pub fees: Vec<(String, i64)>,
 }
