@@ -273,7 +273,10 @@ fn title(word: &str) -> String {
 
 impl fmt::Display for Problem {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}: {}", self.title, self.detail)?;
+        if !self.title.is_empty() {
+            write!(f, "{}: ", self.title)?;
+        }
+        f.write_str(&self.detail)?;
         for (position, (name, value)) in self.in_the_way.iter().enumerate() {
             let before = if position == 0 { " (" } else { ", " };
             write!(f, "{before}{name} {value}")?;

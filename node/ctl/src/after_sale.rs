@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 use crate::client::Client;
 use crate::operations::escape;
 use crate::reports::report;
-use crate::{Shown, tables};
+use crate::{Shown, tables, unchanged};
 
 #[derive(Subcommand, Debug)]
 pub enum AfterSaleCommand {
@@ -124,10 +124,18 @@ pub fn run(client: &Client, noun: AfterSaleCommand) -> anyhow::Result<Shown> {
         AfterSaleCommand::Returns(verb) => returns(client, verb)?,
         AfterSaleCommand::Policy(Policy::Set { event, file }) => {
             let text = std::fs::read(&file).with_context(|| file.display().to_string())?;
-            let applied: Applied = client.put_text(&format!("/v1/events/{event}/policy"), text)?;
+            let path = format!("/v1/events/{event}/policy");
+            let (applied, is_same) =
+                unchanged::around(client, &path, || client.put_text::<Applied>(&path, text))?;
+            // The same text can have a new effect, because it refers to the price list and to partners.
+            let outcome = if is_same {
+                "the policy is the same as before, and was applied again"
+            } else {
+                "policy set"
+            };
             Shown::new(
                 &applied,
-                format!("event {event}: policy set. Existing orders keep their purchase terms"),
+                format!("event {event}: {outcome}. Existing orders keep their purchase terms"),
             )?
         }
         AfterSaleCommand::Policy(Policy::Show { event }) => {
@@ -179,6 +187,8 @@ pub fn run(client: &Client, noun: AfterSaleCommand) -> anyhow::Result<Shown> {
 }
 
 fn returns(client: &Client, verb: Returns) -> anyhow::Result<Shown> {
+    let lines =
+        "fate answer_until orders orders_to_go refunds_under_way returned_tickets exchanged resold";
     let told = match verb {
         Returns::Show {
             event,
@@ -205,7 +215,7 @@ fn returns(client: &Client, verb: Returns) -> anyhow::Result<Shown> {
             let path = format!("/v1/events/{event}/orders/{}/take-back", escape(&order));
             let applied: Applied =
                 client.post(&path, &json!({ "places": places, "reason": reason }))?;
-            return Shown::new(&applied, tables::applied(&applied));
+            return Shown::new(&applied, tables::applied(&applied, "refund accepted"));
         }
         Returns::Show { event, order: None } => {
             client.get(&format!("/v1/events/{event}/returns"))?
@@ -216,14 +226,20 @@ fn returns(client: &Client, verb: Returns) -> anyhow::Result<Shown> {
             answer_until,
         } => {
             let body = json!({ "starts_at": to, "answer_until": answer_until });
-            client.post(&format!("/v1/events/{event}/postpone"), &body)?
+            let path = format!("/v1/events/{event}");
+            let (told, is_same) = unchanged::around(client, &path, || {
+                client.post::<Value>(&format!("{path}/postpone"), &body)
+            })?;
+            let mut shown = report(told, lines, &[]);
+            shown.table += "\nNo order is refunded automatically. Buyers can request a refund until the deadline.";
+            return Ok(
+                shown.unchanged_if(is_same, "the event was already postponed with these times")
+            );
         }
         Returns::CancelEvent { event, name } => client.post(
             &format!("/v1/events/{event}/cancel"),
             &json!({ "name": name }),
         )?,
     };
-    let lines =
-        "fate answer_until orders orders_to_go refunds_under_way returned_tickets exchanged resold";
     Ok(report(told, lines, &[]))
 }

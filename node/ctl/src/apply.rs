@@ -19,6 +19,8 @@ use self::steps::{Plan, Step};
 use super::args::Apply;
 use super::{Shown, events};
 use crate::client::Client;
+use crate::errors;
+use crate::event_names::folded;
 
 const UP_TO_DATE: &str = "the file has no changes to apply";
 const NOT_CONFIRMED: &str = "repeat the command with --yes to apply these changes";
@@ -54,6 +56,13 @@ fn apply_one(client: &Client, wanted: &Wanted, yes: bool) -> anyhow::Result<Show
         None => steps::all(wanted)?,
         Some(event) => steps::differences(client, wanted, event)?,
     };
+    if let Some(event) = &known
+        && wanted.said.open
+        && ["paused", "closed"].contains(&event.phase.as_str())
+    {
+        let advice = errors::state_advice(client, event.entry.event_id, &event.phase);
+        eprintln!("warning: {name:?} is not on sale, despite `open = true`. {advice}");
+    }
     if !others.is_empty() {
         let what =
             format!("{others}. To reschedule one of them, replace `another` with `event = ID`");
@@ -141,6 +150,19 @@ fn find(client: &Client, wanted: &EventFile) -> anyhow::Result<(Option<EventSumm
         told.collect::<Vec<_>>().join(", ")
     };
     let name = &wanted.name;
+    let is_similar = |event: &&EventEntry| {
+        folded(&event.name) == folded(name)
+            && (wanted.starts_at.is_none() || at(&event.starts_at) == at(&wanted.starts_at))
+    };
+    if same.is_empty()
+        && let Some(similar) = events.iter().find(is_similar)
+    {
+        eprintln!(
+            "warning: {name:?} counts as a separate event from {:?}. To update that event instead, set \
+             `event = {}` in the file",
+            similar.name, similar.event_id
+        );
+    }
     match same[..] {
         [event] => get(event.event_id),
         [] if named.is_empty() || wanted.another => Ok((None, told(&named))),

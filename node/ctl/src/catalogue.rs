@@ -62,7 +62,7 @@ impl Catalogue {
         match (entry.state.as_str(), self.0.get(&entry.event_id)) {
             ("reserved", _) => "incomplete",
             ("closed", None) => "closed",
-            (_, Some(it)) if it.sold_out && it.phase == "open" => "sold out",
+            (_, Some(it)) if it.sold_out && it.phase == "open" => "open (sold out)",
             _ => self.phase(entry.event_id),
         }
     }

@@ -12,6 +12,8 @@ use serde::de::DeserializeOwned;
 use ureq::http::{Request, Response};
 use ureq::{Agent, Body};
 
+use crate::errors;
+
 /// Above the server's own limit, so that its answer is heard.
 const CALL_LIMIT: Duration = Duration::from_secs(40);
 const CONNECT_LIMIT: Duration = Duration::from_secs(3);
@@ -205,7 +207,7 @@ impl Client {
             return Ok(text);
         }
         match serde_json::from_slice::<Problem>(&text) {
-            Ok(problem) => Err(problem.into()),
+            Ok(problem) => Err(errors::for_terminal(problem).into()),
             Err(_) => bail!(
                 "{} returned status {status}: {}",
                 self.url,
@@ -232,6 +234,8 @@ fn hint(error: &str) -> &'static str {
          --ca-cert, such as certs/nodes.pem"
     } else if says(&["InvalidContentType"]) {
         ". The node does not use TLS. Use --url http://…"
+    } else if says(&["invalid HTTP version"]) {
+        ". This is not a node's HTTP address, and may be its gRPC address. The default HTTP port is 7200"
     } else if says(&["CertificateExpired"]) {
         ". Your certificate has expired or is not yet valid. Create a new one with `onsale \
          certs caller KEY_ID`"

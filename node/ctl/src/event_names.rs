@@ -9,6 +9,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use anyhow::{Context as _, bail, ensure};
 use clap::Command;
 use onsale_api::responses::{EventEntry, EventList};
+use unicode_normalization::UnicodeNormalization as _;
 
 use crate::client::Client;
 
@@ -66,13 +67,15 @@ pub fn id(text: &str) -> anyhow::Result<Option<u64>> {
         id.is_some() || is_name,
         "{text:?} is not a valid event ID or name"
     );
-    Ok(id)
+    Ok(id.filter(|_| !is_name))
 }
 
-/// Returns a name without differences of letter case and spacing.
+/// Returns a name without differences of letter case, spacing and Unicode composition.
 pub fn folded(name: &str) -> String {
     let words: Vec<&str> = name.split_whitespace().collect();
-    words.join(" ").to_uppercase().to_lowercase()
+    let lower = words.join(" ").to_uppercase().to_lowercase();
+    // The lower case of the Turkish İ is an i with a second dot.
+    lower.replace("i\u{307}", "i").chars().nfc().collect()
 }
 
 /// Lists the events that the caller may see, in order to find `name`.

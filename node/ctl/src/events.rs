@@ -12,14 +12,14 @@ use onsale_api::responses::{
     PriceProposal, RecommendationList,
 };
 use serde::Serialize;
-use serde_json::json;
 use serde_json::value::RawValue;
+use serde_json::{Value, json};
 
 use super::args::{Change, ChannelChange, Create, Events, RuleChanges, Seats, SetRules};
 use super::{Shown, apply, plans, tables};
 use crate::catalogue::Catalogue;
 use crate::client::Client;
-use crate::problems;
+use crate::{errors, problems};
 
 pub fn run(client: &Client, verb: Events, as_json: bool) -> anyhow::Result<Shown> {
     match verb {
@@ -37,8 +37,7 @@ pub fn run(client: &Client, verb: Events, as_json: bool) -> anyhow::Result<Shown
         Events::Show { event } => {
             let summary: EventSummary = client.get(&format!("/v1/events/{event}"))?;
             let mut shown = summary.clone();
-            let catalogue = Catalogue::read_if(client, !as_json && summary.phase == "closed");
-            if catalogue.phase(event) == "cancelled" {
+            if !as_json && summary.phase == "closed" && is_cancelled(client, event) {
                 shown.phase = "cancelled".into();
             }
             Shown::new(&summary, tables::event(&shown))
@@ -48,11 +47,11 @@ pub fn run(client: &Client, verb: Events, as_json: bool) -> anyhow::Result<Shown
             client.order("DELETE", &format!("/v1/events/{event}"), &json!({}))?;
             Ok(Shown::done(&format!("event {event} was deleted")))
         }
-        Events::Open { event } => command(client, event, "open"),
-        Events::Pause { event } => command(client, event, "pause"),
-        Events::Resume { event } => command(client, event, "resume"),
-        Events::Close { event } => command(client, event, "close"),
-        Events::Reopen { event } => command(client, event, "reopen"),
+        Events::Open { event } => command(client, event, "open", "the sale is open"),
+        Events::Pause { event } => command(client, event, "pause", "the sale is paused"),
+        Events::Resume { event } => command(client, event, "resume", "the sale is open again"),
+        Events::Close { event } => command(client, event, "close", "the sale is closed"),
+        Events::Reopen { event } => command(client, event, "reopen", "the test sale was reset"),
         Events::Release { event } => {
             client.order("POST", &format!("/v1/events/{event}/release"), &json!({}))?;
             Ok(Shown::done(&format!("event {event} is no longer frozen")))
@@ -84,7 +83,7 @@ pub fn run(client: &Client, verb: Events, as_json: bool) -> anyhow::Result<Shown
         Events::Note { event, note } => {
             let path = format!("/v1/events/{event}/note");
             let applied: Applied = client.put(&path, &Note { note })?;
-            Shown::new(&applied, tables::applied(&applied))
+            Shown::new(&applied, tables::applied(&applied, "note saved"))
         }
         Events::Forecast { event } => {
             let forecast: Forecast = client.get(&format!("/v1/events/{event}/forecast"))?;
@@ -276,9 +275,19 @@ fn changed_channel(known: &[Channel], change: ChannelChange) -> Channel {
     }
 }
 
-fn command(client: &Client, event: u64, verb: &str) -> anyhow::Result<Shown> {
-    let applied: Applied = client.post(&format!("/v1/events/{event}/{verb}"), &json!({}))?;
-    Shown::new(&applied, tables::applied(&applied))
+/// Asks the sale, or else the catalogue, which lags but which more roles may read.
+pub(crate) fn is_cancelled(client: &Client, event: u64) -> bool {
+    match client.get::<Value>(&format!("/v1/events/{event}/returns")) {
+        Ok(returns) => returns["fate"] == "cancelled",
+        Err(_) => Catalogue::read(client).phase(event) == "cancelled",
+    }
+}
+
+fn command(client: &Client, event: u64, verb: &str, outcome: &str) -> anyhow::Result<Shown> {
+    let applied: Applied = client
+        .post(&format!("/v1/events/{event}/{verb}"), &json!({}))
+        .map_err(|error| errors::wrong_state(client, event, verb, error))?;
+    Shown::new(&applied, format!("event {event}: {outcome}"))
 }
 
 fn list(seats: Vec<Seats>, purpose: Option<String>) -> SeatList {
@@ -297,14 +306,26 @@ fn list(seats: Vec<Seats>, purpose: Option<String>) -> SeatList {
 
 fn on_seats(client: &Client, event: u64, verb: &str, list: SeatList) -> anyhow::Result<Shown> {
     let path = format!("/v1/events/{event}/{verb}");
+    let blocked = || {
+        client
+            .get::<Value>(&format!("/v1/events/{event}/blocked"))
+            .ok()
+    };
+    let before = list.purpose.as_ref().and_then(|_| blocked());
     let applied: Applied = client.post(&path, &list)?;
-    let mut shown = Shown::new(&applied, tables::applied(&applied))?;
+    let mut shown = Shown::new(&applied, tables::applied(&applied, &format!("{verb}ed")))?;
     match (&list.purpose, applied.seats) {
         (Some(purpose), 0) if verb == "unblock" => {
             shown = shown.unchanged_if(true, &format!("no seat is blocked for {purpose:?}"));
         }
         (Some(purpose), 0) => {
-            shown.table = format!("The seats were already blocked. Their reason is {purpose:?}.");
+            shown.table =
+                format!("The seats were already blocked. Their reason was changed to {purpose:?}.");
+            let is_same = before.is_some() && before == blocked();
+            shown = shown.unchanged_if(
+                is_same,
+                &format!("the seats are already blocked for {purpose:?}"),
+            );
         }
         _ => {}
     }
@@ -318,5 +339,5 @@ fn set_rules(client: &Client, event: u64, changes: RuleChanges) -> anyhow::Resul
     let summary: EventSummary = client.get(&format!("/v1/events/{event}"))?;
     let rules = changed(summary.rules, changes);
     let applied: Applied = client.put(&format!("/v1/events/{event}/rules"), &rules)?;
-    Shown::new(&applied, tables::applied(&applied))
+    Shown::new(&applied, tables::applied(&applied, "rules changed"))
 }

@@ -92,6 +92,7 @@ struct Lease {
 const CLOCK_SLACK_MS: u64 = 180_000;
 
 pub fn run(client: &Client, verb: Leases) -> anyhow::Result<Shown> {
+    let mut is_repeat = false;
     let told = match verb {
         Leases::Take {
             event,
@@ -143,10 +144,12 @@ pub fn run(client: &Client, verb: Leases) -> anyhow::Result<Shown> {
                 lease.event_id,
                 escape(&lease.lease_id)
             );
-            client.post(
-                &path,
-                &json!({ "sold": lease.sold, "is_last": lease.is_closed }),
-            )?
+            let body = json!({ "sold": lease.sold, "is_last": lease.is_closed });
+            let list = format!("/v1/events/{}/leases", lease.event_id);
+            let (told, is_same) =
+                crate::unchanged::around(client, &list, || client.post(&path, &body))?;
+            is_repeat = is_same;
+            told
         }
         Leases::List { event } => client.get(&format!("/v1/events/{event}/leases"))?,
         Leases::End {
@@ -165,7 +168,8 @@ pub fn run(client: &Client, verb: Leases) -> anyhow::Result<Shown> {
             "leases",
             "lease_id partner_id state until leased reported_sold unreported lost",
         )],
-    ))
+    )
+    .unchanged_if(is_repeat, "there are no new sales to report"))
 }
 
 fn sell(file: &Path, numbers: &[String], draw: Option<&Path>) -> anyhow::Result<Shown> {

@@ -9,6 +9,7 @@ mod catalogue;
 pub mod check_in;
 mod client;
 mod compat;
+mod errors;
 mod event_names;
 mod events;
 mod feature_flags;

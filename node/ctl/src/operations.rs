@@ -42,7 +42,7 @@ pub fn orders(client: &Client, verb: Orders, json: bool) -> anyhow::Result<Shown
             let event = event.map_or_else(known, Ok)?;
             let path = format!("/v1/events/{event}/orders/{}/cancel", escape(&id));
             let applied: Applied = client.post(&path, &json!({}))?;
-            Shown::new(&applied, tables::applied(&applied))
+            Shown::new(&applied, tables::applied(&applied, "order cancelled"))
         }
     }
 }
@@ -68,7 +68,7 @@ pub fn holds(client: &Client, verb: Holds, json: bool) -> anyhow::Result<Shown> 
             let event = event.map_or_else(known, Ok)?;
             let path = format!("/v1/events/{event}/holds/{}/release", escape(&id));
             let applied: Applied = client.post(&path, &json!({}))?;
-            Shown::new(&applied, tables::applied(&applied))
+            Shown::new(&applied, tables::applied(&applied, "hold released"))
         }
     }
 }

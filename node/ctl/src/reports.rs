@@ -67,7 +67,7 @@ fn title(field: &str) -> String {
         "earlier_at" => "earlier time",
         "fate" => "status",
         "last_trouble" => "last error",
-        "orders_to_go" => "orders to refund",
+        "orders_to_go" => "orders left to process",
         "readings" => "reads",
         "refunds_under_way" => "pending refunds",
         "set_aside" => "undeliverable",

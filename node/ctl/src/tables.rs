@@ -25,6 +25,13 @@ pub use orders::{holds, orders};
 pub use prices::{earnings, prices, quote};
 pub use seats::{applied, blocked, layout, which};
 
+/// Returns "1 seat" or "2 seats".
+pub fn counted(count: impl std::fmt::Display, noun: &str) -> String {
+    let count = count.to_string();
+    let ending = if count == "1" { "" } else { "s" };
+    format!("{count} {noun}{ending}")
+}
+
 pub fn events(list: &EventList, catalogue: &Catalogue) -> String {
     let mut table = with(&[
         "event",
@@ -56,7 +63,7 @@ pub fn events(list: &EventList, catalogue: &Catalogue) -> String {
 pub fn trouble(list: &TroubleList) -> String {
     let TroubleList { events, asked } = list;
     if events.is_empty() {
-        return format!("no problems found in {asked} events");
+        return format!("no problems found in {}", counted(asked, "event"));
     }
     let mut table = with(&["event", "name", "starts at", "leader", "problem"]);
     for troubled in events {
@@ -157,7 +164,7 @@ fn quota_text(quota: &Channel) -> String {
         cap,
         hold_ttl_s,
     } = quota;
-    let mut text = format!("channel {channel}: {floor} seats reserved");
+    let mut text = format!("channel {channel}: {} reserved", counted(floor, "seat"));
     if let Some(cap) = cap {
         text += &format!(", {cap} at most");
     }
@@ -484,7 +491,11 @@ pub fn queue(queue: &Queue) -> String {
         ("hold latency limit", format!("{} ms", queue.hold_ms)),
         (
             "pass",
-            format!("{} s, {} tickets", queue.pass_life_s, queue.pass_tickets),
+            format!(
+                "{} s, {}",
+                queue.pass_life_s,
+                counted(queue.pass_tickets, "ticket")
+            ),
         ),
         ("commitment", queue.commitment.clone()),
     ];

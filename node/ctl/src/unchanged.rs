@@ -6,12 +6,13 @@ use std::time::Duration;
 
 use onsale_api::responses::EventSummary;
 use onsale_api::timestamp;
-use serde_json::{Value, json};
+use serde_json::{Map, Value, json};
 
 use crate::after_sale::{AfterSaleCommand, Returns};
 use crate::args::{Events, Groups, Nodes, Noun, Queue, RuleChanges};
 use crate::client::Client;
 use crate::privacy::Privacy;
+use crate::shedding::Breakers;
 use crate::{events, standby};
 
 const READ_LIMIT: Duration = Duration::from_secs(1);
@@ -37,6 +38,24 @@ pub fn reason(client: &Client, noun: &Noun) -> Option<&'static str> {
     }
     let (path, wanted, why) = event_goal(noun).or_else(|| cluster_goal(noun))?;
     has(&client.get::<Value>(&path).ok()?, &wanted).then_some(why)
+}
+
+/// Runs a command, and returns whether `path` reads the same before and after it.
+pub fn around<T>(
+    client: &Client,
+    path: &str,
+    command: impl FnOnce() -> anyhow::Result<T>,
+) -> anyhow::Result<(T, bool)> {
+    let read = || {
+        let mut known: Map<String, Value> = client.within(READ_LIMIT).get(path).ok()?;
+        // Even a command without effect advances the log.
+        known.remove("applied_index");
+        known.remove("digest");
+        Some(known)
+    };
+    let before = read().filter(|_| !client.has_idempotency_key());
+    let result = command()?;
+    Ok((result, before.is_some() && before == read()))
 }
 
 fn event_goal(noun: &Noun) -> Option<Goal> {
@@ -109,6 +128,19 @@ fn cluster_goal(noun: &Noun) -> Option<Goal> {
         Noun::Nodes { verb } => match verb {
             Nodes::Promote { node } => in_state(*node, "active", "the node is already active"),
             Nodes::Drain { node } => in_state(*node, "draining", "the node is already draining"),
+            Nodes::SetAddress {
+                node,
+                peer_address,
+                partner_address,
+                http_address,
+            } => (
+                "/v1/nodes".to_owned(),
+                json!({ "nodes": [{
+                    "node_id": node, "peer_address": peer_address,
+                    "partner_address": partner_address, "http_address": http_address,
+                }] }),
+                "the node already has these addresses",
+            ),
             Nodes::LogFilter {
                 node,
                 filter: Some(filter),
@@ -136,6 +168,11 @@ fn cluster_goal(noun: &Noun) -> Option<Goal> {
             "/v1/groups".to_owned(),
             json!({ "groups": [{ "group_id": group, "leader": to }] }),
             "that node already leads the group",
+        ),
+        Noun::Breakers(Breakers::Close { name }) => (
+            "/v1/breakers".to_owned(),
+            json!({ "breakers": [{ "name": name, "state": "closed", "failures": 0 }] }),
+            "the breaker was already closed",
         ),
         Noun::Upgrade { verb: Some(_) } => (
             "/v1/upgrade".to_owned(),

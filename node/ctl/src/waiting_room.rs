@@ -47,7 +47,7 @@ pub fn run(client: &Client, verb: Queue) -> anyhow::Result<Shown> {
                 reason,
             };
             let applied: Applied = client.post(&path, &removal)?;
-            Shown::new(&applied, tables::applied(&applied))
+            Shown::new(&applied, tables::applied(&applied, "visitor removed"))
         }
         Queue::Evidence { event, file } => {
             let bytes = evidence(client, event)?;
@@ -124,7 +124,10 @@ fn armed(client: &Client, arm: Arm) -> anyhow::Result<Shown> {
         lanes,
     };
     let applied: Applied = client.post(&format!("/v1/events/{event}/queue"), &body)?;
-    Shown::new(&applied, tables::applied(&applied) + &times)
+    Shown::new(
+        &applied,
+        tables::applied(&applied, "waiting room enabled") + &times,
+    )
 }
 
 /// Repeats the times: a time zone forgotten is then seen while it can still be mended.
@@ -185,7 +188,7 @@ fn change(
         settings.weights.clear();
     }
     let is_same = settings == before && !client.has_idempotency_key();
-    let shown = Shown::new(&applied, tables::applied(&applied))?;
+    let shown = Shown::new(&applied, tables::applied(&applied, "waiting room updated"))?;
     Ok(shown.unchanged_if(is_same, "the waiting room is already in this state"))
 }
 
@@ -196,5 +199,8 @@ fn put(
     body: &impl serde::Serialize,
 ) -> anyhow::Result<Shown> {
     let applied: Applied = client.put(&format!("/v1/events/{event}/queue/{what}"), body)?;
-    Shown::new(&applied, tables::applied(&applied))
+    Shown::new(
+        &applied,
+        tables::applied(&applied, &format!("waiting room {what} set")),
+    )
 }

@@ -42,6 +42,17 @@ impl<'t> Reader<'t> {
         self.faults.push((at.start, what.into()));
     }
 
+    pub fn fault_count(&self) -> usize {
+        self.faults.len()
+    }
+
+    /// Adds advice to the latest fault, if there are more than `before`.
+    pub fn advise(&mut self, before: usize, advice: &str) {
+        if let Some((_, what)) = self.faults[before..].last_mut() {
+            *what = format!("{what}. {advice}");
+        }
+    }
+
     /// All faults in the sequence of the file.
     pub fn faults(mut self) -> Vec<Fault> {
         let mut faults = std::mem::take(&mut self.faults);

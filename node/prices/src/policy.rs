@@ -99,7 +99,7 @@ impl Reading<'_> {
             referrals: self.rows(fields.get("referrals"), PARTNERS_MAX, Self::referral),
             suppliers: self.rows(fields.get("suppliers"), ROWS_MAX, Self::supplier),
             platform_pays: self.names(fields.get("platform_pays"), &self.known.rules),
-            destinations: self.names(destinations, &self.known.destinations),
+            destinations: self.destinations(destinations),
             remind_at_ms,
             opens_at_ms,
             watch: self
@@ -197,6 +197,15 @@ impl Reading<'_> {
     fn names(&mut self, value: Option<&Value<'_>>, among: &[String]) -> Vec<String> {
         let places = self.places(value, among).into_iter();
         places.map(|at| among[usize::from(at)].clone()).collect()
+    }
+
+    fn destinations(&mut self, value: Option<&Value<'_>>) -> Vec<String> {
+        let before = self.reader.fault_count();
+        let names = self.names(value, &self.known.destinations);
+        self.reader.advise(before,
+            "To add a destination, put it in `notifications.destinations` in every node's configuration, and \
+             restart the nodes");
+        names
     }
 
     fn count(&mut self, value: Option<&Value<'_>>) -> u32 {

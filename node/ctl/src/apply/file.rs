@@ -109,7 +109,18 @@ pub fn read(file: &Path) -> anyhow::Result<Wanted> {
 pub fn read_as(file: &Path, change: impl FnOnce(&mut EventFile)) -> anyhow::Result<Wanted> {
     let mut said: EventFile = {
         let text = text(file)?;
-        toml::from_str(&quoted(&text)).map_err(|fault| anyhow!("{}: {fault}", file.display()))?
+        let text = quoted(&text);
+        toml::from_str(&text).map_err(|fault| {
+            let start = fault.span().map_or(0, |span| span.start);
+            let line = text.get(..start).unwrap_or_default().split('\n').count();
+            // The message may not name the key, so the line is quoted.
+            let source = text.lines().nth(line - 1).unwrap_or_default().trim();
+            anyhow!(
+                "{}: line {line} (`{source}`): {}",
+                file.display(),
+                fault.message()
+            )
+        })?
     };
     change(&mut said);
     check(&said).with_context(|| file.display().to_string())?;

@@ -54,7 +54,11 @@ impl fmt::Display for Step {
                 starts_at,
                 test_mode,
             } => {
-                write!(f, "create the event with {places} places")?;
+                write!(
+                    f,
+                    "create the event with {}",
+                    crate::tables::counted(places, "place")
+                )?;
                 if let Some(starts_at) = starts_at {
                     write!(f, ", starting at {}", local_time::repeated(starts_at))?;
                 }

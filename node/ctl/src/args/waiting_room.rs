@@ -89,7 +89,7 @@ pub enum Queue {
     },
     /// List the keys that sign passes.
     Keys,
-    /// Rotate the key that signs passes. Existing passes stay valid.
+    /// Rotate the key that signs passes. Existing passes stay valid until the next rotation.
     RotateKey,
 }
 

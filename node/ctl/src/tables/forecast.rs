@@ -82,7 +82,11 @@ pub fn recommendations(list: &RecommendationList) -> String {
         table.add_row([event_id.to_string(), name.clone(), format!("{likeness:.2}")]);
     }
     numbers(&mut table, &[0, 2]);
-    let mut text = format!("{table}\nfrom {} orders, {} s ago", list.orders, list.age_s);
+    let mut text = format!(
+        "{table}\nfrom {}, {} s ago",
+        super::counted(list.orders, "order"),
+        list.age_s
+    );
     if list.events_missing > 0 {
         text += &format!(
             "\nincomplete: the index is behind for {} or more events. Try again later",

@@ -3,24 +3,21 @@
 use onsale_api::requests::Span;
 use onsale_api::responses::{Applied, Blocked, Layout, Place, Seat};
 
-use super::{numbers, with};
+use super::{counted, numbers, with};
 
-pub fn applied(applied: &Applied) -> String {
+pub fn applied(applied: &Applied, outcome: &str) -> String {
     let Applied {
         event_id,
-        revision,
-        log_index,
-        idempotency_key: _,
         seats,
         places,
+        ..
     } = applied;
     let seats = match (seats, names(places)) {
         (0, _) => String::new(),
-        (1, names) if !names.is_empty() => format!(", 1 seat: {names}"),
-        (seats, names) if names.is_empty() => format!(", {seats} seats"),
-        (seats, names) => format!(", {seats} seats: {names}"),
+        (seats, names) if names.is_empty() => format!(", {}", counted(seats, "seat")),
+        (seats, names) => format!(", {}: {names}", counted(seats, "seat")),
     };
-    format!("event {event_id}: done at revision {revision}, log index {log_index}{seats}")
+    format!("event {event_id}: {outcome}{seats}")
 }
 
 pub fn blocked(blocked: &Blocked) -> String {
@@ -42,7 +39,7 @@ pub fn blocked(blocked: &Blocked) -> String {
         table.add_row([String::new(), blocked.without_purpose.to_string()]);
     }
     numbers(&mut table, &[1]);
-    format!("{table}\n{} seats are blocked.", blocked.seats)
+    format!("{table}\n{} blocked.", counted(blocked.seats, "seat"))
 }
 
 /// Names that a line has room for.

@@ -74,7 +74,7 @@ fn each_fault_is_named_with_its_line() {
         ("sellers = { partner = \"Nobody\" }", "unknown partner"),
         (
             "post = \"https://elsewhere.example\"",
-            "expected one of: mail",
+            "expected one of: mail. To add a destination",
         ),
         ("refunds = 1", "unknown key \"refunds\""),
     ] {

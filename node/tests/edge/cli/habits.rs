@@ -66,12 +66,16 @@ fn unique_name_stands_for_an_event_id() {
     create(&node, "1984", 4);
     let show = |name: &str| node.ctl(&["events", "show", name]);
     assert_eq!(show(" AÏDA,  act 1").unwrap()["event_id"], aida);
-    assert!(show("1984").is_err(), "digits are an ID");
+    assert_eq!(show("Ai\u{308}da, Act 1").unwrap()["event_id"], aida);
+    let istanbul = create(&node, "İstanbul", 5);
+    assert_eq!(show("istanbul").unwrap()["event_id"], istanbul);
     for (name, hint) in [
         ("hamlet", "2 events are named"),
         ("hamlet", hamlets[0].as_str()),
         ("hamlet", "2077-06-03"),
         ("aïda", "Aïda, Act 1"),
+        ("1984", "always read as an ID"),
+        ("+44", "no event is named"),
         ("Tosca", "onsale ctl events list"),
         ("", "not a valid event ID"),
         ("99999999999999999999", "not a valid event ID"),
@@ -124,7 +128,8 @@ fn gate_restarts_offline_by_event_name() {
             .output()
             .unwrap()
     };
-    let online = gate("edge", &access(&node, "scanner"));
+    text(&node, "events change edge --organiser o1");
+    let online = gate("edge", &access(&node, "scanner --organiser o1"));
     assert!(online.status.success(), "{online:?}");
     assert!(
         directory
@@ -207,7 +212,9 @@ fn commands_without_effect_say_so_and_succeed() {
         "events note a Hello",
         "events rules a --buyer-limit 3",
         "events change a --venue Globe --starts-at 2077-06-02T19:30+02:00",
-        "events unblock a --for camera",
+        "events block a 0:1 --for sound",
+        "events unblock a --for sound",
+        "returns postpone a --to 2077-12-01T19:30Z --answer-until 2077-03-01T00:00Z",
         "prices set a PRICES",
         "privacy set a --purpose contact --keep-days 9",
         "queue pause a",
@@ -239,4 +246,26 @@ fn commands_without_effect_say_so_and_succeed() {
         );
         serde_json::from_slice::<serde_json::Value>(&output.stdout).unwrap();
     }
+}
+
+#[test]
+fn errors_name_the_state_and_the_next_command() {
+    let node = Node::start(|_| {});
+    create(&node, "A", 1);
+    let refused = |line: &str, wanted: &str| {
+        let said = node.ctl(&words(line)).unwrap_err();
+        assert!(said.contains(wanted), "{line}: {said}");
+    };
+    refused("keys revoke zz", "onsale: no such key. Find the ID");
+    refused("returns show a 1", "onsale ctl orders list");
+    refused("events pause a", "onsale ctl events open");
+    text(&node, "events open a");
+    refused(
+        "events resume a",
+        "nothing was changed. The sale is already open",
+    );
+    assert!(text(&node, "events pause a").ends_with("the sale is paused"));
+    refused("events open a", "onsale ctl events resume");
+    text(&node, "returns cancel-event a --name A");
+    refused("events open a", "The event is cancelled");
 }
