@@ -31,7 +31,7 @@ impl Inner {
             return Err(StartFailure::PredecessorRuns(*node));
         }
         tracing::warn!(
-            "no node of the backed-up cluster responds. Each one is stopped when it is \
+            "no node of the cluster from before the restore responds. Each one is stopped when it is \
              reached, but an unreachable one can sell the same seats: keep them switched \
              off until their data directories are empty"
         );

@@ -124,7 +124,8 @@ impl Admin {
         }
         Ok(Verdict::refusal(
             Why::Rules,
-            "the ticket has reached its scan limit, or is being changed. Try again",
+            "the ticket has reached its scan limit, or is being changed. Scan it once more, \
+             then send the attendee to the box office",
         ))
     }
 

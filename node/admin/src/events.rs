@@ -235,7 +235,10 @@ fn released(frozen: Option<&FreezeState>) -> Result<(), Problem> {
 fn another(sale_id: u64, how: &str) -> Problem {
     Problem::new(
         Reason::AlreadyExists,
-        format!("this Idempotency-Key was already used to create an event {how}. Use a new key"),
+        format!(
+            "this Idempotency-Key was already used to create an event {how}. Use a new \
+         key only if you want a second event"
+        ),
     )
     .with("event_id", sale_id)
 }

@@ -115,7 +115,9 @@ impl Admin {
                 false => Err(Problem::new(
                     Reason::AlreadyExists,
                     "the cluster already has a node with this ID and different addresses. \
-                     Choose another ID",
+                     For a new node, choose another ID. If that node has moved, use `onsale \
+                      ctl nodes set-address`; if it lost its data, use `onsale ctl nodes \
+                      replace`",
                 )
                 .with("node_id", node.node_id)
                 .with("peer_address", &known.peer_address)

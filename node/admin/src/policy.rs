@@ -178,7 +178,7 @@ impl Admin {
         let known = self.entry(event_id)?.name;
         if known.trim().to_lowercase() != name.trim().to_lowercase() {
             return Err(Problem::bad_request(format!(
-                "name: does not match, because event {event_id} is called {known:?}"
+                "name: must be {known:?}, the name of event {event_id}"
             ))
             .into());
         }

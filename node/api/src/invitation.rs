@@ -51,7 +51,7 @@ pub fn accept(invitation: &str, from: &str, folder: &Path) -> anyhow::Result<usi
         .and_then(|text| text.split_once('.'));
     let (id, secret) = parts.context(
         "this is not a valid invitation: it must start with ons1. and have two more parts. \
-             Copy the whole text.",
+             Copy the whole text",
     )?;
     let options = outbound::Options {
         // The response is encrypted with the secret, and the CA certificate is only known once it has arrived.

@@ -32,7 +32,7 @@ pub fn sentence(rejection: Rejection) -> Cow<'static, str> {
         }
         Rejection::SoldOut { free: 0, .. } => "no matching seats are left".into(),
         Rejection::SoldOut { free, .. } => {
-            format!("only {free} matching seats are available: request fewer").into()
+            format!("not enough matching seats ({free} available): request fewer").into()
         }
         _ => sentence.into(),
     }
@@ -138,7 +138,7 @@ mod tests {
         );
         let (text, retry) = said(3, 0);
         assert!(
-            text.starts_with("only 3 matching seats are available"),
+            text.starts_with("not enough matching seats (3 available)"),
             "{text}"
         );
         assert_eq!(retry, Retry::WithOtherSeats);

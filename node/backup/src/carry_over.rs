@@ -323,7 +323,10 @@ fn reconcile(
         let listed = cut.map.apply(&Change::ReserveSale(reserve));
         listed.with_context(|| format!("cannot add event {event} to the cluster map"))?;
         if !begun.contains(event) {
-            notes.push(format!("event {event} was being created. Create it again"));
+            notes.push(format!(
+                "event {event} was being created. Repeat that request with \
+             the same idempotency key"
+            ));
         } else if later.is_none() {
             notes.push(format!(
                 "event {event} has lost its name and organiser. Set them with `events \

@@ -84,7 +84,7 @@ async fn begin(request: HttpRequest, app: Data<AppState>, Small(body): Small) ->
     must_be_meant(&request)?;
     // The refusal never quotes the body, which has a secret.
     let wrong =
-        || Problem::bad_request("body: must contain a key, a name and a password, or a link");
+        || Problem::bad_request("body: must contain one of: `key`; `name` with `password`; `link`");
     let asked: SignIn = serde_json::from_slice(&body).map_err(|_| wrong())?;
     let admin = Arc::clone(&app.admin);
     let work = app.runtime.spawn(async move {

@@ -78,7 +78,12 @@ fn leg_name(coach: &str, from: &str, to: &str) -> String {
 /// Returns the plan, or what is wrong with the file.
 fn draw(text: &[u8], seats_max: u32) -> Result<Plan, String> {
     let text = str::from_utf8(text).map_err(|_| "the file is not valid UTF-8: save it as UTF-8")?;
-    let sketch: Sketch = toml::from_str(text).map_err(|fault| fault.to_string())?;
+    let sketch: Sketch = toml::from_str(text).map_err(|error| {
+        let start = error.span().map_or(0, |span| span.start);
+        let line = text.get(..start).unwrap_or_default().split('\n').count();
+        let source = text.lines().nth(line - 1).unwrap_or_default().trim();
+        format!("line {line} (`{source}`): {}", error.message())
+    })?;
     if sketch.stops.len() == 1 {
         return Err("stops: a line needs at least two stops".into());
     }

@@ -103,7 +103,7 @@ pub async fn run(config: Config, logs: Logs) -> anyhow::Result<()> {
         tracing::info!(target: LOG_TARGET, "shutting down: no longer ready");
         leaving.send_replace(true);
         shutdown::hand_over(&cluster).await;
-        tracing::info!(target: LOG_TARGET, "shutting down: leadership transfer finished");
+        tracing::info!(target: LOG_TARGET, "shutting down: leadership transfer ended");
         going_down.send_replace(true);
         http.stop().await;
         // What is left of partners' calls after this has had its deadline.

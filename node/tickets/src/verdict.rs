@@ -109,7 +109,7 @@ impl Verdict {
             ([], _) if was_issued => {
                 return Verdict::refusal(
                     Reason::Canceled,
-                    "the ticket was refunded, exchanged or resold",
+                    "the ticket was returned, exchanged or resold",
                 );
             }
             ([], _) => return Verdict::refusal(Reason::Invalid, "ticket not found"),

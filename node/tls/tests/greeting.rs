@@ -145,7 +145,8 @@ async fn certificates_that_are_not_a_nodes_are_refused_with_the_cause() {
     });
     let why = from_elsewhere.await;
     assert!(
-        why.contains("unknown CA") && why.contains("`onsale certs node`"),
+        why.contains("a CA that the other end does not trust")
+            && why.contains("`onsale certs node`"),
         "{why}"
     );
 }

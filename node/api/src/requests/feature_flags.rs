@@ -73,8 +73,9 @@ impl SetRelease {
         check(&put, behaviour)?;
         let returned = std::mem::take(&mut put.returned);
         if !returned.is_empty() && put.buckets > 0 && !self.again {
-            let why =
-                format!("{name} was rolled back ({returned}): set `again` to enable it anyway");
+            let why = format!(
+                "{name} was rolled back ({returned}): pass --again (`again` in the API) to enable it anyway"
+            );
             return Err(Problem::new(Reason::Conflict, why));
         }
         Ok(put)

@@ -76,7 +76,11 @@ impl fmt::Display for Step {
                     .filter_map(|(what, to)| Some(format!("{what}: {}", to.as_ref()?)));
                 let time = starts_at.as_deref().map(local_time::repeated);
                 let said = said.chain(time.map(|time| format!("starts at {time}")));
-                write!(f, "{}", said.collect::<Vec<_>>().join(", "))
+                write!(
+                    f,
+                    "update the details: {}",
+                    said.collect::<Vec<_>>().join(", ")
+                )
             }
             Step::Rules { from, to } => write!(f, "set rules: {}", differing(from, to)),
             Step::Prices { changes, .. } if changes.is_empty() => {

@@ -207,7 +207,9 @@ fn faults(node: &NodeView, look: &Look) -> Vec<String> {
     let mut found = Vec::new();
     let is_silent = look.groups.silent_nodes.contains(&id);
     if node.lost_folder {
-        found.push("has lost its original data directory".to_owned());
+        found.push(
+            "runs without its original data directory, which is lost or not mounted".to_owned(),
+        );
     } else if is_silent {
         found.push("is not responding".to_owned());
     }

@@ -111,7 +111,8 @@ impl MasterFile {
             file = %self.path.display(),
             %why,
             "cannot process personal data without the master key. Give all nodes the same \
-             privacy.master_key file (`openssl rand -hex 32` generates a new key)"
+             privacy.master_key file (generate one with `openssl rand -hex 32` only if the \
+              cluster never had a key, because a new key cannot decrypt existing data)"
         );
         Rejection::NoMasterKey
     }

@@ -31,7 +31,7 @@ fn a_small_plan_reads() {
 fn a_wrong_type_is_named_with_its_place_and_line() {
     let text = with_seat(&SEAT.replace(r#""C""#, "5"));
     let fault = fault(&text);
-    let place = "zones[0].rows[0].seats[0].category: invalid type: integer `5`, expected a text";
+    let place = "zones[0].rows[0].seats[0].category: invalid type: integer `5`, expected a string";
     assert!(fault.starts_with(place), "{fault}");
     assert!(fault.contains("(line 2, column "), "{fault}");
 }
@@ -85,7 +85,7 @@ fn every_wrong_value_is_refused_at_its_place() {
         (
             r#""1""#,
             "{}",
-            ".seat_number: invalid type: map, expected a text",
+            ".seat_number: invalid type: map, expected a string",
         ),
     ];
     for (good, bad, what) in cases {
