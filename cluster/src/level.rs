@@ -18,13 +18,14 @@ pub type Level = u32;
 pub const FIRST: Level = 1;
 
 /// The highest level that this version knows.
-pub const HIGHEST: Level = 2;
+pub const HIGHEST: Level = 3;
 
 /// The first release of onsale that knows a level; for the levels of this version.
 pub const fn release(level: Level) -> &'static str {
     match level {
         ..=FIRST => "0.1.0",
-        _ => "0.2.0",
+        2 => "0.2.0",
+        _ => "0.3.0",
     }
 }
 

@@ -27,7 +27,54 @@ pub trait Stored: Sized {
     }
 }
 
+/// Returns the bytes that announce the added fields of the type with this tag.
+pub(crate) const fn marker(tag: u8) -> [u8; 8] {
+    [0xff, tag, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff]
+}
+
+pub(crate) fn is_default<T: Default + PartialEq>(value: &T) -> bool {
+    *value == T::default()
+}
+
 macro_rules! stored {
+    // A released struct with added fields. While those have their defaults, its bytes are the released ones. Otherwise
+    // a marker precedes it and they follow it. The first field must be one that cannot look like a marker: a list, a
+    // text, an option, a flag or an enum. A struct that begins with another such struct needs a different tag.
+    ($type:ident: $( $field:ident )+; added $tag:literal: $( $added:ident )+) => {
+        impl $type {
+            /// Returns whether a field is set that log level 2 cannot store.
+            pub fn has_added_fields(&self) -> bool {
+                $( !$crate::stored::is_default(&self.$added) )||+
+            }
+        }
+
+        impl $crate::stored::Stored for $type {
+            fn put(&self, out: &mut Vec<u8>) {
+                let $type { $( $field, )+ $( $added ),+ } = self;
+                let is_marked = self.has_added_fields();
+                if is_marked {
+                    out.extend_from_slice(&$crate::stored::marker($tag));
+                }
+                $( $crate::stored::Stored::put($field, out); )+
+                if is_marked {
+                    $( $crate::stored::Stored::put($added, out); )+
+                }
+            }
+
+            fn take(bytes: &mut &[u8]) -> Option<Self> {
+                let rest = bytes.strip_prefix(&$crate::stored::marker($tag));
+                *bytes = rest.unwrap_or(*bytes);
+                let value = $type {
+                    $( $field: $crate::stored::Stored::take(bytes)?, )+
+                    $( $added: match rest {
+                        Some(_) => $crate::stored::Stored::take(bytes)?,
+                        None => Default::default(),
+                    } ),+
+                };
+                (value.has_added_fields() == rest.is_some()).then_some(value)
+            }
+        }
+    };
     ($type:ident: $( $field:ident )+) => {
         impl $crate::stored::Stored for $type {
             fn put(&self, out: &mut Vec<u8>) {
@@ -171,5 +218,40 @@ impl<T: Stored> Stored for Arc<T> {
 
     fn take(bytes: &mut &[u8]) -> Option<Self> {
         T::take(bytes).map(Arc::new)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[derive(Debug, PartialEq)]
+    struct Row {
+        name: String,
+        count: u16,
+    }
+
+    stored!(Row: name; added 1: count);
+
+    fn row(count: u16) -> Row {
+        let name = "a".to_owned();
+        Row { name, count }
+    }
+
+    #[test]
+    fn an_unset_added_field_leaves_the_released_bytes() {
+        assert_eq!(row(0).to_bytes(), [1, 0, 0, 0, b'a']);
+    }
+
+    #[test]
+    fn rows_with_and_without_added_fields_share_a_list() {
+        let rows = vec![row(0), row(7), row(0)];
+        assert_eq!(Vec::from_bytes(&rows.to_bytes()), Some(rows));
+    }
+
+    #[test]
+    fn a_needless_marker_is_refused() {
+        let bytes = [&marker(1)[..], &row(0).to_bytes(), &[0, 0]].concat();
+        assert_eq!(Row::from_bytes(&bytes), None);
     }
 }
