@@ -54,6 +54,18 @@ pub async fn within<F: Future>(author: Option<Arc<Author>>, work: F) -> F::Outpu
     CURRENT.scope(author, work).await
 }
 
+/// Proposes a change that concerns an organiser but no event, so that the organiser can find its record. Replicas store
+/// a byline without decoding it, so this needs no new log level.
+pub async fn concerning<F: Future>(organiser: &str, proposal: F) -> F::Output {
+    let author = byline(LEVEL).map(|byline| {
+        Author::new(&Byline {
+            organiser: organiser.into(),
+            ..Byline::decode(byline).unwrap_or_default()
+        })
+    });
+    within(author, proposal).await
+}
+
 /// Returns the byline for an entry that is about to be proposed; `None`: no person asks, or the cluster has not reached
 /// the level of bylines.
 pub fn byline(reached: Level) -> Option<Bytes> {

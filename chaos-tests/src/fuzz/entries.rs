@@ -193,6 +193,7 @@ fn changes() -> Vec<Change> {
                 until_ms: 2,
                 holder: "anna".to_owned(),
                 password_hash: String::new(),
+                all_orders: None,
             }),
         }),
         Change::RevokeKey(log::RevokeKey {

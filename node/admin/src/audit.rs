@@ -116,7 +116,8 @@ impl Admin {
             let own = map.sales.values().filter(|sale| by.knows(&sale.organiser));
             own.map(|sale| sale.sale_id).collect()
         });
-        let search = Search::new(query.clone(), by.role, own).map_err(Problem::bad_request)?;
+        let mut search = Search::new(query.clone(), by.role, own).map_err(Problem::bad_request)?;
+        search.organiser = by.organiser.as_deref().map(str::to_owned);
         if let Some(group) = query.group {
             return self.search_group(group, &search).await;
         }

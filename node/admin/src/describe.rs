@@ -4,7 +4,7 @@ use cluster::group::Proposed;
 use cluster::level::Level;
 use cluster::map::SaleEntry;
 use domain::ids::{IdempotencyKey, SaleId};
-use onsale_api::operation::{Answer, EventChange};
+use onsale_api::operation::{Answer, EventChange, Operator};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::responses;
 use proto::log::v1::RemoveSale;
@@ -21,6 +21,7 @@ impl Admin {
     /// An event that is put off may have other prices from then on. Should that fail, repeating the change does it.
     pub async fn change(
         &self,
+        by: &Operator,
         event_id: u64,
         key: IdempotencyKey,
         change: EventChange,
@@ -32,8 +33,10 @@ impl Admin {
             return self.describe(event_id, change).await;
         };
         self.leading_replica(event_id)?;
-        let _turn = self.pricing.lock().await;
+        let _turn = self.editing.lock(event_id).await;
+        self.check_funded_start(by, event_id, starts_at_ms).await?;
         let described = self.describe(event_id, change).await?;
+        self.sync_schedule(event_id).await?;
         self.follow_start(event_id, key).await?;
         self.move_policy(event_id, key, starts_at_ms).await?;
         Ok(described)

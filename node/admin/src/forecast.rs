@@ -85,7 +85,7 @@ impl Admin {
         key: IdempotencyKey,
         proposal: u128,
         approve: bool,
-        by: Option<Operator>,
+        by: Operator,
     ) -> Answer<responses::PriceDecision> {
         self.leading_replica(event_id)?;
         let now_ms = self.parts.components.wall.now_ms();
@@ -94,7 +94,7 @@ impl Admin {
             decided.map_err(|undecided| Problem::new(Reason::Conflict, undecided.to_string()))?;
         let changed = match approve {
             true => {
-                self.change_prices(event_id, key, &decided.suggestions)
+                self.change_prices(&by, event_id, key, &decided.suggestions)
                     .await
             }
             false => Ok(None),
@@ -103,7 +103,7 @@ impl Admin {
             // Nothing came of it: it can be decided on again.
             self.desk.put(SaleId(event_id), decided.clone());
         })?;
-        let by = by.map(|operator| operator.key_id).unwrap_or_default();
+        let by = by.key_id;
         let prices: Vec<(&str, i64, i64)> = decided
             .suggestions
             .iter()
@@ -139,6 +139,7 @@ impl Admin {
     /// Puts the event's price list with these prices. Returns its number; `None`: the event has none.
     async fn change_prices(
         &self,
+        by: &Operator,
         event_id: u64,
         key: IdempotencyKey,
         suggestions: &[Suggestion],
@@ -148,17 +149,22 @@ impl Admin {
         let Some((_, known)) = known.map_err(|failure| self.read_failed(failure))? else {
             return Ok(None);
         };
-        let written = PriceList::read(&known.source, timestamp::read)
-            .map_err(|faults| Problem::new(Reason::Internal, faults.to_string()))?;
-        let changes = suggestions.iter().map(|of| Change {
-            category: &of.category.name,
-            from: of.category.price,
-            to: of.proposed,
+        let suggestions = suggestions.to_vec();
+        let changed = self.parse(event_id, move || {
+            let written = PriceList::read_stored(&known.source, timestamp::read)
+                .map_err(|faults| Problem::new(Reason::Internal, faults.to_string()))?;
+            let changes = suggestions.iter().map(|of| Change {
+                category: &of.category.name,
+                from: of.category.price,
+                to: of.proposed,
+            });
+            let changes: Vec<Change<'_>> = changes.collect();
+            let changed = written.change(&known.source, &changes);
+            changed.map_err(|why| Problem::new(Reason::Conflict, why.to_string()))
         });
-        let changes: Vec<Change<'_>> = changes.collect();
-        let changed = written.change(&known.source, &changes);
-        let changed = changed.map_err(|why| Problem::new(Reason::Conflict, why.to_string()))?;
-        self.set_prices(event_id, key, changed.as_bytes()).await?;
+        let changed = changed.await??;
+        self.set_prices(by, event_id, key, changed.as_bytes())
+            .await?;
         let present = handle.read(|sale| sale.price_list()).await;
         let present = present.map_err(|failure| self.read_failed(failure))?;
         Ok(present.map(|(version, _)| version))
@@ -174,7 +180,10 @@ impl Admin {
         let index = self.index()?;
         let key = random().map_err(|error| Problem::new(Reason::Internal, error.to_string()))?;
         let sale = SaleId(event_id);
-        let found = self.recommendations.of(sale, usize::MAX, index, &key);
+        let scope = (by.tenant(), self.events_of(by));
+        let found = self
+            .recommendations
+            .within(scope, sale, usize::MAX, index, &key);
         let found = found.await.map_err(crate::search::failed)?;
         let map = self.parts.cluster.map();
         let named = found.recommendations.iter().filter_map(|of| {

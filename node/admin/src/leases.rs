@@ -4,7 +4,7 @@ use domain::Sale;
 use domain::after_sale::LeaseStage;
 use domain::command::Service;
 use domain::ids::{ChannelId, IdempotencyKey, OrderId, PartnerId};
-use onsale_api::operation::{Answer, Refusal};
+use onsale_api::operation::{Answer, Operator, Refusal};
 use onsale_api::problem::Problem;
 use onsale_api::requests::TakeLease;
 use onsale_api::text::id_text;
@@ -80,12 +80,15 @@ impl Admin {
         .await
     }
 
-    pub async fn leases(&self, event_id: u64) -> Answer<Value> {
-        let report = self.report(event_id, |sale, now_ms| {
+    /// Lists the event's leases. A box office sees only those of its partner.
+    pub async fn leases(&self, by: &Operator, event_id: u64) -> Answer<Value> {
+        let own = self.order_scope(by).map(|scope| scope.partner);
+        let report = self.report(event_id, move |sale, now_ms| {
             let rows = sale
                 .desk()
                 .leases
                 .iter()
+                .filter(|id| own.is_none() || own == sale.order(**id).map(|order| order.partner))
                 .filter_map(|order| row(sale, *order, now_ms));
             json!({ "leases": rows.collect::<Value>() })
         });

@@ -16,9 +16,12 @@ mod documents;
 mod events;
 mod feature_flags;
 mod forecast;
+mod funding;
 mod invitations;
+mod key_history;
 mod leases;
 mod ledger;
+mod locks;
 pub mod logging;
 mod login;
 mod moves;
@@ -26,12 +29,14 @@ mod nodes;
 pub mod notifications;
 mod order_details;
 mod order_list;
+mod order_scope;
 mod partners;
 mod payments;
 mod policy;
 mod price_preview;
 mod prices;
 mod privacy;
+mod promo_codes;
 mod reads;
 mod real_names;
 mod reapply;
@@ -40,6 +45,7 @@ mod rehearsal;
 mod reinstate;
 mod reports;
 pub(crate) mod retention;
+mod schedule;
 mod search;
 mod seats;
 mod session;
@@ -48,6 +54,7 @@ mod standby;
 mod tickets;
 mod unmatched_payments;
 mod upgrade;
+mod usernames;
 mod waiting_room;
 
 use std::sync::Arc;
@@ -58,6 +65,7 @@ use index::Index;
 use onsale_api::operation::{Health, Operator};
 use onsale_api::problem::{Problem, Reason};
 use onsale_auth::password::Passwords;
+use onsale_auth::shares::Shares;
 use onsale_auth::{Authenticator, Identity, Refused};
 use onsale_engine::forecast::ForecastStore;
 use onsale_engine::forecast::price::Proposals;
@@ -75,11 +83,13 @@ use self::logging::Logs;
 pub use self::audit::Sealed;
 pub use self::checkout::Checkout;
 pub use self::order_list::OrderWalk;
+pub use self::order_scope::Subject;
 
 /// The parts of a node's configuration that the use cases read.
 pub struct Settings {
     /// `http.operator_key`; empty if there is none.
     pub operator_key: String,
+    pub metrics_need_key: bool,
     pub cluster_secret: String,
     pub has_tls: bool,
     pub retention_every_s: u32,
@@ -114,8 +124,10 @@ pub struct Admin {
     importing: Semaphore,
     /// New partners get their numbers one after the other.
     numbering: Mutex<()>,
-    /// A price list is put as long as its event starts when it did: one or the other changes at a time.
-    pricing: Mutex<()>,
+    /// An event's prices, policy and start depend on one another, so they change one at a time.
+    editing: locks::Locks<u64>,
+    /// Each organiser's files are parsed one at a time.
+    parsing: locks::Locks<String>,
     /// Price proposals that wait for a decision.
     desk: Proposals,
     recommendations: Recommendations,
@@ -126,7 +138,7 @@ pub struct Admin {
     venues: check_in::Venues,
     catalogue: onsale_engine::catalogue::Catalogue,
     first_link: session::FirstLink,
-    rehearsals: Arc<Semaphore>,
+    rehearsals: Shares,
 }
 
 fn known(identity: Identity) -> Operator {
@@ -158,7 +170,8 @@ impl Admin {
             parts,
             importing: Semaphore::new(1),
             numbering: Mutex::new(()),
-            pricing: Mutex::new(()),
+            editing: Default::default(),
+            parsing: Default::default(),
             desk: Proposals::default(),
             recommendations: Recommendations::default(),
             trees: Default::default(),
@@ -167,7 +180,7 @@ impl Admin {
             venues: Default::default(),
             catalogue: Default::default(),
             first_link: Default::default(),
-            rehearsals: Arc::new(Semaphore::new(rehearsal::AT_ONCE)),
+            rehearsals: Shares::new(rehearsal::AT_ONCE),
         }
     }
 
@@ -204,12 +217,12 @@ impl Admin {
             .map_err(refused)
     }
 
-    /// Checks once more what `Call::credentials` has returned.
-    pub fn authorize_again(&self, (header, value): &(String, String)) -> Result<Operator, Problem> {
-        match value.trim_start().split_once(' ') {
-            Some((_bearer, token)) if header == "authorization" => self.authorize(token.trim()),
-            _ => self.authorize_certified(value),
-        }
+    pub fn authenticator(&self) -> &Authenticator {
+        &self.parts.door
+    }
+
+    pub fn metrics_need_key(&self) -> bool {
+        self.parts.settings.metrics_need_key
     }
 
     /// Returns whether a node belongs to the cluster. A removed one still has its certificate.

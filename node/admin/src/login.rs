@@ -8,7 +8,7 @@ use onsale_api::problem::{Problem, Reason};
 use onsale_auth::Refused;
 use onsale_auth::password::NotLooked;
 
-use crate::{Admin, refused};
+use crate::{Admin, refused, usernames};
 
 /// A token and its end, Unix milliseconds.
 pub(crate) type Token = (String, u64);
@@ -36,16 +36,22 @@ impl Admin {
         life: Duration,
     ) -> Result<Token, Problem> {
         let name = name.trim().to_lowercase();
-        let known = self.parts.door.password(&name);
-        match self.passwords.are_right(&name, password, known).await {
-            Ok(true) => self.stand_in(&name, life).await,
-            // One answer for both: who is known here is nobody's business.
-            Ok(false) => Err(Problem::new(
-                Reason::Unauthenticated,
-                "incorrect username or password",
-            )),
-            Err(why) => Err(not_looked(why)),
+        // The same answer for a wrong name and a wrong password reveals no usernames.
+        let mut refusal = Problem::new(Reason::Unauthenticated, "incorrect username or password");
+        let candidates = usernames::candidates(&self.parts.cluster.map(), &name);
+        for key_id in candidates {
+            let known = self.parts.door.password(&key_id);
+            match self
+                .passwords
+                .are_right(&key_id, password.clone(), known)
+                .await
+            {
+                Ok(true) => return self.stand_in(&key_id, life).await,
+                Ok(false) => {}
+                Err(why) => refusal = not_looked(why),
+            }
         }
+        Err(refusal)
     }
 
     /// A token for who shows a key, by its id and itself or its secret part.

@@ -14,12 +14,14 @@ use onsale_reports::order_search::OrderSearch;
 use onsale_reports::{About, EventFacts, OrderFacts, Row};
 
 use crate::Admin;
+use crate::order_scope::OrderScope;
 use crate::reports::LOOKED_AT;
 
 /// One step of a walk ends after so many orders, whether they match or not.
 const TRIED_MAX: u32 = 2_000_000;
 /// The orders that one look tries: most of a search does not match, and costs little.
 const TRIED_AT_ONCE: u32 = 8 * LOOKED_AT;
+const DECRYPTED_AT_ONCE: u32 = LOOKED_AT / 4;
 
 pub struct OrderWalk {
     admin: Arc<Admin>,
@@ -27,6 +29,7 @@ pub struct OrderWalk {
     pub about: About,
     filter: Filter,
     is_masked: bool,
+    scope: Option<OrderScope>,
     /// The events that are not begun, each with the number below which it begins. The next is the last.
     events: Vec<(u64, u32)>,
     at: Option<Begun>,
@@ -83,6 +86,7 @@ impl Admin {
             .into_iter()
             .map(|event_id| (event_id, if event_id == first { below } else { u32::MAX }));
         Ok(OrderWalk {
+            scope: self.order_scope(by),
             admin: self,
             list,
             about,
@@ -115,7 +119,12 @@ impl OrderWalk {
             let (needle, from) = (Arc::clone(&at.needle), at.below);
             let looked = self.admin.look(&at.replica, move |sale, _| {
                 let (mut found, mut below) = (Vec::new(), from);
-                while below > from.saturating_sub(TRIED_AT_ONCE)
+                let at_once = if needle.decrypts(sale) {
+                    DECRYPTED_AT_ONCE
+                } else {
+                    TRIED_AT_ONCE
+                };
+                while below > from.saturating_sub(at_once)
                     && found.len() < most.min(LOOKED_AT as usize)
                 {
                     below -= 1;
@@ -150,7 +159,7 @@ impl OrderWalk {
         Ok(rows)
     }
 
-    async fn begin(&self, event_id: u64, below: u32) -> Answer<Begun> {
+    async fn begin(&self, event_id: u64, mut below: u32) -> Answer<Begun> {
         let moved = || {
             Problem::new(
                 Reason::NotReady,
@@ -170,11 +179,17 @@ impl OrderWalk {
         } else {
             self.admin.master_of(&replica).await?
         };
-        let (filter, map) = (self.filter.clone(), Arc::clone(&event.map));
+        let (mut filter, map) = (self.filter.clone(), Arc::clone(&event.map));
+        if let Some(own) = self.admin.confined_to(self.scope, Some(event_id)).await?
+            && *filter.partner.get_or_insert(own.0) != own.0
+        {
+            // The caller asks for another partner's orders, so none can match.
+            below = 0;
+        }
         let needle = self
             .admin
             .look(&replica, move |sale, now_ms| {
-                OrderSearch::new(filter, (event_id, &map), master.as_deref(), sale, now_ms)
+                OrderSearch::new(filter, (event_id, &map), master, sale, now_ms)
             })
             .await?;
         Ok(Begun {

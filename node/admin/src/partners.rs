@@ -1,23 +1,31 @@
 //! Partners and keys: entries of the cluster map.
 
+use actors::sale::ReadFailure;
+use cluster::author;
 use cluster::level::Level;
-use cluster::map::{ApiKey, MapRejection, Partner};
+use cluster::map::{ApiKey, MapRejection, Partner, Trail};
 use cluster::node::MapFailure;
 use cluster::types::ROOT_GROUP;
-use onsale_api::operation::{Answer, KeyToMake, Operator};
+use domain::ids::IdempotencyKey;
+use domain::rejection::Rejection;
+use onsale_api::operation::{Answer, KeyToMake, Operator, Refusal};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::responses::{KeyList, KeyView, NewKey, PartnerList, PartnerView};
 use onsale_api::text::moment_text;
-use onsale_auth::key;
 use onsale_auth::role::Role;
 use onsale_auth::secret::random;
+use onsale_auth::{key, username};
+use prost::Message as _;
 use proto::log::v1 as log;
 use proto::log::v1::map_change::Change;
 use proto::log::v1::{PutKey, RevokeKey};
 
-use crate::Admin;
+use crate::key_history::KeyHistory;
+use crate::ledger::apart;
 use crate::login::not_looked;
 use crate::refusals::map_failed;
+use crate::usernames::{self, organiser_of};
+use crate::{Admin, order_scope};
 
 /// Older versions know partners and operators only.
 const LEVEL: Level = 2;
@@ -33,6 +41,7 @@ impl Admin {
     /// The root group's leader numbers new partners, so that two nodes do not give one number.
     pub async fn put_partner(
         &self,
+        key: IdempotencyKey,
         partner_id: Option<u32>,
         name: String,
         channel: Option<u16>,
@@ -42,7 +51,25 @@ impl Admin {
             return Err(self.at_leader(ROOT_GROUP));
         }
         let _turn = self.numbering.lock().await;
+        // A new leader may not have applied the first attempt yet.
+        let root = cluster
+            .group(ROOT_GROUP)
+            .ok_or_else(|| self.at_leader(ROOT_GROUP))?;
+        let proof = root.read_barrier().await;
+        proof.map_err(|failure| self.read_failed(ReadFailure::Unproved(failure)))?;
+        let trail = cluster.trail();
+        let earlier = apart(move || partner_added_with(&trail, key)).await?;
         let map = cluster.map();
+        if let Some(added) = earlier.and_then(|id| map.partners.get(&id)) {
+            let is_retry = added.name == name
+                && partner_id.is_none_or(|id| id == added.id)
+                && channel.map_or(added.id, u32::from) == u32::from(added.channel);
+            return if is_retry {
+                Ok(view(added))
+            } else {
+                Err(Problem::rejected(Rejection::KeyReused).into())
+            };
+        }
         let last = map.partners.keys().next_back().copied().unwrap_or(0);
         let id = match partner_id {
             Some(id) => id,
@@ -79,14 +106,18 @@ impl Admin {
     }
 
     /// Those that a caller may know of.
-    pub fn list_keys(&self, by: &Operator) -> KeyList {
+    pub async fn list_keys(&self, by: &Operator) -> Answer<KeyList> {
         let map = self.parts.cluster.map();
-        let keys = map.keys.values().map(key_view);
-        KeyList {
-            keys: keys
-                .filter(|key| by.organiser.is_none() || by.knows(&key.organiser))
-                .collect(),
-        }
+        let history = self.key_history().await?;
+        let keys = map.keys.values().filter(|key| by.knows(organiser_of(key)));
+        Ok(KeyList {
+            keys: keys.map(|key| key_view(key, by, &history)).collect(),
+        })
+    }
+
+    async fn key_history(&self) -> Result<KeyHistory, Problem> {
+        let trail = self.parts.cluster.trail();
+        apart(move || KeyHistory::read(&trail)).await
     }
 
     /// Makes a key for no more than whoever asks may do.
@@ -99,6 +130,7 @@ impl Admin {
             until_ms,
             holder,
             person,
+            all_orders,
         } = asked;
         if !by.role.may_appoint(role) || !by.knows(&organiser) {
             let own = by.organiser.as_deref().unwrap_or("all organisers");
@@ -110,6 +142,9 @@ impl Admin {
             return Err(Problem::new(Reason::Forbidden, why).into());
         }
         self.must_not_outlive(by, until_ms)?;
+        if all_orders.is_some() {
+            self.must_have_reached(order_scope::LEVEL)?;
+        }
         let plain = from_ms == 0
             && until_ms == 0
             && organiser.is_empty()
@@ -118,25 +153,20 @@ impl Admin {
         let access =
             (!plain || !matches!(role, Role::Partner | Role::Operator)).then(|| log::Access {
                 role: role.write().into(),
-                organiser,
+                organiser: organiser.clone(),
                 from_ms,
                 until_ms,
                 holder,
                 password_hash: String::new(),
+                all_orders,
             });
         let failed = |error: anyhow::Error| Problem::new(Reason::Internal, error.to_string());
         let made = key::make(random().map_err(failed)?);
         let (put, text) = match (person, access) {
             (Some(person), Some(access)) => {
                 self.must_have_reached(LEVEL)?;
-                if self.parts.cluster.map().keys.contains_key(&person.name) {
-                    let why = format!(
-                        "the user {:?} already exists. Choose another name, or remove the \
-                         user with `onsale ctl keys revoke`",
-                        person.name
-                    );
-                    return Err(Problem::new(Reason::AlreadyExists, why).into());
-                }
+                let key_id =
+                    usernames::new_id(&self.parts.cluster.map(), &person.name, &organiser)?;
                 let password = match person.password {
                     Some(password) => password,
                     None => made.text.rsplit('_').next().unwrap_or_default().to_owned(),
@@ -149,7 +179,7 @@ impl Admin {
                     ..access
                 };
                 let put = PutKey {
-                    key_id: person.name,
+                    key_id,
                     partner_id: partner_id.unwrap_or(0),
                     access: Some(access),
                     ..PutKey::default()
@@ -172,13 +202,12 @@ impl Admin {
             }
         };
         let key_id = put.key_id.clone();
-        let map = self
-            .parts
-            .cluster
-            .change_map(Change::PutKey(put))
+        let put = self.parts.cluster.change_map(Change::PutKey(put));
+        let map = author::concerning(&organiser, put)
             .await
             .map_err(map_failed)?;
-        let view = map.keys.get(&key_id).map(key_view);
+        let history = self.key_history().await?;
+        let view = map.keys.get(&key_id).map(|key| key_view(key, by, &history));
         Ok(NewKey {
             view: view.ok_or_else(|| {
                 Problem::new(Reason::UnknownKey, "the new key has already been revoked")
@@ -202,20 +231,58 @@ impl Admin {
         Err(Problem::new(Reason::Forbidden, why))
     }
 
-    pub async fn remove_key(&self, by: &Operator, key_id: String) -> Answer<()> {
+    /// Revokes a key. `with_created` adds the keys that it created, even if it is already revoked itself.
+    pub async fn remove_key(
+        &self,
+        by: &Operator,
+        key_id: String,
+        with_created: bool,
+    ) -> Answer<()> {
         if key::parse(key_id.trim()).is_some() && !self.has_key(&key_id) {
             // A secret must not reach the log.
             let why = "this is a complete API key. Specify only its ID, the eight characters after \
                  `onsale_`";
             return Err(Problem::new(Reason::UnknownKey, why).into());
         }
+        let map = self.parts.cluster.map();
+        let key = match &by.organiser {
+            Some(own) => usernames::find(&map, &key_id, own),
+            None => map.keys.get(&key_id),
+        };
+        let revoked = self.revoke(by, &key_id, key).await;
+        let is_unknown =
+            matches!(&revoked, Err(Refusal::Problem(problem)) if problem.is(Reason::UnknownKey));
+        if !with_created || revoked.is_err() && !is_unknown {
+            return revoked;
+        }
+        let mut creators = match key {
+            Some(key) => vec![key.key_id.clone()],
+            None => vec![username::with_suffix(&key_id, by.tenant()), key_id],
+        };
+        // An ID that is still in use belongs to somebody whom the caller cannot revoke.
+        creators.retain(|id| key.is_some() || !map.keys.contains_key(id));
+        let mut outcome = revoked;
+        // Until it is revoked, a key can create more.
+        loop {
+            let (history, map) = (self.key_history().await?, self.parts.cluster.map());
+            let created: Vec<&ApiKey> = (creators.iter().flat_map(|id| history.descendants(id)))
+                .filter_map(|id| map.keys.get(id))
+                .filter(|key| by.knows(organiser_of(key)) && by.role.may_dismiss(role_of(key)))
+                .collect();
+            if created.is_empty() {
+                return outcome;
+            }
+            for key in created {
+                self.revoke(by, &key.key_id, Some(key)).await?;
+            }
+            outcome = Ok(());
+        }
+    }
+
+    /// `key` is what the caller's `name` refers to on this node.
+    async fn revoke(&self, by: &Operator, name: &str, key: Option<&ApiKey>) -> Answer<()> {
         if by.organiser.is_some() {
             // A key that this node has not heard of yet may be anybody's.
-            let map = self.parts.cluster.map();
-            let key = map
-                .keys
-                .get(&key_id)
-                .filter(|key| by.knows(&key_view(key).organiser));
             let unknown = || map_failed(MapFailure::Rejected(MapRejection::UnknownKey));
             let role = role_of(key.ok_or_else(unknown)?);
             if !by.role.may_dismiss(role) {
@@ -223,10 +290,26 @@ impl Admin {
                 return Err(Problem::new(Reason::Forbidden, why).into());
             }
         }
-        let revoke = Change::RevokeKey(RevokeKey { key_id });
-        let changed = self.parts.cluster.change_map(revoke).await;
+        let key_id = key.map_or(name, |key| &key.key_id).to_owned();
+        let revoke = self
+            .parts
+            .cluster
+            .change_map(Change::RevokeKey(RevokeKey { key_id }));
+        let changed = author::concerning(key.map_or("", organiser_of), revoke).await;
         changed.map(|_| ()).map_err(map_failed)
     }
+}
+
+/// Finds the partner that an earlier request with this idempotency key added. Its audit record is in the same log entry.
+fn partner_added_with(trail: &Trail, key: IdempotencyKey) -> Option<u32> {
+    let mut added = trail
+        .iter()
+        .filter(|record| record.change == "put_partner" && record.rejection == 0);
+    let record = added.find(|record| {
+        log::Byline::decode(record.byline.clone())
+            .is_ok_and(|byline| byline.call[..] == key.0.to_be_bytes())
+    })?;
+    record.subject.strip_prefix("partner ")?.parse().ok()
 }
 
 fn role_of(key: &ApiKey) -> Role {
@@ -242,12 +325,14 @@ fn role_of(key: &ApiKey) -> Role {
     named.unwrap_or(plain)
 }
 
-fn key_view(key: &ApiKey) -> KeyView {
+fn key_view(key: &ApiKey, by: &Operator, history: &KeyHistory) -> KeyView {
+    let shown = |key_id: &str| username::shown(key_id, by.organiser.as_deref()).to_owned();
+    let (creator, created_ms) = history.creation(&key.key_id).unzip();
     let access = key.access.clone().unwrap_or_default();
     let role = role_of(key);
     let at = |ms: u64| (ms != 0).then(|| moment_text(ms));
     KeyView {
-        key_id: key.key_id.clone(),
+        key_id: shown(&key.key_id),
         partner_id: key.partner,
         operator: role == Role::Operator,
         role: role.name().into(),
@@ -256,6 +341,10 @@ fn key_view(key: &ApiKey) -> KeyView {
         logs_in: !access.password_hash.is_empty(),
         organiser: access.organiser,
         holder: access.holder,
+        all_orders: access.all_orders,
+        created_by: creator.map(|creator| shown(&creator.key_id)),
+        created_at: created_ms.map(moment_text),
+        creator_revoked: creator.is_some_and(|creator| creator.is_revoked),
     }
 }
 

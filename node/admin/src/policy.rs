@@ -7,31 +7,44 @@ use domain::command::Service;
 use domain::ids::{IdempotencyKey, PartnerId};
 use domain::policy::Policy;
 use domain::rejection::Rejection;
-use onsale_api::operation::{Answer, EventChange};
+use onsale_api::ledger::DebtKind;
+use onsale_api::operation::{Answer, EventChange, Operator};
 use onsale_api::problem::{Problem, Reason};
-use onsale_api::{responses, timestamp};
+use onsale_api::{price_list, responses, timestamp};
 use prices::policy::Known;
 use serde_json::{Value, json};
 
 use crate::Admin;
 use crate::after_sale::step;
+use crate::ledger::DebtTotals;
 use crate::notifications::dispatcher::serves;
+use crate::prices::must_be_original;
 
 impl Admin {
-    /// Sets the policy. Only a caller who `keeps_books` may change which discounts the platform bears.
+    /// Returns the policy's file, without its referral codes unless the caller may read them.
+    pub async fn read_policy(&self, by: &Operator, event_id: u64) -> Answer<Value> {
+        let mut source = self
+            .report(event_id, |sale, _| sale.policy().source.clone())
+            .await?;
+        if !by.reads_codes() {
+            source = self
+                .parse(event_id, move || prices::redact(&source))
+                .await?;
+        }
+        Ok(json!({ "source": source }))
+    }
+
     pub async fn set_policy(
         &self,
+        by: &Operator,
         event_id: u64,
         key: IdempotencyKey,
         file: &[u8],
-        keeps_books: bool,
     ) -> Answer<responses::Applied> {
-        let source = String::from_utf8(plan::encoding::utf8(file).into_owned());
-        let source = source.map_err(|_| {
-            Problem::bad_request("the policy is neither UTF-8 nor UTF-16: save it as UTF-8")
-        })?;
+        let source = price_list::policy_text(file)?;
+        must_be_original(&source)?;
         let replica = self.proved(event_id).await?;
-        let _turn = self.pricing.lock().await;
+        let _turn = self.editing.lock(event_id).await;
         // Letters carry codes, so the event has to have its secret.
         let venue = self.venue(&replica, key).await?;
         let (prices, before) = self
@@ -49,7 +62,7 @@ impl Admin {
             .destinations
             .iter()
             .filter(|one| serves(one, &event.organiser));
-        let known = Known {
+        let mut known = Known {
             currency: list.and_then(|list| prices::Currency::of(&list.currency)),
             types: list
                 .iter()
@@ -82,16 +95,19 @@ impl Admin {
             destinations: destinations.map(|one| one.name.clone()).collect(),
             starts_at_ms: u64::try_from(event.starts_at_ms).unwrap_or(0),
         };
-        let read = prices::policy::read(&source, &known, timestamp::read);
+        // A funded rule may have left the price list, and an organiser cannot remove its ID here.
+        for id in &before.platform_pays {
+            if !known.rules.iter().any(|rule| rule.eq_ignore_ascii_case(id)) {
+                known.rules.push(id.clone());
+            }
+        }
+        let read = move || prices::policy::read(&source, &known, timestamp::read);
+        let read = self.parse(event_id, read).await?;
         let policy = Arc::new(
             read.map_err(|faults| Problem::bad_request(faults.to_string().replace('\n', "; ")))?,
         );
-        if !keeps_books && policy.platform_pays != before.platform_pays {
-            return Err(Problem::new(
-                Reason::Forbidden,
-                "platform_pays: only an operator can change this setting",
-            )
-            .into());
+        if let Some(funding) = self.funding(by, event_id).await? {
+            funding.check_policy(&policy)?;
         }
         self.serve(event_id, key, Service::SetPolicy { policy })
             .await
@@ -121,6 +137,7 @@ impl Admin {
     /// Moves the event's start and asks its buyers. If it breaks off, repeating it finishes it.
     pub async fn postpone(
         &self,
+        by: &Operator,
         event_id: u64,
         key: IdempotencyKey,
         starts_at_ms: u64,
@@ -154,7 +171,7 @@ impl Admin {
             starts_at_ms: Some(starts_at_ms as i64),
             ..EventChange::default()
         };
-        self.change(event_id, key, change).await?;
+        self.change(by, event_id, key, change).await?;
         self.serve(
             event_id,
             step(key, 3),
@@ -176,7 +193,7 @@ impl Admin {
     ) -> Answer<Value> {
         self.leading_replica(event_id)?;
         let known = self.entry(event_id)?.name;
-        if known.trim().to_lowercase() != name.trim().to_lowercase() {
+        if !units::text::same_in_order(&known, name) {
             return Err(Problem::bad_request(format!(
                 "name: must be {known:?}, the name of event {event_id}"
             ))
@@ -196,13 +213,16 @@ impl Admin {
                 } => ("postponed", Some(timestamp::show(answer_until_ms as i64))),
                 EventStatus::Cancelled => ("cancelled", None),
             };
-            let tally = sale.desk().tally;
+            let (tally, debts) = (sale.desk().tally, DebtTotals::of(sale));
             json!({
                 "fate": fate,
                 "answer_until": answer_until,
                 "orders": sale.orders_placed(),
                 "orders_to_go": sale.unswept(),
                 "refunds_under_way": sale.payment_counts().owing,
+                "unpaid_refunds": debts.count(DebtKind::Refund),
+                "unpaid_vouchers": debts.count(DebtKind::Voucher),
+                "unpaid_resale_profits": debts.count(DebtKind::ResaleProfit),
                 "returned_tickets": tally.returned,
                 "exchanged": tally.exchanged,
                 "resold": tally.resold,

@@ -7,10 +7,10 @@ use domain::ids::IdempotencyKey;
 use domain::price::List;
 use domain::rejection::Rejection;
 use domain::{Earned, Earnings, PriceList as Kept};
-use onsale_api::operation::Answer;
+use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::{price_list, responses};
-use prices::{Event, PriceList};
+use prices::Event;
 
 use crate::Admin;
 
@@ -18,24 +18,53 @@ impl Admin {
     /// Sells the event by this price list from now on. The sale's leader does it, as it does `follow_start`.
     pub async fn set_prices(
         &self,
+        by: &Operator,
         event_id: u64,
         key: IdempotencyKey,
         file: &[u8],
     ) -> Answer<responses::Applied> {
         let source = price_list::text(file)?;
-        let written = price_list::read(&source)?;
+        must_be_original(&source)?;
         self.leading_replica(event_id)?;
-        let _turn = self.pricing.lock().await;
-        let list = self.fit(event_id, &written).await?;
+        let _turn = self.editing.lock(event_id).await;
+        let list = self
+            .fit(
+                event_id,
+                source.clone(),
+                price_list::read,
+                self.corrects_prices(),
+            )
+            .await?;
+        self.must_have_reached(list.level())?;
+        self.must_keep_codes(event_id, &list).await?;
+        if let Some(funding) = self.funding(by, event_id).await? {
+            funding.check_prices(&list)?;
+        }
         let put = Command::SetPrices(Arc::new(Kept { list, source }));
         self.command(event_id, key, put).await
     }
 
+    /// Returns whether new lists get the corrected arithmetic, which all nodes must know first.
+    fn corrects_prices(&self) -> bool {
+        self.parts.cluster.map().log_level() >= 3
+    }
+
     /// Works out what the price list says for the event as it is now.
-    async fn fit(&self, event_id: u64, written: &PriceList) -> Answer<List> {
+    async fn fit(
+        &self,
+        event_id: u64,
+        source: String,
+        read: fn(&str) -> Result<prices::PriceList, Problem>,
+        is_corrected: bool,
+    ) -> Answer<List> {
         let map = self.read_layout(event_id).await?.map;
         let starts_at_ms = self.entry(event_id)?.starts_at_ms;
-        Ok(price_list::for_event(written, &map, starts_at_ms)?)
+        let fit = move || {
+            let mut written = read(&source)?;
+            written.list.terms.set_corrected(is_corrected);
+            price_list::for_event(&written, &map, starts_at_ms)
+        };
+        Ok(self.parse(event_id, fit).await??)
     }
 
     /// Puts the event's price list anew if one of its rules is for certain days or hours, and the event has moved there or
@@ -46,8 +75,20 @@ impl Admin {
         let Some((_, known)) = known.map_err(|failure| self.read_failed(failure))? else {
             return Ok(());
         };
-        let written = price_list::read(&known.source)?;
-        let list = self.fit(event_id, &written).await?;
+        let mut list = known.list.clone();
+        let moved = self
+            .fit(
+                event_id,
+                known.source.clone(),
+                price_list::read_stored,
+                list.terms.is_corrected(),
+            )
+            .await?;
+        // Only the slots follow: an earlier release may have read the rest of the file differently.
+        list.terms = list.terms.for_event(|at, rule| {
+            let rule = moved.terms.rules().get(at).unwrap_or(rule);
+            (rule.sections.clone(), rule.misses_slot)
+        });
         if list != known.list {
             let source = known.source.clone();
             let put = Command::SetPrices(Arc::new(Kept { list, source }));
@@ -59,41 +100,67 @@ impl Admin {
     /// Reads a price list of the event: the present one, or an earlier one by its number.
     pub async fn read_prices(
         &self,
+        by: &Operator,
         event_id: u64,
         version: Option<u32>,
     ) -> Answer<responses::Prices> {
         let handle = self.replica(event_id)?;
         let known = handle.read(move |sale| match version {
             None => sale.price_list(),
-            Some(version) => sale.price_list_of(version).map(|list| (version, list)),
+            Some(version) => sale
+                .price_list_of(version)
+                .filter(|list| !list.is_abridged())
+                .map(|list| (version, list)),
         });
         let known = known.await.map_err(|failure| self.read_failed(failure))?;
         let (version, known) = known.ok_or_else(|| match version {
             Some(version) => Problem::new(
                 Reason::Conflict,
                 format!(
-                    "the event has no price list {version}. Old versions that no order used \
+                    "the event has no price list {version}. The files of old versions \
                      are eventually deleted"
                 ),
             ),
             None => Problem::rejected(Rejection::NoPrices),
         })?;
         let map = self.read_layout(event_id).await?.map;
-        let names = map.categories.iter().map(|category| category.name.as_str());
-        let event = Event {
-            categories: &names.collect::<Vec<_>>(),
-            ..Event::default()
-        };
-        // What was read once is read for ever; and if it were not, the list would still be shown.
-        let unmatched = price_list::read(&known.source).map(|written| written.for_event(&event).1);
-        Ok(responses::Prices {
-            event_id,
-            version,
-            currency: known.list.currency.clone(),
-            not_in_plan: unmatched.unwrap_or_default().not_in_plan,
-            file: known.source.clone(),
-        })
+        let outdated = self.corrects_prices() && !known.list.terms.is_corrected();
+        let reads_codes = by.reads_codes();
+        let view = self.parse(event_id, move || {
+            let names = map.categories.iter().map(|category| category.name.as_str());
+            let event = Event {
+                categories: &names.collect::<Vec<_>>(),
+                ..Event::default()
+            };
+            // What was read once is read for ever; and if it were not, the list would still be shown.
+            let unmatched =
+                price_list::read_stored(&known.source).map(|written| written.for_event(&event).1);
+            responses::Prices {
+                event_id,
+                version,
+                currency: known.list.currency.clone(),
+                outdated,
+                not_in_plan: unmatched.unwrap_or_default().not_in_plan,
+                file: if reads_codes {
+                    known.source.clone()
+                } else {
+                    prices::redact(&known.source)
+                },
+            }
+        });
+        Ok(view.await?)
     }
+}
+
+/// Refuses the copy of a price list or policy that readers without access to its codes get.
+pub(crate) fn must_be_original(source: &str) -> Result<(), Problem> {
+    if prices::is_redacted(source) {
+        return Err(Problem::bad_request(
+            "this file is a redacted copy, which lacks the original's codes and comments. \
+             Download the original with an organiser's or operator's key, and edit that",
+        ));
+    }
+    Ok(())
 }
 
 impl Admin {

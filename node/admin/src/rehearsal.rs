@@ -91,13 +91,10 @@ impl Admin {
             )
         };
         let stage = looked.await?.ok_or_else(shut)?;
-        let turn = Arc::clone(&self.rehearsals).try_acquire_owned();
-        let turn = turn.map_err(|_| {
-            Problem::new(
-                Reason::Busy,
-                "this node is already running four simulations. Wait for one to finish",
-            )
-        })?;
+        let organiser = self.entry(event_id)?.organiser;
+        let turn = self.rehearsals.take(&organiser, &event_id.to_string());
+        let why = "too many simulations are running on this node. Wait for one to finish";
+        let turn = turn.map_err(|_| Problem::new(Reason::Busy, why))?;
         tokio::spawn(async move {
             let crowd: FuturesUnordered<_> = (0..visitors)
                 .map(|number| self.visit(&stage, key, number))

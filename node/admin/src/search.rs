@@ -38,9 +38,7 @@ impl Admin {
     }
 
     pub async fn find_order(&self, order_id: u128, by: &Operator) -> Answer<OrderRow> {
-        let page = self
-            .find(Kind::Orders, order_id, self.events_of(by))
-            .await?;
+        let page = self.ask_as(by, by_id(Kind::Orders, order_id)).await?;
         let Some(row) = page.rows.first() else {
             let absent = absent(Reason::UnknownOrder, &page, &self.sales_elsewhere(by));
             return Err(absent.with("order_id", id_text(order_id)).into());
@@ -52,7 +50,7 @@ impl Admin {
     }
 
     pub async fn find_hold(&self, hold_id: u128, by: &Operator) -> Answer<HoldRow> {
-        let page = self.find(Kind::Holds, hold_id, self.events_of(by)).await?;
+        let page = self.ask_as(by, by_id(Kind::Holds, hold_id)).await?;
         let Some(row) = page.rows.first() else {
             let absent = absent(Reason::UnknownHold, &page, &self.sales_elsewhere(by));
             return Err(absent.with("hold_id", id_text(hold_id)).into());
@@ -65,7 +63,7 @@ impl Admin {
 
     /// Returns whose hold it is or was, if this node's index knows it.
     pub(crate) async fn placed_by(&self, hold: HoldId) -> Option<(PartnerId, ChannelId)> {
-        let page = self.find(Kind::Holds, hold.0, None).await.ok()?;
+        let page = self.ask(by_id(Kind::Holds, hold.0)).await.ok()?;
         page.rows.first().map(|row| (row.partner, row.channel))
     }
 
@@ -84,22 +82,33 @@ impl Admin {
     }
 
     /// Returns the events of the caller's organiser; `None` for callers who may know of all.
-    fn events_of(&self, by: &Operator) -> Option<BTreeSet<SaleId>> {
+    pub(crate) fn events_of(&self, by: &Operator) -> Option<BTreeSet<SaleId>> {
         let own = by.organiser.as_deref()?;
         let map = self.parts.cluster.map();
         let sales = map.sales.values().filter(|sale| sale.organiser == own);
         Some(sales.map(|sale| SaleId(sale.sale_id)).collect())
     }
 
-    async fn find(&self, kind: Kind, id: u128, among: Option<BTreeSet<SaleId>>) -> Answer<Page> {
-        let query = Query {
-            kind,
-            among,
-            id: Some(id),
-            limit: 1,
-            ..Query::default()
-        };
-        Ok(self.ask(query).await?)
+    /// Searches the events and orders that the caller may see.
+    async fn ask_as(&self, by: &Operator, mut query: Query) -> Answer<Page> {
+        let scope = self.order_scope(by);
+        query.among = self.events_of(by);
+        if let Some(own) = self
+            .confined_to(scope, query.event.map(|sale| sale.0))
+            .await?
+            && *query.partner.get_or_insert(own) != own
+        {
+            return Ok(Page::default());
+        }
+        let mut page = self.ask(query).await?;
+        let sales: BTreeSet<SaleId> = page.rows.iter().map(|row| row.sale).collect();
+        for sale in sales {
+            if let Some(own) = self.confined_to(scope, Some(sale.0)).await? {
+                page.rows
+                    .retain(|row| row.sale != sale || row.partner == own);
+            }
+        }
+        Ok(page)
     }
 
     async fn search(&self, kind: Kind, search: Search, by: &Operator) -> Answer<Page> {
@@ -123,17 +132,16 @@ impl Admin {
         let query = Query {
             kind,
             event: event.map(SaleId),
-            among: self.events_of(by),
             partner: partner.map(PartnerId),
             buyer: buyer.map(BuyerId),
             states: state.as_deref().map(states).unwrap_or_default(),
-            id: None,
             from_ms,
             to_ms,
             limit: page_size,
             page_token: page,
+            ..Query::default()
         };
-        Ok(self.ask(query).await?)
+        self.ask_as(by, query).await
     }
 
     async fn ask(&self, query: Query) -> Result<Page, Problem> {
@@ -147,6 +155,15 @@ impl Admin {
                 "search is disabled on this node (index.enabled is false). Use another node",
             )
         })
+    }
+}
+
+fn by_id(kind: Kind, id: u128) -> Query {
+    Query {
+        kind,
+        id: Some(id),
+        limit: 1,
+        ..Query::default()
     }
 }
 

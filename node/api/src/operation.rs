@@ -8,7 +8,7 @@ use domain::ids::{ChannelId, IdempotencyKey, PartnerId};
 use domain::rules::SaleRules;
 use domain::waiting_room::LaneRules;
 use domain::waiting_room::pace::Ceilings;
-use onsale_auth::role::Role;
+use onsale_auth::role::{Right, Role};
 
 use crate::problem::Problem;
 
@@ -44,6 +44,16 @@ pub struct Operator {
 }
 
 impl Operator {
+    /// Returns whether the caller may read promo and referral codes. Only those who can create them may.
+    pub fn reads_codes(&self) -> bool {
+        self.role.may(Right::ManageEvents)
+    }
+
+    /// Returns the caller's organiser, or the empty string for the platform's own staff.
+    pub fn tenant(&self) -> &str {
+        self.organiser.as_deref().unwrap_or_default()
+    }
+
     /// Whether events of this organiser are theirs to know of.
     pub fn knows(&self, organiser: &str) -> bool {
         self.organiser.as_deref().is_none_or(|own| own == organiser)
@@ -62,6 +72,8 @@ pub struct KeyToMake {
     pub until_ms: u64,
     pub holder: String,
     pub person: Option<Person>,
+    /// Whether a box office handles other partners' orders. `None` leaves that to each event's policy.
+    pub all_orders: Option<bool>,
 }
 
 /// Who logs in by name instead of having a key.

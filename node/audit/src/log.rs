@@ -34,6 +34,7 @@ enum Records {
 }
 
 /// The fields that a search compares before it makes a line.
+#[allow(clippy::large_enum_variant)] // Only one exists at a time.
 pub enum Glance {
     /// `event_id` is that of the record.
     Change(Byline),

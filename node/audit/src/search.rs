@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use onsale_api::timestamp;
 use onsale_auth::role::{Right, Role};
+use onsale_auth::username;
 use proto::log::v1::Byline;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -87,6 +88,8 @@ pub struct Search {
     events: Option<BTreeSet<u64>>,
     /// The caller is bound to an organiser. A deleted event with the id of one of theirs may have been another's.
     pub is_bound: bool,
+    /// The caller's organiser, which also finds the changes to its keys.
+    pub organiser: Option<String>,
 }
 
 impl Search {
@@ -105,6 +108,10 @@ impl Search {
                 .transpose()
         };
         let until_ms = moment("until", &query.until)?.unwrap_or(u64::MAX);
+        let from_ms = moment("from", &query.from)?.unwrap_or(0);
+        if until_ms < from_ms {
+            return Err("until: must not be before from".into());
+        }
         let mut end = (until_ms, String::new(), 0);
         if let Some(page) = &query.page {
             end = end.min(
@@ -123,13 +130,14 @@ impl Search {
             (None, own) => own,
         };
         Ok(Search {
-            from_ms: moment("from", &query.from)?.unwrap_or(0),
+            from_ms,
             query,
             end,
             page_size,
             role,
             events,
             is_bound,
+            organiser: None,
         })
     }
 
@@ -168,7 +176,28 @@ impl Search {
         }
         let lines = found.into_iter().rev();
         let lines = lines.filter_map(|((.., number), trail)| trail.line(number as usize - 1));
-        self.page(lines.collect(), false)
+        self.page(lines.map(|line| self.shown(line)).collect(), false)
+    }
+
+    /// Removes from a record what the caller may not know.
+    fn shown(&self, mut line: Line) -> Line {
+        if let Some(change) = &mut line.change {
+            // With a redacted copy of the file, its hash would confirm a guessed code.
+            let has_codes = change.route.ends_with("/prices") || change.route.ends_with("/policy");
+            if has_codes
+                && !self.role.may(Right::ManageEvents)
+                && !self.role.may(Right::ExportAudit)
+            {
+                change.body_sha256 = None;
+            }
+            for text in [&mut change.actor, &mut change.object]
+                .into_iter()
+                .chain(&mut change.subject)
+            {
+                *text = username::shown(text, self.organiser.as_deref()).to_owned();
+            }
+        }
+        line
     }
 
     /// Makes one page of the pages that several groups have found.
@@ -215,11 +244,15 @@ impl Search {
         let Query { actor, route, .. } = &self.query;
         match glance {
             Glance::Change(byline) => {
-                (actor.as_ref()).is_none_or(|actor| *actor == byline.actor)
+                let own = self.organiser.as_deref();
+                let is_own_key = self.query.event_id.is_none()
+                    && !byline.organiser.is_empty()
+                    && own == Some(&byline.organiser);
+                (actor.as_ref()).is_none_or(|actor| actor == username::shown(&byline.actor, own))
                     && (route.as_ref()).is_none_or(|route| {
                         onsale_api::aliases::route_contains(&byline.route, route)
                     })
-                    && self.wants_event(byline.event_id)
+                    && (is_own_key || self.wants_event(byline.event_id))
                     && may_read(self.role, byline)
             }
             Glance::Money => true,

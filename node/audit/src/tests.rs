@@ -41,6 +41,7 @@ fn byline(actor: &str) -> Vec<u8> {
         call: vec![1; 16].into(),
         body_sha256: vec![0xab; 32].into(),
         is_outcome_unknown: false,
+        organiser: String::new(),
     };
     byline.encode_to_vec()
 }

@@ -209,11 +209,28 @@ impl Authenticator {
 
     /// Resolves when a caller that came in earlier may call no more.
     pub async fn shut(&self, caller: &Caller) -> Refused {
-        let mut versions = self.keys.versions();
-        while self.still_valid(caller) {
+        let check = || {
+            let is_valid = self.still_valid(caller);
             let left = match caller.ends_ms {
                 0 => LOOK_AGAIN,
-                ends_ms => Duration::from_millis(ends_ms.saturating_sub(self.keys.now_ms()).max(1)),
+                ends_ms => Duration::from_millis(ends_ms.saturating_sub(self.keys.now_ms())),
+            };
+            if left.is_zero() {
+                return Err(Refused::Ended);
+            }
+            is_valid.then_some(left).ok_or(Refused::Invalid)
+        };
+        self.until_refused(check).await
+    }
+
+    /// Resolves when `check` fails, which is how all HTTP and gRPC streams end after a revocation. The check runs
+    /// whenever keys change, and after the time that it last returned.
+    pub async fn until_refused<E>(&self, check: impl Fn() -> Result<Duration, E>) -> E {
+        let mut versions = self.keys.versions();
+        loop {
+            let left = match check() {
+                Ok(left) => left,
+                Err(refused) => return refused,
             };
             let changed = async {
                 match &mut versions {
@@ -229,10 +246,6 @@ impl Authenticator {
                 // Nobody changes keys any more: the node goes down.
                 return std::future::pending().await;
             }
-        }
-        match caller.ends_ms != 0 && caller.ends_ms <= self.keys.now_ms() {
-            true => Refused::Ended,
-            false => Refused::Invalid,
         }
     }
 }

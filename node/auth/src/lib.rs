@@ -21,8 +21,10 @@ pub mod password;
 pub mod risk;
 pub mod role;
 pub mod secret;
+pub mod shares;
 pub mod token;
 pub mod trust;
+pub mod username;
 
 pub use self::authenticator::{Authenticator, Keys};
 pub use self::identity::{Bound, Caller, Identity, KeyRecord, PartnerRecord, Refused};

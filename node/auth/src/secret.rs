@@ -1,6 +1,5 @@
 //! Random bytes of which secrets are made.
 
-use std::fs;
 use std::path::Path;
 
 use anyhow::Context as _;
@@ -16,7 +15,7 @@ pub fn random<const N: usize>() -> anyhow::Result<[u8; N]> {
 
 /// Reads a file that holds a key of 256 bits in hexadecimal.
 pub fn read_key(path: &Path) -> anyhow::Result<[u8; 32]> {
-    let text = fs::read(path)?;
+    let text = units::file::read(path, units::file::SETTINGS_BYTES_MAX)?;
     let digits = plan::encoding::utf8(&text);
     let key = hex::FromHex::from_hex(digits.trim_ascii()).ok();
     key.context("the file must contain 64 hexadecimal digits")

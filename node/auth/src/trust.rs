@@ -67,7 +67,8 @@ fn base() -> TlsConfigBuilder {
 }
 
 fn read(file: &Path) -> anyhow::Result<Vec<u8>> {
-    std::fs::read(file).with_context(|| format!("{}", file.display()))
+    units::file::read(file, units::file::SETTINGS_BYTES_MAX)
+        .with_context(|| format!("{}", file.display()))
 }
 
 fn certificates(file: &Path) -> anyhow::Result<Vec<Certificate<'static>>> {

@@ -99,6 +99,9 @@ pub enum Noun {
     /// Search and export the audit log, and create signed checkpoints.
     #[command(subcommand)]
     Audit(super::audit::Audit),
+    /// Generate, import, list and remove promo codes.
+    #[command(subcommand)]
+    Codes(super::promo_codes::Codes),
     /// Lease seats to an offline box office, and sell them.
     #[command(subcommand)]
     Leases(super::leases::Leases),
@@ -397,11 +400,20 @@ pub enum Keys {
         /// once.
         #[arg(long, value_name = "NAME")]
         log_in: Option<String>,
+        /// For a venue's own box office: handle the orders of all partners.
+        #[arg(long)]
+        all_orders: bool,
+        /// For an outside point of sale: handle only the orders of its partner.
+        #[arg(long, conflicts_with = "all_orders")]
+        own_orders: bool,
     },
     /// Revoke a key immediately.
     Revoke {
         /// Key ID, from `keys list`.
         key_id: String,
+        /// Also revoke the keys and users that it created, directly or through others.
+        #[arg(long)]
+        with_created: bool,
     },
 }
 

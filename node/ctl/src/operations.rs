@@ -109,6 +109,8 @@ pub fn keys(client: &Client, verb: Keys) -> anyhow::Result<Shown> {
             until,
             holder,
             log_in,
+            all_orders,
+            own_orders,
         } => {
             let password = std::env::var("ONSALE_PASSWORD")
                 .ok()
@@ -124,6 +126,7 @@ pub fn keys(client: &Client, verb: Keys) -> anyhow::Result<Shown> {
                 holder,
                 log_in,
                 password,
+                all_orders: (all_orders || own_orders).then_some(all_orders),
             };
             let key: NewKey = client.post("/v1/keys", &body)?;
             let name = &key.view.key_id;
@@ -136,10 +139,29 @@ pub fn keys(client: &Client, verb: Keys) -> anyhow::Result<Shown> {
             };
             Shown::new(&key, table)
         }
-        Keys::Revoke { key_id } => {
-            let path = format!("/v1/keys/{}", escape(&key_id));
+        Keys::Revoke {
+            key_id,
+            with_created,
+        } => {
+            let path = format!("/v1/keys/{}?with_created={with_created}", escape(&key_id));
             client.order("DELETE", &path, &json!({}))?;
-            Ok(Shown::done(&format!("key {key_id} is revoked")))
+            // The list is not available to a caller who has revoked their own key.
+            let mut left: KeyList = client.get("/v1/keys").unwrap_or_default();
+            left.keys
+                .retain(|key| key.created_by.as_ref() == Some(&key_id));
+            let mut message = format!("key {key_id} is revoked");
+            if !left.keys.is_empty() {
+                message += &format!(
+                    "\nIt created these keys, which remain valid:\n{}",
+                    tables::keys(&left)
+                );
+                if !with_created {
+                    message += "\nTo revoke them too, repeat the command with --with-created.";
+                }
+            } else if with_created {
+                message += ", and so are the keys that it created";
+            }
+            Ok(Shown::done(&message))
         }
     }
 }

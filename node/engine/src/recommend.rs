@@ -4,6 +4,7 @@
 
 mod co_purchase;
 
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 
 use domain::ids::{BuyerId, PartnerId, SaleId};
@@ -16,7 +17,7 @@ pub use self::co_purchase::CoPurchases;
 
 /// Learned anew when it is so old.
 const FRESH: Duration = Duration::from_secs(300);
-/// Orders of the index that are looked at, at most; the oldest first.
+/// Recommendations are based on at most this many of the newest orders.
 const ORDERS_MAX: usize = 200_000;
 const PAGE: usize = 1_000;
 
@@ -62,7 +63,8 @@ struct Learned {
 /// Recommendations of a node.
 #[derive(Default)]
 pub struct Recommendations {
-    learned: Mutex<Option<Learned>>,
+    /// By organiser. The empty name stands for all events.
+    learned: Mutex<BTreeMap<String, Learned>>,
 }
 
 #[derive(Clone, Debug, PartialEq)]
@@ -84,11 +86,23 @@ impl Recommendations {
         index: &Index,
         key: &[u8; 32],
     ) -> Result<Answer, QueryFault> {
+        self.within(("", None), event, most, index, key).await
+    }
+
+    /// Works like `of`, but learns only from the given events of one organiser.
+    pub async fn within(
+        &self,
+        (organiser, events): (&str, Option<BTreeSet<SaleId>>),
+        event: SaleId,
+        most: usize,
+        index: &Index,
+        key: &[u8; 32],
+    ) -> Result<Answer, QueryFault> {
         let mut learned = self.learned.lock().await;
-        let fresh = learned.take().filter(|of| of.at.elapsed() < FRESH);
-        let of = match fresh {
+        learned.retain(|_, of| of.at.elapsed() < FRESH);
+        let of = match learned.remove(organiser) {
             Some(of) => of,
-            None => learn(index, key).await?,
+            None => learn(index, events, key).await?,
         };
         let answer = Answer {
             recommendations: of.from.recommend(event, most),
@@ -96,25 +110,31 @@ impl Recommendations {
             sales_missing: of.sales_missing,
             age: of.at.elapsed(),
         };
-        *learned = Some(of);
+        learned.insert(organiser.to_owned(), of);
         Ok(answer)
     }
 }
 
 /// Page after page, so that searches of others come between.
-async fn learn(index: &Index, key: &[u8; 32]) -> Result<Learned, QueryFault> {
+async fn learn(
+    index: &Index,
+    among: Option<BTreeSet<SaleId>>,
+    key: &[u8; 32],
+) -> Result<Learned, QueryFault> {
     let mut learned = Learned {
         at: Instant::now(),
         from: Box::new(CoPurchases::default()),
         orders: 0,
         sales_missing: 0,
     };
-    let mut token = None;
-    while learned.orders < ORDERS_MAX {
+    let (mut token, mut newest) = (None, VecDeque::new());
+    loop {
         let page = index
             .search(Query {
                 kind: Kind::Orders,
                 states: vec![RowState::Paid],
+                among: among.clone(),
+                newest: Some(ORDERS_MAX),
                 limit: PAGE,
                 page_token: token,
                 ..Query::default()
@@ -122,14 +142,18 @@ async fn learn(index: &Index, key: &[u8; 32]) -> Result<Learned, QueryFault> {
             .await?;
         for row in &page.rows {
             let buyer = Pseudonym::of(key, row.partner, row.buyer);
-            learned.from.learn(buyer, row.sale);
+            newest.push_front((buyer, row.sale));
         }
-        learned.orders += page.rows.len();
+        newest.truncate(ORDERS_MAX);
         learned.sales_missing = page.sales_missing;
         token = page.next_page_token;
         if token.is_none() {
             break;
         }
+    }
+    learned.orders = newest.len();
+    for (buyer, event) in newest {
+        learned.from.learn(buyer, event);
     }
     Ok(learned)
 }

@@ -16,14 +16,14 @@ use actix_web::{FromRequest, HttpMessage as _, HttpRequest, HttpResponse, web};
 use bytes::{Bytes, BytesMut};
 use cluster::author;
 use cluster::components::Certified;
-use domain::ids::IdempotencyKey;
+use domain::ids::{HoldId, IdempotencyKey, OrderId};
 use futures::StreamExt as _;
 use futures::future::{BoxFuture, LocalBoxFuture};
-use onsale_admin::Admin;
+use onsale_admin::{Admin, Subject};
 use onsale_api::operation::{Answer, Operator, Refusal};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::text::id_text;
-use onsale_auth::role::Role;
+use onsale_auth::role::{Right, Role};
 use onsale_engine::forward::{CALLER_HEADER, HOP_HEADER, Hop, HopFailure};
 use onsale_engine::trace::{CallSpan, TRACE_HEADER, within};
 use serde::Serialize;
@@ -48,6 +48,7 @@ const CALL_LIMIT: Duration = Duration::from_secs(30);
 const JOINING: &str = "a node that joins";
 
 /// A call of an operator: authorized, its body read.
+#[derive(Clone)]
 pub struct Call {
     pub(crate) app: Arc<AppState>,
     pub(crate) request: HttpRequest,
@@ -108,6 +109,7 @@ impl Call {
     pub(crate) fn policy(&self) -> Result<Policy, Problem> {
         // Each row has one.
         Policy::of(&self.request)
+            .or_else(|| self.request.extensions().get().copied())
             .ok_or_else(|| Problem::new(Reason::Internal, "the route has no access policy"))
     }
 
@@ -142,6 +144,31 @@ impl Call {
             return Ok(joins());
         }
         admin.authorize(token)
+    }
+
+    /// Repeats the checks that admitted the call.
+    pub(crate) fn authorize_again(&self) -> Result<(), Problem> {
+        self.must_be_allowed(&self.authorize()?)
+    }
+
+    /// Checks the caller of a path that is not in the route table.
+    pub(crate) fn require(request: &HttpRequest, policy: Policy) -> Result<(), Problem> {
+        request.extensions_mut().insert(policy);
+        Call::unread(request)?.authorize_again()
+    }
+
+    /// Returns the event and the orders in it that the path refers to, if any.
+    fn subject(&self) -> Option<(u64, Subject)> {
+        let (event_id, policy) = (self.number("event_id").ok()?, self.policy().ok()?);
+        let id = |name| onsale_api::requests::id(name, self.request.match_info().get(name)?).ok();
+        let is_about_orders = matches!(policy.right, Right::ReadOrders | Right::ManageOrders);
+        let subject = match (id("order_id"), id("hold_id")) {
+            (Some(order), _) => Subject::Order(OrderId(order)),
+            (_, Some(hold)) => Subject::Hold(HoldId(hold)),
+            _ if policy.covers_all_orders.unwrap_or(is_about_orders) => Subject::AllOrders,
+            _ => return None,
+        };
+        Some((event_id, subject))
     }
 
     /// Returns the token of a browser's session, unless the call names its own key.
@@ -316,6 +343,17 @@ impl Call {
         &self,
         work: BoxFuture<'static, Answer<AnyResult>>,
     ) -> Result<Reached<AnyResult>, Problem> {
+        let (admin, by, subject) = (
+            Arc::clone(&self.app.admin),
+            self.operator()?,
+            self.subject(),
+        );
+        let work = async move {
+            if let Some((event_id, subject)) = subject {
+                admin.must_handle(&by, event_id, subject).await?;
+            }
+            work.await
+        };
         let work = within(self.traced(), work);
         let work = author::within(recording::author(&self.request), work);
         let recorder = Recorder::of(&self.request);

@@ -10,9 +10,10 @@ use bytes::Bytes;
 use futures::StreamExt as _;
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::responses::{self, Feed};
+use onsale_auth::shares::Permit;
 use schemars::JsonSchema;
 use serde::Deserialize;
-use tokio::sync::{OwnedSemaphorePermit, mpsc, watch};
+use tokio::sync::{mpsc, watch};
 use tokio::time::{Instant, timeout, timeout_at};
 use tokio_stream::wrappers::ReceiverStream;
 
@@ -56,21 +57,22 @@ pub async fn watch(call: Call) -> Result<HttpResponse, Problem> {
 }
 
 /// Takes one of the node's places for feeds.
-pub fn permit(call: &Call) -> Result<OwnedSemaphorePermit, Problem> {
-    let permit = call.app.feeds.clone().try_acquire_owned();
-    permit.map_err(|_| {
-        Problem::new(
-            Reason::Busy,
-            "this node has too many open change feeds: try again later or use another node",
-        )
-    })
+pub fn permit(call: &Call) -> Result<Permit, Problem> {
+    let by = call.operator()?;
+    call.app
+        .feeds
+        .take(by.tenant(), &by.key_id)
+        .map_err(|limit| {
+            let why = format!("{limit} of open streams: close some, or use another node");
+            Problem::new(Reason::Busy, why)
+        })
 }
 
 async fn pump(
     mut feed: Feed,
     messages: mpsc::Sender<Bytes>,
     mut stopping: watch::Receiver<bool>,
-    _permit: OwnedSemaphorePermit,
+    _permit: Permit,
 ) {
     // The head of the answer leaves with the first bytes.
     let mut message = Bytes::from_static(b": connected\n\n");
@@ -149,8 +151,8 @@ mod tests {
     async fn told(feed: Feed, stops: bool) -> Vec<Bytes> {
         let (messages, mut queue) = mpsc::channel(QUEUE);
         let (stopping, stopped) = watch::channel(false);
-        let permit = std::sync::Arc::new(tokio::sync::Semaphore::new(1));
-        let permit = permit.try_acquire_owned().expect("is free");
+        let permit = onsale_auth::shares::Shares::new(1);
+        let permit = permit.take("", "").expect("is free");
         let pumping = tokio::spawn(pump(feed, messages, stopped, permit));
         let mut told = vec![queue.recv().await.expect("says that it is connected")];
         stopping.send_replace(stops);

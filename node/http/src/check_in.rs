@@ -24,7 +24,7 @@ pub fn rows(rows: &mut RouteTable) {
     rows.post("/v1/events/{event_id}/gate/scans", needs(CheckTickets), upload)
         .takes::<Upload>().answers::<responses::Uploaded>()
         .says("Uploads the scans that a gate made while offline.");
-    rows.get("/v1/events/{event_id}/gate/kit", needs(CheckTickets), kit)
+    rows.get("/v1/events/{event_id}/gate/kit", needs(CheckTickets).all_orders(true), kit)
         .answers::<tickets::kit::Kit>()
         .says("Returns the offline bundle, which lets a scanner work without a network.");
     rows.get("/v1/events/{event_id}/gate", needs(CheckTickets), report)

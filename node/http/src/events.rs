@@ -160,8 +160,8 @@ pub async fn change(call: Call) -> Response {
     if let Some(organiser) = &change.organiser {
         must_know(&call.operator()?, organiser)?;
     }
-    let key = call.key;
-    call.answer(move |admin| async move { admin.change(event_id, key, change).await })
+    let (key, by) = (call.key, call.operator()?);
+    call.answer(move |admin| async move { admin.change(&by, event_id, key, change).await })
         .await
 }
 
@@ -295,12 +295,12 @@ pub async fn command(call: Call, command: Command<'static>) -> Response {
 }
 
 /// Answers with what the event's sale decided on what `ask` asked of it, under the call's key.
-pub async fn decided<F>(
+pub async fn decided<T: serde::Serialize + Send + 'static, F>(
     call: Call,
     ask: impl FnOnce(Arc<Admin>, u64, IdempotencyKey) -> F,
 ) -> Response
 where
-    F: Future<Output = Answer<responses::Applied>> + Send + 'static,
+    F: Future<Output = Answer<T>> + Send + 'static,
 {
     let (event_id, key) = (call.number("event_id")?, call.key);
     let answer = call.answer(|admin| ask(admin, event_id, key)).await;

@@ -1,7 +1,6 @@
 //! Handlers of an event's forecast, price proposals and recommendations.
 
-use actix_web::{HttpMessage as _, HttpResponse};
-use onsale_api::operation::Operator;
+use actix_web::HttpResponse;
 use onsale_api::problem::Problem;
 use onsale_api::requests::{DecidePrices, ProposePrices};
 use onsale_api::responses;
@@ -52,7 +51,7 @@ pub async fn propose_prices(call: Call) -> Response {
 pub async fn decide_prices(call: Call) -> Response {
     let event_id = call.number("event_id")?;
     let (proposal, approve) = call.json::<DecidePrices>()?.into_decision()?;
-    let by = call.request.extensions().get::<Operator>().cloned();
+    let by = call.operator()?;
     let key = call.key;
     call.answer(move |admin| async move {
         admin

@@ -1,12 +1,15 @@
-//! Probes that need no key: liveness, readiness and metrics.
+//! Probes: liveness, readiness and metrics. By default, they need no key.
 
-use actix_web::HttpResponse;
 use actix_web::web::Data;
+use actix_web::{HttpRequest, HttpResponse};
 use onsale_api::operation::Health;
 use onsale_api::problem::{Problem, Reason};
+use onsale_auth::role::Right;
 use prometheus::{Encoder as _, TextEncoder};
 use serde_json::{Value, json};
 
+use crate::call::Call;
+use crate::policy::needs;
 use crate::state::AppState;
 
 pub async fn alive() -> HttpResponse {
@@ -45,7 +48,10 @@ fn readiness(health: Health) -> Result<Value, Problem> {
     Err(Problem::new(Reason::NotReady, why))
 }
 
-pub async fn metrics(app: Data<AppState>) -> Result<HttpResponse, Problem> {
+pub async fn metrics(request: HttpRequest, app: Data<AppState>) -> Result<HttpResponse, Problem> {
+    if app.admin.metrics_need_key() {
+        Call::require(&request, needs(Right::ReadNodes))?;
+    }
     let mut text = Vec::new();
     TextEncoder::new()
         .encode(&app.registry.gather(), &mut text)

@@ -16,7 +16,7 @@ type Response = Result<HttpResponse, Problem>;
 
 #[rustfmt::skip] // A table.
 pub fn rows(rows: &mut RouteTable) {
-    rows.get("/v1/events/{event_id}/leases", needs(ReadOrders), leases)
+    rows.get("/v1/events/{event_id}/leases", needs(ReadOrders).all_orders(false), leases)
         .answers::<responses::LeaseList>()
         .says("Lists the blocks of seats that are leased to offline box offices.");
     rows.post("/v1/events/{event_id}/leases", needs(ManageEvents), take_lease)
@@ -66,6 +66,7 @@ async fn change_lease(call: &Call, change: Service) -> Response {
 
 async fn leases(call: Call) -> Response {
     let event_id = call.number("event_id")?;
-    call.answer(move |admin| async move { admin.leases(event_id).await })
+    let by = call.operator()?;
+    call.answer(move |admin| async move { admin.leases(&by, event_id).await })
         .await
 }

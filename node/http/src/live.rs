@@ -119,7 +119,7 @@ impl Topics {
 struct Live {
     admin: Arc<Admin>,
     topics: Topics,
-    credentials: (String, String),
+    by: Operator,
     feed: Feed,
     /// The last message of each topic that comes whole.
     told: BTreeMap<&'static str, String>,
@@ -136,13 +136,13 @@ async fn follow(call: Call) -> Result<HttpResponse, Problem> {
         .headers()
         .get("last-event-id")
         .and_then(|id| id.to_str().ok()?.parse().ok());
-    let (permit, credentials) = (changes::permit(&call)?, call.credentials());
+    let (permit, by) = (changes::permit(&call)?, call.operator()?);
     let begun = call.run(move |admin| async move {
         let (feed, out) = (stream::pending().boxed(), "retry: 1000\n\n".into());
         let mut live = Live {
             admin,
             topics,
-            credentials,
+            by,
             feed,
             told: BTreeMap::new(),
             out,
@@ -195,9 +195,8 @@ impl Live {
                 .is_none_or(|gathered| gathered.changes.len() < CHANGES_MAX);
             tokio::select! {
                 _ = beats.tick() => {
-                    // A key that was revoked ends its stream.
-                    let by = self.admin.authorize_again(&self.credentials)?;
-                    self.topics.must_be_allowed(&self.admin, &by)?;
+                    // The event may have passed to another organiser.
+                    self.topics.must_be_allowed(&self.admin, &self.by)?;
                     self.look().await?;
                     self.out += &message("beat", None, &self.admin.now_ms());
                 }

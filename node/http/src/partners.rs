@@ -2,7 +2,7 @@
 
 use actix_web::HttpResponse;
 use onsale_api::problem::Problem;
-use onsale_api::requests::{AddKey, AddPartner};
+use onsale_api::requests::{AddKey, AddPartner, RevokeKeyQuery};
 use onsale_api::responses;
 use onsale_auth::role::Right::*;
 
@@ -27,6 +27,7 @@ pub fn rows(rows: &mut RouteTable) {
         .takes::<AddKey>().creates::<responses::NewKey>()
         .says("Creates an API key or a user. The secret is returned only in this response.");
     rows.delete("/v1/keys/{key_id}", needs(ManageKeys).by_organiser(), revoke_key)
+        .asks::<RevokeKeyQuery>()
         .says("Revokes a key, including its tokens and sessions.");
 }
 
@@ -38,9 +39,10 @@ pub async fn list(call: Call) -> Response {
 pub async fn add(call: Call) -> Response {
     let body: AddPartner = call.json()?;
     body.check()?;
+    let key = call.key;
     let added = call.run(move |admin| async move {
         admin
-            .put_partner(body.partner_id, body.name, body.channel)
+            .put_partner(key, body.partner_id, body.name, body.channel)
             .await
     });
     Ok(match added.await? {
@@ -51,7 +53,7 @@ pub async fn add(call: Call) -> Response {
 
 pub async fn keys(call: Call) -> Response {
     let operator = call.operator()?;
-    call.answer(move |admin| async move { Ok(admin.list_keys(&operator)) })
+    call.answer(move |admin| async move { admin.list_keys(&operator).await })
         .await
 }
 
@@ -69,6 +71,7 @@ pub async fn add_key(call: Call) -> Response {
 pub async fn revoke_key(call: Call) -> Response {
     let key_id = call.text("key_id").to_owned();
     let operator = call.operator()?;
-    call.done(move |admin| async move { admin.remove_key(&operator, key_id).await })
+    let RevokeKeyQuery { with_created } = call.query()?;
+    call.done(move |admin| async move { admin.remove_key(&operator, key_id, with_created).await })
         .await
 }

@@ -16,6 +16,9 @@ pub struct Policy {
     pub takes_plan: bool,
     /// A read that leaves an audit record, whatever its right.
     pub is_recorded: bool,
+    /// Whether the route covers all partners' orders in its event, which closes it to outside points of sale. By
+    /// default, it does if it needs a permission for orders and its path names none.
+    pub covers_all_orders: Option<bool>,
 }
 
 /// The policy of a route for those whose role has this right.
@@ -26,6 +29,7 @@ pub const fn needs(right: Right) -> Policy {
         lets_nodes_join: false,
         takes_plan: false,
         is_recorded: false,
+        covers_all_orders: None,
     }
 }
 
@@ -37,6 +41,11 @@ impl Policy {
 
     pub const fn recorded(mut self) -> Policy {
         self.is_recorded = true;
+        self
+    }
+
+    pub const fn all_orders(mut self, covers: bool) -> Policy {
+        self.covers_all_orders = Some(covers);
         self
     }
 

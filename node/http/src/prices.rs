@@ -28,7 +28,8 @@ pub fn rows(rows: &mut RouteTable) {
         .says("Validates a price list against the event's seating plan.");
     rows.get("/v1/events/{event_id}/prices", needs(ReadEvents), show)
         .asks::<Which>().answers::<responses::Prices>()
-        .says("Returns the current price list or an earlier version.");
+        .says("Returns the current price list or an earlier version. Codes and comments require \
+             `events:manage`.");
     rows.put("/v1/events/{event_id}/prices", needs(ManageEvents), put)
         .takes_file("text/plain").answers::<responses::Applied>()
         .says("Sets the price list from a TOML file. It applies to new holds.");
@@ -47,7 +48,8 @@ struct Which {
 async fn show(call: Call) -> Response {
     let event_id = call.number("event_id")?;
     let Which { version } = call.query()?;
-    call.answer(move |admin| async move { admin.read_prices(event_id, version).await })
+    let by = call.operator()?;
+    call.answer(move |admin| async move { admin.read_prices(&by, event_id, version).await })
         .await
 }
 
@@ -58,28 +60,30 @@ async fn earnings(call: Call) -> Response {
 }
 
 async fn put(call: Call) -> Response {
-    let file = call.body.clone();
+    let (by, file) = (call.operator()?, call.body.clone());
     decided(call, move |admin, event_id, key| async move {
-        admin.set_prices(event_id, key, &file).await
+        admin.set_prices(&by, event_id, key, &file).await
     })
     .await
 }
 
 async fn check(call: Call) -> Response {
-    let file = call.body.clone();
-    call.answer(|admin| async move { admin.check_prices(None, file).await })
+    let (by, file) = (call.operator()?, call.body.clone());
+    call.answer(|admin| async move { admin.check_prices(&by, None, file).await })
         .await
 }
 
 async fn check_beside_plan(call: Call) -> Response {
     let (event_id, file) = (call.number("event_id")?, call.body.clone());
-    call.answer(|admin| async move { admin.check_prices(Some(event_id), file).await })
+    let by = call.operator()?;
+    call.answer(|admin| async move { admin.check_prices(&by, Some(event_id), file).await })
         .await
 }
 
 async fn explain(call: Call) -> Response {
     let (question, file) = (question(call.query()?)?, call.body.clone());
-    call.answer(|admin| async move { admin.explain_prices(question, file).await })
+    let by = call.operator()?;
+    call.answer(|admin| async move { admin.explain_prices(&by, question, file).await })
         .await
 }
 

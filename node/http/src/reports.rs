@@ -16,10 +16,11 @@ use onsale_api::reports::{CSV, Format, NDJSON, Report, XLSX};
 use onsale_api::requests::{FormatQuery, OrderQuery, ReportQuery};
 use onsale_api::responses::SeatSales;
 use onsale_auth::role::Right::*;
+use onsale_auth::shares::Permit;
 use onsale_reports::Table;
 use onsale_reports::export::Export;
 use onsale_reports::lists::List;
-use tokio::sync::{OwnedSemaphorePermit, mpsc};
+use tokio::sync::mpsc;
 use tokio::task::spawn_blocking;
 use tokio_stream::wrappers::ReceiverStream;
 
@@ -58,7 +59,7 @@ pub fn rows(rows: &mut RouteTable) {
         .says("Returns when and through which channel each seat was sold.");
 }
 
-fn tabled(row: Draft<'_>) -> Draft<'_> {
+pub(crate) fn tabled(row: Draft<'_>) -> Draft<'_> {
     row.answers::<Table>()
         .answers_file(XLSX)
         .answers_file(CSV)
@@ -141,17 +142,18 @@ async fn seat_sales(call: Call) -> Response {
         .await
 }
 
-pub(crate) fn turn(call: &Call) -> Result<OwnedSemaphorePermit, Problem> {
-    let turn = Arc::clone(&call.app.reports).try_acquire_owned();
-    turn.map_err(|_| {
-        Problem::new(
-            Reason::Busy,
-            "this node is running too many reports and exports: try again shortly",
-        )
-    })
+pub(crate) fn turn(call: &Call) -> Result<Permit, Problem> {
+    let by = call.operator()?;
+    call.app
+        .reports
+        .take(by.tenant(), &by.key_id)
+        .map_err(|limit| {
+            let why = format!("{limit} of concurrent reports and exports: try again shortly");
+            Problem::new(Reason::Busy, why)
+        })
 }
 
-async fn answer(
+pub(crate) async fn answer(
     call: &Call,
     format: Option<Format>,
     make: BoxFuture<'static, Answer<Made>>,

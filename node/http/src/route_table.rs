@@ -23,7 +23,14 @@ type Response = Result<HttpResponse, Problem>;
 type AnyHandler = Rc<dyn Fn(Call) -> LocalBoxFuture<'static, Response>>;
 
 fn route(method: Method, handler: AnyHandler) -> Route {
-    web::method(method).to(move |call: Call| handler(call))
+    web::method(method).to(move |call: Call| {
+        let response = handler(call.clone());
+        async move {
+            response
+                .await
+                .map(|response| crate::revocation::guard(call, response))
+        }
+    })
 }
 
 pub struct Row {

@@ -62,7 +62,8 @@ struct Session {
 impl From<Operator> for Session {
     fn from(caller: Operator) -> Session {
         Session {
-            key_id: caller.key_id,
+            key_id: onsale_auth::username::shown(&caller.key_id, caller.organiser.as_deref())
+                .into(),
             role: caller.role.name(),
             organiser: caller.organiser.as_deref().map(str::to_owned),
             rights: caller

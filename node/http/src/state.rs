@@ -4,12 +4,13 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use domain::ids::IdempotencyKey;
 use onsale_admin::Admin;
+use onsale_auth::shares::Shares;
 use onsale_engine::forward::Forward;
 use onsale_engine::trace::Tracer;
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
 use tokio::runtime::Handle;
-use tokio::sync::{Semaphore, watch};
+use tokio::sync::watch;
 
 use crate::metrics::HttpMetrics;
 
@@ -17,7 +18,7 @@ use crate::metrics::HttpMetrics;
 const FEEDS: usize = 256;
 
 /// Exports and reports that one node works on at once.
-const REPORTS: usize = 8;
+const REPORTS: usize = 12;
 
 /// What all workers share.
 pub struct AppState {
@@ -29,9 +30,9 @@ pub struct AppState {
     pub(crate) metrics: HttpMetrics,
     pub(crate) tracer: Tracer,
     /// One permit per open feed.
-    pub(crate) feeds: Arc<Semaphore>,
+    pub(crate) feeds: Shares,
     /// One permit per report or export under way.
-    pub(crate) reports: Arc<Semaphore>,
+    pub(crate) reports: Shares,
     /// True when the node stops: feeds end.
     pub(crate) stopping: watch::Receiver<bool>,
     keys: Mutex<StdRng>,
@@ -56,8 +57,8 @@ impl AppState {
             plan_bytes_max,
             metrics: HttpMetrics::new(&registry)?,
             registry,
-            feeds: Arc::new(Semaphore::new(FEEDS)),
-            reports: Arc::new(Semaphore::new(REPORTS)),
+            feeds: Shares::new(FEEDS),
+            reports: Shares::new(REPORTS),
             stopping,
             tracer,
             keys: Mutex::new(StdRng::seed_from_u64(seed)),

@@ -1,6 +1,7 @@
 //! Answers a query: the chunks that may have something, in sequence of time, until the page is
 //! full; beside them the short chunks and the live holds.
 
+use super::archive::CHUNK_ROWS;
 use super::query::{Kind, Page, Query, QueryFault};
 use super::row::{Place, Row};
 use super::state::IndexState;
@@ -21,7 +22,7 @@ pub(super) enum AnswerFault {
 pub(super) fn answer(index: &IndexState, query: &Query) -> Result<Page, AnswerFault> {
     let token = match query.page_token.as_deref() {
         Some(token) => place(token).ok_or(AnswerFault::Query(QueryFault::PageToken))?,
-        None => Place::default(),
+        None => start_of_newest(index, query).unwrap_or_default(),
     };
     let from = token.max(Place {
         at_ms: query.from_ms.unwrap_or_default(),
@@ -57,6 +58,16 @@ pub(super) fn answer(index: &IndexState, query: &Query) -> Result<Page, AnswerFa
         next_page_token: next.map(|place| token_of(&place)),
         sales_missing: 0,
     })
+}
+
+/// Returns where the newest chunks begin that together hold `Query::newest` rows. `None` if there are fewer.
+fn start_of_newest(index: &IndexState, query: &Query) -> Option<Place> {
+    let chunks = query.newest?.div_ceil(CHUNK_ROWS);
+    let metas = index.archive.metas.values();
+    let matching = metas.filter(|meta| meta.may_match(query, Place::default()));
+    let mut starts: Vec<Place> = matching.map(|meta| meta.first).collect();
+    starts.sort_unstable();
+    starts.into_iter().nth_back(chunks)
 }
 
 /// What matches so far, in no sequence.

@@ -9,7 +9,7 @@ use super::keys;
 use super::store::{Batch, IndexStore, StoreFault};
 
 /// Rows of a full chunk: some 50 KB. Tests have few rows and want many chunks.
-const CHUNK_ROWS: usize = if cfg!(test) { 4 } else { 512 };
+pub(super) const CHUNK_ROWS: usize = if cfg!(test) { 4 } else { 512 };
 
 #[derive(Default)]
 pub(super) struct Archive {

@@ -31,6 +31,8 @@ pub struct Query {
     pub from_ms: Option<u64>,
     /// Before.
     pub to_ms: Option<u64>,
+    /// Skips all but roughly this many of the newest rows. Only the first page needs it.
+    pub newest: Option<usize>,
     /// Rows of a page: at most 1,000; 0 is 100.
     pub limit: usize,
     /// From the page before.

@@ -7,11 +7,15 @@
 mod amount;
 mod change;
 mod currency;
+mod describe;
+mod fee;
 mod fields;
 mod list;
 pub mod policy;
 mod quote;
+mod reach;
 mod read;
+mod redact;
 mod rule;
 mod section;
 mod slot;
@@ -19,9 +23,11 @@ mod slot;
 pub use amount::{amount, percent};
 pub use change::{Change, Unchanged};
 pub use currency::Currency;
+pub use describe::show_percent;
 pub use fields::lower;
 pub use list::{Event, PriceList, Unmatched};
 pub use quote::{Ask, Asked, NoPrice, Quote, Quoted, Skipped, said};
+pub use redact::{is_redacted, redact};
 pub use section::Section;
 
 /// Longest file that is read.
@@ -62,6 +68,11 @@ fn told(faults: &[Fault]) -> String {
 impl PriceList {
     /// Reads a price list, or tells all that is wrong with it.
     pub fn read(text: &str, moment: Moment) -> Result<PriceList, Faults> {
-        read::read(text, moment)
+        read::read(text, fields::Reader::new(text, moment))
+    }
+
+    /// Reads the source of a list that a sale already has. What an earlier release accepted keeps its meaning.
+    pub fn read_stored(text: &str, moment: Moment) -> Result<PriceList, Faults> {
+        read::read(text, fields::Reader::stored(text, moment))
     }
 }

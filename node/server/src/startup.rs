@@ -60,10 +60,6 @@ const KEYS_BYTES_MAX: u64 = 1 << 20;
 /// Batches of changes that may wait for the index.
 const FEED_MAX: usize = 4096;
 
-/// Of what lets the sales have the processors first, takes what is left, and catches up later: the politest
-/// a thread can be.
-const NICENESS: i32 = 19;
-
 /// Runs until a signal, or until something without which a node is no node has failed.
 pub async fn run(config: Config, logs: Logs) -> anyhow::Result<()> {
     let mut signals = Signals::listen().context("cannot listen for signals")?;
@@ -196,7 +192,7 @@ impl Running {
         let (leaving, leaves) = watch::channel(false);
         let feed = feed(&config, &sales, risk)?;
         let index = start_index(&config, &components, &cluster, &sales, feed, &registry)?;
-        let forecasts = forecast(&components, &cluster, &registry)?;
+        let forecasts = forecast(&config, &components, &cluster, &registry)?;
         observe(
             &config,
             &components,
@@ -223,6 +219,7 @@ impl Running {
             components: components.clone(),
             settings: onsale_admin::Settings {
                 operator_key: config.http.operator_key.clone(),
+                metrics_need_key: config.http.metrics_need_key,
                 cluster_secret: config.cluster.secret.clone(),
                 has_tls: config.tls.is_on(),
                 retention_every_s: config.privacy.retention_every_s,
@@ -234,6 +231,7 @@ impl Running {
             tracer: tracer.clone(),
         }));
         tokio::spawn(Arc::clone(&admin).keep_retention());
+        tokio::spawn(Arc::clone(&admin).keep_schedules());
         let http = Http::start(
             onsale_http::Settings {
                 tls: tls.clone(),
@@ -361,6 +359,7 @@ fn observe(
 
 /// Outlooks are made on a thread of their own, which has the processor last.
 fn forecast(
+    config: &Config,
     components: &Components,
     cluster: &Cluster,
     registry: &Registry,
@@ -376,7 +375,11 @@ fn forecast(
         forecast::ForecastMetrics::new(registry)?,
     );
     let lanes = &components.lanes;
-    lanes.run_behind("forecast", NICENESS, Box::pin(working));
+    lanes.run_behind(
+        "forecast",
+        config.node.background_niceness,
+        Box::pin(working),
+    );
     Ok(book)
 }
 
@@ -440,7 +443,7 @@ fn start_index(
         |worker| {
             components
                 .lanes
-                .run_behind("index", NICENESS, Box::pin(worker))
+                .run_behind("index", config.node.background_niceness, Box::pin(worker))
         },
     );
     Ok(Some(index))

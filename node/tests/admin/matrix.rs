@@ -4,7 +4,9 @@
 mod credentials;
 mod described;
 pub mod house;
+mod keys;
 mod organisers;
+mod ownership;
 mod recorded;
 mod routes;
 mod rpcs;

@@ -54,6 +54,17 @@ pub struct AddKey {
     /// The user's password. Generated if omitted.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub password: Option<String>,
+    /// For a box office: true if it is the venue's own and handles all partners' orders, false if it handles only its
+    /// partner's. By default, it is limited in events whose policy lists the partner as a point of sale or reseller.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub all_orders: Option<bool>,
+}
+
+#[derive(Debug, Default, Deserialize, JsonSchema)]
+#[serde(default)]
+pub struct RevokeKeyQuery {
+    /// Also revokes the keys and users that this one created, directly or through others.
+    pub with_created: bool,
 }
 
 impl AddKey {
@@ -68,6 +79,7 @@ impl AddKey {
             holder,
             log_in,
             password,
+            all_orders,
         } = self;
         let role = match role {
             Some(text) => Role::read(&text).ok_or_else(|| {
@@ -104,6 +116,11 @@ impl AddKey {
             }
             _ => {}
         }
+        if all_orders.is_some() && role != Role::BoxOffice {
+            return Err(Problem::bad_request(
+                "all_orders: applies only to the role box-office",
+            ));
+        }
         for (field, value) in [("organiser", &organiser), ("holder", &holder)] {
             text(field, value.as_deref().unwrap_or_default(), false)?;
         }
@@ -125,6 +142,7 @@ impl AddKey {
             from_ms,
             until_ms: until_ms.unwrap_or(0),
             holder: holder.unwrap_or_default(),
+            all_orders,
             person: person(log_in, password)?,
         })
     }

@@ -35,6 +35,17 @@ pub struct KeyView {
     /// Whether this is a user with a password. If so, `key_id` is the username.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub logs_in: bool,
+    /// Whether a box office handles other partners' orders. If absent, each event's policy decides.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub all_orders: Option<bool>,
+    /// The key ID or username of its creator. Absent if the audit log does not record the creation.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub created_by: Option<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub created_at: Option<String>,
+    /// Whether its creator has since been revoked.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub creator_revoked: bool,
 }
 
 /// An access token, which can be used in place of a key until it expires.

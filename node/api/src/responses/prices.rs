@@ -13,7 +13,10 @@ pub struct Prices {
     /// Priced categories that are not in the event's seating plan.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub not_in_plan: Vec<String>,
-    /// The file as it was uploaded.
+    /// True if the list still calculates prices as Onsale 0.2 did. Set it again to use the current calculation.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub outdated: bool,
+    /// The file as it was uploaded. Callers without `events:manage` get a copy without codes and comments.
     pub file: String,
 }
 

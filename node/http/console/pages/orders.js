@@ -1,6 +1,6 @@
 // Orders of one event or of all: one search box, columns of choice, and the same rows as a file.
 
-import { get, send, stepKey, withQuery } from "../api.js";
+import { get, getUnless, send, stepKey, withQuery } from "../api.js";
 import { action, ask, isUnknown, notify, ofRetry, submit } from "../ask.js";
 import { bar, card, check, field, fill, h, input, link, quiet, select } from "../dom.js";
 import { exportLinks, records, reportTable, table } from "../table.js";
@@ -14,7 +14,7 @@ const REFUNDS_MAX = 1000;
 /** @param {Page} page */
 async function unusual({ path, signal, href, zone, may, reload }) {
   /** @type {Api["UnusualList"]} */
-  const { orders } = await get(`${path}/unusual`, signal);
+  const { orders } = await getUnless("FORBIDDEN", `${path}/unusual`, signal) ?? { orders: [] };
   const rows = orders.map(({ order_id, at, detail }) => [link(detail, `${href}/orders/${order_id}`), moment(at, zone)]);
   const review = (/** @type {string} */ key) => send("POST", `${path}/unusual/review`, { through: orders.at(-1)?.number }, key).then(reload);
   return orders.length > 0 && card(t("matter.unusual_orders", { count: orders.length }),

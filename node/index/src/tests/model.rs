@@ -57,6 +57,7 @@ fn query() -> impl Strategy<Value = Query> {
             from_ms,
             to_ms,
             limit,
+            newest: None,
             page_token: None,
         },
     )
@@ -180,4 +181,29 @@ fn changes_that_were_seen_are_skipped_and_missing_ones_are_noticed() {
     let folded = drain.finish().expect("memory");
     index.write(folded).expect("memory");
     assert_eq!(search(&index, &query), town.rows(&query));
+}
+
+#[test]
+fn search_for_newest_rows_skips_old_ones() {
+    let (town, mut index) = (Town::with(&[3]), index(&[3]));
+    for buyer in 0..24 {
+        let mut drain = Drain::new(&index);
+        for act in [
+            Act::Hold { buyer, partner: 1 },
+            Act::Confirm(buyer.into()),
+            Act::Wait(1),
+        ] {
+            drain.take(SaleId(3), &town.act(3, act));
+        }
+        let folded = drain.finish().expect("memory");
+        index.write(folded).expect("memory");
+    }
+    let query = Query {
+        newest: Some(8),
+        limit: 5,
+        ..Query::default()
+    };
+    let (all, newest) = (town.rows(&query), search(&index, &query));
+    assert_eq!(all.len(), 24);
+    assert!((8..=16).contains(&newest.len()) && all.ends_with(&newest));
 }

@@ -276,6 +276,7 @@ fn fits(query: &Query, row: &Row) -> bool {
         id,
         from_ms,
         to_ms,
+        newest: _,
         limit: _,
         page_token: _,
     } = query;

@@ -64,6 +64,7 @@ fn lists_searches_and_recommendations_name_nothing_of_another_organiser() {
         house.done("GET", "/v1/reports/returning-buyers", "")["rows_in_all"],
         10
     );
+    assert_eq!(get(&recommendations).json()["orders"], 10);
     assert_eq!(get("/v1/reports/returning-buyers").json()["rows_in_all"], 0);
     for event in [ours, theirs] {
         house.done(

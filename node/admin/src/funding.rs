@@ -1,0 +1,336 @@
+//! Reserves for operators every change that can raise the cost of a platform-funded price rule.
+//!
+//! A funded rule itself is fixed. If no budget caps its cost, so is everything from which its discount is calculated.
+//! Callers hold the event's `editing` lock from reading the `Funding` until their command is decided.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use domain::PriceList;
+use domain::policy::Policy;
+use domain::price::{Kind, Limits, List, Rule, TicketType};
+use onsale_api::operation::{Answer, Operator};
+use onsale_api::price_list;
+use onsale_api::problem::{Problem, Reason};
+use onsale_auth::role::Right;
+use tokio::sync::OwnedMutexGuard;
+
+use crate::Admin;
+
+/// What the platform has agreed to fund for one event.
+pub(crate) struct Funding {
+    policy: Arc<Policy>,
+    prices: Option<Arc<PriceList>>,
+}
+
+impl Admin {
+    /// Returns the agreement that binds the caller, or `None` for an operator.
+    pub(crate) async fn funding(&self, by: &Operator, event_id: u64) -> Answer<Option<Funding>> {
+        if by.role.may(Right::KeepBooks) {
+            return Ok(None);
+        }
+        let funding = self.report(event_id, |sale, _| Funding {
+            policy: Arc::clone(sale.policy()),
+            prices: sale.price_list().map(|(_, prices)| prices),
+        });
+        funding.await.map(Some)
+    }
+
+    /// Takes the event's lock for a change to the promo codes of a rule or ticket type.
+    pub(crate) async fn lock_codes(
+        &self,
+        by: &Operator,
+        event_id: u64,
+        id: &str,
+    ) -> Answer<OwnedMutexGuard<()>> {
+        let turn = self.editing.lock(event_id).await;
+        if let Some(funding) = self.funding(by, event_id).await? {
+            funding.check_codes(id)?;
+        }
+        Ok(turn)
+    }
+
+    /// Refuses to move an event into the slot of a funded rule.
+    pub(crate) async fn check_funded_start(
+        &self,
+        by: &Operator,
+        event_id: u64,
+        starts_at_ms: i64,
+    ) -> Answer<()> {
+        let funding = self.funding(by, event_id).await?;
+        let Some(Funding {
+            policy,
+            prices: Some(prices),
+        }) = funding.filter(|funding| funding.rules().next().is_some())
+        else {
+            return Ok(());
+        };
+        let map = self.read_layout(event_id).await?.map;
+        let starts = [self.entry(event_id)?.starts_at_ms, starts_at_ms];
+        let checked = self.parse(event_id, move || {
+            let mut written = price_list::read_stored(&prices.source)?;
+            written
+                .list
+                .terms
+                .set_corrected(prices.list.terms.is_corrected());
+            let [old, new] = starts.map(|at_ms| price_list::for_event(&written, &map, at_ms));
+            compare(&policy.platform_pays, Some(&old?), &new?)
+        });
+        Ok(checked.await??)
+    }
+}
+
+impl Funding {
+    pub(crate) fn check_prices(&self, new: &List) -> Result<(), Problem> {
+        compare(&self.policy.platform_pays, self.list(), new)
+    }
+
+    pub(crate) fn check_policy(&self, new: &Policy) -> Result<(), Problem> {
+        let ids = |policy: &Policy| -> BTreeSet<String> {
+            policy
+                .platform_pays
+                .iter()
+                .map(|id| id.to_ascii_lowercase())
+                .collect()
+        };
+        if ids(new) != ids(&self.policy) {
+            let why = format!(
+                "platform_pays: only an operator can change this setting. Leave it as {:?}",
+                self.policy.platform_pays
+            );
+            return Err(Problem::new(Reason::Forbidden, why));
+        }
+        match self.rules().find(|rule| rule.limits.budget.is_none()) {
+            Some(rule) if new.inventory.line != self.policy.inventory.line => Err(refuse_uncapped(
+                &rule.limits.id,
+                "change the line or its fares",
+            )),
+            _ => Ok(()),
+        }
+    }
+
+    fn check_codes(&self, id: &str) -> Result<(), Problem> {
+        let is_named = |other: &String| other.to_lowercase() == id.trim().to_lowercase();
+        if self.policy.platform_pays.iter().any(is_named) {
+            return Err(refuse(id, "change its promo codes"));
+        }
+        let mut uncapped = self.rules().filter(|rule| rule.limits.budget.is_none());
+        match uncapped
+            .find(|rule| rule.names_types() && rule.types().any(|(_, kind)| is_named(&kind.id)))
+        {
+            Some(rule) => Err(refuse_uncapped(
+                &rule.limits.id,
+                "change the promo codes of its ticket types",
+            )),
+            None => Ok(()),
+        }
+    }
+
+    fn list(&self) -> Option<&List> {
+        self.prices.as_ref().map(|prices| &prices.list)
+    }
+
+    fn rules(&self) -> impl Iterator<Item = Listed<'_>> {
+        self.policy
+            .platform_pays
+            .iter()
+            .filter_map(|id| Listed::find(self.list()?, id))
+    }
+}
+
+fn refuse(id: &str, action: &str) -> Problem {
+    let why = format!(
+        "the platform funds the rule {id:?}, so only an operator can {action}. Ask an operator to make this change"
+    );
+    Problem::new(Reason::Forbidden, why).with("rule", id)
+}
+
+fn refuse_uncapped(id: &str, action: &str) -> Problem {
+    let why = format!(
+        "the platform funds the rule {id:?} without a budget, so only an operator can {action}. Ask an \
+         operator to make this change or to give the rule a budget"
+    );
+    Problem::new(Reason::Forbidden, why).with("rule", id)
+}
+
+/// Checks each funded rule of a new list. A rule that was removed costs nothing more.
+fn compare(funded: &[String], old: Option<&List>, new: &List) -> Result<(), Problem> {
+    for new in funded.iter().filter_map(|id| Listed::find(new, id)) {
+        let id = &new.limits.id;
+        let old = old.and_then(|old| Listed::find(old, id));
+        let old = old.ok_or_else(|| refuse(id, "add it"))?;
+        if let Some(action) = changed_terms(old, new) {
+            return Err(refuse(id, action));
+        }
+        if new.limits.budget.is_none()
+            && let Some(action) = raised_base(old, new)
+        {
+            return Err(refuse_uncapped(id, &action));
+        }
+    }
+    Ok(())
+}
+
+/// Describes a change that even a budget does not cover.
+fn changed_terms(old: Listed<'_>, new: Listed<'_>) -> Option<&'static str> {
+    if !new.equals(old) {
+        Some("change it")
+    } else if old.rule.misses_slot && !new.rule.misses_slot {
+        Some("bring the event's start into its slot")
+    } else if old.list.currency != new.list.currency {
+        Some("change the currency")
+    } else if new.added_tax_ppm() > old.added_tax_ppm() {
+        // The platform pays this tax on top of the budget.
+        Some("raise the tax that is added to its tickets")
+    } else {
+        None
+    }
+}
+
+/// Describes a change outside a rule that makes its discount larger or more widely available.
+fn raised_base(old: Listed<'_>, new: Listed<'_>) -> Option<String> {
+    let (before, after) = (&old.list.terms, &new.list.terms);
+    if after.floor() < before.floor() || after.step() != before.step() {
+        return Some("lower `floor` or change `step`".into());
+    }
+    if matches!(new.rule.kind, Kind::Bundle { .. }) && after.is_corrected() != before.is_corrected()
+    {
+        return Some(
+            "replace a list from before the upgrade, in which bundles do not repeat".into(),
+        );
+    }
+    for (at, kind) in new.types() {
+        let same = old
+            .types()
+            .find(|(_, known)| known.id.eq_ignore_ascii_case(&kind.id));
+        let conditions =
+            |kind: &TicketType| (kind.who.clone(), kind.most, kind.from_ms, kind.until_ms);
+        if new.names_types() && same.is_some_and(|(_, known)| conditions(known) != conditions(kind))
+        {
+            return Some(format!("change who can buy {:?} tickets", kind.id));
+        }
+        // A new type may cost as much as the most expensive one that the rule already covers.
+        let peers: Vec<_> = same.map_or_else(|| old.types().collect(), |same| vec![same]);
+        let is_raised = |category| {
+            let agreed = peers
+                .iter()
+                .filter_map(|(peer, _)| old.list.listed(category, *peer))
+                .max();
+            // A ticket that already gets the whole of a fixed amount cannot get more.
+            let is_capped = matches!(new.rule.kind, Kind::Amount { off }
+                if agreed >= Some(new.rule.min_total.max(off + after.floor())));
+            !is_capped && new.list.listed(category, at) > agreed
+        };
+        if (0..new.list.prices.len() as u16).any(is_raised) {
+            return Some(format!("raise the price of {:?} tickets", kind.id));
+        }
+    }
+    // Buyers can leave out a promo code, so the platform could never rely on a rule that needs one.
+    let mut relied_on =
+        Listed::all(old.list).filter(|other| other.reduces(old) && !other.limits.who.needs_code());
+    let changed = relied_on.find(|other| {
+        Listed::find(new.list, &other.limits.id).is_none_or(|now| {
+            !now.equals(*other) || !now.reduces(new) || now.rivals() != other.rivals()
+        })
+    });
+    changed.map(|other| {
+        format!(
+            "change, move or remove the rule {:?}, which reduces its cost",
+            other.limits.id
+        )
+    })
+}
+
+/// A rule in its list.
+#[derive(Clone, Copy)]
+struct Listed<'a> {
+    list: &'a List,
+    at: usize,
+    rule: &'a Rule,
+    limits: &'a Limits,
+}
+
+impl<'a> Listed<'a> {
+    fn all(list: &'a List) -> impl Iterator<Item = Listed<'a>> {
+        let rules = list.terms.rules().iter().zip(&list.limits).enumerate();
+        rules.map(move |(at, (rule, limits))| Listed {
+            list,
+            at,
+            rule,
+            limits,
+        })
+    }
+
+    /// Matches the ID in the same way as the ledger.
+    fn find(list: &'a List, id: &str) -> Option<Listed<'a>> {
+        Listed::all(list).find(|rule| rule.limits.id.eq_ignore_ascii_case(id))
+    }
+
+    fn names_types(self) -> bool {
+        !self.rule.types.is_empty() || matches!(self.rule.kind, Kind::Bundle { .. })
+    }
+
+    fn covers(self, kind: u16) -> bool {
+        match &self.rule.kind {
+            Kind::Bundle { of, .. } => of.iter().any(|(bundled, _)| *bundled == kind),
+            _ => self.rule.types.is_empty() || self.rule.types.contains(&kind),
+        }
+    }
+
+    fn types(self) -> impl Iterator<Item = (u16, &'a TicketType)> {
+        (0..)
+            .zip(&self.list.types)
+            .filter(move |(kind, _)| self.covers(*kind))
+    }
+
+    fn added_tax_ppm(self) -> u32 {
+        let highest = self.types().map(|(_, kind)| kind.tax_ppm).max();
+        highest.filter(|_| !self.list.taxes.included).unwrap_or(0)
+    }
+
+    /// Returns the IDs of the rules in its `best_of` group.
+    fn rivals(self) -> Vec<&'a String> {
+        let group = Listed::all(self.list).filter(|other| {
+            other.rule.best_of.is_some() && other.rule.best_of == self.rule.best_of
+        });
+        group.map(|other| &other.limits.id).collect()
+    }
+
+    /// Returns whether it discounts the tickets of another rule before that rule does, or instead of it.
+    fn reduces(self, other: Listed<'_>) -> bool {
+        self.at != other.at
+            && !self.rule.misses_slot
+            && (self.at < other.at || self.rivals().contains(&&other.limits.id))
+            && self.types().any(|(kind, _)| other.covers(kind))
+    }
+
+    /// Compares rules of two lists, which may number their ticket types and groups differently.
+    fn equals(self, other: Listed<'_>) -> bool {
+        self.limits == other.limits && self.renumbered(other.list) == other.renumbered(other.list)
+    }
+
+    fn renumbered(self, like: &List) -> Rule {
+        let renumber = |kind: &mut u16| {
+            let id = &self.list.types[usize::from(*kind)].id;
+            let at = like
+                .types
+                .iter()
+                .position(|known| known.id.eq_ignore_ascii_case(id));
+            *kind = at.map_or(u16::MAX, |at| at as u16);
+        };
+        let mut rule = self.rule.clone();
+        rule.types.iter_mut().for_each(renumber);
+        rule.types.sort_unstable();
+        rule.types.dedup();
+        if let Kind::Bundle { of, .. } = &mut rule.kind {
+            of.iter_mut().for_each(|(kind, _)| renumber(kind));
+            of.sort_unstable();
+        }
+        rule.best_of = rule.best_of.map(|_| 0);
+        rule.misses_slot = false;
+        rule
+    }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,70 @@
+//! Locks by event or organiser, so that one tenant's slow request keeps no other waiting.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, PoisonError};
+
+use onsale_api::problem::{Problem, Reason};
+use tokio::sync::{Mutex, OwnedMutexGuard};
+
+use crate::Admin;
+
+#[derive(Default)]
+pub(crate) struct Locks<K>(std::sync::Mutex<BTreeMap<K, Arc<Mutex<()>>>>);
+
+impl<K: Ord> Locks<K> {
+    pub(crate) async fn lock(&self, key: K) -> OwnedMutexGuard<()> {
+        let lock = {
+            let mut locks = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+            locks.retain(|_, lock| Arc::strong_count(lock) > 1);
+            Arc::clone(locks.entry(key).or_default())
+        };
+        lock.lock_owned().await
+    }
+}
+
+impl Admin {
+    /// Parses a file of an event. See `parse_for`.
+    pub(crate) async fn parse<T: Send + 'static>(
+        &self,
+        event_id: u64,
+        work: impl FnOnce() -> T + Send + 'static,
+    ) -> Result<T, Problem> {
+        self.parse_for(&self.entry(event_id)?.organiser, work).await
+    }
+
+    /// Parses a file on a blocking thread. An organiser's files take turns, which bounds the memory that it can use.
+    pub(crate) async fn parse_for<T: Send + 'static>(
+        &self,
+        organiser: &str,
+        work: impl FnOnce() -> T + Send + 'static,
+    ) -> Result<T, Problem> {
+        let turn = self.parsing.lock(organiser.to_owned()).await;
+        let parsed = tokio::task::spawn_blocking(move || {
+            // The work continues if the request times out.
+            let _turn = turn;
+            work()
+        });
+        let why = "the file could not be parsed: check the node's log";
+        parsed
+            .await
+            .map_err(|_| Problem::new(Reason::Internal, why))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use futures::FutureExt as _;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn lock_excludes_only_its_own_key() {
+        let locks = Locks::default();
+        let first = locks.lock(1).await;
+        assert!(locks.lock(2).now_or_never().is_some());
+        assert!(locks.lock(1).now_or_never().is_none());
+        drop(first);
+        assert!(locks.lock(1).now_or_never().is_some());
+        assert_eq!(locks.0.lock().unwrap().len(), 1);
+    }
+}

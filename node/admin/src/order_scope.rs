@@ -1,0 +1,116 @@
+//! Which orders a box-office key handles: a venue's own handles all, and an outside point of sale only its partner's.
+//!
+//! The HTTP layer calls `must_handle` for every path that refers to orders. Lists filter by `confined_to`.
+
+use domain::Sale;
+use domain::ids::{HoldId, OrderId, PartnerId};
+use domain::policy::SellerKind;
+use domain::rejection::Rejection;
+use onsale_api::operation::{Answer, Operator};
+use onsale_api::problem::{Problem, Reason};
+use onsale_auth::role::Role;
+
+use crate::Admin;
+use crate::commands::OPERATOR;
+
+/// The log level from which a key can state its scope. Before that, a venue could not exempt its own box office.
+pub(crate) const LEVEL: cluster::level::Level = 3;
+
+/// What a request reads or changes.
+#[derive(Clone, Copy, Debug)]
+pub enum Subject {
+    Order(OrderId),
+    Hold(HoldId),
+    AllOrders,
+}
+
+#[derive(Clone, Copy)]
+pub(crate) struct OrderScope {
+    pub(crate) partner: PartnerId,
+    /// `None` if each event's policy decides.
+    all_orders: Option<bool>,
+}
+
+impl OrderScope {
+    fn is_confined(self, sale: &Sale) -> bool {
+        let seller = sale.policy().seller(self.partner);
+        let is_in_house = seller.is_none_or(|seller| seller.kind == SellerKind::Site);
+        !self.all_orders.unwrap_or(is_in_house)
+    }
+
+    fn check(self, sale: &Sale, subject: Subject) -> Result<(), Problem> {
+        let is_confined = self.is_confined(sale);
+        let (owner, unknown) = match subject {
+            // A lease's order has the codes of unsold tickets, so no other box office handles it.
+            Subject::Order(id) if is_confined || sale.lease(id).is_ok() => (
+                sale.order(id).map(|order| order.partner),
+                Rejection::UnknownOrder,
+            ),
+            Subject::Hold(id) if is_confined => (
+                sale.hold(id).map(|hold| hold.partner),
+                Rejection::UnknownHold,
+            ),
+            Subject::AllOrders if is_confined => {
+                let why = "this request covers the orders of all partners, but the key belongs to an outside \
+                     point of sale. For a venue's own box office, create a key with `--all-orders`";
+                return Err(Problem::new(Reason::Forbidden, why));
+            }
+            _ => return Ok(()),
+        };
+        match owner {
+            Some(owner) if owner != self.partner => Err(Problem::rejected(unknown)),
+            _ => Ok(()),
+        }
+    }
+}
+
+impl Admin {
+    /// Returns `None` for roles whose permissions apply to all partners.
+    pub(crate) fn order_scope(&self, by: &Operator) -> Option<OrderScope> {
+        (by.role == Role::BoxOffice).then(|| {
+            let map = self.parts.cluster.map();
+            let stated = map
+                .keys
+                .get(&by.key_id)
+                .and_then(|key| key.access.as_ref()?.all_orders);
+            OrderScope {
+                partner: by.sells_as.map_or(OPERATOR, |(partner, _)| partner),
+                all_orders: if map.log_level() < LEVEL {
+                    Some(true)
+                } else {
+                    stated
+                },
+            }
+        })
+    }
+
+    /// Reports an order or hold outside the caller's scope as unknown.
+    pub async fn must_handle(&self, by: &Operator, event_id: u64, subject: Subject) -> Answer<()> {
+        if let Some(scope) = self.order_scope(by) {
+            self.report(event_id, move |sale, _| scope.check(sale, subject))
+                .await??;
+        }
+        Ok(())
+    }
+
+    /// Returns the only partner whose orders the caller may list in an event or, without one, in every event.
+    pub(crate) async fn confined_to(
+        &self,
+        scope: Option<OrderScope>,
+        event_id: Option<u64>,
+    ) -> Answer<Option<PartnerId>> {
+        let Some(scope) = scope else {
+            return Ok(None);
+        };
+        let is_confined = match (scope.all_orders, event_id) {
+            (None, Some(event_id)) => {
+                self.look(&self.replica(event_id)?, move |sale, _| {
+                    scope.is_confined(sale)
+                })
+                .await?
+            }
+            (all_orders, _) => all_orders == Some(false),
+        };
+        Ok(is_confined.then_some(scope.partner))
+    }
+}

@@ -1,0 +1,59 @@
+//! Finds users by name, which several organisers may use. See `onsale_auth::username`.
+
+use cluster::map::{ApiKey, Map};
+use onsale_api::problem::{Problem, Reason};
+use onsale_auth::username::{SEPARATOR, with_suffix};
+
+/// The most passwords that one sign-in is checked against.
+const CANDIDATES_MAX: usize = 8;
+
+pub(crate) fn organiser_of(key: &ApiKey) -> &str {
+    key.access.as_ref().map_or("", |access| &access.organiser)
+}
+
+fn named<'a>(map: &'a Map, name: &str) -> impl Iterator<Item = &'a ApiKey> + use<'a> {
+    let prefix = format!("{name}{SEPARATOR}");
+    let suffixed = map.keys.range(prefix.clone()..).map(|(_, key)| key);
+    map.keys
+        .get(name)
+        .into_iter()
+        .chain(suffixed.take_while(move |key| key.key_id.starts_with(&prefix)))
+}
+
+/// Finds one of an organiser's keys by its ID or username.
+pub(crate) fn find<'a>(map: &'a Map, name: &str, organiser: &str) -> Option<&'a ApiKey> {
+    named(map, name).find(|key| organiser_of(key) == organiser)
+}
+
+/// Chooses the key ID of a new user.
+pub(crate) fn new_id(map: &Map, name: &str, organiser: &str) -> Result<String, Problem> {
+    if find(map, name, organiser).is_some() {
+        let why = format!(
+            "the user {name:?} already exists. Choose another name, or remove the user with \
+             `onsale ctl keys revoke`"
+        );
+        return Err(Problem::new(Reason::AlreadyExists, why));
+    }
+    Ok(if map.keys.contains_key(name) {
+        with_suffix(name, organiser)
+    } else {
+        name.to_owned()
+    })
+}
+
+/// Returns the key IDs to try for a sign-in as `name` or `organiser/name`, in lower case. There is always at least
+/// one, so that an unknown name takes as long as a wrong password.
+pub(crate) fn candidates(map: &Map, typed: &str) -> Vec<String> {
+    let (organiser, name) = typed.rsplit_once('/').unzip();
+    let users = named(map, name.unwrap_or(typed).trim())
+        .filter(|key| organiser.is_none_or(|own| organiser_of(key).to_lowercase() == own.trim()));
+    let ids: Vec<_> = users
+        .take(CANDIDATES_MAX)
+        .map(|key| key.key_id.clone())
+        .collect();
+    if ids.is_empty() {
+        vec![typed.to_owned()]
+    } else {
+        ids
+    }
+}

@@ -1,0 +1,22 @@
+//! Usernames are unique within an organiser, but key IDs are unique in the cluster. A user's key ID is therefore the
+//! username, with a suffix if another organiser had that name first. The user's own organiser never sees the suffix.
+
+use sha2::{Digest as _, Sha256};
+
+/// No username contains it.
+pub const SEPARATOR: char = '~';
+
+pub fn with_suffix(name: &str, organiser: &str) -> String {
+    format!(
+        "{name}{SEPARATOR}{}",
+        hex::encode(&Sha256::digest(organiser)[..6])
+    )
+}
+
+/// Returns a text that ends in a key ID as it is shown to a caller who may be bound to an organiser.
+pub fn shown<'a>(text: &'a str, organiser: Option<&str>) -> &'a str {
+    let organiser = organiser.filter(|_| text.contains(SEPARATOR));
+    organiser
+        .and_then(|own| text.strip_suffix(&with_suffix("", own)))
+        .unwrap_or(text)
+}
