@@ -1,23 +1,32 @@
 //! Prices of tickets: those of the list, less what rules take off, one after the other, with fees and taxes. A sale asks
 //! for them when it places a hold (`orders/prices.rs`).
 //!
-//! Each rule sees what those before it have left. All amounts are whole minor units of one currency; work is bounded by
-//! rules times tickets. The caller decides who may have a rule at all (a channel, members, a code), and says which are
-//! open.
+//! Each rule sees what those before it have left. All amounts are whole minor units of one currency. The caller decides
+//! who may have a rule at all (a channel, members, a code), and says which are open.
+//!
+//! A list keeps the arithmetic with which it was set: `discount` for corrected lists, and `reduce` for those of log
+//! level 2.
 
+mod bundle;
+mod carry;
+mod discount;
+mod fee;
 mod list;
+mod offer;
 mod options;
 mod plain;
 mod reduce;
 mod share;
+mod split;
 mod tax;
 mod whole;
 
 #[doc(hidden)]
 pub use crate::compat::in_price::*;
+pub(crate) use carry::{Located, Unearned};
+pub use fee::{Fee, FeeLine, FeePer};
 pub use list::{
-    CATEGORIES_MAX, FEES_MAX, Fee, FeePer, ID_MAX, Limits, List, TYPES_MAX, TicketType, Unpriced,
-    Who,
+    CATEGORIES_MAX, FEES_MAX, ID_MAX, Limits, List, TYPES_MAX, TicketType, Unpriced, Who,
 };
 pub use options::{PurchaseOptions, TicketChoice, Word};
 pub(crate) use plain::{part_of, sum};
@@ -36,12 +45,13 @@ pub const WHOLE_PPM: u32 = 1_000_000;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Terms {
-    /// Prices by percent are multiples of this: the smallest amount that can be charged.
+    /// The smallest amount that can be charged.
     step: i64,
     /// No ticket is sold below it, whatever the rules say.
     floor: i64,
     /// In the sequence in which they apply.
     rules: Vec<Rule>,
+    is_corrected: bool,
 }
 
 /// Why there are no such terms.
@@ -84,7 +94,7 @@ pub enum Kind {
     Percent { off_ppm: u32 },
     /// Off the order, shared by price.
     Amount { off: i64 },
-    /// In each full group so many tickets are reduced: the cheapest of the order, of equal ones the earlier.
+    /// In each full group so many tickets are reduced: the cheapest, and of equal ones the earlier.
     Cheapest { group: u16, take: u16, off_ppm: u32 },
     /// Tickets cost this until so many were sold.
     First { until_sold: u32, price: i64 },
@@ -167,6 +177,34 @@ pub struct Scratch {
     rests: Vec<share::Rest>,
     weights: Vec<i64>,
     shares: Vec<i64>,
+    items: Vec<discount::Item>,
+    taken: Vec<Off>,
+}
+
+impl Given<'_> {
+    fn stock_of(&self, rule: u8) -> Stock {
+        self.stock
+            .get(usize::from(rule))
+            .copied()
+            .unwrap_or_default()
+    }
+}
+
+impl Rule {
+    /// Checks the conditions that do not depend on the tickets.
+    fn check_open(&self, number: u8, given: &Given<'_>) -> Result<(), Skip> {
+        if given.open.wrapping_shr(number.into()) & 1 == 0 {
+            Err(Skip::NotOpen)
+        } else if given.now_ms < self.from_ms || (1..=given.now_ms).contains(&self.until_ms) {
+            Err(Skip::Time)
+        } else if self.misses_slot {
+            Err(Skip::Slot)
+        } else if given.stock_of(number).is_had {
+            Err(Skip::UsesPerBuyer)
+        } else {
+            Ok(())
+        }
+    }
 }
 
 impl Kind {
@@ -188,6 +226,7 @@ impl Default for Terms {
             step: 1,
             floor: 0,
             rules: Vec::new(),
+            is_corrected: false,
         }
     }
 }
@@ -214,7 +253,12 @@ impl Terms {
                 return Err(Fault::BestOfApart { rule: at });
             }
         }
-        Ok(Terms { step, floor, rules })
+        Ok(Terms {
+            step,
+            floor,
+            rules,
+            is_corrected: false,
+        })
     }
 
     /// The same terms for an event: of each rule its sections there, and whether the event starts at a time that it is not
@@ -224,6 +268,16 @@ impl Terms {
             (rule.sections, rule.misses_slot) = of_rule(at, rule);
         }
         self
+    }
+
+    /// Returns whether the list uses the arithmetic of log level 3. The list decides, not the sale's level, so an order
+    /// that was priced before an upgrade keeps its meaning.
+    pub fn is_corrected(&self) -> bool {
+        self.is_corrected
+    }
+
+    pub fn set_corrected(&mut self, is_corrected: bool) {
+        self.is_corrected = is_corrected;
     }
 
     pub fn step(&self) -> i64 {
@@ -245,8 +299,26 @@ impl Terms {
         given: &Given<'_>,
         tickets: &mut [Ticket],
         scratch: &mut Scratch,
+        tell: impl FnMut(Step),
+    ) {
+        self.price_in(
+            (given, &discount::Context::default()),
+            tickets,
+            scratch,
+            tell,
+        );
+    }
+
+    fn price_in(
+        &self,
+        (given, context): (&Given<'_>, &discount::Context<'_>),
+        tickets: &mut [Ticket],
+        scratch: &mut Scratch,
         mut tell: impl FnMut(Step),
     ) {
+        if self.is_corrected && !self.rules.is_empty() {
+            return self.discount((given, context), tickets, scratch, tell);
+        }
         let mut rules = (0_u8..).zip(&self.rules).peekable();
         while let Some((number, rule)) = rules.next() {
             let found = self.reduce(number, rule, given, tickets, scratch);

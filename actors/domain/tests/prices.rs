@@ -267,11 +267,14 @@ impl Case<'_> {
 fn orders_cost_what_the_cases_expect() {
     let cases: Vec<Value> =
         serde_json::from_str(include_str!("prices/cases.json")).expect("is JSON");
-    for case in &cases {
-        let mut want = case["expect"].clone();
+    for (case, is_corrected) in cases.iter().flat_map(|case| [(case, false), (case, true)]) {
+        let released = case.get("level_2").filter(|_| !is_corrected);
+        let mut want = released.unwrap_or(&case["expect"]).clone();
         // What a provider is sent is not the price's concern.
         want.as_object_mut().unwrap().remove("sent");
-        let got = Case::new(case).expect();
+        let mut made = Case::new(case);
+        made.terms.set_corrected(is_corrected);
+        let got = made.expect();
         assert_eq!(got, want, "{}", case["id"]);
     }
     assert_eq!(cases.len(), 25);
@@ -349,7 +352,7 @@ fn rule() -> impl Strategy<Value = Rule> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 2_000, failure_persistence: None, ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig { cases: 4_000, failure_persistence: None, ..ProptestConfig::default() })]
 
     /// Each price is its list price less what the steps say, is no fraction of a step too low, and no budget is overspent.
     #[test]
@@ -358,11 +361,13 @@ proptest! {
         lists in prop::collection::vec((0..2_u16, 0..10_000_i64), 1..9),
         budgets in prop::collection::vec(prop::option::of(0..5_000_i64), 8),
         floor in 0..500_i64,
+        is_corrected in any::<bool>(),
     ) {
-        let Ok(terms) = Terms::new(1, floor, rules.clone()) else {
+        let Ok(mut terms) = Terms::new(1, floor, rules.clone()) else {
             // Drawn with one name here and there.
             return Ok(());
         };
+        terms.set_corrected(is_corrected);
         let stock: Vec<Stock> = budgets.iter().map(|budget| Stock { sold: 3, budget: *budget, is_had: false }).collect();
         let given = Given { now_ms: 1, open: u64::MAX, stock: &stock, are_rest: false };
         let mut tickets: Vec<Ticket> = lists

@@ -7,12 +7,15 @@ use domain::price::{
     Fee, FeePer, Kind, Limits, List, Off, Paid, Per, Price, Round, Rule, Taxes, Terms, TicketType,
     Who,
 };
+use domain::stored::Stored;
 use proto::log::v1 as log;
 use proto::log::v1::price_rule::Kind as RuleKind;
 
 use super::Fields;
 
 const NOT_SOLD: i64 = -1;
+/// Set in a price's number of discounts if its promo codes follow.
+const HAS_CODES: u32 = 1 << 31;
 
 pub fn to_proto(known: &PriceList) -> log::PriceList {
     let PriceList { list, source } = known;
@@ -44,6 +47,7 @@ pub fn to_proto(known: &PriceList) -> log::PriceList {
         tax_rounds_down: *round == Round::Down,
         step: terms.step(),
         floor: terms.floor(),
+        corrected: terms.is_corrected(),
         types: types.iter().map(type_to_proto).collect(),
         prices: prices.iter().map(row).collect(),
         fees: fees.iter().map(fee_to_proto).collect(),
@@ -63,6 +67,7 @@ pub fn from_proto(stored: &log::PriceList) -> Option<PriceList> {
         tax_rounds_down,
         step,
         floor,
+        corrected,
         types,
         prices,
         fees,
@@ -76,6 +81,8 @@ pub fn from_proto(stored: &log::PriceList) -> Option<PriceList> {
             .map(|price| (price != NOT_SOLD).then_some(price))
             .collect()
     };
+    let mut terms = Terms::new(*step, *floor, rules).ok()?;
+    terms.set_corrected(*corrected);
     let list = List {
         currency: currency.clone(),
         decimals: u8::try_from(*decimals).ok()?,
@@ -96,7 +103,7 @@ pub fn from_proto(stored: &log::PriceList) -> Option<PriceList> {
         prices: prices.iter().map(row).collect(),
         fees: fees.iter().map(fee_from_proto).collect::<Option<_>>()?,
         limits,
-        terms: Terms::new(*step, *floor, rules).ok()?,
+        terms,
     };
     let source = source.clone();
     Some(PriceList { list, source })
@@ -116,9 +123,11 @@ fn who_to_proto(who: &Who) -> Option<log::Buyers> {
         channels,
         members,
         codes,
+        uses_per_code,
     } = who;
     (*who != Who::default()).then(|| log::Buyers {
         channels: wide(channels),
+        uses_per_code: *uses_per_code,
         members: members.clone(),
         codes: codes.clone(),
     })
@@ -132,9 +141,11 @@ fn who_from_proto(buyers: Option<&log::Buyers>) -> Option<Who> {
         channels,
         members,
         codes,
+        uses_per_code,
     } = buyers;
     Some(Who {
         channels: narrow(channels)?,
+        uses_per_code: *uses_per_code,
         members: members.clone(),
         codes: codes.clone(),
     })
@@ -194,10 +205,16 @@ fn fee_to_proto(fee: &Fee) -> log::Fee {
         per,
         tax_ppm,
         channels,
+        share_ppm,
+        types,
+        on_free_tickets,
     } = fee;
     log::Fee {
         name: name.clone(),
         amount: *amount,
+        share: *share_ppm,
+        types: wide(types),
+        on_free_tickets: *on_free_tickets,
         per_order: *per == FeePer::Order,
         tax: *tax_ppm,
         channels: wide(channels),
@@ -211,10 +228,16 @@ fn fee_from_proto(stored: &log::Fee) -> Option<Fee> {
         per_order,
         tax,
         channels,
+        share,
+        types,
+        on_free_tickets,
     } = stored;
     Some(Fee {
         name: name.clone(),
         amount: *amount,
+        share_ppm: *share,
+        types: narrow(types)?,
+        on_free_tickets: *on_free_tickets,
         per: if *per_order {
             FeePer::Order
         } else {
@@ -360,28 +383,41 @@ fn rule_from_proto(stored: &log::PriceRule) -> Option<(Rule, Limits)> {
     Some((rule, limits))
 }
 
+/// Stands before the count of tickets, which is never this high, in a price that has an origin.
+const ORIGIN_FOLLOWS: u16 = u16::MAX;
+
 /// Appends the price of a hold or an order under its id.
 pub(crate) fn put_price((id, price): (u128, &Price), out: &mut Vec<u8>) {
     let Price {
         version,
+        origin,
         at_ms,
         open,
         tickets,
         off,
         tax,
         total,
+        codes,
     } = price;
     out.extend_from_slice(&id.to_be_bytes());
     out.extend_from_slice(&version.to_le_bytes());
     for word in [*at_ms, *open, *tax as u64, *total as u64] {
         out.extend_from_slice(&word.to_le_bytes());
     }
+    if *origin > 0 {
+        out.extend_from_slice(&ORIGIN_FOLLOWS.to_le_bytes());
+        out.extend_from_slice(&origin.to_le_bytes());
+    }
     out.extend_from_slice(&(tickets.len() as u16).to_le_bytes());
     for Paid { kind, price } in tickets {
         out.extend_from_slice(&kind.to_le_bytes());
         out.extend_from_slice(&price.to_le_bytes());
     }
-    out.extend_from_slice(&(off.len() as u32).to_le_bytes());
+    let flags = if codes.is_empty() { 0 } else { HAS_CODES };
+    out.extend_from_slice(&(off.len() as u32 | flags).to_le_bytes());
+    if !codes.is_empty() {
+        codes.put(out);
+    }
     for Off {
         rule,
         ticket,
@@ -404,13 +440,22 @@ pub(crate) fn price(fields: &mut Fields<'_>) -> Option<(u128, Arc<Price>)> {
         total: fields.u64()? as i64,
         ..Price::default()
     };
-    for _ in 0..fields.u16()? {
+    let mut tickets = fields.u16()?;
+    if tickets == ORIGIN_FOLLOWS {
+        price.origin = fields.u32().filter(|origin| *origin > 0)?;
+        tickets = fields.u16()?;
+    }
+    for _ in 0..tickets {
         price.tickets.push(Paid {
             kind: fields.u16()?,
             price: fields.u64()? as i64,
         });
     }
-    for _ in 0..fields.u32()? {
+    let count = fields.u32()?;
+    if count & HAS_CODES != 0 {
+        price.codes = Stored::take(&mut fields.0)?;
+    }
+    for _ in 0..count & !HAS_CODES {
         price.off.push(Off {
             rule: fields.u8()?,
             ticket: fields.u16()?,

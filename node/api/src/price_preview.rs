@@ -22,6 +22,10 @@ pub struct Report {
     pub categories: Vec<(String, Vec<Option<String>>)>,
     pub fees: Vec<String>,
     pub rules: Vec<String>,
+    /// What each fee charges, in English, in the order of `fees`.
+    pub fee_descriptions: Vec<String>,
+    /// What each rule does, in English, in the order of `rules`.
+    pub rule_descriptions: Vec<String>,
     /// Categories of the seating plan that have no prices.
     pub without_price: Vec<String>,
     pub not_in_plan: Vec<String>,
@@ -32,6 +36,7 @@ pub struct Report {
 /// Sums a list up, and compares it with a seating plan if there is one.
 pub fn report(list: PriceList, map: Option<&SeatMap>) -> Report {
     let (unmatched, unknown_sections) = map.map(|map| beside(&list, map)).unwrap_or_default();
+    let (fee_descriptions, rule_descriptions) = (list.describe_fees(), list.describe_rules());
     let currency = list.currency();
     let show = |price: &Option<i64>| price.map(|price| currency.show(price));
     let PriceList {
@@ -42,13 +47,15 @@ pub fn report(list: PriceList, map: Option<&SeatMap>) -> Report {
         currency: list.currency.clone(),
         types: list.types.iter().map(|kind| kind.id.clone()).collect(),
         taxes: (list.types.iter())
-            .map(|kind| percent(kind.tax_ppm))
+            .map(|kind| prices::show_percent(kind.tax_ppm))
             .collect(),
         categories: rows
             .map(|(name, prices)| (name, prices.iter().map(show).collect()))
             .collect(),
         fees: list.fees.iter().map(|fee| fee.name.clone()).collect(),
         rules: list.limits.iter().map(|rule| rule.id.clone()).collect(),
+        fee_descriptions,
+        rule_descriptions,
         without_price: unmatched.without_price,
         not_in_plan: unmatched.not_in_plan,
         unknown_sections,
@@ -67,13 +74,6 @@ fn beside(list: &PriceList, map: &SeatMap) -> (Unmatched, Vec<String>) {
     let (_, unmatched) = list.for_event(&event);
     let unknown = unmatched.told_sections(&event);
     (unmatched, unknown)
-}
-
-/// Millionths as `19` or `5.5`.
-fn percent(ppm: u32) -> String {
-    let (whole, part) = (ppm / 10_000, ppm % 10_000);
-    let text = format!("{whole}.{part:04}");
-    text.trim_end_matches('0').trim_end_matches('.').to_owned()
 }
 
 /// An order to be priced, in the words of `onsale ctl prices explain`.

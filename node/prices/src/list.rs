@@ -1,10 +1,9 @@
 //! A price list with the names that its file has for categories, beside what a sale knows of it.
 
-use std::collections::BTreeMap;
-
 use domain::price::List;
+use units::text::{self, Names};
 
-use super::slot::{Slot, Zone};
+use super::slot::{Slot, Zone, start_of_section};
 use super::{Currency, Section};
 
 /// Most sections that a person is told at once.
@@ -51,30 +50,25 @@ impl PriceList {
         }
     }
 
-    /// Finds a category by its name, in any case.
+    /// Finds a category by its name, in any spelling.
     pub fn category(&self, name: &str) -> Option<u16> {
-        let mut known = self.categories.iter();
-        let at = known.position(|known| is_same(known, name))?;
-        u16::try_from(at).ok()
-    }
-
-    /// Finds a section that rules name, in any case.
-    pub(super) fn section(&self, name: &str) -> Option<u16> {
-        let mut known = self.sections.iter();
-        let at = known.position(|known| is_same(&known.name, name))?;
-        u16::try_from(at).ok()
+        u16::try_from(text::find(&self.categories, name)?).ok()
     }
 
     /// Makes of the list what a sale of the event keeps: prices in the sequence of its categories, rules for its sections,
-    /// and of each slot whether the event starts in it. Categories that have no price are not sold.
+    /// and of each slot which tickets start in it. Categories that have no price are not sold.
     pub fn for_event(&self, event: &Event<'_>) -> (List, Unmatched) {
         let mut unmatched = Unmatched::default();
         let mut list = self.list.clone();
         let none = || vec![None; self.list.types.len()];
-        let prices = event.categories.iter().map(|name| {
-            let row = self.category(name).and_then(|at| {
-                let at = usize::from(at);
-                self.list.prices.get(at).cloned()
+        let (priced, in_plan) = (Names::new(&self.categories), Names::new(event.categories));
+        let mut is_used = vec![false; self.categories.len()];
+        let prices = event.categories.iter().enumerate().map(|(category, name)| {
+            // A row that is meant for one category does not price another with a similar name.
+            let is_meant = |row: &usize| in_plan.all(&self.categories[*row]).contains(&category);
+            let row = priced.find(name).filter(is_meant).and_then(|row| {
+                is_used[row] = true;
+                self.list.prices.get(row).cloned()
             });
             row.unwrap_or_else(|| {
                 unmatched.without_price.push((*name).to_owned());
@@ -82,38 +76,56 @@ impl PriceList {
             })
         });
         list.prices = prices.collect();
-        let is_there = |name: &String| event.categories.iter().any(|known| is_same(known, name));
-        let alone = self.categories.iter().filter(|name| !is_there(name));
-        unmatched.not_in_plan = alone.cloned().collect();
+        let alone = self
+            .categories
+            .iter()
+            .zip(is_used)
+            .filter(|(_, is_used)| !is_used);
+        unmatched.not_in_plan = alone.map(|(name, _)| name.clone()).collect();
 
         // Several sections may have one name: all of them are meant.
-        let mut known: BTreeMap<String, Vec<u16>> = BTreeMap::new();
-        for (at, name) in (0_u16..).zip(event.sections) {
-            known.entry(in_any_case(name)).or_default().push(at);
-        }
+        let known = (!self.sections.is_empty()).then(|| Names::new(event.sections));
         let places = self.sections.iter().map(|section| {
-            let meant = known.get(&in_any_case(&section.name));
-            if meant.is_none() {
+            let meant = known
+                .as_ref()
+                .map_or(&[][..], |known| known.all(&section.name));
+            if meant.is_empty() {
                 unmatched.sections.push(section.clone());
             }
-            meant.cloned().unwrap_or_default()
+            meant.iter().map(|at| *at as u16).collect()
         });
         let places: Vec<Vec<u16>> = places.collect();
+        let has_slots = self.list.terms.is_corrected() && self.slots.iter().any(Option::is_some);
+        let timed = if has_slots { event.sections } else { &[] };
+        let starts: Vec<_> = timed.iter().map(|name| start_of_section(name)).collect();
         list.terms = self.list.terms.clone().for_event(|at, rule| {
             let named = rule.sections.iter();
             let places = named.filter_map(|section| places.get(usize::from(*section)));
             let mut sections: Vec<u16> = places.flatten().copied().collect();
             sections.sort_unstable();
+            sections.dedup();
             // A rule whose sections are all unknown is not for everywhere.
             if sections.is_empty() && !rule.sections.is_empty() {
                 sections.push(u16::MAX);
             }
-            let slot = self.slots.get(at).copied().flatten();
-            let is_in = |slot: Slot| {
-                let start = event.starts_at_ms.zip(self.zone.as_ref());
-                start.is_some_and(|(starts_at_ms, zone)| slot.has(starts_at_ms, zone))
+            let Some(slot) = self.slots.get(at).copied().flatten() else {
+                return (sections, false);
             };
-            (sections, slot.is_some_and(|slot| !is_in(slot)))
+            let start = event.starts_at_ms.zip(self.zone.as_ref());
+            let has_event = start.is_some_and(|(starts_at_ms, zone)| slot.has(starts_at_ms, zone));
+            if starts.iter().all(Option::is_none) {
+                return (sections, !has_event);
+            }
+            let covered = (0..=u16::MAX).zip(&starts).filter(|(section, start)| {
+                (sections.is_empty() || sections.binary_search(section).is_ok())
+                    && start.map_or(has_event, |start| slot.has_local(start))
+            });
+            let covered: Vec<u16> = covered.map(|(section, _)| section).collect();
+            match covered.len() {
+                0 => (sections, true),
+                count if count == starts.len() => (sections, false),
+                _ => (covered, false),
+            }
         });
         (list, unmatched)
     }
@@ -140,12 +152,4 @@ impl Unmatched {
         });
         told.collect()
     }
-}
-
-fn is_same(a: &str, b: &str) -> bool {
-    in_any_case(a) == in_any_case(b)
-}
-
-fn in_any_case(name: &str) -> String {
-    name.trim().to_lowercase()
 }

@@ -2,11 +2,12 @@
 
 use domain::ids::ChannelId;
 use domain::price::{
-    Basket, Fee, FeePer, List, PurchaseOptions, Scratch, Skip, Spot, Step, Stock, TICKETS_MAX,
-    TicketChoice, Unpriced, Word,
+    Basket, List, PurchaseOptions, Scratch, Skip, Spot, Step, Stock, TICKETS_MAX, TicketChoice,
+    Unpriced, Word,
 };
 use schemars::JsonSchema;
 use serde::Serialize;
+use units::text::Names;
 
 use super::fields::lower;
 use super::list::{Event, PriceList};
@@ -78,14 +79,17 @@ pub struct NoPrice(pub String);
 
 impl PriceList {
     pub fn quote(&self, ask: &Ask<'_>) -> Result<Quote, NoPrice> {
-        let list = &self.at(ask.starts_at_ms);
         if !(1..=TICKETS_MAX).contains(&ask.tickets.len()) {
             return Err(NoPrice(format!(
                 "an order must have 1 to {TICKETS_MAX} tickets"
             )));
         }
-        let wishes = wishes(ask)?;
-        let spots = ask.tickets.iter().map(|asked| self.spot(asked));
+        let wishes = wishes(ask, &self.list)?;
+        let (sections, categories) = (self.sections_of(ask), Names::new(&self.categories));
+        let list = &self.at(ask.starts_at_ms, &sections);
+        let spots = (0..)
+            .zip(&ask.tickets)
+            .map(|(section, asked)| self.spot(asked, section, &categories));
         let spots = spots.collect::<Result<Vec<Spot>, _>>()?;
         let stock = list.limits.iter().map(|limits| Stock {
             sold: ask.sold,
@@ -99,6 +103,7 @@ impl PriceList {
             wishes: &wishes,
             spots: &spots,
             fares: &[],
+            add_ons: &[],
             stock: &stock.collect::<Vec<_>>(),
         };
         let mut skipped = Vec::new();
@@ -112,7 +117,6 @@ impl PriceList {
         };
         let price = list.price(&basket, &mut Scratch::default(), tell);
         let price = price.map_err(|why| self.words(ask, why))?;
-        let fees = |per| fees(list.fees_in(channel), per);
         let tickets = price.tickets.iter().zip(&spots);
         let tickets = tickets.zip(price.listed().into_iter().zip(price.off_by_ticket()));
         let tickets = tickets.map(|((paid, spot), (listed, off))| Quoted {
@@ -124,40 +128,59 @@ impl PriceList {
                 .map(|off| (rule_id(list, off.rule), off.amount))
                 .collect(),
             price: paid.price,
-            fees: fees(FeePer::Ticket),
+            fees: Vec::new(),
         });
+        let (mut tickets, mut fees): (Vec<Quoted>, _) = (tickets.collect(), Vec::new());
+        for line in list.fee_lines(&price.tickets, channel) {
+            let fees = line.ticket.map_or(&mut fees, |at| &mut tickets[at].fees);
+            fees.push((line.fee.name.clone(), line.amount));
+        }
         Ok(Quote {
             currency: list.currency.clone(),
-            tickets: tickets.collect(),
-            fees: fees(FeePer::Order),
+            tickets,
+            fees,
             skipped,
             tax: price.tax,
             total: price.total,
         })
     }
 
-    /// The list for an event of its own categories and sections that starts at this moment.
-    fn at(&self, starts_at_ms: Option<i64>) -> List {
+    /// Returns each ticket's section, spelled as the rules have it. A preview has no plan, so these stand in for one.
+    fn sections_of<'a>(&'a self, ask: &Ask<'a>) -> Vec<&'a str> {
+        let named = self.sections.iter().map(|known| known.name.as_str());
+        let names = Names::new(named.clone());
+        let asked = ask
+            .tickets
+            .iter()
+            .map(|asked| asked.section.unwrap_or_default());
+        let asked = asked.map(|name| names.find(name).map_or(name, |at| &self.sections[at].name));
+        // With the rules' own sections present, none of them is mistaken for a similar one.
+        asked.chain(named).take(u16::MAX.into()).collect()
+    }
+
+    /// The list for an event of its own categories and these sections that starts at this moment.
+    fn at(&self, starts_at_ms: Option<i64>, sections: &[&str]) -> List {
         let categories: Vec<&str> = self.categories.iter().map(String::as_str).collect();
-        let sections: Vec<&str> = self.sections.iter().map(|known| &*known.name).collect();
         let event = Event {
             categories: &categories,
-            sections: &sections,
+            sections,
             starts_at_ms,
         };
         self.for_event(&event).0
     }
 
-    fn spot(&self, asked: &Asked<'_>) -> Result<Spot, NoPrice> {
+    fn spot(&self, asked: &Asked<'_>, section: u16, categories: &Names) -> Result<Spot, NoPrice> {
         let name = asked.category;
-        let category = self.category(name).ok_or_else(|| {
+        let category = categories.find(name).ok_or_else(|| {
             let known = self.categories.join(", ");
             NoPrice(format!(
                 "unknown category {name:?}, expected one of: {known}"
             ))
         })?;
-        let section = asked.section.and_then(|name| self.section(name));
-        Ok(Spot { category, section })
+        Ok(Spot {
+            category: category as u16,
+            section: Some(section),
+        })
     }
 
     /// Says why tickets have no price, with the names that were asked for.
@@ -170,6 +193,9 @@ impl PriceList {
             }
             Unpriced::UnknownCode { at } => {
                 format!("unknown promo code {:?}", ask.codes[usize::from(at)])
+            }
+            Unpriced::CodeUsedUp { at } => {
+                format!("the promo code {:?} is used up", ask.codes[usize::from(at)])
             }
             Unpriced::NotSoldHere { category, kind } => {
                 let category = &self.categories[usize::from(category)];
@@ -194,8 +220,21 @@ impl PriceList {
     }
 }
 
-fn wishes(ask: &Ask<'_>) -> Result<PurchaseOptions, NoPrice> {
-    let word = |text: &str| {
+/// Returns the options, with names and codes in the list's spelling.
+fn wishes(ask: &Ask<'_>, list: &List) -> Result<PurchaseOptions, NoPrice> {
+    let of_types = list.types.iter().map(|kind| &kind.who);
+    let audiences = of_types.chain(list.limits.iter().map(|limits| &limits.who));
+    let types = Vec::from_iter(list.types.iter().map(|kind| &kind.id));
+    let members = Vec::from_iter(audiences.clone().flat_map(|who| &who.members));
+    let codes = Vec::from_iter(
+        audiences
+            .filter(|_| !ask.codes.is_empty())
+            .flat_map(|who| &who.codes),
+    );
+    let (types, members) = ((Names::new(&types), types), (Names::new(&members), members));
+    let codes = (Names::of_codes(&codes), codes);
+    let word = |text: &str, (index, known): &(Names, Vec<&String>)| {
+        let text = index.find(text).map_or(text, |at| known[at].as_str());
         let long = || {
             NoPrice(format!(
                 "{text:?} is too long for a ticket type, member class or promo code"
@@ -204,7 +243,7 @@ fn wishes(ask: &Ask<'_>) -> Result<PurchaseOptions, NoPrice> {
         Word::new(&lower(text)).ok_or_else(long)
     };
     let ticket = |asked: &Asked<'_>| {
-        let kind = word(asked.kind.unwrap_or_default())?;
+        let kind = word(asked.kind.unwrap_or_default(), &types)?;
         Ok(TicketChoice { kind, count: 1 })
     };
     Ok(PurchaseOptions {
@@ -213,16 +252,11 @@ fn wishes(ask: &Ask<'_>) -> Result<PurchaseOptions, NoPrice> {
         codes: ask
             .codes
             .iter()
-            .map(|code| word(code))
+            .map(|code| word(code, &codes))
             .collect::<Result<_, _>>()?,
-        member: word(ask.member.unwrap_or_default())?,
+        member: word(ask.member.unwrap_or_default(), &members)?,
         total_max: None,
     })
-}
-
-fn fees<'a>(fees: impl Iterator<Item = &'a Fee>, per: FeePer) -> Vec<(String, i64)> {
-    let fees = fees.filter(|fee| fee.per == per);
-    fees.map(|fee| (fee.name.clone(), fee.amount)).collect()
 }
 
 fn rule_id(list: &List, rule: u8) -> String {
@@ -235,7 +269,7 @@ pub fn said(why: Skip) -> &'static str {
         Skip::NotOpen => "it needs another channel, member class or promo code",
         Skip::Time => "it is not valid at this time",
         Skip::Slot => "the event starts outside its slot, or has no start time",
-        Skip::Section => "no ticket is in one of its sections",
+        Skip::Section => "no ticket is in one of its sections or time slots",
         Skip::MinCount => "too few tickets",
         Skip::MinTotal => "the order is below its minimum total",
         Skip::Budget => "its budget, uses or ticket allowance have run out",

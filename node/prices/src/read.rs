@@ -1,19 +1,22 @@
 //! A file as a price list: each part in its own sequence, and what does not fit together.
 
+use std::collections::BTreeSet;
+
 use domain::price::{
-    self, CATEGORIES_MAX, FEES_MAX, Fee, FeePer, Limits, List, Per, RULES_MAX, Round, TYPES_MAX,
-    Taxes, Terms, TicketType,
+    self, CATEGORIES_MAX, FEES_MAX, Limits, List, Per, RULES_MAX, Round, TYPES_MAX, Taxes, Terms,
+    TicketType,
 };
 use toml::de::DeTable;
+use units::text::Names;
 
 use super::fields::{Fields, Reader, Value, lower};
 use super::list::PriceList;
-use super::rule::{self, Known};
+use super::rule::{self, Known, price_in_steps};
 use super::section::Sections;
 use super::slot::Zone;
-use super::{BYTES_MAX, Currency, Fault, Faults, Moment};
+use super::{BYTES_MAX, Currency, Fault, Faults, fee};
 
-pub fn read(text: &str, moment: Moment) -> Result<PriceList, Faults> {
+pub fn read(text: &str, mut reader: Reader<'_>) -> Result<PriceList, Faults> {
     if text.len() > BYTES_MAX {
         let what = format!("a price list can be at most {BYTES_MAX} bytes");
         return Err(Faults(vec![Fault {
@@ -22,7 +25,6 @@ pub fn read(text: &str, moment: Moment) -> Result<PriceList, Faults> {
             what,
         }]));
     }
-    let mut reader = Reader::new(text, moment);
     let (table, errors) = DeTable::parse_recoverable(text);
     for (number, error) in errors.iter().enumerate() {
         let hint = match number {
@@ -53,23 +55,25 @@ fn whole(mut fields: Fields<'_, '_>, reader: &mut Reader<'_>) -> Option<PriceLis
     let types = ticket_types(&mut fields, tax_ppm, reader);
     let floor = fields.get("floor");
     let floor = floor
-        .and_then(|floor| reader.amount(floor, &currency))
+        .and_then(|floor| price_in_steps(floor, &currency, reader))
         .unwrap_or(0);
-    let (categories, prices) = categories(&mut fields, &types, &currency, reader);
+    let prices = fields.need("prices", reader);
     let fees = many(fields.get("fee"), FEES_MAX, reader);
-    let fees = fees.into_iter();
-    let fees = fees
-        .filter_map(|value| fee(value, &currency, tax_ppm, reader))
-        .collect();
     let zone = fields.get("zone");
     let values = many(fields.get("rule"), RULES_MAX, reader);
     let mut known = Known {
         currency: &currency,
         types: &types,
+        type_names: Names::new(types.iter().map(|kind| &kind.id)),
         best_of: Vec::new(),
         sections: Sections::default(),
         has_zone: zone.is_some(),
     };
+    let (categories, prices) = categories(prices, &known, reader);
+    let fees = fees.into_iter();
+    let fees = fees
+        .filter_map(|value| fee::read(value, &known, tax_ppm, reader))
+        .collect();
     let zone = zone.and_then(|value| {
         let zone = Zone::read(&reader.text(value)?);
         zone.map_err(|why| reader.fault(value.span(), why)).ok()
@@ -103,6 +107,8 @@ fn whole(mut fields: Fields<'_, '_>, reader: &mut Reader<'_>) -> Option<PriceLis
             "there are too many rules, or an amount is out of range",
         ),
     });
+    let mut terms = terms.ok()?;
+    terms.set_corrected(true);
     let list = List {
         currency: currency.code,
         decimals: currency.exponent as u8,
@@ -111,7 +117,7 @@ fn whole(mut fields: Fields<'_, '_>, reader: &mut Reader<'_>) -> Option<PriceLis
         prices,
         fees,
         limits,
-        terms: terms.ok()?,
+        terms,
     };
     Some(PriceList {
         list,
@@ -181,7 +187,7 @@ fn taxes(value: Option<&Value<'_>>, reader: &mut Reader<'_>) -> (Taxes, u32) {
     (taxes, rate.unwrap_or(0))
 }
 
-fn one_of<T: Copy, const N: usize>(
+pub fn one_of<T: Copy, const N: usize>(
     value: Option<&Value<'_>>,
     words: [(&str, T); N],
     reader: &mut Reader<'_>,
@@ -242,19 +248,15 @@ fn ticket_types(
         let most = fields
             .get("most")
             .and_then(|most| reader.count(most, 1..1_001));
-        let time = |name, fields: &mut Fields<'_, '_>, reader: &mut Reader<'_>| {
-            fields
-                .get(name)
-                .and_then(|at| reader.moment(at))
-                .unwrap_or(0)
-        };
+        let names = names(fields.get("name"), &id, reader);
+        let (from_ms, until_ms) = reader.period(&mut fields);
         types.push(TicketType {
-            names: names(fields.get("name"), &id, reader),
+            names,
             id,
             tax_ppm: tax.unwrap_or(tax_ppm),
             most: most.unwrap_or(0) as u16,
-            from_ms: time("from", &mut fields, reader),
-            until_ms: time("until", &mut fields, reader),
+            from_ms,
+            until_ms,
             who: rule::who(&mut fields, reader),
         });
         fields.end(reader);
@@ -274,6 +276,12 @@ fn names(value: Option<&Value<'_>>, id: &str, reader: &mut Reader<'_>) -> Vec<(S
     let names = reader
         .table(value)
         .map_or(Vec::new(), |fields| fields.all());
+    if names.is_empty() {
+        reader.refuse(
+            value.span(),
+            "the table is empty: add a name like { en = \"Adult\" }, or remove the key",
+        );
+    }
     let names = names.into_iter();
     names
         .filter_map(|(language, _, name)| Some((language.to_owned(), reader.text(name)?)))
@@ -281,12 +289,10 @@ fn names(value: Option<&Value<'_>>, id: &str, reader: &mut Reader<'_>) -> Vec<(S
 }
 
 fn categories(
-    fields: &mut Fields<'_, '_>,
-    types: &[TicketType],
-    currency: &Currency,
+    prices: Option<&Value<'_>>,
+    known: &Known<'_>,
     reader: &mut Reader<'_>,
 ) -> (Vec<String>, Vec<Vec<Option<i64>>>) {
-    let prices = fields.need("prices", reader);
     let Some(prices) = prices.and_then(|prices| reader.table(prices)) else {
         return (Vec::new(), Vec::new());
     };
@@ -296,26 +302,24 @@ fn categories(
         reader.fault(prices.at(), what);
     }
     let (mut categories, mut prices): (Vec<String>, _) = (Vec::new(), Vec::new());
+    let mut seen = BTreeSet::new();
     for (name, at, value) in all.into_iter().take(CATEGORIES_MAX) {
-        let is_same = |known: &String| known.to_lowercase() == name.trim().to_lowercase();
-        if categories.iter().any(is_same) {
+        if !seen.insert(name.trim().to_lowercase()) {
             reader.fault(at, format!("{name:?} is listed twice"));
         }
         categories.push(name.trim().to_owned());
-        prices.push(by_type(value, types, currency, reader));
+        prices.push(by_type(value, known, reader));
     }
     (categories, prices)
 }
 
 /// A price for each type, or one for all.
-fn by_type(
-    value: &Value<'_>,
-    types: &[TicketType],
-    currency: &Currency,
-    reader: &mut Reader<'_>,
-) -> Vec<Option<i64>> {
+fn by_type(value: &Value<'_>, known: &Known<'_>, reader: &mut Reader<'_>) -> Vec<Option<i64>> {
+    let Known {
+        types, currency, ..
+    } = known;
     if !value.get_ref().is_table() {
-        let price = price_of(value, currency, reader);
+        let price = price_in_steps(value, currency, reader);
         return vec![price; types.len()];
     }
     let mut prices = vec![None; types.len()];
@@ -323,51 +327,18 @@ fn by_type(
         .table(value)
         .map_or(Vec::new(), |fields| fields.all());
     for (id, at, value) in of {
-        let place = rule::position(id, types).and_then(|at| prices.get_mut(usize::from(at)));
+        let place = known
+            .find_type(id)
+            .and_then(|at| prices.get_mut(usize::from(at)));
         match place {
-            Some(place) => *place = price_of(value, currency, reader),
+            Some(place) => {
+                if place.is_some() {
+                    reader.refuse(at, format!("{id:?} is listed twice"));
+                }
+                *place = price_in_steps(value, currency, reader);
+            }
             None => reader.fault(at, rule::unknown(id, types)),
         }
     }
     prices
-}
-
-fn price_of(value: &Value<'_>, currency: &Currency, reader: &mut Reader<'_>) -> Option<i64> {
-    let price = reader.amount(value, currency)?;
-    if price % currency.step != 0 {
-        let step = currency.show(currency.step);
-        reader.fault(
-            value.span(),
-            format!("the price is not a multiple of `step`, which is {step}"),
-        );
-    }
-    Some(price)
-}
-
-fn fee(
-    value: &Value<'_>,
-    currency: &Currency,
-    tax_ppm: u32,
-    reader: &mut Reader<'_>,
-) -> Option<Fee> {
-    let mut fields = reader.table(value)?;
-    let name = fields
-        .need("name", reader)
-        .and_then(|name| reader.text(name));
-    let amount = fields.need("amount", reader);
-    let per = [("ticket", FeePer::Ticket), ("order", FeePer::Order)];
-    let fee = Fee {
-        name: name.unwrap_or_default(),
-        amount: amount
-            .and_then(|amount| reader.amount(amount, currency))
-            .unwrap_or(0),
-        per: one_of(fields.get("per"), per, reader).unwrap_or(FeePer::Ticket),
-        tax_ppm: fields
-            .get("tax")
-            .and_then(|tax| reader.percent(tax))
-            .unwrap_or(tax_ppm),
-        channels: rule::channels(fields.get("channels"), reader),
-    };
-    fields.end(reader);
-    Some(fee)
 }

@@ -1,12 +1,15 @@
 //! The rules of a price list: six kinds, with conditions that all of them may have. What depends on the event, its
 //! sections and when it starts, is decided in `list`.
 
-use domain::price::{Kind, Limits, Rule, TicketType, WHOLE_PPM, Who};
+use std::collections::BTreeSet;
 
-use super::Currency;
+use domain::price::{Kind, Limits, Rule, TicketType, WHOLE_PPM, Who};
+use units::text::Names;
+
 use super::fields::{Fields, Reader, Value, lower};
 use super::section::Sections;
 use super::slot::Slot;
+use super::{Currency, reach};
 
 const COUNT_MAX: u32 = 1_000;
 
@@ -14,11 +17,19 @@ const COUNT_MAX: u32 = 1_000;
 pub struct Known<'a> {
     pub currency: &'a Currency,
     pub types: &'a [TicketType],
+    pub type_names: Names,
     /// Names of which one rule may win.
     pub best_of: Vec<String>,
     pub sections: Sections,
     /// The list says by whose clocks slots are meant.
     pub has_zone: bool,
+}
+
+impl Known<'_> {
+    /// Finds the ticket type that a name refers to, in any spelling.
+    pub fn find_type(&self, id: &str) -> Option<u16> {
+        position(id, self.types).or_else(|| u16::try_from(self.type_names.find(id)?).ok())
+    }
 }
 
 /// A rule as it stands in the file.
@@ -31,6 +42,7 @@ pub struct Read {
 
 pub fn read(value: &Value<'_>, known: &mut Known<'_>, reader: &mut Reader<'_>) -> Option<Read> {
     let mut fields = reader.table(value)?;
+    let faults = reader.fault_count();
     let id = fields.need("id", reader).and_then(|id| reader.id(id));
     let kind = kind(&mut fields, known, reader);
     let slot = fields.get("slot");
@@ -43,25 +55,16 @@ pub fn read(value: &Value<'_>, known: &mut Known<'_>, reader: &mut Reader<'_>) -
     }
     let slot = slot.and_then(|slot| Slot::read(slot, reader));
     let sections = fields.get("sections");
+    let types = types(fields.get("types"), known, reader);
+    let (from_ms, until_ms) = reader.period(&mut fields);
     let rule = Rule {
         kind: kind.unwrap_or(Kind::Percent { off_ppm: 0 }),
-        types: fields.get("types").map_or(Vec::new(), |value| {
-            let types = reader.list(value).into_iter();
-            types
-                .filter_map(|id| ticket_type(id, known, reader))
-                .collect()
-        }),
+        types,
         sections: sections.map_or(Vec::new(), |names| known.sections.read(names, reader)),
         // Of an event that starts at no known time.
         misses_slot: slot.is_some(),
-        from_ms: fields
-            .get("from")
-            .and_then(|at| reader.moment(at))
-            .unwrap_or(0),
-        until_ms: fields
-            .get("until")
-            .and_then(|at| reader.moment(at))
-            .unwrap_or(0),
+        from_ms,
+        until_ms,
         min_count: count(fields.get("min_count"), reader),
         min_total: {
             let total = fields.get("min_total");
@@ -95,8 +98,42 @@ pub fn read(value: &Value<'_>, known: &mut Known<'_>, reader: &mut Reader<'_>) -
         uses_per_buyer: uses_per_buyer.and_then(|uses| reader.count(uses, 1..10_000_001)),
         reopens: reopens.and_then(|flag| reader.flag(flag)).unwrap_or(true),
     };
+    // After an error, the rule holds placeholders that could contradict each other.
+    if reader.fault_count() == faults {
+        if let Some(why) = reach::contradiction(&rule, &limits.who, known.types) {
+            reader.refuse(
+                value.span(),
+                format!("the rule {:?} can never apply: {why}", limits.id),
+            );
+        }
+        if matches!(rule.kind, Kind::Cheapest { group, take, .. } if take > group) {
+            let what = "`take` is the number of discounted tickets in a group, so it cannot exceed `group`";
+            reader.refuse(fields.get("take").unwrap_or(value).span(), what);
+        }
+        if rule.gives_rest && !matches!(rule.kind, Kind::Amount { .. }) {
+            let what = "`give_rest` works only with kind = \"amount\": remove it";
+            reader.refuse(fields.get("give_rest").unwrap_or(value).span(), what);
+        }
+    }
     fields.end(reader);
     Some(Read { limits, rule, slot })
+}
+
+/// Reads an amount that is charged or taken off, and so must be a multiple of the step.
+pub fn price_in_steps(
+    value: &Value<'_>,
+    currency: &Currency,
+    reader: &mut Reader<'_>,
+) -> Option<i64> {
+    let price = reader.amount(value, currency)?;
+    if price % currency.step != 0 {
+        let (price, step) = (currency.show(price), currency.show(currency.step));
+        reader.refuse(
+            value.span(),
+            format!("{price} is not a multiple of `step`, which is {step}"),
+        );
+    }
+    Some(price)
 }
 
 fn kind(fields: &mut Fields<'_, '_>, known: &Known<'_>, reader: &mut Reader<'_>) -> Option<Kind> {
@@ -104,7 +141,7 @@ fn kind(fields: &mut Fields<'_, '_>, known: &Known<'_>, reader: &mut Reader<'_>)
     let name = reader.text(value)?.to_ascii_lowercase();
     let money = |value: Option<&Value<'_>>, reader: &mut Reader<'_>| {
         value
-            .and_then(|value| reader.amount(value, known.currency))
+            .and_then(|value| price_in_steps(value, known.currency, reader))
             .unwrap_or(0)
     };
     Some(match name.as_str() {
@@ -164,7 +201,7 @@ fn bundle(value: &Value<'_>, known: &Known<'_>, reader: &mut Reader<'_>) -> Vec<
     };
     let mut of = Vec::new();
     for (id, at, tickets) in table.all() {
-        match position(id, known.types) {
+        match known.find_type(id) {
             Some(number) if of.iter().any(|(known, _)| *known == number) => {
                 reader.fault(at, format!("{id:?} is listed twice"));
             }
@@ -186,9 +223,20 @@ fn count(value: Option<&Value<'_>>, reader: &mut Reader<'_>) -> u16 {
     count.unwrap_or(0) as u16
 }
 
+/// Reads the ticket types of a rule or fee, sorted.
+pub fn types(value: Option<&Value<'_>>, known: &Known<'_>, reader: &mut Reader<'_>) -> Vec<u16> {
+    let ids = value.map_or(Vec::new(), |value| {
+        reader.non_empty(value, "to include every ticket type")
+    });
+    let types = ids
+        .into_iter()
+        .filter_map(|id| ticket_type(id, known, reader));
+    types.collect::<BTreeSet<_>>().into_iter().collect()
+}
+
 fn ticket_type(value: &Value<'_>, known: &Known<'_>, reader: &mut Reader<'_>) -> Option<u16> {
     let id = reader.text(value)?;
-    let found = position(&id, known.types);
+    let found = known.find_type(&id);
     if found.is_none() {
         reader.fault(value.span(), unknown(&id, known.types));
     }
@@ -213,13 +261,21 @@ pub fn unknown(id: &str, types: &[TicketType]) -> String {
 
 pub fn who(fields: &mut Fields<'_, '_>, reader: &mut Reader<'_>) -> Who {
     Who {
+        uses_per_code: fields
+            .get("uses_per_code")
+            .and_then(|uses| match uses.get_ref().as_str() {
+                Some(word) if word.eq_ignore_ascii_case("unlimited") => {
+                    Some(domain::promo_codes::UNLIMITED)
+                }
+                _ => reader.count(uses, 1..10_000_001),
+            }),
         channels: channels(fields.get("channels"), reader),
-        members: fields
-            .get("members")
-            .map_or(Vec::new(), |names| reader.ids(names)),
+        members: fields.get("members").map_or(Vec::new(), |names| {
+            ids(names, "to allow every buyer", reader)
+        }),
         codes: {
             let codes = fields.get("codes");
-            let mut codes = codes.map_or(Vec::new(), |codes| reader.ids(codes));
+            let mut codes = codes.map_or(Vec::new(), |codes| ids(codes, "if no promo code is needed. To add codes later, replace it with `uses_per_code = 1`", reader));
             codes
                 .iter_mut()
                 .for_each(|code| code.make_ascii_uppercase());
@@ -230,10 +286,28 @@ pub fn who(fields: &mut Fields<'_, '_>, reader: &mut Reader<'_>) -> Who {
     }
 }
 
+/// Reads promo codes or member classes. `otherwise` says what leaving the key out means.
+fn ids(value: &Value<'_>, otherwise: &str, reader: &mut Reader<'_>) -> Vec<String> {
+    for entry in reader.non_empty(value, otherwise) {
+        let text = entry.get_ref().as_str().unwrap_or_default();
+        if text.contains([',', ';', '，', '；', '、']) {
+            let what = "this looks like several entries in one string: write them as a list, like [\"A1\", \"B2\"]";
+            reader.refuse(entry.span(), what);
+        }
+    }
+    reader.ids(value)
+}
+
 pub fn channels(value: Option<&Value<'_>>, reader: &mut Reader<'_>) -> Vec<u16> {
     let values = value
-        .map_or(Vec::new(), |value| reader.list(value))
+        .map_or(Vec::new(), |value| {
+            reader.non_empty(value, "to include every channel")
+        })
         .into_iter();
     let channels = values.filter_map(|value| reader.count(value, 0..65_536));
-    channels.map(|channel| channel as u16).collect()
+    let mut seen = BTreeSet::new();
+    channels
+        .map(|channel| channel as u16)
+        .filter(|channel| seen.insert(*channel))
+        .collect()
 }

@@ -1,8 +1,9 @@
 //! Contents of a price list: what a ticket of each type costs in each category, who may have what, fees, taxes.
 
 use super::options::{PurchaseOptions, Word};
-use super::{AMOUNT_MAX, Kind, Per, Price, Round, Taxes, Terms, WHOLE_PPM};
+use super::{AMOUNT_MAX, Fee, Kind, Per, Price, Round, Taxes, Terms, WHOLE_PPM};
 use crate::ids::ChannelId;
+use crate::promo_codes::{EnteredCodes, TargetKind};
 
 pub const TYPES_MAX: usize = 100;
 pub const CATEGORIES_MAX: usize = 1_000;
@@ -50,22 +51,8 @@ pub struct Who {
     pub members: Vec<String>,
     /// One of these has to be given. In capital letters, sorted, each once.
     pub codes: Vec<String>,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum FeePer {
-    Ticket,
-    Order,
-}
-
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Fee {
-    pub name: String,
-    pub amount: i64,
-    pub per: FeePer,
-    pub tax_ppm: u32,
-    /// Where it is taken; empty: everywhere.
-    pub channels: Vec<u16>,
+    /// The number of purchases for which each code is valid. If it is set, a code is needed even if `codes` is empty.
+    pub uses_per_code: Option<u32>,
 }
 
 /// What the terms do not know of a rule.
@@ -98,6 +85,9 @@ pub enum Unpriced {
     UnknownCode {
         at: u16,
     },
+    CodeUsedUp {
+        at: u16,
+    },
     NotSoldHere {
         category: u16,
         kind: u16,
@@ -114,14 +104,29 @@ pub enum Unpriced {
     },
 }
 
+impl Limits {
+    /// Returns whether the rule has promo codes or limits, so that another order might not get it.
+    pub fn is_restricted(&self) -> bool {
+        self.who.needs_code()
+            || self.budget.is_some()
+            || self.uses.is_some()
+            || self.uses_per_buyer.is_some()
+    }
+}
+
 impl Who {
     pub fn has(&self, channel: ChannelId, wishes: &PurchaseOptions) -> bool {
+        self.admits(channel, wishes)
+            && (!self.needs_code() || wishes.codes.iter().any(|code| self.knows(code)))
+    }
+
+    /// Checks the conditions other than promo codes.
+    fn admits(&self, channel: ChannelId, wishes: &PurchaseOptions) -> bool {
         (self.channels.is_empty() || self.channels.contains(&channel.0))
             && (self.members.is_empty() || {
                 let is_meant = |class: &String| wishes.member.is(class);
                 self.members.iter().any(is_meant)
             })
-            && (self.codes.is_empty() || wishes.codes.iter().any(|code| self.knows(code)))
     }
 
     /// Returns whether the code is one of these.
@@ -187,6 +192,19 @@ impl List {
         }
     }
 
+    /// Returns the lowest log level that can hold the list.
+    pub fn level(&self) -> u32 {
+        if self.terms.is_corrected() || self.has_level_3_keys() {
+            3
+        } else {
+            2
+        }
+    }
+
+    fn has_level_3_keys(&self) -> bool {
+        self.fees.iter().any(Fee::has_level_3_keys) || self.limits_codes()
+    }
+
     /// Checks what the parts say of one another: `price` relies on it.
     pub fn is_sound(&self) -> bool {
         let types = self.types.len();
@@ -198,6 +216,7 @@ impl List {
         (1..=TYPES_MAX).contains(&types)
             && self.prices.len() <= CATEGORIES_MAX
             && self.fees.len() <= FEES_MAX
+            && self.fees.iter().all(|fee| fee.is_sound(types))
             && prices.all(|row| row.len() == types && row.iter().flatten().all(is_amount))
             && self.limits.len() == self.terms.rules().len()
             && rules.all(|rule| {
@@ -260,22 +279,15 @@ impl List {
         row.get(usize::from(kind)).copied().flatten()
     }
 
-    /// Checks that the buyer may have tickets of these types now, and knows what the codes are for.
+    /// Checks that the buyer may have tickets of these types now.
     pub(super) fn check_buyer(
         &self,
         kinds: &[u16],
         wishes: &PurchaseOptions,
         channel: ChannelId,
         now_ms: u64,
+        codes: &EnteredCodes,
     ) -> Result<(), Unpriced> {
-        let codes = (0_u16..).zip(&wishes.codes);
-        for (at, code) in codes.filter(|(_, code)| !code.is_empty()) {
-            let types = self.types.iter().map(|kind| &kind.who);
-            let mut all = types.chain(self.limits.iter().map(|limits| &limits.who));
-            if !all.any(|who| who.knows(code)) {
-                return Err(Unpriced::UnknownCode { at });
-            }
-        }
         for (kind, known) in (0_u16..).zip(&self.types) {
             let count = kinds.iter().filter(|other| **other == kind).count();
             if count == 0 {
@@ -284,8 +296,11 @@ impl List {
             if now_ms < known.from_ms || known.until_ms > 0 && now_ms >= known.until_ms {
                 return Err(Unpriced::NotNow { kind });
             }
-            if !known.who.has(channel, wishes) {
+            if !known.who.admits(channel, wishes) {
                 return Err(Unpriced::ForOthers { kind });
+            }
+            if known.who.needs_code() {
+                codes.check_type(kind, &known.id)?;
             }
             let most = known.most;
             if most > 0 && count > usize::from(most) {
@@ -296,10 +311,18 @@ impl List {
     }
 
     /// Returns the rules that the buyer may have at all, as bits.
-    pub(super) fn open_to(&self, wishes: &PurchaseOptions, channel: ChannelId) -> u64 {
+    pub(super) fn open_to(
+        &self,
+        wishes: &PurchaseOptions,
+        channel: ChannelId,
+        codes: &EnteredCodes,
+    ) -> u64 {
         let open = (0_u32..)
             .zip(&self.limits)
-            .filter(|(_, limits)| limits.who.has(channel, wishes));
+            .filter(|(_, limits)| limits.who.admits(channel, wishes))
+            .filter(|(_, limits)| {
+                !limits.who.needs_code() || codes.unlock(TargetKind::Rule, &limits.id)
+            });
         open.fold(0, |open, (rule, _)| open | 1_u64.wrapping_shl(rule))
     }
 
@@ -316,16 +339,11 @@ impl List {
             let kind = self.types.get(usize::from(ticket.kind));
             taxed.push((ticket.price, kind.map_or(0, |kind| kind.tax_ppm)));
         }
-        for fee in self.fees_in(channel) {
-            let times = match fee.per {
-                FeePer::Order => 1,
-                FeePer::Ticket => price.tickets.len(),
-            };
-            taxed.extend(core::iter::repeat_n((fee.amount, fee.tax_ppm), times));
-        }
+        let fees = self.fee_lines(&price.tickets, channel);
+        fees.for_each(|line| taxed.push((line.amount, line.fee.tax_ppm)));
         let amounts = taxed.iter().map(|(amount, _)| *amount);
         let sum = amounts.fold(0, i64::saturating_add);
-        price.tax = self.taxes.of(&taxed);
+        price.tax = self.tax(&taxed);
         price.total = match self.taxes.included {
             true => sum,
             false => sum.saturating_add(price.tax),

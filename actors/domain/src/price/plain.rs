@@ -32,14 +32,15 @@ impl List {
         let added = if self.taxes.included {
             0
         } else {
-            self.taxes.of(taxed)
+            self.tax(taxed)
         };
         sum(taxed.iter().map(|(amount, _)| *amount)).wrapping_add(added)
     }
 
     /// Returns whether a price was made without the fees that its channel takes.
     pub fn waives_fees(&self, price: &Price, channel: ChannelId) -> bool {
-        self.fees_in(channel).any(|fee| fee.amount > 0)
+        self.fee_lines(&price.tickets, channel)
+            .any(|line| line.amount > 0)
             && price.total == self.gross(&self.taxed(price))
     }
 
@@ -52,7 +53,7 @@ impl List {
             ..Price::default()
         };
         let taxed = self.taxed(&price);
-        (price.tax, price.total) = (self.taxes.of(&taxed), self.gross(&taxed));
+        (price.tax, price.total) = (self.tax(&taxed), self.gross(&taxed));
         price
     }
 
@@ -74,6 +75,7 @@ impl List {
         off.sort_by_key(|off| (off.rule, off.ticket));
         let mut rest = Price {
             open: price.open,
+            codes: price.codes.clone(),
             off,
             ..self.price_plainly(price.version, price.at_ms, tickets)
         };

@@ -1,4 +1,5 @@
-//! What one rule would take off each ticket of an order.
+//! What one rule would take off each ticket under a list of log level 2. Replay depends on these results, so they
+//! must not change. Corrected lists use `offer`.
 
 use super::share::{divided, share};
 use super::{Given, Kind, Rule, Scratch, Skip, Terms, Ticket, WHOLE_PPM};
@@ -15,28 +16,16 @@ impl Terms {
     ) -> Result<i64, Skip> {
         let Scratch {
             off,
-            best: _,
             order,
             rests,
             weights,
             shares,
+            ..
         } = scratch;
         off.clear();
         off.resize(tickets.len(), 0);
-        if given.open.wrapping_shr(number.into()) & 1 == 0 {
-            return Err(Skip::NotOpen);
-        }
-        if given.now_ms < rule.from_ms || rule.until_ms > 0 && given.now_ms >= rule.until_ms {
-            return Err(Skip::Time);
-        }
-        if rule.misses_slot {
-            return Err(Skip::Slot);
-        }
-        let stock = given.stock.get(usize::from(number));
-        let stock = stock.copied().unwrap_or_default();
-        if stock.is_had {
-            return Err(Skip::UsesPerBuyer);
-        }
+        rule.check_open(number, given)?;
+        let stock = given.stock_of(number);
         let is_of_type =
             |ticket: &Ticket| rule.types.is_empty() || rule.types.contains(&ticket.kind);
         let is_there = |ticket: &Ticket| {
@@ -156,7 +145,7 @@ impl Terms {
     }
 
     /// What a percentage takes off a price: the rest is rounded to a step, halves up.
-    fn part(&self, price: i64, off_ppm: u32) -> i64 {
+    pub(crate) fn part(&self, price: i64, off_ppm: u32) -> i64 {
         let left_ppm = i64::from(WHOLE_PPM.saturating_sub(off_ppm));
         let step = self.step.max(1);
         let whole = i64::from(WHOLE_PPM).saturating_mul(step);

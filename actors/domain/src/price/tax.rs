@@ -2,7 +2,7 @@
 
 use std::borrow::Cow;
 
-use super::WHOLE_PPM;
+use super::{List, WHOLE_PPM};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Taxes {
@@ -26,14 +26,28 @@ pub enum Round {
     Down,
 }
 
+impl List {
+    /// Returns the tax of these amounts, each with its rate in millionths. Tax that is added changes hands, so a
+    /// corrected list rounds it to the step.
+    pub fn tax(&self, amounts: &[(i64, u32)]) -> i64 {
+        let is_in_steps = self.terms.is_corrected && !self.taxes.included;
+        self.taxes
+            .rounded(amounts, if is_in_steps { self.terms.step } else { 1 })
+    }
+}
+
 impl Taxes {
     /// Returns the tax of these prices, each with its rate in millionths.
     pub fn of(&self, prices: &[(i64, u32)]) -> i64 {
+        self.rounded(prices, 1)
+    }
+
+    fn rounded(&self, prices: &[(i64, u32)], step: i64) -> i64 {
         let add = |sum: i64, tax: i64| sum.saturating_add(tax);
         match self.per {
             Per::Ticket => prices
                 .iter()
-                .map(|(price, rate)| self.tax(*price, *rate))
+                .map(|(price, rate)| self.tax(*price, *rate, step))
                 .fold(0, add),
             Per::Rate => {
                 let mut sorted = Cow::from(prices);
@@ -44,19 +58,20 @@ impl Taxes {
                 let taxes = rates.map(|of_rate| {
                     let sum = of_rate.iter().map(|(price, _)| *price).fold(0, add);
                     let rate = of_rate.first().map_or(0, |(_, rate)| *rate);
-                    self.tax(sum, rate)
+                    self.tax(sum, rate, step)
                 });
                 taxes.fold(0, add)
             }
         }
     }
 
-    fn tax(&self, price: i64, rate_ppm: u32) -> i64 {
+    fn tax(&self, price: i64, rate_ppm: u32, step: i64) -> i64 {
         let rate = i128::from(rate_ppm);
         let whole = match self.included {
             true => i128::from(WHOLE_PPM).saturating_add(rate),
             false => i128::from(WHOLE_PPM),
         };
+        let whole = whole.saturating_mul(step.into());
         let exact = i128::from(price).saturating_mul(rate);
         let rounded = match self.round {
             Round::Down => exact.checked_div_euclid(whole),
@@ -65,6 +80,6 @@ impl Taxes {
                 .saturating_add(whole)
                 .checked_div_euclid(whole.saturating_mul(2)),
         };
-        rounded.unwrap_or(0) as i64
+        (rounded.unwrap_or(0) as i64).saturating_mul(step)
     }
 }

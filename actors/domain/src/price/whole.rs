@@ -7,12 +7,15 @@ use super::list::{List, Unpriced};
 use super::options::PurchaseOptions;
 use super::{AMOUNT_MAX, Given, Scratch, Step, Stock, Ticket};
 use crate::ids::ChannelId;
+use crate::promo_codes::{CodeBook, EnteredCodes};
 
 /// What the tickets of one hold or order cost.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Price {
     /// Of the list it was worked out by, from 1 on.
     pub version: u32,
+    /// Equal in the orders that share one purchase's discounts through exchanges and resales; 0 in all others.
+    pub origin: u32,
     /// When that was, and the rules that were open to the buyer: what stays of it is priced by the same.
     pub at_ms: u64,
     pub open: u64,
@@ -24,6 +27,8 @@ pub struct Price {
     pub tax: i64,
     /// With fees and taxes: what the buyer pays.
     pub total: i64,
+    /// Empty in holds and orders from before log level 3.
+    pub codes: EnteredCodes,
 }
 
 /// One ticket after all rules, without fees.
@@ -50,6 +55,8 @@ pub struct Basket<'a> {
     pub spots: &'a [Spot],
     /// The multiple of its list price that each ticket costs. Tickets beyond its end cost it once.
     pub fares: &'a [u16],
+    /// The event's add-on sections, whose tickets do not count as people.
+    pub add_ons: &'a [Spot],
     /// What is left of each rule. Rules beyond its end have no limit.
     pub stock: &'a [Stock],
 }
@@ -116,6 +123,17 @@ impl List {
         &self,
         basket: &Basket<'_>,
         scratch: &mut Scratch,
+        tell: impl FnMut(Step),
+    ) -> Result<Price, Unpriced> {
+        self.price_with_codes(&CodeBook::default(), basket, scratch, tell)
+    }
+
+    /// Works like `price`, with a sale's added codes and the uses of all its codes.
+    pub(crate) fn price_with_codes(
+        &self,
+        book: &CodeBook,
+        basket: &Basket<'_>,
+        scratch: &mut Scratch,
         mut tell: impl FnMut(Step),
     ) -> Result<Price, Unpriced> {
         let Basket {
@@ -124,6 +142,7 @@ impl List {
             wishes,
             spots,
             fares,
+            add_ons,
             stock,
         } = *basket;
         let kinds = self.kinds(wishes, spots.len())?;
@@ -141,10 +160,11 @@ impl List {
                 rules: 0,
             });
         }
-        self.check_buyer(&kinds, wishes, channel, now_ms)?;
+        let mut codes = book.enter(self, &wishes.codes, &kinds)?;
+        self.check_buyer(&kinds, wishes, channel, now_ms, &codes)?;
         let mut price = Price {
             at_ms: now_ms,
-            open: self.open_to(wishes, channel),
+            open: self.open_to(wishes, channel, &codes),
             ..Price::default()
         };
         let given = Given {
@@ -153,7 +173,14 @@ impl List {
             stock,
             are_rest: false,
         };
-        self.reduce(&mut price, tickets, &given, scratch, &mut tell);
+        self.reduce(
+            &mut price,
+            tickets,
+            (&given, add_ons),
+            scratch,
+            &mut |step| tell(codes.explain(step, self)),
+        );
+        price.codes = codes;
         self.add_up(&mut price, channel);
         Ok(price)
     }
@@ -167,6 +194,18 @@ impl List {
         stays: &[Option<u16>],
         channel: ChannelId,
         stock: &[Stock],
+    ) -> Price {
+        self.price_remaining(price, stays, channel, stock, &[])
+    }
+
+    /// Works like `price_rest` for an event with add-ons.
+    pub fn price_remaining(
+        &self,
+        price: &Price,
+        stays: &[Option<u16>],
+        channel: ChannelId,
+        stock: &[Stock],
+        add_ons: &[Spot],
     ) -> Price {
         let mut rules = vec![0_u64; price.tickets.len()];
         for off in &price.off {
@@ -189,6 +228,7 @@ impl List {
         let mut rest = Price {
             version: price.version,
             at_ms: price.at_ms,
+            codes: price.codes.clone(),
             open: price.open,
             ..Price::default()
         };
@@ -199,7 +239,7 @@ impl List {
             are_rest: true,
         };
         let scratch = &mut Scratch::default();
-        self.reduce(&mut rest, tickets, &given, scratch, &mut |_| {});
+        self.reduce(&mut rest, tickets, (&given, add_ons), scratch, &mut |_| {});
         self.add_up(&mut rest, channel);
         rest
     }
@@ -210,7 +250,7 @@ impl List {
         &self,
         price: &mut Price,
         mut tickets: Vec<Ticket>,
-        given: &Given<'_>,
+        (given, add_ons): (&Given<'_>, &[Spot]),
         scratch: &mut Scratch,
         tell: &mut impl FnMut(Step),
     ) {
@@ -228,28 +268,30 @@ impl List {
         }
         let place = |at: u16| places.get(usize::from(at)).copied().unwrap_or(at);
         let off = &mut price.off;
-        self.terms.price(given, &mut tickets, scratch, |step| {
-            tell(match step {
-                Step::Off {
-                    rule,
-                    ticket,
-                    amount,
-                } => {
-                    let ticket = place(ticket);
-                    off.push(Off {
-                        rule,
-                        ticket,
-                        amount,
-                    });
+        let context = self.context(add_ons);
+        self.terms
+            .price_in((given, &context), &mut tickets, scratch, |step| {
+                tell(match step {
                     Step::Off {
                         rule,
                         ticket,
                         amount,
+                    } => {
+                        let ticket = place(ticket);
+                        off.push(Off {
+                            rule,
+                            ticket,
+                            amount,
+                        });
+                        Step::Off {
+                            rule,
+                            ticket,
+                            amount,
+                        }
                     }
-                }
-                Step::Skipped { .. } => step,
+                    Step::Skipped { .. } => step,
+                });
             });
-        });
         off.sort_by_key(|off| (off.rule, off.ticket));
         price.tickets = vec![Paid { kind: 0, price: 0 }; tickets.len()];
         for (at, ticket) in (0_u16..).zip(&tickets) {

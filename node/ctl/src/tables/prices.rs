@@ -16,6 +16,8 @@ pub fn prices(report: &Report) -> String {
         categories,
         fees,
         rules,
+        fee_descriptions,
+        rule_descriptions,
         without_price,
         not_in_plan,
         unknown_sections,
@@ -32,11 +34,18 @@ pub fn prices(report: &Report) -> String {
     for column in table.column_iter_mut().skip(1) {
         column.set_cell_alignment(CellAlignment::Right);
     }
-    let listed = |what: &str, names: &[String]| match names.is_empty() {
-        true => format!("no {what}"),
-        false => format!("{what}: {}", names.join(", ")),
+    let listed = |what: &str, names: &[String], descriptions: &[String]| {
+        if names.is_empty() {
+            return format!("no {what}");
+        }
+        let mut text = format!("{what}: {}", names.join(", "));
+        for (name, description) in names.iter().zip(descriptions) {
+            text += &format!("\n  {name}: {description}");
+        }
+        text
     };
-    let (fees, rules) = (listed("fees", fees), listed("rules", rules));
+    let fees = listed("fees", fees, fee_descriptions);
+    let rules = listed("rules", rules, rule_descriptions);
     let taxes = types.iter().zip(taxes);
     let taxes: Vec<String> = taxes.map(|(kind, tax)| format!("{kind} {tax} %")).collect();
     let taxes = taxes.join(", ");

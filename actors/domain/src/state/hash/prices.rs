@@ -5,13 +5,16 @@ use crate::orders::{PriceList, PricesState};
 use crate::price::{
     Fee, FeePer, Kind, Limits, List, Off, Paid, Per, Price, Round, Rule, Taxes, TicketType, Who,
 };
+use crate::stored::{Stored, is_default};
 
 pub(super) fn hash_prices(prices: &PricesState, words: &mut Words) {
     let PricesState {
         lists,
         of_holds,
         of_orders,
+        codes,
     } = prices;
+    hash_added(codes, words);
     hash_all(lists, words, |list, words| {
         let PriceList { list, source } = list.as_ref();
         hash_list(list, words);
@@ -30,15 +33,18 @@ pub(super) fn hash_prices(prices: &PricesState, words: &mut Words) {
 pub(super) fn hash_price(price: &Price, words: &mut Words) {
     let Price {
         version,
+        origin,
         at_ms,
         open,
         tickets,
         off,
         tax,
         total,
+        codes,
     } = price;
+    hash_added(codes, words);
     for word in [
-        u64::from(*version),
+        u64::from(*origin) << 32 | u64::from(*version),
         *at_ms,
         *open,
         *tax as u64,
@@ -114,15 +120,22 @@ fn hash_list(list: &List, words: &mut Words) {
         let Fee {
             name,
             amount,
+            share_ppm,
             per,
             tax_ppm,
             channels,
+            types,
+            on_free_tickets,
         } = fee;
         hash_text(name, words);
         words.add(*amount as u64);
         words.add(u64::from(*per == FeePer::Order));
         words.add(u64::from(*tax_ppm));
         hash_numbers(channels, words);
+        if fee.has_level_3_keys() {
+            words.add(u64::from(*share_ppm) << 1 | u64::from(*on_free_tickets));
+            hash_numbers(types, words);
+        }
     });
     hash_all(limits, words, |limits, words| {
         let Limits {
@@ -143,6 +156,10 @@ fn hash_list(list: &List, words: &mut Words) {
     words.add(terms.step() as u64);
     words.add(terms.floor() as u64);
     hash_all(terms.rules(), words, hash_rule);
+    // Lists of log level 2 keep their hash.
+    if terms.is_corrected() {
+        words.add(3);
+    }
 }
 
 fn hash_rule(rule: &Rule, words: &mut Words) {
@@ -195,7 +212,9 @@ fn hash_who(who: &Who, words: &mut Words) {
         channels,
         members,
         codes,
+        uses_per_code,
     } = who;
+    hash_added(uses_per_code, words);
     hash_numbers(channels, words);
     for texts in [members, codes] {
         hash_all(texts, words, |text, words| hash_text(text, words));
@@ -211,4 +230,11 @@ fn hash_numbers(numbers: &[u16], words: &mut Words) {
 fn hash_maybe(amount: Option<i64>, words: &mut Words) {
     words.add(u64::from(amount.is_some()));
     words.add(amount.unwrap_or(0) as u64);
+}
+
+/// Hashes a field of log level 3, unless it has the value that earlier levels imply.
+fn hash_added<T: Stored + Default + PartialEq>(value: &T, words: &mut Words) {
+    if !is_default(value) {
+        words.add_id(xxhash_rust::xxh3::xxh3_128(&value.to_bytes()));
+    }
 }

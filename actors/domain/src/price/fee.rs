@@ -1,0 +1,91 @@
+//! Fees: which tickets and orders pay them, and how much. Totals, breakdowns and the ledger all use `List::fee_lines`.
+
+use super::{List, Paid, WHOLE_PPM};
+use crate::ids::ChannelId;
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum FeePer {
+    #[default]
+    Ticket,
+    Order,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Fee {
+    pub name: String,
+    /// The fixed part.
+    pub amount: i64,
+    /// The share of the discounted price, in millionths.
+    pub share_ppm: u32,
+    pub per: FeePer,
+    pub tax_ppm: u32,
+    /// The channels that charge it; empty: all.
+    pub channels: Vec<u16>,
+    /// The ticket types that pay it, sorted; empty: all.
+    pub types: Vec<u16>,
+    /// Whether the list asks for it on free tickets too. See `List::charges_free_tickets`.
+    pub on_free_tickets: bool,
+}
+
+/// One charge of a fee.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct FeeLine<'a> {
+    pub fee: &'a Fee,
+    /// The index of the ticket; `None` for a fee per order.
+    pub ticket: Option<usize>,
+    pub amount: i64,
+}
+
+impl Fee {
+    pub(crate) fn has_level_3_keys(&self) -> bool {
+        self.share_ppm > 0 || !self.types.is_empty() || self.on_free_tickets
+    }
+
+    pub(super) fn is_sound(&self, types: usize) -> bool {
+        self.share_ppm <= WHOLE_PPM
+            && self.types.is_sorted_by(|a, b| a < b)
+            && self.types.iter().all(|kind| usize::from(*kind) < types)
+    }
+}
+
+impl List {
+    /// Returns whether a ticket that costs nothing pays this fee.
+    pub fn charges_free_tickets(&self, fee: &Fee) -> bool {
+        fee.on_free_tickets || !self.terms.is_corrected()
+    }
+
+    /// Returns what these tickets are charged in a channel, fee by fee.
+    pub fn fee_lines<'a>(
+        &'a self,
+        tickets: &'a [Paid],
+        channel: ChannelId,
+    ) -> impl Iterator<Item = FeeLine<'a>> {
+        self.fees_in(channel).flat_map(move |fee| {
+            let is_per_ticket = fee.per == FeePer::Ticket;
+            let charged = tickets.chunks(if is_per_ticket { 1 } else { usize::MAX });
+            charged.enumerate().filter_map(move |(at, tickets)| {
+                Some(FeeLine {
+                    fee,
+                    ticket: is_per_ticket.then_some(at),
+                    amount: self.fee_on(fee, tickets)?,
+                })
+            })
+        })
+    }
+
+    /// Returns one charge for these tickets together, or `None` if none of them pays the fee.
+    fn fee_on(&self, fee: &Fee, tickets: &[Paid]) -> Option<i64> {
+        let paying = tickets.iter().filter(|paid| {
+            (paid.price > 0 || self.charges_free_tickets(fee))
+                && (fee.types.is_empty() || fee.types.binary_search(&paid.kind).is_ok())
+        });
+        let base = paying.map(|paid| paid.price).reduce(i64::saturating_add)?;
+        if fee.share_ppm == 0 {
+            return Some(fee.amount);
+        }
+        let rest = self
+            .terms
+            .part(base, WHOLE_PPM.saturating_sub(fee.share_ppm));
+        Some(fee.amount.saturating_add(base.saturating_sub(rest)))
+    }
+}

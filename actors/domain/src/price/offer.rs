@@ -1,0 +1,215 @@
+//! What one rule of a corrected list would take off each ticket. Every offer is in whole steps and respects the floor.
+
+use core::cmp::Reverse;
+
+use super::discount::{Item, Pricing, bit};
+use super::share::share;
+use super::{Kind, Rule, Scratch, Skip, Terms};
+
+impl Item {
+    /// Returns a key that sorts by price, highest first. Tickets with equal keys are interchangeable.
+    pub(super) fn rank(&self) -> impl Ord + use<> {
+        let state = (self.is_bundled, self.is_shared);
+        (
+            Reverse(self.price),
+            self.kind,
+            self.matches,
+            self.counts,
+            state,
+        )
+    }
+}
+
+impl Rule {
+    /// Checks that the order has enough tickets for the rule, and returns the size of the group.
+    pub(super) fn check_size(&self, number: u8, items: &[Item]) -> Result<usize, Skip> {
+        let matching = items.iter().filter(|item| item.matches & bit(number) != 0);
+        let prices = matching.map(|item| item.price);
+        let Some(total) = prices.reduce(i64::saturating_add) else {
+            let has_type = items.iter().any(|item| self.is_for_type(item.kind));
+            return Err(if has_type {
+                Skip::Section
+            } else {
+                Skip::Incomplete
+            });
+        };
+        let members = || items.iter().filter(|item| item.counts & bit(number) != 0);
+        let count = members().count();
+        let is_complete = || match &self.kind {
+            Kind::Cheapest { group, .. } => count >= usize::from(*group),
+            Kind::Bundle { of, .. } => of.iter().all(|(kind, needed)| {
+                members().filter(|item| item.kind == *kind).count() >= usize::from(*needed)
+            }),
+            _ => true,
+        };
+        if count < usize::from(self.min_count) {
+            Err(Skip::MinCount)
+        } else if total < self.min_total {
+            Err(Skip::MinTotal)
+        } else if is_complete() {
+            Ok(count)
+        } else {
+            Err(Skip::Incomplete)
+        }
+    }
+}
+
+impl Terms {
+    /// Rounds down to whole steps, and up to zero.
+    pub(super) fn in_steps(&self, amount: i64) -> i64 {
+        let odd = amount.checked_rem(self.step).unwrap_or(0);
+        amount.saturating_sub(odd).max(0)
+    }
+
+    /// Returns as much of a discount as the ticket has room for.
+    pub(super) fn fit(&self, item: &Item, off: i64) -> i64 {
+        self.in_steps(off.min(item.price.saturating_sub(self.floor)))
+    }
+}
+
+impl Pricing<'_> {
+    /// Sets each ticket's `offer` and returns their sum, which is positive. Sorts the tickets.
+    pub(super) fn offer(
+        &mut self,
+        number: u8,
+        rule: &Rule,
+        items: &mut [Item],
+    ) -> Result<i64, Skip> {
+        let count = rule.check_size(number, items)?;
+        items.sort_unstable_by_key(|item| (item.rank(), item.at));
+        items.iter_mut().for_each(|item| item.offer = None);
+        let (terms, stock) = (self.terms, self.given.stock_of(number));
+        let budget = stock.budget.unwrap_or(i64::MAX);
+        let is_matching = |item: &Item| item.matches & bit(number) != 0;
+        let matching = items.iter_mut().filter(|item| is_matching(item));
+        let down_to = |item: &Item, price: i64| terms.fit(item, item.price.saturating_sub(price));
+        match rule.kind {
+            Kind::Percent { off_ppm } => percent(terms, matching, off_ppm),
+            Kind::Set { price } => {
+                matching.for_each(|item| item.offer = Some(down_to(item, price)))
+            }
+            Kind::First { until_sold, price } => {
+                let are_rest = self.given.are_rest;
+                let left = if are_rest {
+                    u32::MAX
+                } else {
+                    until_sold.saturating_sub(stock.sold)
+                };
+                if left == 0 {
+                    return Err(Skip::Budget);
+                }
+                let entitled = matching.filter(|item| !are_rest || item.had & bit(number) != 0);
+                for item in entitled.take(left as usize) {
+                    item.offer = Some(down_to(item, price));
+                }
+            }
+            Kind::Cheapest {
+                group,
+                take,
+                off_ppm,
+            } => {
+                let members = matching.filter(|item| item.counts & bit(number) != 0);
+                cheapest(terms, members.collect(), (group, take, off_ppm), budget)?;
+            }
+            Kind::Amount { off } => {
+                let groups = count.checked_div(rule.min_count.into());
+                let times = groups.filter(|_| self.repeatable & bit(number) != 0);
+                let room = matching.map(|item| terms.fit(item, i64::MAX));
+                let amount = off
+                    .saturating_mul(times.unwrap_or(1) as i64)
+                    .min(room.fold(0, i64::saturating_add));
+                if terms.in_steps(budget) == 0 && amount > 0 {
+                    return Err(Skip::Budget);
+                }
+                let amount = if rule.gives_rest {
+                    amount.min(budget)
+                } else {
+                    amount
+                };
+                let all = items.iter().enumerate();
+                let chosen = all.filter_map(|(at, item)| is_matching(item).then_some(at));
+                self.spread(amount, &chosen.collect::<Vec<_>>(), items);
+            }
+            Kind::Bundle { .. } => self.bundle(number, rule, items, budget)?,
+        }
+        let offers = items.iter().filter_map(|item| item.offer);
+        match offers.fold(0, i64::saturating_add) {
+            0 => Err(Skip::Floor),
+            sum if sum > budget => Err(Skip::Budget),
+            sum => Ok(sum),
+        }
+    }
+
+    /// Divides a discount among the chosen tickets by price. What the floor holds back goes to those that have room.
+    pub(super) fn spread(&mut self, mut amount: i64, chosen: &[usize], items: &mut [Item]) {
+        let terms = self.terms;
+        let Scratch {
+            weights,
+            rests,
+            shares,
+            ..
+        } = self.scratch;
+        let room =
+            |item: &Item| (terms.fit(item, i64::MAX)).saturating_sub(item.offer.unwrap_or(0));
+        for by_price in [true, false] {
+            let steps = amount.checked_div(terms.step).unwrap_or(0);
+            if steps <= 0 {
+                break;
+            }
+            let tickets = chosen.iter().filter_map(|at| items.get(*at));
+            weights.clear();
+            weights.extend(tickets.map(|item| if by_price { item.price } else { room(item) }));
+            share(steps, weights, rests, shares);
+            for (at, steps) in chosen.iter().zip(shares.iter()) {
+                if let Some(item) = items.get_mut(*at) {
+                    let more = steps.saturating_mul(terms.step).min(room(item));
+                    item.offer = Some(item.offer.unwrap_or(0).saturating_add(more));
+                    amount = amount.saturating_sub(more);
+                }
+            }
+        }
+    }
+}
+
+/// Shares of a common price are rounded as a running sum, so the total does not depend on how that price was divided.
+fn percent<'a>(terms: &Terms, items: impl Iterator<Item = &'a mut Item>, off_ppm: u32) {
+    let mut shared = 0_i64;
+    for item in items {
+        let off = if item.is_shared {
+            let before = terms.part(shared, off_ppm);
+            shared = shared.saturating_add(item.price);
+            terms.part(shared, off_ppm).saturating_sub(before)
+        } else {
+            terms.part(item.price, off_ppm)
+        };
+        item.offer = Some(terms.fit(item, off));
+    }
+}
+
+/// Forms groups from the highest price down, which is the best that separate orders could achieve.
+fn cheapest(
+    terms: &Terms,
+    mut members: Vec<&mut Item>,
+    (size, take, off_ppm): (u16, u16, u32),
+    budget: i64,
+) -> Result<(), Skip> {
+    let off = |item: &Item| terms.fit(item, terms.part(item.price, off_ppm));
+    let (mut left, mut is_short) = (budget, false);
+    for group in members.chunks_exact_mut(size.max(1).into()) {
+        group.sort_by_key(|item| item.price);
+        let offers = group.iter().take(take.into()).map(|item| off(item));
+        let sum = offers.fold(0, i64::saturating_add);
+        if sum > left {
+            is_short = true;
+            continue;
+        }
+        left = left.saturating_sub(sum);
+        for item in group.iter_mut().take(take.into()) {
+            item.offer = Some(off(item));
+        }
+    }
+    if is_short && left == budget {
+        return Err(Skip::Budget);
+    }
+    Ok(())
+}

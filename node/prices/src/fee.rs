@@ -1,0 +1,55 @@
+//! Reads the fees of a price list.
+
+use domain::price::{Fee, FeePer};
+
+use super::fields::{Reader, Value};
+use super::read::one_of;
+use super::rule::{self, Known, price_in_steps};
+
+pub fn read(
+    value: &Value<'_>,
+    known: &Known<'_>,
+    tax_ppm: u32,
+    reader: &mut Reader<'_>,
+) -> Option<Fee> {
+    let mut fields = reader.table(value)?;
+    let name = fields
+        .need("name", reader)
+        .and_then(|name| reader.text(name));
+    let (amount, share_ppm) = match fields.need("amount", reader) {
+        Some(value) if is_percentage(value, reader) => (None, reader.percent(value)),
+        Some(value) => (price_in_steps(value, known.currency, reader), None),
+        None => (None, None),
+    };
+    let per = [("ticket", FeePer::Ticket), ("order", FeePer::Order)];
+    let mut fee = Fee {
+        name: name.unwrap_or_default(),
+        amount: amount.unwrap_or(0),
+        share_ppm: share_ppm.unwrap_or(0),
+        per: one_of(fields.get("per"), per, reader).unwrap_or_default(),
+        tax_ppm: fields
+            .get("tax")
+            .and_then(|tax| reader.percent(tax))
+            .unwrap_or(tax_ppm),
+        channels: rule::channels(fields.get("channels"), reader),
+        types: rule::types(fields.get("types"), known, reader),
+        on_free_tickets: false,
+    };
+    if let Some(value) = fields.get("on_free_tickets") {
+        fee.on_free_tickets = reader.flag(value).unwrap_or(false);
+        if fee.on_free_tickets && share_ppm.is_some() {
+            let what =
+                "a percentage of a free ticket is zero: use a fixed amount, or remove this key";
+            reader.fault(value.span(), what);
+        }
+    }
+    fields.end(reader);
+    Some(fee)
+}
+
+/// Earlier releases ignored the sign, so a stored source may have one on an amount such as `"150%"`.
+fn is_percentage(value: &Value<'_>, reader: &Reader<'_>) -> bool {
+    value.get_ref().as_str().is_some_and(|text| {
+        text.contains(['%', '％', '٪']) && (!reader.is_stored() || super::percent(text).is_ok())
+    })
+}

@@ -1,0 +1,78 @@
+//! Finds rules that no order can meet, because their conditions contradict each other or those of the ticket types.
+
+use std::collections::BTreeSet;
+
+use domain::price::{Kind, Rule, TICKETS_MAX, TicketType, Who};
+
+/// Returns why a rule can never apply, and what to change.
+pub fn contradiction(rule: &Rule, who: &Who, types: &[TicketType]) -> Option<String> {
+    let channels: BTreeSet<_> = who.channels.iter().copied().collect();
+    let members: BTreeSet<_> = who
+        .members
+        .iter()
+        .map(|class| class.to_ascii_lowercase())
+        .collect();
+    let is_before = |until_ms: u64, from_ms: u64| (1..=from_ms).contains(&until_ms);
+    let obstacle = |kind: &TicketType| {
+        let classes = kind
+            .who
+            .members
+            .iter()
+            .map(|class| class.to_ascii_lowercase());
+        let keys =
+            if is_before(rule.until_ms, kind.from_ms) || is_before(kind.until_ms, rule.from_ms) {
+                "during its period. Change `from` or `until`"
+            } else if excludes(&channels, kind.who.channels.iter().copied()) {
+                "in its channels. Change `channels`"
+            } else if excludes(&members, classes) {
+                "to its members. Change `members`"
+            } else {
+                return None;
+            };
+        Some(format!("{:?} tickets are not sold {keys}", kind.id))
+    };
+    let most = |kind: &TicketType| match kind.most {
+        0 => TICKETS_MAX,
+        most => most.into(),
+    };
+    let mut needed = usize::from(rule.min_count);
+    match &rule.kind {
+        Kind::Cheapest { group, .. } => needed = needed.max((*group).into()),
+        Kind::Bundle { of, .. } => {
+            needed = needed.max(of.iter().map(|(_, count)| usize::from(*count)).sum());
+            for (at, count) in of {
+                let kind = types.get(usize::from(*at))?;
+                let (id, most) = (&kind.id, most(kind));
+                if !rule.is_for_type(*at) {
+                    return Some(format!(
+                        "`of` needs {id:?} tickets, which `types` leaves out. Remove `types`"
+                    ));
+                } else if usize::from(*count) > most {
+                    return Some(format!(
+                        "`of` needs {count} {id:?} tickets, but an order can have only {most}. Raise the type's `most`"
+                    ));
+                } else if let Some(why) = obstacle(kind) {
+                    return Some(why);
+                }
+            }
+        }
+        _ => {}
+    }
+    let mut matching = (0..)
+        .zip(types)
+        .filter(|(at, _)| rule.is_for_type(*at))
+        .map(|(_, kind)| kind);
+    let sold = matching.clone().filter(|kind| obstacle(kind).is_none());
+    match sold.map(most).sum::<usize>().min(TICKETS_MAX) {
+        0 => matching.find_map(obstacle),
+        room if room < needed => Some(format!(
+            "it needs {needed} tickets, but an order can have only {room} of its types. Ask for fewer, or raise the types' `most`"
+        )),
+        _ => None,
+    }
+}
+
+/// Returns whether two conditions have nothing in common. An empty one allows everything.
+fn excludes<T: Ord>(one: &BTreeSet<T>, mut other: impl ExactSizeIterator<Item = T>) -> bool {
+    !one.is_empty() && other.len() > 0 && !other.any(|value| one.contains(&value))
+}

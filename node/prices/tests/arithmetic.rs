@@ -1,0 +1,264 @@
+//! Fees, discounts and rounding. Totals come in pairs: under a list of log level 2, and under a corrected one.
+
+use prices::{Ask, Asked, PriceList};
+
+const HEAD: &str = r#"currency = "EUR"
+type = [{ id = "adult" }, { id = "child" }, { id = "baby", most = 2, channels = 0, until = 2027-01-01T00:00:00Z }]
+prices = { A = { adult = 100, child = 50, baby = 0 }, B = { adult = 60, child = 30 }, C = "6.75" }
+"#;
+const FAMILY: &str = "kind = 'bundle', of = { adult = 2, child = 2 }, price = 150";
+
+fn moment(text: &str) -> Option<i64> {
+    Some(text.parse::<jiff::Timestamp>().ok()?.as_millisecond())
+}
+
+fn read(more: &str) -> Result<PriceList, prices::Faults> {
+    PriceList::read(&format!("{HEAD}{more}"), moment)
+}
+
+pub fn rules(rules: &[impl std::fmt::Display]) -> String {
+    let rules = rules.iter().enumerate();
+    let rules: Vec<_> = rules
+        .map(|(at, rule)| format!("{{ id = 'r{at}', {rule} }}"))
+        .collect();
+    format!("rule = [{}]\n", rules.join(", "))
+}
+
+/// Prices a basket such as `2 A adult, 1 B child SECTION`.
+fn totals(more: &str, basket: &str) -> [i64; 2] {
+    let mut ask = Ask::default();
+    for line in basket.split(", ") {
+        let mut words = line.splitn(4, ' ');
+        let count = words.next().unwrap().parse().unwrap();
+        let asked = Asked {
+            category: words.next().unwrap(),
+            kind: words.next(),
+            section: words.next(),
+        };
+        ask.tickets.extend(std::iter::repeat_n(asked, count));
+    }
+    let mut list = read(more).unwrap();
+    [false, true].map(|is_corrected| {
+        list.list.terms.set_corrected(is_corrected);
+        list.quote(&ask).unwrap().total
+    })
+}
+
+#[test]
+fn free_tickets_and_orders_pay_no_fees() {
+    let fees = "fee = [{ name = 'a', amount = 2 }, { name = 'b', amount = 3, per = 'order' }]\n";
+    assert_eq!(totals(fees, "2 A baby"), [700, 0]);
+    assert_eq!(totals(fees, "1 A, 1 A baby"), [10_700, 10_500]);
+    assert_eq!(
+        totals(&(rules(&["kind = 'percent', off = 100"]) + fees), "20 A"),
+        [4_300, 0]
+    );
+}
+
+#[test]
+fn new_kinds_of_fee_are_charged_and_need_level_3() {
+    for (fee, basket, total) in [
+        ("amount = '5%'", "3 C", 2_025 + 3 * 34),
+        ("amount = '5 %', per = 'order'", "3 C", 2_025 + 101),
+        (
+            "amount = '10%', per = 'order', types = 'child'",
+            "1 A, 1 A child",
+            15_500,
+        ),
+        ("amount = 3, per = 'order', types = 'child'", "1 A", 10_000),
+        ("amount = 2, types = 'adult'", "1 A, 1 A child", 15_200),
+        ("amount = 2, on_free_tickets = true", "2 A baby", 400),
+    ] {
+        let fee = format!("fee = {{ name = 'a', {fee} }}");
+        assert_eq!(totals(&fee, basket)[1], total, "{fee}");
+        let mut list = read(&fee).unwrap().list;
+        list.terms.set_corrected(false);
+        assert_eq!(list.level(), 3);
+    }
+}
+
+#[test]
+fn added_tax_and_percentage_fees_are_rounded_to_the_step() {
+    assert_eq!(
+        totals("step = 0.05\ntax = { rate = 7.7, included = false }", "1 C"),
+        [727, 725]
+    );
+    assert_eq!(
+        totals("step = 0.05\nfee = { name = 'a', amount = '5%' }", "1 C")[1],
+        710
+    );
+}
+
+#[test]
+fn offers_repeat_as_far_as_tickets_and_budget_go() {
+    let three_for_two = "kind = 'cheapest', group = 3";
+    for (rule, basket, expected) in [
+        (FAMILY, "4 B, 4 B child", [33_000, 30_000]),
+        (FAMILY, "500 B, 500 B child", [4_497_000, 3_750_000]),
+        (FAMILY, "2 A, 2 A child, 2 C, 2 C child", [17_700, 17_700]),
+        (
+            &format!("{FAMILY}, budget = 70"),
+            "6 B, 6 B child",
+            [51_000, 48_000],
+        ),
+        (three_for_two, "3 A, 1 A baby", [30_000, 20_000]),
+        (three_for_two, "3 A, 3 B", [36_000, 32_000]),
+        (
+            &format!("{three_for_two}, budget = 150"),
+            "6 A",
+            [60_000, 50_000],
+        ),
+        (
+            "kind = 'amount', off = 20, min_count = 5",
+            "11 A",
+            [108_000, 106_000],
+        ),
+        (
+            "kind = 'amount', off = 20, min_count = 5, uses = 9",
+            "11 A",
+            [108_000, 108_000],
+        ),
+        ("kind = 'amount', off = 20", "11 A", [108_000, 108_000]),
+    ] {
+        assert_eq!(
+            totals(&rules(&[rule]), basket),
+            expected,
+            "{rule}: {basket}"
+        );
+    }
+}
+
+#[test]
+fn floor_costs_no_discount_that_has_room_elsewhere() {
+    let total = |list: &[&str]| totals(&(rules(list) + "floor = 50"), "1 A, 1 A child");
+    assert_eq!(total(&["kind = 'amount', off = 30"]), [13_000, 12_000]);
+    assert_eq!(
+        total(&["kind = 'bundle', of = { adult = 1, child = 1 }, price = 120"]),
+        [13_000, 12_000]
+    );
+    assert_eq!(
+        total(&["kind = 'set', price = 0, budget = 50"]),
+        [15_000, 10_000]
+    );
+    let rivals = [
+        "kind = 'set', price = 0, types = 'child', best_of = 'x'",
+        "kind = 'percent', off = 10, best_of = 'x'",
+    ];
+    assert_eq!(total(&rivals), [15_000, 14_000]);
+}
+
+#[test]
+fn tier_goes_to_the_ticket_that_costs_most_by_then() {
+    let list = rules(&[
+        "kind = 'set', price = 40, types = 'adult'",
+        "kind = 'first', until_sold = 1, price = 30",
+    ]);
+    assert_eq!(totals(&list, "1 A, 1 A child"), [8_000, 7_000]);
+}
+
+#[test]
+fn ticket_is_in_one_bundle_and_the_best_mix_wins() {
+    let pair = "kind = 'bundle', of = { adult = 2 }, price = 95";
+    assert_eq!(
+        totals(&rules(&[FAMILY, pair]), "2 B, 2 B child"),
+        [14_500, 15_000]
+    );
+    assert_eq!(
+        totals(&rules(&[pair, FAMILY]), "400 B, 200 B child")[1],
+        100 * 24_500
+    );
+}
+
+#[test]
+fn order_wide_discount_is_given_once_when_an_order_is_split() {
+    let family = format!("{FAMILY}, best_of = 'x'");
+    let list = rules(&[
+        &*family,
+        "kind = 'percent', off = 10, min_count = 10, best_of = 'x'",
+        "kind = 'amount', off = 5",
+    ]);
+    assert_eq!(
+        totals(&list, "12 B, 2 B child"),
+        [69_700, 15_000 + 54_000 - 500]
+    );
+}
+
+#[test]
+fn weekday_price_follows_the_slot_of_each_ticket() {
+    let list = rules(&["kind = 'percent', off = 50, slot = { weekdays = 2, until = '12:00' }"])
+        + "zone = 'Asia/Tokyo'";
+    let basket = "1 A adult Entry 2027-03-02 10:00, 1 B adult Entry 2027-03-02 12:00, 1 B adult Entry 2027-03-03 10:00, 1 B";
+    assert_eq!(totals(&list, basket), [28_000, 23_000]);
+}
+
+#[test]
+fn misleading_lists_are_refused_unless_already_stored() {
+    let percent = |more| rules(&[format!("kind = 'percent', off = 5, {more}")]);
+    for (text, cause) in [
+        (percent("codes = []"), "empty"),
+        (percent("members = []"), "empty"),
+        (percent("types = []"), "empty"),
+        (percent("channels = []"), "empty"),
+        (percent("codes = 'A1, B2'"), "several entries"),
+        (
+            percent("from = 2027-02-01T00:00:00Z, until = 2027-01-01T00:00:00Z"),
+            "never",
+        ),
+        (
+            percent("types = 'baby', from = 2027-01-01T00:00:00Z"),
+            "during its period",
+        ),
+        (percent("types = 'baby', channels = 1"), "in its channels"),
+        (percent("types = 'baby', min_count = 3"), "only 2"),
+        (percent("budget = 5, give_rest = true"), "works only with"),
+        (rules(&[format!("{FAMILY}, types = 'adult'")]), "leaves out"),
+        (
+            rules(&["kind = 'bundle', of = { baby = 3 }, price = 1"]),
+            "only 2",
+        ),
+        (
+            rules(&["kind = 'cheapest', group = 2, take = 3"]),
+            "cannot exceed",
+        ),
+        (
+            rules(&["kind = 'amount', off = 0.99"]) + "step = 0.05",
+            "multiple",
+        ),
+        (
+            "fee = { name = 'a', amount = 0.99 }\nstep = 0.05".into(),
+            "multiple",
+        ),
+        (
+            "fee = { name = 'a', amount = 1, channels = [] }".into(),
+            "empty",
+        ),
+        ("fee = { name = 'a', amount = '150%' }".into(), "percentage"),
+    ] {
+        let error = read(&text).expect_err(&text).to_string();
+        assert!(
+            error.starts_with("line 4,") && error.contains(cause),
+            "{text}: {error}"
+        );
+        PriceList::read_stored(&format!("{HEAD}{text}"), moment).expect(&text);
+    }
+}
+
+#[test]
+fn descriptions_say_what_was_understood() {
+    let text = rules(&[
+        FAMILY,
+        "kind = 'amount', off = 5, codes = ['A', 'B'], budget = 0",
+    ]);
+    let list = read(&(text + "fee = { name = 'a', amount = '2,5 %', types = 'adult' }")).unwrap();
+    assert_eq!(
+        list.describe_fees(),
+        ["2.5% of the discounted price per ticket; only for adult; not on free tickets"]
+    );
+    assert_eq!(
+        list.describe_rules(),
+        [
+            "150.00 EUR for every 2 adult + 2 child; no promo code needed",
+            "5.00 EUR off, once per order; needs one of 2 promo codes; never applies, because its budget is zero",
+        ]
+    );
+}

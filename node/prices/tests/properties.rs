@@ -1,0 +1,146 @@
+//! Seeded properties of bundle and group rules: a free ticket never raises the total, and neither does buying together.
+
+use domain::ids::ChannelId;
+use domain::price::{Basket, List, PurchaseOptions, Scratch, Spot, TicketChoice, Word};
+use prices::PriceList;
+use rand::rngs::StdRng;
+use rand::{RngExt as _, SeedableRng as _};
+
+use crate::arithmetic::rules;
+
+const TYPES: [&str; 2] = ["adult", "child"];
+/// The category of free tickets.
+const FREE: u16 = 3;
+
+/// A category and a type.
+type Ticket = (u16, &'static str);
+
+fn pick<T: Copy>(rng: &mut StdRng, values: &[T]) -> T {
+    values[rng.random_range(0..values.len())]
+}
+
+fn bundle(rng: &mut StdRng) -> String {
+    let (adults, children): (u32, u32) = (rng.random_range(1..4), rng.random_range(0..3));
+    let price = (adults + children) * rng.random_range(10..50);
+    let children = if children > 0 {
+        format!(", child = {children}")
+    } else {
+        String::new()
+    };
+    format!("kind = 'bundle', of = {{ adult = {adults}{children} }}, price = {price}")
+}
+
+fn group_rule(rng: &mut StdRng) -> String {
+    let (size, number): (u32, u32) = (rng.random_range(2..6), rng.random_range(5..60));
+    let types = pick(rng, &["", "", ", types = 'adult'", ", types = 'child'"]);
+    let rule = match rng.random_range(0..7) {
+        0 => format!("kind = 'percent', off = {number}, min_count = {size}{types}"),
+        1 => format!("kind = 'set', price = {number}, min_count = {size}{types}"),
+        2 => format!("kind = 'amount', off = {number}, min_count = {size}{types}"),
+        3 => format!("kind = 'cheapest', group = {size}{types}"),
+        4 => format!("kind = 'cheapest', group = {size}, take = 2, off = {number}{types}"),
+        _ => bundle(rng),
+    };
+    rule + pick(rng, &["", "", "", ", sections = 'Stalls'"])
+}
+
+fn total(list: &List, tickets: &[Ticket]) -> i64 {
+    let choice = |(_, kind): &Ticket| TicketChoice {
+        kind: Word::new(kind).unwrap(),
+        count: 1,
+    };
+    let spot = |&(category, _): &Ticket| Spot {
+        category,
+        section: Some(u16::from(category == 1)),
+    };
+    let basket = Basket {
+        now_ms: 1,
+        channel: ChannelId(0),
+        wishes: &PurchaseOptions {
+            tickets: tickets.iter().map(choice).collect(),
+            ..PurchaseOptions::default()
+        },
+        spots: &tickets.iter().map(spot).collect::<Vec<_>>(),
+        fares: &[],
+        add_ons: &[],
+        stock: &[],
+    };
+    let price = list
+        .price(&basket, &mut Scratch::default(), |_| {})
+        .unwrap();
+    for ((paid, listed), (category, _)) in price.tickets.iter().zip(price.listed()).zip(tickets) {
+        assert_eq!(Some(listed), list.listed(*category, paid.kind));
+        assert_eq!(paid.price % list.terms.step(), 0);
+        assert!(paid.price >= listed.min(list.terms.floor()));
+    }
+    price.total
+}
+
+/// Checks both properties on pairs of baskets of up to `size` tickets each.
+fn check(size: usize, floors: &[u32], draw_rules: impl Fn(&mut StdRng) -> Vec<String>) {
+    let seeds = std::env::var("PRICE_SEEDS").map_or(500, |seeds| seeds.parse().unwrap());
+    for seed in 0..seeds {
+        let rng = &mut StdRng::seed_from_u64(seed);
+        let (step, floor) = (pick(rng, &["0.01", "0.05", "1"]), pick(rng, floors));
+        let mut text = format!("currency = 'EUR'\nstep = {step}\nfloor = {floor}\n");
+        text += &rules(&draw_rules(rng));
+        text += "type = [{ id = 'adult' }, { id = 'child' }]\n[prices]\n";
+        for category in 0..FREE {
+            let (adult, child): (u32, u32) = (rng.random_range(20..100), rng.random_range(1..50));
+            text += &format!("{category} = {{ adult = {adult}, child = {child} }}\n");
+        }
+        text += "free = 0";
+        let list = PriceList::read(&text, |_| None).unwrap().list;
+        let [one, other] = [(); 2].map(|()| {
+            let tickets = 0..rng.random_range(1..=size);
+            tickets
+                .map(|_| (rng.random_range(0..=FREE), pick(rng, &TYPES)))
+                .collect::<Vec<_>>()
+        });
+        for other in [other, vec![(FREE, "adult")], vec![(FREE, "child")]] {
+            let apart = total(&list, &one) + total(&list, &other);
+            let together = total(&list, &[&one[..], &other].concat());
+            assert!(
+                together <= apart + list.terms.step(),
+                "seed {seed}: {one:?} and {other:?} cost {together} together and {apart} apart\n{text}"
+            );
+            assert_eq!(
+                together,
+                total(&list, &[&other[..], &one].concat()),
+                "seed {seed}"
+            );
+        }
+    }
+}
+
+#[test]
+fn one_rule_is_fair_to_orders_of_any_size() {
+    check(100, &[0, 10], |rng| vec![group_rule(rng)]);
+}
+
+#[test]
+fn any_mix_of_rules_is_fair_to_twelve_tickets() {
+    check(6, &[0, 0, 10, 30], |rng| {
+        let rivals = rng.random_range(0..3)..rng.random_range(0..5);
+        let best_of = |at: u32| {
+            if rivals.contains(&at) {
+                ", best_of = 'x'"
+            } else {
+                ""
+            }
+        };
+        (0..rng.random_range(1..5))
+            .map(|at| group_rule(rng) + best_of(at))
+            .collect()
+    });
+}
+
+#[test]
+fn bundles_with_a_group_percentage_are_fair_to_large_orders() {
+    check(50, &[0], |rng| {
+        let mut rules: Vec<_> = (0..rng.random_range(1..4)).map(|_| bundle(rng)).collect();
+        let at = pick(rng, &[0, rules.len()]);
+        rules.insert(at, "kind = 'percent', off = 15, min_count = 10".into());
+        rules
+    });
+}
