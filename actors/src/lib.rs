@@ -45,6 +45,7 @@ pub mod sale;
 pub mod sales;
 pub mod season_coordinator;
 pub mod size;
+pub mod spelling;
 pub mod trace;
 
 #[doc(hidden)]

@@ -141,6 +141,7 @@ fn usage_line(text: &str) -> String {
 
 /// Messages of libraries may go over lines.
 fn one_line(text: &str) -> String {
+    let text = units::text::safe_line(text);
     let words: Vec<&str> = text.split_whitespace().collect();
     words.join(" ")
 }

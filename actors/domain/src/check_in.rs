@@ -224,7 +224,7 @@ impl CheckInPolicy {
             Obstacle::Early { from_ms }
         } else if way.pause_ms > 0 && scan.at_ms < again_ms {
             Obstacle::Pause { until_ms: again_ms }
-        } else if !way.has_ticket_codes(&scan.gate) {
+        } else if !way.is_at_gate(&scan.gate) {
             Obstacle::Door { way: number }
         } else {
             return None;
@@ -269,7 +269,8 @@ impl EntryRule {
             && (self.sections.is_empty() || section.is_none_or(|one| self.sections.contains(&one)))
     }
 
-    fn has_ticket_codes(&self, gate: &str) -> bool {
+    /// Returns whether the rule applies at a gate.
+    pub fn is_at_gate(&self, gate: &str) -> bool {
         let is_of = |door: &String| {
             gate.split_at_checked(door.len())
                 .is_some_and(|(front, rest)| {

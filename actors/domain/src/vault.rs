@@ -165,7 +165,9 @@ impl Vault {
 
     /// Returns the tags of all envelopes, sorted.
     pub fn tags(&self) -> impl Iterator<Item = Tag> {
-        self.tagged.iter().map(|(tag, _)| *tag)
+        self.tagged
+            .range(..(Tags::UNFOLDED, 0))
+            .map(|(tag, _)| *tag)
     }
 
     /// Returns the master key that all present envelopes are sealed under.
@@ -217,7 +219,7 @@ impl Vault {
     pub(crate) fn push(&mut self, kept: Option<Kept>) -> u32 {
         let number = self.taken();
         if let Some(kept) = &kept {
-            let tags = kept.envelope.tags.all();
+            let tags = kept.envelope.tags.indexed();
             self.tagged.extend(tags.map(|tag| (tag, number)));
             self.by_purpose.insert((kept.origin.purpose(), number));
             for address in &kept.counted {
@@ -236,7 +238,7 @@ impl Vault {
             let Some(kept) = self.kept.get_mut(*number as usize).and_then(Option::take) else {
                 continue;
             };
-            for tag in kept.envelope.tags.all() {
+            for tag in kept.envelope.tags.indexed() {
                 self.tagged.remove(&(tag, *number));
             }
             self.by_purpose.remove(&(kept.origin.purpose(), *number));

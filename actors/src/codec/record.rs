@@ -3,6 +3,9 @@
 //! The layout is written down at `onsale.log.v1.Commands`. A record is made once, at the edge;
 //! queue, log and network copy its bytes.
 
+mod spelling;
+
+pub use self::spelling::{SPELLING_LEVEL, Spelling, respelled};
 #[doc(hidden)]
 pub use crate::compat::in_codec_record::*;
 
@@ -26,7 +29,10 @@ const HAS_PRINCIPAL: u8 = 128;
 /// Set beside the level in a header: the hold named no time, and the node has put one in.
 const HAS_GIVEN_TTL: u8 = 64;
 
-const MARKS: u8 = HAS_PRINCIPAL | HAS_GIVEN_TTL;
+/// Set beside the level in a header: a [`Spelling`] follows the body.
+const HAS_SPELLING: u8 = 32;
+
+const MARKS: u8 = HAS_PRINCIPAL | HAS_GIVEN_TTL | HAS_SPELLING;
 
 /// The log level from which on a record may have marks.
 const MARKS_LEVEL: u8 = 2;
@@ -127,6 +133,10 @@ pub fn split(record: &[u8]) -> Option<(Header, &[u8])> {
     if says_from & MARKS != 0 {
         if says_from & HAS_PRINCIPAL != 0 {
             fields.0 = split_principal(fields.0)?.0;
+        }
+        if says_from & HAS_SPELLING != 0 {
+            fields.0 = Spelling::split(fields.0)?.0;
+            says_from = (says_from & !MARKS).max(SPELLING_LEVEL);
         }
         says_from = (says_from & !MARKS).max(MARKS_LEVEL);
     }
@@ -284,7 +294,9 @@ pub fn upcoming(record: &[u8]) -> Option<Upcoming> {
 pub fn decode<'a>(record: &'a [u8], scratch: &'a mut Scratch) -> Result<Request<'a>, Malformed> {
     let (header, body) = split(record).ok_or(Malformed)?;
     let mut given = None;
-    if record[3] & HAS_GIVEN_TTL != 0 {
+    if record[3] & HAS_SPELLING != 0 {
+        given = Some(Spelling::of(record).ok_or(Malformed)?.hash);
+    } else if record[3] & HAS_GIVEN_TTL != 0 {
         given = Some(hash_as_asked(header.kind, body).ok_or(Malformed)?);
     }
     read_hashed(header, body, given, scratch)
@@ -300,12 +312,12 @@ pub fn read<'a>(
     read_hashed(header, body, None, scratch)
 }
 
-/// Reads like `read`, with `hash` in place of the body's.
+/// Reads like `read`, with the `given` hash in place of the body's.
 #[inline(always)]
 fn read_hashed<'a>(
     header: Header,
     body: &'a [u8],
-    hash: Option<u64>,
+    given: Option<u64>,
     scratch: &'a mut Scratch,
 ) -> Result<Request<'a>, Malformed> {
     let Header {
@@ -315,9 +327,10 @@ fn read_hashed<'a>(
         channel,
         key,
     } = header;
-    let mut hash = hash.unwrap_or_else(|| xxh3_64_with_seed(body, hash_seed(kind)));
+    let mut hash = given.unwrap_or_else(|| xxh3_64_with_seed(body, hash_seed(kind)));
     let command = decode_body(kind, says_from, body, scratch)?;
     if let domain::command::Command::Service(service) = &command
+        && given.is_none()
         && let Some(repeated) = service.as_asked()
     {
         hash = xxh3_64_with_seed(&repeated, hash_seed(kind));

@@ -153,6 +153,7 @@ pub(crate) async fn spawn(
         turnstile: Default::default(),
         keys_until_ms: 0,
         scratch: Default::default(),
+        speller: Default::default(),
         changes: Vec::new(),
         changes_room: 0,
     };

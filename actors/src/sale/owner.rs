@@ -31,6 +31,7 @@ use crate::calls::Calls;
 use crate::clock::Clock;
 use crate::codec::answer::FailureReason;
 use crate::codec::command::Scratch;
+use crate::codec::record::SPELLING_LEVEL;
 use crate::config::Config;
 use crate::faults::Faults;
 use crate::feed::FeedSender;
@@ -39,6 +40,7 @@ use crate::payment_worker;
 use crate::rush::Rush;
 use crate::sales::level::GroupLevel;
 use crate::size::Size;
+use crate::spelling::Speller;
 use crate::trace::Stage;
 
 /// What every sale of a node is given.
@@ -95,6 +97,7 @@ pub(crate) struct Owner {
     /// Keys made up to this time are taken: see `ahead`.
     pub(super) keys_until_ms: u64,
     pub(super) scratch: Scratch,
+    pub(super) speller: Speller,
     /// Changes of this round that are not told yet.
     pub(super) changes: Vec<Change>,
     /// Room for so many is kept in it.
@@ -173,7 +176,7 @@ impl Owner {
         self.shared.leader_tasks.call_for(led);
     }
 
-    fn take_in(&mut self, calls: Calls) {
+    fn take_in(&mut self, mut calls: Calls) {
         if self.term.is_none() {
             self.leave_queue(calls.call_ids.len());
             fail_calls(calls, FailureReason::NoLeader, 0);
@@ -182,12 +185,25 @@ impl Owner {
             fail_calls(calls, FailureReason::SaleFrozen, 0);
         } else {
             calls.reach(Stage::Taken);
+            if let State::Live { sale, .. } = &self.state
+                && self.may_respell()
+                && let Some(records) = self
+                    .speller
+                    .records(sale, &calls.records, &mut self.scratch)
+            {
+                calls.records = records.into();
+            }
             self.waiting.push_back(Waiting {
                 calls,
                 since: self.has_room().then(Instant::now),
                 is_for_the_log: false,
             });
         }
+    }
+
+    /// Uses the group's level, because the sale adopts a new one only with its next command.
+    pub(super) fn may_respell(&self) -> bool {
+        self.level.get() >= u32::from(SPELLING_LEVEL)
     }
 
     /// Commands left the queue whose length `SaleHandle::submit` bounds.
@@ -417,6 +433,7 @@ impl Owner {
         let more = i64::from(state.is_resting()) - i64::from(self.state.is_resting());
         self.around.metrics.observe_resting(more);
         self.state = state;
+        self.speller = Speller::default();
         match (was_frozen, self.state.is_frozen()) {
             (false, true) => self.around.metrics.observe_frozen(),
             (true, false) => self.around.metrics.observe_released(),

@@ -7,6 +7,7 @@ use std::sync::atomic::Ordering;
 use bytes::Bytes;
 use domain::ids::{HoldId, OrderId, PartnerId, Revision, VisitorId};
 use domain::order::Order;
+use domain::price::PurchaseOptions;
 use domain::sale::HoldNow;
 use domain::{Earnings, Sale};
 
@@ -34,6 +35,24 @@ impl SaleHandle {
         let look = move |owner: &mut Owner| {
             let now_ms = owner.now_ms();
             owner.live().map(|sale| read(sale, now_ms))
+        };
+        self.look(look).await?
+    }
+
+    /// Reads like `read_now`, with the names and codes in `options` respelled as they would be for a hold.
+    pub async fn read_with_options<T: Send + 'static>(
+        &self,
+        mut options: PurchaseOptions,
+        read: impl FnOnce(&Sale, u64, PurchaseOptions) -> T + Send + 'static,
+    ) -> Result<T, ReadFailure> {
+        let look = move |owner: &mut Owner| {
+            if let State::Live { sale, .. } = &owner.state
+                && owner.may_respell()
+            {
+                options = owner.speller.options(sale, &options).unwrap_or(options);
+            }
+            let now_ms = owner.now_ms();
+            owner.live().map(|sale| read(sale, now_ms, options))
         };
         self.look(look).await?
     }

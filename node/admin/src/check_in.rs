@@ -1,6 +1,6 @@
 //! Gates: redeeming a ticket, the kit for scanners, their uploads, and the conflicts among those.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeSet, VecDeque};
 use std::sync::{Arc, Mutex, PoisonError};
 
 use actors::SaleHandle;
@@ -9,7 +9,7 @@ use domain::check_in::{Reason as Why, Scan};
 use domain::command::Service;
 use domain::ids::IdempotencyKey;
 use domain::rejection::Rejection;
-use domain::vault::{Envelope, Reading, Tag};
+use domain::vault::{Envelope, Purpose, Reading, Tag, Tags};
 use domain::{Sale, Ticket, TicketNumber};
 use futures::{StreamExt as _, TryStreamExt as _};
 use onsale_api::operation::{Answer, Refusal};
@@ -85,12 +85,9 @@ impl Admin {
         if matches!(claim, Claim::Medium(_) | Claim::Name(_)) || ask.document.is_some() {
             replica = self.proved(event_id).await?;
         }
-        let name = match &claim {
-            Claim::Name(name) => {
-                let master = self.master_of(&replica).await?;
-                master.map_or(0, |master| master.tag(event_id, Field::Name, name))
-            }
-            _ => 0,
+        let names = match &claim {
+            Claim::Name(name) => self.holder_tags(&replica, name).await?,
+            _ => Vec::new(),
         };
         // JavaScript's numbers hold 53 bits.
         let scan_id = ask.scan_id.unwrap_or(key.0 as u64 & ((1 << 53) - 1));
@@ -102,19 +99,23 @@ impl Admin {
         };
         for attempt in 0..3 {
             let (claim, passed, venue) = (claim.clone(), passage.clone(), Arc::clone(&venue));
+            let names = names.clone();
             let look = move |sale: &Sale, at_ms| {
+                let scan = Scan::from(&passed);
                 let verdict = judge(
                     sale,
-                    (&claim, name),
+                    (&claim, &names),
                     &venue.map,
                     &Passage { at_ms, ..passed },
                 );
-                (Named::of(sale, &verdict), verdict)
+                let id = verdict.ticket.parse::<TicketId>().ok();
+                let scan = id.map(|id| (id, at_door(sale, id, scan)));
+                (Named::of(sale, &verdict), verdict, scan)
             };
-            let (named, verdict) = self.look(&replica, look).await?;
+            let (named, verdict, scan) = self.look(&replica, look).await?;
             let verdict = self.check_holder(event_id, &ask, named, verdict).await?;
-            match verdict.ticket.parse().ok().filter(|_| verdict.passes) {
-                Some(id) if self.record_scan(event_id, id, Scan::from(&passage)).await? => {
+            match scan.filter(|_| verdict.passes) {
+                Some((id, scan)) if self.record_scan(event_id, id, scan.clone()).await? => {
                     return Ok(verdict);
                 }
                 // A wrong document must count once.
@@ -127,6 +128,44 @@ impl Admin {
             "the ticket has reached its scan limit, or is being changed. Scan it once more, \
              then send the attendee to the box office",
         ))
+    }
+
+    /// Returns the name tags of the holders that a typed name means. Holders with that very spelling hide all others.
+    async fn holder_tags(&self, replica: &SaleHandle, name: &str) -> Answer<Vec<Tag>> {
+        let Some(master) = self.master_of(replica).await? else {
+            return Ok(Vec::new());
+        };
+        let event_id = replica.id().0;
+        let mut exact = master
+            .equivalent_tags(event_id, Field::Name, name)
+            .into_iter();
+        let held = move |sale: &Sale, _| exact.find(|tag| sale.held_by(*tag).next().is_some());
+        if let Some(tag) = self.look(replica, held).await? {
+            return Ok(vec![tag]);
+        }
+        let mut found = BTreeSet::new();
+        for tag in master
+            .name_tags(event_id, name)
+            .into_iter()
+            .chain([Tags::UNFOLDED])
+        {
+            let mut next = Some(0);
+            while let Some(from) = next {
+                let (page, after) = self
+                    .look(replica, move |sale, _| holders(sale, tag, from))
+                    .await?;
+                for envelope in page {
+                    let holder = master
+                        .open(event_id, &envelope)
+                        .map_err(Problem::rejected)?;
+                    if units::text::person::same(name, &holder.name) {
+                        found.insert(envelope.tags.name);
+                    }
+                }
+                next = after;
+            }
+        }
+        Ok(Vec::from_iter(found))
     }
 
     /// Returns whether the sale has kept the scan.
@@ -174,13 +213,12 @@ impl Admin {
                         ..Scan::from(&passage)
                     };
                     id.is_of(sale.nth_order(id.number.order)?)
-                        .then_some((id, scan))
+                        .then(|| (id, at_door(sale, id, scan)))
                 });
             known.collect::<Vec<_>>()
         });
         let known = known.await?;
-        let numbers: std::collections::BTreeSet<_> =
-            known.iter().map(|(id, _)| id.number).collect();
+        let numbers: BTreeSet<_> = known.iter().map(|(id, _)| id.number).collect();
         let recording =
             futures::stream::iter(known).map(|(id, scan)| self.record_scan(event_id, id, scan));
         let kept: Vec<bool> = recording.buffer_unordered(128).try_collect().await?;
@@ -258,6 +296,18 @@ impl Admin {
     }
 }
 
+/// Returns a page of the holders' envelopes that have a tag, and the number at which the next page starts.
+fn holders(sale: &Sale, tag: Tag, from: u32) -> (Vec<Arc<Envelope>>, Option<u32>) {
+    let mut numbers = sale.vault().tagged(tag, from);
+    let page = numbers.by_ref().take(LOOKED_AT as usize);
+    let page = page.filter_map(|number| sale.vault().get(number));
+    let page = page.filter(|kept| kept.origin.purpose() == Purpose::Admission);
+    (
+        page.map(|kept| Arc::clone(&kept.envelope)).collect(),
+        numbers.next(),
+    )
+}
+
 /// Returns tickets with their holders, which are still sealed.
 fn listed(
     sale: &Sale,
@@ -274,21 +324,36 @@ fn listed(
     tickets.map(list).collect()
 }
 
-/// `name` is the tag of a claim by name.
-fn judge(sale: &Sale, (claim, name): (&Claim, Tag), map: &SeatMap, passage: &Passage) -> Verdict {
+/// Returns a scan with the gate name under which it is recorded.
+fn at_door(sale: &Sale, id: TicketId, mut scan: Scan) -> Scan {
+    let earlier = sale.stub(id.number).map_or(&[][..], |record| &record.scans);
+    scan.gate = tickets::gate_name(&sale.policy().entry, earlier, &scan);
+    scan
+}
+
+/// `names` are the tags of a claim by name.
+fn judge(
+    sale: &Sale,
+    (claim, names): (&Claim, &[Tag]),
+    map: &SeatMap,
+    passage: &Passage,
+) -> Verdict {
     if sale.desk().fate == EventStatus::Cancelled {
         return Verdict::event_cancelled();
     }
-    let marked = |mark| {
-        sale.marked(mark, TicketNumber::default())
-            .take(NAMESAKES_MAX)
-            .collect()
+    let linked = |id: &String| {
+        sale.marked(Mark::medium(id), TicketNumber::default())
+            .next()
     };
     let numbers: Vec<TicketNumber> = match claim {
         Claim::Code(said) => vec![said.ticket.number],
         Claim::Number(number) => vec![*number],
-        Claim::Medium(id) => marked(Mark::medium(id)),
-        Claim::Name(_) => sale.held_by(name).take(NAMESAKES_MAX).collect(),
+        Claim::Medium(id) => Vec::from_iter(units::text::encodings(id).iter().find_map(linked)),
+        Claim::Name(_) => names
+            .iter()
+            .flat_map(|name| sale.held_by(*name))
+            .take(NAMESAKES_MAX)
+            .collect(),
     };
     let found: Vec<_> = numbers
         .into_iter()

@@ -3,6 +3,7 @@
 //! lines a second (`limit`).
 
 mod limit;
+mod safe;
 
 use std::io::IsTerminal as _;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -15,6 +16,7 @@ use tracing_subscriber::util::SubscriberInitExt as _;
 use tracing_subscriber::{EnvFilter, reload};
 
 use self::limit::{Left, Limit};
+use self::safe::{SafeFields, SafeJson};
 
 type Reload = Box<dyn Fn(EnvFilter) -> Result<(), reload::Error> + Send + Sync>;
 
@@ -57,13 +59,13 @@ impl Logs {
         let (reload, subscriber): (Reload, Box<dyn Subscriber + Send + Sync>) =
             match config.format.as_str() {
                 "json" => {
-                    let lines = lines.json().with_filter_reloading();
+                    let lines = lines.json().map_writer(SafeJson).with_filter_reloading();
                     let handle = lines.reload_handle();
                     let reload = move |filter| handle.reload(filter);
                     (Box::new(reload), Box::new(lines.finish().with(limit)))
                 }
                 _ => {
-                    let lines = lines.with_filter_reloading();
+                    let lines = lines.fmt_fields(SafeFields).with_filter_reloading();
                     let handle = lines.reload_handle();
                     let reload = move |filter| handle.reload(filter);
                     (Box::new(reload), Box::new(lines.finish().with(limit)))
@@ -142,11 +144,15 @@ mod tests {
                 tracing::info!("two");
                 let refused = logs.set_filter("onsale=loud").expect_err("no level");
                 assert!(refused.contains("level"), "{refused}");
-                tracing::info!("three");
+                tracing::info!(typed = %"a\u{202e}\u{9b}\u{1b}\nb", "three");
             });
             let told = String::from_utf8(paper.0.lock().unwrap().clone()).expect("text");
             assert!(!told.contains("one"), "{told}");
             assert!(told.contains("two") && told.contains("three"), "{told}");
+            assert_eq!(
+                told.matches(units::text::is_unsafe).collect::<String>(),
+                "\n\n"
+            );
             assert_eq!(logs.filter(), "info");
         }
     }

@@ -67,7 +67,12 @@ impl Admin {
             .master_file()
             .open()
             .map_err(Problem::rejected)?;
-        let is_match = master.tag(event_id, Field::Document, shown) == known.tags.document;
+        let on_file = master
+            .open(event_id, &known)
+            .map_err(Problem::rejected)?
+            .document;
+        let is_match = master.tag(event_id, Field::Document, shown) == known.tags.document
+            || units::text::fold(shown) == units::text::fold(&on_file);
         let check = Service::RecordCheck {
             envelope: number,
             is_match,

@@ -34,10 +34,14 @@ impl Wanted {
         Some(Wanted::Entry(event_id.parse().ok()?, number.parse().ok()?))
     }
 
-    /// Tells apart phone numbers that only end alike.
+    /// Rules out what only shares a tag: phone numbers that end alike, and different names.
     pub fn fits(&self, person: &Person) -> bool {
         match self {
             Wanted::Text(Field::PhoneTail, phone) => spelling::is_same_phone(phone, &person.phone),
+            Wanted::Text(Field::Name, name) => {
+                spelling::bare(name) == spelling::bare(&person.name)
+                    || units::text::person::same(name, &person.name)
+            }
             _ => true,
         }
     }

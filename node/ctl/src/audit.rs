@@ -113,7 +113,7 @@ fn table(page: &Page) -> String {
         let event = line.event_id.map(|id| id.to_string()).unwrap_or_default();
         let cells = [line.at.clone(), event].into_iter().chain(cells(line));
         // Names come from people, and must not steer the terminal.
-        table.add_row(cells.map(|cell| cell.replace(char::is_control, "\u{fffd}")));
+        table.add_row(cells.map(|cell| cell.replace(units::text::is_unsafe, "\u{fffd}")));
     }
     match &page.next_page {
         Some(next) => format!("{}\nmore: --page {next}", table.trim_fmt()),

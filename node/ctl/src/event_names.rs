@@ -10,6 +10,7 @@ use anyhow::{Context as _, bail, ensure};
 use clap::Command;
 use onsale_api::responses::{EventEntry, EventList};
 use unicode_normalization::UnicodeNormalization as _;
+use units::text::{Search, same_in_order};
 
 use crate::client::Client;
 
@@ -70,7 +71,7 @@ pub fn id(text: &str) -> anyhow::Result<Option<u64>> {
     Ok(id.filter(|_| !is_name))
 }
 
-/// Returns a name without differences of letter case, spacing and Unicode composition.
+/// Returns a name without differences of case, spacing and Unicode composition. Gates save event IDs under it.
 pub fn folded(name: &str) -> String {
     let words: Vec<&str> = name.split_whitespace().collect();
     let lower = words.join(" ").to_uppercase().to_lowercase();
@@ -90,11 +91,15 @@ pub fn find(events: &[EventEntry], text: &str) -> anyhow::Result<u64> {
     if let Some(id) = id(text)? {
         return Ok(id);
     }
-    let wanted = folded(text);
-    let (same, similar): (Vec<&EventEntry>, Vec<&EventEntry>) = events
-        .iter()
-        .filter(|event| folded(&event.name).contains(&wanted))
-        .partition(|event| folded(&event.name) == wanted);
+    let (exact, words) = (folded(text), Search::new(text));
+    let named = |matches: &dyn Fn(&str) -> bool| {
+        Vec::from_iter(events.iter().filter(|event| matches(&event.name)))
+    };
+    let mut same = named(&|name| folded(name) == exact);
+    if same.is_empty() {
+        same = named(&|name| same_in_order(name, text));
+    }
+    let similar = named(&|name| words.matches([name]));
     match same.len() {
         1 => Ok(same[0].event_id),
         0 if similar.is_empty() => {

@@ -1,6 +1,9 @@
 //! `onsale ctl`: the cluster API from a shell, as tables or as JSON. Knows only the HTTP API; the
 //! things it does without a node are to check seating plans and price lists, and to sell from a lease.
 
+#[macro_use]
+mod terminal;
+
 mod after_sale;
 mod apply;
 mod args;
@@ -24,6 +27,7 @@ mod plans;
 mod prices;
 mod privacy;
 mod problems;
+mod promo_codes;
 mod reinstate;
 mod replacement;
 mod reports;
@@ -42,8 +46,6 @@ mod tests;
 
 #[doc(hidden)]
 pub use compat::*;
-
-use std::io::Write as _;
 
 use onsale_auth::trust::Trust;
 use serde::Serialize;
@@ -125,6 +127,7 @@ pub fn run(args: Args) -> anyhow::Result<()> {
         args::Noun::AfterSaleCommand(noun) => after_sale::run(&client, noun)?,
         args::Noun::Money(verb) => ledger::run(&client, verb, json)?,
         args::Noun::Audit(verb) => audit::run(&client, verb)?,
+        args::Noun::Codes(verb) => promo_codes::run(&client, verb)?,
         args::Noun::Leases(verb) => leases::run(&client, verb)?,
         args::Noun::Orders { verb } => operations::orders(&client, verb, json)?,
         args::Noun::Holds { verb } => operations::holds(&client, verb, json)?,
@@ -165,9 +168,5 @@ fn print(shown: Shown, json: bool) -> anyhow::Result<()> {
         Some(notice) => format!("{}\n{notice}", shown.table.trim_end()),
         None => shown.table,
     };
-    match writeln!(std::io::stdout(), "{text}") {
-        // The reader has seen enough: `| head`.
-        Err(error) if error.kind() == std::io::ErrorKind::BrokenPipe => Ok(()),
-        written => Ok(written?),
-    }
+    terminal::print(&text, json)
 }

@@ -54,7 +54,7 @@ fn details(columns: &Value, row: &Value) -> (String, Details) {
             .flatten()
             .position(|it| it["name"] == name);
         let text = at.and_then(|at| row[at].as_str()).unwrap_or_default();
-        text.replace(char::is_control, " ")
+        units::text::safe_line(text).into_owned()
     };
     let details = Details {
         name: cell("name"),

@@ -119,14 +119,12 @@ pub fn run(client: &Client, args: &Args, json: bool) -> anyhow::Result<Shown> {
         let is_unchanged = !args.dry_run && report.reinstated + report.other_changes == 0;
         return Ok(shown.unchanged_if(is_unchanged, "there is nothing left to reinstate"));
     }
-    println!(
-        "{}",
-        if json {
-            format!("{:#}", shown.json)
-        } else {
-            shown.table
-        }
-    );
+    let text = if json {
+        format!("{:#}", shown.json)
+    } else {
+        shown.table
+    };
+    crate::terminal::print(&text, json)?;
     anyhow::ensure!(!args.dry_run, "{} lines would conflict", report.unfit.len());
     let has_seats = report.unfit.iter().any(|remark| !remark.seats.is_empty());
     anyhow::ensure!(has_seats, "{} lines conflict", report.unfit.len());

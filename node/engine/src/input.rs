@@ -165,6 +165,11 @@ pub trait ToRecord {
         &[]
     }
 
+    /// Returns the voucher code as typed, if the request pays with one.
+    fn voucher(&self) -> Option<&str> {
+        None
+    }
+
     /// Appends the record to `out`, or names the fields that cannot be taken.
     fn to_record(&self, stamp: Stamp, out: &mut Vec<u8>) -> Result<(), Refused> {
         let mut check = Violations::default();
@@ -213,6 +218,16 @@ pub fn take<M: ToRecord + ?Sized>(
         out.truncate(start);
         NotTaken::PassInvalid(fault)
     })
+}
+
+/// Returns a request's record with the possible keys of its voucher, or `None` if the leader has nothing to choose.
+pub fn with_voucher_keys(request: &impl ToRecord, record: &[u8], level: u32) -> Option<Vec<u8>> {
+    let keys = onsale_api::voucher::keys(request.voucher()?);
+    if keys.len() == 1 || level < u32::from(record::SPELLING_LEVEL) {
+        return None;
+    }
+    let mut scratch = Default::default();
+    record::respelled(record, &record::decode(record, &mut scratch).ok()?, &keys)
 }
 
 /// Notes in the record of a hold at the end of `out` what its buyer shows: a pass of the room here, or

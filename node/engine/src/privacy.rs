@@ -7,8 +7,10 @@ mod config;
 mod decryptor;
 mod master;
 mod master_file;
+mod person_search;
 
 pub use self::config::PrivacyConfig;
 pub use self::decryptor::Decryptor;
 pub use self::master::Master;
 pub use self::master_file::MasterFile;
+pub use self::person_search::PersonSearch;

@@ -14,7 +14,7 @@ use domain::command::Service;
 use domain::ids::{OrderId, PartnerId, SaleId};
 use domain::rejection::Rejection;
 use domain::stored::Stored as _;
-use domain::vault::{AT_ONCE_MAX, Envelope, Kept, Origin, Reading};
+use domain::vault::{AT_ONCE_MAX, Envelope, Kept, Origin, Reading, Tag, Tags};
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 use onsale_api::privacy::{Field, Person, Wanted};
 use proto::cluster::v1::FindEnvelopesRequest;
@@ -127,6 +127,9 @@ impl Search {
         }
         let mut findings = Findings::default();
         self.add(wanted, None, &mut findings).await?;
+        if matches!(wanted, Wanted::Text(Field::Name, _)) {
+            self.add_unfolded(wanted, &mut findings).await?;
+        }
         findings.matched = findings.entries.keys().copied().collect();
         if matches!(wanted, Wanted::Text(Field::Subject(_), _)) {
             let scopes: BTreeSet<_> = findings.entries().map(|entry| self.scope(entry)).collect();
@@ -211,10 +214,58 @@ impl Search {
         master: Option<&Master>,
         wanted: &Wanted,
     ) -> Result<Findings, SearchFailure> {
-        let (tag, from) = match (wanted, master) {
-            (Wanted::Text(field, text), Some(master)) => {
-                (master.tag(event_id, *field, text).to_bytes(), 0)
+        let (Wanted::Text(field, text), Some(key)) = (wanted, master) else {
+            return self.tagged(event_id, master, wanted, None).await;
+        };
+        let mut tags = BTreeSet::from_iter(key.equivalent_tags(event_id, *field, text));
+        // Only names are folded. They never select what is exported or erased.
+        if *field == Field::Name {
+            tags.extend(key.name_tags(event_id, text));
+        }
+        let mut findings = Findings::default();
+        for tag in tags {
+            let found = self.tagged(event_id, master, wanted, Some(tag)).await?;
+            findings.entries.extend(found.entries);
+            findings.events.extend(found.events);
+        }
+        Ok(findings)
+    }
+
+    /// Decrypts the names that have no folded tag, for at most half of the remaining time.
+    async fn add_unfolded(
+        &self,
+        wanted: &Wanted,
+        findings: &mut Findings,
+    ) -> Result<(), SearchFailure> {
+        let master = self.router.master_file().read().ok();
+        let limit = self.until.saturating_duration_since(Instant::now()) / 2;
+        let add = async {
+            for (event_id, has_taken_any) in findings.events.iter().rev() {
+                if *has_taken_any {
+                    let found =
+                        self.tagged(*event_id, master.as_deref(), wanted, Some(Tags::UNFOLDED));
+                    let found = found.await?.entries.into_iter();
+                    findings
+                        .entries
+                        .extend(found.filter(|(_, entry)| self.sees(entry)));
+                    at_most(findings.entries.len(), ENTRIES_MAX)?;
+                }
             }
+            Ok(())
+        };
+        tokio::time::timeout(limit, add).await.unwrap_or(Ok(()))
+    }
+
+    /// Returns the fitting entries with a tag or, without a tag, the one entry that is wanted.
+    async fn tagged(
+        &self,
+        event_id: u64,
+        master: Option<&Master>,
+        wanted: &Wanted,
+        tag: Option<Tag>,
+    ) -> Result<Findings, SearchFailure> {
+        let (tag, from) = match (wanted, tag) {
+            (_, Some(tag)) => (tag.to_bytes(), 0),
             (Wanted::Entry(event, number), _) if *event == event_id => (Vec::new(), *number),
             _ => (Vec::new(), u32::MAX),
         };

@@ -37,7 +37,9 @@ pub(crate) async fn get(
             return reads::told_in_time(until, client.get_inventory(request)).await;
         }
     };
-    let read = replica.read_now(move |sale, now_ms| offers(sale, reader.channel, &wishes, now_ms));
+    let read = replica.read_with_options(wishes, move |sale, now_ms, wishes| {
+        offers(sale, reader.channel, &wishes, now_ms)
+    });
     let told = reads::in_time(until, read).await?;
     told.map(Response::new)
         .map_err(|why| status::rejected(why, 0))
@@ -110,6 +112,7 @@ pub(crate) fn group(
     let mut check = Violations::default();
     let name = check.line("group", &asked.group);
     check.none(()).map_err(status::bad_request)?;
+    let name = actors::spelling::group_name(sale, partner, &name).unwrap_or(name);
     let group = sale.group(partner, &name, now_ms);
     let group = group.ok_or_else(|| status::rejected(Rejection::UnknownGroup, now_ms))?;
     let state = match group.stage {

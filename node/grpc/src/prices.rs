@@ -5,14 +5,14 @@ use domain::ids::{BuyerId, ChannelId, SaleId};
 use domain::price::{FeePer, PurchaseOptions, Skip, Spot, Step, TICKETS_MAX};
 use domain::rejection::Rejection;
 use domain::sale::Enquiry;
-use onsale_api::prices::price_message;
+use onsale_api::prices::{price_message, skip_reason};
 use onsale_engine::input::{Violations, read_buyer, read_trip, read_types};
 use onsale_engine::routing::peer::passed_on;
 use proto::channel::v1::prices_service_client::PricesServiceClient;
 use proto::channel::v1::prices_service_server::PricesService;
 use proto::channel::v1::{
     CategoryPrices, Fee, GetPriceListRequest, GetPriceListResponse, QuoteTicketsRequest,
-    QuoteTicketsResponse, SkipReason, SkippedRule, TicketType, TypePrice,
+    QuoteTicketsResponse, SkippedRule, TicketType, TypePrice,
 };
 use tonic::{Request, Response, Status};
 
@@ -65,7 +65,7 @@ impl PricesService for Prices {
             }
         };
         let channel = reader.channel;
-        let quoted = replica.read_now(move |sale, now_ms| {
+        let quoted = replica.read_with_options(wishes, move |sale, now_ms, wishes| {
             let mut skipped = Vec::new();
             let tell = |step| {
                 if let Step::Skipped { rule, why } = step {
@@ -84,11 +84,21 @@ impl PricesService for Prices {
             quoted.map(|priced| (priced, skipped))
         });
         let quoted = reads::in_time(until, quoted).await?;
-        let (priced, skipped) = quoted.map_err(|why| status::rejected(why, 0))?;
+        let (priced, mut skipped) = quoted.map_err(|why| status::rejected(why, 0))?;
         let limits = &priced.by.list.limits;
+        // The name of a rule must not reveal its promo code to a buyer who has not entered it.
+        skipped.retain(|(rule, why)| {
+            let rule = &limits[usize::from(*rule)];
+            *why != Skip::NotOpen
+                || rule
+                    .who
+                    .codes
+                    .binary_search(&rule.id.to_uppercase())
+                    .is_err()
+        });
         let skipped = skipped.into_iter().map(|(rule, why)| SkippedRule {
             name: limits[usize::from(rule)].id.clone(),
-            reason: reason(why).into(),
+            reason: skip_reason(why).into(),
         });
         Ok(Response::new(QuoteTicketsResponse {
             price: Some(price_message(&priced, channel)),
@@ -167,6 +177,11 @@ fn list_message(version: u32, known: &PriceList, channel: ChannelId) -> GetPrice
         name: fee.name.clone(),
         amount: fee.amount,
         per_order: fee.per == FeePer::Order,
+        share_ppm: fee.share_ppm,
+        ticket_types: (fee.types.iter())
+            .map(|kind| list.types[usize::from(*kind)].id.clone())
+            .collect(),
+        on_free_tickets: list.charges_free_tickets(fee),
     });
     GetPriceListResponse {
         list_version: version,
@@ -176,21 +191,5 @@ fn list_message(version: u32, known: &PriceList, channel: ChannelId) -> GetPrice
         ticket_types: types.collect(),
         categories: prices.collect(),
         fees: fees.collect(),
-    }
-}
-
-fn reason(why: Skip) -> SkipReason {
-    match why {
-        Skip::NotOpen => SkipReason::NotOpen,
-        Skip::Time => SkipReason::Time,
-        Skip::Slot => SkipReason::Slot,
-        Skip::Section => SkipReason::Section,
-        Skip::UsesPerBuyer => SkipReason::UsedUpByBuyer,
-        Skip::MinCount => SkipReason::TooFewTickets,
-        Skip::MinTotal => SkipReason::TotalTooSmall,
-        Skip::Budget => SkipReason::UsedUp,
-        Skip::Incomplete => SkipReason::Incomplete,
-        Skip::BestOf => SkipReason::AnotherIsBetter,
-        Skip::Floor => SkipReason::NothingLeft,
     }
 }

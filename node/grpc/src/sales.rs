@@ -132,9 +132,11 @@ impl Sales {
         let keys = partners.pass_keys.as_ref();
         input::take(&message, Stamp::of(&caller), keys, &mut record).map_err(status::not_taken)?;
         let needed = record::split(&record).map_or(0, |(header, _)| header.level());
-        if needed > partners.router.log_level() {
+        let level = partners.router.log_level();
+        if needed > level {
             return Err(status::upgrade_unfinished(needed));
         }
+        let record = input::with_voucher_keys(&message, &record, level).unwrap_or(record);
         let sale = SaleId(message.event_id());
         partners.must_know(&caller, sale)?;
         let asked = unary::ask_told(&partners.gateway, sale, record, deadline, traced);
@@ -314,7 +316,7 @@ impl SalesService for Sales {
                     return reads::told_in_time(until, client.get_order(request)).await;
                 }
             };
-        let read = replica.read(move |sale| (sale.order(id), sale.price_of_order(id)));
+        let read = replica.read(move |sale| (sale.order(id), crate::orders::charged(sale, id)));
         let (order, priced) = reads::in_time(until, proved(&replica, read)).await?;
         let order = order.ok_or_else(|| status::rejected(Rejection::UnknownOrder, 0))?;
         if order.partner != reader.partner {

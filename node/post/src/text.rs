@@ -2,12 +2,9 @@
 
 use ring::digest::{SHA256, digest};
 
-/// Replaces line breaks and other control characters with spaces.
+/// Replaces line breaks and other control characters with spaces, and removes bidirectional controls.
 pub fn line(text: &str) -> String {
-    text.replace(
-        |c: char| c.is_control() || matches!(c, '\u{2028}' | '\u{2029}'),
-        " ",
-    )
+    units::text::safe_line(text).into_owned()
 }
 
 /// Returns the first 200 characters as one line.

@@ -3,6 +3,7 @@
 use std::io::{self, Write as _};
 
 use onsale_api::reports::Format;
+use units::text::{is_unsafe, safe_json, safe_line};
 
 use crate::table::decimal;
 use crate::xlsx::Workbook;
@@ -72,7 +73,11 @@ fn json_line(to: &mut Vec<u8>, columns: &[Column], row: &Row) -> io::Result<()> 
             if at == 0 { '{' } else { ',' },
             column.name
         )?;
-        serde_json::to_writer(&mut *to, cell)?;
+        if matches!(cell, Cell::Text(text) if text.contains(is_unsafe)) {
+            to.write_all(safe_json(&serde_json::to_string(cell)?).as_bytes())?;
+        } else {
+            serde_json::to_writer(&mut *to, cell)?;
+        }
     }
     to.write_all(b"}\n")
 }
@@ -85,7 +90,7 @@ fn csv_line(to: &mut Vec<u8>, row: &Row) -> io::Result<()> {
         match cell {
             Cell::Empty => {}
             Cell::Text(text) if text.is_empty() => {}
-            Cell::Text(text) => csv_text(to, text),
+            Cell::Text(text) => csv_text(to, &safe_line(text)),
             Cell::Count(count) => write!(to, "{count}")?,
             Cell::Money(minor, decimals) => write!(to, "{}", decimal(*minor, *decimals))?,
             Cell::Share(share) => write!(to, "{share}")?,
@@ -95,8 +100,8 @@ fn csv_line(to: &mut Vec<u8>, row: &Row) -> io::Result<()> {
     to.write_all(b"\r\n")
 }
 
-/// Quotes a text, and puts a tab wherever a spreadsheet could begin a formula: at the start, and behind each semicolon or
-/// line break, where an Excel that splits at semicolons begins a cell in spite of the quotes.
+/// Quotes a text, and puts a tab wherever a spreadsheet could begin a formula: at the start, and behind each semicolon,
+/// where an Excel that splits at semicolons begins a cell in spite of the quotes.
 fn csv_text(to: &mut Vec<u8>, text: &str) {
     to.push(b'"');
     let (mut written, mut may_begin) = (0, true);
@@ -111,8 +116,7 @@ fn csv_text(to: &mut Vec<u8>, text: &str) {
             to.push(byte);
             written = at;
         }
-        may_begin = matches!(letter, ';' | '\r' | '\n')
-            || may_begin && (letter.is_whitespace() || letter == '"');
+        may_begin = letter == ';' || may_begin && (letter.is_whitespace() || letter == '"');
     }
     to.extend_from_slice(&text.as_bytes()[written..]);
     to.push(b'"');
@@ -161,6 +165,13 @@ mod tests {
         ];
         assert_eq!(lines, wanted);
         assert_eq!(written(Format::Csv, &[]), "\u{feff}name,amount\r\n");
+    }
+
+    #[test]
+    fn control_characters_reach_no_export_and_hide_no_formula() {
+        let names = ["\u{202e}=1\u{1b}[2J\u{9b}שרה"];
+        assert!(written(Format::Csv, &names).contains("\"\t=1 [2J שרה\""));
+        assert!(written(Format::Ndjson, &names).contains(r"\u202e=1\u001b[2J\u009bשרה"));
     }
 
     #[test]

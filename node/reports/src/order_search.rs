@@ -1,33 +1,31 @@
 //! The one search box of orders: whatever was typed is tried as everything that it could be.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use domain::after_sale::Mark;
 use domain::order::Order;
-use domain::vault::Tag;
+use domain::vault::Tags;
 use domain::{Sale, TicketNumber};
-use onsale_api::privacy::Field;
 use onsale_api::reports::Filter;
 use onsale_api::requests::chosen_key;
-use onsale_engine::privacy::Master;
+use onsale_engine::privacy::{Master, PersonSearch};
 use plan::names::Numbered;
 use proto::channel::v1::SeatMap;
 use tickets::{EventKey, TicketId};
 
 /// No ticket's code is shorter.
 const CODE_LEN_LEAST: usize = 20;
-const HOLDERS_MAX: usize = 1_000;
 
 /// A filter as it applies to one event.
 pub struct OrderSearch {
     filter: Filter,
-    /// The tags of the words, and that of the text as a phone number. None for a reader without personal data.
-    words: Vec<Tag>,
-    phone: Option<Tag>,
+    /// `None` for a reader without access to personal data.
+    person: Option<PersonSearch>,
     /// The id of an order or a hold, or a buyer's key.
     id: Option<u128>,
     seats: Vec<Numbered>,
-    /// The orders that a number, a code or a holder's name leads to.
+    /// The orders that a number, a code or a wristband's ID leads to.
     numbers: BTreeSet<u32>,
 }
 
@@ -36,7 +34,7 @@ impl OrderSearch {
     pub fn new(
         filter: Filter,
         (event_id, map): (u64, &SeatMap),
-        master: Option<&Master>,
+        master: Option<Arc<Master>>,
         sale: &Sale,
         now_ms: u64,
     ) -> OrderSearch {
@@ -51,23 +49,28 @@ impl OrderSearch {
             .filter(|_| text.len() >= CODE_LEN_LEAST);
         let coded =
             secret.and_then(|secret| EventKey::new(event_id, secret).read(text, now_ms).ok());
-        let tag = |field| master.map(|master| master.tag(event_id, field, text));
-        let holders = tag(Field::Name)
+        let tickets = units::text::encodings(text)
             .into_iter()
-            .flat_map(|name| sale.held_by(name));
-        let media = sale.marked(Mark::medium(text), TicketNumber::default());
-        let marked = holders.take(HOLDERS_MAX).chain(media.take(HOLDERS_MAX));
-        let tickets = marked
+            .find_map(|id| {
+                sale.marked(Mark::medium(&id), TicketNumber::default())
+                    .next()
+            })
+            .into_iter()
             .chain(TicketId::read_short(text))
             .chain(coded.map(|said| said.ticket.number));
         OrderSearch {
-            words: master.map_or_else(Vec::new, |master| master.word_tags(event_id, text)),
-            phone: tag(Field::PhoneTail),
+            person: master.map(|master| PersonSearch::new(master, event_id, text)),
             id: chosen_key("q", text).ok().filter(|id| *id != 0),
             seats: plan::names::all_numbered(map, text),
             numbers: tickets.map(|ticket| ticket.order).chain(number).collect(),
             filter,
         }
+    }
+
+    /// Returns whether the search has to decrypt names, which makes each order much slower to check.
+    pub fn decrypts(&self, sale: &Sale) -> bool {
+        self.person.as_ref().is_some_and(PersonSearch::may_be_name)
+            && sale.vault().tagged(Tags::UNFOLDED, 0).next().is_some()
     }
 
     pub fn finds(&self, sale: &Sale, number: u32) -> bool {
@@ -85,24 +88,40 @@ impl OrderSearch {
                     && placed_ms.contains(&order.placed_at_ms)
                     && (self.filter.words.trim().is_empty()
                         || self.numbers.contains(&number)
-                        || self.is_meant(sale, &order))
+                        || self.is_meant(&order)
+                        || self.names_person(sale, number, &order))
             })
     }
 
-    fn is_meant(&self, sale: &Sale, order: &Order) -> bool {
+    fn names_person(&self, sale: &Sale, number: u32, order: &Order) -> bool {
+        let Some(person) = &self.person else {
+            return false;
+        };
+        let seats: usize = order
+            .seats
+            .as_slice()
+            .iter()
+            .map(|run| usize::from(run.count))
+            .sum();
+        let returned = sale.case(order.id).map_or(0, |case| case.gone.len());
+        let places = (0..=u16::MAX).take(seats + returned);
+        let holders = places.filter_map(|place| {
+            sale.holder(TicketNumber {
+                order: number,
+                place,
+            })
+        });
+        let mut people = sale.contact(order.id).into_iter().chain(holders);
+        people.any(|envelope| person.finds(envelope))
+    }
+
+    fn is_meant(&self, order: &Order) -> bool {
         let has_seat = |asked: &Numbered| {
             let mut runs = order.seats.as_slice().iter();
             runs.any(|run| {
                 run.section == asked.section
                     && run.first < asked.first + asked.count
                     && asked.first < run.first + u32::from(run.count)
-            })
-        };
-        let is_named = || {
-            sale.contact(order.id).is_some_and(|contact| {
-                let has = |tag| contact.tags.words.contains(tag);
-                self.phone.as_ref().is_some_and(has)
-                    || !self.words.is_empty() && self.words.iter().all(has)
             })
         };
         self.id
@@ -112,6 +131,5 @@ impl OrderSearch {
                 .as_bytes()
                 .eq_ignore_ascii_case(self.filter.words.trim().as_bytes())
             || self.seats.iter().any(has_seat)
-            || is_named()
     }
 }

@@ -270,6 +270,7 @@ fn write_row(xml: &mut String, row: &Row, is_bold: bool) {
 
 /// XML cannot hold control characters. Spreadsheets read `_x0007_` as one, so a text that has `_x` needs that escape, too.
 fn write_text(xml: &mut String, text: &str) {
+    let text = units::text::safe_lines(text);
     for (at, letter) in text.char_indices() {
         match letter {
             '<' => xml.push_str("&lt;"),
@@ -314,7 +315,8 @@ mod tests {
             Column::new("name", Kind::Text),
             Column::summed("tickets", Kind::Count),
         ];
-        let rows = ["<a>&", "_x0041_\u{7}", "c"].map(|name| vec![Cell::text(name), Cell::Count(7)]);
+        let rows = ["<a>&", "_x0041_\u{7}\u{202e}\u{ffff}", "c"]
+            .map(|name| vec![Cell::text(name), Cell::Count(7)]);
         let mut workbook = Workbook::new(&About::default(), &columns).unwrap();
         let mut file = workbook.write(&rows).unwrap();
         file.extend(workbook.finish().unwrap());
@@ -323,7 +325,7 @@ mod tests {
         let mut part = |name| io::read_to_string(archive.by_name(name).unwrap()).unwrap();
         let first = part("xl/worksheets/sheet1.xml");
         assert!(
-            first.contains(">&lt;a&gt;&amp;<") && first.contains(">_x005F_x0041__x0007_<"),
+            first.contains(">&lt;a&gt;&amp;<") && first.contains(">_x005F_x0041_ _xFFFF_<"),
             "{first}"
         );
         assert_eq!(first.matches("<row>").count(), 3);

@@ -4,7 +4,9 @@ mod gates;
 mod letters;
 mod money;
 mod privacy;
+mod resale;
 mod sms;
+mod spelling;
 mod wallets;
 
 use std::io::Write as _;

@@ -97,6 +97,33 @@ fn three_nodes_of_f52b6d6e_open_with_snapshots() {
     opens(F52B6D6E, "three-nodes-snapshots");
 }
 
+#[test]
+fn names_stored_by_f52b6d6e_are_found_in_other_spellings() {
+    let opened = Opened::start(F52B6D6E, unpacked(&F52B6D6E.path("one-node.tar.zst")));
+    finds_everything(F52B6D6E, &opened.local, &F52B6D6E.json("one-node.json"));
+    let (caller, key) = (
+        Caller::new(&opened.local.nodes()[0].http_address),
+        opened.local.operator_key(),
+    );
+    let orders =
+        |words: &str| caller.read(key, &format!("/v1/reports/orders?q={words}"))["rows"].take();
+    let stored = orders("Ada+M%C3%BCller");
+    assert_ne!(stored[0], Value::Null);
+    for words in ["muller+ada", "ADA+MUELLER", "example+mary"] {
+        assert_eq!(orders(words), stored, "{words}");
+    }
+    let entries = |name: &str| {
+        let query = json!({ "name": name }).to_string();
+        caller
+            .ask(key, "POST", "/v1/subjects/search", query.as_bytes())
+            .json()["entries"]
+            .take()
+    };
+    assert_ne!(entries("Ada Müller")[0], Value::Null);
+    assert_eq!(entries("MUELLER, Ada"), entries("Ada Müller"));
+    assert_eq!(entries("Erased Muller"), json!([]));
+}
+
 /// The backup has no snapshot, so the restore decides every command again. Unlike the digests, the answers that are
 /// compared here include the ledger.
 #[test]

@@ -4,6 +4,7 @@
 
 mod code_keys;
 mod draw;
+mod gate_name;
 mod id;
 pub mod kit;
 pub mod rotating;
@@ -14,6 +15,7 @@ pub mod wallet;
 
 pub use code_keys::CodeKeys;
 pub use draw::svg;
+pub use gate_name::gate_name;
 pub use id::TicketId;
 pub use scanner::Scanner;
 pub use verdict::{

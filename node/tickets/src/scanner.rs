@@ -1,9 +1,10 @@
 //! A scanner without a network: it decides by a kit and by what it has seen itself. It reads no clock and no file.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use domain::TicketNumber;
-use domain::check_in::{CheckInPolicy, folded};
+use domain::check_in::{CheckInPolicy, Scan, folded};
+use units::text::{encodings, person};
 
 use crate::kit::{Kit, Listed, Passage, Passed};
 use crate::verdict::NAMESAKES_MAX;
@@ -27,6 +28,8 @@ pub struct Scanner {
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 enum Mark {
     Holder(String),
+    /// A key that all spellings of the holder's name share.
+    Similar(String),
     Medium(String),
 }
 
@@ -50,7 +53,8 @@ impl Scanner {
             let number = listed.id.parse::<TicketId>().ok()?.number;
             let holder = (!listed.holder.is_empty()).then(|| Mark::Holder(folded(&listed.holder)));
             let medium = (!listed.medium.is_empty()).then(|| Mark::Medium(folded(&listed.medium)));
-            for mark in holder.into_iter().chain(medium) {
+            let similar = person::keys(&listed.holder).into_iter().map(Mark::Similar);
+            for mark in similar.chain(holder).chain(medium) {
                 scanner.marked.entry(mark).or_default().push(number);
             }
             scanner.tickets.insert(number, listed);
@@ -67,17 +71,6 @@ impl Scanner {
         if self.is_cancelled {
             return Verdict::event_cancelled();
         }
-        let marked = |mark| {
-            let numbers = self
-                .marked
-                .get(&mark)
-                .into_iter()
-                .flatten()
-                .take(NAMESAKES_MAX);
-            numbers
-                .filter_map(|number| self.tickets.get(number).cloned())
-                .collect()
-        };
         let (found, was_issued): (Vec<Listed>, bool) = match claim {
             Claim::Code(said) => {
                 let mut listed = self.proven(said.ticket);
@@ -94,8 +87,11 @@ impl Scanner {
                 self.tickets.get(number).cloned().into_iter().collect(),
                 number.order < self.orders,
             ),
-            Claim::Medium(id) => (marked(Mark::Medium(folded(id))), false),
-            Claim::Name(name) => (marked(Mark::Holder(folded(name))), false),
+            Claim::Medium(id) => (self.spelled(Mark::Medium, id).unwrap_or_default(), false),
+            Claim::Name(name) => {
+                let exact = self.spelled(Mark::Holder, name);
+                (exact.unwrap_or_else(|| self.similar(name)), false)
+            }
         };
         let verdict = Verdict::of(claim, &found, was_issued, &self.entry, passage);
         if !self.real_names || !verdict.passes || passage.exit {
@@ -109,6 +105,28 @@ impl Scanner {
             advice: "compare the name with the attendee's ID document".into(),
             ..verdict
         }
+    }
+
+    /// Returns the tickets that have a text in this spelling, if there are any.
+    fn spelled(&self, mark: fn(String) -> Mark, text: &str) -> Option<Vec<Listed>> {
+        let mut marks = encodings(text).into_iter().map(|text| mark(folded(&text)));
+        let numbers = marks.find_map(|mark| self.marked.get(&mark))?;
+        let tickets = numbers.iter().filter_map(|number| self.tickets.get(number));
+        Some(tickets.take(NAMESAKES_MAX).cloned().collect())
+    }
+
+    /// Returns the tickets whose holders have a name in any spelling.
+    fn similar(&self, name: &str) -> Vec<Listed> {
+        let marks = person::keys(name).into_iter().map(Mark::Similar);
+        let numbers: BTreeSet<_> = marks
+            .filter_map(|mark| self.marked.get(&mark))
+            .flatten()
+            .collect();
+        let tickets = numbers
+            .into_iter()
+            .filter_map(|number| self.tickets.get(number));
+        let tickets = tickets.filter(|listed| person::same(name, &listed.holder));
+        tickets.take(NAMESAKES_MAX).cloned().collect()
     }
 
     /// Returns the ticket as a genuine code proves it to be: it may have been sold or reissued since the kit was made.
@@ -136,10 +154,15 @@ impl Scanner {
             return;
         };
         if let Some(mut listed) = self.proven(id).filter(|listed| listed.id == *ticket) {
+            let earlier: Vec<Scan> = listed.scans.iter().map(Scan::from).collect();
+            let passage = Passage {
+                gate: crate::gate_name(&self.entry, &earlier, &Scan::from(passage)),
+                ..*passage
+            };
             listed
                 .scans
                 .retain(|known| (known.scan_id, &known.gate) != (passage.scan_id, &passage.gate));
-            listed.scans.push(passage.clone());
+            listed.scans.push(passage);
             listed.scans.sort_by_key(|known| known.at_ms);
             self.tickets.insert(id.number, listed);
         }

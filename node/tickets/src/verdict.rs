@@ -155,8 +155,9 @@ fn judge(claim: &Claim, listed: &Listed, entry: &CheckInPolicy, passage: &Passag
             );
         }
     }
-    let scan = Scan::from(passage);
+    let mut scan = Scan::from(passage);
     let before: Vec<Scan> = listed.scans.iter().map(Scan::from).collect();
+    scan.gate = crate::gate_name(entry, &before, &scan);
     let passes = Verdict {
         passes: true,
         ..Verdict::default()

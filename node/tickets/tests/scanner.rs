@@ -107,6 +107,8 @@ fn names_media_and_numbers_are_found_as_people_type_them() {
     let number = |text| Claim::Number(TicketId::read_short(text).unwrap());
     let claims = [
         (Claim::Name(" ZOË  čech".into()), ""),
+        (Claim::Name("CECH<<ZOE".into()), "already_redeemed"),
+        (Claim::Name("Zoe Chec".into()), "invalid"),
         (number("1/1"), "already_redeemed"),
         (Claim::Medium("04a21f".into()), ""),
         (Claim::Medium(String::new()), "medium_invalid"),

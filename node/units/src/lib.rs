@@ -1,4 +1,6 @@
-//! Units that several crates must read in the same way. This crate has no dependencies and does no I/O.
+//! Units, text and files that several crates must read in the same way.
 
 pub mod currency;
 pub mod duration;
+pub mod file;
+pub mod text;

@@ -64,6 +64,14 @@ impl Sale {
         self.after_sale.vouchers.get(key).copied()
     }
 
+    /// Returns the policy under which an order was placed.
+    pub fn policy_of_order(&self, order: OrderId) -> Option<&Arc<Policy>> {
+        Some(
+            self.after_sale
+                .policy_at(self.orders.bill(order)?.sold.count()),
+        )
+    }
+
     pub fn news(&self, number: u32) -> Option<OutboxEntry> {
         self.after_sale.outbox.get(number as usize).copied()
     }

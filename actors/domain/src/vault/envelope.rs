@@ -32,7 +32,8 @@ pub struct Tags {
     pub paper_to: Tag,
     pub invoice_to: Tag,
     pub document: Tag,
-    /// The parts that a search may name: words of the name and the mail address, and the end of the phone number.
+    /// The parts that a search may name: words of the name and the email address, the end of the phone number, and the
+    /// folded whole name.
     pub words: Vec<Tag>,
 }
 
@@ -57,6 +58,22 @@ impl Envelope {
 }
 
 impl Tags {
+    /// The bits that are set in the tag of a folded whole name, to tell it from the other `words`.
+    pub const FOLDED_NAME: Tag = Tag::MAX << 96;
+    /// The tag under which the vault lists the envelopes for which [`Tags::is_unfolded`] holds. It is never stored.
+    pub const UNFOLDED: Tag = Tag::MAX;
+
+    /// Returns whether the name is tagged only as it was typed, because version 0.2 sealed it or it has too many words.
+    /// A search for another spelling has to decrypt such an envelope.
+    pub fn is_unfolded(&self) -> bool {
+        self.name != 0 && self.words.iter().all(|tag| *tag < Tags::FOLDED_NAME)
+    }
+
+    pub(super) fn indexed(&self) -> impl Iterator<Item = Tag> {
+        self.all()
+            .chain(self.is_unfolded().then_some(Tags::UNFOLDED))
+    }
+
     /// Returns the tags by which the envelope can be found.
     pub fn all(&self) -> impl Iterator<Item = Tag> {
         let whole = [

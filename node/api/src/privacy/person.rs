@@ -1,6 +1,7 @@
 //! Personal data in plain text. It exists only in a node's memory, on its way into an envelope or out of one.
 
 use domain::stored::Stored;
+use units::text::person::Terms;
 
 /// Has no `Debug`, so that it cannot end up in a log.
 #[derive(Clone, Default, PartialEq, Eq)]
@@ -54,6 +55,11 @@ impl Person {
             .collect()
     }
 
+    /// Returns the words by which the order search finds the person.
+    pub fn terms(&self) -> Terms {
+        Terms::new(&format!("{} {}", self.name, self.mail))
+    }
+
     /// Keeps the first letter of the name and of the mail address, and two digits of the phone number.
     pub fn masked(&self) -> Person {
         let mask = |text: &str, first: usize, last: usize| {
@@ -90,10 +96,10 @@ impl Person {
         ];
         let own: Vec<String> = texts
             .into_iter()
-            .flat_map(|text| super::spelling::words(text))
+            .flat_map(|text| units::text::words(text))
             .collect();
         let strike = |piece| {
-            let mut words = super::spelling::words(piece);
+            let mut words = units::text::words(piece).into_iter();
             let is_own = |word: String| {
                 own.iter()
                     .any(|own| *own == word || own.len() > 3 && word.contains(own))

@@ -1,5 +1,6 @@
 //! The messages of scanners.
 
+use domain::after_sale::TEXT_MAX;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use tickets::kit::Passed;
@@ -43,8 +44,12 @@ fn check_gate(name: &str) -> Result<(), Problem> {
 }
 
 impl Redeem {
-    pub fn checked(self) -> Result<Redeem, Problem> {
+    pub fn checked(mut self) -> Result<Redeem, Problem> {
         check_gate(&self.gate)?;
+        // No stored name or ID is this long, so cutting it changes no verdict. It bounds the cost of folding.
+        for typed in self.name.iter_mut().chain(&mut self.medium) {
+            *typed = typed.chars().take(2 * TEXT_MAX).collect();
+        }
         self.document
             .iter()
             .try_for_each(|number| text("document", number, true))?;

@@ -148,7 +148,7 @@ pub struct Note {
 
 impl Note {
     pub fn into_text(self) -> Result<String, Problem> {
-        let is_control = |letter: char| letter.is_control() && letter != '\n';
+        let is_control = |letter: char| units::text::is_forbidden(letter) && letter != '\n';
         if self.note.len() > NOTE_BYTES_MAX {
             let why = format!("note: must be {NOTE_BYTES_MAX} bytes or fewer");
             return Err(Problem::bad_request(why));

@@ -41,7 +41,7 @@ pub fn draw(board: &Board) -> String {
 
 /// Replaces control characters: an event's name must not steer the terminal.
 pub fn plain(text: &str) -> String {
-    text.replace(char::is_control, " ")
+    units::text::safe_line(text).into_owned()
 }
 
 /// Breaks a long message between words: the screen cuts what is wider than it.

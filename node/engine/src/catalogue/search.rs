@@ -3,6 +3,7 @@
 use std::ops::RangeInclusive;
 
 use proto::channel::v1::{EventOrder, EventPhase, SearchEventsRequest};
+use units::text;
 
 use crate::routing::EventEntry;
 use crate::summary::SaleSummary;
@@ -10,25 +11,23 @@ use crate::summary::SaleSummary;
 const PAGE_DEFAULT: usize = 100;
 const PAGE_MAX: usize = 1_000;
 const WORDS_BYTES_MAX: usize = 200;
+/// No stored kind, city or venue is longer.
+const NAME_BYTES_MAX: usize = 800;
 
 /// A field of a search that cannot be taken, and why.
 #[derive(Debug, PartialEq, Eq)]
 pub struct Fault(pub &'static str, pub String);
 
 pub struct Search {
-    words: Vec<String>,
-    kind: String,
-    place: String,
+    words: text::Search,
+    kind: Option<text::Names>,
+    place: text::Search,
     starts_ms: Option<RangeInclusive<i64>>,
     /// The currency, and the range in its minor units.
     price: Option<(String, RangeInclusive<i64>)>,
     order: EventOrder,
     pub skip: usize,
     pub page_size: usize,
-}
-
-fn folded(text: &str) -> String {
-    text.trim().to_lowercase()
 }
 
 impl Search {
@@ -46,11 +45,14 @@ impl Search {
             page_size,
             page_token,
         } = request;
-        if words.len() > WORDS_BYTES_MAX {
-            return Err(Fault(
-                "words",
-                format!("must be {WORDS_BYTES_MAX} bytes or fewer"),
-            ));
+        for (field, text, max) in [
+            ("words", words, WORDS_BYTES_MAX),
+            ("kind", kind, NAME_BYTES_MAX),
+            ("place", place, NAME_BYTES_MAX),
+        ] {
+            if text.len() > max {
+                return Err(Fault(field, format!("must be {max} bytes or fewer")));
+            }
         }
         let currency = currency.trim().to_uppercase();
         if currency.is_empty() && price_least.or(*price_most).is_some() {
@@ -65,9 +67,9 @@ impl Search {
             until_ms.saturating_sub(1)
         };
         Ok(Search {
-            words: words.split_whitespace().map(folded).collect(),
-            kind: folded(kind),
-            place: folded(place),
+            words: text::Search::new(words),
+            kind: (!kind.trim().is_empty()).then(|| text::Names::new([kind])),
+            place: text::Search::new(place),
             starts_ms: (*from_ms != 0 || *until_ms != 0).then_some(*from_ms..=last_ms),
             price: (!currency.is_empty()).then(|| {
                 (
@@ -100,25 +102,18 @@ impl Search {
         let has_words = || {
             let texts = listing.iter().flat_map(|listing| &listing.texts);
             let texts = texts.flat_map(|text| [text.title.as_str(), &text.description]);
-            let all: Vec<String> = [&entry.name, &entry.venue, kind, city]
-                .into_iter()
-                .chain(texts)
-                .map(folded)
-                .collect();
-            self.words
-                .iter()
-                .all(|word| all.iter().any(|text| text.contains(word)))
+            let names = [entry.name.as_str(), &entry.venue, kind, city];
+            self.words.matches(names.into_iter().chain(texts))
         };
         let starts = |range: &RangeInclusive<i64>| {
             entry.starts_at_ms != 0 && range.contains(&entry.starts_at_ms)
         };
-        (self.kind.is_empty() || self.kind == kind)
+        self.kind
+            .as_ref()
+            .is_none_or(|wanted| wanted.find(kind).is_some())
             && self.starts_ms.as_ref().is_none_or(starts)
-            && (self.place.is_empty()
-                || [city, &entry.venue]
-                    .iter()
-                    .any(|place| folded(place).contains(&self.place)))
-            && (self.words.is_empty() || has_words())
+            && self.place.matches([city, &entry.venue])
+            && has_words()
     }
 
     pub fn fits_figures(&self, figures: Option<&SaleSummary>) -> bool {
@@ -245,6 +240,11 @@ mod tests {
     #[test]
     fn all_that_is_given_must_match() {
         assert_eq!(found(|ask| ask.words = "KÖLN  aida".into()), Ok(vec![1]));
+        assert_eq!(
+            found(|ask| ask.words = "Aïda GROSSE koln".into()),
+            Ok(vec![1])
+        );
+        assert_eq!(found(|ask| ask.place = "Koeln".into()), Ok(vec![1]));
         assert_eq!(found(|ask| ask.words = "依达".into()), Ok(vec![1]));
         assert_eq!(found(|ask| ask.words = "aida berlin".into()), Ok(vec![]));
         assert_eq!(

@@ -76,7 +76,7 @@ impl Violations {
 
     pub fn line(&mut self, field: &str, text: &str) -> String {
         let text = text.trim();
-        if text.len() > TEXT_MAX || text.chars().any(char::is_control) {
+        if text.len() > TEXT_MAX || text.contains(units::text::is_forbidden) {
             self.add(
                 field,
                 format!("must be at most {TEXT_MAX} bytes, without control characters"),
@@ -171,6 +171,13 @@ impl ToRecord for AskReminderRequest {
 }
 
 impl ToRecord for MakeDealRequest {
+    fn voucher(&self) -> Option<&str> {
+        match &self.deal {
+            Some(Asked::Voucher(code)) => Some(code),
+            _ => None,
+        }
+    }
+
     fn event_id(&self) -> u64 {
         self.order.as_ref().map_or(0, |order| order.event_id)
     }

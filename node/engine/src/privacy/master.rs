@@ -13,6 +13,7 @@ use onsale_api::privacy::{Field, Person, spelling};
 use onsale_auth::secret::random;
 use ring::aead::{AES_256_GCM, Aad, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
 use ring::hmac;
+use units::text::person::{self, Terms};
 
 /// Sealed texts are padded to a multiple of this, so that their length says little.
 const PADDED_BYTES: usize = 64;
@@ -105,7 +106,7 @@ impl Master {
         opened().ok_or(Rejection::NotSealed)
     }
 
-    /// Returns the tag of a text however it is spelt; 0 if nothing is left of it.
+    /// Returns the tag of a text, ignoring case and ASCII punctuation; 0 if nothing is left of it.
     pub fn tag(&self, event_id: u64, field: Field, text: &str) -> Tag {
         let (label, form) = match field {
             Field::Subject(partner) => (&*format!("subject {}", partner.0), text.trim().into()),
@@ -131,6 +132,40 @@ impl Master {
             .collect()
     }
 
+    /// Returns the tags of a text in each Unicode encoding, starting with the typed one.
+    pub fn equivalent_tags(&self, event_id: u64, field: Field, text: &str) -> Vec<Tag> {
+        // A subject is the partner's own key, in which every byte counts.
+        if matches!(field, Field::Subject(_)) {
+            return vec![self.tag(event_id, field, text)];
+        }
+        let encodings = units::text::encodings(text).into_iter();
+        encodings
+            .map(|text| self.tag(event_id, field, &text))
+            .collect()
+    }
+
+    /// Returns the tags that the spellings of a whole name share. Decrypt a hit and confirm it with `person::same`.
+    pub fn name_tags(&self, event_id: u64, name: &str) -> Vec<Tag> {
+        let tag =
+            |key: &String| self.hash(event_id, "folded name", key.as_bytes()) | Tags::FOLDED_NAME;
+        person::keys(name).iter().map(tag).collect()
+    }
+
+    pub fn term_tags(&self, event_id: u64, terms: &Terms) -> Terms<Tag> {
+        terms.map(|term| self.hash(event_id, "word", term.as_bytes()))
+    }
+
+    /// Adds the tags of the folded name, if all of them fit. The others stay, because older nodes search by them.
+    fn with_folded(&self, event_id: u64, person: &Person, words: Vec<Tag>) -> Vec<Tag> {
+        let mut all = self.name_tags(event_id, &person.name);
+        all.extend(self.term_tags(event_id, &person.terms()).into_all());
+        all.extend(&words);
+        all.sort_unstable();
+        all.dedup();
+        all.shrink_to_fit();
+        if all.len() <= WORDS_MAX { all } else { words }
+    }
+
     fn tags(&self, event_id: u64, partner: PartnerId, person: &Person) -> Tags {
         let tag = |field, text| self.tag(event_id, field, text);
         let mut words = self.word_tags(event_id, &format!("{} {}", person.name, person.mail));
@@ -144,7 +179,7 @@ impl Master {
             paper_to: tag(Field::Address, &person.paper_to),
             invoice_to: tag(Field::Address, &person.invoice_to),
             document: tag(Field::Document, &person.document),
-            words,
+            words: self.with_folded(event_id, person, words),
         }
     }
 

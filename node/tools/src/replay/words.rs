@@ -54,5 +54,5 @@ pub fn listed(things: impl ExactSizeIterator<Item = String>) -> String {
 
 /// Replaces what a terminal would obey instead of showing it.
 pub fn printable(text: &str) -> String {
-    text.replace(char::is_control, " ")
+    units::text::safe_line(text).into_owned()
 }

@@ -1,0 +1,102 @@
+//! The trailer of a record whose names or codes may differ from those that the caller typed.
+
+use domain::command::Request;
+
+use super::{HAS_PRINCIPAL, HAS_SPELLING, HEADER_LEN, principal, split_principal, with_principal};
+use crate::codec::command::encode_body;
+
+/// The log level from which a record may have the trailer.
+pub const SPELLING_LEVEL: u8 = 3;
+
+#[derive(Clone, Copy, Debug)]
+pub struct Spelling<'a> {
+    /// The hash of the request as typed. It identifies a retry, even after the price list has changed.
+    pub hash: u64,
+    voucher_keys: &'a [[u8; 16]],
+}
+
+impl<'a> Spelling<'a> {
+    /// Returns the trailer of a whole record, if it has one.
+    #[cold]
+    pub fn of(record: &'a [u8]) -> Option<Spelling<'a>> {
+        let marks = record.get(3).filter(|marks| *marks & HAS_SPELLING != 0)?;
+        let mut rest = record.get(HEADER_LEN..)?;
+        if marks & HAS_PRINCIPAL != 0 {
+            rest = split_principal(rest)?.0;
+        }
+        Some(Spelling::split(rest)?.1)
+    }
+
+    /// Separates a body from its trailer.
+    #[cold]
+    pub(super) fn split(rest: &'a [u8]) -> Option<(&'a [u8], Spelling<'a>)> {
+        let (count, rest) = rest.split_last()?;
+        let (rest, hash) = rest.split_last_chunk()?;
+        let (body, keys) = rest.split_at(rest.len().checked_sub(16 * usize::from(*count))?);
+        let spelling = Spelling {
+            hash: u64::from_le_bytes(*hash),
+            voucher_keys: keys.as_chunks().0,
+        };
+        Some((body, spelling))
+    }
+
+    /// Returns the keys that a voucher code may have, the closest spelling first. The leader never sees the code.
+    pub fn voucher_keys(self) -> impl Iterator<Item = u128> {
+        self.voucher_keys.iter().copied().map(u128::from_le_bytes)
+    }
+}
+
+/// Returns a record with the command and hash of `request`, or `None` if it would be too long.
+pub fn respelled(record: &[u8], request: &Request<'_>, voucher_keys: &[u128]) -> Option<Vec<u8>> {
+    let mut whole = record.get(..HEADER_LEN)?.to_vec();
+    encode_body(&request.command, &mut whole).ok()?;
+    whole.extend(voucher_keys.iter().flat_map(|key| key.to_le_bytes()));
+    whole.extend(request.hash.to_le_bytes());
+    whole.push(voucher_keys.len().try_into().ok()?);
+    let len = u16::try_from(whole.len()).ok()?;
+    whole[..2].copy_from_slice(&len.to_le_bytes());
+    whole[3] = (whole[3] & !HAS_PRINCIPAL) | HAS_SPELLING;
+    match principal(record) {
+        [] => Some(whole),
+        principal => with_principal(&whole, principal),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use domain::command::Service;
+    use domain::ids::{ChannelId, IdempotencyKey, OrderId, PartnerId};
+
+    use super::*;
+    use crate::codec::command::Scratch;
+    use crate::codec::record::{decode, encode, split};
+
+    #[test]
+    fn respelled_record_keeps_its_hash_and_principal_and_needs_level_3() {
+        let request = |referral: &str, hash| Request {
+            partner: PartnerId(1),
+            channel: ChannelId(1),
+            key: IdempotencyKey(7),
+            hash,
+            command: Service::DescribeOrder {
+                order: OrderId(1),
+                contact: Some(Default::default()),
+                referral: referral.into(),
+            }
+            .into(),
+        };
+        let (mut typed, mut scratch) = (Vec::new(), Scratch::default());
+        encode(&request("cafe", 0), &mut typed).unwrap();
+        let typed = with_principal(&typed, b"clerk").unwrap();
+        let meant = request("café", decode(&typed, &mut scratch).unwrap().hash);
+
+        let record = respelled(&typed, &meant, &[5, 6]).unwrap();
+        assert_eq!(decode(&record, &mut scratch).unwrap(), meant);
+        assert_eq!(principal(&record), b"clerk");
+        assert!(Spelling::of(&record).unwrap().voucher_keys().eq([5, 6]));
+        assert_eq!(
+            [&typed, &record].map(|one| split(one).unwrap().0.level()),
+            [2, 3]
+        );
+    }
+}

@@ -1,0 +1,234 @@
+//! Replaces the names and codes in a request with the spellings that the sale has stored.
+//!
+//! The leader does this before it proposes a command, and a replica before it quotes a price. The log therefore holds
+//! the result, and apply needs no Unicode tables. A name that the sale knows as typed is never replaced.
+
+use std::sync::Arc;
+
+use domain::after_sale::{Deal, TEXT_MAX};
+use domain::command::{Command, CommandKind, Request, Service};
+use domain::ids::PartnerId;
+use domain::price::{List, PurchaseOptions, Who, Word};
+use domain::{PriceList, Sale};
+use units::text::{self, Names};
+use xxhash_rust::xxh3::xxh3_64;
+
+use crate::codec::command::Scratch;
+use crate::codec::record::{self, Records, Spelling};
+
+/// The most codes that fold alike and are compared with a typed one.
+const SIMILAR_MAX: usize = 32;
+
+/// Keeps an index of the current price list, from the first time that a name is not found as typed.
+#[derive(Default)]
+pub(crate) struct Speller(Option<Box<Index>>);
+
+struct Index {
+    prices: Arc<PriceList>,
+    types: Names,
+    members: Names,
+    /// The hash of each key of each code, with the positions of its audience and of the code there. Sorted.
+    codes: Vec<(u64, u32, u32)>,
+}
+
+impl Speller {
+    /// Returns the respelled records, or `None` if none changes.
+    pub fn records(
+        &mut self,
+        sale: &Sale,
+        records: &[u8],
+        scratch: &mut Scratch,
+    ) -> Option<Vec<u8>> {
+        let (mut out, mut copied, mut at) = (Vec::new(), 0, 0);
+        for record in Records::new(records) {
+            if may_have_names(record)
+                && let Some(respelled) = self.record(sale, record, scratch)
+            {
+                out.extend_from_slice(&records[copied..at]);
+                out.extend(respelled);
+                copied = at + record.len();
+            }
+            at += record.len();
+        }
+        (copied > 0).then(|| [&out, &records[copied..]].concat())
+    }
+
+    #[inline(never)]
+    fn record(&mut self, sale: &Sale, record: &[u8], scratch: &mut Scratch) -> Option<Vec<u8>> {
+        let options;
+        let mut request: Request<'_> = record::decode(record, scratch).ok()?;
+        match &mut request.command {
+            Command::PlaceHold(hold) => {
+                options = self.options(sale, hold.wishes?)?;
+                hold.wishes = Some(&options);
+            }
+            Command::Service(service) => {
+                respell_service(sale, request.partner, service, record)?;
+            }
+            _ => return None,
+        }
+        record::respelled(record, &request, &[])
+    }
+
+    /// Returns the respelled options, or `None` if nothing changes.
+    pub fn options(&mut self, sale: &Sale, typed: &PurchaseOptions) -> Option<PurchaseOptions> {
+        let mut meant: Option<PurchaseOptions> = None;
+        let copy = || typed.clone();
+        if let Some((line, trip)) = sale.inventory().line.as_ref().zip(typed.trip.as_ref())
+            && line.trip(trip).is_none()
+        {
+            let stops = Names::new(&line.stops);
+            let stop = |name: Word| {
+                let found = stops.find(name.as_str());
+                found
+                    .and_then(|at| Word::new(&line.stops[at]))
+                    .unwrap_or(name)
+            };
+            meant.get_or_insert_with(copy).trip = Some((stop(trip.0), stop(trip.1)));
+        }
+        if let Some((_, prices)) = sale.price_list() {
+            let list = &prices.list;
+            for (at, ticket) in typed.tickets.iter().enumerate() {
+                if !ticket.kind.is_empty()
+                    && !list.types.iter().any(|kind| ticket.kind.is(&kind.id))
+                    && let Some(kind) = self.index(&prices).ticket_type(ticket.kind.as_str())
+                {
+                    meant.get_or_insert_with(copy).tickets[at].kind = kind;
+                }
+            }
+            for (at, code) in typed.codes.iter().enumerate() {
+                if !code.is_empty()
+                    && !audiences(list).any(|who| who.knows(code))
+                    && let Some(code) = self.index(&prices).code(code.as_str())
+                {
+                    meant.get_or_insert_with(copy).codes[at] = code;
+                }
+            }
+            if !typed.member.is_empty()
+                && !members(list).any(|class| typed.member.is(class))
+                && let Some(class) = self.index(&prices).member(typed.member.as_str())
+            {
+                meant.get_or_insert_with(copy).member = class;
+            }
+        }
+        meant.filter(|meant| meant != typed)
+    }
+
+    fn index(&mut self, prices: &Arc<PriceList>) -> &Index {
+        self.0.take_if(|index| !Arc::ptr_eq(&index.prices, prices));
+        self.0.get_or_insert_with(|| Box::new(Index::new(prices)))
+    }
+}
+
+impl Index {
+    fn new(prices: &Arc<PriceList>) -> Index {
+        let mut codes = Vec::new();
+        for (audience, who) in (0..).zip(audiences(&prices.list)) {
+            for (at, code) in (0..).zip(&who.codes) {
+                codes.extend(hashes(code).map(|hash| (hash, audience, at)));
+            }
+        }
+        codes.sort_unstable();
+        Index {
+            prices: Arc::clone(prices),
+            types: Names::new(prices.list.types.iter().map(|kind| &kind.id)),
+            members: Names::new(members(&prices.list)),
+            codes,
+        }
+    }
+
+    fn ticket_type(&self, typed: &str) -> Option<Word> {
+        Word::new(&self.prices.list.types[self.types.find(typed)?].id)
+    }
+
+    fn member(&self, typed: &str) -> Option<Word> {
+        Word::new(members(&self.prices.list).nth(self.members.find(typed)?)?)
+    }
+
+    /// Returns a code of the price list, or else the folded form in which generated and imported codes are stored.
+    fn code(&self, typed: &str) -> Option<Word> {
+        let entries = hashes(typed).flat_map(|hash| {
+            let first = self.codes.partition_point(|entry| entry.0 < hash);
+            self.codes[first..]
+                .iter()
+                .take_while(move |entry| entry.0 == hash)
+        });
+        let similar = entries.take(SIMILAR_MAX).filter_map(|(_, audience, at)| {
+            let who = audiences(&self.prices.list).nth(*audience as usize)?;
+            who.codes.get(*at as usize)
+        });
+        let similar: Vec<&String> = similar.collect();
+        if similar.is_empty() {
+            return Word::new(&text::fold(typed)).filter(|code| !code.is_empty());
+        }
+        Word::new(similar[Names::of_codes(&similar).find(typed)?])
+    }
+}
+
+/// Reads only the header, so that plain holds and confirmations are not decoded twice.
+#[inline]
+fn may_have_names(record: &[u8]) -> bool {
+    use CommandKind::*;
+    record::split(record).is_some_and(|(header, _)| match header.kind {
+        PlaceHold | PlaceHoldWithPass | PlaceHoldWithToken | MakeDeal => header.says_from > 0,
+        kind => matches!(kind, DescribeOrder | JoinGroup),
+    })
+}
+
+/// Returns `None` if nothing changes.
+fn respell_service(
+    sale: &Sale,
+    partner: PartnerId,
+    service: &mut Service,
+    record: &[u8],
+) -> Option<()> {
+    match service {
+        Service::DescribeOrder {
+            order, referral, ..
+        } if !referral.is_empty() => {
+            let policy = sale.policy_of_order(*order)?;
+            if policy.referral(referral).is_some() {
+                return None;
+            }
+            let codes = Names::of_codes(policy.referrals.iter().map(|known| &known.code));
+            *referral = policy.referrals[codes.find(referral)?].code.clone();
+        }
+        Service::JoinGroup { name, .. } => *name = group_name(sale, partner, name)?,
+        Service::MakeDeal { ask } => {
+            let mut keys = Spelling::of(record)?.voucher_keys();
+            let key = keys.find(|key| sale.voucher(*key).is_some())?;
+            ask.deal = Deal::Voucher { key };
+        }
+        _ => return None,
+    }
+    Some(())
+}
+
+/// Returns the name under which a group exists or would be founded, or `None` to keep the typed one.
+pub fn group_name(sale: &Sale, partner: PartnerId, typed: &str) -> Option<String> {
+    if typed.is_ascii() {
+        return None;
+    }
+    let (encodings, keys) = (text::encodings(typed), text::keys(typed));
+    let mut names = encodings.iter().chain(&keys);
+    let existing = names.find(|name| sale.group(partner, name, 0).is_some());
+    existing
+        .or(keys.first())
+        .filter(|name| name.len() <= TEXT_MAX)
+        .cloned()
+}
+
+fn audiences(list: &List) -> impl Iterator<Item = &Who> {
+    let of_types = list.types.iter().map(|kind| &kind.who);
+    of_types.chain(list.limits.iter().map(|limits| &limits.who))
+}
+
+fn members(list: &List) -> impl Iterator<Item = &String> {
+    audiences(list).flat_map(|who| &who.members)
+}
+
+fn hashes(code: &str) -> impl Iterator<Item = u64> {
+    text::keys(code)
+        .into_iter()
+        .map(|key| xxh3_64(key.as_bytes()))
+}

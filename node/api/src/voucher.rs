@@ -1,0 +1,30 @@
+//! The keys under which a sale may know a voucher. The sale stores only a hash of each code.
+
+use domain::Sale;
+use domain::after_sale::{TEXT_MAX, voucher_key};
+use units::text;
+
+/// The log level from which a new voucher is stored under its folded code.
+const FOLDED_LEVEL: u32 = 3;
+
+/// Returns the possible keys of a typed code, the closest spelling first.
+pub fn keys(code: &str) -> Vec<u128> {
+    if code.is_ascii() || code.len() > TEXT_MAX {
+        return vec![voucher_key(code)];
+    }
+    let spellings = text::encodings(code).into_iter().chain(text::keys(code));
+    let mut keys: Vec<u128> = spellings.map(|code| voucher_key(&code)).collect();
+    keys.dedup();
+    keys
+}
+
+/// Returns the key of the voucher that a code means, or else the key for a new voucher.
+pub fn key_in(sale: &Sale, code: &str, level: u32) -> u128 {
+    if level < FOLDED_LEVEL || code.len() > TEXT_MAX {
+        return voucher_key(code);
+    }
+    let existing = keys(code)
+        .into_iter()
+        .find(|key| sale.voucher(*key).is_some());
+    existing.unwrap_or_else(|| voucher_key(&text::fold(code)))
+}

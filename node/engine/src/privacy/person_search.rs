@@ -1,0 +1,111 @@
+//! Finds buyers and ticket holders by any words of their name or email address, or by their phone number.
+
+use std::sync::Arc;
+
+use domain::vault::{Envelope, Tag};
+use onsale_api::privacy::Field;
+use units::text::person::{self, Terms};
+
+use super::master::Master;
+
+/// A query, prepared for the envelopes of one event.
+pub struct PersonSearch {
+    master: Arc<Master>,
+    event_id: u64,
+    text: String,
+    terms: Terms,
+    /// The tags of the text as typed, which every release has stored.
+    name: Tag,
+    phone: Tag,
+    words: Vec<Tag>,
+    /// The tags of the folded text.
+    term_tags: Terms<Tag>,
+    name_tags: Vec<Tag>,
+}
+
+impl PersonSearch {
+    pub fn new(master: Arc<Master>, event_id: u64, text: &str) -> PersonSearch {
+        let terms = Terms::new(text);
+        PersonSearch {
+            name: master.tag(event_id, Field::Name, text),
+            phone: master.tag(event_id, Field::PhoneTail, text),
+            words: master.word_tags(event_id, text),
+            term_tags: master.term_tags(event_id, &terms),
+            name_tags: master.name_tags(event_id, text),
+            text: text.to_owned(),
+            terms,
+            master,
+            event_id,
+        }
+    }
+
+    /// Returns whether envelopes without folded tags have to be decrypted.
+    pub fn may_be_name(&self) -> bool {
+        self.text.contains(char::is_alphabetic) && !self.text.contains(char::is_numeric)
+    }
+
+    pub fn finds(&self, envelope: &Envelope) -> bool {
+        let tags = &envelope.tags;
+        let has = |tag| tags.words.contains(tag);
+        if has(&self.phone)
+            || (self.name != 0 && self.name == tags.name)
+            || (!self.words.is_empty() && self.words.iter().all(has))
+            || self.term_tags.are_in(&tags.words)
+        {
+            return true;
+        }
+        let is_candidate =
+            self.name_tags.iter().any(has) || (tags.is_unfolded() && self.may_be_name());
+        is_candidate
+            && self
+                .master
+                .open(self.event_id, envelope)
+                .is_ok_and(|known| {
+                    self.terms.are_in(&Vec::from_iter(known.terms().into_all()))
+                        || person::same(&self.text, &known.name)
+                })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use domain::ids::PartnerId;
+    use onsale_api::privacy::Person;
+
+    use super::*;
+
+    #[test]
+    fn envelopes_with_and_without_folded_tags_are_found_alike() {
+        let master = Arc::new(Master::new(&[1; 32]));
+        for (name, same, other) in [
+            ("Zoë Ann Groß", "gross zoe", "zoe klein"),
+            ("Jörg D’Arcy", "DARCY JOERG", "jurg"),
+            ("ヤマダタロウ", "ﾀﾛｳ ﾔﾏﾀﾞ", "ヤマタタロウ"),
+            ("Amy Lee", "LeeAmy", "May Lee"),
+            ("Äa Äb Äc Äd Äe Äf Äg Äh", "aeh aa", "az"),
+        ] {
+            let person = Person {
+                name: name.into(),
+                ..Person::default()
+            };
+            let new = master.seal(5, PartnerId(1), &person).unwrap();
+            let mut old = new.clone();
+            old.tags.words = master.word_tags(5, name);
+            assert!(old.tags.is_unfolded());
+            assert!(
+                old.tags
+                    .words
+                    .iter()
+                    .all(|tag| new.tags.words.contains(tag))
+            );
+            for envelope in [new, old] {
+                let finds = |text| PersonSearch::new(Arc::clone(&master), 5, text).finds(&envelope);
+                assert_eq!(
+                    [name, same, other].map(finds),
+                    [true, true, false],
+                    "{name}"
+                );
+            }
+        }
+    }
+}

@@ -1,0 +1,92 @@
+//! Compares people's names: as a whole at gates and in privacy requests, and word by word in the order search.
+
+use super::{split, variants};
+
+/// The most words of a name or a query that are rearranged or searched for.
+const WORDS_MAX: usize = 32;
+
+/// Returns whether two texts spell one whole name, with any spacing and in any order of words.
+pub fn same(one: &str, other: &str) -> bool {
+    variants(one)
+        .any(|one| variants(other).any(|other| spells(&one, &other) || spells(&other, &one)))
+}
+
+fn spells(one: &str, other: &str) -> bool {
+    let [one, other] = [one, other].map(|name| name.replace('\'', ""));
+    let [mut words, mut others] = [&one, &other].map(|name| Vec::from_iter(split(name)));
+    let whole = others.concat();
+    // The other name may lack the spaces that sorting needs.
+    for _ in 0..words.len().min(WORDS_MAX) {
+        if words.concat() == whole {
+            return true;
+        }
+        words.rotate_left(1);
+    }
+    words.sort_unstable();
+    others.sort_unstable();
+    !words.is_empty() && words == others
+}
+
+/// Returns the keys under which a whole name is indexed: its sorted letters. Confirm a hit with [`same`].
+pub fn keys(name: &str) -> Vec<String> {
+    let keys = variants(name).map(|variant| {
+        let mut letters: Vec<char> = split(&variant).flat_map(str::chars).collect();
+        letters.sort_unstable();
+        String::from_iter(letters)
+    });
+    keys.filter(|key| !key.is_empty()).collect()
+}
+
+/// A text as search terms. Each word has several readings, and each reading is a list of terms: `O’Brien` is either
+/// `obrien`, or `o` and `brien`.
+#[derive(Clone)]
+pub struct Terms<T = String>(Vec<Vec<Vec<T>>>);
+
+impl Terms {
+    pub fn new(text: &str) -> Terms {
+        let words = text.split(|letter: char| letter.is_whitespace() || ",<".contains(letter));
+        let words = words.map(readings).filter(|readings| !readings.is_empty());
+        Terms(words.take(WORDS_MAX).collect())
+    }
+}
+
+impl<T: PartialEq> Terms<T> {
+    /// Returns the terms under which the text is indexed.
+    pub fn into_all(self) -> impl Iterator<Item = T> {
+        self.0.into_iter().flatten().flatten()
+    }
+
+    /// Converts each term, for example to its hash.
+    pub fn map<U>(&self, convert: impl Fn(&T) -> U) -> Terms<U> {
+        let reading = |terms: &Vec<T>| terms.iter().map(&convert).collect();
+        Terms(
+            self.0
+                .iter()
+                .map(|word| word.iter().map(reading).collect())
+                .collect(),
+        )
+    }
+
+    /// Returns whether every word has a reading among the indexed terms.
+    pub fn are_in(&self, indexed: &[T]) -> bool {
+        let is_indexed = |terms: &Vec<T>| terms.iter().all(|term| indexed.contains(term));
+        !self.0.is_empty() && self.0.iter().all(|word| word.iter().any(is_indexed))
+    }
+}
+
+fn readings(word: &str) -> Vec<Vec<String>> {
+    // Chinese characters and Hangul syllables are written without spaces, so each is a term.
+    let stands_alone = |letter| matches!(letter, '\u{3400}'..='\u{9fff}' | '\u{ac00}'..='\u{d7a3}' | '\u{20000}'..='\u{3ffff}');
+    let mut readings = Vec::new();
+    for variant in variants(word) {
+        let parts = split(&variant).flat_map(|part| part.split_inclusive(stands_alone));
+        let parts: Vec<String> = parts.map(str::to_owned).collect();
+        if parts.len() > 1 && !variant.contains('@') {
+            readings.push(vec![parts.concat()]);
+        }
+        if !parts.is_empty() {
+            readings.push(parts);
+        }
+    }
+    readings
+}
