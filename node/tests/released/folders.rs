@@ -121,7 +121,7 @@ fn names_stored_by_f52b6d6e_are_found_in_other_spellings() {
     };
     assert_ne!(entries("Ada Müller")[0], Value::Null);
     assert_eq!(entries("MUELLER, Ada"), entries("Ada Müller"));
-    assert_eq!(entries("Erased Muller"), json!([]));
+    assert_eq!(entries("Ada Miller"), json!([]));
 }
 
 /// The backup has no snapshot, so the restore decides every command again. Unlike the digests, the answers that are
