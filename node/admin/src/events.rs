@@ -79,6 +79,7 @@ impl Admin {
         }
         Ok(responses::EventSummary {
             stage: Some(blueprint.stage),
+            plan_warnings: blueprint.warnings,
             ..self.summary(sale_id).await?
         })
     }
@@ -89,6 +90,7 @@ impl Admin {
             let block = Command::BlockSeats { seats };
             self.command(sale_id, part_key(key, part), block).await?;
         }
+        self.sync_schedule(sale_id).await?;
         let opened = Change::SetSaleState(SetSaleState {
             sale_id,
             state: log::SaleState::Opened.into(),

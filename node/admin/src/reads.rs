@@ -129,6 +129,7 @@ impl Admin {
             frozen: summary.frozen.as_ref().map(frost),
             note: remarks.note,
             stage: None,
+            plan_warnings: Vec::new(),
         })
     }
 

@@ -34,7 +34,10 @@ pub fn make(
         let file = file?;
         let name = file.file_name().to_string_lossy().into_owned();
         if name.ends_with(".pem") || name.ends_with(".key") {
-            files.insert(name, std::fs::read_to_string(file.path())?);
+            files.insert(
+                name,
+                units::file::read_to_string(file.path(), units::file::SETTINGS_BYTES_MAX)?,
+            );
         }
     }
     let (id, secret) = (hex::encode(random::<16>()?), hex::encode(random::<16>()?));

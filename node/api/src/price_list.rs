@@ -1,5 +1,7 @@
 //! What the API takes as the price list of an event.
 
+use std::collections::BTreeSet;
+
 use domain::price::List;
 use prices::{Event, PriceList};
 use proto::channel::v1::SeatMap;
@@ -20,7 +22,8 @@ pub fn for_event(written: &PriceList, map: &SeatMap, starts_at_ms: i64) -> Resul
     let (list, unmatched) = written.for_event(&event);
     let mut wrong = unmatched.told_sections(&event);
     let mut forgotten = unmatched.without_price;
-    forgotten.retain(|name| has_places(map, name));
+    let in_use = categories_in_use(map);
+    forgotten.retain(|name| in_use.contains(name.as_str()));
     if !forgotten.is_empty() {
         wrong.push(format!(
             "these categories have no price: {}. Add their prices, or write `NAME = {{}}` \
@@ -34,30 +37,88 @@ pub fn for_event(written: &PriceList, map: &SeatMap, starts_at_ms: i64) -> Resul
     }
 }
 
-/// Returns whether a category has seats or standing places.
-fn has_places(map: &SeatMap, name: &str) -> bool {
-    let is_meant = |category: u32| {
-        let known = map.categories.get(category as usize);
-        known.is_some_and(|category| category.name == name)
-    };
-    map.sections.iter().any(|section| {
-        let mut seats = section.rows.iter().flat_map(|row| &row.seats);
-        match section.rows.is_empty() {
-            true => is_meant(section.category),
-            false => seats.any(|seat| is_meant(seat.category)),
-        }
-    })
+/// Returns the categories that have seats or standing places.
+fn categories_in_use(map: &SeatMap) -> BTreeSet<&str> {
+    let mut numbers = BTreeSet::new();
+    for section in &map.sections {
+        numbers.extend(
+            section
+                .rows
+                .iter()
+                .flat_map(|row| &row.seats)
+                .map(|seat| seat.category),
+        );
+        numbers.extend(section.rows.is_empty().then_some(section.category));
+    }
+    let categories = numbers
+        .into_iter()
+        .filter_map(|number| map.categories.get(number as usize));
+    categories.map(|category| category.name.as_str()).collect()
 }
 
+/// Decodes a price list.
 pub fn text(file: &[u8]) -> Result<String, Problem> {
-    let text = plan::encoding::utf8(file).into_owned();
-    String::from_utf8(text).map_err(|_| {
-        let why = "the price list is neither UTF-8 nor UTF-16: save it as UTF-8";
-        Problem::bad_request(why)
-    })
+    decoded(file, "a price list", prices::BYTES_MAX)
+}
+
+/// Decodes a policy. An empty one is refused: a failed export or a wrong path must not lift every rule.
+pub fn policy_text(file: &[u8]) -> Result<String, Problem> {
+    let text = decoded(file, "a policy", prices::policy::BYTES_MAX)?;
+    if text
+        .lines()
+        .map(str::trim)
+        .all(|line| line.is_empty() || line.starts_with('#'))
+    {
+        return Err(Problem::bad_request(
+            "the policy is empty, which would remove all of the event's rules. To return to the defaults, set a \
+             policy with only this line: transfer = \"gift\"",
+        ));
+    }
+    Ok(text)
+}
+
+fn decoded(file: &[u8], what: &str, bytes_max: usize) -> Result<String, Problem> {
+    // UTF-16 takes up to twice the bytes. The parser checks the exact limit.
+    if file.len() > 2 * bytes_max {
+        return Err(Problem::bad_request(format!(
+            "{what} can be at most {bytes_max} bytes"
+        )));
+    }
+    plan::encoding::text(file).map_err(Problem::bad_request)
+}
+
+/// Reads the source of a list that a sale already has.
+pub fn read_stored(text: &str) -> Result<PriceList, Problem> {
+    PriceList::read_stored(text, timestamp::read)
+        .map_err(|faults| Problem::new(Reason::Internal, faults.to_string()))
 }
 
 pub fn read(text: &str) -> Result<PriceList, Problem> {
     PriceList::read(text, timestamp::read)
         .map_err(|faults| Problem::new(Reason::BadRequest, faults.to_string().replace('\n', "; ")))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn unusable_policy_file_is_refused_with_its_cause() {
+        for (file, cause) in [
+            (&b""[..], "is empty"),
+            (b"\xEF\xBB\xBF# Rules\r\n\r\n", "is empty"),
+            (b"\n# Th\xe9\xe2tre", "line 2 is neither UTF-8"),
+            (b"PK\x03\x04", "XLSX"),
+        ] {
+            let detail = policy_text(file).unwrap_err().detail;
+            assert!(detail.contains(cause), "{detail}");
+        }
+    }
+
+    #[test]
+    fn stored_list_stays_readable() {
+        let source = "currency = 'EUR'\ntype.id = 'adult'\nprices.A = '$5'";
+        assert!(read(source).unwrap_err().detail.starts_with("line 3"));
+        assert_eq!(read_stored(source).unwrap().list.prices, [[Some(500)]]);
+    }
 }

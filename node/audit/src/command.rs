@@ -45,7 +45,8 @@ pub fn check(export: &Path, kept: &[PathBuf], key: Option<&str>) -> anyhow::Resu
     let key = key.map(|key| key.trim().parse::<Key>());
     let key = key.transpose().context("--key")?;
     let kept = kept.iter().map(|file| {
-        let saved = std::fs::read(file).with_context(|| unreadable(file))?;
+        let saved = units::file::read(file, units::file::SETTINGS_BYTES_MAX)
+            .with_context(|| unreadable(file))?;
         let (name, note) = (file.display().to_string(), as_signed(&saved));
         Ok(Kept { name, note })
     });

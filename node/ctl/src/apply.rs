@@ -20,7 +20,6 @@ use super::args::Apply;
 use super::{Shown, events};
 use crate::client::Client;
 use crate::errors;
-use crate::event_names::folded;
 
 const UP_TO_DATE: &str = "the file has no changes to apply";
 const NOT_CONFIRMED: &str = "repeat the command with --yes to apply these changes";
@@ -113,7 +112,10 @@ fn is_wanted(plan: &str) -> anyhow::Result<bool> {
     if !std::io::stdin().is_terminal() || !std::io::stderr().is_terminal() {
         return Ok(false);
     }
-    eprint!("{plan}\nApply these changes? [y/N] ");
+    eprint!(
+        "{}\nApply these changes? [y/N] ",
+        units::text::safe_lines(plan)
+    );
     std::io::stderr().flush()?;
     let mut answer = String::new();
     std::io::stdin().read_line(&mut answer)?;
@@ -151,7 +153,7 @@ fn find(client: &Client, wanted: &EventFile) -> anyhow::Result<(Option<EventSumm
     };
     let name = &wanted.name;
     let is_similar = |event: &&EventEntry| {
-        folded(&event.name) == folded(name)
+        units::text::same_in_order(&event.name, name)
             && (wanted.starts_at.is_none() || at(&event.starts_at) == at(&wanted.starts_at))
     };
     if same.is_empty()
@@ -208,7 +210,10 @@ fn carry_out(
     match step {
         Step::Create { .. } => {}
         Step::Describe(change) => _ = client.patch::<EventEntry>(&path, &change)?,
-        Step::Rules { to, .. } => _ = client.put::<Applied>(&format!("{path}/rules"), &to)?,
+        Step::Rules { to, .. } => {
+            client.put::<Applied>(&format!("{path}/rules"), &to)?;
+            events::warn_of_closed_channels(&to);
+        }
         Step::Prices { text, .. } => {
             client.put_text::<Applied>(&format!("{path}/prices"), text.into_bytes())?;
         }

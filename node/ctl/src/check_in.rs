@@ -6,7 +6,7 @@
 mod booth;
 
 use std::collections::BTreeMap;
-use std::io::{BufRead as _, IsTerminal as _, Write as _};
+use std::io::{IsTerminal as _, Write as _};
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
@@ -152,8 +152,7 @@ pub fn run(args: Args) -> anyhow::Result<()> {
     });
     // The scan whose visitor was asked for a document.
     let mut waiting: Option<Redeem> = None;
-    for line in std::io::stdin().lock().split(b'\n') {
-        let line = String::from_utf8_lossy(&line?).into_owned();
+    while let Some(line) = files::line(&mut std::io::stdin().lock())? {
         for text in line
             .trim_start_matches('\u{feff}')
             .split('\r')
@@ -229,7 +228,7 @@ impl Args {
         let unmarked = (self.by == "code").then_some(text);
         let number = text.strip_prefix(DOCUMENT_MARK).or(unmarked)?.trim();
         let fits = (1..=DOCUMENT_BYTES_MAX).contains(&number.len());
-        (fits && !number.contains(char::is_control)).then_some(number)
+        (fits && !number.contains(units::text::is_forbidden)).then_some(number)
     }
 
     fn ask(&self, text: &str) -> anyhow::Result<Redeem> {
@@ -251,7 +250,7 @@ impl Args {
         if self.json {
             let mut json = json!(verdict);
             json["is_offline"] = is_offline.into();
-            return json.to_string();
+            return units::text::safe_json(&json.to_string()).into_owned();
         }
         let (word, colour) = match (verdict.passes, self.exit) {
             (true, false) => ("ENTER", "\x1b[1;42m"),
@@ -275,7 +274,7 @@ impl Args {
             if is_offline { "offline" } else { "" },
         ];
         let parts: Vec<&str> = parts.into_iter().filter(|part| !part.is_empty()).collect();
-        let text = parts.join(" | ").replace(char::is_control, " ");
+        let text = units::text::safe_line(&parts.join(" | ")).into_owned();
         if std::io::stdout().is_terminal() {
             format!("{colour} {word} \x1b[0m {text}")
         } else {

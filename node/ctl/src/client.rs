@@ -12,12 +12,11 @@ use serde::de::DeserializeOwned;
 use ureq::http::{Request, Response};
 use ureq::{Agent, Body};
 
-use crate::errors;
+use crate::{errors, files};
 
 /// Above the server's own limit, so that its answer is heard.
 const CALL_LIMIT: Duration = Duration::from_secs(40);
 const CONNECT_LIMIT: Duration = Duration::from_secs(3);
-const ANSWER_BYTES_MAX: u64 = 256 << 20;
 
 #[derive(Clone)]
 pub struct Client {
@@ -78,10 +77,13 @@ impl Client {
         }
     }
 
-    /// Returns the node's metrics. They need no key, so none is sent.
+    /// Returns the node's metrics. The key is sent only if the node asks for it.
     pub fn metrics(&self) -> anyhow::Result<String> {
         let request = Request::get(format!("{}/metrics", self.url)).body(())?;
-        let response = self.run(request).map_err(|error| self.silence(&error))?;
+        let mut response = self.run(request).map_err(|error| self.silence(&error))?;
+        if response.status() == 401 {
+            response = self.send("GET", "/metrics", Vec::new())?;
+        }
         Ok(String::from_utf8(self.good(response)?)?)
     }
 
@@ -200,7 +202,7 @@ impl Client {
         let text = response
             .body_mut()
             .with_config()
-            .limit(ANSWER_BYTES_MAX)
+            .limit(files::SAVED_BYTES_MAX as u64)
             .read_to_vec()
             .map_err(|error| anyhow!("cannot read the response from {}: {error}", self.url))?;
         if status.is_success() {

@@ -186,7 +186,22 @@ pub(crate) fn create(client: &Client, new: &New<'_>) -> anyhow::Result<EventSumm
         rules: new.rules.clone(),
         plan,
     })?;
-    client.post_text("/v1/events", body)
+    let created: EventSummary = client.post_text("/v1/events", body)?;
+    for warning in &created.plan_warnings {
+        eprintln!("warning: {file}: {warning}");
+    }
+    warn_of_closed_channels(&new.rules);
+    Ok(created)
+}
+
+/// Points out a cap of 0, which closes a channel although 0 means "no limit" in other rules.
+pub(crate) fn warn_of_closed_channels(rules: &Rules) {
+    for closed in rules.channels.iter().filter(|one| one.cap == Some(0)) {
+        eprintln!(
+            "warning: channel {} has a cap of 0, so nobody can buy through it. For no limit, remove the cap",
+            closed.channel
+        );
+    }
 }
 
 fn created(client: &Client, new: Create) -> anyhow::Result<Shown> {
@@ -339,5 +354,6 @@ fn set_rules(client: &Client, event: u64, changes: RuleChanges) -> anyhow::Resul
     let summary: EventSummary = client.get(&format!("/v1/events/{event}"))?;
     let rules = changed(summary.rules, changes);
     let applied: Applied = client.put(&format!("/v1/events/{event}/rules"), &rules)?;
+    warn_of_closed_channels(&rules);
     Shown::new(&applied, tables::applied(&applied, "rules changed"))
 }

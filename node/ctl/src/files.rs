@@ -1,14 +1,19 @@
-//! The files and the clock of a gate or a box office, which work without a network and may lose power at any moment.
+//! Reads the files that commands name, each up to a limit. Also keeps the files and the clock of a gate or a box office,
+//! which work without a network and may lose power at any moment.
 
 use std::fs::File;
-use std::io::Write as _;
+use std::io::{self, BufRead, Read as _, Write as _};
 use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::{Path, PathBuf};
 use std::time::UNIX_EPOCH;
 
-use anyhow::Context as _;
+use anyhow::{Context as _, anyhow};
+use onsale_api::price_list;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
+
+/// The limit for what the cluster answers, and so for the files in which answers are saved.
+pub const SAVED_BYTES_MAX: usize = 256 << 20;
 
 pub fn now_ms() -> u64 {
     UNIX_EPOCH
@@ -30,13 +35,46 @@ pub fn lock(file: &Path) -> anyhow::Result<File> {
     Ok(lock)
 }
 
+pub fn bytes(file: &Path, bytes_max: usize) -> anyhow::Result<Vec<u8>> {
+    units::file::read(file, bytes_max).with_context(|| format!("cannot read {}", file.display()))
+}
+
+/// Reads a file in UTF-8 or UTF-16.
+pub fn text(file: &Path, bytes_max: usize) -> anyhow::Result<String> {
+    plan::encoding::text(&bytes(file, bytes_max)?)
+        .map_err(|why| anyhow!("{}: {why}", file.display()))
+}
+
+/// Reads a policy. Only the cluster can check it fully, because it names partners and destinations.
+pub fn policy(file: &Path) -> anyhow::Result<String> {
+    // UTF-16 takes up to twice the bytes.
+    let text = price_list::policy_text(&bytes(file, 2 * prices::policy::BYTES_MAX)?);
+    let text = text.map_err(|problem| anyhow!("{}: {}", file.display(), problem.detail))?;
+    if let Some(warning) = prices::policy::warning(&text) {
+        eprintln!("warning: {}: {warning}", file.display());
+    }
+    Ok(text)
+}
+
+/// Reads a JSON file that Onsale wrote.
 pub fn read<T: DeserializeOwned>(file: &Path) -> anyhow::Result<T> {
-    let read = || {
-        anyhow::Ok(serde_json::from_slice(&plan::encoding::utf8(
-            &std::fs::read(file)?,
-        ))?)
-    };
-    read().with_context(|| file.display().to_string())
+    serde_json::from_str(&text(file, SAVED_BYTES_MAX)?).with_context(|| file.display().to_string())
+}
+
+/// Reads the next line of a stream. An overlong line is skipped with a warning, so that it does not stop a scanner.
+pub fn line(input: &mut impl BufRead) -> io::Result<Option<String>> {
+    const LINE_BYTES_MAX: u64 = 1 << 20;
+    let mut line = Vec::new();
+    let length = input
+        .by_ref()
+        .take(LINE_BYTES_MAX)
+        .read_until(b'\n', &mut line)?;
+    if length as u64 == LINE_BYTES_MAX && !line.ends_with(b"\n") {
+        eprintln!("warning: skipping an input line that is longer than 1 MiB");
+        input.skip_until(b'\n')?;
+        line.clear();
+    }
+    Ok((length > 0).then(|| String::from_utf8_lossy(&line).into_owned()))
 }
 
 /// Replaces a file whole and durably. Only its owner may read it.

@@ -1,10 +1,9 @@
 //! `onsale ctl prices …`: what a price list says, and what tickets cost by it.
 
-use std::io::Read as _;
 use std::path::Path;
 use std::time::{SystemTime, UNIX_EPOCH};
 
-use anyhow::{Context as _, anyhow};
+use anyhow::anyhow;
 use onsale_api::price_preview::{self, Question};
 use onsale_api::responses::{self, Applied, Earnings};
 use onsale_api::timestamp;
@@ -25,6 +24,12 @@ pub fn run(client: &Client, verb: Prices) -> anyhow::Result<Shown> {
         }
         Prices::Show { event, version } => {
             let prices = get_prices(client, event, version)?;
+            if prices.outdated && version.is_none() {
+                eprintln!(
+                    "note: this list calculates fees and discounts as onsale 0.2 did. To use the \
+                     current calculation, run `onsale ctl prices set {event} FILE`"
+                );
+            }
             Shown::new(&prices, prices.file.trim_end().to_owned())
         }
         Prices::Check { file, plan } => check(&file, plan.as_deref()),
@@ -62,20 +67,13 @@ fn get_prices(
 }
 
 fn bytes(file: &Path) -> anyhow::Result<Vec<u8>> {
-    let mut bytes = Vec::new();
-    std::fs::File::open(file)
-        .and_then(|file| file.take(BYTES_MAX as u64 + 1).read_to_end(&mut bytes))
-        .with_context(|| format!("cannot read {}", file.display()))?;
-    Ok(bytes)
+    crate::files::bytes(file, BYTES_MAX)
 }
 
 fn read(file: &Path) -> anyhow::Result<PriceList> {
     let name = file.display();
-    let bytes = bytes(file)?;
-    let text = plan::encoding::utf8(&bytes);
-    let text = std::str::from_utf8(&text)
-        .map_err(|_| anyhow!("{name} is neither UTF-8 nor UTF-16: save it as UTF-8"))?;
-    PriceList::read(text, timestamp::read).map_err(|faults| {
+    let text = crate::files::text(file, BYTES_MAX)?;
+    PriceList::read(&text, timestamp::read).map_err(|faults| {
         let faults = faults.to_string().replace('\n', "; ");
         anyhow!("{name} is not a valid price list: {faults}")
     })

@@ -101,6 +101,7 @@ pub fn event(event: &EventSummary) -> String {
         frozen,
         note,
         stage,
+        plan_warnings: _,
     } = event;
     let limit = match rules.buyer_limit {
         0 => "none".to_owned(),
@@ -188,7 +189,16 @@ pub fn partners(list: &PartnerList) -> String {
 }
 
 pub fn keys(list: &KeyList) -> String {
-    let mut table = with(&["key", "role", "organiser", "from", "until", "holder"]);
+    let mut table = with(&[
+        "key",
+        "role",
+        "organiser",
+        "from",
+        "until",
+        "holder",
+        "created",
+        "created by",
+    ]);
     for key in &list.keys {
         let of = match (key.role.as_str(), key.partner_id) {
             // From a node that knows no roles.
@@ -197,6 +207,16 @@ pub fn keys(list: &KeyList) -> String {
             (role, 0) => role.to_owned(),
             (role, partner) => format!("{role}, as partner {partner}"),
         };
+        let scope = match key.all_orders {
+            Some(true) => ", all orders",
+            Some(false) => ", own orders",
+            None => "",
+        };
+        let revoked = if key.creator_revoked {
+            " (revoked)"
+        } else {
+            ""
+        };
         let of_whose = match key.organiser.as_str() {
             "" => "all",
             organiser => organiser,
@@ -204,11 +224,13 @@ pub fn keys(list: &KeyList) -> String {
         let at = |moment: &Option<String>| moment.clone().unwrap_or_default();
         table.add_row([
             key.key_id.clone(),
-            of,
+            of + scope,
             of_whose.to_owned(),
             at(&key.from),
             at(&key.until),
             key.holder.clone(),
+            at(&key.created_at),
+            key.created_by.clone().unwrap_or_default() + revoked,
         ]);
     }
     table.to_string()

@@ -233,6 +233,7 @@ fn summary() -> EventSummary {
         frozen: Some("command 3 of entry 11".into()),
         note: "Doors at 18:30.\nNo re-entry.".into(),
         stage: None,
+        plan_warnings: Vec::new(),
     }
 }
 
@@ -389,11 +390,14 @@ fn faults_are_one_line() {
     // Without an end: what is read is bounded.
     for line in [
         "plan check /dev/zero",
+        "prices check /dev/zero",
+        "policy set --key x 1 /dev/zero",
+        "events apply --key x /dev/zero",
         "events create --key x --name n --plan /dev/zero",
     ] {
         let said = run(line);
         assert!(
-            said.starts_with("/dev/zero is longer than 67108864 bytes"),
+            said.starts_with("cannot read /dev/zero: the file is larger than the limit"),
             "{said}"
         );
     }

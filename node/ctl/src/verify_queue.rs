@@ -1,9 +1,7 @@
 //! `onsale verify-queue`: computes the shuffle of a lobby anew from its published evidence.
 
-use std::io::Write as _;
 use std::path::PathBuf;
 
-use anyhow::Context as _;
 use clap::Args as ClapArgs;
 use onsale_audit::waiting_room::Evidence;
 use onsale_auth::trust::Trust;
@@ -59,11 +57,11 @@ impl Args {
     }
 }
 
+const EVIDENCE_BYTES_MAX: usize = 1 << 30;
+
 pub fn run(args: Args) -> anyhow::Result<()> {
     let bytes = match (&args.file, args.event) {
-        (Some(file), _) => {
-            std::fs::read(file).with_context(|| format!("cannot read {}", file.display()))?
-        }
+        (Some(file), _) => crate::files::bytes(file, EVIDENCE_BYTES_MAX)?,
         (None, Some(event)) => waiting_room::evidence(&args.client()?, event)?,
         (None, None) => anyhow::bail!("specify an evidence file or --event"),
     };
@@ -85,9 +83,5 @@ pub fn run(args: Args) -> anyhow::Result<()> {
             verdict.key_id,
         ),
     };
-    match writeln!(std::io::stdout(), "{text}") {
-        // Whoever read has seen enough: `| head`.
-        Err(error) if error.kind() == std::io::ErrorKind::BrokenPipe => Ok(()),
-        written => Ok(written?),
-    }
+    crate::terminal::print(&text, args.json)
 }

@@ -11,7 +11,7 @@ import { clockAt, momentOf, ownZone, t } from "./text.js";
 
 /** Sets a new event up, and opens one of its pages. A step that is refused leaves the event there, and says so.
  * @param {Api["EventSummary"]} event @param {string} key @param {string} page @param {(step: Step, path: string) => Promise<unknown>} steps */
-async function setUp({ event_id }, key, page, steps) {
+async function setUp({ event_id, plan_warnings }, key, page, steps) {
   const path = `/v1/events/${event_id}`;
   let number = 0;
   try {
@@ -19,6 +19,9 @@ async function setUp({ event_id }, key, page, steps) {
   } catch (error) {
     if (isUnknown(ofRetry(error))) throw ofRetry(error);
     addEventListener("opened", () => tell(t("create.partly"), problemBox(error, null)), { once: true });
+  }
+  if (plan_warnings?.length) {
+    addEventListener("opened", () => tell(t("create.warnings"), plan_warnings.map((warning) => h("p", {}, warning))), { once: true });
   }
   location.hash = `#/events/${event_id}${page}`;
 }

@@ -65,6 +65,8 @@ pub async fn show(call: Call) -> Response {
 }
 
 pub async fn set(call: Call) -> Response {
+    let settings: QueueSettings = call.json()?;
+    settings.check()?;
     let QueueSettings {
         paused,
         closed,
@@ -72,7 +74,7 @@ pub async fn set(call: Call) -> Response {
         at_the_desk,
         hold_ms,
         weights,
-    } = call.json()?;
+    } = settings;
     decided(call, move |admin, event_id, key| async move {
         let set = Command::SetRoom(SetRoom {
             is_paused: paused,

@@ -4,11 +4,12 @@
 use std::time::Duration;
 
 use ureq::config::Config;
-use ureq::http::Uri;
+use ureq::http::{Request, Uri};
+use ureq::middleware::{Middleware, MiddlewareNext};
 use ureq::tls::TlsConfig;
 use ureq::unversioned::resolver::{ResolvedSocketAddrs, Resolver};
 use ureq::unversioned::transport::{DefaultConnector, NextTimeout};
-use ureq::{Agent, Proxy};
+use ureq::{Agent, Proxy, SendBody};
 
 /// The kind of service that a client calls.
 #[derive(Debug)]
@@ -58,12 +59,15 @@ fn build(destination: Destination, options: Options, proxy: Option<Proxy>) -> Ag
         Destination::PaymentPage         => (proxy, 10,        None,        false,       false),
     };
     let mut config = Agent::config_builder()
-        .proxy(proxy)
+        .proxy(proxy.clone())
         .max_redirects(redirects)
         .http_status_as_error(status_is_error)
         .tls_config(options.tls.unwrap_or_default())
         .timeout_global(options.timeout)
         .timeout_connect(options.connect_timeout);
+    if let Some(proxy) = proxy {
+        config = config.middleware(name_in_errors(proxy));
+    }
     if names_onsale {
         config = config.user_agent(concat!("onsale/", env!("CARGO_PKG_VERSION")));
     }
@@ -75,6 +79,24 @@ fn build(destination: Destination, options: Options, proxy: Option<Proxy>) -> Ag
     match guard {
         Some(guard) => Agent::with_parts(config.build(), DefaultConnector::default(), Boxed(guard)),
         None => config.build().new_agent(),
+    }
+}
+
+/// Adds the proxy, without its credentials, to the errors of calls through it. They would otherwise blame the server.
+fn name_in_errors(proxy: Proxy) -> impl Middleware {
+    move |request: Request<SendBody<'_>>, next: MiddlewareNext<'_>| {
+        let is_direct = proxy.is_no_proxy(request.uri());
+        next.handle(request).map_err(|error| {
+            if is_direct || matches!(error, ureq::Error::StatusCode(_)) {
+                return error;
+            }
+            let (error, host, port) = (error.into_io(), proxy.host(), proxy.port());
+            let why = format!(
+                "{error}, through the proxy {host}:{port}. Check ALL_PROXY, HTTPS_PROXY and HTTP_PROXY, in upper \
+                 and lower case, or add the host to NO_PROXY"
+            );
+            ureq::Error::Io(std::io::Error::new(error.kind(), why))
+        })
     }
 }
 

@@ -102,3 +102,22 @@ fn call_to_a_silent_server_times_out() {
     let result = build(Captcha, options, None).get(url).call();
     assert!(matches!(result, Err(ureq::Error::Timeout(_))), "{result:?}");
 }
+
+#[test]
+fn failing_proxy_is_named_without_its_password() {
+    let silent = TcpListener::bind("127.0.0.1:0").unwrap();
+    let address = silent.local_addr().unwrap();
+    let proxy = Proxy::new(&format!("http://ada:secret@{address}")).unwrap();
+    let options = Options {
+        timeout: Some(Duration::from_millis(20)),
+        ..Options::default()
+    };
+    let result = build(ClusterApi, options, Some(proxy))
+        .get(mock("origin"))
+        .call();
+    let error = result.unwrap_err().to_string();
+    assert!(
+        error.contains(&format!("proxy {address}")) && !error.contains("secret"),
+        "{error}"
+    );
+}

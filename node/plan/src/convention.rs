@@ -19,6 +19,17 @@ const BLOCKED: &str = "blocked";
 /// Categories that are no price but say that the seat is not for sale.
 const NOT_FOR_SALE: [&str; 2] = [BLOCKED, "not available"];
 
+pub(super) const WHEELCHAIR_ADVICE: &str =
+    "Give such seats a category like \"Stalls [wheelchair]\"";
+
+/// Returns whether a text may be another tool's way to mark a wheelchair place.
+pub(super) fn mentions_wheelchair(text: &str) -> bool {
+    const WORDS: &str = "wheel accessib handicap disabilit rollstuhl barrierefrei rolstoel rullstol roulant pmr \
+         ruedas cadeirante rotelle 轮椅 輪椅 車椅子 車いす 휠체어 ♿";
+    let text = text.to_lowercase();
+    text == "ada" || WORDS.split(' ').any(|word| text.contains(word))
+}
+
 /// A bracket that says anything else is part of the name.
 pub(super) fn category_name(name: &str) -> CategoryName<'_> {
     let plain = CategoryName {

@@ -63,7 +63,7 @@ pub(super) fn convert(
     report.sections = made.len() as u32;
     report.categories = categories.layout.len() as u32;
     report.blocked = blocked.len() as u32;
-    report.warnings = warnings.listed;
+    report.warnings = warnings.listed();
     report.warnings_left_out = warnings.left_out;
     let (sections, plans) = made.into_iter().unzip();
     let size = Point {

@@ -52,7 +52,7 @@ pub use fault::PlanFault;
 pub use layout::{LayoutFault, layout_bytes, layout_from_bytes, unpack};
 pub use model::{Area, Category, Plan, Point, Row, Seat, Shape, Size, Zone};
 pub use report::{Duplicate, Renamed, Report};
-pub use sketch::drawn;
+pub use sketch::{drawn, non_empty};
 pub use stage::{Stage, StageChoice};
 pub use theatre::theatre;
 

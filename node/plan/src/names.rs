@@ -1,7 +1,8 @@
 //! Seats by the names that the plan prints: `Stalls/A/5-8` is what a person reads, types and is told, wherever
-//! programs count section and seat from 0. Case, spaces and line breaks in a name make no difference.
+//! programs count section and seat from 0. Case, spaces, line breaks and a section's accents make no difference.
 
 use std::cmp::Ordering;
+use std::collections::HashMap;
 use std::fmt;
 
 use proto::channel::v1::{Row, Seat, SeatMap, Section};
@@ -126,12 +127,32 @@ pub fn all_numbered(map: &SeatMap, name: &str) -> Vec<Numbered> {
 }
 
 fn find_in_any_form(map: &SeatMap, asked: &str) -> Vec<(Numbered, bool)> {
-    match (find(map, asked), &map.sections[..]) {
-        (found, [section]) if found.is_empty() => {
-            find(map, &format!("{}/{asked}", plain(&section.name)))
-        }
-        (found, _) => found,
+    let mut found = find(map, asked);
+    if let ([], [section]) = (&found[..], &map.sections[..]) {
+        found = find(map, &format!("{}/{asked}", plain(&section.name)));
     }
+    if found.is_empty()
+        && let Some(respelled) = respelled(map, asked)
+    {
+        found = find(map, &respelled);
+    }
+    found
+}
+
+/// Gives a name the plan's spelling of its section, if only one section matches without accents, width and the like.
+fn respelled(map: &SeatMap, asked: &str) -> Option<String> {
+    let (typed, rest) = asked.split_once('/')?;
+    let simple = |name: &str| plain(&units::text::simplify(name));
+    let typed = simple(typed);
+    let mut names = map
+        .sections
+        .iter()
+        .map(|section| &section.name)
+        .filter(|name| simple(name) == typed);
+    let first = names.next()?;
+    names
+        .all(|name| name == first)
+        .then(|| format!("{}/{rest}", plain(first)))
 }
 
 fn turns(map: &SeatMap, name: &str, seats: Numbered) -> NameFault {
@@ -173,11 +194,15 @@ fn find(map: &SeatMap, asked: &str) -> Vec<(Numbered, bool)> {
 /// The places in a row that one number stands for, or two with a dash between; and whether the numbers between these
 /// turn.
 fn seats_of(row: &Row, asked: &str) -> Vec<(usize, usize, bool)> {
-    let with = |number: &str| -> Vec<usize> {
-        let seats = row.seats.iter().enumerate();
-        let same = seats.filter(|(_, seat)| plain(&seat.number) == number.trim());
-        same.map(|(at, _)| at).collect()
-    };
+    let mut positions: HashMap<String, Vec<usize>> = HashMap::new();
+    for (at, seat) in row.seats.iter().enumerate() {
+        positions.entry(plain(&seat.number)).or_default().push(at);
+    }
+    let longest = positions.keys().map(String::len).max().unwrap_or(0);
+    if asked.len() > 2 * longest + " – ".len() {
+        return Vec::new();
+    }
+    let with = |number: &str| positions.get(number.trim()).cloned().unwrap_or_default();
     let single = with(asked);
     if !single.is_empty() {
         return single.into_iter().map(|at| (at, 1, false)).collect();
@@ -185,9 +210,10 @@ fn seats_of(row: &Row, asked: &str) -> Vec<(usize, usize, bool)> {
     let mut found = Vec::new();
     for (dash, sign) in asked.match_indices(['-', '–']) {
         let (first, last) = (&asked[..dash], &asked[dash + sign.len()..]);
-        for from in with(first) {
+        // Two matches of each end show that a range is ambiguous; all pairs would take quadratic time.
+        for from in with(first).into_iter().take(2) {
             // A row may be numbered from either side.
-            found.extend(with(last).into_iter().map(|to| {
+            found.extend(with(last).into_iter().take(2).map(|to| {
                 let (first, count) = (from.min(to), from.abs_diff(to) + 1);
                 let turns = one_way(&row.seats[first..first + count]).len() > 1;
                 (first, count, turns)

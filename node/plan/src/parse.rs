@@ -9,9 +9,10 @@ mod place;
 
 use super::encoding;
 use super::fault::PlanFault;
-use super::model::Plan;
+use super::model::{Plan, Size};
 use super::report::Warnings;
 use object::ObjectSeed;
+pub(super) use object::TEXT_CHARS_MAX;
 use place::Place;
 use serde::de::DeserializeSeed as _;
 
@@ -25,6 +26,7 @@ pub(super) fn parse(bytes: &[u8], seats_max: u32) -> Result<(Plan, Warnings), Pl
             max: super::BYTES_MAX,
         });
     }
+    check_format(bytes)?;
     let bytes = &*encoding::utf8(bytes);
     let fault = match read(bytes, seats_max) {
         Err(fault @ PlanFault::Malformed { .. }) => fault,
@@ -35,6 +37,32 @@ pub(super) fn parse(bytes: &[u8], seats_max: u32) -> Result<(Plan, Warnings), Pl
         return read.map_err(|fault| plan.in_file(fault));
     }
     Err(explained(fault, bytes))
+}
+
+/// Refuses a spreadsheet, an image or the like, and says which formats are accepted.
+pub(super) fn check_format(bytes: &[u8]) -> Result<(), PlanFault> {
+    let head = encoding::utf8(&bytes[..bytes.len().min(4_096)]);
+    let head = String::from_utf8_lossy(&head);
+    let head = head.trim_start();
+    let text_format = if head.contains("[[section") && !head.starts_with('{') {
+        Some("a sketch, which only `onsale ctl` can convert")
+    } else if head.starts_with(['{', '[', '<']) || head.starts_with("\"{") || head.contains("\":") {
+        None
+    } else if head.contains('=') && !head.starts_with("sep=") {
+        Some("TOML without a [[section]] header")
+    } else {
+        head.contains([',', ';', '\t']).then_some("a table (CSV)")
+    };
+    match encoding::binary_format(bytes).or(text_format) {
+        None => Ok(()),
+        Some(format) => Err(PlanFault::Invalid {
+            place: "plan".into(),
+            what: format!(
+                "the file is {format}. A seating plan is either JSON from the seats.pretix.eu editor or a sketch \
+                 in TOML: see docs/reference/seating-plans.md"
+            ),
+        }),
+    }
 }
 
 /// A fault with its cause, where somebody took another file for a plan or saved one in another encoding.
@@ -57,11 +85,33 @@ fn read(bytes: &[u8], seats_max: u32) -> Result<(Plan, Warnings), PlanFault> {
     let place = Place::new(seats_max);
     // It refuses nesting deeper than 128, also in what is skipped, and numbers beyond f64.
     let mut json = serde_json::Deserializer::from_slice(bytes);
-    let plan = ObjectSeed::<Plan>::new(&place)
+    let mut plan = ObjectSeed::<Plan>::new(&place)
         .deserialize(&mut json)
         .and_then(|plan| json.end().map(|()| plan))
         .map_err(|error| explain(error, &place))?;
+    if plan.size == Size::default() {
+        plan.size = extent(&plan);
+    }
     Ok((plan, place.into_warnings()))
+}
+
+/// Returns a size that covers all seats and areas, for a plan that states none.
+fn extent(plan: &Plan) -> Size {
+    const MARGIN: f64 = 20.0;
+    let mut size = Size::default();
+    for zone in &plan.zones {
+        let seats = zone.rows.iter().flat_map(|row| {
+            row.seats
+                .iter()
+                .map(|seat| row.position.plus(seat.position))
+        });
+        for point in seats.chain(zone.areas.iter().flat_map(|area| area.outline())) {
+            let point = zone.position.plus(point);
+            size.width = (point.x + MARGIN).clamp(size.width, object::COORDINATE_MAX);
+            size.height = (point.y + MARGIN).clamp(size.height, object::COORDINATE_MAX);
+        }
+    }
+    size
 }
 
 fn explain(error: serde_json::Error, place: &Place) -> PlanFault {

@@ -1,5 +1,6 @@
 //! What an import found, for a person to read. Lists are bounded and say how much they leave out.
 
+use std::collections::BTreeMap;
 use std::fmt;
 
 use serde::Serialize;
@@ -74,20 +75,40 @@ pub struct Renamed {
     pub to: String,
 }
 
-/// Warnings while a plan is read: the first ones in words, the rest as a number.
+/// What a warning is about, the most important first.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Topic {
+    Wheelchair(String),
+    SamePosition,
+    Category(String),
+    Shape,
+    Colour,
+    Field(String),
+}
+
+/// The warnings of an import: one for each topic, with a count. The least important make room for others.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Warnings {
-    pub listed: Vec<String>,
+    topics: BTreeMap<Topic, (String, u32)>,
     pub left_out: u32,
 }
 
 impl Warnings {
-    /// `warning` is only put into words while there is room.
-    pub fn add(&mut self, warning: impl FnOnce() -> String) {
-        if self.listed.len() < WARNINGS_MAX {
-            self.listed.push(warning());
-        } else {
-            self.left_out = self.left_out.saturating_add(1);
+    /// Counts a warning. Only the first of a topic is put into words.
+    pub fn add(&mut self, topic: Topic, warning: impl FnOnce() -> String) {
+        self.topics.entry(topic).or_insert_with(|| (warning(), 0)).1 += 1;
+        if self.topics.len() > WARNINGS_MAX
+            && let Some((_, (_, count))) = self.topics.pop_last()
+        {
+            self.left_out += count;
         }
+    }
+
+    pub fn listed(&self) -> Vec<String> {
+        let lines = self.topics.values().map(|(first, count)| match count {
+            1 => first.clone(),
+            _ => format!("{first} ({count} times in the plan)"),
+        });
+        lines.collect()
     }
 }

@@ -2,13 +2,17 @@
 //!
 //! It makes an ordinary plan of them, and gives legs and time slots the names by which a policy finds them.
 
+use std::collections::HashMap;
 use std::sync::Arc;
 
-use serde::Deserialize;
+use serde::de::Error as _;
+use serde::{Deserialize, Deserializer};
 
 use super::model::{Area, Category, Plan, Point, Row, Seat, Shape, Size, Text, Zone};
+use super::parse::{TEXT_CHARS_MAX, check_format};
 use super::{Options, PlanFault, convention, encoding};
 
+const BYTES_MAX: usize = 2 << 20;
 const SECTIONS_MAX: usize = 5_000;
 const SEAT_PITCH: f64 = 6.0;
 const ROW_PITCH: f64 = 9.0;
@@ -29,7 +33,7 @@ const COLOURS: [&str; 6] = [
 struct Sketch {
     #[serde(default)]
     name: String,
-    #[serde(default)]
+    #[serde(default, deserialize_with = "non_empty")]
     stops: Vec<String>,
     section: Vec<Section>,
 }
@@ -44,16 +48,30 @@ struct Section {
     rows: Option<u16>,
     seats: Option<u16>,
     aisle_after: Option<u16>,
-    #[serde(default)]
+    #[serde(default, deserialize_with = "non_empty")]
     days: Vec<toml::Value>,
-    #[serde(default)]
+    #[serde(default, deserialize_with = "non_empty")]
     times: Vec<toml::Value>,
 }
 
-/// Returns the JSON of the plan that a file sketches, or any other file as it is.
+/// Deserialises a list that would mean something else entirely if it were empty.
+pub fn non_empty<'de, D: Deserializer<'de>, T: Deserialize<'de>>(
+    deserializer: D,
+) -> Result<Vec<T>, D::Error> {
+    let list = Vec::deserialize(deserializer)?;
+    if list.is_empty() {
+        return Err(D::Error::custom(
+            "the list is empty: add an entry, or remove the key",
+        ));
+    }
+    Ok(list)
+}
+
+/// Returns the JSON of the plan that a file sketches. Any other file that may be a plan is returned as it is.
 pub fn drawn(file: Vec<u8>) -> Result<Vec<u8>, PlanFault> {
     let text = encoding::utf8(&file);
     if !is_sketch(&text) {
+        check_format(&file)?;
         return Ok(file);
     }
     let plan = draw(&text, Options::default().seats_max);
@@ -66,7 +84,7 @@ pub fn drawn(file: Vec<u8>) -> Result<Vec<u8>, PlanFault> {
 
 fn is_sketch(text: &[u8]) -> bool {
     let is_json = text.trim_ascii_start().starts_with(b"{");
-    let mut lines = text.split(|byte| *byte == b'\n');
+    let mut lines = text.split(|byte| matches!(byte, b'\n' | b'\r'));
     !is_json && lines.any(|line| line.trim_ascii_start().starts_with(b"[[section"))
 }
 
@@ -77,13 +95,13 @@ fn leg_name(coach: &str, from: &str, to: &str) -> String {
 
 /// Returns the plan, or what is wrong with the file.
 fn draw(text: &[u8], seats_max: u32) -> Result<Plan, String> {
-    let text = str::from_utf8(text).map_err(|_| "the file is not valid UTF-8: save it as UTF-8")?;
-    let sketch: Sketch = toml::from_str(text).map_err(|error| {
-        let start = error.span().map_or(0, |span| span.start);
-        let line = text.get(..start).unwrap_or_default().split('\n').count();
-        let source = text.lines().nth(line - 1).unwrap_or_default().trim();
-        format!("line {line} (`{source}`): {}", error.message())
-    })?;
+    if text.len() > BYTES_MAX {
+        return Err("a sketch can be at most 2 MiB".into());
+    }
+    let text = encoding::text(text)?;
+    let sketch: Sketch =
+        toml::from_str(&text).map_err(|error| encoding::toml_error(&text, &error))?;
+    sketch.check_lengths()?;
     if sketch.stops.len() == 1 {
         return Err("stops: a line needs at least two stops".into());
     }
@@ -92,7 +110,7 @@ fn draw(text: &[u8], seats_max: u32) -> Result<Plan, String> {
         ..Plan::default()
     };
     let (mut at, mut seats) = (Point::default(), 0_u64);
-    let mut in_line = 0;
+    let (mut in_line, mut categories) = (0, HashMap::new());
     for (number, section) in (1..).zip(&sketch.section) {
         let said = |what: &str| format!("section {number} ({:?}): {what}", section.name);
         let size = section.size().map_err(said)?;
@@ -104,7 +122,10 @@ fn draw(text: &[u8], seats_max: u32) -> Result<Plan, String> {
                 format!("a sketch can have at most {SECTIONS_MAX} sections and {seats_max} seats");
             return Err(said(&most));
         }
-        let category = plan.category(section.category.as_ref().unwrap_or(&section.name));
+        let category = plan.category(
+            section.category.as_ref().unwrap_or(&section.name),
+            &mut categories,
+        );
         if category.trim().is_empty() {
             return Err(said("needs a name or a category"));
         }
@@ -137,18 +158,43 @@ fn draw(text: &[u8], seats_max: u32) -> Result<Plan, String> {
     }
 }
 
+impl Sketch {
+    /// Limits the names before drawing copies them into every seat, leg and slot.
+    fn check_lengths(&self) -> Result<(), String> {
+        if self.stops.len() > SECTIONS_MAX + 1 {
+            return Err(format!(
+                "stops: a sketch can have at most {SECTIONS_MAX} sections"
+            ));
+        }
+        let names = self
+            .section
+            .iter()
+            .flat_map(|section| section.category.iter().chain([&section.name]));
+        match names
+            .chain(&self.stops)
+            .chain([&self.name])
+            .find(|name| name.chars().count() > TEXT_CHARS_MAX)
+        {
+            Some(name) => Err(format!(
+                "the name {:?} is longer than {TEXT_CHARS_MAX} characters",
+                format!("{name:.40}…")
+            )),
+            None => Ok(()),
+        }
+    }
+}
+
 impl Plan {
     /// Declares a category, unless it is there in any case, and returns its name.
-    fn category(&mut self, name: &str) -> Arc<str> {
-        let is_same = |known: &&Category| known.name.to_lowercase() == name.to_lowercase();
-        if let Some(known) = self.categories.iter().find(is_same) {
-            return known.name.as_str().into();
-        }
-        self.categories.push(Category {
-            name: name.to_owned(),
-            color: COLOURS[self.categories.len() % COLOURS.len()].into(),
+    fn category(&mut self, name: &str, known: &mut HashMap<String, Arc<str>>) -> Arc<str> {
+        let declared = known.entry(name.to_lowercase()).or_insert_with(|| {
+            self.categories.push(Category {
+                name: name.to_owned(),
+                color: COLOURS[self.categories.len() % COLOURS.len()].into(),
+            });
+            name.into()
         });
-        name.into()
+        Arc::clone(declared)
     }
 }
 

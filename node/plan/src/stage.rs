@@ -163,8 +163,8 @@ pub(super) fn find(plan: &Plan, choice: Option<&StageChoice>) -> Result<Stage, P
             x: point.x,
             y: point.y,
         }),
-        Some(StageChoice::Called(name)) => called(plan, name),
-        None => Ok(known(plan)),
+        Some(StageChoice::Called(name)) if !name.trim().is_empty() => called(plan, name),
+        _ => Ok(known(plan)),
     }
 }
 

@@ -11,8 +11,10 @@ pub fn authorities(file: &str) -> Result<Vec<CertificateDer<'static>>, String> {
     if file.is_empty() {
         return Ok(rustls_native_certs::load_native_certs().certs);
     }
-    let found: Vec<_> = CertificateDer::pem_file_iter(file)
-        .and_then(Iterator::collect)
+    let pem = units::file::read(file, units::file::SETTINGS_BYTES_MAX)
+        .map_err(|error| format!("ca_cert: {file}: {error}"))?;
+    let found = CertificateDer::pem_slice_iter(&pem)
+        .collect::<Result<Vec<_>, _>>()
         .map_err(|error| format!("ca_cert: {file}: {error}"))?;
     let (usable, _) = RootCertStore::empty().add_parsable_certificates(found.clone());
     if usable == 0 {

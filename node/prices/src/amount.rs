@@ -1,137 +1,184 @@
-//! Amounts and percentages as people write them.
+//! Reads amounts and percentages as people write them. The unit must fit the field, and the number must have only one
+//! reading.
+
+mod released;
+mod signs;
 
 use domain::price::{AMOUNT_MAX, WHOLE_PPM};
 
 use super::Currency;
 
-const SYMBOLS: [&str; 5] = ["€", "$", "£", "¥", "%"];
+const PERCENT_DECIMALS: u32 = 4;
+const SEPARATORS: [char; 4] = ['.', ',', ' ', '\''];
+const INVALID: &str = "is not a valid amount: write it like 65 or 65.00";
+const AMBIGUOUS: &str = "could mean thousands or decimals: write it without a thousands separator, and with a full \
+     stop before any decimals";
 
-/// `65`, `65.5`, `65,50 €`, `EUR 1.234,50` in minor units.
+/// Returns `65`, `65,50 €`, `EUR 1.234,50` or `Fr. 12.–` in minor units.
 pub fn amount(text: &str, currency: &Currency) -> Result<i64, String> {
-    let digits = bare(text, &currency.code);
-    let (whole, part) =
-        parts(&digits, currency.exponent).map_err(|why| format!("{text:?} {why}"))?;
-    let part = format!("{part:0<width$}", width = currency.exponent as usize);
-    let amount = format!("{whole}{part}").parse::<i64>();
-    match amount {
-        Ok(amount) if amount <= AMOUNT_MAX => Ok(amount),
-        _ => Err(format!("{text:?} is larger than the maximum amount")),
-    }
+    minor_units(&normalised(text), currency).map_err(|why| format!("{text:?} {why}"))
 }
 
-/// `12.5` or `12,5 %` in millionths; at most 100.
+/// Returns `12.5` or `12,5 %` in millionths. The maximum is 100 %.
 pub fn percent(text: &str) -> Result<u32, String> {
-    let digits = bare(text, "");
-    let (whole, part) = parts(&digits, 4).map_err(|why| format!("{text:?} {why}"))?;
-    let share = format!("{whole}{part:0<4}").parse::<u32>();
-    match share {
-        Ok(share) if share <= WHOLE_PPM => Ok(share),
-        _ => Err(format!("{text:?} is not a percentage from 0 to 100")),
-    }
-}
-
-/// Takes away blanks, the currency and apostrophes between thousands.
-fn bare(text: &str, code: &str) -> String {
-    let mut text = text.trim();
-    for word in SYMBOLS
-        .into_iter()
-        .chain([code])
-        .filter(|word| !word.is_empty())
-    {
-        text = text.strip_prefix(word).unwrap_or(text);
-        text = text.strip_suffix(word).unwrap_or(text).trim();
-    }
-    let is_between = |letter: &char| letter.is_whitespace() || ['\'', '’'].contains(letter);
-    text.chars().filter(|letter| !is_between(letter)).collect()
-}
-
-/// The digits before and behind the decimal sign. Which sign that is depends on the country.
-fn parts(text: &str, decimals: u32) -> Result<(String, String), &'static str> {
-    const NO_AMOUNT: &str = "is not a valid amount: write it like 65.00";
-    let decimals = decimals as usize;
-    let is_sign = |letter: char| letter == '.' || letter == ',';
-    let digits = |text: &str| text.replace(is_sign, "");
-    if text.is_empty()
-        || !text
-            .chars()
-            .all(|letter| letter.is_ascii_digit() || is_sign(letter))
-    {
-        return Err(NO_AMOUNT);
-    }
-    let Some(last) = text.rfind(is_sign) else {
-        return Ok((text.to_owned(), String::new()));
-    };
-    let (whole, part) = (&text[..last], &text[last + 1..]);
-    let sign = &text[last..=last];
-    let groups: Vec<&str> = text.split(is_sign).collect();
-    let are_thousands = groups[1..].iter().all(|group| group.len() == 3) && !groups[0].is_empty();
-    // Two signs of one kind are between thousands, and so is one where there are no decimals.
-    if whole.contains(sign) || (decimals == 0 && !whole.contains(is_sign)) {
-        return match are_thousands {
-            true => Ok((digits(text), String::new())),
-            false => Err(NO_AMOUNT),
+    let plain = normalised(text);
+    let number = plain.trim_matches(['%', ' ']).replace(',', ".");
+    let (whole, fraction) = number.split_once('.').unwrap_or((&number, ""));
+    let why =
+        if number.contains(|c: char| !c.is_ascii_digit() && !SEPARATORS.contains(&c) && c != '-') {
+            "is not a percentage: write a number from 0 to 100, with no unit other than %"
+        } else if fraction.len() > PERCENT_DECIMALS as usize {
+            "has too many decimal places: the limit is 4"
+        } else {
+            match format!("{whole}{fraction:0<4}").parse() {
+                Ok(share @ 0..=WHOLE_PPM) if number.ends_with(|c: char| c.is_ascii_digit()) => {
+                    return Ok(share);
+                }
+                _ => "is not a percentage from 0 to 100",
+            }
         };
+    Err(format!("{text:?} {why}"))
+}
+
+/// Reads an amount of a stored price list, which keeps the meaning that it had when it was set.
+pub fn stored_amount(text: &str, currency: &Currency) -> Result<i64, String> {
+    let released =
+        || released::scaled(text, currency.exponent).filter(|amount| *amount <= AMOUNT_MAX);
+    amount(text, currency).or_else(|why| released().ok_or(why))
+}
+
+/// Reads a percentage of a stored price list.
+pub fn stored_percent(text: &str) -> Result<u32, String> {
+    let released = || u32::try_from(released::scaled(text, PERCENT_DECIMALS)?).ok();
+    percent(text).or_else(|why| released().filter(|share| *share <= WHOLE_PPM).ok_or(why))
+}
+
+/// Replaces full-width characters, other scripts' digits and typographic punctuation with their plain forms.
+fn normalised(text: &str) -> String {
+    let shifted =
+        |c: char, from: char, to: char| char::from_u32(c as u32 - from as u32 + to as u32);
+    let plain = text.trim().chars().filter_map(|c| match c {
+        '！'..='～' => shifted(c, '！', '!'),
+        '\u{660}'..='\u{669}' => shifted(c, '\u{660}', '0'),
+        '\u{6f0}'..='\u{6f9}' => shifted(c, '\u{6f0}', '0'),
+        '०'..='९' => shifted(c, '०', '0'),
+        '০'..='৯' => shifted(c, '০', '0'),
+        '\u{66a}' => Some('%'),
+        '\u{66b}' => Some('.'),
+        '\u{66c}' | '’' => Some('\''),
+        '–' | '—' | '−' => Some('-'),
+        '￥' => Some('¥'),
+        '￡' => Some('£'),
+        '￦' => Some('₩'),
+        // Spreadsheets put direction marks around amounts in right-to-left languages.
+        '\u{200e}' | '\u{200f}' | '\u{61c}' => None,
+        c if c.is_whitespace() => Some(' '),
+        c => Some(c),
+    });
+    plain.collect()
+}
+
+fn minor_units(text: &str, currency: &Currency) -> Result<i64, String> {
+    let (code, exponent) = (currency.code.as_str(), currency.exponent as usize);
+    let is_digit = |c: char| c.is_ascii_digit();
+    let (mut first, last) = text
+        .find(is_digit)
+        .zip(text.rfind(is_digit))
+        .ok_or(INVALID)?;
+    // The full stop belongs to the number in `$.50`, and to the sign in `Rs.50`.
+    if text[..first].ends_with(['.', ','])
+        && (text[..first].ends_with(" .") || !signs::is_of(code, &text[..first]))
+    {
+        first -= 1;
     }
-    let whole_groups: Vec<&str> = whole.split(is_sign).collect();
-    if whole_groups[1..].iter().any(|group| group.len() != 3) || part.is_empty() {
-        return Err(NO_AMOUNT);
+    let (before, number, after) = (text[..first].trim(), &text[first..=last], &text[last + 1..]);
+    // A dash stands for "no decimals".
+    let dashes = [".--", ",--", ".-", ",-", ":-", "/-"];
+    let after_dash = dashes.into_iter().find_map(|dash| after.strip_prefix(dash));
+    let after = after_dash.unwrap_or(after).trim();
+    check_unit(before, code)?;
+    check_unit(after, code)?;
+
+    let decimals = if after_dash.is_some() { 0 } else { exponent };
+    let has_unit = !before.is_empty() || !after.is_empty();
+    let (whole, fraction) = split(number, decimals, code, has_unit)?;
+    let digits = format!("{}{fraction:0<exponent$}", whole.replace(SEPARATORS, ""));
+    match digits.parse() {
+        Ok(amount @ 0..=AMOUNT_MAX) => Ok(amount),
+        _ => Err("is larger than the maximum amount".into()),
     }
-    if part.len() > decimals {
-        return Err(match are_thousands && !whole.contains(is_sign) {
-            true => "could mean thousands or decimals: write it without a thousands separator",
-            false => "has too many decimal places",
-        });
+}
+
+fn check_unit(unit: &str, code: &str) -> Result<(), String> {
+    // The code may stand beside a sign, as in `USD $5`.
+    let sign = unit.trim_start_matches(code).trim_end_matches(code);
+    if sign.is_empty() || signs::is_of(code, unit) || signs::is_of(code, sign) {
+        Ok(())
+    } else if unit.contains('%') {
+        Err(format!(
+            "is a percentage, but an amount in {code} is expected"
+        ))
+    } else if unit.contains(['-', '(']) {
+        Err("is not a valid amount: it must not be negative".into())
+    } else if unit.trim_matches(SEPARATORS).is_empty() {
+        Err(INVALID.into())
+    } else {
+        Err(format!(
+            "is not a valid amount in {code}: {unit:?} is not a sign of that currency"
+        ))
     }
-    Ok((digits(whole), part.to_owned()))
+}
+
+/// Splits a number at its decimal separator, if it has one.
+fn split<'a>(
+    number: &'a str,
+    decimals: usize,
+    code: &str,
+    has_unit: bool,
+) -> Result<(&'a str, &'a str), &'static str> {
+    if number.contains(|c: char| !c.is_ascii_digit() && !SEPARATORS.contains(&c)) {
+        return Err(INVALID);
+    }
+    let Some(at) = number.rfind(SEPARATORS) else {
+        return Ok((number, ""));
+    };
+    let (whole, mark, fraction) = (
+        &number[..at],
+        char::from(number.as_bytes()[at]),
+        &number[at + 1..],
+    );
+    let may_be_decimal = matches!(mark, '.' | ',') && !whole.contains(mark) && is_whole(whole);
+    match (is_whole(number), may_be_decimal && decimals > 0) {
+        (true, false) => Ok((number, "")),
+        (true, true) if has_unit && signs::thousands_separator(code) == Some(mark) => {
+            Ok((number, ""))
+        }
+        // Of the currencies with three decimals, only the Tunisian dinar is usually written with a decimal comma.
+        (true, true) if decimals == 3 && (mark == '.' || code == "TND") => Ok((whole, fraction)),
+        (true, true) => Err(AMBIGUOUS),
+        (false, true) if fraction.len() > decimals => Err("has too many decimal places"),
+        (false, true) => Ok((whole, fraction)),
+        (false, false) if may_be_decimal => Err("is not a valid amount: write it without decimals"),
+        (false, false) => Err(
+            "is not a valid amount: a separator is misplaced. Write it without thousands separators",
+        ),
+    }
+}
+
+/// Returns whether digits are ungrouped, or grouped by one separator as in 1,500,000 or the Indian 15,00,000.
+fn is_whole(number: &str) -> bool {
+    let Some(separator) = number.chars().find(|c| SEPARATORS.contains(c)) else {
+        return true;
+    };
+    let lengths: Vec<usize> = number.split(separator).map(str::len).collect();
+    let [first @ 1..=3, middle @ .., 3] = &lengths[..] else {
+        return false;
+    };
+    let is_by = |size: usize| *first <= size && middle.iter().all(|length| *length == size);
+    number.chars().all(|c| c.is_ascii_digit() || c == separator)
+        && !number.starts_with('0')
+        && (is_by(3) || separator == ',' && is_by(2))
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn of(code: &str, text: &str) -> Result<i64, String> {
-        amount(text, &Currency::of(code).expect("is one"))
-    }
-
-    #[test]
-    fn amounts_are_read_as_people_write_them() {
-        for text in [
-            "1234.5",
-            "1234,50",
-            "1.234,50",
-            "1,234.50",
-            "1 234,50 €",
-            "1\u{202f}234,50\u{a0}€",
-            "1'234.50",
-            "EUR 1234.50",
-            "€1,234.50",
-        ] {
-            assert_eq!(of("EUR", text), Ok(123_450), "{text}");
-        }
-        assert_eq!(of("EUR", "65"), Ok(6_500));
-        assert_eq!(of("EUR", "1.234.567"), Ok(123_456_700));
-        assert_eq!(of("JPY", "1,985"), Ok(1_985));
-        assert_eq!(of("KWD", "1.234"), Ok(1_234));
-        assert_eq!((percent("12,5 %"), percent("7")), (Ok(125_000), Ok(70_000)));
-    }
-
-    #[test]
-    fn what_may_mean_two_things_is_refused() {
-        for (code, text, why) in [
-            ("EUR", "1.234", "could mean thousands or decimals"),
-            ("EUR", "12.345,678", "too many decimal places"),
-            ("EUR", "12.3456", "too many decimal places"),
-            ("JPY", "12.5", "not a valid amount"),
-            ("EUR", "1.23.4", "not a valid amount"),
-            ("EUR", "-5", "not a valid amount"),
-            ("EUR", "", "not a valid amount"),
-            ("EUR", ".", "not a valid amount"),
-            ("EUR", "5.", "not a valid amount"),
-            ("EUR", "99999999999999999999", "larger than the maximum"),
-        ] {
-            let refused = of(code, text).expect_err(text);
-            assert!(refused.contains(why), "{refused}");
-        }
-        assert!(percent("101").is_err());
-    }
-}
+mod tests;

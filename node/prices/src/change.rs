@@ -1,5 +1,6 @@
 //! Other prices in a list that somebody has written: only the amounts change, and all else stays as it stands there.
 
+use std::collections::BTreeMap;
 use std::ops::Range;
 
 use toml::de::{DeTable, DeValue};
@@ -32,10 +33,15 @@ impl PriceList {
         let prices = prices.and_then(|(_, prices)| prices.get_ref().as_table());
         let prices =
             prices.ok_or_else(|| Unchanged("the price list has no [prices] table".into()))?;
+        let rows = prices
+            .iter()
+            .map(|(name, row)| (name.get_ref().trim(), row));
+        let rows: BTreeMap<&str, _> = rows.collect();
+        let categories = units::text::Names::new(&self.categories);
         let mut edits: Vec<(Range<usize>, String)> = Vec::new();
         for change in changes {
             let Change { category, from, to } = *change;
-            let at = self.category(category);
+            let at = categories.find(category).map(|at| at as u16);
             let listed = at.and_then(|at| self.list.listed(at, 0));
             let currency = self.currency();
             match listed {
@@ -53,22 +59,23 @@ impl PriceList {
                     )));
                 }
             }
-            let mut rows = prices.iter();
-            let row = rows.find(|(name, _)| self.category(name.get_ref()) == at);
-            let Some((_, row)) = row else { continue };
+            let row = at.and_then(|at| rows.get(self.categories[usize::from(at)].as_str()));
+            let Some(row) = row else { continue };
             for value in amounts(row) {
                 let Some(known) = scalar(value) else { continue };
-                let known = amount::amount(&known, &currency).map_err(Unchanged)?;
+                let known = amount::stored_amount(&known, &currency).map_err(Unchanged)?;
                 let moved = moved(known, from, to, currency.step);
                 edits.push((value.span(), format!("\"{}\"", currency.show(moved))));
             }
         }
-        edits.sort_by_key(|(at, _)| std::cmp::Reverse(at.start));
-        let mut changed = text.to_owned();
+        edits.sort_by_key(|(at, _)| at.start);
+        edits.dedup_by_key(|(at, _)| at.start);
+        let (mut changed, mut copied) = (String::new(), 0);
         for (at, amount) in edits {
-            changed.replace_range(at, &amount);
+            changed.extend([&text[copied..at.start], &amount]);
+            copied = at.end;
         }
-        Ok(changed)
+        Ok(changed + &text[copied..])
     }
 }
 

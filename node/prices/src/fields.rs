@@ -1,12 +1,13 @@
 //! Values of a TOML file at their places. What is missing, unknown or of another kind is noted, and reading goes on.
 
+use std::collections::BTreeSet;
 use std::ops::Range;
 
 use domain::price::ID_MAX;
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
-use super::amount::{amount, percent};
+use super::amount::{amount, percent, stored_amount, stored_percent};
 use super::{Currency, Fault, Moment};
 
 /// Letters beyond A to Z in lower case: a sale tells only those from A to Z without regard to their case.
@@ -21,12 +22,16 @@ pub fn lower(text: &str) -> String {
     lower
 }
 
+/// Errors after this many are shortened, so that a file full of them takes little memory.
+const LONG_FAULTS_MAX: usize = 1_000;
+
 pub type Value<'i> = Spanned<DeValue<'i>>;
 
 pub struct Reader<'t> {
     text: &'t str,
     moment: Moment,
     faults: Vec<(usize, String)>,
+    is_stored: bool,
 }
 
 impl<'t> Reader<'t> {
@@ -35,11 +40,35 @@ impl<'t> Reader<'t> {
             text,
             moment,
             faults: Vec::new(),
+            is_stored: false,
+        }
+    }
+
+    /// Returns a reader for a source that a sale already has, and that an earlier release may have accepted.
+    pub fn stored(text: &'t str, moment: Moment) -> Reader<'t> {
+        Reader {
+            is_stored: true,
+            ..Reader::new(text, moment)
+        }
+    }
+
+    pub fn is_stored(&self) -> bool {
+        self.is_stored
+    }
+
+    /// Notes an error that earlier releases did not report. A stored source stays readable despite it.
+    pub fn refuse(&mut self, at: Range<usize>, what: impl Into<String>) {
+        if !self.is_stored() {
+            self.fault(at, what);
         }
     }
 
     pub fn fault(&mut self, at: Range<usize>, what: impl Into<String>) {
-        self.faults.push((at.start, what.into()));
+        let mut what = what.into();
+        if self.faults.len() >= LONG_FAULTS_MAX && what.len() > 100 {
+            what = format!("{what:.80}…");
+        }
+        self.faults.push((at.start, what));
     }
 
     pub fn fault_count(&self) -> usize {
@@ -111,12 +140,22 @@ impl<'t> Reader<'t> {
 
     pub fn amount(&mut self, value: &Value<'_>, currency: &Currency) -> Option<i64> {
         let text = self.scalar(value)?;
-        self.taken(value, amount(&text, currency))
+        let read = if self.is_stored {
+            stored_amount
+        } else {
+            amount
+        };
+        self.taken(value, read(&text, currency))
     }
 
     pub fn percent(&mut self, value: &Value<'_>) -> Option<u32> {
         let text = self.scalar(value)?;
-        self.taken(value, percent(&text))
+        let read = if self.is_stored {
+            stored_percent
+        } else {
+            percent
+        };
+        self.taken(value, read(&text))
     }
 
     pub fn count(&mut self, value: &Value<'_>, allowed: Range<u32>) -> Option<u32> {
@@ -154,6 +193,38 @@ impl<'t> Reader<'t> {
             )),
         };
         self.taken(value, read)
+    }
+
+    /// Reads `from` and `until`, each 0 if it is missing, and refuses a period that can never apply.
+    pub fn period(&mut self, fields: &mut Fields<'_, '_>) -> (u64, u64) {
+        let [from, until] = ["from", "until"].map(|key| fields.get(key));
+        let from_ms = from.and_then(|value| self.moment(value)).unwrap_or(0);
+        let until_ms = until.and_then(|value| self.moment(value));
+        if let Some((value, until_ms)) = until.zip(until_ms)
+            && until_ms <= from_ms
+        {
+            self.refuse(
+                value.span(),
+                "`until` must be after `from`, or the period never applies",
+            );
+        }
+        (from_ms, until_ms.unwrap_or(0))
+    }
+
+    /// Reads a list that would lift a restriction if it were empty. `otherwise` completes "or remove the key".
+    pub fn non_empty<'a, 'i>(
+        &mut self,
+        value: &'a Value<'i>,
+        otherwise: &str,
+    ) -> Vec<&'a Value<'i>> {
+        let values = self.list(value);
+        if values.is_empty() {
+            self.refuse(
+                value.span(),
+                format!("the list is empty: add an entry, or remove the key {otherwise}"),
+            );
+        }
+        values
     }
 
     /// The values of a list; one alone is a list of one.
@@ -262,13 +333,19 @@ impl<'a, 'i> Fields<'a, 'i> {
         fields
     }
 
-    /// Notes the keys that nobody asked for.
+    /// Notes the keys that nobody asked for, and those that differ only in case.
     pub fn end(self, reader: &mut Reader<'_>) {
+        let mut seen = BTreeSet::new();
         for (key, at, _) in self.all() {
             let is_known = |known: &&str| key.eq_ignore_ascii_case(known);
             if !self.known.iter().chain(&self.released).any(is_known) {
                 let known = self.known.join(", ");
                 reader.fault(at, format!("unknown key {key:?}, expected one of: {known}"));
+            } else if !seen.insert(key.to_ascii_lowercase()) {
+                reader.refuse(
+                    at,
+                    format!("the key {key:?} appears twice: keys are case-insensitive"),
+                );
             }
         }
     }

@@ -5,16 +5,18 @@ mod entry;
 mod inventory;
 mod line;
 mod money;
+mod names;
 
 use domain::ids::PartnerId;
 use domain::policy::{PARTNERS_MAX, Policy, ROWS_MAX, TransferPolicy, Watch};
 use toml::de::DeTable;
 
+use self::names::Names;
 use crate::fields::{Fields, Reader, Value};
 use crate::{Currency, Faults, Moment};
 
 /// The longest policy. A sale keeps each version under which it has sold.
-const BYTES_MAX: usize = 128 << 10;
+pub const BYTES_MAX: usize = 128 << 10;
 
 /// The names that a policy may use: those of its event and its cluster.
 #[derive(Clone, Debug, Default)]
@@ -35,6 +37,9 @@ pub struct Known {
 struct Reading<'t> {
     reader: Reader<'t>,
     known: &'t Known,
+    sections: Names<'t>,
+    /// The ID and then the name of each partner.
+    partners: units::text::Names,
 }
 
 /// Reads a policy, or reports all that is wrong with it.
@@ -43,6 +48,13 @@ pub fn read(text: &str, known: &Known, moment: Moment) -> Result<Policy, Faults>
     let mut reading = Reading {
         reader: Reader::new(text, moment),
         known,
+        sections: Names::new(&known.sections),
+        partners: units::text::Names::new(
+            known
+                .partners
+                .iter()
+                .flat_map(|(id, name)| [id.0.to_string(), name.clone()]),
+        ),
     };
     let mut policy = Policy::default();
     match (text.len() <= BYTES_MAX).then(|| DeTable::parse(text)) {
@@ -60,6 +72,19 @@ pub fn read(text: &str, known: &Known, moment: Moment) -> Result<Policy, Faults>
     } else {
         Err(Faults(faults))
     }
+}
+
+/// Returns a warning if a policy forbids all returns by omission, which its author may not intend.
+pub fn warning(text: &str) -> Option<&'static str> {
+    let table = DeTable::parse(text).ok()?;
+    let mut reader = Reader::new(text, |_| None);
+    let returns = *reader.list(Fields::of(&table).get("returns")?).first()?;
+    let mut fields = reader.table(returns)?;
+    let tiers = fields.renamed("refund_tiers", "ladder", &mut reader);
+    let has_tiers = tiers.is_some_and(|tiers| !reader.list(tiers).is_empty());
+    (!has_tiers && !money::keeps_default_terms(&mut fields)).then_some(
+        "[returns] lists no refund tiers, so no ticket can be returned. Add `refund_tiers` to allow returns",
+    )
 }
 
 impl Reading<'_> {
@@ -142,6 +167,10 @@ impl Reading<'_> {
         row: fn(&mut Self, &mut Fields<'_, '_>) -> Option<T>,
     ) -> Vec<T> {
         let values = self.list(value);
+        if let Some(value) = value.filter(|_| most == 1 && values.is_empty()) {
+            self.reader
+                .fault(value.span(), "must be a table, not an empty list");
+        }
         if let Some(extra) = values.get(most) {
             self.reader.fault(
                 extra.span(),
@@ -163,39 +192,33 @@ impl Reading<'_> {
             .unwrap_or_default()
     }
 
-    /// Finds one of some names, in any case; `_` and `-` may stand for blanks.
-    fn choice<T: Copy>(&mut self, value: Option<&Value<'_>>, among: &[(&str, T)]) -> Option<T> {
-        let value = value?;
-        let text = self.reader.text(value)?;
-        let plain = |name: &str| name.to_lowercase().replace(['_', '-'], " ");
-        let exact = among.iter().find(|(name, _)| *name == text);
-        let found = exact.or_else(|| among.iter().find(|(name, _)| plain(name) == plain(&text)));
-        if found.is_none() {
-            let names: Vec<&str> = among.iter().take(20).map(|(name, _)| *name).collect();
-            let names = if names.is_empty() {
-                "(none is defined yet)".into()
-            } else {
-                names.join(", ")
-            };
-            self.reader.fault(
-                value.span(),
-                format!("unknown name {text:?}, expected one of: {names}"),
-            );
-        }
-        found.map(|(_, chosen)| *chosen)
+    /// Checks a list that narrows a rule, and would widen it to every `what` if it were empty.
+    fn filter<'a, 'i>(
+        &mut self,
+        value: Option<&'a Value<'i>>,
+        what: &str,
+    ) -> Option<&'a Value<'i>> {
+        self.reader
+            .non_empty(value?, &format!("to allow every {what}"));
+        value
     }
 
-    /// Returns the places of names among those that there are.
-    fn places(&mut self, value: Option<&Value<'_>>, among: &[String]) -> Vec<u16> {
-        let among: Vec<(&str, u16)> = among.iter().map(String::as_str).zip(0..=u16::MAX).collect();
-        let values = self.list(value).into_iter();
-        values
-            .filter_map(|value| self.choice(Some(value), &among))
-            .collect()
+    /// Finds one of a few keywords.
+    fn choice<T: Copy>(&mut self, value: Option<&Value<'_>>, among: &[(&str, T)]) -> Option<T> {
+        let words: Vec<&str> = among.iter().map(|(word, _)| *word).collect();
+        let at = Names::new(&words).find(value?, &mut self.reader)?;
+        Some(among[usize::from(at)].1)
+    }
+
+    /// Returns the numbers of the sections that a list names.
+    fn places(&mut self, value: Option<&Value<'_>>) -> Vec<u16> {
+        self.sections.find_all(value, &mut self.reader)
     }
 
     fn names(&mut self, value: Option<&Value<'_>>, among: &[String]) -> Vec<String> {
-        let places = self.places(value, among).into_iter();
+        let places = Names::new(among)
+            .find_all(value, &mut self.reader)
+            .into_iter();
         places.map(|at| among[usize::from(at)].clone()).collect()
     }
 

@@ -1,7 +1,10 @@
 //! Days and hours at which an event starts, by the clocks of its own place. A sale knows no time zones: it is told of each
 //! rule whether the event starts in its slot.
 
+use std::fmt;
+
 use jiff::Timestamp;
+use jiff::civil::DateTime;
 use jiff::tz::{Offset, TimeZone, TimeZoneDatabase};
 
 use super::fields::{Reader, Value};
@@ -40,9 +43,34 @@ impl Zone {
         let local = self
             .0
             .to_datetime(Timestamp::from_millisecond(unix_ms).ok()?);
-        let weekday = local.weekday().to_monday_zero_offset();
-        let minute = i16::from(local.hour()) * 60 + i16::from(local.minute());
-        Some((weekday.try_into().ok()?, minute.try_into().ok()?))
+        Some(in_week(local))
+    }
+}
+
+fn in_week(local: DateTime) -> (u8, u16) {
+    let weekday = local.weekday().to_monday_zero_offset();
+    (
+        weekday as u8,
+        local.hour() as u16 * 60 + local.minute() as u16,
+    )
+}
+
+/// Returns the local start time with which the name of a time slot's section ends.
+pub fn start_of_section(name: &str) -> Option<DateTime> {
+    let start = name.get(name.len().saturating_sub("2027-03-02 10:00".len())..)?;
+    DateTime::strptime("%Y-%m-%d %H:%M", start).ok()
+}
+
+impl fmt::Display for Slot {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let days = ["Mon", "Tue", "Wed", "Thu", "Fri", "Sat", "Sun"].into_iter();
+        let days = days
+            .zip(0_u8..)
+            .filter(|(_, at)| self.weekdays >> at & 1 == 1);
+        let days: Vec<&str> = days.map(|(day, _)| day).collect();
+        let [from, until] =
+            [self.from_min, self.until_min].map(|at| format!("{:02}:{:02}", at / 60, at % 60));
+        write!(f, "{} from {from} until {until}", days.join(", "))
     }
 }
 
@@ -116,6 +144,13 @@ impl Slot {
         let (from_min, until_min) = (time("from", 0), time("until", DAY_MIN));
         if from_min == until_min {
             reader.fault(value.span(), "`from` and `until` must differ");
+        } else if (from_min, until_min) == (DAY_MIN, 0) {
+            reader.refuse(value.span(), "a slot from 24:00 until 00:00 never applies");
+        } else if fields.all().is_empty() {
+            reader.refuse(
+                value.span(),
+                "the slot is empty: add `weekdays`, `from` or `until`, or remove the key",
+            );
         }
         fields.end(reader);
         Some(Slot {
@@ -127,9 +162,15 @@ impl Slot {
 
     /// Returns whether something that starts at this moment starts in the slot.
     pub fn has(&self, unix_ms: i64, zone: &Zone) -> bool {
-        let Some((weekday, minute)) = zone.local(unix_ms) else {
-            return false;
-        };
+        zone.local(unix_ms).is_some_and(|local| self.covers(local))
+    }
+
+    /// Works like `has` for a time on the venue's clock.
+    pub fn has_local(&self, local: DateTime) -> bool {
+        self.covers(in_week(local))
+    }
+
+    fn covers(&self, (weekday, minute): (u8, u16)) -> bool {
         let begins = |weekday: u8| self.weekdays >> (weekday % 7) & 1 == 1;
         let (has_begun, is_on) = (minute >= self.from_min, minute < self.until_min);
         match self.from_min < self.until_min {

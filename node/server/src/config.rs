@@ -52,6 +52,8 @@ pub struct NodeConfig {
     pub data_dir: PathBuf,
     /// Runtime threads beside the log's own.
     pub threads: usize,
+    /// The scheduling priority of the index and the forecasts.
+    pub background_niceness: i32,
     /// Where peers, partners and operators reach this node, `host:port` each.
     pub peer_address: String,
     pub partner_address: String,
@@ -73,6 +75,7 @@ impl Default for NodeConfig {
             id: 1,
             data_dir: "data".into(),
             threads: 2,
+            background_niceness: 19,
             peer_address: "127.0.0.1:7300".into(),
             partner_address: "127.0.0.1:7100".into(),
             http_address: "127.0.0.1:7200".into(),
@@ -232,6 +235,8 @@ impl Default for SaleConfig {
 pub struct HttpConfig {
     /// Secret of the first operator; more are made through the API. Empty: none.
     pub operator_key: String,
+    /// Whether `/metrics` requires a key with `nodes:read`.
+    pub metrics_need_key: bool,
     /// Largest body (seating plans), MiB.
     pub body_mib: usize,
     pub workers: usize,
@@ -241,6 +246,7 @@ impl Default for HttpConfig {
     fn default() -> Self {
         HttpConfig {
             operator_key: String::new(),
+            metrics_need_key: false,
             body_mib: 64,
             workers: 1,
         }
@@ -332,8 +338,8 @@ impl Config {
             file: path.into(),
             source,
         };
-        let bytes = std::fs::read(path).map_err(unreadable)?;
-        let text = str::from_utf8(&plan::encoding::utf8(&bytes)).map(str::to_owned);
+        let bytes = units::file::read(path, units::file::SETTINGS_BYTES_MAX).map_err(unreadable)?;
+        let text = plan::encoding::text(&bytes);
         let text = text.map_err(|fault| unreadable(std::io::Error::other(fault)))?;
         let config = Config::parse(&text, path)?;
         config.check().map_err(|fault| ConfigError::Invalid {

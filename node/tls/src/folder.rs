@@ -92,7 +92,7 @@ impl Files {
             (SERVER_CERTIFICATE, server),
             (SERVER_KEY, server_key),
         ] {
-            match std::fs::read(&path) {
+            match units::file::read(&path, units::file::SETTINGS_BYTES_MAX) {
                 Ok(bytes) => files.insert(name, (path, bytes)),
                 Err(error) if name == CALLERS && error.kind() == io::ErrorKind::NotFound => None,
                 Err(error) => {

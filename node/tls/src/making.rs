@@ -61,7 +61,8 @@ impl Authorities {
         let read = |certificate: &str, key: &str| {
             let text = |name: &str| {
                 let path = folder.join(name);
-                std::fs::read_to_string(&path).map_err(at(&path))
+                units::file::read_to_string(&path, units::file::SETTINGS_BYTES_MAX)
+                    .map_err(at(&path))
             };
             let pair = Pair {
                 certificate: text(certificate)?,
@@ -83,7 +84,8 @@ impl Authorities {
         let hosts = self.hosts(&folder, hosts)?;
         for name in [NODES, CALLERS] {
             let path = self.folder.join(name);
-            let text = std::fs::read_to_string(&path).map_err(at(&path))?;
+            let text = units::file::read_to_string(&path, units::file::SETTINGS_BYTES_MAX)
+                .map_err(at(&path))?;
             let path = folder.join(name);
             write(&path, &text).map_err(at(&path))?;
         }
@@ -118,7 +120,7 @@ impl Authorities {
     fn hosts(&self, folder: &Path, named: &[String]) -> Result<Vec<String>, Failed> {
         let path = folder.join("hosts");
         let named = match named {
-            [] => match std::fs::read_to_string(&path) {
+            [] => match units::file::read_to_string(&path, units::file::SETTINGS_BYTES_MAX) {
                 Ok(text) => text.lines().map(str::to_owned).collect(),
                 Err(error) if error.kind() == io::ErrorKind::NotFound => Vec::new(),
                 Err(error) => return Err(at(&path)(error)),

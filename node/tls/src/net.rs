@@ -94,7 +94,8 @@ impl Client {
         shows: Option<(&Path, &Path)>,
     ) -> io::Result<Client> {
         let mut roots = RootCertStore::empty();
-        for certificate in CertificateDer::pem_file_iter(trusts).map_err(io::Error::other)? {
+        let read = |path: &Path| units::file::read(path, units::file::SETTINGS_BYTES_MAX);
+        for certificate in CertificateDer::pem_slice_iter(&read(trusts)?) {
             roots
                 .add(certificate.map_err(io::Error::other)?)
                 .map_err(io::Error::other)?;
@@ -106,11 +107,10 @@ impl Client {
         let mut config = match shows {
             None => config.with_no_client_auth(),
             Some((certificate, key)) => {
-                let chain = CertificateDer::pem_file_iter(certificate).map_err(io::Error::other)?;
-                let chain = chain
+                let chain = CertificateDer::pem_slice_iter(&read(certificate)?)
                     .collect::<Result<Vec<_>, _>>()
                     .map_err(io::Error::other)?;
-                let key = PrivateKeyDer::from_pem_file(key).map_err(io::Error::other)?;
+                let key = PrivateKeyDer::from_pem_slice(&read(key)?).map_err(io::Error::other)?;
                 config
                     .with_client_auth_cert(chain, key)
                     .map_err(io::Error::other)?

@@ -194,13 +194,7 @@ fn venue(args: &Args) -> anyhow::Result<Venue> {
     let files = args.example.map(Files::of).transpose()?;
     let (bytes, of) = match (&args.plan, args.seats) {
         (Some(file), _) => {
-            let length = std::fs::metadata(file)
-                .with_context(|| format!("cannot read the plan {}", file.display()))?
-                .len();
-            if length > plan::BYTES_MAX as u64 {
-                bail!("the plan {} is too large ({length} bytes)", file.display());
-            }
-            let bytes = std::fs::read(file)
+            let bytes = units::file::read(file, plan::BYTES_MAX)
                 .with_context(|| format!("cannot read the plan {}", file.display()))?;
             (bytes, file.display().to_string())
         }

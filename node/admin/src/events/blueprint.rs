@@ -25,6 +25,7 @@ pub(super) struct Blueprint {
     pub entry_bytes: usize,
     /// What best seats are close to, in words.
     pub stage: String,
+    pub warnings: Vec<String>,
     /// What the plan keeps off sale.
     pub blocked: Vec<SeatRef>,
     /// Every replica builds its tables with it; partners do not know it. Another plan or other
@@ -64,6 +65,7 @@ impl Blueprint {
             venue: imported.venue,
             layout,
             stage: imported.report.stage.to_string(),
+            warnings: imported.report.warnings,
             blocked: imported.blocked,
             hash_seed,
         })

@@ -67,6 +67,7 @@ impl CatalogueQuery {
             CatalogueOrder::Hot => EventOrder::Hot,
             CatalogueOrder::Upcoming => EventOrder::Upcoming,
         };
+        super::check_period(self.from.as_deref(), "until", self.until.as_deref())?;
         Ok(SearchEventsRequest {
             from_ms: at("from", &self.from)?,
             until_ms: at("until", &self.until)?,
@@ -147,7 +148,9 @@ pub fn listing(event_id: u64, listing: Listing) -> Result<PutListing, Problem> {
 fn listed_text((tag, Text { title, description }): (String, Text)) -> Result<ListedText, Problem> {
     text("texts.title", &title, false)?;
     let description = description.replace("\r\n", "\n");
-    if description.contains(|letter: char| letter.is_control() && !"\n\t".contains(letter)) {
+    if description
+        .contains(|letter: char| units::text::is_forbidden(letter) && !"\n\t".contains(letter))
+    {
         return Err(Problem::bad_request(
             "texts.description: must not contain control characters other than line breaks \
              and tabs",

@@ -80,6 +80,7 @@ impl ArmQueue {
             hold_ms,
             lanes,
         } = self;
+        check_limits(per_minute, at_the_desk, hold_ms)?;
         let times = MoveQueue { lobby_at, opens_at };
         let (lobby_at_ms, open_at_ms) = times.into_domain()?;
         let lane = |lane: QueueLane| LaneRules {
@@ -129,6 +130,38 @@ pub struct QueueSettings {
     /// The weight of each lane. Empty leaves the weights unchanged.
     #[serde(default)]
     pub weights: Vec<u16>,
+}
+
+impl QueueSettings {
+    /// Refuses limits that admit nobody, unless the request pauses admission anyway.
+    pub fn check(&self) -> Result<(), Problem> {
+        if self.paused {
+            return Ok(());
+        }
+        check_limits(self.per_minute, self.at_the_desk, self.hold_ms)
+    }
+}
+
+/// Refuses 0, which means "no limit" elsewhere but would stop admission here.
+fn check_limits(
+    per_minute: Option<u32>,
+    max_active: Option<u32>,
+    hold_ms: u32,
+) -> Result<(), Problem> {
+    for (field, limit) in [("per_minute", per_minute), ("max_active", max_active)] {
+        if limit == Some(0) {
+            return Err(Problem::bad_request(format!(
+                "{field}: 0 would admit nobody. For no limit, omit it, or use `none` with `onsale ctl queue set`. \
+                 To stop admission, use `onsale ctl queue pause`"
+            )));
+        }
+    }
+    if hold_ms == 0 {
+        return Err(Problem::bad_request(
+            "hold_ms: 0 would keep admission at its slowest rate. Use 1 or more; the default is 250",
+        ));
+    }
+    Ok(())
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -227,5 +260,28 @@ impl Trust {
             Ok(pass::Trust { key, purpose })
         });
         Ok((self.partner_id, trust.transpose()?))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{from_value, json};
+
+    use super::*;
+
+    #[test]
+    fn limit_of_zero_is_refused_unless_admission_is_paused() {
+        for field in ["per_minute", "max_active", "hold_ms"] {
+            let body = json!({ "lobby_at": "2027-01-01", "opens_at": "2027-01-02", field: 0 });
+            let refused = from_value::<ArmQueue>(body).unwrap().into_domain().err();
+            assert!(refused.unwrap().detail.starts_with(field));
+            for paused in [false, true] {
+                let body = json!({ "paused": paused, "closed": false, "hold_ms": 1, field: 0 });
+                assert_eq!(
+                    from_value::<QueueSettings>(body).unwrap().check().is_ok(),
+                    paused
+                );
+            }
+        }
     }
 }

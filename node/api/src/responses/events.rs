@@ -62,6 +62,9 @@ pub struct EventSummary {
     /// The focal point for best available seats. Returned only when the event is created.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub stage: Option<String>,
+    /// What the import of the seating plan ignored or assumed. Returned only when the event is created.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub plan_warnings: Vec<String>,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]

@@ -10,7 +10,9 @@ use proto::channel::v1::SeatMap;
 use serde::Deserialize;
 use toml::de::{DeTable, DeValue};
 
-use super::super::plans;
+use crate::{files, plans};
+
+const BYTES_MAX: usize = 1 << 20;
 
 /// An event as its organiser writes it. What is left out stays as it is, or has its default.
 #[derive(Debug, Deserialize)]
@@ -44,7 +46,7 @@ pub struct EventFile {
     #[serde(default)]
     pub open: bool,
     /// Makes several events of the file.
-    #[serde(default)]
+    #[serde(default, deserialize_with = "plan::non_empty")]
     pub season: Vec<super::season::Fixture>,
 }
 
@@ -108,17 +110,18 @@ pub fn read(file: &Path) -> anyhow::Result<Wanted> {
 /// Reads the file as if it said what `change` makes of it.
 pub fn read_as(file: &Path, change: impl FnOnce(&mut EventFile)) -> anyhow::Result<Wanted> {
     let mut said: EventFile = {
-        let text = text(file)?;
-        let text = quoted(&text);
-        toml::from_str(&text).map_err(|fault| {
-            let start = fault.span().map_or(0, |span| span.start);
-            let line = text.get(..start).unwrap_or_default().split('\n').count();
-            // The message may not name the key, so the line is quoted.
-            let source = text.lines().nth(line - 1).unwrap_or_default().trim();
+        let text = quoted(&files::text(file, BYTES_MAX)?);
+        if text.trim().is_empty() {
+            bail!(
+                "{} is empty: an event file needs at least `name` and `plan`",
+                file.display()
+            );
+        }
+        toml::from_str(&text).map_err(|error| {
             anyhow!(
-                "{}: line {line} (`{source}`): {}",
+                "{}: {}",
                 file.display(),
-                fault.message()
+                plan::encoding::toml_error(&text, &error)
             )
         })?
     };
@@ -135,7 +138,7 @@ pub fn read_as(file: &Path, change: impl FnOnce(&mut EventFile)) -> anyhow::Resu
     let policy = said
         .policy
         .as_ref()
-        .map(|file| read_policy(&folder.join(file)));
+        .map(|file| files::policy(&folder.join(file)));
     let prices = said.prices.as_ref();
     let prices = prices.map(|prices| read_prices(&folder.join(prices), &read.seat_map));
     let places = read.report.seats + read.report.standing;
@@ -167,6 +170,15 @@ fn check(said: &EventFile) -> anyhow::Result<()> {
     let starts_at = starts_at
         .map(|text| moment("starts_at", text))
         .transpose()?;
+    for (key, path) in [
+        ("plan", Some(&said.plan)),
+        ("prices", said.prices.as_ref()),
+        ("policy", said.policy.as_ref()),
+    ] {
+        if path.is_some_and(|path| path.as_os_str().is_empty()) {
+            bail!("`{key}` is empty: it must be the path of a file");
+        }
+    }
     if said.another && said.starts_at.is_none() {
         bail!("`another` requires `starts_at`, which distinguishes the performances");
     }
@@ -206,7 +218,7 @@ fn moment(field: &str, text: &str) -> anyhow::Result<i64> {
 }
 
 fn read_prices(file: &Path, map: &SeatMap) -> anyhow::Result<Prices> {
-    let text = text(file)?;
+    let text = files::text(file, prices::BYTES_MAX)?;
     let list = price_list::read(&text).and_then(|list| {
         // When it starts is nothing that could be wrong.
         price_list::for_event(&list, map, 0)?;
@@ -214,23 +226,6 @@ fn read_prices(file: &Path, map: &SeatMap) -> anyhow::Result<Prices> {
     });
     let list = list.map_err(|problem| anyhow!("{}: {}", file.display(), problem.detail))?;
     Ok(Prices { text, list })
-}
-
-fn read_policy(file: &Path) -> anyhow::Result<String> {
-    let read = || {
-        anyhow::Ok(String::from_utf8(
-            plan::encoding::utf8(&std::fs::read(file)?).into_owned(),
-        )?)
-    };
-    read().with_context(|| file.display().to_string())
-}
-
-fn text(file: &Path) -> anyhow::Result<String> {
-    let name = file.display();
-    let bytes = std::fs::read(file).with_context(|| format!("cannot read {name}"))?;
-    let text = plan::encoding::utf8(&bytes).into_owned();
-    String::from_utf8(text)
-        .map_err(|_| anyhow!("{name} is neither UTF-8 nor UTF-16: save it as UTF-8"))
 }
 
 /// Puts quotes around moments, which TOML has without them. Every fault stays in its line.
@@ -252,11 +247,11 @@ fn quoted(text: &str) -> String {
             }
         }
     }
-    moments.sort_by_key(|at| std::cmp::Reverse(at.start));
-    let mut quoted = text.to_owned();
+    moments.sort_by_key(|at| at.start);
+    let (mut quoted, mut copied) = (String::new(), 0);
     for at in moments {
-        quoted.insert(at.end, '"');
-        quoted.insert(at.start, '"');
+        quoted.extend([&text[copied..at.start], "\"", &text[at.clone()], "\""]);
+        copied = at.end;
     }
-    quoted
+    quoted + &text[copied..]
 }

@@ -293,9 +293,13 @@ fn other_prices(wanted: &Prices, known: Option<&responses::Prices>) -> Option<St
         let changes = Vec::new();
         return Some(Step::Prices { text, changes });
     };
+    if known.outdated && known.file == text {
+        let changes = vec!["fees and discounts switch to the current calculation".to_owned()];
+        return Some(Step::Prices { text, changes });
+    }
     let known = match known.file == text {
         true => return None,
-        false => price_list::read(&known.file).ok(),
+        false => price_list::read_stored(&known.file).ok(),
     };
     let changes = known.map_or(Vec::new(), |known| {
         let mut changes = changes(&known, &wanted.list);
@@ -328,8 +332,8 @@ fn other_parts(
 
 /// What costs something else, in words.
 fn changes(from: &PriceList, to: &PriceList) -> Vec<String> {
-    let price = |list: &PriceList, category: &str, kind: &str| {
-        let category = usize::from(list.category(category)?);
+    let price = |list: &PriceList, category: Option<usize>, kind: &str| {
+        let category = category?;
         let mut types = list.list.types.iter();
         let kind = types.position(|known| known.id.eq_ignore_ascii_case(kind))?;
         let price = list.list.prices.get(category)?.get(kind).copied().flatten();
@@ -340,18 +344,16 @@ fn changes(from: &PriceList, to: &PriceList) -> Vec<String> {
         let types = list.list.types.iter().map(|kind| kind.id.to_lowercase());
         (list.categories.clone(), types.collect::<Vec<_>>())
     };
+    let [before, after] = [from, to].map(|list| units::text::Names::new(&list.categories));
     let ((mut categories, mut types), (others, other_types)) = (all(to), all(from));
-    categories.extend(
-        others
-            .into_iter()
-            .filter(|name| to.category(name).is_none()),
-    );
+    categories.extend(others.into_iter().filter(|name| after.find(name).is_none()));
     types.extend(other_types);
     let mut seen = HashSet::new();
     types.retain(|kind| seen.insert(kind.clone()));
     for category in &categories {
+        let rows = [(from, before.find(category)), (to, after.find(category))];
         for kind in &types {
-            let prices = [from, to].map(|list| price(list, category, kind));
+            let prices = rows.map(|(list, row)| price(list, row, kind));
             let [from, to] = prices.map(|price| price.unwrap_or_else(|| "not sold".into()));
             if from != to {
                 changes.push(format!("{category} {kind} from {from} to {to}"));

@@ -74,13 +74,16 @@ fn passage(ask: &Redeem, shift_ms: i64) -> Passage {
     }
 }
 
+/// Room for several million scans.
+const JOURNAL_BYTES_MAX: usize = 1 << 30;
+
 impl Booth {
     pub fn open(folder: PathBuf, event_id: u64) -> anyhow::Result<Booth> {
         std::fs::create_dir_all(&folder).with_context(|| folder.display().to_string())?;
         let file = folder.join(JOURNAL);
         let lock = files::lock(&file)?;
         let journal = File::options().append(true).create(true).open(&file)?;
-        let text = std::fs::read(&file)?;
+        let text = files::bytes(&file, JOURNAL_BYTES_MAX)?;
         // A power cut may have torn the last line; its gate never opened.
         let whole = text
             .iter()

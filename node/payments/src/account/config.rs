@@ -273,7 +273,8 @@ fn check_address(key: &'static str, url: &str) -> Result<(), (&'static str, &'st
 }
 
 fn read(file: &Path) -> Result<String, String> {
-    std::fs::read_to_string(file).map_err(|error| format!("{}: {error}", file.display()))
+    units::file::read_to_string(file, units::file::SETTINGS_BYTES_MAX)
+        .map_err(|error| format!("{}: {error}", file.display()))
 }
 
 fn signer(file: &Path) -> Result<Signer, String> {

@@ -8,7 +8,7 @@ use proto::channel::v1;
 use super::super::convention;
 use super::super::fault::PlanFault;
 use super::super::model::Plan;
-use super::super::report::Warnings;
+use super::super::report::{Topic, Warnings};
 use super::invalid;
 
 /// What a category stands for when there is no usable colour.
@@ -49,8 +49,8 @@ impl<'p> Categories<'p> {
                 let what = format!("the category {:?} is declared twice", category.name);
                 return Err(invalid(place, what));
             }
-            if !is_color(&category.color) {
-                warnings.add(|| {
+            if !category.color.is_empty() && !is_color(&category.color) {
+                warnings.add(Topic::Colour, || {
                     let color = &category.color;
                     format!(
                         "{place}.color: {color:?} is not a colour in the form #rrggbb; using \
@@ -61,12 +61,23 @@ impl<'p> Categories<'p> {
             categories.add(&category.name, &category.color);
         }
         categories.add_undeclared(plan, warnings)?;
+        for (name, meaning) in &categories.meanings {
+            if meaning.attributes == Attributes::default() && convention::mentions_wheelchair(name)
+            {
+                warnings.add(Topic::Wheelchair((*name).into()), || {
+                    let advice = convention::WHEELCHAIR_ADVICE;
+                    format!("the category {name:?} is sold as ordinary seats, not as wheelchair places. {advice}")
+                });
+            }
+        }
         Ok(categories)
     }
 
-    /// Adds what seats name. But for its case it may be a declared category; any other is one of its own.
+    /// Adds what seats name. But for its spelling it may be a declared category; any other is one of its own.
     fn add_undeclared(&mut self, plan: &'p Plan, warnings: &mut Warnings) -> Result<(), PlanFault> {
         let same = |name: &str| name.trim().to_lowercase();
+        let similar =
+            units::text::Names::new(plan.categories.iter().map(|category| &category.name));
         let declared: HashMap<String, Meaning> = self
             .meanings
             .iter()
@@ -78,8 +89,14 @@ impl<'p> Categories<'p> {
             if self.meanings.contains_key(name) {
                 continue;
             }
-            if let Some(meaning) = declared.get(&same(name)) {
-                self.meanings.insert(name, *meaning);
+            // Brackets carry attributes, so they must not be folded away.
+            let respelled = similar.find(name).filter(|_| !name.ends_with(']'));
+            let respelled = respelled.and_then(|at| self.meaning(&plan.categories[at].name));
+            let encodings = units::text::encodings(name);
+            let respelled =
+                respelled.or_else(|| encodings.iter().find_map(|other| self.meaning(other)));
+            if let Some(meaning) = declared.get(&same(name)).copied().or(respelled) {
+                self.meanings.insert(name, meaning);
                 continue;
             }
             if self.meanings.len() >= CATEGORIES_MAX {
@@ -87,7 +104,7 @@ impl<'p> Categories<'p> {
                 return Err(invalid("categories", what));
             }
             if self.add(name, GREY) && !plan.categories.is_empty() {
-                warnings.add(|| {
+                warnings.add(Topic::Category(name.into()), || {
                     format!("the category {name:?} is not declared; treating it as the cheapest")
                 });
             }

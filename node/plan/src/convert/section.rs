@@ -7,7 +7,7 @@ use proto::channel::v1;
 use super::super::fault::PlanFault;
 use super::super::identity::seat_place;
 use super::super::model::{Area, Point, Row, Seat, Zone};
-use super::super::report::{Report, Warnings};
+use super::super::report::{Report, Topic, Warnings};
 use super::super::{Options, adjacency, convention};
 use super::categories::{Categories, Meaning};
 use super::{PLACES_MAX, invalid};
@@ -101,7 +101,7 @@ impl Sections<'_, '_> {
         let in_sequence: Vec<Point> = sequence.iter().map(|index| points[*index]).collect();
         let spacings = adjacency::spacings(&in_sequence);
         if spacings.contains(&0.0) {
-            self.warnings.add(|| {
+            self.warnings.add(Topic::SamePosition, || {
                 let (zone, row) = (zone.0, row.0);
                 format!("zones[{zone}].rows[{row}]: two seats have the same position")
             });

@@ -8,6 +8,7 @@ use super::place::{Counted, Place, Step};
 use crate::model::{
     self, Area, Category, Circle, Ellipse, Plan, Point, Polygon, Row, Seat, Shape, Size, Zone,
 };
+use crate::report::Topic;
 
 fn text<'de, A: MapAccess<'de>>(map: &mut A) -> Result<String, A::Error> {
     map.next_value_seed(Text(str::to_owned))
@@ -81,8 +82,8 @@ macro_rules! fields {
 fields!(Plan, "a seating plan", |plan, map, place| {
     Required "name" => plan.name = text(map)?,
     Required "categories" => plan.categories = list(map, place, Counted::Categories)?,
-    Required "zones" => plan.zones = list(map, place, Counted::Zones)?,
-    Required "size" => plan.size = object(map, place)?,
+    Required "zones" => plan.zones = zones(map, place)?,
+    Optional "size" => plan.size = object(map, place)?,
 });
 
 fields!(Category, "a category", |category, map, place| {
@@ -91,8 +92,8 @@ fields!(Category, "a category", |category, map, place| {
 });
 
 fields!(Size, "a size", |size, map, place| {
-    Required "width" => size.width = length(map)?,
-    Required "height" => size.height = length(map)?,
+    Optional "width" => size.width = length(map)?,
+    Optional "height" => size.height = length(map)?,
 });
 
 fields!(Point, "a position", |point, map, place| {
@@ -100,14 +101,30 @@ fields!(Point, "a position", |point, map, place| {
     Required "y" => point.y = number(map)?,
 });
 
-fields!(Zone, "a zone", |zone, map, place| {
-    Required "name" => zone.name = text(map)?,
-    Optional "zone_id" => zone.zone_id = maybe_text(map)?,
-    Optional "uuid" => zone.uuid = maybe_text(map)?,
-    Required "position" => zone.position = object(map, place)?,
-    Required "rows" => zone.rows = list(map, place, Counted::Rows)?,
-    Optional "areas" => zone.areas = areas(map, place)?,
+#[derive(Default)]
+struct ZoneFields {
+    zone: Zone,
+    name: Option<String>,
+}
+
+fields!(ZoneFields, "a zone", |fields, map, place| {
+    Optional "name" => fields.name = maybe_text(map)?,
+    Optional "zone_id" => fields.zone.zone_id = maybe_text(map)?,
+    Optional "uuid" => fields.zone.uuid = maybe_text(map)?,
+    Required "position" => fields.zone.position = object(map, place)?,
+    Required "rows" => fields.zone.rows = list(map, place, Counted::Rows)?,
+    Optional "areas" => fields.zone.areas = areas(map, place)?,
 });
+
+/// Numbers the zones that have no name, because tickets and commands need one.
+fn zones<'de, A: MapAccess<'de>>(map: &mut A, place: &Place) -> Result<Vec<Zone>, A::Error> {
+    let listed: Vec<ZoneFields> = list(map, place, Counted::Zones)?;
+    let zones = listed.into_iter().zip(1..).map(|(fields, number)| Zone {
+        name: fields.name.unwrap_or_else(|| format!("Zone {number}")),
+        ..fields.zone
+    });
+    Ok(zones.collect())
+}
 
 fn areas<'de, A: MapAccess<'de>>(map: &mut A, place: &Place) -> Result<Vec<Area>, A::Error> {
     let listed: Option<Vec<AreaFields>> =
@@ -122,7 +139,7 @@ fields!(Row, "a row", |row, map, place| {
     Optional "seat_label" => row.seat_label = maybe_text(map)?,
     Optional "uuid" => row.uuid = maybe_text(map)?,
     Optional "row_number_position" => row.row_number_position = maybe_text(map)?,
-    Required "position" => row.position = object(map, place)?,
+    Optional "position" => row.position = maybe_object(map, place)?.unwrap_or_default(),
     Required "seats" => row.seats = list(map, place, Counted::Seats)?,
 });
 
@@ -139,15 +156,15 @@ fields!(Seat, "a seat", |seat, map, place| {
 });
 
 fields!(Circle, "a circle", |circle, map, place| {
-    Required "radius" => circle.radius = number(map)?,
+    Optional "radius" => circle.radius = number(map)?,
 });
 
 fields!(Ellipse, "an ellipse", |ellipse, map, place| {
-    Required "radius" => ellipse.radius = object(map, place)?,
+    Optional "radius" => ellipse.radius = object(map, place)?,
 });
 
 fields!(Polygon, "a polygon", |polygon, map, place| {
-    Required "points" => polygon.points = list(map, place, Counted::Points)?,
+    Optional "points" => polygon.points = list(map, place, Counted::Points)?,
 });
 
 fields!(model::Text, "an area's text", |text, map, place| {
@@ -168,14 +185,14 @@ struct AreaFields {
 }
 
 fields!(AreaFields, "an area", |fields, map, place| {
-    Required "shape" => fields.shape = text(map)?,
+    Optional "shape" => fields.shape = maybe_text(map)?.unwrap_or_default(),
     Optional "color" => fields.area.color = maybe_text(map)?,
     Optional "border_color" => fields.area.border_color = maybe_text(map)?,
     Optional "rotation" => {
         fields.area.rotation = map.next_value_seed(Maybe(Number))?.unwrap_or(0.0);
     },
     Optional "uuid" => fields.area.uuid = maybe_text(map)?,
-    Required "position" => fields.area.position = object(map, place)?,
+    Optional "position" => fields.area.position = maybe_object(map, place)?.unwrap_or_default(),
     Optional "text" => fields.area.text = maybe_object(map, place)?,
     Optional "rectangle" => fields.rectangle = maybe_object(map, place)?,
     Optional "circle" => fields.circle = maybe_object(map, place)?,
@@ -186,19 +203,28 @@ fields!(AreaFields, "an area", |fields, map, place| {
 /// An area is drawing, except for its text: a shape we cannot draw is a warning.
 impl AreaFields {
     fn into_area(self, index: usize, place: &Place) -> Area {
+        let rectangle = self
+            .rectangle
+            .map(|rectangle| Shape::Rectangle { rectangle });
+        let circle = self.circle.map(|circle| Shape::Circle { circle });
+        let ellipse = self.ellipse.map(|ellipse| Shape::Ellipse { ellipse });
+        let polygon = self.polygon.map(|polygon| Shape::Polygon { polygon });
         let shape = match self.shape.as_str() {
-            "rectangle" => self
-                .rectangle
-                .map(|rectangle| Shape::Rectangle { rectangle }),
-            "circle" => self.circle.map(|circle| Shape::Circle { circle }),
-            "ellipse" => self.ellipse.map(|ellipse| Shape::Ellipse { ellipse }),
-            "polygon" => self.polygon.map(|polygon| Shape::Polygon { polygon }),
+            "rectangle" => rectangle,
+            "circle" => circle,
+            "ellipse" => ellipse,
+            "polygon" => polygon,
+            "" => rectangle
+                .or(circle)
+                .or(ellipse)
+                .or(polygon)
+                .or(Some(Shape::Text)),
             "text" => Some(Shape::Text),
             _ => None,
         };
         if shape.is_none() {
             place.enter(Step::Index(index));
-            place.warn(|| {
+            place.warn(Topic::Shape, || {
                 format!(
                     "an area of shape {:?} is not drawn, because its shape is unknown or \
                      its size is missing",

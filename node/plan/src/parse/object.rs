@@ -7,10 +7,12 @@ use std::marker::PhantomData;
 use serde::de::{DeserializeSeed, Deserializer, Error as _, MapAccess, SeqAccess, Visitor};
 
 use super::place::{Counted, Place, Step};
+use crate::convention::{WHEELCHAIR_ADVICE, mentions_wheelchair};
+use crate::report::Topic;
 
 /// Longest name, number or id of anything, as in the API's other texts: a plan of 200,000 seats
 /// stays what a log and its followers can carry.
-pub(super) const TEXT_CHARS_MAX: usize = 200;
+pub(crate) const TEXT_CHARS_MAX: usize = 200;
 /// No coordinate or size is further from zero, in the plan's unit.
 pub(super) const COORDINATE_MAX: f64 = 1_000_000.0;
 
@@ -65,8 +67,17 @@ impl<'de, T: Object> Visitor<'de> for ObjectSeed<'_, T> {
             let index = match key {
                 Key::Known(index) => index,
                 Key::Unknown(name) => {
-                    place.warn(|| format!("unknown field {name:?} is ignored"));
-                    map.next_value_seed(Skipped)?;
+                    let ignored = || format!("unknown field {name:?} is ignored");
+                    if map.next_value_seed(Skipped)? || mentions_wheelchair(&name) {
+                        place.warn(Topic::Wheelchair(name.clone()), || {
+                            format!(
+                                "{}, so it marks no wheelchair place. {WHEELCHAIR_ADVICE}",
+                                ignored()
+                            )
+                        });
+                    } else {
+                        place.warn(Topic::Field(name.clone()), ignored);
+                    }
                     continue;
                 }
             };
@@ -280,56 +291,61 @@ impl<'de, S: DeserializeSeed<'de>> Visitor<'de> for Maybe<S> {
     }
 }
 
-/// A value that is read, so that it is well-formed and not too deep, and forgotten.
+/// A value that is read, so that it is well-formed and not too deep, and forgotten. The result says whether
+/// it mentions wheelchairs.
 pub(super) struct Skipped;
 
 impl<'de> DeserializeSeed<'de> for Skipped {
-    type Value = ();
-    fn deserialize<D: Deserializer<'de>>(self, deserializer: D) -> Result<(), D::Error> {
+    type Value = bool;
+    fn deserialize<D: Deserializer<'de>>(self, deserializer: D) -> Result<bool, D::Error> {
         deserializer.deserialize_any(self)
     }
 }
 
 impl<'de> Visitor<'de> for Skipped {
-    type Value = ();
+    type Value = bool;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("a value")
     }
 
-    fn visit_unit<E>(self) -> Result<(), E> {
-        Ok(())
+    fn visit_unit<E>(self) -> Result<bool, E> {
+        Ok(false)
     }
 
-    fn visit_bool<E>(self, _: bool) -> Result<(), E> {
-        Ok(())
+    fn visit_bool<E>(self, _: bool) -> Result<bool, E> {
+        Ok(false)
     }
 
-    fn visit_u64<E>(self, _: u64) -> Result<(), E> {
-        Ok(())
+    fn visit_u64<E>(self, _: u64) -> Result<bool, E> {
+        Ok(false)
     }
 
-    fn visit_i64<E>(self, _: i64) -> Result<(), E> {
-        Ok(())
+    fn visit_i64<E>(self, _: i64) -> Result<bool, E> {
+        Ok(false)
     }
 
-    fn visit_f64<E>(self, _: f64) -> Result<(), E> {
-        Ok(())
+    fn visit_f64<E>(self, _: f64) -> Result<bool, E> {
+        Ok(false)
     }
 
-    fn visit_str<E>(self, _: &str) -> Result<(), E> {
-        Ok(())
+    fn visit_str<E>(self, text: &str) -> Result<bool, E> {
+        Ok(mentions_wheelchair(text))
     }
 
-    fn visit_seq<A: SeqAccess<'de>>(self, mut list: A) -> Result<(), A::Error> {
-        while list.next_element_seed(Skipped)?.is_some() {}
-        Ok(())
-    }
-
-    fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<(), A::Error> {
-        while map.next_key_seed(Skipped)?.is_some() {
-            map.next_value_seed(Skipped)?;
+    fn visit_seq<A: SeqAccess<'de>>(self, mut list: A) -> Result<bool, A::Error> {
+        let mut mentions = false;
+        while let Some(in_element) = list.next_element_seed(Skipped)? {
+            mentions |= in_element;
         }
-        Ok(())
+        Ok(mentions)
+    }
+
+    fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<bool, A::Error> {
+        let mut mentions = false;
+        while let Some((in_key, in_value)) = map.next_entry_seed(Skipped, Skipped)? {
+            mentions |= in_key || in_value;
+        }
+        Ok(mentions)
     }
 }

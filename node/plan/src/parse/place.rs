@@ -7,7 +7,7 @@ use std::fmt::Write as _;
 use std::sync::Arc;
 
 use super::super::fault::PlanFault;
-use super::super::report::Warnings;
+use super::super::report::{Topic, Warnings};
 
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Step {
@@ -109,9 +109,9 @@ impl Place {
         Ok(name)
     }
 
-    pub fn warn(&self, what: impl FnOnce() -> String) {
+    pub fn warn(&self, topic: Topic, what: impl FnOnce() -> String) {
         let mut warnings = self.warnings.borrow_mut();
-        warnings.add(|| format!("{}: {}", self.text(), what()));
+        warnings.add(topic, || format!("{}: {}", self.text(), what()));
     }
 
     pub fn take_fault(&self) -> Option<PlanFault> {

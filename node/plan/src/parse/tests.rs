@@ -24,7 +24,7 @@ fn fault(text: &str) -> String {
 fn a_small_plan_reads() {
     let (plan, warnings) = parse(with_seat(SEAT).as_bytes(), 1).expect("a plan");
     assert_eq!(plan.seats().count(), 1);
-    assert_eq!(warnings.listed, Vec::<String>::new());
+    assert_eq!(warnings.listed(), Vec::<String>::new());
 }
 
 #[test]
@@ -186,12 +186,15 @@ fn unknown_fields_are_warned_about_and_left_out() {
     let (plan, warnings) = parse(with_seat(&odd).as_bytes(), 10).expect("a plan");
     assert_eq!(plan.seats().count(), 1);
     let expected = "zones[0].rows[0].seats[0]: unknown field \"price\" is ignored";
-    assert_eq!(warnings.listed, [expected]);
+    assert_eq!(warnings.listed(), [expected]);
 
     let many = [odd.as_str(); 100].join(",");
     let (_, warnings) = parse(with_seat(&many).as_bytes(), 100).expect("a plan");
-    assert_eq!(warnings.listed.len() as u32 + warnings.left_out, 100);
-    assert_eq!(warnings.left_out, 80);
+    assert_eq!(
+        warnings.listed(),
+        [format!("{expected} (100 times in the plan)")]
+    );
+    assert_eq!(warnings.left_out, 0);
 }
 
 #[test]
@@ -253,10 +256,50 @@ fn what_is_no_plan_at_all_says_what_it_is() {
     for (bytes, what) in [
         (&b""[..], "empty"),
         (b" \r\n", "empty"),
+        (
+            b"row;seat\nA;1",
+            "is a table (CSV). A seating plan is either",
+        ),
+        (b"\"row\",\"seat\"\n", "is a table (CSV)"),
+        (b"PK\x03\x04\xff", "XLSX"),
+        (b"currency='EUR'", "is TOML without"),
+        (b"%PDF-1.7", "PDF"),
         (b"<!DOCTYPE html><p>Log in", "is HTML, SVG or XML"),
         (b"{\"name\": \"Th\xe9\xe2tre\"}", "save it as UTF-8"),
     ] {
         let fault = parse(bytes, 1).expect_err("no plan").to_string();
         assert!(fault.contains(what), "{fault}");
     }
+}
+
+#[test]
+fn lost_wheelchair_places_are_reported_first() {
+    let noise: String = (0..50).map(|at| format!("\"note{at}\":1,")).collect();
+    for mark in [
+        r#""C","isAccessible":true"#,
+        r#""C","tags":["Wheelchair"]"#,
+        r#""Rollstuhl""#,
+    ] {
+        let seat = SEAT
+            .replacen('{', &format!("{{{noise}"), 1)
+            .replace(r#""C""#, mark);
+        let report = crate::read(with_seat(&seat).as_bytes(), &Default::default())
+            .unwrap()
+            .report;
+        assert!(report.warnings[0].contains("wheelchair place"), "{mark}");
+        assert!(report.warnings.len() == 20 && report.warnings_left_out > 30);
+    }
+}
+
+#[test]
+fn fields_that_the_schema_does_not_require_may_be_missing() {
+    let text = format!(
+        r#"{{"name":"P","categories":[],"zones":[{{"position":{{"x":5,"y":0}},
+        "rows":[{{"row_number":"1","seats":[{SEAT}]}}],
+        "areas":[{{}},{{"rectangle":{{"width":100,"height":50}}}}]}}]}}"#
+    );
+    let (plan, warnings) = parse(text.as_bytes(), 1).unwrap();
+    assert_eq!(plan.zones[0].name, "Zone 1");
+    assert_eq!((plan.size.width, plan.size.height), (125.0, 70.0));
+    assert!(warnings.listed().is_empty());
 }

@@ -63,6 +63,14 @@ fn a_fault_names_its_section_and_its_cause() {
             "places = 5\n[[section]]\nname = 'a'\nplaces = 1",
             "two sections are called",
         ),
+        (
+            "places = 5\ndays = []\ntimes = []",
+            "line 4 (`days = []`): the list is empty",
+        ),
+        (
+            &format!("rows = 400\nseats = 400\ncategory = '{}'", "x".repeat(201)),
+            "x…\" is longer than 200",
+        ),
         ("rows = 60000\nseats = 60000", "200000 seats"),
     ] {
         let said = read(format!("[[section]]\nname = 'A'\n{rest}")).unwrap_err();

@@ -5,7 +5,7 @@ use domain::policy::ROWS_MAX;
 use jiff::Timestamp;
 use jiff::tz::{Offset, TimeZoneDatabase};
 
-use super::Reading;
+use super::{Names, Reading};
 use crate::fields::{Fields, Value};
 
 const WEEKDAYS: [&str; 7] = [
@@ -39,10 +39,21 @@ impl Reading<'_> {
             );
         }
         let offsets = zone.and_then(|zone| self.offsets(zone, hour.unwrap_or(0)));
-        CheckInPolicy {
-            ways,
-            offsets: offsets.unwrap_or_default(),
+        let offsets = offsets.unwrap_or_default();
+        let values =
+            listed.map(|listed| self.reader.non_empty(listed, "to admit each ticket once"));
+        let values = values.unwrap_or_default();
+        let tables = values
+            .iter()
+            .filter_map(|value| Some((value.span(), value.get_ref().as_table()?)));
+        for ((at, table), way) in tables.zip(&ways) {
+            if table.is_empty() && ways.len() > 1 {
+                self.reader.fault(at, "an empty entry rule admits every ticket, whatever the other rules say: remove it");
+            } else if misses_its_weekdays(way, &offsets) {
+                self.reader.fault(at, "the rule never applies: none of its `weekdays` falls between `from` and `until`");
+            }
         }
+        CheckInPolicy { ways, offsets }
     }
 
     fn offsets(&mut self, value: &Value<'_>, hour: u32) -> Option<Vec<(u64, i64)>> {
@@ -78,25 +89,16 @@ impl Reading<'_> {
     }
 
     fn way(&mut self, fields: &mut Fields<'_, '_>) -> Option<EntryRule> {
-        let days = WEEKDAYS.into_iter().zip(0_u8..);
-        let days: Vec<(&str, u8)> = days
-            .flat_map(|(day, bit)| [(day, bit), (&day[..3], bit)])
+        let days: Vec<&str> = WEEKDAYS
+            .into_iter()
+            .flat_map(|day| [day, &day[..3]])
             .collect();
-        let named = self.list(fields.get("weekdays")).into_iter();
-        let weekdays = named
-            .filter_map(|day| self.choice(Some(day), &days))
-            .fold(0, |all, bit| all | 1 << bit);
-        let mut moment = |name| {
-            fields
-                .get(name)
-                .and_then(|value| self.reader.moment(value))
-                .unwrap_or(0)
-        };
-        let (from_ms, until_ms) = (moment("from"), moment("until"));
-        if until_ms > 0 && until_ms <= from_ms {
-            self.reader
-                .fault(fields.at(), "`until` must be after `from`");
-        }
+        let named = self.filter(fields.get("weekdays"), "day");
+        let named = Names::new(&days).find_all(named, &mut self.reader);
+        let weekdays = named.into_iter().fold(0, |all, at| all | 1 << (at / 2));
+        let (from_ms, until_ms) = self.reader.period(fields);
+        let types = self.filter(fields.get("types"), "ticket type");
+        let sections = self.filter(fields.get("sections"), "section");
         let (per_day_max, needs_exit) = (
             self.count(fields.get("times_a_day")),
             self.flag(fields.get("in_and_out")),
@@ -109,10 +111,10 @@ impl Reading<'_> {
                 .is_some_and(|text| text.eq_ignore_ascii_case("any"))
         };
         Some(EntryRule {
-            types: self.names(fields.get("types"), &self.known.types),
-            sections: self.places(fields.get("sections"), &self.known.sections),
-            doors: fields
-                .get("doors")
+            types: self.names(types, &self.known.types),
+            sections: self.places(sections),
+            doors: self
+                .filter(fields.get("doors"), "door")
                 .map(|doors| self.reader.ids(doors))
                 .unwrap_or_default(),
             from_ms,
@@ -129,4 +131,17 @@ impl Reading<'_> {
             needs_exit,
         })
     }
+}
+
+/// Returns whether a rule's period contains none of its weekdays.
+fn misses_its_weekdays(way: &EntryRule, offsets: &[(u64, i64)]) -> bool {
+    if way.weekdays == 0 || way.until_ms <= way.from_ms {
+        return false;
+    }
+    let day = |at_ms: u64| {
+        let offset = offsets.iter().rfind(|(from_ms, _)| *from_ms <= at_ms);
+        at_ms.saturating_add_signed(offset.map_or(0, |(_, shift_ms)| *shift_ms)) / 86_400_000
+    };
+    // Day 0 was a Thursday.
+    (day(way.from_ms)..=day(way.until_ms - 1)).all(|day| way.weekdays >> ((day + 3) % 7) & 1 == 0)
 }

@@ -5,14 +5,11 @@ use domain::check_in::{CheckInPolicy, EntryRule};
 use domain::ids::ChannelId;
 use domain::inventory::{Addition, Batch, Corporate, Inventory, Pass, SLOTS_MAX, Slot};
 use domain::policy::{GROUP_MAX, Groups, ROWS_MAX};
-use jiff::civil::DateTime;
 use jiff::tz::TimeZoneDatabase;
 
 use super::Reading;
 use crate::fields::{Fields, Value};
 
-/// The length of a slot's start at the end of its section's name.
-const START_LEN: usize = "2027-03-02 10:00".len();
 /// A hold's life is counted in 32 bits of milliseconds.
 const HOLD_MAX_MS: u64 = 45 * 86_400_000;
 const GROUP_LIFE_MAX_MS: u64 = 366 * 86_400_000;
@@ -83,7 +80,7 @@ impl Reading<'_> {
 
     /// Reads sections as a sorted set; `standing` says of which kind they must be.
     fn sections(&mut self, value: Option<&Value<'_>>, standing: Option<bool>) -> Vec<u16> {
-        let mut sections = self.places(value, &self.known.sections);
+        let mut sections = self.places(value);
         sections.sort_unstable();
         sections.dedup();
         for section in sections.iter().map(|section| usize::from(*section)) {
@@ -142,19 +139,16 @@ impl Reading<'_> {
     }
 
     fn addition(&mut self, fields: &mut Fields<'_, '_>) -> Option<Addition> {
-        let with = self.sections(fields.get("with"), None);
+        let with = self.filter(fields.get("with"), "section");
+        let with = self.sections(with, None);
         let section = self.own_section(fields)?;
         Some(Addition { section, with })
     }
 
     fn batch(&mut self, fields: &mut Fields<'_, '_>) -> Option<Batch> {
-        let mut moment = |name| (fields.get(name)).and_then(|value| self.reader.moment(value));
-        let (from_ms, until_ms) = (moment("from").unwrap_or(0), moment("until").unwrap_or(0));
-        if until_ms > 0 && until_ms <= from_ms {
-            self.reader
-                .fault(fields.at(), "`until` must be after `from`");
-        }
-        let channels = self.list(fields.get("channels")).into_iter();
+        let (from_ms, until_ms) = self.reader.period(fields);
+        let channels = self.filter(fields.get("channels"), "channel");
+        let channels = self.list(channels).into_iter();
         let channels = channels.filter_map(|value| self.channel(value)).collect();
         let up_to = (fields.get("up_to")).and_then(|value| self.reader.count(value, 1..u32::MAX));
         Some(Batch {
@@ -255,8 +249,7 @@ impl Reading<'_> {
         };
         let (mut slots, mut others) = (Vec::new(), Vec::new());
         for (name, section) in self.known.sections.iter().zip(0..=u16::MAX) {
-            let start = name.get(name.len().saturating_sub(START_LEN)..);
-            let start = start.and_then(|start| DateTime::strptime("%Y-%m-%d %H:%M", start).ok());
+            let start = crate::slot::start_of_section(name);
             match start.and_then(|start| zone.to_timestamp(start).ok()) {
                 Some(start) => slots.push((section, start.as_millisecond().max(0) as u64)),
                 None => others.push(section),

@@ -1,10 +1,12 @@
 //! Reads a line: its stops, its coaches by the names of their sections, and the fare of every trip.
 
+use std::collections::BTreeMap;
+
 use domain::check_in::folded;
 use domain::inventory::{Line, SEAT_LEGS_MAX, STOPS_MAX};
 use domain::price::ID_MAX;
 
-use super::Reading;
+use super::{Names, Reading};
 use crate::fields::{Fields, Value};
 
 const FARE_MAX: u32 = u16::MAX as u32;
@@ -15,8 +17,9 @@ impl Reading<'_> {
         let value = fields.need("stops", &mut self.reader)?;
         let stops = self.stops(value)?;
         let mut fares = self.fares(legs, stops.len() - 1)?;
+        let names = Names::new(&stops);
         for value in self.list(through) {
-            if let Some((from, to, fare)) = self.through(value, &stops) {
+            if let Some((from, to, fare)) = self.through(value, &names) {
                 fares[from][to - from - 1] = fare;
             }
         }
@@ -72,12 +75,11 @@ impl Reading<'_> {
         Some((0..legs).map(from).collect())
     }
 
-    fn through(&mut self, value: &Value<'_>, stops: &[String]) -> Option<(usize, usize, u16)> {
+    fn through(&mut self, value: &Value<'_>, stops: &Names<'_>) -> Option<(usize, usize, u16)> {
         let mut fields = self.reader.table(value)?;
-        let among: Vec<(&str, usize)> = stops.iter().map(String::as_str).zip(0..).collect();
         let [from, to] = ["from", "to"].map(|key| {
             let stop = fields.need(key, &mut self.reader);
-            self.choice(stop, &among)
+            stops.find(stop?, &mut self.reader).map(usize::from)
         });
         let fare = fields.need("fare", &mut self.reader);
         let fare = fare.and_then(|fare| self.reader.count(fare, 1..FARE_MAX + 1));
@@ -92,8 +94,21 @@ impl Reading<'_> {
 
     /// Finds the coaches: sections like `Coach 1 (Hamburg – Berlin)`, in any case and with any dash.
     fn coaches(&mut self, value: &Value<'_>, stops: &[String]) -> Option<Vec<Vec<u16>>> {
-        let plain = |name: &str| folded(&name.replace(['–', '—', '→'], "-"));
+        let exact = |name: &str| folded(&name.replace(['–', '—', '→'], "-"));
+        let loose = |name: &str| exact(&units::text::simplify(name));
+        // Accents count only where they tell two sections apart.
+        let mut seen = BTreeMap::new();
+        let mut all = self.known.sections.iter();
+        let collide = all.any(|name| {
+            seen.insert(loose(name), name)
+                .is_some_and(|other| other != name)
+        });
+        let plain = |name: &str| if collide { exact(name) } else { loose(name) };
         let names: Vec<String> = self.known.sections.iter().map(|name| plain(name)).collect();
+        let mut numbers = BTreeMap::new();
+        for (number, name) in names.iter().enumerate() {
+            numbers.entry(name).or_insert(number);
+        }
         let leg = |at: usize| plain(&[stops[at].as_str(), &stops[at + 1]].concat());
         let (first, mut coaches, mut seat_legs) = (leg(0), Vec::new(), 0);
         for (head, coach) in (0..)
@@ -103,7 +118,7 @@ impl Reading<'_> {
             let mut sections = Vec::new();
             for at in 0..stops.len() - 1 {
                 let name = format!("{coach}{}", leg(at));
-                let found = names.iter().position(|other| *other == name);
+                let found = numbers.get(&name).copied();
                 let Some(found) = found
                     .filter(|found| self.known.seats.get(*found) == self.known.seats.get(head))
                 else {

@@ -9,6 +9,15 @@ use domain::price::WHOLE_PPM;
 use super::Reading;
 use crate::fields::{Fields, Value};
 
+/// Returns whether `[returns]` only makes exceptions to the terms of an event without a policy.
+pub(super) fn keeps_default_terms(fields: &mut Fields<'_, '_>) -> bool {
+    let exceptions = ["booking_fees_too", "never"]
+        .into_iter()
+        .filter_map(|key| fields.get(key))
+        .count();
+    exceptions > 0 && exceptions == fields.all().len()
+}
+
 impl Reading<'_> {
     pub(super) fn returns(&mut self, fields: &mut Fields<'_, '_>) -> Option<Returns> {
         let tiers = fields.renamed("refund_tiers", "ladder", &mut self.reader);
@@ -21,11 +30,19 @@ impl Reading<'_> {
             self.reader
                 .fault(fields.at(), "two refund tiers end at the same time");
         }
+        let default = keeps_default_terms(fields).then_some(RefundTier::UNTIL_END);
+        ladder.extend(default);
+        let with_fees = fields
+            .get("booking_fees_too")
+            .and_then(|value| self.reader.flag(value));
         Some(Returns {
             ladder,
-            with_fees: self.flag(fields.get("booking_fees_too")),
+            with_fees: with_fees.unwrap_or(default.is_some()),
             never: self.names(fields.get("never"), &self.known.types),
-            exchange: self.rows(fields.get("exchange"), 1, Self::rung).pop(),
+            exchange: self
+                .rows(fields.get("exchange"), 1, Self::rung)
+                .pop()
+                .or(default),
         })
     }
 
@@ -73,9 +90,12 @@ impl Reading<'_> {
     pub(super) fn supplier(&mut self, fields: &mut Fields<'_, '_>) -> Option<Supplier> {
         let [sections, percent] =
             ["sections", "percent"].map(|name| fields.need(name, &mut self.reader));
+        if let Some(value) = sections.filter(|_| self.list(sections).is_empty()) {
+            self.reader.fault(value.span(), "must name a section");
+        }
         Some(Supplier {
             partner: self.partner(fields)?,
-            sections: self.places(sections, &self.known.sections),
+            sections: self.places(sections),
             share_ppm: self.percent(percent)?,
         })
     }
@@ -83,13 +103,11 @@ impl Reading<'_> {
     /// Finds a partner by its number or its name.
     fn partner(&mut self, fields: &mut Fields<'_, '_>) -> Option<PartnerId> {
         let value = fields.need("partner", &mut self.reader)?;
-        let text = self.reader.text(value)?.to_lowercase();
-        let partners = self.known.partners.iter();
-        let meant: Vec<_> = partners
-            .filter(|(id, name)| id.0.to_string() == text || name.to_lowercase() == text)
-            .collect();
-        match meant[..] {
-            [(id, _)] => return Some(*id),
+        let text = self.reader.text(value)?;
+        match self.partners.all(&text) {
+            all @ [first, ..] if all.iter().all(|at| at / 2 == first / 2) => {
+                return Some(self.known.partners[first / 2].0);
+            }
             [] => self.reader.fault(
                 value.span(),
                 "unknown partner: `onsale ctl partners list` shows the partners",

@@ -2,7 +2,7 @@
 
 use domain::stored::Stored as _;
 
-use crate::policy::shop::read;
+use crate::policy::shop::{PRICES, Shop, read};
 
 /// A key, the name that it was released with, and a value.
 const RENAMED: [(&str, &str, &str); 3] = [
@@ -90,4 +90,85 @@ fn each_fault_is_named_with_its_line() {
             .to_string()
             .contains("128 KiB")
     );
+}
+
+#[test]
+fn empty_lists_and_impossible_periods_are_refused() {
+    let friday = "from = 2026-09-04T00:00:00+09:00, until = 2026-09-05T00:00:00+09:00";
+    let on = |day| format!("entry = {{ weekdays = '{day}', {friday} }}\ntime_zone = 'Asia/Tokyo'");
+    assert!(read(&on("fri")).is_ok());
+    for (text, words) in [
+        ("entry = []", "list is empty"),
+        ("entry.types = []", "every ticket type"),
+        ("entry.sections = []", "every section"),
+        ("entry.doors = []", "every door"),
+        ("entry.weekdays = []", "every day"),
+        ("entry = [{ doors = 'north' }, {}]", "empty entry rule"),
+        ("entry = { doors = 'a', Doors = 'b' }", "appears twice"),
+        ("entry.until = 1970-01-01T00:00:00Z", "never applies"),
+        (&on("thu"), "never applies"),
+        (&on("sat"), "never applies"),
+        ("batch = { sections = 'A', channels = [] }", "every channel"),
+        ("addition = { section = 'A', with = [] }", "every section"),
+        (
+            "suppliers = { partner = 1, percent = 5, sections = [] }",
+            "must name",
+        ),
+        ("returns = []", "must be a table"),
+        (
+            "returns.exchange = { before = 0, fee = '5%' }",
+            "is a percentage",
+        ),
+        (
+            "sellers = { partner = 1, percent = '5 €' }",
+            "not a percentage",
+        ),
+    ] {
+        let said = read(&format!("\n{text}")).expect_err(text).to_string();
+        assert!(
+            said.starts_with("line 2") && said.contains(words),
+            "{text}: {said}"
+        );
+    }
+}
+
+#[test]
+fn never_alone_restricts_only_the_types_that_it_names() {
+    for (level, never, refund) in [
+        (3, "child", Some(11_000)),
+        (3, "adult", None),
+        (2, "child", None),
+    ] {
+        let mut shop = Shop::at_level(level, PRICES, &format!("returns.never = '{never}'"));
+        let order = shop.buy(1, "");
+        assert_eq!(shop.give_back(order, &[]).ok(), refund, "{level} {never}");
+    }
+}
+
+#[test]
+fn policy_that_allows_no_returns_has_a_warning() {
+    for (text, warns) in [
+        ("[returns]", true),
+        ("returns.refund_tiers = []", true),
+        ("returns.exchange.before = 0", true),
+        ("returns.never = 'child'", false),
+        ("returns.ladder.before = 0", false),
+        ("transfer = 'none'", false),
+    ] {
+        assert_eq!(prices::policy::warning(text).is_some(), warns, "{text}");
+    }
+}
+
+/// Comparing every name with every section would take a billion steps.
+#[test]
+fn unknown_names_do_not_scan_the_sections() {
+    let known = prices::policy::Known {
+        sections: (0..40_000).map(|at| format!("Block {at}")).collect(),
+        ..Default::default()
+    };
+    let text = format!("entry.sections = [{}]", "'?',".repeat(25_000));
+    let started = std::time::Instant::now();
+    let errors = prices::policy::read(&text, &known, |_| None).unwrap_err();
+    assert_eq!(errors.0.len(), 25_000);
+    assert!(started.elapsed().as_secs() < 30);
 }

@@ -40,7 +40,10 @@ impl Earlier {
                      --json`"
                 );
             }
-            Earlier::parse(&std::fs::read_to_string(file)?, workload)
+            Earlier::parse(
+                &units::file::read_to_string(file, units::file::SETTINGS_BYTES_MAX)?,
+                workload,
+            )
         };
         read().with_context(|| format!("--against {}", file.display()))
     }

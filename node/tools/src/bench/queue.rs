@@ -160,13 +160,14 @@ async fn open(local: &Local, visitors: u64) -> anyhow::Result<Room> {
             beacon: false,
             pass_life_s: 600,
             pass_tickets: 8,
-            // Nobody is let in: places are what is measured.
-            per_minute: Some(0),
+            per_minute: None,
             at_the_desk: None,
             hold_ms: 250,
             lanes: Vec::new(),
         };
         api.arm_queue(event.event_id, &queue)?;
+        // Nobody is admitted, because the benchmark measures waiting visitors.
+        api.pause_queue(event.event_id)?;
         Ok((key, api.event(event.event_id)?))
     })
     .await?;

@@ -1,0 +1,128 @@
+//! Amounts in many countries' spellings, and those that are refused.
+
+use super::*;
+
+fn of(code: &str, text: &str) -> Result<i64, String> {
+    amount(text, &Currency::of(code).expect("is one"))
+}
+
+#[test]
+fn amounts_are_read_as_people_write_them() {
+    for text in [
+        "1234.5",
+        "1234,50",
+        "1.234,50",
+        "1,234.50",
+        "1 234,50 €",
+        "1\u{202f}234,50\u{a0}€",
+        "1'234.50",
+        "EUR 1234.50",
+        "€1,234.50",
+    ] {
+        assert_eq!(of("EUR", text), Ok(123_450), "{text}");
+    }
+    assert_eq!(of("EUR", "65"), Ok(6_500));
+    assert_eq!(of("EUR", "1.234.567"), Ok(123_456_700));
+    assert_eq!(of("JPY", "1,985"), Ok(1_985));
+    assert_eq!(of("KWD", "1.234"), Ok(1_234));
+    assert_eq!((percent("12,5 %"), percent("7")), (Ok(125_000), Ok(70_000)));
+}
+
+#[test]
+fn what_may_mean_two_things_is_refused() {
+    for (code, text, why) in [
+        ("EUR", "1.234", "could mean thousands or decimals"),
+        ("EUR", "12.345,678", "too many decimal places"),
+        ("EUR", "12.3456", "too many decimal places"),
+        ("JPY", "12.5", "not a valid amount"),
+        ("EUR", "1.23.4", "not a valid amount"),
+        ("EUR", "-5", "not a valid amount"),
+        ("EUR", "", "not a valid amount"),
+        ("EUR", ".", "not a valid amount"),
+        ("EUR", "5.", "not a valid amount"),
+        ("EUR", "99999999999999999999", "larger than the maximum"),
+    ] {
+        let refused = of(code, text).expect_err(text);
+        assert!(refused.contains(why), "{refused}");
+    }
+    assert!(percent("101").is_err());
+}
+
+#[test]
+fn amount_may_carry_the_signs_of_its_currency() {
+    for (code, text, expected) in [
+        ("CNY", "380元", 38_000),
+        ("CNY", "￥１，２８０", 128_000),
+        ("INR", "₹1,500", 150_000),
+        ("INR", "₹1,50,000", 15_000_000),
+        ("INR", "Rs.50/-", 5_000),
+        ("BRL", "R$ 65,00", 6_500),
+        ("IDR", "Rp 150.000", 15_000_000),
+        ("JPY", "3,500円", 3_500),
+        ("CHF", "Fr. 12.–", 1_200),
+        ("CHF", "Fr .50", 50),
+        ("EUR", "1.500,- €", 150_000),
+        ("USD", "$.50", 50),
+        ("USD", "USD $5", 500),
+        ("PLN", "49,90 zł", 4_990),
+        ("EGP", "١٢٫٥", 1_250),
+        ("TND", "12,500 DT", 12_500),
+    ] {
+        assert_eq!(of(code, text), Ok(expected), "{text}");
+    }
+}
+
+#[test]
+fn misread_amount_is_refused_but_keeps_its_value_when_stored() {
+    for (code, text, why, released) in [
+        ("EUR", "5%", "is a percentage", 500),
+        ("EUR", "$1.234,5", "not a sign of that currency", 123_450),
+        ("USD", "5 €", "not a sign of that currency", 500),
+        ("EUR", "12 50", "misplaced", 125_000),
+        ("EUR", "12'50", "misplaced", 125_000),
+        ("EUR", "1,234.567,890", "misplaced", 123_456_789_000),
+        ("JPY", "0.500", "without decimals", 500),
+        ("KWD", "1,500", "thousands or decimals", 1_500),
+    ] {
+        let refused = of(code, text).expect_err(text);
+        assert!(refused.contains(why), "{refused}");
+        assert_eq!(
+            stored_amount(text, &Currency::of(code).unwrap()),
+            Ok(released),
+            "{text}"
+        );
+    }
+    for text in ["5 USD", "A$5", "5k", "1e3", "5-", "12.50,-", "1,500 €"] {
+        assert!(of("EUR", text).is_err(), "{text}");
+    }
+}
+
+#[test]
+fn percentage_has_no_other_unit() {
+    assert_eq!(["%10", "１０％", "10,0"].map(percent), [100_000; 3].map(Ok));
+    for text in ["10 €", "$10", "1 0"] {
+        assert!(percent(text).is_err(), "{text}");
+        assert_eq!(stored_percent(text), Ok(100_000), "{text}");
+    }
+    for text in ["", "%", ".", "5.", "-5", "+5", "5‰", "1.2.3"] {
+        assert!(percent(text).is_err(), "{text}");
+    }
+}
+
+#[test]
+fn accepted_numbers_have_their_released_value() {
+    let currencies = ["JPY", "USD", "KWD"].map(|code| Currency::of(code).unwrap());
+    for number in 0..5_usize.pow(6) {
+        let character = |at| ['0', '1', '.', ',', ' '][number / 5_usize.pow(at) % 5];
+        let text: String = (0..6).map(character).collect();
+        for currency in &currencies {
+            if let Ok(read) = amount(&text, currency) {
+                assert_eq!(
+                    Some(read),
+                    released::scaled(&text, currency.exponent),
+                    "{text}"
+                );
+            }
+        }
+    }
+}
