@@ -4,9 +4,9 @@ use std::fs::File;
 use std::io::{self, BufRead, BufReader, Read};
 use std::path::Path;
 
-use encoding_rs::{Encoding, GB18030, UTF_8, UTF_16BE, UTF_16LE, WINDOWS_1252};
 use encoding_rs_io::DecodeReaderBytesBuilder;
 use jiff::tz::TimeZone;
+use sheets::encoding;
 
 use crate::formats::{self, Context, camt, unionpay};
 use crate::{Error, Item, Options};
@@ -104,43 +104,5 @@ fn decode(bytes: &mut dyn Read, context: &mut Context<'_>) -> io::Result<()> {
         Ok(())
     } else {
         Err(io::Error::other(UNKNOWN))
-    }
-}
-
-/// Guesses the encoding from the first bytes. A byte order mark overrides the guess.
-fn encoding(head: &[u8]) -> &'static Encoding {
-    let zeros = |first| {
-        head.iter()
-            .skip(first)
-            .step_by(2)
-            .filter(|byte| **byte == 0)
-            .count()
-    };
-    if zeros(0).abs_diff(zeros(1)) > head.len() / 16 {
-        return if zeros(1) > zeros(0) {
-            UTF_16LE
-        } else {
-            UTF_16BE
-        };
-    }
-    let valid: usize = head
-        .utf8_chunks()
-        .map(|chunk| chunk.valid().chars().filter(|c| !c.is_ascii()).count())
-        .sum();
-    let invalid = head
-        .utf8_chunks()
-        .filter(|chunk| !chunk.invalid().is_empty())
-        .count();
-    // One damaged byte must not change how the rest of a file is read.
-    if valid >= 4 * invalid {
-        UTF_8
-    } else if head
-        .windows(4)
-        .any(|run| run.iter().all(|byte| !byte.is_ascii()))
-    {
-        // Western text has no four accented letters in a row.
-        GB18030
-    } else {
-        WINDOWS_1252
     }
 }

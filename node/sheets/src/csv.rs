@@ -1,0 +1,120 @@
+//! Reads delimited text, and detects its encoding and its delimiter.
+
+use std::io;
+
+use csv_core::{ReadFieldResult, ReaderBuilder};
+use encoding_rs::{Encoding, GB18030, UTF_8, UTF_16BE, UTF_16LE, WINDOWS_1252};
+
+use crate::{Cell, Sheet, check_cell_count, trimmed, unsupported};
+
+pub(crate) fn read(file: &[u8]) -> io::Result<Sheet> {
+    let (text, encoding, _) = encoding(file).decode(file);
+    if text.contains('\0') {
+        return Err(unsupported("not text"));
+    }
+    if text.trim_start().starts_with(['<', '{', '[']) {
+        return Err(unsupported("HTML, XML or JSON"));
+    }
+    let text = text.replace("\r\n", "\n").replace('\r', "\n") + "\n";
+    let (delimiter, mut rest) = match text.as_bytes() {
+        // Excel takes the delimiter from such a first line.
+        [b's', b'e', b'p', b'=', delimiter, rest @ ..] => (*delimiter, rest),
+        all => (delimiter(&text), all),
+    };
+    let mut reader = ReaderBuilder::new().delimiter(delimiter).build();
+    let (mut field, mut cells) = (vec![0; text.len()], Vec::<Cell>::new());
+    let (mut column, mut row_start) = (0, 0);
+    loop {
+        let line = reader.line();
+        let (result, read, written) = reader.read_field(rest, &mut field);
+        rest = &rest[read..];
+        let record_end = match result {
+            ReadFieldResult::Field { record_end } => record_end,
+            _ if written == 0 => break,
+            _ => {
+                return Err(io::Error::other(format!(
+                    "row {line}: a quotation mark is never closed. Close or remove it"
+                )));
+            }
+        };
+        column += 1;
+        let text = trimmed(&String::from_utf8_lossy(&field[..written]));
+        if !text.is_empty() {
+            cells.push(Cell {
+                row: 0,
+                column,
+                text,
+                is_exact: true,
+            });
+            check_cell_count(cells.len())?;
+        }
+        if record_end {
+            for cell in &mut cells[row_start..] {
+                cell.row = reader.line() as u32 - 1;
+            }
+            (column, row_start) = (0, cells.len());
+        }
+    }
+    Ok(Sheet {
+        name: String::new(),
+        cells,
+        guessed_encoding: [GB18030, WINDOWS_1252]
+            .contains(&encoding)
+            .then(|| encoding.name()),
+    })
+}
+
+/// Returns the delimiter that most of the first lines have outside quotes. Commas lose a tie, as they occur in names.
+fn delimiter(text: &str) -> u8 {
+    let lines_with = |delimiter: &u8| {
+        let has_it = |line: &&str| {
+            line.split('"')
+                .step_by(2)
+                .any(|part| part.as_bytes().contains(delimiter))
+        };
+        text.lines().take(100).filter(has_it).count()
+    };
+    b"|,;\t"
+        .iter()
+        .copied()
+        .max_by_key(lines_with)
+        .unwrap_or(b',')
+}
+
+/// Guesses the encoding from the first bytes. A byte order mark overrides the guess.
+pub fn encoding(head: &[u8]) -> &'static Encoding {
+    let zeros = |first| {
+        head.iter()
+            .skip(first)
+            .step_by(2)
+            .filter(|byte| **byte == 0)
+            .count()
+    };
+    if zeros(0).abs_diff(zeros(1)) > head.len() / 16 {
+        return if zeros(1) > zeros(0) {
+            UTF_16LE
+        } else {
+            UTF_16BE
+        };
+    }
+    let valid: usize = head
+        .utf8_chunks()
+        .map(|chunk| chunk.valid().chars().filter(|c| !c.is_ascii()).count())
+        .sum();
+    let invalid = head
+        .utf8_chunks()
+        .filter(|chunk| !chunk.invalid().is_empty())
+        .count();
+    // One damaged byte must not change how the rest of a file is read.
+    if valid >= 4 * invalid {
+        UTF_8
+    } else if head
+        .windows(4)
+        .any(|run| run.iter().all(|byte| !byte.is_ascii()))
+    {
+        // Western text has no four accented letters in a row.
+        GB18030
+    } else {
+        WINDOWS_1252
+    }
+}

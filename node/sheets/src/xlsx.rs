@@ -1,0 +1,261 @@
+//! Reads the values of a workbook's cells as a stream, and counts every byte that it unpacks.
+
+use std::collections::BTreeMap;
+use std::io::{self, BufReader, Cursor, Read as _};
+use std::rc::Rc;
+
+use quick_xml::events::{BytesStart, Event};
+use zip::ZipArchive;
+
+use crate::{Cell, Sheet, check_cell_count, column_number, too_large, trimmed, unsupported};
+
+const UNPACKED_BYTES_MAX: u64 = 64 << 20;
+const SHEETS_MAX: usize = 256;
+const DEPTH_MAX: usize = 64;
+/// Spreadsheets keep 15 digits of a number, and replace the others with zeros.
+const EXACT_BELOW: f64 = 1e15;
+const PADDING_MAX: usize = 40;
+
+struct Workbook<'a> {
+    archive: ZipArchive<Cursor<&'a [u8]>>,
+    bytes_left: u64,
+    cells: usize,
+}
+
+enum Tag<'a> {
+    Open(&'a BytesStart<'a>),
+    /// Carries the element's text.
+    Close(&'a str),
+}
+
+pub(crate) fn read(file: &[u8]) -> io::Result<Vec<Sheet>> {
+    let archive = ZipArchive::new(Cursor::new(file)).map_err(damaged)?;
+    if archive.index_for_name("xl/workbook.xml").is_none() {
+        return Err(unsupported(
+            "a ZIP archive or a spreadsheet in another format",
+        ));
+    }
+    let mut book = Workbook {
+        archive,
+        bytes_left: UNPACKED_BYTES_MAX,
+        cells: 0,
+    };
+    let (strings, widths) = (book.shared_strings()?, book.number_widths()?);
+    let sheets = book.visible_sheets()?.into_iter().map(|(name, path)| {
+        let cells = book.cells(&path, &strings, &widths)?;
+        Ok(Sheet {
+            name,
+            cells,
+            guessed_encoding: None,
+        })
+    });
+    sheets.collect()
+}
+
+impl Workbook<'_> {
+    /// Returns each sheet's name and its path in the archive.
+    fn visible_sheets(&mut self) -> io::Result<Vec<(String, String)>> {
+        let (mut paths, mut sheets) = (BTreeMap::new(), Vec::new());
+        self.walk("xl/_rels/workbook.xml.rels", |name, tag| {
+            if let ("Relationship", Tag::Open(tag)) = (name, tag) {
+                let target = attribute(tag, "Target");
+                let path = target
+                    .strip_prefix('/')
+                    .map_or_else(|| format!("xl/{target}"), str::to_owned);
+                paths.insert(attribute(tag, "Id"), path);
+            }
+            Ok(())
+        })?;
+        self.walk("xl/workbook.xml", |name, tag| {
+            if let ("sheet", Tag::Open(tag)) = (name, tag)
+                && matches!(attribute(tag, "state").as_str(), "" | "visible")
+            {
+                let path = paths.remove(&attribute(tag, "id"));
+                sheets.push((
+                    attribute(tag, "name"),
+                    path.ok_or_else(|| damaged("a sheet is missing"))?,
+                ));
+            }
+            if sheets.len() > SHEETS_MAX {
+                return Err(too_large(&format!("{SHEETS_MAX} sheets")));
+            }
+            Ok(())
+        })?;
+        Ok(sheets)
+    }
+
+    fn shared_strings(&mut self) -> io::Result<Vec<Rc<str>>> {
+        let (mut strings, mut text) = (Vec::new(), String::new());
+        self.walk("xl/sharedStrings.xml", |name, tag| {
+            match (name, tag) {
+                ("t", Tag::Close(run)) => text.push_str(run),
+                ("si", Tag::Close(_)) => strings.push(trimmed(&std::mem::take(&mut text))),
+                _ => {}
+            }
+            check_cell_count(strings.len())
+        })?;
+        Ok(strings)
+    }
+
+    /// Returns the width to which each style pads a whole number with zeros, or `None` if it shows more than digits.
+    fn number_widths(&mut self) -> io::Result<Vec<Option<usize>>> {
+        // The built-in formats "General", "0" and "@".
+        let mut formats = BTreeMap::from(["", "0", "1", "49"].map(|id| (id.to_owned(), 0)));
+        let (mut widths, mut is_cell_style) = (Vec::new(), false);
+        self.walk("xl/styles.xml", |name, tag| {
+            match (name, tag) {
+                ("numFmt", Tag::Open(tag)) => {
+                    let (id, format) = (attribute(tag, "numFmtId"), attribute(tag, "formatCode"));
+                    if format == "@" || format.eq_ignore_ascii_case("general") {
+                        formats.insert(id, 0);
+                    } else if format.len() <= PADDING_MAX && format.bytes().all(|it| it == b'0') {
+                        formats.insert(id, format.len());
+                    }
+                }
+                ("cellXfs", tag) => is_cell_style = matches!(tag, Tag::Open(_)),
+                ("xf", Tag::Open(tag)) if is_cell_style => {
+                    widths.push(formats.get(&attribute(tag, "numFmtId")).copied())
+                }
+                _ => {}
+            }
+            check_cell_count(widths.len())
+        })?;
+        Ok(widths)
+    }
+
+    fn cells(
+        &mut self,
+        path: &str,
+        strings: &[Rc<str>],
+        widths: &[Option<usize>],
+    ) -> io::Result<Vec<Cell>> {
+        let (mut cells, before) = (Vec::new(), self.cells);
+        let (mut row, mut column, mut style) = (0_u32, 0_u32, 0_usize);
+        let (mut kind, mut value) = (String::new(), String::new());
+        self.walk(path, |name, tag| {
+            match (name, tag) {
+                ("row", Tag::Open(tag)) => {
+                    (row, column) = (
+                        attribute(tag, "r").parse().unwrap_or(row.saturating_add(1)),
+                        0,
+                    );
+                }
+                ("c", Tag::Open(tag)) => {
+                    let place = attribute(tag, "r");
+                    column = column_number(place.trim_end_matches(char::is_numeric))
+                        .unwrap_or(column + 1);
+                    (kind, style) = (
+                        attribute(tag, "t"),
+                        attribute(tag, "s").parse().unwrap_or(0),
+                    );
+                }
+                ("v" | "t", Tag::Close(text)) => value.push_str(text),
+                ("c", Tag::Close(_)) if !value.is_empty() => {
+                    let value = trimmed(&std::mem::take(&mut value));
+                    let exact = match kind.as_str() {
+                        "s" => value
+                            .parse()
+                            .ok()
+                            .and_then(|at: usize| strings.get(at).cloned()),
+                        "str" | "inlineStr" => Some(Rc::clone(&value)),
+                        "" | "n" => {
+                            whole_number(&value, widths.get(style).copied().unwrap_or(Some(0)))
+                        }
+                        _ => None,
+                    };
+                    let (is_exact, text) = (exact.is_some(), exact.unwrap_or(value));
+                    if !text.is_empty() {
+                        cells.push(Cell {
+                            row,
+                            column,
+                            text,
+                            is_exact,
+                        });
+                    }
+                }
+                _ => {}
+            }
+            check_cell_count(before + cells.len())
+        })?;
+        self.cells += cells.len();
+        Ok(cells)
+    }
+
+    /// Visits the tags of one part by their local names. A missing part has none.
+    fn walk(
+        &mut self,
+        path: &str,
+        mut visit: impl FnMut(&str, Tag<'_>) -> io::Result<()>,
+    ) -> io::Result<()> {
+        let Some(index) = self.archive.index_for_name(path) else {
+            return Ok(());
+        };
+        let part = self.archive.by_index(index).map_err(damaged)?;
+        let size = part.size();
+        let left = self.bytes_left.checked_sub(size);
+        self.bytes_left = left
+            .ok_or_else(|| too_large(&format!("{} MiB when unpacked", UNPACKED_BYTES_MAX >> 20)))?;
+        // The archive may understate the size. One more byte lets an intact part reach its checksum.
+        let mut reader = quick_xml::Reader::from_reader(BufReader::new(part.take(size + 1)));
+        reader.config_mut().expand_empty_elements = true;
+        let (mut buffer, mut text) = (Vec::new(), String::new());
+        // Japanese text carries its pronunciation in `rPh`, which is not part of the value.
+        let (mut depth, mut is_phonetic) = (0_usize, false);
+        loop {
+            buffer.clear();
+            match reader.read_event_into(&mut buffer).map_err(damaged)? {
+                Event::Start(_) if depth == DEPTH_MAX => {
+                    return Err(damaged("it is nested too deeply"));
+                }
+                Event::Start(tag) => {
+                    let name = tag.local_name().into_inner();
+                    depth += 1;
+                    is_phonetic |= name == "rPh";
+                    text.clear();
+                    visit(name, Tag::Open(&tag))?;
+                }
+                Event::End(tag) => {
+                    let name = tag.local_name().into_inner();
+                    depth = depth.saturating_sub(1);
+                    is_phonetic &= name != "rPh";
+                    if !is_phonetic {
+                        visit(name, Tag::Close(&text))?;
+                    }
+                    text.clear();
+                }
+                Event::Text(part) => text.push_str(&part),
+                Event::CData(part) => text.push_str(&part),
+                Event::GeneralRef(name) => text.push_str(&unescape(&format!("&{};", &*name))),
+                Event::Eof if depth == 0 => return Ok(()),
+                Event::Eof => return Err(damaged(format!("{path} is cut off"))),
+                _ => {}
+            }
+        }
+    }
+}
+
+fn whole_number(value: &str, width: Option<usize>) -> Option<Rc<str>> {
+    let (number, width) = (value.parse::<f64>().ok()?, width?);
+    let is_exact = number.fract() == 0.0 && number.abs() < EXACT_BELOW;
+    is_exact.then(|| format!("{:0width$}", number as i64).into())
+}
+
+/// Returns the attribute with this local name, or an empty string.
+fn attribute(tag: &BytesStart<'_>, name: &str) -> String {
+    let mut all = tag.attributes();
+    let found = all
+        .with_checks(false)
+        .map_while(Result::ok)
+        .find(|it| it.key.local_name().into_inner() == name);
+    found.map_or_else(String::new, |it| unescape(&it.value))
+}
+
+fn unescape(text: &str) -> String {
+    quick_xml::escape::unescape(text).map_or_else(|_| text.to_owned(), String::from)
+}
+
+fn damaged(cause: impl std::fmt::Display) -> io::Error {
+    io::Error::other(format!(
+        "the workbook is damaged ({cause}). Save it again, or save it as CSV"
+    ))
+}
