@@ -103,13 +103,18 @@ impl Admin {
             (now, sale.price_of_hold(hold), now_ms)
         });
         match held.await.map_err(unknown(key))? {
-            (HoldNow::Held(held), priced, now_ms) => Ok(Cart {
-                hold_id: id_text(hold.0),
-                deadline: moment_text(held.deadline_ms),
-                left_ms: held.deadline_ms.saturating_sub(now_ms),
-                places: cart_places(&map, held.seats.as_slice()),
-                price: priced.map(|priced| price_message(&priced, channel).into()),
-            }),
+            (HoldNow::Held(held), priced, now_ms) => {
+                let price = priced.map(|priced| price_message(&priced, channel));
+                let unused = price.iter().flat_map(|price| &price.unused_codes);
+                Ok(Cart {
+                    hold_id: id_text(hold.0),
+                    deadline: moment_text(held.deadline_ms),
+                    left_ms: held.deadline_ms.saturating_sub(now_ms),
+                    places: cart_places(&map, held.seats.as_slice()),
+                    unused_codes: unused.cloned().map(Into::into).collect(),
+                    price: price.map(Into::into),
+                })
+            }
             (HoldNow::Ordered(_), ..) => Err(Problem::rejected(Rejection::HoldConfirmed).into()),
             (HoldNow::Gone(why), ..) => Err(Problem::rejected(why).into()),
         }

@@ -32,14 +32,22 @@ impl Sale {
                 return Err(Rejection::AnotherCurrency);
             }
         }
-        let has_room = self.orders.has_room_for(list);
-        if !has_room && !self.orders.can_make_room_for(list) {
+        let abridges = self.level >= 3;
+        let has_room = self.orders.has_room_for(list)
+            && self
+                .orders
+                .prices()
+                .is_none_or(|prices| !abridges || prices.keeps_whole(list));
+        if !has_room && !self.orders.can_make_room_for(list, abridges) {
             return Err(Rejection::TooManyPriceLists);
         }
         self.changing = true;
         self.is_served = true;
         if !has_room {
             self.orders.forget_prices(&self.seating);
+            if abridges && let Some(prices) = self.orders.prices_mut() {
+                prices.abridge_for(list);
+            }
         }
         self.orders.put_prices(list, self.hash_seed, &self.seating);
         Ok(self.done(0, SeatRuns::default()))

@@ -6,6 +6,7 @@
 
 mod again;
 mod given;
+mod history;
 mod remainder;
 
 pub(crate) use given::{Given, Owners};
@@ -18,6 +19,7 @@ use crate::id_table::{IdTable, Slab};
 use crate::ids::{ChannelId, HoldId, OrderId};
 use crate::orders::PriceList;
 use crate::price::{Basket, Price, PurchaseOptions, Scratch, Spot, Step, Stock, Unpriced};
+use crate::promo_codes::{AddedCodes, CodeBook, EnteredCodes};
 use crate::recent::Recent;
 use crate::rejection::Rejection;
 use crate::seating::Buyer;
@@ -37,6 +39,7 @@ pub(crate) struct Prices {
     /// Never empty.
     versions: Vec<Version>,
     given: Vec<Given>,
+    pub(crate) codes: CodeBook,
     of_holds: IdTable<Arc<Price>>,
     /// Those of cancelled orders stay.
     of_orders: IdTable<Arc<Price>>,
@@ -58,6 +61,8 @@ pub(crate) struct Wanted<'a> {
     pub(crate) spots: &'a [Spot],
     /// See `Basket::fares`.
     pub(crate) fares: &'a [u16],
+    /// See `Basket::add_ons`.
+    pub(crate) add_ons: &'a [Spot],
 }
 
 /// A price that was worked out for a hold, for the change that may follow.
@@ -68,6 +73,11 @@ impl NewPrice {
     /// See `Price::arrange`.
     pub(crate) fn arrange(&mut self, places: &[u16]) {
         self.0.arrange(places);
+    }
+
+    /// Drops what log level 2 cannot store.
+    pub(crate) fn forget_codes(&mut self) {
+        self.0.codes = EnteredCodes::default();
     }
 
     pub(crate) fn total(&self) -> i64 {
@@ -81,6 +91,7 @@ pub(crate) struct PricesImage {
     lists: Vec<Arc<PriceList>>,
     of_holds: Slab<Arc<Price>>,
     of_orders: Slab<Arc<Price>>,
+    codes: AddedCodes,
 }
 
 /// The prices of a sale as plain values.
@@ -91,6 +102,7 @@ pub struct PricesState {
     /// Sorted by id.
     pub of_holds: Vec<(HoldId, Arc<Price>)>,
     pub of_orders: Vec<(OrderId, Arc<Price>)>,
+    pub codes: AddedCodes,
 }
 
 impl Prices {
@@ -98,6 +110,7 @@ impl Prices {
         let mut prices = Prices {
             versions: Vec::new(),
             given: Vec::new(),
+            codes: CodeBook::default(),
             of_holds: IdTable::new(hash_seed),
             of_orders: IdTable::new(hash_seed),
             forfeits: Vec::new(),
@@ -141,12 +154,14 @@ impl Prices {
     /// Forgets what the lists said of which no hold and no order has a price. Their numbers stay.
     pub(crate) fn forget_unused(&mut self, lapsed: &[u32], owners: &Owners<'_>) {
         let used = self.used(lapsed);
+        let forgotten = Arc::new(PriceList::forgotten());
         self.given.clear();
         let versions = core::mem::take(&mut self.versions);
         for (version, used) in versions.into_iter().zip(used) {
-            let list = match used {
-                true => version.known,
-                false => Arc::new(PriceList::forgotten()),
+            let list = if used {
+                version.known
+            } else {
+                Arc::clone(&forgotten)
             };
             // All is counted below.
             let _ = self.put(list);
@@ -264,10 +279,12 @@ impl Prices {
         let Some(present) = self.versions.last() else {
             return Ok(Price::default());
         };
-        let price = present
-            .known
-            .list
-            .price(&basket, &mut Scratch::default(), tell)?;
+        let price = present.known.list.price_with_codes(
+            &self.codes,
+            &basket,
+            &mut Scratch::default(),
+            tell,
+        )?;
         Ok(Price {
             version: self.version(),
             ..price
@@ -282,7 +299,11 @@ impl Prices {
         let Some(present) = self.versions.last() else {
             return Err(Rejection::NoPrices);
         };
-        let priced = present.known.list.price(&basket, &mut self.scratch, |_| {});
+        let priced =
+            present
+                .known
+                .list
+                .price_with_codes(&self.codes, &basket, &mut self.scratch, |_| {});
         self.stock = stock;
         let price = Price {
             version: self.version(),
@@ -297,7 +318,8 @@ impl Prices {
     }
 
     /// Keeps the price with its hold, and reserves what it has of the rules.
-    pub(crate) fn keep(&mut self, NewPrice(price): NewPrice, hold: HoldId, buyer: Buyer) {
+    pub(crate) fn keep(&mut self, NewPrice(mut price): NewPrice, hold: HoldId, buyer: Buyer) {
+        self.settle_codes(&mut price, None);
         self.count(&price, Some(buyer), true);
         let shared = self.recent.find(|known| **known == price).cloned();
         let price = shared.unwrap_or_else(|| {
@@ -331,6 +353,7 @@ impl Prices {
         hold: HoldId,
         (channel, buyer): (ChannelId, Buyer),
         stays: &[Option<u16>],
+        add_ons: &[Spot],
     ) -> Result<Option<NewPrice>, Rejection> {
         let Some(price) = self.of_hold(hold).cloned() else {
             return Ok(None);
@@ -338,7 +361,11 @@ impl Prices {
         let mut stock = core::mem::take(&mut self.stock);
         self.count_stock(price.version, Some(buyer), &price.off, &mut stock);
         let known = self.list(price.version);
-        let rest = known.map(|known| known.list.price_rest(&price, stays, channel, &stock));
+        let rest = known.map(|known| {
+            known
+                .list
+                .price_remaining(&price, stays, channel, &stock, add_ons)
+        });
         self.stock = stock;
         match rest {
             Some(rest) if rest.total > price.total => Err(Rejection::PriceAboveMaximum {
@@ -386,6 +413,7 @@ impl Prices {
                 .collect(),
             of_holds: self.of_holds.slab(),
             of_orders: self.of_orders.slab(),
+            codes: self.codes.added.clone(),
         }
     }
 
@@ -433,6 +461,7 @@ impl<'a> Wanted<'a> {
             wishes,
             spots,
             fares,
+            add_ons,
         } = *self;
         Basket {
             now_ms,
@@ -440,6 +469,7 @@ impl<'a> Wanted<'a> {
             wishes,
             spots,
             fares,
+            add_ons,
             stock,
         }
     }
@@ -451,6 +481,7 @@ impl PricesImage {
         let of_orders = self.of_orders.iter().flatten();
         let mut state = PricesState {
             lists: self.lists.clone(),
+            codes: self.codes.clone(),
             of_holds: of_holds
                 .map(|(id, price)| (HoldId(*id), Arc::clone(price)))
                 .collect(),
@@ -470,6 +501,7 @@ impl From<Unpriced> for Rejection {
             Unpriced::Uneven { named, tickets } => Rejection::TicketTypesUneven { named, tickets },
             Unpriced::UnknownType { at } => Rejection::UnknownTicketType { at },
             Unpriced::UnknownCode { at } => Rejection::UnknownCode { at },
+            Unpriced::CodeUsedUp { at } => Rejection::CodeUsedUp { at },
             Unpriced::NotSoldHere { category, kind } => Rejection::TicketTypeNotSoldHere {
                 ticket_type: kind,
                 category,

@@ -30,7 +30,15 @@ impl Prices {
             let has_budget = stock.budget.is_none_or(|budget| amount(off) <= budget);
             in_tier && has_budget && !stock.is_had
         });
-        is_left.then(|| NewPrice(price.clone()))
+        let codes = self
+            .codes
+            .enter_again(&self.list(price.version)?.list, &price.codes)?;
+        is_left.then(|| {
+            NewPrice(Price {
+                codes,
+                ..price.clone()
+            })
+        })
     }
 
     /// As `keep`, for a hold that had ended.

@@ -9,6 +9,7 @@ use crate::id_table::IdTable;
 use crate::ids::{HoldId, OrderId};
 use crate::order::OrderState;
 use crate::orders::OrderRecord;
+use crate::orders::shared_uses::SharedUses;
 use crate::price::{Off, Price, Stock};
 use crate::seating::{Buyer, Seating};
 
@@ -21,6 +22,8 @@ pub(crate) struct Given {
     orders: u32,
     /// Orders by person; who has none is not there. `None`: no list limits them, and nobody counts.
     by_buyer: Option<BTreeMap<u128, u32>>,
+    /// Orders that share a use. They are not in `by_buyer`.
+    shared: SharedUses,
 }
 
 /// Finds the buyers of holds and orders.
@@ -88,7 +91,11 @@ impl Given {
         person.is_none_or(|person| {
             let counted = self.by_buyer.as_ref();
             let orders = counted.and_then(|counted| counted.get(&person));
-            orders.copied().unwrap_or(0) >= most
+            orders
+                .copied()
+                .unwrap_or(0)
+                .saturating_add(self.shared.of_person(person))
+                >= most
         })
     }
 
@@ -98,6 +105,26 @@ impl Given {
             self.tickets = self.tickets.saturating_add(forfeit.tickets);
             self.amount = self.amount.saturating_add(forfeit.amount);
             self.orders = self.orders.saturating_add(forfeit.orders);
+        }
+    }
+
+    /// Returns whether an order of this origin counts as a use.
+    pub(super) fn is_shared_by(&self, origin: u32) -> bool {
+        self.shared.has(origin)
+    }
+
+    fn count_shared(&mut self, of_rule: &[Off], origin: u32, buyer: Option<Buyer>, takes: bool) {
+        let orders = self.orders;
+        if takes {
+            self.take(of_rule, None);
+        } else {
+            self.give_back(of_rule, None);
+        }
+        let person = buyer
+            .and_then(Buyer::person)
+            .filter(|_| self.by_buyer.is_some());
+        if !self.shared.count(origin, person, takes) {
+            self.orders = orders;
         }
     }
 
@@ -175,8 +202,19 @@ impl Prices {
         }
     }
 
+    /// See `CodeBook::settle`.
+    #[inline]
+    pub(super) fn settle_codes(&self, price: &mut Price, paid: Option<&Price>) {
+        if !price.codes.is_empty()
+            && let Some(known) = self.list(price.version)
+        {
+            self.codes.settle(&known.list, price, paid);
+        }
+    }
+
     /// Counts what a price has of each rule, or takes it back.
     pub(super) fn count(&mut self, price: &Price, buyer: Option<Buyer>, takes: bool) {
+        self.codes.count(&price.codes, takes);
         let at = (price.version as usize).wrapping_sub(1);
         let Some(version) = self.versions.get(at) else {
             return;
@@ -189,7 +227,9 @@ impl Prices {
             else {
                 continue;
             };
-            if takes {
+            if price.origin > 0 {
+                given.count_shared(of_rule, price.origin, buyer, takes);
+            } else if takes {
                 given.take(of_rule, buyer);
             } else {
                 given.give_back(of_rule, buyer);
@@ -207,22 +247,23 @@ impl Prices {
         let off = price.off.iter().filter(|off| reopens(off.rule));
         Price {
             version: price.version,
+            origin: price.origin,
             off: off.copied().collect(),
+            codes: self
+                .list(price.version)
+                .map(|known| price.codes.reopening(&known.list))
+                .unwrap_or_default(),
             ..Price::default()
         }
     }
 
-    /// Counts anew what the rules have given away.
-    pub(crate) fn counted(&self, owners: &Owners<'_>) -> Vec<Given> {
+    /// Recounts the use of rules and codes. The result has those counts, but no prices.
+    pub(crate) fn counted(&self, owners: &Owners<'_>) -> Prices {
         self.counted_by(owners, |buyer| buyer)
     }
 
     /// As `counted`, of buyers as `whom` has them.
-    pub(crate) fn counted_by(
-        &self,
-        owners: &Owners<'_>,
-        whom: impl Fn(Buyer) -> Buyer,
-    ) -> Vec<Given> {
+    pub(crate) fn counted_by(&self, owners: &Owners<'_>, whom: impl Fn(Buyer) -> Buyer) -> Prices {
         let nothing = self.given.iter().map(|given| Given {
             by_buyer: given.by_buyer.as_ref().map(|_| BTreeMap::new()),
             ..Given::new(given.rule.clone())
@@ -231,6 +272,7 @@ impl Prices {
             recent: Default::default(),
             versions: self.versions.clone(),
             given: nothing.collect(),
+            codes: self.codes.uncounted(),
             of_holds: IdTable::new(0),
             of_orders: IdTable::new(0),
             forfeits: Vec::new(),
@@ -252,11 +294,15 @@ impl Prices {
         for forfeit in &self.forfeits {
             anew.forfeit(forfeit.clone());
         }
-        anew.given
+        anew
     }
 
     pub(crate) fn recount(&mut self, owners: &Owners<'_>) {
-        self.given = self.counted(owners);
+        Prices {
+            given: self.given,
+            codes: self.codes,
+            ..
+        } = self.counted(owners);
     }
 
     pub(crate) fn given(&self) -> &[Given] {

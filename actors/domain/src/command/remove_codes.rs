@@ -1,0 +1,31 @@
+//! `RemoveCodes`: withdraws added promo codes. Holds and orders keep their prices, and their uses stay counted.
+
+use std::sync::Arc;
+
+use super::service::{Served, served};
+use crate::promo_codes::Target;
+use crate::rejection::Rejection;
+use crate::sale::Sale;
+
+impl Sale {
+    /// `keys` are folded codes. `None` removes all codes of the target.
+    pub(super) fn remove_codes(&mut self, target: &Target, keys: Option<&[String]>) -> Served {
+        let added = &mut self
+            .orders
+            .prices_mut()
+            .ok_or(Rejection::NoPrices)?
+            .codes
+            .added;
+
+        self.changing = true;
+        if let Some((mut codes, keys)) = added.0.remove(target).zip(keys) {
+            for key in keys {
+                Arc::make_mut(&mut codes).remove(key);
+            }
+            if !codes.is_empty() {
+                added.0.insert(target.clone(), codes);
+            }
+        }
+        served()
+    }
+}

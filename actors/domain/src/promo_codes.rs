@@ -1,0 +1,138 @@
+//! Promo codes: those that were added beside the price list, those that a buyer has `entered`, and the `book` that
+//! counts their uses.
+//!
+//! Codes belong to a rule or ticket type by its ID, so they and their counts outlive a version of the list.
+
+mod book;
+mod entered;
+
+pub(crate) use book::CodeBook;
+pub use entered::{CodeState, EnteredCode, EnteredCodes};
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use crate::price::{List, Who};
+use crate::sale::Sale;
+
+/// The number of codes that can be added to one event.
+pub const ADDED_MAX: usize = 500_000;
+/// The `uses_per_code` of codes without a limit.
+pub const UNLIMITED: u32 = u32::MAX;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum TargetKind {
+    Rule,
+    TicketType,
+}
+
+/// The rule or ticket type that a code unlocks.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Target {
+    pub kind: TargetKind,
+    /// In ASCII lower case.
+    pub id: String,
+}
+
+/// Maps the folded form in which a typed code arrives to the spelling that a price list would store.
+pub type Codes = BTreeMap<String, String>;
+
+/// The generated and imported codes. No target has an empty set.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct AddedCodes(pub BTreeMap<Target, Arc<Codes>>);
+
+stored!(TargetKind: 0 Rule, 1 TicketType);
+stored!(Target: kind id);
+stored_as! {
+    Codes: |codes| Vec::from_iter(codes.clone()), sorted_map(codes);
+    AddedCodes: |added| Vec::from_iter(added.0.clone()), sorted_map(added).map(AddedCodes);
+}
+
+fn sorted_map<K: Ord, V>(rows: Vec<(K, V)>) -> Option<BTreeMap<K, V>> {
+    rows.is_sorted_by(|a, b| a.0 < b.0)
+        .then(|| rows.into_iter().collect())
+}
+
+impl Target {
+    pub fn new(kind: TargetKind, id: &str) -> Target {
+        Target {
+            kind,
+            id: id.to_ascii_lowercase(),
+        }
+    }
+
+    fn is(&self, kind: TargetKind, id: &str) -> bool {
+        self.kind == kind && self.id.eq_ignore_ascii_case(id)
+    }
+
+    /// Returns the rule's position in a list, if this is one of its rules.
+    pub fn rule_in(&self, list: &List) -> Option<u8> {
+        let mut rules = (0..=u8::MAX).zip(&list.limits);
+        rules.find_map(|(at, rule)| self.is(TargetKind::Rule, &rule.id).then_some(at))
+    }
+
+    /// Returns its conditions in a list, if it needs a code there.
+    pub fn who_in<'a>(&self, list: &'a List) -> Option<&'a Who> {
+        list.code_targets()
+            .find_map(|(kind, id, who)| self.is(kind, id).then_some(who))
+    }
+
+    fn reopens_in(&self, list: &List) -> bool {
+        list.limits
+            .iter()
+            .all(|rule| rule.reopens || !self.is(TargetKind::Rule, &rule.id))
+    }
+}
+
+impl AddedCodes {
+    pub fn count(&self) -> usize {
+        self.0.values().map(|codes| codes.len()).sum()
+    }
+}
+
+impl Who {
+    /// Returns whether a buyer must enter a code, even if none exists yet.
+    pub fn needs_code(&self) -> bool {
+        !self.codes.is_empty() || self.uses_per_code.is_some()
+    }
+
+    pub fn code_limit(&self) -> Option<u32> {
+        self.uses_per_code.filter(|most| *most != UNLIMITED)
+    }
+}
+
+impl List {
+    /// Returns the ticket types and rules that need a code, with their IDs.
+    pub fn code_targets(&self) -> impl Iterator<Item = (TargetKind, &str, &Who)> {
+        let types = self
+            .types
+            .iter()
+            .map(|it| (TargetKind::TicketType, &*it.id, &it.who));
+        let rules = self
+            .limits
+            .iter()
+            .map(|it| (TargetKind::Rule, &*it.id, &it.who));
+        types.chain(rules).filter(|(_, _, who)| who.needs_code())
+    }
+
+    /// Returns whether the list has `uses_per_code`, which needs log level 3.
+    pub fn limits_codes(&self) -> bool {
+        self.code_targets()
+            .any(|(_, _, who)| who.uses_per_code.is_some())
+    }
+}
+
+impl Sale {
+    /// Returns the added codes without copying them.
+    pub fn added_codes(&self) -> AddedCodes {
+        let prices = self.orders.prices();
+        prices.map(|it| it.codes.added.clone()).unwrap_or_default()
+    }
+
+    /// Returns how many holds and purchases count against the code with this stored spelling.
+    pub fn code_uses(&self, target: &Target, code: &str) -> u32 {
+        self.orders
+            .prices()
+            .map_or(0, |it| it.codes.uses(target, code))
+    }
+}

@@ -1,0 +1,168 @@
+//! Looks up entered codes and counts their uses. The counts follow from the prices of holds and orders, so no snapshot
+//! has them.
+
+use std::collections::BTreeMap;
+
+use super::{AddedCodes, CodeState, EnteredCode, EnteredCodes, Target, TargetKind};
+use crate::price::{List, Price, Skip, Unpriced, Who, Word};
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct CodeBook {
+    pub(crate) added: AddedCodes,
+    /// For each code in use, the number of prices that carry each serial.
+    uses: BTreeMap<(Target, String), BTreeMap<u64, u32>>,
+}
+
+impl CodeBook {
+    /// Returns the same codes with nothing counted.
+    pub(crate) fn uncounted(&self) -> CodeBook {
+        CodeBook {
+            added: self.added.clone(),
+            uses: BTreeMap::new(),
+        }
+    }
+
+    fn serials(&self, target: &Target, code: &str) -> Option<&BTreeMap<u64, u32>> {
+        self.uses.get(&(target.clone(), code.to_owned()))
+    }
+
+    pub(super) fn uses(&self, target: &Target, code: &str) -> u32 {
+        self.serials(target, code).map_or(0, |it| it.len() as u32)
+    }
+
+    fn is_used_up(&self, target: &Target, code: &str, who: &Who) -> bool {
+        who.code_limit()
+            .is_some_and(|most| self.uses(target, code) >= most)
+    }
+
+    /// Returns the stored spelling of a code, if it is one of the target's.
+    fn find(&self, target: &Target, who: &Who, typed: &Word) -> Option<String> {
+        if who.knows(typed) {
+            return Some(typed.as_str().to_ascii_uppercase());
+        }
+        let added = self.added.0.get(target)?;
+        let key = typed.as_str().to_ascii_lowercase();
+        // A code that the file lists for another target arrives in the file's spelling, not folded.
+        added
+            .get(&key)
+            .or_else(|| added.get(&key.replace(['-', ' ', '_', '.', '/'], "")))
+            .cloned()
+    }
+
+    /// Finds what the codes unlock for tickets of the types `kinds`. Each target takes the first code with a use left.
+    pub(crate) fn enter(
+        &self,
+        list: &List,
+        codes: &[Word],
+        kinds: &[u16],
+    ) -> Result<EnteredCodes, Unpriced> {
+        let mut entered: Vec<EnteredCode> = Vec::new();
+        for (at, typed) in (0_u16..).zip(codes).filter(|(_, code)| !code.is_empty()) {
+            let before = entered.len();
+            for (kind, id, who) in list.code_targets() {
+                let target = Target::new(kind, id);
+                let Some(code) = self.find(&target, who, typed) else {
+                    continue;
+                };
+                let mut chosen = kinds
+                    .iter()
+                    .filter_map(|at| list.types.get(usize::from(*at)));
+                let state = if self.is_used_up(&target, &code, who) {
+                    CodeState::UsedUp
+                } else if entered
+                    .iter()
+                    .any(|it| it.is_counted() && it.target == target)
+                {
+                    CodeState::Redundant
+                } else if kind == TargetKind::TicketType
+                    && !chosen.any(|it| target.is(kind, &it.id))
+                {
+                    CodeState::TypeNotChosen
+                } else {
+                    CodeState::Used
+                };
+                entered.push(EnteredCode {
+                    at,
+                    code,
+                    target,
+                    state,
+                    serial: 0,
+                });
+            }
+            if entered.len() == before {
+                return Err(Unpriced::UnknownCode { at });
+            }
+        }
+        Ok(EnteredCodes::new(entered))
+    }
+
+    /// Returns the codes of a hold that has ended as new uses, if each still has one left.
+    pub(crate) fn enter_again(&self, list: &List, codes: &EnteredCodes) -> Option<EnteredCodes> {
+        let mut codes = codes.clone();
+        for entry in codes.all_mut().filter(|it| it.is_counted()) {
+            if self.is_used_up(&entry.target, &entry.code, entry.target.who_in(list)?) {
+                return None;
+            }
+            entry.serial = 0;
+        }
+        Some(codes)
+    }
+
+    /// Updates the codes of a price that is about to be counted, whose tickets may have changed since they were
+    /// entered. `paid` is the earlier price of an order that loses tickets.
+    pub(crate) fn settle(&self, list: &List, price: &mut Price, paid: Option<&Price>) {
+        let mut codes = core::mem::take(&mut price.codes);
+        for entry in codes.all_mut() {
+            let (shows, target) = (entry.shows_in(price, list), &entry.target);
+            // If the remaining tickets would cost more than was paid, the buyer still has some of the discount.
+            let is_spent =
+                paid.is_some_and(|paid| price.total > paid.total || !target.reopens_in(list));
+            entry.state = match entry.state {
+                CodeState::Used | CodeState::Skipped { .. } if shows => CodeState::Used,
+                CodeState::Used if target.kind == TargetKind::TicketType => {
+                    CodeState::TypeNotChosen
+                }
+                CodeState::Used if is_spent => CodeState::Spent,
+                CodeState::Used => CodeState::Skipped {
+                    why: Skip::Incomplete,
+                },
+                other => other,
+            };
+            if !entry.is_counted() {
+                entry.serial = 0;
+            } else if entry.serial == 0 {
+                let last = self
+                    .serials(target, &entry.code)
+                    .and_then(|it| it.keys().next_back());
+                // The time keeps uses apart when orders from a backup are merged in.
+                entry.serial = last
+                    .map_or(1, |last| last.saturating_add(1))
+                    .max(price.at_ms);
+            }
+            // Another buyer may take a limited code now, so its rule must not apply when this price is recalculated.
+            if matches!(entry.state, CodeState::Skipped { .. })
+                && target.who_in(list).and_then(Who::code_limit).is_some()
+                && let Some(rule) = target.rule_in(list)
+            {
+                price.open &= !1_u64.wrapping_shl(rule.into());
+            }
+        }
+        price.codes = codes;
+    }
+
+    /// Counts the uses of a price, or takes them back.
+    pub(crate) fn count(&mut self, codes: &EnteredCodes, takes: bool) {
+        for entry in codes.counted() {
+            let key = (entry.target.clone(), entry.code.clone());
+            let serials = self.uses.entry(key.clone()).or_default();
+            let prices = serials.entry(entry.serial).or_default();
+            *prices = prices.saturating_add_signed(if takes { 1 } else { -1 });
+            if *prices == 0 {
+                serials.remove(&entry.serial);
+            }
+            if serials.is_empty() {
+                self.uses.remove(&key);
+            }
+        }
+    }
+}

@@ -1,0 +1,167 @@
+//! The codes that were entered for a price: what each one unlocked, or why it gave nothing.
+
+use std::sync::Arc;
+
+use super::{Target, TargetKind};
+use crate::price::{List, Price, Skip, Step, Unpriced};
+
+/// One pointer wide, because every price has it and most have no code.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct EnteredCodes(Option<Arc<Vec<EnteredCode>>>);
+
+/// One code's effect on one rule or ticket type.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct EnteredCode {
+    /// Its position in the request.
+    pub at: u16,
+    /// Its stored spelling.
+    pub code: String,
+    pub target: Target,
+    pub state: CodeState,
+    /// Identifies the use among those of the code; 0 until it is counted. Orders that descend from one purchase share it.
+    pub serial: u64,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum CodeState {
+    Used,
+    /// It counts as used although the price no longer shows its effect, as after a resale.
+    Spent,
+    UsedUp,
+    /// An earlier code of the request unlocks the same target.
+    Redundant,
+    /// No ticket has the type that it unlocks.
+    TypeNotChosen,
+    Skipped {
+        why: Skip,
+    },
+}
+
+stored!(EnteredCode: at code target state serial);
+stored!(CodeState: 0 Used, 1 Spent, 2 UsedUp, 3 Redundant, 4 TypeNotChosen, 5 Skipped { why });
+stored!(Skip: 0 NotOpen, 1 Time, 2 Slot, 3 Section, 4 MinCount, 5 MinTotal, 6 Budget, 7 UsesPerBuyer, 8 Incomplete,
+    9 BestOf, 10 Floor);
+stored_as! {
+    EnteredCodes: |codes| codes.all().to_vec(), Some(EnteredCodes::new(codes));
+}
+
+impl EnteredCode {
+    pub fn is_counted(&self) -> bool {
+        matches!(self.state, CodeState::Used | CodeState::Spent)
+    }
+
+    /// Returns whether the price has the discount or the ticket type of this code.
+    pub(super) fn shows_in(&self, price: &Price, list: &List) -> bool {
+        if let Some(rule) = self.target.rule_in(list) {
+            return price.off.iter().any(|off| off.rule == rule);
+        }
+        let mut types = price
+            .tickets
+            .iter()
+            .filter_map(|paid| list.types.get(usize::from(paid.kind)));
+        types.any(|it| self.target.is(TargetKind::TicketType, &it.id))
+    }
+}
+
+impl EnteredCodes {
+    pub(super) fn new(codes: Vec<EnteredCode>) -> EnteredCodes {
+        EnteredCodes((!codes.is_empty()).then(|| Arc::new(codes)))
+    }
+
+    #[inline]
+    pub fn is_empty(&self) -> bool {
+        self.0.is_none()
+    }
+
+    #[inline]
+    pub fn all(&self) -> &[EnteredCode] {
+        self.0.as_deref().map_or(&[], Vec::as_slice)
+    }
+
+    pub(super) fn all_mut(&mut self) -> impl Iterator<Item = &mut EnteredCode> {
+        self.0
+            .iter_mut()
+            .flat_map(|all| Arc::make_mut(all).iter_mut())
+    }
+
+    pub fn counted(&self) -> impl Iterator<Item = &EnteredCode> {
+        self.all().iter().filter(|it| it.is_counted())
+    }
+
+    /// Returns the entries of the codes that gave nothing at all.
+    pub fn unused(&self) -> impl Iterator<Item = &EnteredCode> {
+        self.all()
+            .iter()
+            .filter(|it| self.counted().all(|used| used.code != it.code))
+    }
+
+    pub(crate) fn unlock(&self, kind: TargetKind, id: &str) -> bool {
+        self.counted().any(|it| it.target.is(kind, id))
+    }
+
+    /// Checks that a code unlocks the ticket type with this position and ID.
+    pub(crate) fn check_type(&self, kind: u16, id: &str) -> Result<(), Unpriced> {
+        if self.unlock(TargetKind::TicketType, id) {
+            return Ok(());
+        }
+        let tried = self
+            .all()
+            .iter()
+            .find(|it| it.target.is(TargetKind::TicketType, id));
+        Err(
+            tried.map_or(Unpriced::ForOthers { kind }, |it| Unpriced::CodeUsedUp {
+                at: it.at,
+            }),
+        )
+    }
+
+    /// Records why an unlocked rule was skipped. Returns the step as the buyer should see it.
+    pub(crate) fn explain(&mut self, mut step: Step, list: &List) -> Step {
+        if let Step::Skipped { rule, why } = &mut step
+            && !self.is_empty()
+            && let Some(rule) = list.limits.get(usize::from(*rule))
+        {
+            let is_unlocked = self.unlock(TargetKind::Rule, &rule.id);
+            for entry in self
+                .all_mut()
+                .filter(|it| it.target.is(TargetKind::Rule, &rule.id))
+            {
+                if !is_unlocked {
+                    *why = Skip::Budget;
+                } else if entry.is_counted() {
+                    entry.state = CodeState::Skipped { why: *why };
+                }
+            }
+        }
+        step
+    }
+
+    /// Shares the uses of an order that is exchanged for this one.
+    pub(crate) fn inherit(&mut self, old: &EnteredCodes) {
+        let is_own = |it: &&EnteredCode| {
+            old.counted()
+                .all(|had| had.target != it.target || it.is_counted() && had.code != it.code)
+        };
+        let own = self.all().iter().filter(is_own);
+        *self = EnteredCodes::new(old.counted().chain(own).cloned().collect());
+    }
+
+    /// Returns the codes of a resold ticket. They stay used, or the seller could buy and resell without end.
+    pub(crate) fn resold(&self) -> EnteredCodes {
+        let spent = |it: &EnteredCode| EnteredCode {
+            state: CodeState::Spent,
+            ..it.clone()
+        };
+        EnteredCodes::new(self.counted().map(spent).collect())
+    }
+
+    /// Returns the uses that end when the order is cancelled.
+    pub(crate) fn reopening(&self, list: &List) -> EnteredCodes {
+        EnteredCodes::new(
+            self.counted()
+                .filter(|it| it.target.reopens_in(list))
+                .cloned()
+                .collect(),
+        )
+    }
+}

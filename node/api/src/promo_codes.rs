@@ -1,0 +1,92 @@
+//! Generates promo codes, reads them from a `file`, and converts them to the form that a sale stores.
+
+mod file;
+
+pub use self::file::{CodeFile, read_file};
+pub use sheets::BYTES_MAX as FILE_BYTES_MAX;
+
+use domain::price::ID_MAX;
+use domain::promo_codes::{Codes, TargetKind};
+use sha2::{Digest as _, Sha256};
+use units::text::{fold, is_forbidden};
+
+use crate::problem::Problem;
+
+/// The number of codes that one request can add.
+pub const BATCH_MAX: usize = 100_000;
+const PREFIX_MAX: usize = 20;
+/// Without vowels, which form words, and without characters that resemble others. Twelve of them carry 55 bits.
+const ALPHABET: &[u8] = b"23456789CDFGHJKMNPQRTVWX";
+
+/// Derives codes such as `PREFIX-7KQM-X3TD-9WHC` from a secret, so that a retry gets the same ones.
+pub fn generate(secret: &[u8], prefix: &str, count: usize) -> Result<Codes, Problem> {
+    if !(1..=BATCH_MAX).contains(&count) {
+        return Err(Problem::bad_request(format!(
+            "count: must be from 1 to {BATCH_MAX}"
+        )));
+    }
+    if prefix.len() > PREFIX_MAX
+        || !prefix
+            .bytes()
+            .all(|it| it.is_ascii_alphanumeric() || it == b'-')
+    {
+        let why = format!(
+            "prefix: must have at most {PREFIX_MAX} letters from A to Z, digits or hyphens"
+        );
+        return Err(Problem::bad_request(why));
+    }
+    let (mut codes, mut counter) = (Codes::new(), 0_u64);
+    while codes.len() < count {
+        counter += 1;
+        let hash = Sha256::new()
+            .chain_update(secret)
+            .chain_update(counter.to_be_bytes())
+            .finalize();
+        let mut bits = hash
+            .iter()
+            .take(16)
+            .fold(0, |bits: u128, byte| bits << 8 | u128::from(*byte));
+        let mut code = prefix.trim_matches('-').to_ascii_uppercase();
+        for at in 0..12 {
+            if at % 4 == 0 && !code.is_empty() {
+                code.push('-');
+            }
+            code.push(ALPHABET[(bits % ALPHABET.len() as u128) as usize].into());
+            bits /= ALPHABET.len() as u128;
+        }
+        codes.insert(fold(&code), code);
+    }
+    Ok(codes)
+}
+
+/// Returns a code as an entry of `Codes`, or what is wrong with it.
+fn stored(code: &str) -> Result<(String, String), String> {
+    let (key, spelling) = (fold(code), prices::lower(code).to_ascii_uppercase());
+    if key.len().max(spelling.len()) > ID_MAX {
+        Err(format!("is longer than {ID_MAX} bytes. Shorten it"))
+    } else if code
+        .chars()
+        .any(|it| is_forbidden(it) || it == char::REPLACEMENT_CHARACTER)
+    {
+        Err("contains a line break or an unreadable character. Correct it, and save the file as UTF-8 or XLSX".into())
+    } else if !key.chars().any(char::is_alphanumeric) {
+        Err("has no letter or digit. Remove it".into())
+    } else {
+        Ok((key, spelling))
+    }
+}
+
+/// Returns a stored spelling as people see it.
+pub fn display(code: &str) -> String {
+    code.to_uppercase()
+}
+
+pub fn noun(kind: TargetKind) -> &'static str {
+    match kind {
+        TargetKind::Rule => "rule",
+        TargetKind::TicketType => "ticket type",
+    }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,291 @@
+//! Finds the promo codes in an organiser's spreadsheet. A heading or a name that became a code could be guessed, so an
+//! ambiguous file is refused with the option that settles it.
+
+use std::collections::BTreeMap;
+
+use domain::price::ID_MAX;
+use domain::promo_codes::Codes;
+use sheets::{Cell, Sheet};
+use units::text::fold;
+
+use super::{BATCH_MAX, stored};
+use crate::problem::Problem;
+use crate::requests::ImportCodes;
+
+/// A header is looked for in this many rows that are not blank.
+const HEADER_ROWS_MAX: usize = 20;
+const HEADING_BYTES_MAX: usize = 100;
+/// Folded, and without a plural s.
+const HEADINGS: &str = "code promocode promotioncode promotionalcode discountcode couponcode vouchercode accesscode \
+    coupon voucher gutschein gutscheine gutscheincode rabattcode aktionscode codepromo codigo codice kod kode \
+    kortingscode код промокод 优惠码 兑换码 券码 優惠碼";
+const FOOTERS: &str = "total totals sum summe gesamt 合计";
+
+#[derive(Debug, Default)]
+pub struct CodeFile {
+    pub codes: Codes,
+    pub duplicates: usize,
+    /// What was read, skipped and assumed.
+    pub notes: Vec<String>,
+}
+
+pub fn read_file(file: &[u8], options: &ImportCodes) -> Result<CodeFile, Problem> {
+    let read = || {
+        let sheets = sheets::read(file).map_err(|error| error.to_string())?;
+        read_sheet(choose_sheet(&sheets, options)?, options)
+    };
+    read().map_err(|why: String| Problem::bad_request(format!("no codes were imported: {why}")))
+}
+
+fn choose_sheet<'a>(sheets: &'a [Sheet], options: &ImportCodes) -> Result<&'a Sheet, String> {
+    let fits = |sheet: &&Sheet| match &options.sheet {
+        Some(name) => units::text::same(name, &sheet.name),
+        None => sheets.len() == 1 || !headings(sheet, options.column.as_deref()).is_empty(),
+    };
+    match (&sheets.iter().filter(fits).collect::<Vec<_>>()[..], sheets) {
+        ([sheet], _) => Ok(*sheet),
+        (_, []) => Err("the file is empty".into()),
+        (_, [only]) if only.name.is_empty() => {
+            Err("a CSV file has no sheets. Leave out the option `sheet`".into())
+        }
+        _ => Err(format!(
+            "cannot tell which sheet has the codes. Set the option `sheet` to one of: {}",
+            quoted(sheets.iter().map(|sheet| &*sheet.name))
+        )),
+    }
+}
+
+fn rows(sheet: &Sheet) -> impl Iterator<Item = &[Cell]> {
+    sheet.cells.chunk_by(|a, b| a.row == b.row)
+}
+
+fn folded(cell: &Cell) -> Option<String> {
+    (cell.text.len() <= HEADING_BYTES_MAX).then(|| fold(&cell.text))
+}
+
+fn is_total(cell: &Cell) -> bool {
+    let first = fold(cell.text.split(' ').next().unwrap_or_default());
+    FOOTERS.split(' ').any(|word| word == first)
+}
+
+fn is_heading(cell: &Cell) -> bool {
+    folded(cell).is_some_and(|text| {
+        HEADINGS
+            .split(' ')
+            .any(|word| word == text.trim_end_matches('s'))
+    })
+}
+
+/// Returns the header's cells with this name, or with a usual one. A title above the header can match too.
+fn headings<'a>(sheet: &'a Sheet, name: Option<&str>) -> Vec<&'a Cell> {
+    let name = name.map(fold);
+    let is_meant = |cell: &&Cell| match name {
+        Some(_) => folded(cell) == name,
+        None => is_heading(cell),
+    };
+    let mut header: &[Cell] = &[];
+    for row in rows(sheet).take(HEADER_ROWS_MAX) {
+        if row.iter().any(|cell| is_meant(&cell)) {
+            // Below a header of several columns, a word such as "Voucher" is data.
+            header = row;
+            if row.len() > 1 {
+                break;
+            }
+        } else if row.iter().any(|cell| {
+            !cell.text.contains(' ') && header.first().is_some_and(|it| it.column == cell.column)
+        }) {
+            break;
+        }
+    }
+    header.iter().filter(is_meant).collect()
+}
+
+fn resembles_code(cell: &Cell) -> bool {
+    (4..=ID_MAX).contains(&cell.text.len())
+        && cell
+            .text
+            .chars()
+            .all(|it| it.is_alphanumeric() || "-_".contains(it))
+}
+
+/// Returns the column of the codes, and its heading if it has one.
+fn choose_column<'a>(
+    sheet: &'a Sheet,
+    options: &ImportCodes,
+) -> Result<(u32, Option<&'a Cell>), String> {
+    let find = |name| {
+        if options.no_header {
+            Vec::new()
+        } else {
+            headings(sheet, name)
+        }
+    };
+    let found = find(options.column.as_deref());
+    let mut columns: BTreeMap<u32, bool> = BTreeMap::new();
+    for cell in &sheet.cells {
+        *columns.entry(cell.column).or_insert(true) &= resembles_code(cell);
+    }
+    let mut likely = columns
+        .iter()
+        .filter(|(_, has_codes)| **has_codes || columns.len() == 1);
+    let column = match (&found[..], &options.column) {
+        ([heading], _) => return Ok((heading.column, Some(*heading))),
+        ([], None) => likely
+            .next()
+            .filter(|_| likely.next().is_none())
+            .map(|(column, _)| *column),
+        (_, Some(name)) => name.parse().ok().or_else(|| sheets::column_number(name)),
+        _ => None,
+    };
+    let column = column.filter(|it| columns.contains_key(it)).ok_or_else(|| {
+        let widest = rows(sheet).take(HEADER_ROWS_MAX).min_by_key(|row| std::cmp::Reverse(row.len()));
+        format!(
+            "cannot tell which column has the codes. Set the option `column` to its heading, letter or number. The \
+             columns begin with: {}",
+            quoted(widest.into_iter().flatten().map(|cell| &*cell.text))
+        )
+    })?;
+    Ok((
+        column,
+        find(None).into_iter().find(|it| it.column == column),
+    ))
+}
+
+fn read_sheet(sheet: &Sheet, options: &ImportCodes) -> Result<CodeFile, String> {
+    let (column, heading) = choose_column(sheet, options)?;
+    let heading_text = heading.and_then(folded);
+    let (mut cells, mut skipped) = (Vec::new(), Vec::new());
+    let last_row = sheet.cells.last().map(|cell| cell.row);
+    for row in rows(sheet).filter(|row| heading.is_none_or(|it| it.row != row[0].row)) {
+        let is_footer = !options.no_header && Some(row[0].row) == last_row && is_total(&row[0]);
+        // Joined exports repeat their header.
+        let is_data = |cell: &&Cell| {
+            heading.is_none_or(|it| cell.row > it.row && folded(cell) != heading_text)
+        };
+        match row
+            .iter()
+            .find(|cell| cell.column == column)
+            .filter(is_data)
+        {
+            Some(cell) if !is_footer => cells.push(cell),
+            _ => skipped.push(row[0].row),
+        }
+        if cells.len() > BATCH_MAX {
+            return Err(format!(
+                "the file has more than {BATCH_MAX} codes. Split it"
+            ));
+        }
+    }
+    let (first, last) = cells
+        .first()
+        .zip(cells.last())
+        .ok_or("the file has no codes below its header")?;
+    let mut file = CodeFile::default();
+    for cell in &cells {
+        let (key, spelling) = code(cell).map_err(|why| fault(cell, &why))?;
+        file.codes.entry(key).or_insert(spelling);
+    }
+    if !options.no_header {
+        check_outliers(&cells, heading.is_some())?;
+    }
+    file.duplicates = cells.len() - file.codes.len();
+    let of_sheet = if sheet.name.is_empty() {
+        String::new()
+    } else {
+        format!(" of sheet {}", quoted([&*sheet.name]))
+    };
+    file.notes.push(format!(
+        "Read column {column}{of_sheet}, from {:?} in row {} to {:?} in row {}.",
+        first.text, first.row, last.text, last.row
+    ));
+    if let Some(row) = skipped.first() {
+        file.notes.push(format!(
+            "Rows skipped as titles, totals or without a code: {}, starting with row {row}.",
+            skipped.len()
+        ));
+    }
+    file.notes.extend(warning(sheet, &cells));
+    Ok(file)
+}
+
+fn code(cell: &Cell) -> Result<(String, String), String> {
+    // Exports protect leading zeros as `="007"` or `'007`.
+    let formula = cell
+        .text
+        .strip_prefix("=\"")
+        .and_then(|it| it.strip_suffix('"'));
+    let text = formula.unwrap_or(cell.text.trim_start_matches('\''));
+    let is_rounded = (text.contains('+') || text.ends_with(".0"))
+        && text.replace(',', ".").parse::<f64>().is_ok();
+    let is_error = text == "#N/A" || text.starts_with('#') && text.ends_with(['!', '?']);
+    if !cell.is_exact || is_rounded || is_error {
+        return Err("is a date, an error, or a number that the spreadsheet has formatted or rounded. Format the column \
+            as text and enter the codes again".into());
+    }
+    stored(text)
+}
+
+/// Refuses a remark or an unknown heading, which shows by being unlike the codes around it.
+fn check_outliers(cells: &[&Cell], has_header: bool) -> Result<(), String> {
+    let is_rare = |test: &dyn Fn(&str) -> bool| {
+        cells.iter().filter(|it| test(&it.text)).count() * 2 <= cells.len()
+    };
+    if let [first, second, ..] = cells
+        && !has_header
+    {
+        let is_word = |text: &str| !text.contains(char::is_numeric);
+        let is_lower = |text: &str| text.contains(char::is_lowercase);
+        let is_odd_word = is_rare(&is_word) && first.text.len() != second.text.len();
+        if is_word(&first.text) && (is_odd_word || is_lower(&first.text) && is_rare(&is_lower)) {
+            return Err(fault(
+                first,
+                "looks like a heading. If it is one, set the option `column` to it. If it is a \
+                code, set the option `no_header`",
+            ));
+        }
+    }
+    let has_space = |text: &str| text.contains(char::is_whitespace);
+    match cells.iter().find(|it| has_space(&it.text)) {
+        Some(cell) if is_rare(&has_space) => Err(fault(
+            cell,
+            "looks like a remark. Remove the row or, if it is a \
+            code, its spaces. Buyers can still type them",
+        )),
+        _ => Ok(()),
+    }
+}
+
+fn warning(sheet: &Sheet, cells: &[&Cell]) -> Option<String> {
+    if let Some((encoding, cell)) = sheet
+        .guessed_encoding
+        .zip(cells.iter().find(|it| !it.text.is_ascii()))
+    {
+        return Some(format!(
+            "The file was read as {encoding}. If {:?} in row {} is wrong, remove the codes and import the file as UTF-8.",
+            cell.text, cell.row
+        ));
+    }
+    let longest = cells.iter().map(|it| it.text.len()).max()?;
+    let short = cells.iter().find(|it| it.text.len() < longest)?;
+    cells.iter().all(|it| it.text.bytes().all(|byte| byte.is_ascii_digit())).then(|| {
+        format!("{:?} in row {} is shorter than other codes. Check that it has not lost leading zeros.", short.text, short.row)
+    })
+}
+
+fn fault(cell: &Cell, why: &str) -> String {
+    format!(
+        "row {}, column {}: {} {why}",
+        cell.row,
+        cell.column,
+        quoted([&*cell.text])
+    )
+}
+
+/// Quotes the beginnings of the first few texts.
+fn quoted<'a>(texts: impl IntoIterator<Item = &'a str>) -> String {
+    let short = texts
+        .into_iter()
+        .take(12)
+        .map(|text| format!("{:?}", text.chars().take(50).collect::<String>()));
+    short.collect::<Vec<_>>().join(", ")
+}

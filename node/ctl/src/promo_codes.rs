@@ -1,0 +1,149 @@
+//! `onsale ctl codes …`: generates, imports, lists and removes promo codes.
+
+use std::io::Write as _;
+use std::os::unix::fs::OpenOptionsExt as _;
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context as _, anyhow, ensure};
+use clap::Subcommand;
+use onsale_api::promo_codes::{FILE_BYTES_MAX, read_file};
+use onsale_api::requests::{GenerateCodes, ImportCodes, RemoveCodes};
+use onsale_api::responses::{CodesAdded, CodesRemoved};
+use serde_json::{Value, json};
+
+use crate::client::Client;
+use crate::reports::report;
+use crate::{Shown, files};
+
+#[derive(Subcommand, Debug)]
+pub enum Codes {
+    /// Generate random codes for a rule or ticket type, and print one on each line.
+    Generate {
+        /// Event ID or unique name.
+        event: u64,
+        #[command(flatten)]
+        ask: GenerateCodes,
+    },
+    /// Import codes for a rule or ticket type from a spreadsheet.
+    Import {
+        /// Event ID or unique name.
+        event: u64,
+        /// CSV or XLSX file.
+        file: PathBuf,
+        #[command(flatten)]
+        ask: ImportCodes,
+    },
+    /// List the codes with their uses, orders and discounts.
+    List {
+        /// Event ID or unique name.
+        event: u64,
+        /// Write the list to a .csv, .xlsx or .ndjson file.
+        #[arg(long, value_name = "FILE")]
+        out: Option<PathBuf>,
+    },
+    /// Remove generated or imported codes. Existing holds and orders keep their prices.
+    Remove {
+        /// Event ID or unique name.
+        event: u64,
+        #[command(flatten)]
+        ask: RemoveCodes,
+    },
+}
+
+pub fn run(client: &Client, verb: Codes) -> anyhow::Result<Shown> {
+    match verb {
+        Codes::Generate { event, ask } => {
+            let added: CodesAdded =
+                client.post(&format!("/v1/events/{event}/codes/generate"), &ask)?;
+            if added.uses_per_code.is_none() {
+                eprintln!("{}", limit(&added));
+            }
+            Shown::new(&added, added.codes.join("\n"))
+        }
+        Codes::Import { event, file, ask } => import(client, event, &file, &ask),
+        Codes::List { event, out: None } => list(client, event),
+        Codes::List {
+            event,
+            out: Some(file),
+        } => export(client, event, &file),
+        Codes::Remove { event, ask } => {
+            let done: CodesRemoved =
+                client.post(&format!("/v1/events/{event}/codes/remove"), &ask)?;
+            let mut text = format!("codes removed: {}", done.removed);
+            if !done.unknown.is_empty() {
+                text += &format!("\nnot found: {}", done.unknown.join(", "));
+            }
+            Ok(Shown::new(&done, text)?.unchanged_if(done.removed == 0, "there are no such codes"))
+        }
+    }
+}
+
+fn import(client: &Client, event: u64, file: &Path, ask: &ImportCodes) -> anyhow::Result<Shown> {
+    let bytes = files::bytes(file, FILE_BYTES_MAX)?;
+    read_file(&bytes, ask).map_err(|problem| {
+        let why = problem
+            .detail
+            .replace("the option `", "`--")
+            .replace("--no_header", "--no-header");
+        anyhow!("{}: {why}", file.display())
+    })?;
+    let path = format!(
+        "/v1/events/{event}/codes/import?{}",
+        serde_urlencoded::to_string(ask)?
+    );
+    let done: CodesAdded = client.post_text(&path, bytes)?;
+    let text = format!(
+        "{}\n{}: {}\nadded before: {}\nduplicates in the file: {}\n{}",
+        done.notes.join("\n"),
+        if ask.dry_run {
+            "codes to add (dry run)"
+        } else {
+            "codes added"
+        },
+        done.added,
+        done.codes.len() - done.added,
+        done.duplicates,
+        limit(&done)
+    );
+    Ok(Shown::new(&done, text)?.unchanged_if(done.added == 0, "all these codes were added before"))
+}
+
+fn limit(added: &CodesAdded) -> String {
+    match added.uses_per_code {
+        Some(uses) => format!("uses per code: {uses}"),
+        None => "uses per code: unlimited. For single-use codes, set `uses_per_code = 1` in the price list".into(),
+    }
+}
+
+fn list(client: &Client, event: u64) -> anyhow::Result<Shown> {
+    let lines = client.get_bytes(&format!("/v1/events/{event}/codes?format=ndjson"))?;
+    let codes: Vec<Value> = serde_json::Deserializer::from_slice(&lines)
+        .into_iter()
+        .collect::<Result<_, _>>()?;
+    let columns = "code rule ticket_type source uses left orders order_numbers discount currency";
+    Ok(report(json!({ "codes": codes }), "", &[("codes", columns)]))
+}
+
+fn export(client: &Client, event: u64, file: &Path) -> anyhow::Result<Shown> {
+    let (name, format) = (
+        file.display(),
+        file.extension()
+            .unwrap_or_default()
+            .to_string_lossy()
+            .to_lowercase(),
+    );
+    ensure!(
+        ["csv", "xlsx", "ndjson"].contains(&&*format),
+        "cannot tell the format of {name}. End its name in .csv, .xlsx or .ndjson"
+    );
+    let bytes = client.get_bytes(&format!("/v1/events/{event}/codes?format={format}"))?;
+    let out = std::fs::File::options()
+        .write(true)
+        .create(true)
+        .truncate(true)
+        .mode(0o600)
+        .open(file);
+    out.and_then(|mut out| out.write_all(&bytes))
+        .with_context(|| format!("cannot write {name}"))?;
+    Ok(Shown::done(&format!("wrote {name}")))
+}

@@ -1,0 +1,111 @@
+//! The report of promo codes: one row for each code of each rule and ticket type.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use domain::order::OrderState;
+use domain::promo_codes::{AddedCodes, Target, TargetKind};
+use domain::{PriceList, Sale};
+use onsale_api::promo_codes::display;
+
+use crate::{Cell, Column, Kind, Row};
+
+pub const COLUMNS: [Column; 10] = [
+    Column::new("code", Kind::Text),
+    Column::new("rule", Kind::Text),
+    Column::new("ticket_type", Kind::Text),
+    Column::new("source", Kind::Text),
+    Column::summed("uses", Kind::Count),
+    Column::summed("left", Kind::Count),
+    Column::summed("orders", Kind::Count),
+    Column::new("order_numbers", Kind::Text),
+    Column::summed("discount", Kind::Money),
+    Column::new("currency", Kind::Text),
+];
+const ORDER_NUMBERS_MAX: usize = 10;
+
+/// Takes all orders and then yields all rows, a few at a time, so that selling continues in between.
+pub struct CodeReport {
+    prices: Arc<PriceList>,
+    codes: BTreeMap<(Target, String), Usage>,
+}
+
+#[derive(Default)]
+struct Usage {
+    /// `None` if the code was removed.
+    source: Option<&'static str>,
+    orders: Vec<u32>,
+    discount: i64,
+}
+
+impl CodeReport {
+    pub fn new(prices: Arc<PriceList>, added: &AddedCodes) -> CodeReport {
+        let mut codes = BTreeMap::<_, Usage>::new();
+        for (kind, id, who) in prices.list.code_targets() {
+            let target = Target::new(kind, id);
+            let added = added.0.get(&target).into_iter().flat_map(|it| it.values());
+            let listed = who.codes.iter().map(|code| (code, "price list"));
+            for (code, source) in added.map(|code| (code, "added")).chain(listed) {
+                codes
+                    .entry((target.clone(), code.clone()))
+                    .or_default()
+                    .source = Some(source);
+            }
+        }
+        CodeReport { prices, codes }
+    }
+
+    /// Adds the order with this number, counted from 0, unless it is cancelled.
+    pub fn add_order(&mut self, sale: &Sale, number: u32) {
+        let order = sale.nth_order(number).and_then(|id| sale.order(id));
+        let order = order.filter(|order| order.state == OrderState::Paid);
+        let Some(priced) = order.and_then(|order| sale.price_of_order(order.id)) else {
+            return;
+        };
+        for entry in priced.price.codes.counted() {
+            let rule = entry.target.rule_in(&priced.by.list);
+            let off = priced.price.off.iter().filter(|off| Some(off.rule) == rule);
+            let usage = self
+                .codes
+                .entry((entry.target.clone(), entry.code.clone()))
+                .or_default();
+            usage.orders.push(number + 1);
+            usage.discount = off.fold(usage.discount, |sum, off| sum.saturating_add(off.amount));
+        }
+    }
+
+    pub fn next_row(&mut self, sale: &Sale) -> Option<Row> {
+        let ((target, code), usage) = self.codes.pop_first()?;
+        let (list, uses) = (&self.prices.list, sale.code_uses(&target, &code));
+        let limit = match usage.source {
+            Some(_) => target.who_in(list).and_then(|who| who.code_limit()),
+            None => Some(0),
+        };
+        let id = |kind| {
+            if target.kind == kind {
+                Cell::text(&target.id)
+            } else {
+                Cell::Empty
+            }
+        };
+        let mut numbers: Vec<_> = usage
+            .orders
+            .iter()
+            .take(ORDER_NUMBERS_MAX)
+            .map(u32::to_string)
+            .collect();
+        numbers.extend((usage.orders.len() > ORDER_NUMBERS_MAX).then(|| "…".to_owned()));
+        Some(vec![
+            Cell::Text(display(&code)),
+            id(TargetKind::Rule),
+            id(TargetKind::TicketType),
+            Cell::text(usage.source.unwrap_or("removed")),
+            Cell::count(uses),
+            limit.map_or(Cell::Empty, |most| Cell::count(most.saturating_sub(uses))),
+            Cell::count(usage.orders.len()),
+            Cell::Text(numbers.join(", ")),
+            Cell::Money(usage.discount, list.decimals),
+            Cell::text(&list.currency),
+        ])
+    }
+}
