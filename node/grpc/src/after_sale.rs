@@ -2,11 +2,11 @@
 
 use actors::codec::answer::AnswerDetail;
 use domain::after_sale::Mark;
-use domain::ids::{OrderId, PartnerId, SaleId};
+use domain::ids::{OrderId, SaleId};
 use domain::rejection::Rejection;
 use domain::{Sale, TicketNumber};
 use onsale_engine::input::Violations;
-use onsale_engine::routing::peer::passed_on;
+use onsale_engine::routing::peer::{Reader, passed_on};
 use proto::channel::v1 as pb;
 use proto::channel::v1::after_sale_service_client::AfterSaleServiceClient;
 use proto::channel::v1::after_sale_service_server::AfterSaleService;
@@ -41,7 +41,7 @@ impl AfterSale {
         &self,
         event_id: u64,
         request: Request<M>,
-        here: fn(&Sale, M, PartnerId, u64) -> Result<T, Status>,
+        here: fn(&Sale, M, Reader, u64) -> Result<T, Status>,
         there: fn(AfterSaleServiceClient<onsale_engine::gateway::PeerChannel>, Request<M>) -> F,
     ) -> Answer<T> {
         let (reader, until) = reads::read(&self.entrance, Lane::Selling, &request)?;
@@ -66,8 +66,8 @@ impl AfterSale {
             }
             Location::Here(replica) => {
                 reads::in_time(until, replica.prove()).await?;
-                let read = replica
-                    .read_now(move |sale, now_ms| here(sale, message, reader.partner, now_ms));
+                let read =
+                    replica.read_now(move |sale, now_ms| here(sale, message, reader, now_ms));
                 reads::in_time(until, read).await?.map(Response::new)
             }
         }
@@ -77,7 +77,7 @@ impl AfterSale {
 fn quote(
     sale: &Sale,
     asked: pb::QuoteReturnRequest,
-    partner: PartnerId,
+    Reader { partner, .. }: Reader,
     now_ms: u64,
 ) -> Result<pb::QuoteReturnResponse, Status> {
     let mut check = Violations::default();
@@ -98,7 +98,7 @@ fn quote(
 fn offers(
     sale: &Sale,
     asked: pb::ListOffersRequest,
-    _: PartnerId,
+    Reader { channel, .. }: Reader,
     now_ms: u64,
 ) -> Result<pb::ListOffersResponse, Status> {
     let mut check = Violations::default();
@@ -111,6 +111,7 @@ fn offers(
     let mut numbers = sale.marked(Mark::Offered, from);
     let offers = numbers.by_ref().take(OFFERS_MAX).filter_map(|number| {
         let ticket = sale.ticket(number).ok()?;
+        sale.check_resellable(&ticket, Some(channel), now_ms).ok()?;
         Some(pb::Offer {
             ticket: TicketId::short(number),
             ticket_type: sale.bearer(&ticket).kind.to_owned(),
@@ -133,7 +134,7 @@ fn offers(
 fn case(
     sale: &Sale,
     asked: pb::GetCaseRequest,
-    partner: PartnerId,
+    Reader { partner, .. }: Reader,
     _: u64,
 ) -> Result<pb::GetCaseResponse, Status> {
     let id = OrderId(read_id("order_id", &asked.order_id)?);
@@ -202,7 +203,9 @@ impl AfterSaleService for AfterSale {
         self.read(
             request.get_ref().event_id,
             request,
-            crate::inventory::group,
+            |sale, asked, reader, now_ms| {
+                crate::inventory::group(sale, asked, reader.partner, now_ms)
+            },
             |mut leader, ask| async move { leader.get_group(ask).await },
         )
         .await

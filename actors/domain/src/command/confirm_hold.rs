@@ -1,5 +1,5 @@
 //! `ConfirmHold`: the hold becomes an order. In every phase but announced: a hold is a promise, also
-//! after the sale was paused or closed.
+//! after the sale was paused or closed. The promise ends when the event is cancelled or entry has ended.
 
 use crate::change::{Change, Fact, SeatState};
 use crate::command::Request;
@@ -22,6 +22,7 @@ impl Sale {
         changes: &mut Vec<Change>,
     ) -> Result<Done, Rejection> {
         let held = self.seating.check_hold(id, request.partner)?;
+        self.check_checkout(held.hold())?;
         self.orders.check_unawaited(id)?;
         let new = self.orders.check_new(order)?;
         Ok(self.sell(held, (order, new), payment, changes))
@@ -38,7 +39,8 @@ impl Sale {
     ) -> Done {
         let partner = held.hold().partner;
         let seats = self.place_order(held, (order, new), payment, changes);
-        if self.is_served {
+        // A schedule alone gives nothing to post and nobody to notify.
+        if self.is_served && (self.orders.prices().is_some() || !self.desk().positions.is_empty()) {
             self.post_sale(order, partner);
         }
         self.done(0, seats)

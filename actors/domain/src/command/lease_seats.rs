@@ -10,8 +10,8 @@ use crate::change::Change;
 use crate::ids::{BuyerId, HoldId, OrderId};
 use crate::outcome::SeatRun;
 use crate::policy::SellerKind;
-use crate::rejection::{Phase, Rejection};
-use crate::sale::Sale;
+use crate::rejection::Rejection;
+use crate::sale::{Sale, Way};
 
 const LEASES_MAX: usize = 10_000;
 
@@ -23,9 +23,7 @@ impl Sale {
         until_ms: u64,
         changes: &mut Vec<Change>,
     ) -> Served {
-        if self.phase != Phase::Open {
-            return Err(Rejection::NotOnSale { phase: self.phase });
-        }
+        self.check_on_sale(Way::Purchase, [], self.now_ms)?;
         let seller = self.policy().seller(request.partner);
         if seller.is_none_or(|seller| seller.kind != SellerKind::PointOfSale) {
             return Err(Rejection::NoPointOfSale);
@@ -55,6 +53,7 @@ impl Sale {
         {
             return Err(Rejection::GroupOpen);
         }
+        self.check_places_on_sale(Way::Purchase, &places, price.as_ref())?;
         let held = self.hold_exactly(hold, &places, price, changes)?;
 
         let reference = PaymentReference::new(b"lease").unwrap_or_default();

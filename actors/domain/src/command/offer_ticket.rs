@@ -3,11 +3,12 @@
 
 use super::service::{Served, served};
 use crate::after_sale::Offer;
-use crate::ids::{OrderId, PartnerId};
+use crate::ids::{ChannelId, OrderId, PartnerId};
 use crate::policy::TransferPolicy;
 use crate::price::{AMOUNT_MAX, Paid, part_of, sum};
 use crate::rejection::Rejection;
-use crate::sale::{Priced, Rest, Sale};
+use crate::sale::{Priced, Rest, Sale, Way};
+use crate::seating::Occasion;
 use crate::ticket::{Ticket, TicketNumber};
 
 impl Sale {
@@ -44,6 +45,7 @@ impl Sale {
         if price.is_some() {
             self.check_gathered(ticket.order)?;
             self.check_separable(&ticket)?;
+            self.check_resellable(&ticket, None, self.now_ms)?;
         }
 
         self.changing = true;
@@ -53,6 +55,31 @@ impl Sale {
             .change(ticket.number, |stub| stub.offer = offer);
         self.reissue(&ticket);
         served()
+    }
+
+    /// Checks that a ticket can be resold at a time. Offering, listing and buying all ask this. No channel: any.
+    pub fn check_resellable(
+        &self,
+        ticket: &Ticket,
+        channel: Option<ChannelId>,
+        now_ms: u64,
+    ) -> Result<(), Rejection> {
+        let now_ms = now_ms.max(self.now_ms);
+        self.check_on_sale(Way::Resale, [self.bearer(ticket)], now_ms)?;
+        self.check_unused(ticket.order, &[*ticket])?;
+        if self.level < 3 {
+            return Ok(());
+        }
+        self.check_separable(ticket)?;
+        let (places, at) = (
+            self.places_of_tickets(&[*ticket]),
+            Occasion { channel, now_ms },
+        );
+        match self.seating.check_sellable(&places, places.as_slice(), at) {
+            // A resale takes no place from a batch.
+            Err(Rejection::SoldOut { .. }) => Ok(()),
+            checked => checked,
+        }
     }
 
     /// Checks that a ticket may be an order by itself, and that the others of its order may stay without it.
@@ -79,6 +106,9 @@ impl Sale {
         let mut paid = paid.ok_or(Rejection::UnknownTicket)?;
         let funds = sum(self.funds(ticket.order).iter().map(|fund| fund.amount));
         paid.price = part_of(paid.price, funds, priced.price.total);
+        if self.level >= 3 {
+            paid.price = priced.by.list.chargeable(paid.price);
+        }
         Ok((priced, paid))
     }
 

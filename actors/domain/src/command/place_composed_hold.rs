@@ -6,8 +6,8 @@
 use super::{PlaceHold, Request};
 use crate::change::Change;
 use crate::outcome::Done;
-use crate::rejection::{Phase, Rejection};
-use crate::sale::Sale;
+use crate::rejection::Rejection;
+use crate::sale::{Sale, Way};
 use crate::seating::{Composed, Occasion, Terms, Weight};
 
 impl Sale {
@@ -43,9 +43,7 @@ impl Sale {
         ask: &PlaceHold<'_>,
         now_ms: u64,
     ) -> Result<(Terms, Composed), Rejection> {
-        if self.phase != Phase::Open {
-            return Err(Rejection::NotOnSale { phase: self.phase });
-        }
+        self.check_on_sale(Way::Purchase, [], now_ms)?;
         let (partner, channel) = (request.partner, request.channel);
         let terms = self.seating.check_composed_terms(ask, channel, now_ms)?;
         self.check_pass(ask, partner, terms.seats)?;

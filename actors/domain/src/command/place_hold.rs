@@ -1,7 +1,7 @@
 //! `PlaceHold`: seats set aside for a buyer until a deadline. All lines or none.
 //!
-//! Checked in this sequence, the first that fails is the answer: the sale is open; the hold id is
-//! not in use; the lines ask for something and for not too much; the hold time; the seats and
+//! Checked in this sequence, the first that fails is the answer: the sale is open and entry has not ended;
+//! the hold id is not in use; the lines ask for something and for not too much; the hold time; the seats and
 //! sections exist and are of the right kind; the buyer was let in, if there is a waiting room; the
 //! buyer's limit and the channel's quota; then line by line whether the seats are to be had. Later
 //! lines see the seats of earlier lines as taken. Then, if the sale has a price list, whether the buyer may have such
@@ -19,14 +19,29 @@ use crate::inventory::Trip;
 use crate::orders::{NewPrice, Wanted};
 use crate::outcome::{Done, SeatRuns};
 use crate::price::{PurchaseOptions, Spot, TICKETS_MAX};
-use crate::rejection::{Phase, Rejection};
-use crate::sale::Sale;
+use crate::rejection::Rejection;
+use crate::sale::{Sale, Way};
 use crate::seating::{Closed, Picked, Seating, Terms, Weight};
 use crate::venue::SectionPlan;
 
 impl Sale {
     #[inline]
     pub(crate) fn place_hold(
+        &mut self,
+        request: &Request<'_>,
+        ask: &PlaceHold<'_>,
+        changes: &mut Vec<Change>,
+    ) -> Result<Done, Rejection> {
+        if self.has_ended_entry(self.now_ms) {
+            return self.with_open_entry(ask, self.now_ms, |sale, ask| {
+                sale.pick_and_hold(request, ask, changes)
+            });
+        }
+        self.pick_and_hold(request, ask, changes)
+    }
+
+    #[inline(always)]
+    fn pick_and_hold(
         &mut self,
         request: &Request<'_>,
         ask: &PlaceHold<'_>,
@@ -151,11 +166,15 @@ impl Sale {
             wishes,
             spots: &spots,
             fares: &fares,
+            add_ons: &self.add_ons(),
         };
         let Some(prices) = self.orders.prices_mut() else {
             return Ok(None);
         };
         let mut price = prices.check(&wanted)?;
+        if self.level < 3 {
+            price.forget_codes();
+        }
         if !places.is_sorted() {
             let mut sequence: Vec<u16> = (0_u16..).take(places.len()).collect();
             sequence.sort_by_key(|at| places.get(usize::from(*at)));
@@ -178,9 +197,7 @@ impl Sale {
         request: &Request<'_>,
         ask: &PlaceHold<'_>,
     ) -> Result<Terms, Rejection> {
-        if self.phase != Phase::Open {
-            return Err(Rejection::NotOnSale { phase: self.phase });
-        }
+        self.check_on_sale(Way::Purchase, [], self.now_ms)?;
         if ask.wishes.is_some_and(|wishes| wishes.trip.is_some()) {
             return Err(Rejection::TripInvalid);
         }

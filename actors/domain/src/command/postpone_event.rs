@@ -27,6 +27,10 @@ impl Sale {
             at_ms: self.now_ms,
         };
         self.after_sale.desk.swept = 0;
+        if self.level >= 3 {
+            let schedule = self.after_sale.desk.schedule.get_or_insert_default();
+            schedule.starts_at_ms = Some(starts_at_ms);
+        }
         served()
     }
 }

@@ -23,6 +23,7 @@ impl Sale {
         changes: &mut Vec<Change>,
     ) -> Result<Done, Rejection> {
         let held = self.seating.check_hold(id, request.partner)?;
+        self.check_checkout(held.hold())?;
         self.orders.check_unawaited(id)?;
         let new = self.orders.check_new(order)?;
         let money = self.orders.owed_for(id).ok_or(Rejection::NoPrices)?;

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use crate::check_in::Bearer;
 use crate::ids::{ChannelId, SeatRef};
 use crate::inventory::{Inventory, Trip};
 use crate::outcome::{SeatRun, SeatRuns};
@@ -35,8 +36,31 @@ impl Sale {
         now_ms: u64,
     ) -> Vec<Availability> {
         let (channel, now_ms) = (Some(channel), now_ms.max(self.now_ms));
-        self.seating
-            .availability(trip, Occasion { channel, now_ms })
+        let mut sections = self
+            .seating
+            .availability(trip, Occasion { channel, now_ms });
+        if self.has_ended_entry(now_ms) {
+            for one in sections
+                .iter_mut()
+                .filter(|one| !self.admits_to(one.section, now_ms))
+            {
+                (one.tickets, one.later, one.is_on_sale, one.next_batch_ms) = (0, 0, false, 0);
+            }
+        }
+        sections
+    }
+
+    /// Returns whether entry to a section has yet to end for some ticket type.
+    fn admits_to(&self, section: u16, now_ms: u64) -> bool {
+        let section = Some(section);
+        let admits = |kind: &str| {
+            self.entry_ends_ms(Bearer { kind, section })
+                .is_none_or(|end_ms| now_ms < end_ms)
+        };
+        match self.price_list() {
+            Some((_, known)) => known.list.types.iter().any(|kind| admits(&kind.id)),
+            None => admits(""),
+        }
     }
 
     /// Returns the most tickets that could be sold at a time, and those of batches to come. Without an inventory these are

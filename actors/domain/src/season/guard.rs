@@ -1,7 +1,7 @@
 //! Keeps other commands off the parts of season tickets. Only a sale that has had such a part comes here.
 //!
-//! A pinned hold stays as it is, and its order's id stays free. A sold part does not go back alone at its partner's wish;
-//! the organiser may still take it back, as when one event of the season is cancelled. Both matches name every command, so
+//! A pinned hold stays as it is, and its order's id stays free. A sold part does not go back alone at its partner's wish,
+//! unless its event was postponed or cancelled. The organiser may always take it back. Both matches name every command, so
 //! a new one does not compile until it has its place.
 
 use super::{PINNED_MS, Standing};
@@ -35,7 +35,7 @@ impl Sale {
                 self.check_unpinned_hold(*hold, partner)?;
                 self.check_unclaimed(*order)
             }
-            CancelOrder { order } => self.check_single(*order, partner),
+            CancelOrder { order } => self.check_returnable_alone(*order, partner, self.now_ms),
             ReopenSale if self.seasons.iter().any(|known| !known.is_at_rest()) => {
                 Err(Rejection::SeasonUnderWay)
             }
@@ -56,9 +56,10 @@ impl Sale {
     fn guard_service(&self, service: &Service, partner: PartnerId) -> Result<(), Rejection> {
         use Service::*;
         match service {
-            ReturnTickets { order, .. } | OfferTicket { order, .. } => {
-                self.check_single(*order, partner)
+            ReturnTickets { order, .. } => {
+                self.check_returnable_alone(*order, partner, self.now_ms)
             }
+            OfferTicket { order, .. } => self.check_single(*order, partner),
             MakeDeal { ask } => {
                 self.check_unpinned_hold(ask.hold, partner)?;
                 self.check_unclaimed(ask.order)?;
@@ -77,8 +78,9 @@ impl Sale {
                 _ => Ok(()),
             },
             DescribeTicket { .. } | DescribeOrder { .. } | AskReminder { .. } => Ok(()),
-            JoinGroup { .. } => Ok(()),
+            SetSchedule { .. } | AddCodes { .. } | RemoveCodes { .. } | JoinGroup { .. } => Ok(()),
             SetPrivacy { .. } | EraseEnvelopes { .. } | ExpireEnvelopes { .. } => Ok(()),
+            RefundAmount { .. } | VoidTickets { .. } | SettleDebts { .. } => Ok(()),
             NoteReading { .. } | RecordCheck { .. } => Ok(()),
             SetPolicy { .. } | TakeBack { .. } | CancelEvent | PostponeEvent { .. } => Ok(()),
             ReportLease { .. } | EndLease { .. } | RecordTransfer { .. } => Ok(()),
@@ -115,6 +117,21 @@ impl Sale {
     fn check_unclaimed(&self, order: OrderId) -> Result<(), Rejection> {
         self.check_unpinned_order(order)
             .map_err(|_| Rejection::OrderIdInUse)
+    }
+
+    /// Refuses to return one part of a season ticket, unless its event was postponed or cancelled.
+    pub(crate) fn check_returnable_alone(
+        &self,
+        order: OrderId,
+        partner: PartnerId,
+        now_ms: u64,
+    ) -> Result<(), Rejection> {
+        match self.check_single(order, partner) {
+            Err(_) if self.level >= 3 && self.is_excused(order, now_ms) => {
+                self.check_unpinned_order(order)
+            }
+            checked => checked,
+        }
     }
 
     /// Refuses the partner's order if it is a part of a season ticket.

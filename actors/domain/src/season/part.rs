@@ -2,6 +2,7 @@
 
 use super::{PINNED_MS, PURCHASE, Season, Share, Stage, Standing};
 use crate::after_sale::EventStatus;
+use crate::after_sale::ReversalReason;
 use crate::change::{Change, Fact};
 use crate::ids::{HoldId, OrderId, PartnerId};
 use crate::outcome::SeatRuns;
@@ -38,6 +39,7 @@ impl Sale {
         if self.desk().fate == EventStatus::Cancelled {
             return Err(Rejection::EventCancelled);
         }
+        self.check_checkout(held.hold())?;
         // A group that fails would take this event's part alone.
         let priced = self.price_of_hold(hold);
         if priced.is_some_and(|priced| self.is_for_groups(&priced.price)) {
@@ -71,6 +73,11 @@ impl Sale {
         season: Season,
         round: u32,
     ) -> Result<(), Rejection> {
+        // The first event would refund the whole share, including what staff have kept of it.
+        if self.level >= 3 && season.share.is_some() && self.kept(order) > 0 {
+            let refund = self.quote_take_back(order, &[]).unwrap_or(0).unsigned_abs();
+            return Err(Rejection::RefundTooSmall { refund });
+        }
         if season.standing == Standing::Sold && self.is_paid(order) {
             let leaving = self.check_return(order, &[], season.terms.partner, self.now_ms)?;
             if leaving.kept() > 0 {
@@ -101,7 +108,17 @@ impl Sale {
             }
             season.standing = Standing::Cancelled;
             let leaving = self.check_leaving(order, &[], Rest::AsItIs).ok();
-            let freed = leaving.map(|leaving| self.refund(leaving, changes));
+            // Only a payment that is gone cancels a part without a pin.
+            let is_asked = self.season(order).is_some_and(Season::is_pinned);
+            let reason = if is_asked && !self.is_charged_back(order, season) {
+                ReversalReason::Requested
+            } else {
+                ReversalReason::Dispute
+            };
+            let freed = leaving.map(|leaving| self.refund(leaving.because(reason), changes));
+            if self.level >= 3 && season.share.is_some() {
+                self.refund_kept(order, i64::MAX, reason);
+            }
             // The first event refunds all shares together with its decision.
             season.share = season.share.map(|share| Share::whole(share.event, 0));
             return Ok(freed.unwrap_or_default());

@@ -1,0 +1,127 @@
+//! The guard that every way to get a ticket passes: the phase, the cancellation, slots and the end of entry.
+//!
+//! Batches, limits and passes depend on counts, so `seating` and `waiting_room` check them.
+//! `docs/reference/sale-conditions.md` has the whole table.
+
+mod hold;
+
+use crate::after_sale::EventStatus;
+use crate::check_in::Bearer;
+use crate::hold::Hold;
+use crate::outcome::SeatRuns;
+use crate::price::Price;
+use crate::rejection::{Phase, Rejection};
+use crate::sale::Sale;
+
+/// A way to get tickets, as far as the guard distinguishes them.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Way {
+    /// Takes available places: a hold, a lease, an exchange for named seats, or a late payment.
+    Purchase,
+    /// Turns a hold into an order. A hold is a promise, so it outlasts a pause and the close.
+    Checkout,
+    /// Offers, lists or buys a ticket that was sold before.
+    Resale,
+    /// Asks for a price, which shops also show before the sale opens and during a pause.
+    Quote,
+}
+
+impl Sale {
+    /// Checks that these tickets can be had in this way at a time. Without tickets, it checks only the sale.
+    #[inline]
+    pub(crate) fn check_on_sale<'a>(
+        &self,
+        way: Way,
+        tickets: impl IntoIterator<Item = Bearer<'a>>,
+        now_ms: u64,
+    ) -> Result<(), Rejection> {
+        if self.phase != Phase::Open {
+            self.check_while_not_open(way)?;
+        }
+        tickets
+            .into_iter()
+            .try_for_each(|ticket| self.check_in_time(way, ticket, now_ms))
+    }
+
+    fn check_while_not_open(&self, way: Way) -> Result<(), Rejection> {
+        let (phase, is_cancelled) = (self.phase, self.desk().fate == EventStatus::Cancelled);
+        match way {
+            Way::Purchase => Err(Rejection::NotOnSale { phase }),
+            _ if self.level < 3 => Ok(()),
+            Way::Checkout | Way::Resale if is_cancelled => Err(Rejection::EventCancelled),
+            Way::Checkout => Ok(()),
+            Way::Quote if phase != Phase::Closed => Ok(()),
+            Way::Quote | Way::Resale => Err(Rejection::NotOnSale { phase }),
+        }
+    }
+
+    fn check_in_time(&self, way: Way, ticket: Bearer<'_>, now_ms: u64) -> Result<(), Rejection> {
+        if self.level < 3 {
+            return Ok(());
+        }
+        if let Some(section) = ticket.section
+            && let Some(slot) = self.after_sale.timetable.slot(section)
+            && slot.sold_until_ms <= now_ms
+            && way != Way::Checkout
+        {
+            return Err(Rejection::SectionNotOnSale {
+                section,
+                from_ms: 0,
+            });
+        }
+        // The start alone does not stop the organiser's own sales: the event may be an exhibition that lasts for weeks.
+        let assumed_end = || self.event_ends_ms().filter(|_| way == Way::Resale);
+        match self.entry_ends_ms(ticket).or_else(assumed_end) {
+            Some(until_ms) if until_ms <= now_ms => Err(Rejection::EntryEnded { until_ms }),
+            _ => Ok(()),
+        }
+    }
+
+    /// Returns whether any entry rule has ended. Until then, holds and their checkout need not look at single tickets.
+    #[inline]
+    pub(crate) fn has_ended_entry(&self, now_ms: u64) -> bool {
+        let first_end_ms = self.after_sale.timetable.first_end_ms;
+        first_end_ms.is_some_and(|end_ms| end_ms <= now_ms) && self.level >= 3
+    }
+
+    /// Passes a hold that is about to be paid through the guard.
+    #[inline]
+    pub(crate) fn check_checkout(&self, hold: &Hold) -> Result<(), Rejection> {
+        if !self.has_ended_entry(self.now_ms) {
+            return self.check_on_sale(Way::Checkout, [], self.now_ms);
+        }
+        let price = self
+            .orders
+            .prices()
+            .and_then(|prices| prices.of_hold(hold.id));
+        self.check_places_on_sale(Way::Checkout, &hold.seats, price.map(|price| &**price))
+    }
+
+    /// Passes the tickets of sorted places through the guard. Their price has their types.
+    pub(crate) fn check_places_on_sale(
+        &self,
+        way: Way,
+        places: &SeatRuns,
+        price: Option<&Price>,
+    ) -> Result<(), Rejection> {
+        let heads = self.seating.heads(places);
+        let sections = self.places_of(&heads).map(|place| Some(place.section));
+        self.check_on_sale(way, self.bearers(sections, price), self.now_ms)
+    }
+
+    /// Pairs the sections of tickets with the types in their price.
+    pub(super) fn bearers(
+        &self,
+        sections: impl Iterator<Item = Option<u16>>,
+        price: Option<&Price>,
+    ) -> impl Iterator<Item = Bearer<'_>> {
+        let kind = move |at: usize| {
+            let types = &self.orders.prices()?.list(price?.version)?.list.types;
+            types.get(usize::from(price?.tickets.get(at)?.kind))
+        };
+        sections.enumerate().map(move |(at, section)| Bearer {
+            kind: kind(at).map_or("", |kind| &kind.id),
+            section,
+        })
+    }
+}

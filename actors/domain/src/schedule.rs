@@ -1,0 +1,91 @@
+//! When an event takes place, and an index of the times that its policy sets. `sale/schedule.rs` combines the two.
+
+use std::collections::BTreeMap;
+
+use crate::check_in::{Bearer, EntryRule};
+use crate::inventory::Slot;
+use crate::policy::Policy;
+
+/// How long an event lasts if nothing sets its end.
+const DEFAULT_DURATION_MS: u64 = 86_400_000;
+
+/// The times of an event that do not depend on its policy, in Unix milliseconds.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Schedule {
+    /// `None`: the event has no date.
+    pub starts_at_ms: Option<u64>,
+}
+
+stored!(Schedule: starts_at_ms);
+
+/// The slots and entry rules of a policy by section. It is derived, and in no snapshot.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Timetable {
+    slots: BTreeMap<u16, Slot>,
+    /// Positions of entry rules. The key `None` has those for all sections.
+    rules: BTreeMap<Option<u16>, Vec<usize>>,
+    /// The earliest and the latest end of an entry rule.
+    pub(crate) first_end_ms: Option<u64>,
+    last_end_ms: Option<u64>,
+    /// The latest start of an entry rule that has no end.
+    open_from_ms: Option<u64>,
+}
+
+fn end_of(rule: &EntryRule) -> Option<u64> {
+    (rule.until_ms > 0).then_some(rule.until_ms)
+}
+
+impl Timetable {
+    pub(crate) fn of(policy: &Policy) -> Timetable {
+        let (all, slots) = (&policy.entry.ways, policy.inventory.slots.iter());
+        let mut rules: BTreeMap<_, Vec<usize>> = BTreeMap::new();
+        for (at, rule) in all.iter().enumerate() {
+            let everywhere = rule.sections.is_empty().then_some(None);
+            for section in rule.sections.iter().copied().map(Some).chain(everywhere) {
+                rules.entry(section).or_default().push(at);
+            }
+        }
+        let open = all.iter().filter(|rule| end_of(rule).is_none());
+        Timetable {
+            slots: slots.map(|slot| (slot.section, *slot)).collect(),
+            rules,
+            first_end_ms: all.iter().filter_map(end_of).min(),
+            last_end_ms: all.iter().filter_map(end_of).max(),
+            open_from_ms: open.map(|rule| rule.from_ms).max(),
+        }
+    }
+
+    pub(crate) fn slot(&self, section: u16) -> Option<&Slot> {
+        self.slots.get(&section)
+    }
+
+    /// Returns the time from which the gates admit nobody.
+    fn gates_close_ms(&self) -> Option<u64> {
+        self.last_end_ms.filter(|_| self.open_from_ms.is_none())
+    }
+
+    /// Returns the end of the last entry rule. A rule without an end lasts a day from its own or the event's start.
+    pub(crate) fn event_ends_ms(&self, starts_ms: Option<u64>) -> Option<u64> {
+        self.gates_close_ms().or_else(|| {
+            let from_ms = starts_ms?.max(self.open_from_ms.unwrap_or(0));
+            Some(from_ms.saturating_add(DEFAULT_DURATION_MS)).max(self.last_end_ms)
+        })
+    }
+
+    /// Returns the time from which no gate admits a ticket. `policy` is the one that was indexed.
+    pub(crate) fn entry_ends_ms(&self, policy: &Policy, ticket: Bearer<'_>) -> Option<u64> {
+        if ticket.section.is_none() {
+            return self.gates_close_ms();
+        }
+        let keys = [None, ticket.section];
+        let positions = keys.iter().filter_map(|key| self.rules.get(key)).flatten();
+        let mut last_ms = None;
+        for rule in positions.filter_map(|at| policy.entry.ways.get(*at)) {
+            let is_named = |kind: &String| kind.eq_ignore_ascii_case(ticket.kind);
+            if rule.types.is_empty() || rule.types.iter().any(is_named) {
+                last_ms = last_ms.max(Some(end_of(rule)?));
+            }
+        }
+        last_ms.or(self.gates_close_ms())
+    }
+}

@@ -1,0 +1,382 @@
+//! Every way to get a ticket, in every situation that may stop it.
+
+use std::sync::Arc;
+
+use domain::after_sale::Deal;
+use domain::command::{Command, HoldLine, MakeDeal, Payer, PlaceHold, Request, Service, Transfer};
+use domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, SaleId};
+use domain::inventory::Slot;
+use domain::outcome::SeatRun;
+use domain::price::{PurchaseOptions, Spot};
+use domain::rejection::{Phase, Rejection};
+use domain::rules::SaleRules;
+use domain::sale::Enquiry;
+use domain::waiting_room::{LaneRules, Plan, shuffle::Seed};
+use domain::{Dispute, DisputeStage, Sale, TicketNumber};
+
+use crate::policy::shop::{DAY_MS, PARTNER, PRICES, Shop, charge, read};
+
+const POLICY: &str = "transfer = 'free'\nsellers = { partner = 1, kind = 'point of sale' }\n";
+const OFFERED: TicketNumber = TicketNumber { order: 0, place: 0 };
+const NEW: OrderId = OrderId(900);
+const BUYER: BuyerId = BuyerId(1);
+
+/// The columns of the tables, in their groups.
+const WAYS: [&[&str]; 4] = [
+    &["hold", "lease", "move"],
+    &[
+        "confirm",
+        "pay",
+        "voucher",
+        "season",
+        "pay season",
+        "exchange",
+    ],
+    &["offer", "list", "resale"],
+    &["quote"],
+];
+
+/// A sale with an order of which one ticket is on offer, a hold and a voucher.
+#[derive(Clone)]
+struct Scene {
+    shop: Shop,
+    old: OrderId,
+    hold: HoldId,
+}
+
+impl Scene {
+    fn new(level: u32, situation: &str) -> Scene {
+        let mut shop = Shop::at_level(level, PRICES, POLICY);
+        let (order, hold) = (shop.buy(2, ""), shop.hold(0, 1, ""));
+        shop.serve(Service::OfferTicket {
+            order,
+            place: 0,
+            price: Some(100),
+        })
+        .unwrap();
+        let transfer = Transfer::VoucherSold {
+            key: 7,
+            provider: None,
+        };
+        shop.serve(Service::RecordTransfer {
+            reference: "gift".into(),
+            transfer,
+            amount: 500,
+        })
+        .unwrap();
+        let mut scene = Scene {
+            shop,
+            old: order,
+            hold,
+        };
+        if situation == "waiting room" {
+            // Only an announced sale gets a room, which opens it a moment later.
+            let mut state = scene.shop.sale.export();
+            state.phase = Phase::Announced;
+            scene.shop.sale = Sale::restore(state).unwrap();
+        }
+        scene.shop.ask(scene.cause(situation)).unwrap();
+        scene.shop.now_ms += 1;
+        scene.shop.ask(Command::ExpireHolds).unwrap();
+        scene
+    }
+
+    fn cause(&self, situation: &str) -> Command<'static> {
+        let now_ms = self.shop.now_ms;
+        let with = |more: &str| read(&format!("{POLICY}{more}")).unwrap();
+        let mut policy = with("");
+        match situation {
+            "open" => {}
+            "paused" => return Command::PauseSale,
+            "closed" => return Command::CloseSale,
+            "cancelled" => return Service::CancelEvent.into(),
+            "slot passed" => policy.inventory.slots.push(Slot {
+                section: 0,
+                starts_ms: now_ms - 1,
+                sold_until_ms: now_ms,
+            }),
+            "batch to come" => {
+                policy = with("batch = { sections = 'A', from = 2026-09-01T00:00:00Z }")
+            }
+            "entry ended" | "others ended" => {
+                policy = with("entry = [{ types = 'child' }, { sections = 'A', types = 'adult' }]");
+                policy.entry.ways[usize::from(situation == "entry ended")].until_ms = now_ms;
+            }
+            "a day later" => policy.starts_at_ms = now_ms - DAY_MS,
+            "disputed" => {
+                let dispute = Dispute {
+                    stage: DisputeStage::Open,
+                    amount: 1,
+                    fee: 0,
+                };
+                return Service::RecordDispute {
+                    order: self.old,
+                    charge: *charge(),
+                    dispute,
+                }
+                .into();
+            }
+            "buyer limit" => {
+                return Command::SetRules(Box::new(SaleRules {
+                    buyer_limit: 3,
+                    ..self.shop.sale.rules().clone()
+                }));
+            }
+            "waiting room" => {
+                return Command::OpenRoom(Box::new(Plan {
+                    lobby_at_ms: now_ms,
+                    open_at_ms: now_ms + 1,
+                    seed: Seed([1; 32]),
+                    waits_for_beacon: false,
+                    pass_life_ms: 600_000,
+                    pass_tickets: 4,
+                    ceilings: Default::default(),
+                    lanes: vec![LaneRules {
+                        channel: None,
+                        class: None,
+                        weight: 1,
+                    }],
+                }));
+            }
+            _ => unreachable!("{situation}"),
+        }
+        Service::SetPolicy {
+            policy: Arc::new(policy),
+        }
+        .into()
+    }
+
+    fn attempt(mut self, way: &str) -> Result<(), Rejection> {
+        let (old, hold, order, places) = (self.old, self.hold, NEW, vec![1]);
+        let (provider, payment) = (charge().provider, charge().reference);
+        let seats = vec![SeatRun {
+            section: 0,
+            count: 1,
+            first: 0,
+        }];
+        let deal = |deal: Deal| {
+            let hold = if deal.has_hold() { hold } else { HoldId(900) };
+            Service::MakeDeal {
+                ask: MakeDeal {
+                    order,
+                    hold,
+                    buyer: BUYER,
+                    deal,
+                    payer: Payer::Provider { provider },
+                },
+            }
+        };
+        let (sale, now_ms, channel) = (&self.shop.sale, self.shop.now_ms, ChannelId(1));
+        let service = match way {
+            "hold" => return self.place_hold(),
+            "lease" => Service::LeaseSeats {
+                order,
+                seats,
+                until_ms: now_ms + 1,
+            },
+            "move" => deal(Deal::Move { old, places, seats }),
+            "confirm" => {
+                return self.shop.ask(Command::ConfirmHold {
+                    hold,
+                    order,
+                    payment,
+                });
+            }
+            "pay" => {
+                return self.shop.ask(Command::StartPayment {
+                    hold,
+                    order,
+                    provider,
+                });
+            }
+            "voucher" => deal(Deal::Voucher { key: 7 }),
+            "season" => Service::BuySeason {
+                hold,
+                order,
+                events: vec![SaleId(1), SaleId(2)],
+                payment,
+            },
+            "pay season" => Service::PaySeason {
+                hold,
+                order,
+                parts: vec![(SaleId(1), 11_000), (SaleId(2), 1)],
+                provider,
+            },
+            "exchange" => deal(Deal::Exchange { old, places }),
+            "offer" => Service::OfferTicket {
+                order: old,
+                place: 1,
+                price: Some(100),
+            },
+            "list" => return sale.check_resellable(&sale.ticket(OFFERED)?, Some(channel), now_ms),
+            "resale" => deal(Deal::Resale {
+                ticket: OFFERED,
+                price: 100,
+            }),
+            "quote" => {
+                let (wishes, spots) = (
+                    &PurchaseOptions::default(),
+                    &[Spot {
+                        category: 0,
+                        section: Some(0),
+                    }],
+                );
+                let enquiry = Enquiry {
+                    now_ms,
+                    partner: PARTNER,
+                    channel,
+                    buyer: BUYER,
+                    wishes,
+                    spots,
+                };
+                return sale.quote(&enquiry, drop).map(drop);
+            }
+            _ => unreachable!("{way}"),
+        };
+        self.shop.serve(service)
+    }
+
+    /// Also checks that the leader's early refusal agrees with the log.
+    fn place_hold(&mut self) -> Result<(), Rejection> {
+        let lines = &[HoldLine::General {
+            section: 0,
+            quantity: 1,
+        }];
+        let ask = PlaceHold {
+            hold: HoldId(900),
+            buyer: BUYER,
+            ttl_ms: 0,
+            lines,
+            seats: &[],
+            sections: &[],
+            token: None,
+            wishes: None,
+        };
+        let key = IdempotencyKey(u128::from(self.shop.now_ms) << 80 | 7 << 76 | 900);
+        let request = Request {
+            partner: PARTNER,
+            channel: ChannelId(1),
+            key,
+            hash: 0,
+            command: Command::PlaceHold(ask),
+        };
+        let early = self.shop.sale.hopeless(&request, self.shop.now_ms);
+        let decided = self.shop.ask(request.command);
+        assert_eq!(
+            early,
+            decided.err().filter(|_| "NE".contains(letter(decided)))
+        );
+        decided
+    }
+}
+
+fn letter(outcome: Result<(), Rejection>) -> char {
+    match outcome {
+        Ok(()) => '.',
+        Err(Rejection::NotOnSale { .. }) => 'N',
+        Err(Rejection::EventCancelled) => 'C',
+        Err(Rejection::SectionNotOnSale { .. }) => 'S',
+        Err(Rejection::EntryEnded { .. }) => 'E',
+        Err(Rejection::NotReturnable { .. }) => 'R',
+        Err(Rejection::OrderDisputed) => 'D',
+        Err(Rejection::LimitPerBuyer { .. }) => 'L',
+        Err(Rejection::QueueRequired) => 'Q',
+        Err(other) => panic!("{other:?}"),
+    }
+}
+
+#[test]
+fn every_way_passes_the_same_guards() {
+    #[rustfmt::skip]
+    let table = [
+        //                 level 3              level 2
+        ("open",          ["... ...... ... .", "... ...... ... ."]),
+        ("paused",        ["NNN ...... NNN .", "NNN ...... ... ."]),
+        ("closed",        ["NNN ...... NNN N", "NNN ...... ... ."]),
+        ("cancelled",     ["NNC CCCCCC CCC N", "NNC ..CCCC C.C ."]),
+        ("slot passed",   ["SSS ...... SSS S", "SSS ...... ... ."]),
+        ("batch to come", ["SSS ...... SSS .", "SSS ...... ... ."]),
+        ("entry ended",   ["EER EEEEER EEE E", "... ...... ... ."]),
+        ("others ended",  ["... ...... ... .", "... ...... ... ."]),
+        ("a day later",   ["..R .....R EEE .", "... ...... ... ."]),
+        ("disputed",      ["..D .....D DDD .", "..D .....D DDD ."]),
+        ("buyer limit",   ["L.. ...... ..L .", "L.. ...... ..L ."]),
+        ("waiting room",  ["Q.. ...... ... .", "Q.. ...... ... ."]),
+    ];
+    for (situation, expected) in table {
+        let found = [3, 2].map(|level| {
+            let scene = Scene::new(level, situation);
+            let attempt = |way: &&str| letter(scene.clone().attempt(way));
+            WAYS.map(|ways| String::from_iter(ways.iter().map(attempt)))
+                .join(" ")
+        });
+        assert_eq!(found, expected, "{situation}");
+    }
+}
+
+#[test]
+fn an_offer_can_be_withdrawn_after_the_close() {
+    let Scene { mut shop, old, .. } = Scene::new(3, "closed");
+    shop.serve(Service::OfferTicket {
+        order: old,
+        place: 0,
+        price: None,
+    })
+    .unwrap();
+}
+
+#[test]
+fn money_that_arrives_after_entry_has_ended_is_refunded() {
+    for (level, refund) in [(3, 11_000), (2, 0)] {
+        for delay_ms in [0, DAY_MS] {
+            let mut scene = Scene::new(level, "open");
+            let order = scene.shop.begin(1, "");
+            scene.shop.ask(scene.cause("entry ended")).unwrap();
+            scene.shop.now_ms += delay_ms;
+            scene.shop.pay(order);
+            assert_eq!(scene.shop.owed(order), refund);
+        }
+    }
+}
+
+#[test]
+fn a_season_part_is_returned_alone_only_after_a_postponement() {
+    let refused = Err(Rejection::PartOfSeason { first_event_id: 1 });
+    for (level, postponed) in [(3, Ok(11_000)), (2, refused)] {
+        let Scene { mut shop, hold, .. } = Scene::new(level, "open");
+        let (order, round, events) = (NEW, 0, vec![SaleId(1), SaleId(2)]);
+        shop.serve(Service::BuySeason {
+            hold,
+            order,
+            events,
+            payment: charge().reference,
+        })
+        .unwrap();
+        shop.serve(Service::DecideSeason {
+            order,
+            round,
+            refusal: None,
+        })
+        .unwrap();
+        shop.serve(Service::FinishSeason { order, round }).unwrap();
+        let refund = |shop: &Shop| {
+            let quote = shop.sale.quote_return(order, &[], PARTNER, shop.now_ms);
+            assert_eq!(shop.clone().give_back(order, &[]).err(), quote.err());
+            assert_eq!(
+                shop.clone().ask(Command::CancelOrder { order }).err(),
+                quote.err()
+            );
+            quote.map(|quote| quote.refund)
+        };
+        assert_eq!(refund(&shop), refused);
+        let answer_until_ms = shop.now_ms + DAY_MS;
+        shop.serve(Service::PostponeEvent {
+            starts_at_ms: answer_until_ms + 90 * DAY_MS,
+            answer_until_ms,
+        })
+        .unwrap();
+        assert_eq!(refund(&shop), postponed);
+        shop.now_ms = answer_until_ms;
+        assert_eq!(refund(&shop), refused);
+    }
+}

@@ -1,0 +1,73 @@
+//! Resale follows the event's date as soon as it changes, and the buyer's order states what was paid.
+
+use onsale::config::Config;
+use proto::channel::v1 as pb;
+
+use super::{Night, rpc};
+
+#[test]
+fn offers_end_with_the_event_and_orders_include_the_premium() {
+    let night = Night::open(Config::default(), "transfer = 'free'");
+    let (event_id, order_id, price) = (night.event, night.buy_by_card(0, 1), 8_000);
+    let offer = pb::OfferTicketRequest {
+        event_id,
+        idempotency_key: night.shop.key(),
+        order_id,
+        place: 1,
+        price: Some(price),
+    };
+    rpc!(
+        night,
+        after_sale_service_client::AfterSaleServiceClient.offer_ticket,
+        offer
+    );
+    let offers = |start: &str| {
+        night.ctl(&format!("events change EVENT --starts-at={start}"));
+        let list = pb::ListOffersRequest {
+            event_id,
+            from: String::new(),
+        };
+        rpc!(
+            night,
+            after_sale_service_client::AfterSaleServiceClient.list_offers,
+            list
+        )
+        .offers
+    };
+    assert_eq!(offers("2020-01-01T20:00:00Z"), []);
+    let ticket = offers("").remove(0).ticket;
+
+    let deal = pb::MakeDealRequest {
+        order: Some(pb::StartPaymentRequest {
+            event_id,
+            idempotency_key: night.shop.key(),
+            ..Default::default()
+        }),
+        deal: Some(pb::make_deal_request::Deal::Resale(pb::Resale {
+            ticket,
+            price,
+            ..Default::default()
+        })),
+        payment_reference: "cash".into(),
+        collected_most: price,
+    };
+    let order_id = rpc!(
+        night,
+        after_sale_service_client::AfterSaleServiceClient.make_deal,
+        deal
+    )
+    .order_id;
+    let get = pb::GetOrderRequest {
+        event_id,
+        order_id,
+        ..Default::default()
+    };
+    let paid = rpc!(
+        night,
+        sales_service_client::SalesServiceClient.get_order,
+        get
+    )
+    .price
+    .unwrap();
+    assert_eq!((paid.total, paid.fees[0].amount), (price, 3_000));
+}
