@@ -5,6 +5,7 @@
 //! always happen in one command, so nobody is ever without a seat or has both.
 
 mod check;
+mod inherit;
 
 pub(super) use check::Agreed;
 use check::{Given, Taken};
@@ -125,10 +126,17 @@ impl Sale {
             owner,
             given,
             taken,
+            price,
+            lineage,
         } = agreed;
+        if let (Given::Tickets { old, .. } | Given::Resold { old, .. }, Some(price)) =
+            (&given, &price)
+        {
+            self.share_discounts(old, order, price);
+        }
         let partner = owner.partner;
         let (mut amount, mut heritage, mut holders) = (due, None, Vec::new());
-        let mut chosen_at_ms = None;
+        let (mut chosen_at_ms, mut premium) = (None, None);
         let (cause, mut funds) = match given {
             Given::Voucher { key, credit } => {
                 self.load_voucher(key, credit.saturating_neg());
@@ -159,6 +167,9 @@ impl Sale {
                 (Cause::Exchange, funds)
             }
             Given::Resold { old, profit } => {
+                // The inherited price has the time of the first purchase.
+                chosen_at_ms = lineage.is_some().then_some(self.now_ms);
+                premium = Some((old.order.id, profit));
                 amount = due.saturating_sub(profit);
                 self.draft(Account::ResaleProfit, profit.saturating_neg());
                 self.change_case(old.order.id, |case| {
@@ -172,8 +183,15 @@ impl Sale {
         };
         let is_chosen = matches!(taken, Taken::Hold(_));
         let held = match taken {
-            Taken::Hold(held) => Some(held),
-            Taken::Places(places, price) => self.hold_exactly(owner, &places, price, changes).ok(),
+            Taken::Hold(held) => {
+                let buyer = self.seating.buyer(partner, owner.buyer);
+                if let Some((prices, price)) = self.orders.prices_mut().zip(price) {
+                    prices.give_back(owner.id, buyer);
+                    prices.keep_plain(price, owner.id, buyer);
+                }
+                Some(held)
+            }
+            Taken::Places(places) => self.hold_exactly(owner, &places, price, changes).ok(),
         };
         let seats = held.map(|held| self.place_order(held, (order, new), reference, changes));
         self.hand_down(order, holders);
@@ -192,10 +210,13 @@ impl Sale {
         funds.retain(|fund| fund.amount > 0);
         let (contact, referral) = heritage.unwrap_or_default();
         self.change_case(order, |case| {
-            case.chosen_at_ms = chosen_at_ms;
+            (case.chosen_at_ms, case.lineage) = (chosen_at_ms, lineage.map(Box::new));
             (case.funds, case.at_partner, case.referral) = (funds, at_partner, referral)
         });
         self.draft_earnings(order);
+        if let Some((seller, amount)) = premium {
+            self.note_premium(order, seller, amount);
+        }
         if let Some(contact) = contact.filter(|number| self.vault.get(*number).is_some()) {
             self.address(order, contact);
         }

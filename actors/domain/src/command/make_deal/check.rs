@@ -1,15 +1,15 @@
 //! Checks a deal, and works out what is left to pay. It changes nothing.
 
 use super::paid_by;
-use crate::after_sale::EventStatus;
+use crate::after_sale::{EventStatus, Lineage};
 use crate::command::service::at_most;
 use crate::hold::Hold;
 use crate::ids::{OrderId, PartnerId};
 use crate::orders::Deal;
 use crate::outcome::{SeatRun, SeatRuns};
 use crate::price::{Paid, Price};
-use crate::rejection::{Phase, Rejection};
-use crate::sale::{Leaving, Rest, Sale};
+use crate::rejection::Rejection;
+use crate::sale::{Leaving, Rest, Sale, Way};
 use crate::seating::{Closed, Earmark, Weight};
 use crate::ticket::TicketNumber;
 
@@ -25,6 +25,9 @@ pub(in crate::command) struct Agreed {
     pub(super) owner: Hold,
     pub(super) given: Given,
     pub(super) taken: Taken,
+    /// The new order's price; `None`: that of its hold, if any.
+    pub(super) price: Option<Price>,
+    pub(super) lineage: Option<Lineage>,
 }
 
 pub(super) enum Given {
@@ -46,7 +49,7 @@ pub(super) enum Given {
 pub(super) enum Taken {
     Hold(Earmark),
     /// Places that are free, or will be once the other half is done.
-    Places(SeatRuns, Option<Price>),
+    Places(SeatRuns),
 }
 
 impl Sale {
@@ -64,11 +67,13 @@ impl Sale {
         if !deal.has_hold() && self.seating.hold(owner.id).is_some() {
             return Err(Rejection::HoldIdInUse);
         }
-        let total = self
+        let mut total = self
             .orders
             .owed_for(owner.id)
             .map_or(0, |money| money.amount);
         let held = self.seating.check_hold(owner.id, owner.partner);
+        let held = held.and_then(|held| self.check_checkout(held.hold()).map(|()| held));
+        let (mut price, mut lineage) = (None, None);
         let (credit, given) = match deal {
             Deal::Resale { ticket, price } => {
                 return self.check_resale(*ticket, *price, order, owner);
@@ -80,7 +85,7 @@ impl Sale {
                         .iter()
                         .position(|place| *place == ticket.number.place)
                 });
-                return self.check_move(old, seats, owner);
+                return self.check_move(old, seats, owner, at_ms);
             }
             Deal::Season { parts } => {
                 let first_event_id = parts.first().map_or(0, |(event, _)| event.0);
@@ -97,10 +102,13 @@ impl Sale {
             }
             Deal::Exchange { old, places } => {
                 let old = self.check_given(*old, places, owner.partner, at_ms)?;
-                let places = &held.as_ref().map_err(|why| *why)?.hold().seats;
+                let hold = held.as_ref().map_err(|why| *why)?.hold();
+                let places = &hold.seats;
                 // A group that fails is refunded in full, whatever the ladder says.
-                let priced = self.price_of_hold(owner.id);
-                if priced.is_some_and(|priced| self.is_for_groups(&priced.price)) {
+                let own = self
+                    .price_of_hold(owner.id)
+                    .map(|priced| Price::clone(&priced.price));
+                if own.as_ref().is_some_and(|price| self.is_for_groups(price)) {
                     return Err(Rejection::GroupOpen);
                 }
                 // Fewer new tickets than old ones would be a return that passes the ladder by.
@@ -111,6 +119,10 @@ impl Sale {
                         return Err(Rejection::ExchangeUneven { given, taken });
                     }
                 }
+                let (old, new) = self.price_exchange(old, (places, own), hold.channel, at_ms)?;
+                price = new.filter(|price| price.origin > 0);
+                total = price.as_ref().map_or(total, |price| price.total);
+                lineage = self.lineage_after(&old, places, at_ms);
                 let credit = old.refund().min(total);
                 (credit, Given::Tickets { old, credit })
             }
@@ -121,6 +133,8 @@ impl Sale {
             owner: held.hold().clone(),
             given,
             taken: Taken::Hold(held),
+            price,
+            lineage,
         })
     }
 
@@ -131,8 +145,9 @@ impl Sale {
         partner: PartnerId,
         at_ms: u64,
     ) -> Result<Leaving, Rejection> {
-        let leaving = self.check_exchange(old, places, partner, at_ms)?;
+        let leaving = self.check_exchange(old, places, partner, at_ms, Rest::Anew)?;
         self.check_gathered(old)?;
+        self.check_relatives(old)?;
         let funds = self.funds(old);
         at_most(funds.len(), FUNDS_MAX)?;
         for case in paid_by(&funds).filter_map(|order| self.case(order)) {
@@ -147,10 +162,9 @@ impl Sale {
         mut old: Leaving,
         seats: &[SeatRun],
         owner: Hold,
+        at_ms: u64,
     ) -> Result<Agreed, Rejection> {
-        if self.phase != Phase::Open {
-            return Err(Rejection::NotOnSale { phase: self.phase });
-        }
+        self.check_on_sale(Way::Purchase, [], self.now_ms)?;
         let owner = Hold {
             buyer: old.order.buyer,
             channel: old.order.channel,
@@ -185,13 +199,24 @@ impl Sale {
         old.tickets = pairs.into_iter().map(|(_, ticket)| ticket).collect();
         let kinds = old.tickets.iter().map(|ticket| self.bearer(ticket).kind);
         let price = self.list_price(&places, kinds, Some(owner.channel))?;
+        self.check_places_on_sale(Way::Purchase, &places, price.as_ref())?;
+        let (old, mut price) = self.price_exchange(old, (&places, price), owner.channel, at_ms)?;
+        // The tickets keep their types, which may have needed a code.
+        if let Some(price) = price.as_mut().filter(|price| price.origin == 0)
+            && let Some(given) = self.price_of_leaving(&old)
+        {
+            price.codes.inherit(&given.codes);
+        }
+        let lineage = self.lineage_after(&old, &places, at_ms);
         let total = price.as_ref().map_or(0, |price| price.total);
         let credit = old.refund().min(total);
         Ok(Agreed {
             due: total.saturating_sub(credit),
             owner,
             given: Given::Tickets { old, credit },
-            taken: Taken::Places(places, price),
+            taken: Taken::Places(places),
+            price,
+            lineage,
         })
     }
 
@@ -217,14 +242,15 @@ impl Sale {
             return Err(limit);
         }
         let ticket = self.ticket(number)?;
-        self.check_unused(ticket.order, &[ticket])?;
+        self.check_resellable(&ticket, Some(owner.channel), self.now_ms)?;
+        self.check_relatives(ticket.order)?;
         let (priced, face) = self.face_value(&ticket)?;
         let mut old = self.check_leaving(ticket.order, &[number.place], Rest::AsItIs)?;
         let paid = Paid {
             price: asked.min(face.price),
             ..face
         };
-        let price = priced
+        let mut price = priced
             .by
             .list
             .price_plainly(priced.price.version, self.now_ms, vec![paid]);
@@ -232,11 +258,14 @@ impl Sale {
         let profit = asked.saturating_sub(paid.price);
         let places = self.places_of_tickets(&[ticket]);
         self.seating.check_whole(&places)?;
+        let lineage = self.inherit_in_resale(&old, &places, &mut price);
         Ok(Agreed {
             due: price.total.saturating_add(profit),
             owner,
             given: Given::Resold { old, profit },
-            taken: Taken::Places(places, Some(price)),
+            taken: Taken::Places(places),
+            price: Some(price),
+            lineage,
         })
     }
 }

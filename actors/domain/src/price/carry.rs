@@ -1,0 +1,228 @@
+//! Carries discounts over to the tickets of an exchange, and takes back those that the tickets no longer earn.
+
+use core::cmp::Reverse;
+use std::collections::BTreeMap;
+
+use super::{Kind, List, Off, Paid, Price, Spot, part_of, sum};
+use crate::ids::ChannelId;
+
+/// A price with the section of each ticket.
+#[derive(Clone, Default)]
+pub(crate) struct Located {
+    pub(crate) price: Price,
+    pub(crate) sections: Vec<u16>,
+}
+
+impl Located {
+    /// Adds the tickets of a price that has the same origin. Totals are not kept.
+    pub(crate) fn join(&mut self, price: &Price, sections: &[u16]) {
+        let first = self.price.tickets.len() as u16;
+        let shift = |off: &Off| Off {
+            ticket: off.ticket.saturating_add(first),
+            ..*off
+        };
+        (self.price.at_ms, self.price.open) = (price.at_ms, price.open);
+        self.price.off.extend(price.off.iter().map(shift));
+        self.price.tickets.extend(&price.tickets);
+        self.sections.extend(sections);
+    }
+}
+
+/// Returns the index of the old ticket that each new one replaces: the same type first, and the dearest first.
+fn pair(old: &Price, new: &[Paid]) -> Vec<Option<usize>> {
+    let listed = old.listed();
+    let mut unpaired: BTreeMap<u16, Vec<usize>> = BTreeMap::new();
+    for (at, paid) in old.tickets.iter().enumerate() {
+        unpaired.entry(paid.kind).or_default().push(at);
+    }
+    unpaired
+        .values_mut()
+        .for_each(|all| all.sort_by_key(|at| (listed.get(*at), Reverse(*at))));
+    let mut pairs = vec![None; new.len()];
+    let mut waiting: Vec<_> = new.iter().zip(&mut pairs).collect();
+    waiting.sort_by_key(|(paid, _)| Reverse(paid.price));
+    waiting.retain_mut(|(paid, old)| {
+        **old = unpaired.get_mut(&paid.kind).and_then(Vec::pop);
+        old.is_none()
+    });
+    for ((_, old), at) in waiting.into_iter().zip(unpaired.into_values().flatten()) {
+        *old = Some(at);
+    }
+    pairs
+}
+
+impl List {
+    /// Gives new tickets the discounts of `old`, a price of this list. They keep the list prices that they have in `new`, a
+    /// price of `newer`. The caller adds the result up. `None`: this list lacks one of their types.
+    pub(crate) fn carry(&self, old: &Price, new: &Located, newer: &List) -> Option<Price> {
+        let undiscounted = |(paid, price): (&Paid, i64)| {
+            let id = &newer.types.get(usize::from(paid.kind))?.id;
+            let kind = self
+                .types
+                .iter()
+                .position(|kind| kind.id.eq_ignore_ascii_case(id))? as u16;
+            Some(Paid { kind, price })
+        };
+        let tickets = new
+            .price
+            .tickets
+            .iter()
+            .zip(new.price.listed())
+            .map(undiscounted);
+        let mut tickets: Vec<Paid> = tickets.collect::<Option<_>>()?;
+        let (listed, had, mut off) = (old.listed(), old.off_by_ticket(), Vec::new());
+        let pairs = pair(old, &tickets).into_iter().zip(&new.sections);
+        for ((ticket, paid), (from, section)) in (0..=u16::MAX).zip(&mut tickets).zip(pairs) {
+            let Some(from) = from else { continue };
+            let mut was = Paid {
+                price: *listed.get(from)?,
+                ..*old.tickets.get(from)?
+            };
+            for had in had.get(from)? {
+                let amount = self
+                    .carried_amount(*had, was, (*paid, *section), newer)
+                    .unwrap_or(0);
+                let amount = amount.min(paid.price.saturating_sub(self.terms.floor));
+                was.price = was.price.saturating_sub(had.amount);
+                if amount > 0 {
+                    paid.price = paid.price.saturating_sub(amount);
+                    off.push(Off {
+                        ticket,
+                        amount,
+                        ..*had
+                    });
+                }
+            }
+        }
+        off.sort_by_key(|off| (off.rule, off.ticket));
+        let mut codes = new.price.codes.clone();
+        codes.inherit(&old.codes);
+        Some(Price {
+            tickets,
+            off,
+            codes,
+            ..old.clone()
+        })
+    }
+
+    /// Returns what a rule takes off a new ticket, given what it took off the old one. Both prices are those before the
+    /// rule. Only a percentage that is still offered without a budget grows with a dearer ticket.
+    fn carried_amount(
+        &self,
+        had: Off,
+        was: Paid,
+        (new, section): (Paid, u16),
+        newer: &List,
+    ) -> Option<i64> {
+        let at = usize::from(had.rule);
+        let (rule, limits) = (self.terms.rules.get(at)?, self.limits.get(at)?);
+        let is_there = rule.sections.is_empty() || rule.sections.binary_search(&section).is_ok();
+        if !is_there || !rule.is_for_type(new.kind) {
+            return None;
+        }
+        let is_unlimited = || {
+            let mut now = newer.limits.iter().zip(&newer.terms.rules);
+            limits.budget.is_none()
+                && now.any(|(now, same)| {
+                    now.id == limits.id && now.budget.is_none() && same.kind == rule.kind
+                })
+        };
+        let amount = match rule.kind {
+            Kind::Bundle { .. } if new.kind != was.kind => return None,
+            _ if new.price == was.price => had.amount,
+            Kind::Percent { off_ppm } if is_unlimited() => {
+                return Some(self.terms.part(new.price, off_ppm));
+            }
+            Kind::Percent { off_ppm } | Kind::Cheapest { off_ppm, .. } => {
+                self.terms.part(new.price, off_ppm)
+            }
+            Kind::Amount { .. } => had.amount,
+            // The price that the rule set does not fall with a cheaper seat.
+            Kind::First { .. } | Kind::Bundle { .. } | Kind::Set { .. } => new
+                .price
+                .saturating_sub(was.price.saturating_sub(had.amount)),
+        };
+        Some(amount.min(had.amount))
+    }
+
+    /// Returns by rule how much more discount tickets have than they would get as one order.
+    pub(crate) fn unearned(&self, mut all: Located, add_ons: &[Spot]) -> Unearned {
+        let mut by_rule: BTreeMap<u8, i64> = BTreeMap::new();
+        for off in &all.price.off {
+            let amount = by_rule.entry(off.rule).or_default();
+            *amount = amount.saturating_add(off.amount);
+        }
+        // A limited rule that the tickets do not have may be used up.
+        for (rule, limits) in (0_u8..).zip(&self.limits) {
+            if limits.is_restricted() && !by_rule.contains_key(&rule) {
+                all.price.open &= !1_u64.wrapping_shl(rule.into());
+            }
+        }
+        let stays: Vec<Option<u16>> = all.sections.into_iter().map(Some).collect();
+        for off in self
+            .price_remaining(&all.price, &stays, ChannelId(0), &[], add_ons)
+            .off
+        {
+            let amount = by_rule.entry(off.rule).or_default();
+            *amount = amount.saturating_sub(off.amount);
+        }
+        let net = sum(by_rule.values().copied()).max(0);
+        let mut taxed = self.taxed(&all.price);
+        taxed
+            .iter_mut()
+            .zip(all.price.listed())
+            .for_each(|((amount, _), listed)| *amount = listed);
+        let tax_basis = (
+            self.gross(&taxed),
+            sum(taxed.iter().map(|(amount, _)| *amount)),
+        );
+        Unearned {
+            by_rule,
+            net,
+            tax_basis,
+        }
+    }
+}
+
+/// Discount that tickets have although too few of them are left.
+#[derive(Default)]
+pub(crate) struct Unearned {
+    by_rule: BTreeMap<u8, i64>,
+    net: i64,
+    /// The tickets' list prices with and without added tax.
+    tax_basis: (i64, i64),
+}
+
+impl Unearned {
+    /// Returns the amount with added tax.
+    pub(crate) fn gross(&self) -> i64 {
+        part_of(self.net, self.tax_basis.0, self.tax_basis.1)
+    }
+
+    /// Leaves out a gross amount that is accounted for elsewhere.
+    pub(crate) fn less(mut self, gross: i64) -> Unearned {
+        let net = part_of(gross, self.tax_basis.1, self.tax_basis.0);
+        self.net = self.net.saturating_sub(net).max(0);
+        self
+    }
+
+    /// Removes as much of it as possible from the discounts of one price, and adds that price up.
+    pub(crate) fn take_from(&mut self, price: &mut Price, list: &List, channel: ChannelId) {
+        for off in &mut price.off {
+            let of_rule = self.by_rule.entry(off.rule).or_default();
+            let amount = off
+                .amount
+                .min(*of_rule)
+                .min(list.chargeable(self.net))
+                .max(0);
+            for left in [of_rule, &mut self.net, &mut off.amount] {
+                *left = left.saturating_sub(amount);
+            }
+            if let Some(paid) = price.tickets.get_mut(usize::from(off.ticket)) {
+                paid.price = paid.price.saturating_add(amount);
+            }
+        }
+        price.off.retain(|off| off.amount > 0);
+        list.add_up(price, channel);
+    }
+}

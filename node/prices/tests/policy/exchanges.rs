@@ -1,0 +1,350 @@
+//! Exchanges and resales keep a purchase's discounts and refund terms, and multiply neither.
+
+use std::sync::Arc;
+
+use domain::after_sale::Deal;
+use domain::command::{MakeDeal, Payer, Service};
+use domain::ids::{BuyerId, HoldId, OrderId};
+use domain::inventory::Slot;
+use domain::ledger::Account;
+use domain::outcome::SeatRun;
+use domain::rejection::Rejection;
+
+use crate::policy::shop::{DAY_MS, START_MS, Shop, charge, read};
+
+const HALF: &str = "kind = 'percent', off = 50, codes = 'X'";
+const FOUR: &str = "kind = 'bundle', of = { adult = 4 }, price = 320";
+const EXCHANGE: &str = "transfer = 'free'\nreturns.exchange.before = 0\n";
+
+/// Opens a sale with one rule, whose sections cost 100.00, 200.00 and 40.00.
+fn open(level: u32, rule: &str, policy: &str) -> Shop {
+    let prices = format!(
+        "currency = 'EUR'\nstep = '0.05'\ntype.id = 'adult'\nprices = {{ A = 100, B = 200, C = 40 }}\nrule = {{ id = 'coupon', {rule} }}"
+    );
+    Shop::at_level(level, &prices, policy)
+}
+
+/// Returns all that buyers have paid and not got back.
+fn spent(shop: &Shop) -> i64 {
+    let is_buyers = |account| {
+        matches!(
+            account,
+            Account::Provider { .. } | Account::Partner { .. } | Account::RefundsDue { .. }
+        )
+    };
+    shop.sale
+        .books()
+        .balances()
+        .filter(|leg| is_buyers(leg.account))
+        .map(|leg| leg.amount)
+        .sum()
+}
+
+fn close(shop: &mut Shop, deal: Deal, hold: Option<HoldId>) -> Result<OrderId, Rejection> {
+    let order = OrderId(shop.fresh());
+    let payer = Payer::Partner {
+        reference: charge().reference,
+        most: i64::MAX,
+    };
+    let ask = MakeDeal {
+        order,
+        hold: hold.unwrap_or(HoldId(order.0)),
+        buyer: BuyerId(1),
+        deal,
+        payer,
+    };
+    shop.serve(Service::MakeDeal { ask }).map(|()| order)
+}
+
+fn by_seats(shop: &mut Shop, old: OrderId, place: u16, section: u16) -> Result<OrderId, Rejection> {
+    let seats = vec![SeatRun {
+        section,
+        count: 1,
+        first: 0,
+    }];
+    close(
+        shop,
+        Deal::Move {
+            old,
+            places: vec![place],
+            seats,
+        },
+        None,
+    )
+}
+
+fn by_hold(shop: &mut Shop, old: OrderId, place: u16, section: u16) -> Result<OrderId, Rejection> {
+    let hold = shop.hold(section, 1, "");
+    close(
+        shop,
+        Deal::Exchange {
+            old,
+            places: vec![place],
+        },
+        Some(hold),
+    )
+}
+
+fn by_resale(
+    shop: &mut Shop,
+    order: OrderId,
+    place: u16,
+    _section: u16,
+) -> Result<OrderId, Rejection> {
+    let tickets = shop.sale.tickets(order)?;
+    let at = tickets
+        .iter()
+        .position(|it| it.number.place == place)
+        .unwrap();
+    let price = shop.sale.price_of_order(order).unwrap().price.tickets[at].price / 5 * 5;
+    shop.serve(Service::OfferTicket {
+        order,
+        place,
+        price: Some(price),
+    })?;
+    close(
+        shop,
+        Deal::Resale {
+            ticket: tickets[at].number,
+            price,
+        },
+        None,
+    )
+}
+
+fn price_with_code(shop: &Shop) -> i64 {
+    let mut shop = shop.clone();
+    let hold = shop.hold(0, 1, "X");
+    shop.sale.price_of_hold(hold).unwrap().price.total
+}
+
+#[test]
+fn an_equal_seat_costs_nothing_more() {
+    for (rule, tickets, code, at_level_2) in [
+        (&*format!("{HALF}, uses = 1"), 1, "X", 5_000),
+        (
+            &format!("{HALF}, budget = 100, reopens = false"),
+            2,
+            "X",
+            5_000,
+        ),
+        (FOUR, 4, "", 8_000),
+        ("kind = 'percent', off = 10, min_count = 5", 5, "", 5_000),
+        (
+            "kind = 'percent', off = 20, until = 2026-07-20T00:00:00Z",
+            1,
+            "",
+            2_000,
+        ),
+    ] {
+        for exchange in [by_seats, by_hold] {
+            let more = [3, 2].map(|level| {
+                let mut shop = open(level, rule, "");
+                let (old, before) = (shop.buy(tickets, code), spent(&shop));
+                shop.now_ms += 30 * DAY_MS;
+                let new = exchange(&mut shop, old, 0, 0).unwrap();
+                exchange(&mut shop, new, 0, 0).unwrap();
+                spent(&shop) - before
+            });
+            assert_eq!(more, [0, at_level_2], "{rule}");
+        }
+    }
+}
+
+#[test]
+fn a_discount_follows_its_rule_to_other_prices() {
+    for (rule, dearer, cheaper) in [
+        (HALF, 10_000, 2_000),
+        (&format!("{HALF}, budget = 50"), 15_000, 2_000),
+        ("kind = 'amount', off = 30, codes = 'X'", 17_000, 1_000),
+        ("kind = 'set', price = 30, codes = 'X'", 13_000, 3_000),
+    ] {
+        let totals = [1, 2].map(|section| {
+            let mut shop = open(3, rule, "");
+            let old = shop.buy(1, "X");
+            by_seats(&mut shop, old, 0, section).unwrap();
+            spent(&shop)
+        });
+        assert_eq!(totals, [dearer, cheaper], "{rule}");
+    }
+}
+
+#[test]
+fn split_orders_are_one_use_until_the_last_ticket_is_returned() {
+    for limit in ["uses", "uses_per_buyer", "uses_per_code"] {
+        for split in [by_seats, by_hold, by_resale] {
+            for (uses, next) in [(1, 10_000), (2, 5_000)] {
+                let mut shop = open(3, &format!("{HALF}, {limit} = {uses}"), "transfer = 'free'");
+                let old = shop.buy(2, "X");
+                let new = split(&mut shop, old, 0, 0).unwrap();
+                assert_eq!(price_with_code(&shop), next, "{limit}");
+                shop.give_back(old, &[]).unwrap();
+                assert_eq!(price_with_code(&shop), next, "{limit}");
+                shop.give_back(new, &[]).unwrap();
+                assert_eq!(price_with_code(&shop), 5_000, "{limit}");
+            }
+        }
+    }
+}
+
+#[test]
+fn the_last_ticket_of_a_split_bundle_costs_its_list_price() {
+    for (level, splits, last) in [
+        (3, &[by_seats, by_hold, by_resale][..], 10_000),
+        (2, &[by_resale], 8_000),
+    ] {
+        for (split, keeps) in splits.iter().flat_map(|split| [(split, 0), (split, 3)]) {
+            let mut shop = open(level, FOUR, "transfer = 'free'");
+            let old = shop.buy(4, "");
+            let mut orders = vec![old];
+            orders.extend((0..3).map(|place| split(&mut shop, old, place, 0).unwrap()));
+            let kept = orders.remove(keeps);
+            for order in orders {
+                shop.give_back(order, &[]).unwrap();
+            }
+            assert_eq!(spent(&shop), last);
+            shop.give_back(kept, &[]).unwrap();
+            assert_eq!(spent(&shop), 0);
+        }
+    }
+}
+
+#[test]
+fn a_cheaper_ticket_refunds_the_difference_by_the_tiers() {
+    for (tier, refund) in [
+        ("before = 0", 6_000),
+        ("before = 0, percent = 50, fee = 1", 2_900),
+        ("before = 0, percent = 33.3", 1_995),
+        ("before = '90 days'", 0),
+    ] {
+        for exchange in [by_seats, by_hold] {
+            let refunds = [3, 2].map(|level| {
+                let mut shop = open(
+                    level,
+                    HALF,
+                    &format!("{EXCHANGE}returns.refund_tiers = {{ {tier} }}"),
+                );
+                let old = shop.buy(1, "");
+                exchange(&mut shop, old, 0, 2).unwrap();
+                shop.owed(old)
+            });
+            assert_eq!(refunds, [refund, 6_000], "{tier}");
+        }
+    }
+}
+
+#[test]
+fn an_exchange_refunds_fees_only_if_a_return_would() {
+    let prices = "currency = 'EUR'\ntype.id = 'adult'\nprices = { A = 100, B = 200, C = 0 }\nfee = { name = 'Booking', amount = 3 }";
+    for (with_fees, refund) in [(false, 10_000), (true, 10_300)] {
+        let policy = format!(
+            "{EXCHANGE}returns.refund_tiers.before = 0\nreturns.booking_fees_too = {with_fees}"
+        );
+        let mut shop = Shop::at_level(3, prices, &policy);
+        let old = shop.buy(1, "");
+        by_seats(&mut shop, old, 0, 2).unwrap();
+        assert_eq!(shop.owed(old), refund);
+    }
+}
+
+#[test]
+fn a_newer_policy_does_not_apply_after_exchanges_or_resales() {
+    for renew in [by_seats, by_hold, by_resale] {
+        let kept = [3, 2].map(|level| {
+            let mut shop = open(
+                level,
+                HALF,
+                &format!("{EXCHANGE}returns.refund_tiers = {{ before = 0, percent = 30 }}"),
+            );
+            let old = shop.buy(1, "");
+            shop.set_policy("transfer = 'free'");
+            let new = (0..2).fold(old, |order, _| renew(&mut shop, order, 0, 0).unwrap());
+            shop.give_back(new, &[]).unwrap();
+            spent(&shop)
+        });
+        assert_eq!(kept, [7_000, 0]);
+    }
+}
+
+#[test]
+fn a_later_slot_does_not_reopen_a_tier() {
+    let tiers =
+        "returns.refund_tiers = [{ before = '7 days' }, { before = '2 days', percent = 50 }]";
+    let mut policy = read(&format!("{EXCHANGE}{tiers}")).unwrap();
+    let starts_ms = START_MS + 30 * DAY_MS;
+    policy.inventory.slots.push(Slot {
+        section: 1,
+        starts_ms,
+        sold_until_ms: starts_ms,
+    });
+    for (days_left, kept) in [(8, Some(0)), (7, Some(10_000)), (1, None)] {
+        let mut shop = open(3, HALF, "");
+        shop.serve(Service::SetPolicy {
+            policy: Arc::new(policy.clone()),
+        })
+        .unwrap();
+        let old = shop.buy(1, "");
+        shop.now_ms = START_MS - days_left * DAY_MS;
+        let new = (0..2).fold(old, |order, _| by_seats(&mut shop, order, 0, 1).unwrap());
+        shop.now_ms = START_MS + DAY_MS;
+        assert_eq!(shop.give_back(new, &[]).ok().map(|_| spent(&shop)), kept);
+    }
+}
+
+#[test]
+fn an_exchange_into_a_section_whose_entry_has_ended_is_refused() {
+    let mut shop = open(
+        3,
+        HALF,
+        "entry = [{ sections = 'A' }, { sections = 'B', until = 2026-09-04T19:00:00Z }]",
+    );
+    let (old, until_ms) = (shop.buy(1, ""), START_MS + 3_600_000);
+    shop.now_ms = until_ms;
+    assert_eq!(
+        by_seats(&mut shop, old, 0, 1),
+        Err(Rejection::EntryEnded { until_ms })
+    );
+}
+
+/// `Shop` checks the limits of discounts after every step. Each walk begins at level 2.
+#[test]
+fn random_splits_and_returns_end_with_everything_refunded() {
+    let rules = [
+        format!("{FOUR}, codes = 'X', uses = 1, reopens = false"),
+        format!("{HALF}, min_count = 4, budget = 250, uses_per_buyer = 1, reopens = false"),
+        format!("{HALF}, min_total = 350, uses = 1"),
+        "kind = 'amount', off = 150, codes = 'X', budget = 150".to_owned(),
+    ];
+    for (seed, rule) in (0_u64..80).zip(rules.iter().cycle()) {
+        let mut state = seed;
+        let mut below = |bound: usize| {
+            state = state
+                .wrapping_mul(6_364_136_223_846_793_005)
+                .wrapping_add(0x9e37_79b9_7f4a_7c15);
+            (state >> 33) as usize % bound
+        };
+        let mut shop = open(2, rule, "transfer = 'free'\nplatform_pays = 'coupon'");
+        let mut orders = vec![shop.buy(5, "X")];
+        shop.sale.raise_level(3);
+        loop {
+            let tickets = Vec::from_iter(
+                orders
+                    .iter()
+                    .flat_map(|order| shop.sale.tickets(*order))
+                    .flatten(),
+            );
+            let Some(ticket) = tickets.get(below(tickets.len().max(1))) else {
+                break;
+            };
+            let (order, place) = (ticket.order, ticket.number.place);
+            match [by_seats, by_hold].get(below(3)) {
+                Some(split) => {
+                    orders.push(split(&mut shop, order, place, below(3) as u16).unwrap())
+                }
+                None => _ = shop.give_back(order, &[place]).unwrap(),
+            }
+            assert!(spent(&shop) >= 0, "seed {seed}");
+        }
+        assert_eq!(spent(&shop), 0, "seed {seed}");
+    }
+}
