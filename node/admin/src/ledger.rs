@@ -1,21 +1,26 @@
 //! The books of an event. Reports are worked out from a copy, beside the sale.
 
+mod debts;
 mod movements;
 
 use std::sync::Arc;
 
-use domain::ids::{IdempotencyKey, PartnerId};
+use domain::after_sale::Creditor;
+use domain::command::{Service, Transfer};
+use domain::ids::{IdempotencyKey, OrderId, PartnerId};
 use domain::price::Word;
 use domain::rejection::Rejection;
-use onsale_api::operation::Answer;
+use onsale_api::operation::{Answer, Refusal};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::requests::{BookTransfer, Collected, Period};
 use onsale_api::{ledger, responses, timestamp};
 use serde_json::{Value, json};
 
+pub(crate) use self::debts::DebtTotals;
 use self::movements::Collector;
 use crate::Admin;
 use crate::check_in::LOOKED_AT;
+use crate::commands::OPERATOR;
 use crate::payments::ROWS_MAX;
 
 pub(crate) async fn apart<T: Send + 'static>(
@@ -57,8 +62,19 @@ impl Admin {
         let (books, closed_ms) = self.books(event_id).await?;
         let end_ms = until_ms.unwrap_or(u64::MAX);
         let from_ms = from_ms.or(closed_ms.iter().copied().rfind(|closed| *closed < end_ms));
-        let parties =
-            apart(move || ledger::settlement(&books, from_ms.unwrap_or(0)..end_ms)).await?;
+        let map = self.parts.cluster.map();
+        let partners = map.partners.values().map(|one| (one.id, one.name.clone()));
+        let (partners, period_ms) = (partners.collect(), from_ms.unwrap_or(0)..end_ms);
+        let mut settlement =
+            apart(move || ledger::full_settlement(&books, period_ms, &partners)).await?;
+        // Debts have no history, and a closed period must not change.
+        let debts = match until_ms {
+            Some(_) => json!([]),
+            None => {
+                self.report(event_id, |sale, _| DebtTotals::of(sale).json())
+                    .await?
+            }
+        };
         let shown = |at_ms: Option<u64>| at_ms.map(|at_ms| timestamp::show(at_ms as i64));
         Ok(json!({
             "event_id": event_id,
@@ -66,8 +82,79 @@ impl Admin {
             "from": shown(from_ms),
             "until": shown(until_ms),
             "is_closed": closed_ms.last().is_some_and(|closed| end_ms <= *closed),
-            "parties": parties,
+            "accounts": settlement["accounts"].take(),
+            "parties": settlement["parties"].take(),
+            "payouts": settlement["payouts"].take(),
+            "debts": debts,
         }))
+    }
+
+    async fn event_currency(&self, event_id: u64) -> Answer<prices::Currency> {
+        let list = self.report(event_id, |sale, _| sale.price_list()).await?;
+        let currency = list.and_then(|(_, known)| prices::Currency::of(&known.list.currency));
+        Ok(currency.ok_or_else(|| Problem::rejected(Rejection::NoPrices))?)
+    }
+
+    /// Refunds an amount and leaves the order's tickets as they are.
+    pub async fn refund_goodwill(
+        &self,
+        event_id: u64,
+        key: IdempotencyKey,
+        order: OrderId,
+        amount: &str,
+    ) -> Answer<responses::Applied> {
+        let refund = move |amount| Service::RefundAmount { order, amount };
+        self.serve_amount(event_id, key, amount, "left to refund", refund)
+            .await
+    }
+
+    pub async fn mark_paid(
+        &self,
+        event_id: u64,
+        key: IdempotencyKey,
+        creditor: Creditor,
+        amount: &str,
+    ) -> Answer<responses::Applied> {
+        let settle = move |amount| Service::SettleDebts {
+            debts: vec![(creditor, amount)],
+        };
+        self.serve_amount(event_id, key, amount, "still owed", settle)
+            .await
+    }
+
+    /// Sends a command with an amount that a person typed. `limit` describes the maximum in a refusal.
+    async fn serve_amount(
+        &self,
+        event_id: u64,
+        key: IdempotencyKey,
+        typed: &str,
+        limit: &str,
+        service: impl FnOnce(i64) -> Service,
+    ) -> Answer<responses::Applied> {
+        let currency = self.event_currency(event_id).await?;
+        let amount = prices::amount(typed, &currency)
+            .map_err(|why| Problem::bad_request(format!("amount: {why}")))?;
+        if amount <= 0 {
+            return Err(Problem::bad_request("amount: must be greater than zero").into());
+        }
+        let mut answer = self.serve(event_id, key, service(amount)).await;
+        if let Err(Refusal::Problem(problem)) = &mut answer
+            && problem.reason == "AMOUNT_NOT_ALLOWED"
+            && let Some(most) = problem
+                .in_the_way
+                .get("most")
+                .and_then(|most| most.parse::<i64>().ok())
+        {
+            let shown = currency.show(most);
+            problem.detail = if most == 0 {
+                format!("amount: nothing is {limit}. Check the ID, and whether it was already paid")
+            } else if amount > most {
+                format!("amount: only {shown} is {limit}. Enter that amount or less")
+            } else {
+                "amount: must be a multiple of the price list's step".into()
+            };
+        }
+        answer
     }
 
     pub async fn book_transfer(
@@ -76,21 +163,28 @@ impl Admin {
         key: IdempotencyKey,
         ask: BookTransfer,
     ) -> Answer<responses::Applied> {
-        let list = self.report(event_id, |sale, _| sale.price_list()).await?;
-        let currency = list.and_then(|(_, known)| prices::Currency::of(&known.list.currency));
-        let currency = currency.ok_or_else(|| Problem::rejected(Rejection::NoPrices))?;
+        let currency = self.event_currency(event_id).await?;
         let provider = ask
             .provider
             .as_deref()
             .map(|name| self.provider(name))
             .transpose()?;
         let partner = ask.partner_id.map(|id| self.partner_id(id)).transpose()?;
-        self.serve(
-            event_id,
-            key,
-            ask.into_service(&currency, provider, partner)?,
-        )
-        .await
+        let code = ask.code.clone().unwrap_or_default();
+        let mut service = ask.into_service(&currency, provider, partner)?;
+        if let Service::RecordTransfer {
+            transfer: Transfer::VoucherSold { key, .. },
+            ..
+        } = &mut service
+        {
+            let level = self.parts.cluster.map().log_level();
+            *key = self
+                .report(event_id, move |sale, _| {
+                    onsale_api::voucher::key_in(sale, &code, level)
+                })
+                .await?;
+        }
+        self.serve(event_id, key, service).await
     }
 
     fn provider(&self, name: &str) -> Result<Word, Problem> {
@@ -107,8 +201,10 @@ impl Admin {
             .ok_or_else(unknown)
     }
 
+    /// Checks the ID of a seller that collects money, which includes the organiser's own counter.
     fn partner_id(&self, id: u32) -> Result<PartnerId, Problem> {
-        let is_known = self.parts.cluster.map().partners.contains_key(&id);
+        let is_known =
+            PartnerId(id) == OPERATOR || self.parts.cluster.map().partners.contains_key(&id);
         is_known
             .then_some(PartnerId(id))
             .ok_or_else(|| Problem::bad_request("partner_id: there is no such partner"))

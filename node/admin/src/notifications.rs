@@ -3,3 +3,4 @@
 pub mod dispatcher;
 pub use self::dispatcher::Dispatcher;
 mod messages;
+mod reversals;

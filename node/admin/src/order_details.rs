@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use domain::after_sale::Case;
+use domain::after_sale::{Case, Creditor};
 use domain::ids::OrderId;
 use domain::order::{Order, OrderState};
 use domain::rejection::Rejection;
@@ -27,6 +27,12 @@ pub struct WholeOrder {
     is_disputed: bool,
     /// The sums that its provider still has to refund, and has refunded.
     refunds: (i64, i64),
+    /// The refund that its seller has yet to pay.
+    refund_owed: i64,
+    kept: i64,
+    refundable: i64,
+    /// The amount paid above face value in a resale.
+    pub(crate) premium: i64,
 }
 
 pub struct WholeTicket {
@@ -68,6 +74,10 @@ impl WholeOrder {
             tickets: tickets.collect(),
             is_disputed: sale.is_disputed(id),
             refunds: (payment.refund_due, payment.refunded),
+            refund_owed: sale.debt(Creditor::Buyer { order: id }),
+            kept: sale.kept(id),
+            refundable: sale.refundable(id).unwrap_or(0),
+            premium: sale.premium(id),
         })
     }
 
@@ -131,6 +141,10 @@ impl WholeOrder {
             "returned": case.returned,
             "refund_due": self.refunds.0,
             "refunded": self.refunds.1,
+            "refund_owed": self.refund_owed,
+            "kept": self.kept,
+            "refundable": self.refundable,
+            "resale_premium": self.premium,
             "resale_profit": case.profit,
             "is_disputed": self.is_disputed,
             "tickets": tickets.collect::<Value>(),

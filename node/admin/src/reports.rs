@@ -6,11 +6,10 @@ use actors::SaleHandle;
 use cluster::map::SaleEntry;
 use domain::ids::IdempotencyKey;
 use domain::order::OrderState;
-use onsale_api::ledger;
 use onsale_api::operation::{Answer, Operator, Refusal};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::reports::Report;
-use onsale_api::requests::ReportQuery;
+use onsale_api::requests::{Period, ReportQuery};
 use onsale_api::responses::SeatSales;
 use onsale_api::text::moment_text;
 use onsale_reports::tallies::{self, Tally};
@@ -27,7 +26,7 @@ pub(crate) const LOOKED_AT: u32 = 500;
 const EARLIER_EVENTS: usize = 3;
 const RUNS_MAX: usize = 250_000;
 
-const SETTLEMENT: [Column; 7] = [
+const SETTLEMENT: [Column; 8] = [
     Column::new("account", Kind::Text),
     Column::summed("before", Kind::Money),
     Column::summed("sold", Kind::Money),
@@ -35,6 +34,7 @@ const SETTLEMENT: [Column; 7] = [
     Column::summed("transferred", Kind::Money),
     Column::summed("owed", Kind::Money),
     Column::new("currency", Kind::Text),
+    Column::new("name", Kind::Text),
 ];
 
 impl Admin {
@@ -274,12 +274,12 @@ impl Admin {
 
     /// Returns the open period, as `/books/settlement` has it.
     async fn settlement_rows(&self, event_id: u64) -> Answer<Vec<Row>> {
-        let (books, closed_ms) = self.books(event_id).await?;
-        let parties = apart(move || {
-            ledger::settlement(&books, closed_ms.last().copied().unwrap_or(0)..u64::MAX)
-        })
-        .await?;
-        let rows = parties.as_array().into_iter().flatten().map(|party| {
+        let period = Period {
+            from: None,
+            until: None,
+        };
+        let accounts = self.settlement(event_id, period).await?["accounts"].take();
+        let rows = accounts.as_array().into_iter().flatten().map(|party| {
             let currency = prices::Currency::of(party["currency"].as_str().unwrap_or_default());
             let decimals = currency.map_or(0, |currency| currency.exponent as u8);
             let cells = SETTLEMENT

@@ -3,11 +3,56 @@
 use std::collections::BTreeMap;
 use std::ops::Range;
 
+use domain::after_sale::Creditor;
+use domain::ids::OrderId;
 use domain::ledger::{Account, Cause, Ledger, Leg, Posting};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use crate::text::id_text;
 use crate::timestamp;
+
+/// Why a buyer is owed money: a refund that the seller must pay, a voucher of a cancelled event, or a resale profit.
+#[derive(
+    Clone,
+    Copy,
+    Debug,
+    PartialEq,
+    Eq,
+    PartialOrd,
+    Ord,
+    Serialize,
+    Deserialize,
+    JsonSchema,
+    clap::ValueEnum,
+)]
+#[serde(rename_all = "snake_case")]
+#[value(rename_all = "snake_case")]
+pub enum DebtKind {
+    Refund,
+    Voucher,
+    ResaleProfit,
+}
+
+impl DebtKind {
+    /// Returns the kind and the ID of a creditor's debt.
+    pub fn of(creditor: Creditor) -> (DebtKind, u128) {
+        match creditor {
+            Creditor::Buyer { order } => (DebtKind::Refund, order.0),
+            Creditor::Voucher { key } => (DebtKind::Voucher, key),
+            Creditor::Reseller { order } => (DebtKind::ResaleProfit, order.0),
+        }
+    }
+
+    pub fn creditor(self, id: u128) -> Creditor {
+        match self {
+            DebtKind::Refund => Creditor::Buyer { order: OrderId(id) },
+            DebtKind::Voucher => Creditor::Voucher { key: id },
+            DebtKind::ResaleProfit => Creditor::Reseller { order: OrderId(id) },
+        }
+    }
+}
 
 /// Writes an amount for people, like `12.50 EUR`.
 pub fn shown(amount: i64, currency: &str) -> String {
@@ -91,8 +136,47 @@ pub fn posting(books: &Ledger, number: u32) -> Option<Value> {
     }))
 }
 
+/// Returns what an account holds, for a reader who does not know the ledger.
+fn account_title(books: &Ledger, account: Account, partners: &BTreeMap<u32, String>) -> String {
+    let name = account_name(books, account);
+    let (_, which) = name.split_once(':').unwrap_or_default();
+    match account {
+        Account::Provider { .. } => format!("Held by {which}"),
+        Account::Disputed { .. } => format!("Disputed at {which}"),
+        Account::RefundsDue { .. } => format!("Refunds pending at {which}"),
+        Account::Unmatched { .. } => format!("Unmatched payments at {which}"),
+        Account::Partner { partner } if partner.0 == 0 => "Counter cash".into(),
+        Account::Partner { partner } => partners.get(&partner.0).unwrap_or(&name).clone(),
+        Account::Tax { .. } => format!("Tax at {which}%"),
+        Account::Bank => "Platform bank account".into(),
+        Account::Organiser => "Organiser".into(),
+        Account::Vouchers => "Unspent vouchers".into(),
+        Account::Seasons => "Season ticket clearing".into(),
+        Account::ResaleProfit => "Resale sellers".into(),
+        Account::FeeIncome => "Platform fee income".into(),
+        Account::ProviderCost => "Provider fees".into(),
+        Account::PromotionCost => "Platform-funded discounts".into(),
+    }
+}
+
 /// Returns what the organiser, each partner and the tax office are owed for a period. A negative amount is owed by them.
 pub fn settlement(books: &Ledger, period_ms: Range<u64>) -> Value {
+    full_settlement(books, period_ms, &BTreeMap::new())["parties"].take()
+}
+
+fn is_party(account: Account) -> bool {
+    matches!(
+        account,
+        Account::Organiser | Account::Partner { .. } | Account::Tax { .. } | Account::ResaleProfit
+    )
+}
+
+/// Returns the `accounts`, `parties` and `payouts` of a `responses::Settlement`. `partners` has the partners' names.
+pub fn full_settlement(
+    books: &Ledger,
+    period_ms: Range<u64>,
+    partners: &BTreeMap<u32, String>,
+) -> Value {
     let mut owed: BTreeMap<_, [i64; 4]> = BTreeMap::new();
     for posting in books
         .postings()
@@ -105,28 +189,39 @@ pub fn settlement(books: &Ledger, period_ms: Range<u64>) -> Value {
             _ => 1,
         };
         for leg in &posting.legs {
-            if matches!(
-                leg.account,
-                Account::Organiser
-                    | Account::Partner { .. }
-                    | Account::Tax { .. }
-                    | Account::ResaleProfit
-            ) {
-                let sum = &mut owed.entry((leg.account, leg.currency)).or_default()[column];
-                *sum = sum.wrapping_sub(leg.amount);
-            }
+            let key = (leg.currency, !is_party(leg.account), leg.account);
+            let sum = &mut owed.entry(key).or_default()[column];
+            *sum = sum.wrapping_sub(leg.amount);
         }
     }
-    let rows = owed.into_iter().map(|((account, currency), sums)| {
-        json!({
+    let (mut accounts, mut parties) = (Vec::new(), Vec::new());
+    let mut payouts: BTreeMap<_, (i64, i64)> = BTreeMap::new();
+    for ((currency, _, account), sums) in owed {
+        let owed = sums.into_iter().fold(0, i64::wrapping_add);
+        match account {
+            Account::Organiser => payouts.entry(currency).or_default().0 = owed,
+            Account::Partner { partner } if partner.0 == 0 => {
+                payouts.entry(currency).or_default().1 = owed.wrapping_neg();
+            }
+            _ => {}
+        }
+        let row = json!({
             "account": account_name(books, account),
+            "name": account_title(books, account, partners),
             "currency": currency_name(currency),
             "before": sums[0],
             "sold": sums[1],
             "returned": sums[2],
             "transferred": sums[3],
-            "owed": sums.into_iter().fold(0, i64::wrapping_add),
-        })
+            "owed": owed,
+        });
+        if is_party(account) {
+            parties.push(row.clone());
+        }
+        accounts.push(row);
+    }
+    let payouts = payouts.into_iter().map(|(currency, (owed, cash))| {
+        json!({ "currency": currency_name(currency), "owed": owed, "counter_cash": cash, "net": owed.wrapping_sub(cash) })
     });
-    rows.collect()
+    json!({ "accounts": accounts, "parties": parties, "payouts": payouts.collect::<Value>() })
 }

@@ -27,12 +27,18 @@ pub fn price_message(priced: &Priced, channel: ChannelId) -> Price {
     let is_waived = list.waives_fees(price, channel);
     let lines = list.fee_lines(&price.tickets, channel);
     let mut lines = lines.filter(|_| !is_waived).peekable();
+    // A goodwill refund can exceed the ticket prices, and then reduces the fees too.
+    let added_tax = if list.taxes.included { 0 } else { price.tax };
+    let for_tickets: i64 = price.tickets.iter().map(|paid| paid.price).sum();
+    let mut for_fees = (price.total - added_tax - for_tickets).max(0);
     let fees = std::iter::from_fn(|| {
         let first = lines.next()?;
         let mut amount = first.amount;
         while let Some(line) = lines.next_if(|line| std::ptr::eq(line.fee, first.fee)) {
             amount = amount.saturating_add(line.amount);
         }
+        amount = amount.min(for_fees);
+        for_fees -= amount;
         let name = first.fee.name.clone();
         Some(PricePart { name, amount })
     });

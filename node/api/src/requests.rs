@@ -13,6 +13,7 @@ mod partners;
 mod payments;
 mod prices;
 mod privacy;
+mod promo_codes;
 mod reinstate;
 mod reports;
 mod rules;
@@ -26,22 +27,23 @@ use crate::problem::Problem;
 use crate::timestamp;
 
 pub use self::after_sale::{
-    CancelEvent, EndLease, OnePlace, Postpone, Receipt, ReportLease, TakeBack, TakeLease, Through,
-    places,
+    CancelEvent, EndLease, Goodwill, OnePlace, Postpone, Receipt, ReportLease, TakeBack, TakeLease,
+    Through, places,
 };
 pub use self::box_office::{CounterHold, CounterOrder, Holder, Rehearsal};
 pub use self::catalogue::{CatalogueQuery, listing};
 pub use self::check_in::{Redeem, UPLOAD_MAX, Upload};
 pub use self::events::{ChangeEvent, CreateEvent, CreateEventQuery};
 pub use self::feature_flags::SetRelease;
-pub use self::ledger::{BookTransfer, Collected, Period};
+pub use self::ledger::{BookTransfer, Collected, DebtPaid, DebtQuery, Period, RefundPaid};
 pub use self::nodes::{
     Invite, Join, MoveEvent, Recover, Replace, SetAddresses, TakeOver, Transfer,
 };
-pub use self::partners::{AddKey, AddPartner};
+pub use self::partners::{AddKey, AddPartner, RevokeKeyQuery};
 pub use self::payments::RefundCharge;
 pub use self::prices::{DecidePrices, PricedCategory, ProposePrices};
 pub use self::privacy::{ChangePrivacy, ErasureQuery, SubjectQuery};
+pub use self::promo_codes::{GenerateCodes, ImportCodes, RemoveCodes, code_target};
 pub use self::reinstate::{
     Acknowledged, Lost, Reapply, Reinstate, ReinstatedPrice, ReinstatedSeats,
 };
@@ -86,6 +88,19 @@ pub fn instant(field: &str, text: &str) -> Result<u64, Problem> {
     moment(field, text).map(|ms| u64::try_from(ms).unwrap_or(0))
 }
 
+/// Refuses a period that ends before it starts, which would silently match nothing.
+fn check_period(from: Option<&str>, end_field: &str, end: Option<&str>) -> Result<(), Problem> {
+    match (
+        from.and_then(timestamp::read),
+        end.and_then(timestamp::read),
+    ) {
+        (Some(from), Some(end)) if end < from => Err(Problem::bad_request(format!(
+            "{end_field}: must not be before from"
+        ))),
+        _ => Ok(()),
+    }
+}
+
 /// RFC 3339 as Unix milliseconds.
 pub fn moment(field: &str, text: &str) -> Result<i64, Problem> {
     timestamp::read(text).ok_or_else(|| {
@@ -101,7 +116,7 @@ pub fn text(field: &str, text: &str, required: bool) -> Result<(), Problem> {
         "must not be empty"
     } else if text.chars().count() > TEXT_CHARS_MAX {
         "must be 200 characters or fewer"
-    } else if text.chars().any(char::is_control) {
+    } else if text.contains(units::text::is_forbidden) {
         "must not contain control characters"
     } else {
         return Ok(());

@@ -2,7 +2,6 @@
 
 use std::path::PathBuf;
 
-use anyhow::Context as _;
 use clap::Subcommand;
 use onsale_api::responses::Applied;
 use serde_json::{Value, json};
@@ -78,6 +77,31 @@ pub enum Returns {
         #[arg(long)]
         reason: String,
     },
+    /// Refund any amount of an order. Its tickets stay valid.
+    Goodwill {
+        /// Event ID or unique name.
+        event: u64,
+        /// Order ID.
+        order: String,
+        /// Amount to refund, such as 12.50.
+        amount: String,
+        /// Reason for the refund, which is logged.
+        #[arg(long)]
+        reason: String,
+    },
+    /// Cancel an order's tickets without a refund.
+    Void {
+        /// Event ID or unique name.
+        event: u64,
+        /// Order ID.
+        order: String,
+        /// Positions of the tickets in the order, such as 1,3. Defaults to all tickets.
+        #[arg(long, value_delimiter = ',')]
+        places: Vec<u16>,
+        /// Reason for the cancellation, which is logged.
+        #[arg(long)]
+        reason: String,
+    },
     /// Postpone the event. Buyers are notified and can request a full refund.
     Postpone {
         /// Event ID or unique name.
@@ -123,7 +147,7 @@ pub fn run(client: &Client, noun: AfterSaleCommand) -> anyhow::Result<Shown> {
     Ok(match noun {
         AfterSaleCommand::Returns(verb) => returns(client, verb)?,
         AfterSaleCommand::Policy(Policy::Set { event, file }) => {
-            let text = std::fs::read(&file).with_context(|| file.display().to_string())?;
+            let text = crate::files::policy(&file)?.into_bytes();
             let path = format!("/v1/events/{event}/policy");
             let (applied, is_same) =
                 unchanged::around(client, &path, || client.put_text::<Applied>(&path, text))?;
@@ -187,15 +211,16 @@ pub fn run(client: &Client, noun: AfterSaleCommand) -> anyhow::Result<Shown> {
 }
 
 fn returns(client: &Client, verb: Returns) -> anyhow::Result<Shown> {
-    let lines =
-        "fate answer_until orders orders_to_go refunds_under_way returned_tickets exchanged resold";
+    let lines = "fate answer_until orders orders_to_go refunds_under_way unpaid_refunds unpaid_vouchers \
+         unpaid_resale_profits returned_tickets exchanged resold";
     let told = match verb {
         Returns::Show {
             event,
             order: Some(order),
         } => {
             let told = client.get(&format!("/v1/events/{event}/orders/{}", escape(&order)))?;
-            let lines = "state total returned refund_due refunded resale_profit is_disputed";
+            let lines = "state total resale_premium returned refund_due refunded refund_owed kept refundable \
+                 resale_profit is_disputed";
             let tickets = (
                 "tickets",
                 "number ticket_type place price holder entries is_blocked",
@@ -216,6 +241,31 @@ fn returns(client: &Client, verb: Returns) -> anyhow::Result<Shown> {
             let applied: Applied =
                 client.post(&path, &json!({ "places": places, "reason": reason }))?;
             return Shown::new(&applied, tables::applied(&applied, "refund accepted"));
+        }
+        Returns::Goodwill {
+            event,
+            order,
+            amount,
+            reason,
+        } => {
+            let path = format!("/v1/events/{event}/orders/{}/goodwill", escape(&order));
+            let applied: Applied =
+                client.post(&path, &json!({ "amount": amount, "reason": reason }))?;
+            return Shown::new(&applied, tables::applied(&applied, "refund accepted"));
+        }
+        Returns::Void {
+            event,
+            order,
+            places,
+            reason,
+        } => {
+            let path = format!("/v1/events/{event}/orders/{}/void", escape(&order));
+            let applied: Applied =
+                client.post(&path, &json!({ "places": places, "reason": reason }))?;
+            return Shown::new(
+                &applied,
+                tables::applied(&applied, "cancelled without a refund"),
+            );
         }
         Returns::Show { event, order: None } => {
             client.get(&format!("/v1/events/{event}/returns"))?

@@ -1,7 +1,10 @@
 //! `onsale ctl money …`: books, settlement and reconciliation.
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::io::{self, BufRead as _, Write as _};
+mod debts;
+mod settlement;
+
+use std::collections::BTreeSet;
+use std::io::{self, BufRead as _};
 use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
@@ -28,7 +31,7 @@ pub enum Money {
         #[arg(long, default_value_t = 0)]
         after: u32,
     },
-    /// Show what organisers, partners and the tax office are owed. Defaults to the open period.
+    /// Show every account, and what organisers, partners and the tax office are owed. Defaults to the open period.
     Settle {
         /// Event IDs or unique names, separated by commas, or `all` for every event not in test mode.
         events: String,
@@ -53,11 +56,13 @@ pub enum Money {
     },
     /// Reconcile a provider's statements with orders and tickets. Fails if there are differences.
     Reconcile(Reconcile),
+    #[command(flatten)]
+    Debts(debts::Debts),
 }
 
 #[derive(Args, Debug)]
 pub struct Reconcile {
-    /// Event IDs or unique names, separated by commas, or `all` for every event not in test mode.
+    /// Event IDs or unique names, separated by commas, or `all`. With --partner, `all` skips events in test mode.
     events: String,
     /// Statements from Stripe, PayPal, Alipay, WeChat Pay, UnionPay, a bank (camt.053) or the sandbox.
     #[arg(required = true)]
@@ -99,10 +104,12 @@ pub fn run(client: &Client, verb: Money, as_json: bool) -> anyhow::Result<Shown>
                 ..report(json!({ "postings": legs }), "", &[columns])
             }
         }
-        Money::Settle { events, period } => settle(client, &numbers(client, &events)?, &period)?,
+        Money::Settle { events, period } => {
+            settle(client, &numbers(client, &events, false)?, &period)?
+        }
         Money::Close { events, until } => {
             let mut closed = Vec::new();
-            for event in numbers(client, &events)? {
+            for event in numbers(client, &events, false)? {
                 client.order("POST", &path(event, "/close"), &json!({ "until": until }))?;
                 let books: Value = client.get(&path(event, ""))?;
                 closed.push(
@@ -120,6 +127,7 @@ pub fn run(client: &Client, verb: Money, as_json: bool) -> anyhow::Result<Shown>
             client.order("POST", &path(event, "/transfers"), &transfer)?;
             run(client, Money::Balances { event }, as_json)?
         }
+        Money::Debts(verb) => debts::run(client, verb)?,
         Money::Reconcile(ask) => reconcile(client, ask, as_json)?,
     })
 }
@@ -132,14 +140,20 @@ fn rows(list: &Value) -> impl Iterator<Item = &Value> {
     list.as_array().into_iter().flatten()
 }
 
-/// Reads `1,Aida`, or finds all events that are not trials.
-fn numbers(client: &Client, events: &str) -> anyhow::Result<Vec<u64>> {
+/// Reads `1,Aida` or `all`. Unless `all` is to include events in test mode, it says how many it skips.
+fn numbers(client: &Client, events: &str, with_test_mode: bool) -> anyhow::Result<Vec<u64>> {
     if events.eq_ignore_ascii_case("all") {
         let all = client.get::<EventList>("/v1/events")?.events.into_iter();
-        return Ok(all
-            .filter(|event| !event.test_mode && event.state != "reserved")
-            .map(|event| event.event_id)
-            .collect());
+        let (chosen, skipped): (Vec<_>, Vec<_>) = all
+            .filter(|event| event.state != "reserved")
+            .partition(|event| with_test_mode || !event.test_mode);
+        if !skipped.is_empty() {
+            eprintln!(
+                "note: events in test mode skipped: {}. Name an event to include it",
+                skipped.len()
+            );
+        }
+        return Ok(chosen.iter().map(|event| event.event_id).collect());
     }
     let parts = || events.split(',').map(str::trim);
     let has_names = parts().any(|part| part.parse::<u64>().is_err());
@@ -164,45 +178,16 @@ fn numbers(client: &Client, events: &str) -> anyhow::Result<Vec<u64>> {
 
 /// Adds up the settlements of events by party.
 fn settle(client: &Client, events: &[u64], period: &Period) -> anyhow::Result<Shown> {
-    const SUMS: &str = "before sold returned transferred owed";
     let query = format!("/settlement?{}", serde_urlencoded::to_string(period)?);
     let told = events.iter().map(|event| client.get(&path(*event, &query)));
     let told: Vec<Value> = told.collect::<Result<_, _>>()?;
-    let mut parties = BTreeMap::new();
-    for event in &told {
-        for row in rows(&event["parties"]) {
-            let account = match (
-                row["account"].as_str().unwrap_or_default(),
-                event["organiser"].as_str(),
-            ) {
-                ("organiser", Some(name)) if !name.is_empty() => format!("organiser:{name}"),
-                (account, _) => account.to_owned(),
-            };
-            let first = json!({ "account": account, "currency": row["currency"] });
-            let party = parties.entry(first.to_string()).or_insert(first);
-            for field in SUMS.split(' ') {
-                party[field] = [&party[field], &row[field]]
-                    .iter()
-                    .filter_map(|sum| sum.as_i64())
-                    .sum::<i64>()
-                    .into();
-            }
-        }
-    }
-    let json = json!({ "events": told, "parties": parties.into_values().collect::<Value>() });
-    Ok(report(
-        json,
-        "",
-        &[
-            ("events", "event_id from until is_closed"),
-            ("parties", &format!("account {SUMS}")),
-        ],
-    ))
+    Ok(settlement::combine(&told))
 }
 
 /// Prints each difference as it is found: there may be millions.
 fn reconcile(client: &Client, ask: Reconcile, as_json: bool) -> anyhow::Result<Shown> {
-    let events = numbers(client, &ask.events)?;
+    // A provider's statement has every payment that it took, in test mode too.
+    let events = numbers(client, &ask.events, ask.by.partner_id.is_none())?;
     let (from_ms, until_ms) = ask.period.bounds()?;
     // A provider's statement has the payments of other events too.
     let is_part = ask.by.partner_id.is_none() && !ask.events.eq_ignore_ascii_case("all");
@@ -229,11 +214,8 @@ fn reconcile(client: &Client, ask: Reconcile, as_json: bool) -> anyhow::Result<S
     let orders = lines.map(|line| Ok(serde_json::from_str(&line?)?));
     // A reader that has closed the pipe has seen enough.
     let print = |json: Value, text: String| {
-        drop(writeln!(
-            io::stdout(),
-            "{}",
-            if as_json { json.to_string() } else { text }
-        ))
+        let line = if as_json { json.to_string() } else { text };
+        drop(crate::terminal::print(&line, as_json))
     };
     let summary = statements::reconcile(&ask.files, orders, &options, |found| {
         print(json!(found), found.to_string())

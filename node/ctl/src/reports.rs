@@ -5,7 +5,13 @@ use serde_json::Value;
 
 use crate::Shown;
 
-const AMOUNTS: [&str; 12] = [
+const AMOUNTS: &[&str] = &[
+    "counter_cash",
+    "net",
+    "kept",
+    "refundable",
+    "refund_owed",
+    "resale_premium",
     "amount",
     "price",
     "total",
@@ -69,6 +75,7 @@ fn title(field: &str) -> String {
         "last_trouble" => "last error",
         "orders_to_go" => "orders left to process",
         "readings" => "reads",
+        "refund_owed" => "refund to be paid by the seller",
         "refunds_under_way" => "pending refunds",
         "set_aside" => "undeliverable",
         "texts" => "data",
@@ -81,7 +88,7 @@ fn plain(value: &Value) -> String {
     match value {
         Value::Null => String::new(),
         Value::Bool(flag) => if *flag { "yes" } else { "no" }.into(),
-        Value::String(text) => text.replace(char::is_control, " "),
+        Value::String(text) => units::text::safe_line(text).into_owned(),
         Value::Array(items) => items.iter().map(plain).collect::<Vec<_>>().join(", "),
         other => other.to_string(),
     }

@@ -6,10 +6,11 @@ use onsale_auth::role::Right;
 use onsale_auth::role::Right::{ReadEvents, ReadMoney, ReadOrders};
 
 /// Each kind of matter with the right that its reader needs, the most urgent first.
-pub const KINDS: [(&str, Right); 8] = [
+pub const KINDS: [(&str, Right); 9] = [
     ("frozen", ReadEvents),
     ("unmatched_money", ReadMoney),
     ("refunds_owed", ReadMoney),
+    ("unpaid_debts", ReadMoney),
     ("post_set_aside", ReadEvents),
     ("overdue_leases", ReadOrders),
     ("unusual_orders", ReadOrders),
@@ -30,6 +31,7 @@ pub fn counts(sale: &Sale, now_ms: u64) -> Counts {
         0,
         payments.unmatched.into(),
         payments.owing.into(),
+        sale.debts().count() as u64,
         office.set_aside.into(),
         office.overdue_leases.into(),
         office.unusual.into(),

@@ -25,10 +25,10 @@ export function table(caption, headings, rows, totals) {
 export const records = (report, rows = report.rows) =>
   rows.map((row) => Object.fromEntries(report.columns.map((column, at) => [column.name, row[at]])));
 
-/** Says an account of the books in words: `partner:3`, `tax:7`, `organiser`. @param {string} name */
-function account(name) {
+/** Says an account of the books in words: `partner:3`, `tax:7`, `organiser`. @param {string} name @param {string} title */
+function account(name, title) {
   const [kind, which] = name.split(":");
-  return name === "partner:0" ? t("house") : word("account", kind).replace("{which}", which);
+  return name === "partner:0" ? t("account.counter") : kind === "partner" ? title : word("account", kind).replace("{which}", which);
 }
 
 /** @param {Api["Column"]} column @param {Record<string, any>} record @param {string} zone @returns {Child} */
@@ -38,7 +38,7 @@ function cell({ name, kind }, record, zone) {
   if (name === "median_seconds") return duration(value);
   if (name === "state" || name === "stage") return word(name, value);
   if (name === "partner" && value === "house") return t("house");
-  if (name === "account") return account(value);
+  if (name === "account") return account(value, record.name);
   if (kind === "share") return [percent(value), meter(value)];
   if (kind === "money") return decimal(value, record.currency ?? "");
   if (kind === "moment") return moment(value, record.zone ?? zone);
@@ -50,7 +50,8 @@ function cell({ name, kind }, record, zone) {
  * @param {{names?: string[], first?: (record: Record<string, any>) => Child}} how The columns to show, and the first cell.
  */
 export function reportTable(report, caption, { names, first } = {}) {
-  const columns = report.columns.filter(({ name }) => (names ? names.includes(name) : name !== "currency"));
+  const hidden = report.about.report === "settlement" ? ["currency", "name"] : ["currency"];
+  const columns = report.columns.filter(({ name }) => (names ? names.includes(name) : !hidden.includes(name)));
   const headings = columns.map(({ name, kind }) => (kind === "text" || kind === "moment" ? "" : "#") + word("column", name));
   /** @param {Record<string, any>} record */
   const cells = (record) => columns.map((column) => cell(column, record, report.about.zone));

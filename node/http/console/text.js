@@ -58,6 +58,9 @@ export function money(minor, { currency, decimals }) {
 /** Formats a decimal of a report, like "12.50". @param {string} text @param {string} currency */
 export const decimal = (text, currency) => money(Number(text.replace(".", "")), { currency, decimals: text.split(".")[1]?.length ?? 0 });
 
+/** Writes minor units as a request needs them. @param {number} minor @param {{decimals: number}} tariff */
+export const plainAmount = (minor, { decimals }) => (minor / 10 ** decimals).toFixed(decimals);
+
 /** @param {number} seconds */
 export function duration(seconds) {
   const [unit, size] = seconds < 120 ? ["second", 1] : seconds < 7200 ? ["minute", 60] : seconds < 172800 ? ["hour", 3600] : ["day", 86400];

@@ -5,10 +5,11 @@ use domain::command::Service;
 use domain::ids::OrderId;
 use onsale_admin::logging::OPERATORS;
 use onsale_api::problem::Problem;
-use onsale_api::requests::{self, CancelEvent, OnePlace, Postpone, Receipt, TakeBack, Through};
+use onsale_api::requests::{
+    self, CancelEvent, Goodwill, OnePlace, Postpone, Receipt, TakeBack, Through,
+};
 use onsale_api::responses::{self, Applied};
 use onsale_auth::role::Right::*;
-use serde_json::json;
 
 use crate::call::Call;
 use crate::policy::needs;
@@ -24,7 +25,7 @@ pub fn rows(rows: &mut RouteTable) {
              notifications.");
     rows.get("/v1/events/{event_id}/policy", needs(ReadMoney), policy)
         .answers::<responses::PolicyFile>()
-        .says("Returns the event policy as it was uploaded.");
+        .says("Returns the event policy. Codes and comments require `events:manage`.");
     rows.post("/v1/events/{event_id}/cancel", needs(Refund), cancel)
         .takes::<CancelEvent>().answers::<responses::Returns>()
         .says("Cancels the event and refunds all orders. This cannot be undone.");
@@ -44,6 +45,12 @@ pub fn rows(rows: &mut RouteTable) {
     rows.post("/v1/events/{event_id}/orders/{order_id}/take-back", needs(Refund), take_back)
         .takes::<TakeBack>().answers::<Applied>()
         .says("Voids tickets and refunds them in full, regardless of the event policy.");
+    rows.post("/v1/events/{event_id}/orders/{order_id}/goodwill", needs(Refund), goodwill)
+        .takes::<Goodwill>().answers::<Applied>()
+        .says("Refunds any amount of an order. Its tickets stay valid.");
+    rows.post("/v1/events/{event_id}/orders/{order_id}/void", needs(Refund), void)
+        .takes::<TakeBack>().answers::<Applied>()
+        .says("Cancels tickets without a refund.");
     rows.post("/v1/events/{event_id}/orders/{order_id}/receipts", needs(ManageOrders), receipt)
         .takes::<Receipt>().answers::<Applied>()
         .says("Records a tracking number or an invoice number.");
@@ -73,17 +80,15 @@ pub(crate) fn order(call: &Call) -> Result<OrderId, Problem> {
 
 async fn set_policy(call: Call) -> Response {
     let (event_id, key, file) = (call.number("event_id")?, call.key, call.body.clone());
-    let keeps_books = call.operator()?.role.may(KeepBooks);
-    call.answer(
-        move |admin| async move { admin.set_policy(event_id, key, &file, keeps_books).await },
-    )
-    .await
+    let by = call.operator()?;
+    call.answer(move |admin| async move { admin.set_policy(&by, event_id, key, &file).await })
+        .await
 }
 
 async fn policy(call: Call) -> Response {
     let event_id = call.number("event_id")?;
-    let source = |sale: &domain::Sale, _| json!({ "source": sale.policy().source });
-    call.answer(move |admin| async move { admin.report(event_id, source).await })
+    let by = call.operator()?;
+    call.answer(move |admin| async move { admin.read_policy(&by, event_id).await })
         .await
 }
 
@@ -97,8 +102,11 @@ async fn postpone(call: Call) -> Response {
     let (event_id, key, ask) = (call.number("event_id")?, call.key, call.json::<Postpone>()?);
     let start_ms = requests::instant("starts_at", &ask.starts_at)?;
     let until_ms = requests::instant("answer_until", &ask.answer_until)?;
-    call.answer(move |admin| async move { admin.postpone(event_id, key, start_ms, until_ms).await })
-        .await
+    let by = call.operator()?;
+    call.answer(
+        move |admin| async move { admin.postpone(&by, event_id, key, start_ms, until_ms).await },
+    )
+    .await
 }
 
 async fn case(call: Call) -> Response {
@@ -136,6 +144,31 @@ async fn take_back(call: Call) -> Response {
         },
     )
     .await
+}
+
+async fn goodwill(call: Call) -> Response {
+    let (event_id, key) = (call.number("event_id")?, call.key);
+    let (order, Goodwill { amount, reason }) = (order(&call)?, call.json()?);
+    requests::text("reason", &reason, true)?;
+    requests::text("amount", &amount, true)?;
+    let (operator, path) = (call.operator()?.key_id, call.request.path());
+    tracing::info!(target: OPERATORS, operator, path, amount, reason, "goodwill refund requested");
+    call.answer(
+        move |admin| async move { admin.refund_goodwill(event_id, key, order, &amount).await },
+    )
+    .await
+}
+
+async fn void(call: Call) -> Response {
+    let (order, TakeBack { places, reason }) = (order(&call)?, call.json()?);
+    requests::text("reason", &reason, true)?;
+    let void = Service::VoidTickets {
+        order,
+        places: requests::places("places", &places)?,
+    };
+    let (operator, path) = (call.operator()?.key_id, call.request.path());
+    tracing::info!(target: OPERATORS, operator, path, ?places, reason, "cancellation without refund requested");
+    serve(&call, void).await
 }
 
 async fn receipt(call: Call) -> Response {

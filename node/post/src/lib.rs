@@ -25,5 +25,5 @@ mod webhook;
 
 pub use config::{Carries, Config, Destination, DestinationConfig};
 pub use letter::{Adapter, Letter, Receipt, Undelivered};
-pub use notice::{About, Notice, NoticeTicket};
+pub use notice::{About, Notice, NoticeTicket, RefundMethod, TicketOutcome};
 pub use sms::{Occasion, SmsService, Template, Variable};

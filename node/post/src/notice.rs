@@ -39,6 +39,34 @@ pub enum About {
         answer_until: String,
     },
     Cancelled,
+    /// Money or tickets went back. Unlike `Refund`, it says where the money is.
+    Reversal {
+        /// The sum of `refunds`.
+        amount: String,
+        refunds: Vec<(RefundMethod, String)>,
+        tickets: TicketOutcome,
+    },
+}
+
+/// How a part of a refund reaches the buyer.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum RefundMethod {
+    Provider,
+    /// The counter or the shop that collected the money pays it.
+    Seller,
+    Voucher,
+    /// It is on a voucher that cannot be spent, because its event is cancelled.
+    VoucherPayout,
+}
+
+/// What a refund or a cancellation means for the buyer's tickets.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum TicketOutcome {
+    Returned,
+    Unchanged,
+    /// This number of tickets was cancelled without a refund.
+    Voided(u32),
+    ChargedBack,
 }
 
 /// A ticket as a notice shows it.

@@ -53,6 +53,10 @@ pub struct OrderFacts {
     pub is_lease: bool,
     /// The money that went back.
     pub returned: i64,
+    /// The money retained for tickets that were returned or voided.
+    pub kept: i64,
+    /// The money retained for a discount that related orders have lost. It is in `total`, and not in `kept`.
+    pub withheld: i64,
     pub contact: Option<Arc<Envelope>>,
     /// Empty until `open`, like the names of holders.
     pub name: String,
@@ -199,6 +203,7 @@ impl OrderFacts {
         let cancelled = priced
             .as_ref()
             .filter(|_| order.state == OrderState::Cancelled);
+        let withheld = case.map_or(0, |case| case.withheld());
         Some(OrderFacts {
             number,
             tickets,
@@ -208,6 +213,8 @@ impl OrderFacts {
             returned: case.map_or(cancelled.map_or(0, |priced| priced.price.total), |case| {
                 case.returned
             }),
+            kept: sale.kept(id) - withheld,
+            withheld,
             contact: sale.contact(id).cloned(),
             name: String::new(),
             mail: String::new(),
@@ -248,6 +255,7 @@ impl OrderFacts {
             .as_ref()
             .filter(|_| self.is_paid())
             .map_or(0, |priced| priced.price.total)
+            .saturating_add(self.withheld)
     }
 
     pub fn first_entry(&self, ticket: &TicketFacts) -> Option<&Scan> {

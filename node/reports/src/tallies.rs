@@ -45,7 +45,7 @@ struct Sum {
 
 impl Sum {
     fn add_order(&mut self, order: &OrderFacts) {
-        self.orders += 1;
+        self.orders += u64::from(order.is_paid());
         self.tickets += order.tickets.len() as u64;
         self.amount = self.amount.saturating_add(order.amount());
         self.total = self.total.saturating_add(order.total());
@@ -101,7 +101,7 @@ impl Tally for Sales {
     }
 
     fn add(&mut self, event: &EventFacts, order: &OrderFacts) {
-        if !order.is_paid() {
+        if !order.is_paid() && order.withheld == 0 {
             return;
         }
         let step = self.step.unwrap_or(
@@ -162,7 +162,7 @@ impl Tally for Channels {
     }
 
     fn add(&mut self, _: &EventFacts, order: &OrderFacts) {
-        if order.is_paid() {
+        if order.is_paid() || order.withheld > 0 {
             self.0.entry(seller(order)).or_default().add_order(order);
         }
     }
@@ -179,9 +179,10 @@ impl Tally for Channels {
     }
 }
 
-/// By seller: the tickets ever issued, and the orders, tickets and money that came back. Exchanged tickets count as back.
+/// By seller: the tickets ever issued, the orders, tickets and money that came back, and the money kept.
+/// Exchanged tickets count as back.
 #[derive(Default)]
-pub struct Refunds(BTreeMap<Seller, (u64, Sum)>);
+pub struct Refunds(BTreeMap<Seller, (u64, Sum, i64)>);
 
 impl Tally for Refunds {
     fn columns(&self) -> &'static [Column] {
@@ -194,6 +195,7 @@ impl Tally for Refunds {
                 Column::summed("orders_affected", Count),
                 Column::summed("returned", Money),
                 CURRENCY,
+                Column::summed("kept", Money),
             ]
         }
     }
@@ -203,16 +205,17 @@ impl Tally for Refunds {
         if order.is_lease {
             return;
         }
-        let (issued, back) = self.0.entry(seller(order)).or_default();
+        let (issued, back, kept) = self.0.entry(seller(order)).or_default();
         let gone = u64::from(order.issued).saturating_sub(order.tickets.len() as u64);
         *issued += u64::from(order.issued);
-        back.orders += u64::from(gone > 0);
+        back.orders += u64::from(gone > 0 || order.returned > 0);
+        *kept = kept.saturating_add(order.kept);
         back.tickets += gone;
         back.amount = back.amount.saturating_add(order.returned);
     }
 
     fn rows(&mut self, event: &EventFacts) -> Vec<Row> {
-        let rows = self.0.iter().map(|(&(_, partner), &(issued, back))| {
+        let rows = self.0.iter().map(|(&(_, partner), &(issued, back, kept))| {
             let counts = [
                 Cell::count(issued),
                 Cell::count(back.tickets),
@@ -222,7 +225,11 @@ impl Tally for Refunds {
             [
                 &[event.partner(partner)][..],
                 &counts,
-                &[event.money(back.amount), event.currency()],
+                &[
+                    event.money(back.amount),
+                    event.currency(),
+                    event.money(kept),
+                ],
             ]
             .concat()
         });

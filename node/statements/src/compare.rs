@@ -42,6 +42,7 @@ pub fn compare<'a>(
     let mut open: Vec<_> = order
         .movements
         .iter()
+        .filter(|movement| movement.kind != Kind::Refund || movement.amount != 0)
         .map(|movement| (movement, coverage.place(movement.at_ms)))
         .collect();
     // Movements that must be in the statements choose first.

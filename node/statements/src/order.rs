@@ -11,7 +11,8 @@ pub struct Order {
     pub tickets: u32,
     /// True if, by our books, the money still pays for tickets that cost something.
     pub is_paid: bool,
-    /// All movements except refunds that failed.
+    /// All movements except refunds that failed. A refund of zero needs no row in a statement: it says that the
+    /// tickets were cancelled and the money was kept on purpose.
     pub movements: Vec<Movement>,
 }
 

@@ -172,9 +172,14 @@ fn all_reports_come_to_the_sums_of_the_books() {
     let settlement = evening.report("settlement");
     assert_eq!(
         column(&settlement, "account"),
-        ["organiser", "partner:0", "partner:1"]
+        ["organiser", "partner:0", "partner:1", "fee_income"]
     );
-    assert_eq!(column(&settlement, "owed")[1..], ["-44.50", "-124.00"]);
+    assert_eq!(
+        column(&settlement, "owed")[1..],
+        ["-44.50", "-124.00", "6.00"]
+    );
+    assert_eq!(total(&settlement, "owed"), "0.00");
+    assert_eq!(column(&settlement, "name")[2], "Shop");
 
     let entries = evening.report("entries");
     assert_eq!(total(&entries, "entries"), 1);
@@ -348,4 +353,25 @@ fn a_refund_is_what_was_quoted_and_leaves_the_entry_and_no_sale_to_ask_for_again
             .problem(),
         "ORDER_CANCELLED"
     );
+}
+
+#[test]
+fn goodwill_above_the_ticket_prices_reduces_the_fees() {
+    let Evening {
+        house,
+        event,
+        printed,
+    } = Evening::sell();
+    let order = format!(
+        "/v1/events/{event}/orders/{}",
+        printed["order_id"].as_str().unwrap()
+    );
+    house.done(
+        "POST",
+        &format!("{order}/goodwill"),
+        r#"{"amount": "44", "reason": "late"}"#,
+    );
+    let order = house.done("GET", &order, "");
+    assert_eq!(order["total"], 50);
+    assert!(order["fees"][0]["amount"].as_i64() <= Some(50), "{order}");
 }

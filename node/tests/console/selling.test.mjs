@@ -62,6 +62,9 @@ test("a clerk sells, finds and refunds by keyboard alone", async (t) => {
   await page.getByRole("button", { name: "Refund 1 ticket, €78.00" }).waitFor();
   await picture(page, "refund");
   await keyboard.type("ill\n");
+  await page.getByText("€78.00 still to be paid back").waitFor();
+  await press(page, "Mark as paid");
+  await press(page.getByRole("dialog"), "Mark as paid");
   await page.getByText("€78.00 refunded").waitFor();
   assert.equal((await summary(id)).seats.sold, 0);
 });

@@ -6,7 +6,7 @@ use domain::after_sale::Source;
 use domain::ids::{OrderId, PartnerId};
 use domain::ledger::{Account, Ledger};
 use domain::season::Standing;
-use domain::{DisputeStage, Payment, Sale};
+use domain::{ChargeDisposition, DisputeStage, Payment, Sale};
 use payments::PaymentId;
 use statements::{Kind, Movement, Order};
 
@@ -52,7 +52,7 @@ impl Collector {
         place: u32,
         times: &Times,
     ) -> Option<Order> {
-        let (id, source, reference, movements) = match self {
+        let (id, source, reference, mut movements) = match self {
             Collector::Provider(name) => {
                 let payment = sale.payment_at(place)?;
                 let order = payment.order;
@@ -96,6 +96,25 @@ impl Collector {
         let has_charge = movements
             .iter()
             .any(|movement| movement.kind == Kind::Charge);
+        let net = movements
+            .iter()
+            .map(|movement| movement.amount)
+            .fold(0, i64::saturating_add);
+        let pays_for_tickets = !funded.is_empty() || parts > 0;
+        let has_refund = movements
+            .iter()
+            .any(|movement| movement.kind == Kind::Refund);
+        if net > 0 && !pays_for_tickets && !has_refund && is_retained(sale, id) {
+            movements.push(Movement {
+                kind: Kind::Refund,
+                theirs: String::new(),
+                amount: 0,
+                fee: None,
+                ..movements[0].clone()
+            });
+        }
+        // After an exchange, a partner also refunds money that it collected under the old order's reference.
+        let is_paid_elsewhere = source == Source::Partner && net <= 0;
         (!movements.is_empty()).then(|| Order {
             reference,
             tickets: if has_charge {
@@ -103,10 +122,19 @@ impl Collector {
             } else {
                 0
             },
-            is_paid: has_charge && (!funded.is_empty() || parts > 0),
+            is_paid: has_charge && pays_for_tickets && !is_paid_elsewhere,
             movements,
         })
     }
+}
+
+/// Returns whether money that pays for no ticket was kept on purpose, as when tickets are voided or exchanged.
+fn is_retained(sale: &Sale, order: OrderId) -> bool {
+    let mut charges = sale
+        .payment(order)
+        .into_iter()
+        .flat_map(|payment| &payment.charges);
+    sale.case(order).is_some() && charges.all(|charge| charge.lot != ChargeDisposition::Unmatched)
 }
 
 /// Counts the events in which a payment still pays for a part of a season ticket. Each has at least one ticket.

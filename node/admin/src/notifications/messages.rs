@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use domain::Sale;
-use domain::after_sale::{EventStatus, OutboxEntry, OutboxTopic};
+use domain::after_sale::{EventStatus, OutboxEntry, OutboxTopic, Reversal};
 use domain::ids::{OrderId, PartnerId};
 use domain::rejection::Rejection;
 use domain::vault::Envelope;
@@ -17,6 +17,7 @@ use proto::channel::v1::SeatMap;
 use serde_json::{Value, json};
 use tickets::EventKey;
 
+use super::reversals;
 use crate::order_details::WholeOrder;
 
 /// A mail has pictures of at most this many codes.
@@ -28,6 +29,7 @@ pub struct Draft {
     pub sequence: u32,
     news: OutboxEntry,
     subject: Subject,
+    reversal: Option<Reversal>,
     /// Empty until `open`.
     pub to: Person,
 }
@@ -76,6 +78,8 @@ fn is_for(carries: Carries, what: OutboxTopic) -> bool {
     match (carries, what) {
         (Carries::Accounting, what) => what == OutboxTopic::Posting,
         (_, OutboxTopic::Posting) => false,
+        // `reversals::is_for` decides, once the amounts are known.
+        (_, OutboxTopic::Reversed { .. }) => true,
         (Carries::Orders, what) => {
             !matches!(what, OutboxTopic::Addressed { .. } | OutboxTopic::Reminder)
         }
@@ -100,6 +104,19 @@ impl Draft {
         let news = sale
             .news(number)
             .filter(|news| is_for(carries, news.what))?;
+        let reversal = match news.what {
+            OutboxTopic::Reversed { number } => {
+                let reversal = sale
+                    .reversals(sale.nth_order(news.subject)?)
+                    .get(number as usize);
+                Some(
+                    reversal
+                        .filter(|reversal| reversals::is_for(carries, reversal))?
+                        .clone(),
+                )
+            }
+            _ => None,
+        };
         let is_meant = |partner: PartnerId, contact: Option<&Arc<Envelope>>| {
             only.is_none_or(|only| only == partner) && is_reachable(carries, contact)
         };
@@ -132,6 +149,7 @@ impl Draft {
             sequence: number + 1,
             news,
             subject,
+            reversal,
             to: Person::default(),
         })
     }
@@ -176,6 +194,17 @@ impl Draft {
         if let OutboxTopic::Returned { amount, credit } = self.news.what {
             (data["amount"], data["credit"]) = (amount.into(), credit.into());
         }
+        if let Some(reversal) = &self.reversal {
+            reversals::describe(&mut data, carries, reversal);
+        }
+        if let (Carries::Invoices, Subject::Order(whole)) = (carries, &self.subject)
+            && whole.premium > 0
+            && let Some(fees) = data["fees"].as_array_mut()
+        {
+            // An invoice is for the amount charged, and its lines add up to that.
+            fees.push(json!({ "name": "Resale premium", "amount": whole.premium }));
+            data["total"] = (data["total"].as_i64().unwrap_or(0) + whole.premium).into();
+        }
         let address = address(carries, contact).cloned().unwrap_or_default();
         if !address.is_empty() {
             (data["name"], data["to"]) = (contact.name.clone().into(), address.clone().into());
@@ -210,11 +239,13 @@ impl Draft {
     fn kind(&self, carries: Carries) -> &'static str {
         match (carries, self.news.what) {
             (Carries::Paper, _) => "paper.requested",
-            (Carries::Invoices, OutboxTopic::Returned { .. }) => "invoice.credited",
+            (Carries::Invoices, OutboxTopic::Returned { .. } | OutboxTopic::Reversed { .. }) => {
+                "invoice.credited"
+            }
             (Carries::Invoices, _) => "invoice.requested",
             (_, OutboxTopic::Placed | OutboxTopic::Addressed { .. }) => "order.placed",
             (_, OutboxTopic::Reissued) => "order.reissued",
-            (_, OutboxTopic::Returned { .. }) => "order.returned",
+            (_, OutboxTopic::Returned { .. } | OutboxTopic::Reversed { .. }) => "order.returned",
             (_, OutboxTopic::PaymentChanged) => "order.payment_changed",
             (_, OutboxTopic::EventMoved) => "event.moved",
             (_, OutboxTopic::EventCancelled) => "event.cancelled",
@@ -235,8 +266,11 @@ impl Draft {
             };
         };
         let (total, currency) = whole.priced.as_ref().map_or((0, ""), |priced| {
-            (priced.price.total, &priced.by.list.currency)
+            (priced.price.total + whole.premium, &priced.by.list.currency)
         });
+        if let Some(reversal) = &self.reversal {
+            return reversals::notice(reversal, currency, head.fate);
+        }
         let tickets = whole
             .tickets
             .iter()

@@ -17,6 +17,15 @@ pub struct TakeBack {
     /// The positions of the tickets in the order, starting at 1. Empty means all tickets.
     #[serde(default)]
     pub places: Vec<u16>,
+    /// The reason, which is written to the operator log.
+    pub reason: String,
+}
+
+#[derive(Debug, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct Goodwill {
+    /// A decimal amount, such as 12.50.
+    pub amount: String,
     /// The reason for the refund. It is written to the operator log.
     pub reason: String,
 }
@@ -126,11 +135,15 @@ impl TakeLease {
                 count,
             })
         });
+        let areas = Vec::from_iter(
+            map.sections
+                .iter()
+                .enumerate()
+                .filter(|(_, one)| one.rows.is_empty()),
+        );
+        let names = units::text::Names::new(areas.iter().map(|(_, area)| &area.name));
         let standing = self.standing.iter().map(|(name, &count)| {
-            let mut sections = map.sections.iter();
-            let found = sections.position(|one| {
-                one.rows.is_empty() && one.name.to_lowercase() == name.trim().to_lowercase()
-            });
+            let found = names.find(name).map(|at| areas[at].0);
             let section = found.ok_or_else(|| {
                 Problem::bad_request(format!(
                     "standing: {name:?} is not a standing area of this event"

@@ -9,6 +9,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::{instant, text};
+use crate::ledger::DebtKind;
 use crate::problem::Problem;
 
 /// A shorter code could be guessed.
@@ -18,8 +19,8 @@ const VOUCHER_LETTERS_LEAST: usize = 12;
 #[derive(Debug, Serialize, Deserialize, clap::Args, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct BookTransfer {
-    /// provider_fee, provider_payout, organiser_paid, partner_paid, commission_back, tax_paid, resale_profit_paid or
-    /// voucher_sold.
+    /// provider_fee, provider_payout, organiser_paid, partner_paid, commission_back, tax_paid, resale_profit_paid,
+    /// counter_cash_kept or voucher_sold.
     pub kind: String,
     /// A decimal amount, such as 12.50. A negative amount reverses the direction.
     #[arg(allow_hyphen_values = true)]
@@ -30,7 +31,7 @@ pub struct BookTransfer {
     /// The provider of a fee, a payout or a voucher.
     #[arg(long)]
     pub provider: Option<String>,
-    /// The partner's ID.
+    /// The partner's ID, or 0 for the organiser's counter.
     #[arg(long = "partner")]
     pub partner_id: Option<u32>,
     /// The tax rate, in percent.
@@ -58,9 +59,35 @@ pub struct Collected {
     /// The provider that collected the payments. Defaults to the first configured provider.
     #[arg(long)]
     pub provider: Option<String>,
-    /// The ID of a partner that collects payments itself. Use it instead of `provider`.
+    /// The ID of a partner that collects payments itself, or 0 for the counter. Use it instead of `provider`.
     #[arg(long = "partner")]
     pub partner_id: Option<u32>,
+}
+
+#[derive(Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
+pub struct DebtQuery {
+    /// Only the debts of this order or voucher.
+    pub debt_id: Option<String>,
+    /// Only the refunds that this partner must pay. 0 is the organiser's counter.
+    pub partner_id: Option<u32>,
+    /// The number of debts to skip.
+    pub offset: u32,
+}
+
+#[derive(Debug, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct DebtPaid {
+    pub kind: DebtKind,
+    /// The amount that was paid, such as 12.50. It may be a part of the debt.
+    pub amount: String,
+}
+
+#[derive(Debug, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct RefundPaid {
+    /// The amount that was paid, such as 12.50. It may be a part of the refund.
+    pub amount: String,
 }
 
 impl Period {
@@ -88,6 +115,7 @@ impl BookTransfer {
         let rate = self.rate.as_deref().map(prices::percent).transpose();
         let rate = rate.map_err(|why| Problem::bad_request(format!("rate: {why}")))?;
         let kind = self.kind.to_lowercase().replace(['-', ' '], "_");
+        let mut direction = 1;
         let transfer = match (kind.as_str(), provider, partner, rate, &self.code) {
             ("provider_fee", Some(provider), None, None, None) => {
                 Transfer::ProviderFee { provider }
@@ -101,6 +129,13 @@ impl BookTransfer {
             ("commission_back", None, Some(partner), None, None) => {
                 Transfer::CommissionBack { partner }
             }
+            // The same two accounts as a commission that goes back, in the other direction.
+            ("counter_cash_kept", None, None | Some(PartnerId(0)), None, None) => {
+                direction = -1;
+                Transfer::CommissionBack {
+                    partner: PartnerId(0),
+                }
+            }
             ("tax_paid", None, None, Some(rate_ppm), None) => Transfer::TaxPaid { rate_ppm },
             ("voucher_sold", provider, None, None, Some(code))
                 if folded(code).len() >= VOUCHER_LETTERS_LEAST =>
@@ -112,7 +147,8 @@ impl BookTransfer {
             }
             _ => {
                 return Err(Problem::bad_request(
-                    "kind: must be organiser_paid or resale_profit_paid alone, provider_fee or provider_payout with a \
+                    "kind: must be organiser_paid, counter_cash_kept or resale_profit_paid alone, \
+                     provider_fee or provider_payout with a \
                      provider, partner_paid or commission_back with a partner, tax_paid with a rate, or voucher_sold with a \
                      code of at least 12 letters and digits",
                 ));
@@ -128,7 +164,7 @@ impl BookTransfer {
         Ok(Service::RecordTransfer {
             reference: self.reference.trim().to_owned(),
             transfer,
-            amount: sign * amount,
+            amount: direction * sign * amount,
         })
     }
 }

@@ -42,6 +42,11 @@ pub struct Returns {
     /// The number of orders that the postponement or cancellation has yet to process.
     pub orders_to_go: u32,
     pub refunds_under_way: u32,
+    /// The number of refunds that a counter or a shop has yet to pay.
+    pub unpaid_refunds: u64,
+    /// The number of vouchers that must be paid out because the event is cancelled.
+    pub unpaid_vouchers: u64,
+    pub unpaid_resale_profits: u64,
     pub returned_tickets: u32,
     pub exchanged: u32,
     pub resold: u32,
@@ -64,6 +69,14 @@ pub struct Case {
     pub returned: i64,
     pub refund_due: i64,
     pub refunded: i64,
+    /// The part of `returned` that the counter or the shop has yet to pay.
+    pub refund_owed: i64,
+    /// The money retained for tickets that were returned or voided.
+    pub kept: i64,
+    /// The largest goodwill refund that is possible now.
+    pub refundable: i64,
+    /// The amount paid above face value in a resale, in addition to `total`.
+    pub resale_premium: i64,
     pub resale_profit: i64,
     pub is_disputed: bool,
     pub tickets: Vec<CaseTicket>,

@@ -70,7 +70,8 @@ pub struct Attention {
 
 #[derive(Debug, Serialize, JsonSchema)]
 pub struct Matter {
-    /// frozen, unmatched_money, refunds_owed, post_set_aside, overdue_leases, unusual_orders, room_shut or paused.
+    /// frozen, unmatched_money, refunds_owed, unpaid_debts, post_set_aside, overdue_leases, unusual_orders,
+    /// room_shut or paused.
     pub what: &'static str,
     pub count: u64,
     pub event_id: u64,

@@ -114,7 +114,7 @@ async function blockedCard({ path, signal, may, reload }) {
 async function fateCard(page) {
   const { path, event, may, signal } = page;
   /** @type {Api["Returns"]} */
-  const { fate, orders_to_go } = await get(`${path}/returns`, signal);
+  const { fate, orders_to_go, refunds_under_way, unpaid_refunds, unpaid_vouchers } = await get(`${path}/returns`, signal);
   async function cancel() {
     /** @type {Api["Table"]} */
     const { columns, totals } = await get(`${path}/reports/channels`);
@@ -128,7 +128,7 @@ async function fateCard(page) {
   const postpone = () => ask(t("fate.postpone"), times(), ({ start, until }, key) =>
     send("POST", `${path}/postpone`, { starts_at: momentOf(start, page.zone), answer_until: momentOf(until, page.zone) }, key).then(page.reload));
   const remove = () => ask(t("fate.delete"), quiet(t("fate.delete.hint")), (_, key) => send("DELETE", path, undefined, key).then(() => (location.hash = "#/events")), submit(t("fate.delete"), "danger"));
-  return card(t("column.event"), fate === "cancelled" && h("p", {}, t("fate.cancelled", { count: orders_to_go })),
+  return card(t("column.event"), fate === "cancelled" && h("p", {}, t("fate.cancelled", { count: orders_to_go + refunds_under_way + unpaid_refunds + unpaid_vouchers })),
     bar(may("events:manage") && button(t("copy"), () => copy(page)),
       may("events:manage") && fate !== "cancelled" && event.orders > 0 && button(t("fate.postpone"), postpone),
       may("money:refund") && fate !== "cancelled" && action(t("fate.cancel"), cancel),

@@ -8,7 +8,8 @@ import { t } from "../text.js";
 import { eventTable } from "./catalogue.js";
 
 /** @type {Record<string, string>} The page on which each kind of matter is dealt with. */
-const DEALT_WITH = { unmatched_money: "/reports?report=settlement", refunds_owed: "/reports?report=settlement", unusual_orders: "/orders", room_shut: "/queue" };
+const DEALT_WITH = { unmatched_money: "/reports?report=settlement", refunds_owed: "/reports?report=settlement", unpaid_debts: "/reports?report=settlement",
+  unusual_orders: "/orders", room_shut: "/queue" };
 
 /** @param {Api["Attention"]} attention @param {Api["NodeView"][]} nodes */
 function matters({ matters, matters_in_all, events_elsewhere }, nodes) {

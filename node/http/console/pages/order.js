@@ -4,7 +4,7 @@ import { get, send, withQuery } from "../api.js";
 import { action, ask, notify, submit } from "../ask.js";
 import { bar, button, card, h, input, quiet } from "../dom.js";
 import { records, table } from "../table.js";
-import { moment, money, seatName, t, word } from "../text.js";
+import { moment, money, plainAmount, seatName, t, word } from "../text.js";
 import { line, tickets, typeName } from "../tickets.js";
 
 /** @param {{number: string}} ticket */
@@ -35,6 +35,14 @@ export async function open(page) {
   }
   const cancel = () => ask(t("order.cancel"), quiet(t("order.cancel.hint")), (_, key) => send("POST", `${path}/cancel`, undefined, key).then(done),
     submit(t("order.refund.confirm", { count: order.tickets.length }) + (order.currency ? `, ${amount(order.total)}` : ""), "danger"));
+  const reason = () => input(t("order.reason"), "reason", { required: true });
+  const goodwill = () => ask(t("order.goodwill"),
+    [input(t("debts.amount"), "amount", { required: true, inputmode: "decimal" }, t("order.goodwill.hint", { amount: amount(order.refundable) })), reason()],
+    ({ amount, reason }, key) => send("POST", `${path}/goodwill`, { amount, reason }, key).then(done), submit(t("money.refund"), "danger"));
+  const voidAll = () => ask(t("order.void"), [quiet(t("order.void.hint")), reason()],
+    ({ reason }, key) => send("POST", `${path}/void`, { reason }, key).then(done), submit(t("order.void"), "danger"));
+  const markPaid = () => ask(t("debts.paid"), quiet(t("debts.paid.hint", { amount: amount(order.refund_owed) })),
+    (_, key) => send("POST", `${path}/refund-paid`, { amount: plainAmount(order.refund_owed, tariff) }, key).then(done), submit(t("debts.paid")));
 
   /** @param {Api["PrintedTicket"]} ticket */
   const ticketButtons = (ticket) => [
@@ -50,7 +58,9 @@ export async function open(page) {
     [t("order.bought", { partner: row.partner === "house" ? t("house") : row.partner ?? "", reference: order.payment_reference }), moment(row.placed_at, zone)],
     ...order.receipts.map(({ destination, text }) => [`${destination}: ${text}`]),
     ...entries.map(({ number, entered_at }) => [t("order.entered", { number }), moment(entered_at, zone)]),
-    ...(order.returned ? [[t("order.returned", { amount: amount(order.returned) })]] : []),
+    ...(order.returned > order.refund_owed ? [[t("order.returned", { amount: amount(order.returned - order.refund_owed) })]] : []),
+    ...(order.refund_owed ? [[t("order.owed", { amount: amount(order.refund_owed) })]] : []),
+    ...(order.kept ? [[t("order.kept", { amount: amount(order.kept) })]] : []),
     ...(order.refund_due ? [[t("order.due", { amount: amount(order.refund_due) })]] : []),
     ...(order.is_disputed ? [[t("order.disputed")]] : []),
   ];
@@ -60,10 +70,14 @@ export async function open(page) {
       (row.name || row.mail) && h("p", {}, [row.name, row.mail].filter(Boolean).join(" · ")),
       h("ol", { class: "timeline" }, steps.map(([what, when]) => h("li", {}, what, when && h("small", {}, when)))),
       order.currency && order.tickets.length > 0 && h("div", {},
-        order.tickets.map(({ place, price }) => line(seatName(place), amount(price ?? 0))), order.fees.map((fee) => line(fee.name, amount(fee.amount))), line(t("total"), amount(order.total), "sum")),
+        order.tickets.map(({ place, price }) => line(seatName(place), amount(price ?? 0))), order.fees.map((fee) => line(fee.name, amount(fee.amount))),
+        order.resale_premium > 0 && line(t("order.premium"), amount(order.resale_premium)), line(t("total"), amount(order.total + order.resale_premium), "sum")),
       order.tickets.length > 0 && bar(
         printed && button(t("print"), () => print()),
         may("money:refund") ? action(t("order.refund"), () => refund(order.tickets)) : may("orders:manage") && button(t("order.cancel"), cancel)),
+      bar(may("orders:manage") && order.refund_owed > 0 && button(t("debts.paid"), markPaid),
+        may("money:refund") && order.refundable > 0 && button(t("order.goodwill"), goodwill),
+        may("money:refund") && order.tickets.length > 0 && button(t("order.void"), voidAll)),
       quiet(order.order_id))),
     card(t("column.tickets"), printed ? tickets(page, tariff, printed, ticketButtons)
       : plain.length ? table(t("column.tickets"), ["number", "place", "ticket_type", "holder"].map((name) => t(`column.${name}`)), plain) : quiet(t("order.empty", { places: row.places ?? "" }))));

@@ -5,7 +5,7 @@ import { ask, notify, problemBox, submit } from "../ask.js";
 import { curve } from "../curve.js";
 import { bar, button, card, h, link, quiet, select } from "../dom.js";
 import { exportLinks, records, reportTable, table } from "../table.js";
-import { money, percent, t, time } from "../text.js";
+import { money, percent, plainAmount, t, time } from "../text.js";
 
 const REPORTS = ["sales", "channels", "sections", "prices", "pace", "funnel", "heat", "refunds", "settlement", "entries", "returning-buyers"];
 /** More rows make the page slow, and nobody reads them there. */
@@ -41,6 +41,20 @@ async function moneyToLookAt({ path, signal, may, reload }) {
   const close = () => ask(t("money.close"), quiet(t("money.close.hint")), (_, key) => send("POST", `${path}/books/close`, {}, key).then(done), submit(t("money.close"), "danger"));
   return card(t("money"), rows.length ? table(t("money"), [t("money.charge"), t("column.state"), `#${t("column.amount")}`, ""], rows) : quiet(t("money.calm")),
     may("money:book") && bar(button(t("money.close"), close)));
+}
+
+/** @param {Page} page */
+async function debtsCard({ path, href, signal, may, reload }) {
+  /** @type {[Api["DebtList"], Api["Tariff"]]} */
+  const [{ debts, count }, tariff] = await Promise.all([get(`${path}/debts`, signal), get(`${path}/tariff`, signal)]);
+  const rows = debts.slice(0, ROWS_SHOWN).map(({ kind, debt_id, amount, order_id, reference }) => {
+    const markPaid = () => ask(t("debts.paid"), quiet(t("debts.paid.hint", { amount: money(amount, tariff) })),
+      (_, key) => send("POST", `${path}/debts/${debt_id}/paid`, { kind, amount: plainAmount(amount, tariff) }, key).then(reload), submit(t("debts.paid")));
+    const what = t(`debts.${kind}`);
+    return [order_id ? link(what, `${href}/orders/${order_id}`) : what, reference, money(amount, tariff), may("money:book") && button(t("debts.paid"), markPaid)];
+  });
+  return count > 0 && card(t("debts"), table(t("debts"), [t("order.reason"), t("column.payment_reference"), `#${t("column.owed")}`, ""], rows),
+    count > rows.length && quiet(t("first.of", { shown: rows.length, all: count })));
 }
 
 /** @param {Page} page @param {string} name */
@@ -79,6 +93,7 @@ export async function open(page) {
   return [
     h("nav", { class: "chips", "aria-label": t("page.reports") }, links),
     card(t(`report.${name}`), quiet(t(`report.${name}.what`)), await shown(page, name).catch((error) => problemBox(error, page.reload))),
+    name === "settlement" && await debtsCard(page),
     name === "settlement" && await moneyToLookAt(page),
   ];
 }

@@ -131,6 +131,7 @@ pub(super) fn open(call: &Call) -> Result<(), Problem> {
         call: call.key.0.to_be_bytes().to_vec().into(),
         body_sha256: body_sha256.unwrap_or_default().into(),
         is_outcome_unknown: false,
+        organiser: String::new(),
     });
     let recording = Recording::of(request.method().as_str(), &path, policy);
     request.extensions_mut().insert((author, recording));
@@ -142,7 +143,7 @@ fn id_in<'a>(call: &'a Call, name: &str) -> Option<&'a str> {
     let (text, admin) = (call.text(name), &call.app.admin);
     let is_id = match name {
         "event_id" | "group_id" | "node_id" | "place" => text.parse::<u64>().is_ok(),
-        "hold_id" | "order_id" => requests::id("id", text).is_ok(),
+        "hold_id" | "order_id" | "debt_id" => requests::id("id", text).is_ok(),
         // A secret has the shape of a name.
         "key_id" => admin.has_key(text),
         "destination" => admin.has_destination(text),

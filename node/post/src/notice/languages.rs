@@ -1,6 +1,6 @@
 //! The sentences of notices, with one function per language.
 
-use super::{About, Notice};
+use super::{About, Notice, RefundMethod, TicketOutcome};
 
 pub struct Phrases {
     pub subject: String,
@@ -47,6 +47,9 @@ fn english(notice: &Notice) -> Phrases {
             }
             ("Event moved", news)
         }
+        About::Reversal {
+            refunds, tickets, ..
+        } => english_reversal(event, refunds, *tickets),
         About::Cancelled => (
             "Event cancelled",
             format!("We are sorry: {event} has been cancelled."),
@@ -60,6 +63,50 @@ fn english(notice: &Notice) -> Phrases {
         },
         news,
         order: format!("Order: {}", notice.order),
+    }
+}
+
+fn english_reversal(
+    event: &str,
+    refunds: &[(RefundMethod, String)],
+    tickets: TicketOutcome,
+) -> (&'static str, String) {
+    let refunds = refunds.iter().map(|(method, amount)| {
+        let whereabouts = match method {
+            RefundMethod::Provider => "is on its way",
+            RefundMethod::Seller => {
+                "is handled by the box office or shop where you paid. Please contact them if you have not received it"
+            }
+            RefundMethod::Voucher => "has been credited to your voucher",
+            RefundMethod::VoucherPayout => {
+                "has been credited to your voucher. As the event is cancelled, please contact the organiser with \
+                 your voucher code to have the balance paid out"
+            }
+        };
+        format!("Your refund of {amount} for {event} {whereabouts}.")
+    });
+    let refunds = refunds.collect::<Vec<_>>().join(" ");
+    match tickets {
+        TicketOutcome::Returned => ("Your refund", refunds),
+        TicketOutcome::Unchanged => (
+            "Your refund",
+            format!("{refunds} This refund does not cancel any tickets."),
+        ),
+        TicketOutcome::Voided(1) => (
+            "Ticket cancelled",
+            format!("One ticket in your order for {event} has been cancelled without a refund."),
+        ),
+        TicketOutcome::Voided(count) => (
+            "Tickets cancelled",
+            format!(
+                "{count} tickets in your order for {event} have been cancelled without a refund."
+            ),
+        ),
+        TicketOutcome::ChargedBack => {
+            let news =
+                format!("Your order for {event} has been cancelled after a chargeback. {refunds}");
+            ("Order cancelled", news.trim_end().into())
+        }
     }
 }
 
@@ -83,6 +130,9 @@ fn chinese(notice: &Notice) -> Phrases {
             }
             ("活动变更", news)
         }
+        About::Reversal {
+            refunds, tickets, ..
+        } => chinese_reversal(event, refunds, *tickets),
         About::Cancelled => ("活动取消", format!("很抱歉，“{event}”已取消。")),
     };
     Phrases {
@@ -93,5 +143,63 @@ fn chinese(notice: &Notice) -> Phrases {
         },
         news,
         order: format!("订单号：{}", notice.order),
+    }
+}
+
+fn chinese_reversal(
+    event: &str,
+    refunds: &[(RefundMethod, String)],
+    tickets: TicketOutcome,
+) -> (&'static str, String) {
+    let refunds = refunds.iter().map(|(method, amount)| {
+        let whereabouts = match method {
+            RefundMethod::Provider => "正在原路退回",
+            RefundMethod::Seller => "由您付款的售票处或商家办理，如尚未收到，请与其联系",
+            RefundMethod::Voucher => "已退回您的代金券",
+            RefundMethod::VoucherPayout => {
+                "已退回您的代金券。因活动已取消，请凭券码联系主办方领取余额"
+            }
+        };
+        format!("您的“{event}”订单退款 {amount} {whereabouts}。")
+    });
+    let refunds: String = refunds.collect();
+    match tickets {
+        TicketOutcome::Returned => ("退款通知", refunds),
+        TicketOutcome::Unchanged => ("退款通知", format!("{refunds}本次退款不会取消任何门票。")),
+        TicketOutcome::Voided(count) => (
+            "门票作废",
+            format!("您的“{event}”订单中有 {count} 张门票已作废，不予退款。"),
+        ),
+        TicketOutcome::ChargedBack => (
+            "订单取消",
+            format!("因付款被拒付，您的“{event}”订单已取消。{refunds}"),
+        ),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_provider_refund_is_on_its_way() {
+        use RefundMethod::{Provider, Seller, Voucher, VoucherPayout};
+        for method in [Provider, Seller, Voucher, VoucherPayout] {
+            let refunds = [(method, "5.00 EUR".to_owned())];
+            let (_, english) = english_reversal("Aida", &refunds, TicketOutcome::Returned);
+            let (_, chinese) = chinese_reversal("Aida", &refunds, TicketOutcome::Returned);
+            assert!(english.contains("5.00 EUR") && chinese.contains("5.00 EUR"));
+            assert_eq!(
+                [english.contains("on its way"), chinese.contains("正在")],
+                [method == Provider; 2]
+            );
+        }
+    }
+
+    #[test]
+    fn chargeback_promises_no_refund() {
+        let (_, english) = english_reversal("Aida", &[], TicketOutcome::ChargedBack);
+        let (_, chinese) = chinese_reversal("Aida", &[], TicketOutcome::ChargedBack);
+        assert!(!english.contains("refund") && !chinese.contains("退款"));
     }
 }

@@ -37,6 +37,8 @@ pub enum Occasion {
     Refund,
     Moved,
     Cancelled,
+    /// Tickets were cancelled without a refund.
+    Voided,
 }
 
 /// A text that the service has approved.
@@ -67,7 +69,8 @@ impl Occasion {
             About::Order { .. } => Occasion::Order,
             About::Tickets { .. } => Occasion::Tickets,
             About::OpeningSoon { .. } => Occasion::OpeningSoon,
-            About::Refund { .. } => Occasion::Refund,
+            About::Reversal { refunds, .. } if refunds.is_empty() => Occasion::Voided,
+            About::Refund { .. } | About::Reversal { .. } => Occasion::Refund,
             About::Moved { .. } => Occasion::Moved,
             About::Cancelled => Occasion::Cancelled,
         }
@@ -87,7 +90,9 @@ impl Occasion {
 impl Variable {
     fn name_and_value(self, notice: &Notice) -> (&'static str, String) {
         let (amount, time, until) = match &notice.about {
-            About::Order { total: amount, .. } | About::Refund { amount } => (&**amount, "", ""),
+            About::Order { total: amount, .. }
+            | About::Refund { amount }
+            | About::Reversal { amount, .. } => (&**amount, "", ""),
             About::OpeningSoon { at } => ("", &**at, ""),
             About::Moved { to, answer_until } => ("", &**to, &**answer_until),
             About::Tickets { .. } | About::Cancelled => ("", "", ""),

@@ -46,6 +46,8 @@ fn order(at: &str, tickets: u16, (partner, buyer): (u32, u128)) -> OrderFacts {
         scans: Vec::new(),
         is_lease: false,
         returned: 0,
+        kept: 0,
+        withheld: 0,
         contact: None,
         name,
         mail,

@@ -140,3 +140,40 @@ fn every_cent_ends_where_it_belongs() {
         closed
     );
 }
+
+#[test]
+fn voided_and_goodwill_orders_reconcile_and_say_why() {
+    let directory = tempfile::tempdir().unwrap();
+    let config = format!(
+        "post.destinations = [{{ name = 'shop', to = 'file:{}' }}]",
+        directory.path().display()
+    );
+    let night = Night::open(toml::from_str(&config).unwrap(), "post = \"shop\"");
+    let [voided, gifted] =
+        [0, 2].map(|first| uuid::Uuid::from_slice(&night.buy_by_card(first, 2)).unwrap());
+    night.ctl(&format!("returns void EVENT {voided} --reason fraud"));
+    night.ctl(&format!(
+        "returns goodwill EVENT {gifted} 100 --reason late"
+    ));
+    until("the refund is complete", || {
+        (night.ctl("returns show EVENT")["refunds_under_way"] == 0).then_some(())
+    });
+    let statement = night.provider.statement_file().unwrap();
+    std::fs::write(night.local.folder().join("statement.csv"), statement).unwrap();
+    assert_eq!(night.ctl("money reconcile all statement.csv")["matched"], 3);
+    assert_eq!(
+        night.ctl(&format!("returns show EVENT {voided}"))["kept"],
+        10_000
+    );
+    for (reason, amount) in [("voided", 0), ("goodwill", 10_000)] {
+        let message = until(reason, || {
+            let files = directory.path().read_dir().ok()?.flatten();
+            files
+                .filter_map(|file| {
+                    serde_json::from_slice::<Value>(&std::fs::read(file.path()).ok()?).ok()
+                })
+                .find(|message| message["data"]["reason"] == reason)
+        });
+        assert_eq!(message["data"]["refund"]["provider"], amount);
+    }
+}

@@ -1,0 +1,146 @@
+//! Lists the money owed to buyers, and records its payment.
+
+use anyhow::Context as _;
+use clap::Subcommand;
+use onsale_api::ledger::{DebtKind, shown};
+use onsale_api::requests::{self, DebtQuery};
+use onsale_api::responses::Applied;
+use onsale_api::text::id_text;
+use serde_json::{Value, json};
+
+use super::rows;
+use crate::client::Client;
+use crate::operations::escape;
+use crate::reports::report;
+use crate::{Shown, tables};
+
+#[derive(Subcommand, Debug)]
+pub enum Debts {
+    /// List money owed to buyers: refunds that a seller must pay, vouchers of a cancelled event and resale profits.
+    Owed {
+        /// Event ID or unique name.
+        event: u64,
+        /// Only this order ID, debt ID or voucher code.
+        id: Option<String>,
+        /// Only the refunds that this partner ID must pay. 0 is the organiser's counter.
+        #[arg(long)]
+        partner: Option<u32>,
+    },
+    /// Record that money owed to a buyer was paid. This does not move any money.
+    MarkPaid {
+        /// Event ID or unique name.
+        event: u64,
+        /// Kind of debt.
+        kind: DebtKind,
+        /// Debt ID, as listed by `money owed`.
+        id: String,
+        /// Amount that was paid, such as 12.50.
+        amount: String,
+    },
+    /// Record that a partner has paid all the refunds that it owes.
+    MarkRefundsPaid {
+        /// Event ID or unique name.
+        event: u64,
+        /// Partner ID, or 0 for the organiser's counter.
+        #[arg(long)]
+        partner: u32,
+    },
+}
+
+pub fn run(client: &Client, verb: Debts) -> anyhow::Result<Shown> {
+    match verb {
+        Debts::Owed { event, id, partner } => {
+            // A voucher's code is hashed here, so that it appears in no URL.
+            let ids = id.map(|id| {
+                requests::id("id", &id)
+                    .map_or_else(|_| onsale_api::voucher::keys(&id), |id| vec![id])
+            });
+            let mut ids = ids.into_iter().flatten();
+            let mut owed = list(client, event, ids.next(), partner)?;
+            while owed["count"] == 0
+                && let Some(id) = ids.next()
+            {
+                owed = list(client, event, Some(id), partner)?;
+            }
+            let columns = ("debts", "kind debt_id amount partner_id reference order_id");
+            Ok(report(owed, "total", &[columns]))
+        }
+        Debts::MarkPaid {
+            event,
+            kind,
+            id,
+            amount,
+        } => {
+            let applied = mark_paid(client, event, kind, &id, &amount)?;
+            Shown::new(&applied, tables::applied(&applied, "marked as paid"))
+        }
+        Debts::MarkRefundsPaid { event, partner } => {
+            anyhow::ensure!(
+                !client.has_idempotency_key(),
+                "this command sends one request per refund, and is safe to repeat. Omit --idempotency-key"
+            );
+            let owed = list(client, event, None, Some(partner))?;
+            let money = |amount: &Value| {
+                shown(
+                    amount.as_i64().unwrap_or(0),
+                    owed["currency"].as_str().unwrap_or_default(),
+                )
+            };
+            for debt in rows(&owed["debts"]) {
+                let id = debt["debt_id"].as_str().unwrap_or_default();
+                mark_paid(client, event, DebtKind::Refund, id, &money(&debt["amount"]))
+                    .with_context(|| {
+                        format!("stopped at order {id}. Repeat the command to continue")
+                    })?;
+            }
+            let text = format!(
+                "refunds marked as paid: {} ({})",
+                owed["count"],
+                money(&owed["total"])
+            );
+            Ok(Shown::new(&owed, text)?
+                .unchanged_if(owed["count"] == 0, "the partner owes no refunds"))
+        }
+    }
+}
+
+/// Reads all pages of the list.
+fn list(
+    client: &Client,
+    event: u64,
+    id: Option<u128>,
+    partner_id: Option<u32>,
+) -> anyhow::Result<Value> {
+    let mut debts = Vec::new();
+    loop {
+        let query = serde_urlencoded::to_string(DebtQuery {
+            debt_id: id.map(id_text),
+            partner_id,
+            offset: debts.len() as u32,
+        })?;
+        let mut page: Value = client.get(&format!("/v1/events/{event}/debts?{query}"))?;
+        debts.extend(rows(&page["debts"]).cloned());
+        if debts.len() as u64 >= page["count"].as_u64().unwrap_or(0) {
+            page["debts"] = debts.into();
+            return Ok(page);
+        }
+    }
+}
+
+fn mark_paid(
+    client: &Client,
+    event: u64,
+    kind: DebtKind,
+    id: &str,
+    amount: &str,
+) -> anyhow::Result<Applied> {
+    let id = escape(id);
+    // Box offices and organisers may use only the first route.
+    if kind == DebtKind::Refund {
+        let path = format!("/v1/events/{event}/orders/{id}/refund-paid");
+        client.post(&path, &json!({ "amount": amount }))
+    } else {
+        let path = format!("/v1/events/{event}/debts/{id}/paid");
+        client.post(&path, &json!({ "kind": kind, "amount": amount }))
+    }
+}

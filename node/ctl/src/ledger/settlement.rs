@@ -1,0 +1,113 @@
+//! Adds up the settlements of several events.
+
+use std::collections::BTreeMap;
+
+use serde_json::{Value, json};
+
+use super::rows;
+use crate::Shown;
+use crate::reports::report;
+
+const SUMS: &str = "before sold returned transferred owed";
+
+pub fn combine(events: &[Value]) -> Shown {
+    let total = |list, keys, sums| add_up(events, list, keys, sums);
+    let accounts = total("accounts", "currency account name", SUMS);
+    let json = json!({
+        "events": events,
+        "accounts": accounts,
+        "parties": total("parties", "account currency", SUMS),
+        "payouts": total("payouts", "organiser currency", "owed counter_cash net"),
+        "debts": total("debts", "organiser kind currency", "count amount"),
+    });
+    let mut totals = total("accounts", "currency", SUMS);
+    for row in &mut totals {
+        row["account"] = "total".into();
+    }
+    let mut table = report(
+        json!({ "events": events, "accounts": ([accounts, totals].concat()) }),
+        "",
+        &[
+            ("events", "event_id from until is_closed"),
+            ("accounts", &format!("account name {SUMS}")),
+        ],
+    )
+    .table;
+    table += "\nA positive amount is owed to the account. A negative amount is held by it, or due from it.";
+    for (list, columns, heading) in [
+        (
+            "payouts",
+            "organiser owed counter_cash net",
+            "Payouts, if each organiser keeps its counter cash:",
+        ),
+        (
+            "debts",
+            "organiser kind count amount",
+            "Still to be paid to buyers (see `money owed EVENT`):",
+        ),
+    ] {
+        if rows(&json[list]).next().is_some() {
+            let part = report(json!({ list: json[list] }), "", &[(list, columns)]);
+            table += &format!("\n\n{heading}\n{}", part.table);
+        }
+    }
+    Shown {
+        json,
+        table,
+        unchanged: None,
+    }
+}
+
+/// Groups the rows of each event's `list` by `keys`, and adds up `sums`. Field names are separated by spaces.
+fn add_up(events: &[Value], list: &str, keys: &str, sums: &str) -> Vec<Value> {
+    let mut groups = BTreeMap::<Vec<String>, Value>::new();
+    for event in events {
+        let organiser = event["organiser"].as_str().unwrap_or_default();
+        // A node of an earlier release reports only the parties.
+        let is_missing = list == "accounts" && event[list].is_null();
+        for row in rows(&event[if is_missing { "parties" } else { list }]) {
+            let values = keys.split(' ').map(|key| match (key, row[key].as_str()) {
+                ("organiser", _) => organiser.to_owned(),
+                ("account", Some(own @ ("organiser" | "partner:0"))) if !organiser.is_empty() => {
+                    format!("{own}:{organiser}")
+                }
+                (_, value) => value.unwrap_or_default().to_owned(),
+            });
+            let group = groups
+                .entry(values.collect())
+                .or_insert_with_key(|values| keys.split(' ').zip(values.clone()).collect());
+            for field in sums.split(' ') {
+                let [sum, more] =
+                    [&group[field], &row[field]].map(|value| value.as_i64().unwrap_or(0));
+                group[field] = sum.saturating_add(more).into();
+            }
+        }
+    }
+    groups.into_values().collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn counter_cash_is_added_up_per_organiser() {
+        let event = |organiser: &str, cash: i64| {
+            let row =
+                |account, owed| json!({ "account": account, "currency": "EUR", "owed": owed });
+            json!({ "organiser": organiser, "parties": [row("partner:0", -cash), row("tax:7", 1)] })
+        };
+        let all = combine(&[event("Opera", 10), event("Zoo", 20), event("Opera", 40)]).json;
+        let owed: Value = rows(&all["parties"])
+            .map(|row| json!([row["account"], row["owed"]]))
+            .collect();
+        assert_eq!(
+            owed,
+            json!([
+                ["partner:0:Opera", -50],
+                ["partner:0:Zoo", -20],
+                ["tax:7", 3]
+            ])
+        );
+    }
+}

@@ -1,0 +1,147 @@
+//! Counter cash, goodwill and money owed to buyers, through the HTTP API of one node.
+
+use serde_json::{Value, json};
+
+use crate::admin::ask::{Asked, until};
+use crate::admin::matrix::house::{House, OURS, id, id_text};
+
+/// An event with one counter order of 60.00.
+struct Counter {
+    house: House,
+    event: String,
+    order: String,
+}
+
+impl Counter {
+    fn sell() -> Counter {
+        let house = House::start();
+        let event = house.event(OURS);
+        house.put_on_sale(event);
+        let mut counter = Counter {
+            house,
+            event: format!("/v1/events/{event}"),
+            order: String::new(),
+        };
+        let cart = counter.post(
+            "counter/holds",
+            json!({ "lines": [{ "quantity": 2, "category": 0 }] }),
+        );
+        let sold = counter.post(
+            "counter/orders",
+            json!({ "hold_id": cart["hold_id"], "payment_reference": "cash" }),
+        );
+        counter.order = format!("orders/{}", sold["order_id"].as_str().unwrap());
+        counter
+    }
+
+    fn path(&self, tail: &str) -> String {
+        format!("{}/{}", self.event, tail.replace("ORDER", &self.order))
+    }
+
+    fn get(&self, tail: &str) -> Value {
+        self.house.done("GET", &self.path(tail), "")
+    }
+
+    #[track_caller]
+    fn post(&self, tail: &str, body: Value) -> Value {
+        self.house.done("POST", &self.path(tail), &body.to_string())
+    }
+
+    /// Sends a request and repeats it under the same key.
+    fn post_twice(&self, tail: &str, body: Value) {
+        let (local, key) = (&self.house.local, id_text(&id()));
+        for _ in 0..2 {
+            let request =
+                Asked::by(local, "POST", &self.path(tail)).header("idempotency-key", &key);
+            let response = request
+                .body(&body.to_string())
+                .send_to(&local.nodes()[0].http_address);
+            assert_eq!(response.status, 200, "{}", response.text());
+        }
+    }
+
+    #[track_caller]
+    fn refuses(&self, tail: &str, body: Value, why: &str) {
+        let key = self.house.local.operator_key();
+        let text = self
+            .house
+            .ask(key, "POST", &self.path(tail), &body.to_string())
+            .text();
+        assert!(text.contains(why), "{text}");
+    }
+}
+
+#[test]
+fn counter_cash_is_handed_in_or_kept() {
+    let counter = Counter::sell();
+    let payout = || {
+        let settlement = counter.get("ledger/settlement");
+        ["owed", "counter_cash", "net"].map(|field| settlement["payouts"][0][field].clone())
+    };
+    assert_eq!(payout(), [6_000, 6_000, 0]);
+    let mut handed_in =
+        json!({ "kind": "partner_paid", "partner_id": 0, "amount": "-20", "reference": "bag 1" });
+    for _ in 0..2 {
+        counter.post("ledger/transfers", handed_in.clone());
+    }
+    handed_in["amount"] = "-21".into();
+    counter.refuses("ledger/transfers", handed_in, "REFERENCE_IN_USE");
+    assert_eq!(payout(), [6_000, 4_000, 2_000]);
+    counter.post(
+        "ledger/transfers",
+        json!({ "kind": "counter_cash_kept", "amount": "40", "reference": "May" }),
+    );
+    assert_eq!(payout(), [2_000, 0, 2_000]);
+    assert_eq!(counter.get("ledger/movements?partner_id=0")["tickets"], 2);
+}
+
+#[test]
+fn goodwill_keeps_the_tickets_and_is_paid_once() {
+    let counter = Counter::sell();
+    let goodwill = |amount| json!({ "amount": amount, "reason": "late start" });
+    counter.post_twice("ORDER/goodwill", goodwill("12.50"));
+    counter.refuses("ORDER/goodwill", goodwill("47.51"), "only 47.50");
+    counter.refuses("ORDER/goodwill", goodwill("0"), "greater than zero");
+    counter.post_twice("ORDER/refund-paid", json!({ "amount": "2.50" }));
+    let order = counter.get("ORDER");
+    assert_eq!(order["state"], "paid");
+    assert_eq!(
+        ["total", "returned", "refund_owed"].map(|field| order[field].clone()),
+        [4_750, 1_250, 1_000]
+    );
+    assert_eq!(counter.get("reports/sales")["totals"][4], "47.50");
+    counter.post("ORDER/refund-paid", json!({ "amount": "10" }));
+    counter.refuses("ORDER/refund-paid", json!({ "amount": "10" }), "nothing is");
+}
+
+#[test]
+fn cancelled_event_lists_its_debts_until_they_are_paid() {
+    let counter = Counter::sell();
+    let voucher = json!({ "kind": "voucher_sold", "amount": "25", "reference": "gift", "code": "BIRTHDAY-2027-ADA" });
+    counter.post("ledger/transfers", voucher);
+    assert_eq!(counter.get("debts")["count"], 0);
+    counter.post("cancel", json!({ "name": "Aida" }));
+    let owed = until("both are listed", || {
+        Some(counter.get("debts")).filter(|owed| owed["total"] == 8_500)
+    });
+    let returns = counter.get("returns");
+    assert!(
+        returns["unpaid_refunds"] == 1 && returns["unpaid_vouchers"] == 1,
+        "{returns}"
+    );
+    assert_eq!(counter.get("debts?partner_id=0")["total"], 6_000);
+    assert_eq!(counter.get("debts?offset=1")["debts"][0], owed["debts"][1]);
+    assert_eq!(
+        counter.get("ledger/settlement")["debts"][1]["amount"],
+        2_500
+    );
+    let matters = || counter.house.done("GET", "/v1/attention", "")["matters"].to_string();
+    assert!(matters().contains("unpaid_debts"));
+    for debt in owed["debts"].as_array().unwrap() {
+        let amount = (debt["amount"].as_i64().unwrap() / 100).to_string();
+        let path = format!("debts/{}/paid", debt["debt_id"].as_str().unwrap());
+        counter.post_twice(&path, json!({ "kind": debt["kind"], "amount": amount }));
+    }
+    assert!(!matters().contains("unpaid_debts"));
+    assert_eq!(counter.get("ledger")["balances"], json!([]));
+}
