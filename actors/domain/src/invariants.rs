@@ -6,6 +6,7 @@
 #![allow(clippy::arithmetic_side_effects)]
 
 mod after_sale;
+mod reversals;
 
 pub use crate::violation::Violation;
 
@@ -31,6 +32,7 @@ pub fn check(sale: &Sale) -> Vec<Violation> {
     check_payments(sale, &mut claim);
     if sale.is_served {
         sale.check_after_sale(&mut claim);
+        sale.check_reversals(&mut claim);
     }
     check_memory(sale, &mut claim);
     check_room(sale, &mut claim);

@@ -3,8 +3,11 @@
 //! A command drafts legs from two sides, payments and tickets, and posts them together. Nothing forces the two to
 //! balance, so a posting that does not sum to zero reveals a bug.
 
+mod net_price;
+mod posted;
 mod shares;
 
+pub use posted::Posted;
 pub(crate) use shares::{KnownShares, Parties, Shares};
 
 use std::collections::BTreeMap;
@@ -127,6 +130,13 @@ impl Account {
     }
 }
 
+impl Cause {
+    /// Returns whether such a posting changes the shares of its own order only.
+    pub(crate) fn amends_a_sale(self) -> bool {
+        matches!(self, Cause::Return | Cause::Referral)
+    }
+}
+
 impl Posting {
     pub fn is_even(&self) -> bool {
         totals(&self.legs).all(|total| total == 0)
@@ -152,6 +162,20 @@ impl Ledger {
     /// Returns the postings, oldest first.
     pub fn postings(&self) -> impl DoubleEndedIterator<Item = &Posting> {
         self.postings.iter()
+    }
+
+    /// Returns the postings of one millisecond.
+    pub(crate) fn postings_at(&self, at_ms: u64) -> impl Iterator<Item = &Posting> {
+        let (mut low, mut high) = (0, self.postings.len());
+        while low < high {
+            let middle = usize::midpoint(low, high);
+            if self.postings.get(middle).is_some_and(|it| it.at_ms < at_ms) {
+                low = middle.saturating_add(1);
+            } else {
+                high = middle;
+            }
+        }
+        (low..).map_while(move |number| self.postings.get(number).filter(|it| it.at_ms == at_ms))
     }
 
     pub fn postings_len(&self) -> usize {

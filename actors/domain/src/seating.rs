@@ -70,6 +70,8 @@ pub(crate) struct Seating {
     sold: Pieces<Sold>,
     /// The sold places that are no heads of tickets: derived.
     sold_behind: u32,
+    /// Standing places that count as sold without an order. Derived from `Case::occupied`.
+    occupied: Vec<crate::outcome::SeatRun>,
     /// Sums over holds and what is sold: derived, not exported.
     usage: Usage,
     ended: Ended,
@@ -97,6 +99,7 @@ impl Seating {
             deadlines: Deadlines::default(),
             sold: Pieces::default(),
             sold_behind: 0,
+            occupied: Vec::new(),
             ended: Ended::default(),
             purposes: Purposes::default(),
             scratch: Scratch::default(),

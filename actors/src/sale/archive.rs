@@ -72,6 +72,7 @@ impl Outline {
             (1..now_ms.saturating_sub(OVER_AFTER_MS)).contains(&sale.ends_ms(starts_at_ms));
         let is_finished = (sale.phase() == Phase::Closed || is_over)
             && sale.next_deadline_ms().is_none()
+            && !sale.has_debts()
             && !(sale.has_payments_due() || sale.has_errands() || sale.has_seasons_due())
             && sale.office_counts(now_ms) == sale.office_counts(u64::MAX);
         is_finished.then(|| Outline {

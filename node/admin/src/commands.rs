@@ -71,7 +71,7 @@ impl Admin {
         let sold = self.leading_replica(event_id)?.order(order).await;
         let sold = sold.map_err(|failure| self.read_failed(failure))?;
         let sold = sold.ok_or_else(|| Problem::rejected(Rejection::UnknownOrder))?;
-        let partner = (sold.partner, sold.channel);
+        let partner = (sold.partner, NO_CHANNEL);
         let cancel = Command::CancelOrder { order };
         let cancelled = self.command_as(partner, event_id, key, cancel).await?;
         Ok(self.with_places(cancelled).await)

@@ -114,6 +114,8 @@ fn unlike_a_purchase(sale: &Sale, id: OrderId) -> Option<&'static str> {
         Some("it is a lease or a group purchase")
     } else if case.is_some_and(|case| !case.gone.is_empty()) {
         Some("some of its tickets were returned")
+    } else if sale.reversals(id).iter().any(|it| it.tickets == 0) {
+        Some("it had a goodwill refund")
     } else {
         None
     }

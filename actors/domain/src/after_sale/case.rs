@@ -1,7 +1,10 @@
 //! The record of an order to which something happened after its purchase. Most orders have none.
 
-use super::Gathering;
+use super::{Gathering, Lineage, OrderMoney};
 use crate::ids::OrderId;
+use crate::ledger::Account;
+use crate::outcome::SeatRun;
+use crate::price::sum;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Case {
@@ -26,6 +29,8 @@ pub struct Case {
     pub receipts: Vec<(String, String)>,
     pub lease: Option<Lease>,
     pub gathering: Option<Box<Gathering>>,
+    pub money: Option<Box<OrderMoney>>,
+    pub lineage: Option<Box<Lineage>>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -71,8 +76,53 @@ pub enum LeaseStage {
     Forced,
 }
 
-stored!(Case: gone funds heirs returned profit at_partner chosen_at_ms referral contact receipts lease gathering);
+stored!(Case: gone funds heirs returned profit at_partner chosen_at_ms referral contact receipts lease gathering;
+    added 1: money lineage);
 stored!(Fund: source amount);
 stored!(Source: 1 Partner, 2 Payment { order }, 3 Voucher { key }, 4 Season { order });
 stored!(Lease: until_ms stage sold lost);
 stored!(LeaseStage: 1 Open, 2 Reported, 3 Forced);
+
+impl Case {
+    /// Returns the money behind the order's price. For a cancelled order it is that of the last tickets, if it is known.
+    pub(crate) fn paid(&self, is_cancelled: bool) -> Option<i64> {
+        if is_cancelled {
+            return self.money.as_ref()?.last_funds;
+        }
+        Some(Fund::total(&self.funds))
+    }
+
+    /// Returns the resale profit that was paid out and later reversed.
+    pub(crate) fn overpaid_profit(&self) -> i64 {
+        let paid = self.money.as_ref().map_or(0, |money| money.profit_paid);
+        paid.saturating_sub(self.profit).max(0)
+    }
+
+    /// Returns the part of the kept money that pays for a discount that related orders have lost. It counts as sales.
+    pub fn withheld(&self) -> i64 {
+        let both = self.lineage.as_ref().zip(self.money.as_ref());
+        both.map_or(0, |(lineage, money)| {
+            lineage.withheld.min(Fund::total(&money.kept))
+        })
+    }
+
+    /// Returns the tax within `withheld`.
+    pub(crate) fn withheld_tax(&self) -> i64 {
+        self.money.as_ref().map_or(0, |money| {
+            let posted = money.posted_for_kept.portion(self.withheld());
+            let is_tax = |credit: &(Account, i64)| matches!(credit.0, Account::Tax { .. });
+            sum(posted.credits().filter(is_tax).map(|(_, tax)| tax))
+        })
+    }
+
+    /// Returns the standing places that stay sold although their tickets were cancelled.
+    pub fn occupied(&self) -> &[SeatRun] {
+        self.money.as_ref().map_or(&[], |money| &money.occupied)
+    }
+}
+
+impl Fund {
+    pub fn total(funds: &[Fund]) -> i64 {
+        sum(funds.iter().map(|fund| fund.amount))
+    }
+}

@@ -32,6 +32,10 @@ pub enum OutboxTopic {
     EventCancelled,
     Reminder,
     Posting,
+    /// Replaces `Returned` from log level 3 on. The number is an index into `Sale::reversals`.
+    Reversed {
+        number: u32,
+    },
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -62,7 +66,7 @@ pub enum Anomaly {
 
 stored!(OutboxEntry: at_ms subject what);
 stored!(OutboxTopic: 1 Placed, 2 Addressed { paper invoice }, 3 Reissued, 4 Returned { amount credit }, 5 PaymentChanged, 6 EventMoved,
-    7 EventCancelled, 8 Reminder, 9 Posting);
+    7 EventCancelled, 8 Reminder, 9 Posting, 10 Reversed { number });
 stored!(Position: destination next previous set_aside);
 stored!(Unusual: order at_ms why);
 stored!(Anomaly: 1 PaidSlowly { after_ms }, 2 ManyTries { tries }, 3 SharedAddress { orders });

@@ -2,9 +2,10 @@
 //!
 //! It is refused where the event's policy would keep something: `ReturnTickets` is for that.
 
+use crate::after_sale::ReversalReason;
 use crate::change::{Change, Fact, SeatState};
 use crate::command::Request;
-use crate::ids::OrderId;
+use crate::ids::{ChannelId, OrderId};
 use crate::orders::Cancellable;
 use crate::outcome::{Done, SeatRuns};
 use crate::rejection::Rejection;
@@ -19,11 +20,15 @@ impl Sale {
     ) -> Result<Done, Rejection> {
         let order = self.orders.check_cancel(id, request.partner)?;
         let seats = if self.is_served {
-            let leaving = self.check_return(id, &[], request.partner, self.now_ms)?;
+            let mut leaving = self.check_return(id, &[], request.partner, self.now_ms)?;
             if leaving.kept() > 0 {
                 return Err(Rejection::RefundTooSmall {
                     refund: leaving.refund().unsigned_abs(),
                 });
+            }
+            // Staff cancel in the partner's name but without a channel. The partner then still has to pay the buyer.
+            if request.channel == ChannelId(0) {
+                leaving = leaving.because(ReversalReason::Imposed);
             }
             self.refund(leaving, changes)
         } else {

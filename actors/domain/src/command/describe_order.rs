@@ -36,7 +36,14 @@ impl Sale {
         }
 
         self.changing = true;
-        if is_referred {
+        if is_referred && self.level >= 3 && self.has_money_history(order) {
+            let mut money = self.money_of(order);
+            self.change_case(order, |case| case.referral.clone_from(referral));
+            let before = core::mem::replace(&mut money.posted, self.earned(order));
+            self.draft_debits(&before.less(&money.posted));
+            self.put_money(order, money);
+            self.post(Cause::Referral, order);
+        } else if is_referred {
             let (before, currency) = (self.shares_of(order), self.currency());
             self.change_case(order, |case| case.referral.clone_from(referral));
             self.shares_of(order)

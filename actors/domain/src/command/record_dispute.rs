@@ -5,7 +5,7 @@
 //! A dispute only moves forward, so news may come twice and in any sequence.
 
 use super::service::{Served, served};
-use crate::after_sale::{OutboxTopic, Source};
+use crate::after_sale::{OutboxTopic, ReversalReason, Source};
 use crate::change::Change;
 use crate::ids::OrderId;
 use crate::ledger::Cause;
@@ -27,8 +27,15 @@ impl Sale {
             return served();
         }
         let pays = charge.lot == ChargeDisposition::Pays;
+        let owed = charge.owed();
+        let is_the_orders = self
+            .orders
+            .bill(order)
+            .is_some_and(|bill| bill.payment == name.reference);
+        let is_reversed = self.level >= 3 && dispute.stage == DisputeStage::Lost && is_the_orders;
         let heirs = self.case(order).into_iter().flat_map(|case| &case.heirs);
-        let funded = [&order].into_iter().chain(heirs).filter_map(|paid| {
+        let family: Vec<OrderId> = [&order].into_iter().chain(heirs).copied().collect();
+        let funded = family.iter().filter_map(|paid| {
             let fund = self
                 .funds(*paid)
                 .into_iter()
@@ -38,21 +45,27 @@ impl Sale {
         let funded: Vec<(OrderId, i64)> = funded.collect();
 
         self.changing = true;
+        let mut premium = 0;
+        if is_reversed && pays {
+            // Money that was kept at level 2 can be found only while the charge stands.
+            self.put_money(order, self.money_of(order));
+            if funded.iter().any(|(paid, _)| *paid == order) {
+                premium = self.premium(order);
+            }
+        }
         let now_ms = self.now_ms;
         let of_season = if pays && dispute.stage == DisputeStage::Lost {
             self.lose_season_money(order)
         } else {
             0
         };
+        let claimed = sum(funded
+            .iter()
+            .map(|(_, amount)| *amount)
+            .chain([of_season, premium]));
         self.with_cash(order, |orders| {
             if let Ok(payments) = orders.payments_mut() {
-                payments.record_dispute(
-                    order,
-                    place,
-                    dispute,
-                    sum(funded.iter().map(|(_, amount)| *amount).chain([of_season])),
-                    now_ms,
-                );
+                payments.record_dispute(order, place, dispute, claimed, now_ms);
             }
         });
         if pays
@@ -68,15 +81,65 @@ impl Sale {
             self.note_change(paid);
             self.tell(paid, OutboxTopic::PaymentChanged);
             if dispute.stage == DisputeStage::Lost
-                && let Ok(leaving) = self.check_leaving(paid, &[], Rest::AsItIs)
+                && let Ok(mut leaving) = self.check_leaving(paid, &[], Rest::AsItIs)
             {
-                self.take_back(leaving, 0, changes);
+                leaving.premium = if paid == order { premium } else { 0 };
+                self.take_back(leaving.because(ReversalReason::Dispute), 0, changes);
             }
+        }
+        if is_reversed && pays {
+            let excess = dispute.amount.saturating_sub(owed).saturating_sub(claimed);
+            self.lose_other_money(order, &family, excess);
         }
         if dispute.stage == DisputeStage::Lost {
             self.after_sale.ledger.draft_loss();
         }
         self.post(Cause::Dispute, order);
-        self.revoke_if_charged_back(order, changes)
+        let seats = self.revoke_if_charged_back(order, changes);
+        if is_reversed
+            && let Some(charge) = self.payment(order).and_then(|it| it.charges.get(place))
+        {
+            self.correct_returned(&family, charge.owed().saturating_sub(owed));
+        }
+        seats
+    }
+
+    /// Reverses what a dispute took beyond the tickets: a resale's premium, then money that was kept.
+    fn lose_other_money(&mut self, payment: OrderId, family: &[OrderId], mut excess: i64) {
+        for &order in family {
+            if excess <= 0 {
+                return;
+            }
+            let mut reversing = self.begin_reversal(order, ReversalReason::Dispute);
+            if order == payment {
+                excess = reversing.repay_premium(excess);
+            }
+            excess = reversing.repay_kept(excess, |source| {
+                source == Source::Payment { order: payment }
+            });
+            self.reverse(reversing);
+        }
+    }
+
+    /// Counts the `change` that a lost dispute made to the refunds that a charge owes. It is positive if the tickets cost
+    /// more than was disputed, and negative if the dispute replaced refunds that were waiting.
+    fn correct_returned(&mut self, family: &[OrderId], mut change: i64) {
+        let now_ms = self.now_ms;
+        for &order in family {
+            self.change_case(order, |case| {
+                let mut part = change.max(case.returned.saturating_neg()).min(0);
+                let last = case
+                    .money
+                    .as_mut()
+                    .and_then(|money| money.reversals.last_mut());
+                if let Some(last) = last.filter(|last| change > 0 && last.at_ms == now_ms) {
+                    part = change.min(last.disputed);
+                    last.disputed = last.disputed.saturating_sub(part);
+                    last.to_provider = last.to_provider.saturating_add(part);
+                }
+                case.returned = case.returned.saturating_add(part);
+                change = change.saturating_sub(part);
+            });
+        }
     }
 }

@@ -1,7 +1,7 @@
 //! `RecordTransfer`: money has moved outside any order. Each reference is posted once; a negative amount corrects a mistake.
 
 use super::service::{Served, at_most, served};
-use crate::after_sale::{ROWS_MAX, key_of};
+use crate::after_sale::{EventStatus, ROWS_MAX, TEXT_MAX, key_of};
 use crate::ids::{OrderId, PartnerId};
 use crate::ledger::{Account, Cause};
 use crate::price::{AMOUNT_MAX, Word};
@@ -62,8 +62,23 @@ impl Sale {
                 most: most.unsigned_abs(),
             });
         }
+        let sold = match transfer {
+            Transfer::VoucherSold { key, .. } if self.level >= 3 && amount > 0 => Some(key),
+            _ => None,
+        };
+        if sold.is_some() {
+            at_most(reference.len(), TEXT_MAX)?;
+            if self.desk().fate == EventStatus::Cancelled {
+                return Err(Rejection::EventCancelled);
+            }
+        }
 
         self.changing = true;
+        if let Some(key) = sold {
+            self.after_sale
+                .voucher_labels
+                .change(key, |label| label.reference = reference.into());
+        }
         let after_sale = &mut *self.after_sale;
         after_sale.transfers.insert(name, said);
         let mut at = |name| Account::Provider {

@@ -29,6 +29,9 @@ impl Sale {
         if self.is_served {
             self.reopen_after_sale();
         }
+        if self.level >= 3 {
+            self.release_occupied(changes);
+        }
         let runs = self.seating.give_all_back();
         self.tell_seats(&runs, SeatState::Sold, SeatState::Free, changes);
         if self.phase != Phase::Open {
@@ -40,9 +43,10 @@ impl Sale {
         Ok(self.done(0, SeatRuns::default()))
     }
 
-    /// Keeps only the policy. The new books open with the money that providers still have or owe.
+    /// Keeps only the policy and the schedule. The new books open with the money that providers still have or owe.
     fn reopen_after_sale(&mut self) {
         let policy = self.after_sale.desk.policies.pop();
+        let schedule = self.desk().schedule;
         // Providers keep their numbers, so the sequence of the payments does not matter.
         let providers = self.books().providers().to_vec();
         *self.after_sale = AfterSale::new(
@@ -52,6 +56,7 @@ impl Sale {
                 ..AfterSaleState::default()
             },
         );
+        self.after_sale.desk.schedule = schedule;
         if let Some((_, policy)) = policy {
             self.put_policy(policy);
         }

@@ -3,7 +3,7 @@
 //! Reports add up, so one may come twice. A ticket that was taken back before it was reported is listed as lost.
 
 use super::service::{Served, served};
-use crate::after_sale::{Lease, LeaseStage, TicketRecord};
+use crate::after_sale::{Lease, LeaseStage, ReversalReason, TicketRecord};
 use crate::bugs::{Bug, planted};
 use crate::change::Change;
 use crate::ids::OrderId;
@@ -88,7 +88,8 @@ impl Sale {
         let unsold = self.unreported(order);
         match self.check_leaving(order, &unsold, Rest::AsItIs) {
             Ok(leaving) if !unsold.is_empty() => {
-                let (seats, _) = self.take_back(leaving, 0, changes);
+                let (seats, _) =
+                    self.take_back(leaving.because(ReversalReason::Unsold), 0, changes);
                 self.post(Cause::Return, order);
                 Ok(seats)
             }

@@ -2,6 +2,7 @@
 //! Their seats are free and their codes dead at once.
 
 use super::service::Served;
+use crate::after_sale::ReversalReason;
 use crate::change::Change;
 use crate::ids::{OrderId, PartnerId};
 use crate::ledger::Cause;
@@ -28,12 +29,15 @@ impl Sale {
 
     /// Takes tickets back for money, and posts that.
     pub(crate) fn refund(&mut self, leaving: Leaving, changes: &mut Vec<Change>) -> SeatRuns {
-        let order = leaving.order.id;
+        let (order, reason) = (leaving.order.id, leaving.reason);
         let tickets = leaving.tickets.len() as u32;
         let (seats, _) = self.take_back(leaving, 0, changes);
         let tally = &mut self.after_sale.desk.tally;
         tally.returned = tally.returned.saturating_add(tickets);
         self.post(Cause::Return, order);
+        if matches!(reason, ReversalReason::Requested | ReversalReason::Imposed) {
+            self.release_withheld(order);
+        }
         seats
     }
 }

@@ -2,11 +2,12 @@
 //! postponed one, reminders, groups that stayed too small. The sale keeps how far it has come, so any leader goes on.
 
 use super::service::{Served, served};
-use crate::after_sale::{EventStatus, LeaseStage, OutboxTopic};
+use crate::after_sale::{EventStatus, LeaseStage, OutboxTopic, ReversalReason};
 use crate::bugs::{Bug, planted};
 use crate::change::Change;
 use crate::ids::OrderId;
-use crate::sale::{Rest, Sale};
+use crate::ledger::Cause;
+use crate::sale::Sale;
 
 /// The orders and the reminders of one command.
 const PIECE: u32 = 250;
@@ -17,8 +18,10 @@ impl Sale {
         let first = self.desk().swept;
         let end = first.saturating_add(self.unswept().min(PIECE));
         for number in (first..end).skip(planted(Bug::SweepSkipsOne).into()) {
-            if let Some(order) = self.nth_order(number).filter(|order| self.is_paid(*order)) {
-                self.sweep(order, changes);
+            match self.nth_order(number) {
+                Some(order) if self.is_paid(order) => self.sweep(order, changes),
+                Some(order) => self.sweep_premium(order),
+                None => {}
             }
         }
         self.after_sale.desk.swept = end;
@@ -34,6 +37,17 @@ impl Sale {
         served()
     }
 
+    /// Refunds the premium of a resold ticket that has moved on since, so that a cancellation undoes a whole chain of resales.
+    fn sweep_premium(&mut self, order: OrderId) {
+        let premium = self.premium(order);
+        if self.level >= 3 && self.desk().fate == EventStatus::Cancelled && premium > 0 {
+            let mut reversing = self.begin_reversal(order, ReversalReason::Imposed);
+            reversing.repay_premium(premium);
+            self.reverse(reversing);
+            self.post(Cause::Return, order);
+        }
+    }
+
     fn sweep(&mut self, order: OrderId, changes: &mut Vec<Change>) {
         if self.desk().fate != EventStatus::Cancelled {
             return self.tell(order, OutboxTopic::EventMoved);
@@ -41,8 +55,12 @@ impl Sale {
         self.tell(order, OutboxTopic::EventCancelled);
         if self.check_unleased(order).is_err() {
             self.change_lease(order, |lease| lease.stage = LeaseStage::Forced);
+            if self.level >= 3 {
+                // Unsold tickets leave first, because nobody is owed a refund for them.
+                let _freed = self.close_lease(order, LeaseStage::Forced, changes);
+            }
         }
-        if let Ok(leaving) = self.check_leaving(order, &[], Rest::AsItIs) {
+        if let Ok(leaving) = self.check_take_back(order, &[]) {
             self.refund(leaving, changes);
         }
     }

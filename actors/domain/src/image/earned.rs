@@ -1,4 +1,6 @@
-//! Earnings of paid orders, by category, type of ticket and channel. Cancelled orders are in no sum.
+//! Earnings of paid orders, by category, type of ticket and channel. Cancelled orders add only `Case::withheld`.
+
+use std::collections::BTreeMap;
 
 use super::SaleImage;
 use crate::ids::{ChannelId, SeatRef};
@@ -44,7 +46,14 @@ impl SaleImage {
             let known = section.and_then(|section| section.get(place.seat as usize));
             known.copied().unwrap_or(0)
         };
-        let prices = prices.state().of_orders;
+        let state = prices.state();
+        let (lists, prices) = (state.lists, state.of_orders);
+        let after_sale = self.after_sale.iter().filter(|_| self.level >= 3);
+        let cases: BTreeMap<_, _> = after_sale.flat_map(|image| image.cases()).collect();
+        for case in cases.values().filter(|case| case.withheld() > 0) {
+            earnings.total = earnings.total.saturating_add(case.withheld());
+            earnings.tax = earnings.tax.saturating_add(case.withheld_tax());
+        }
         let mut earned = Vec::new();
         for order in self.orders() {
             if order.state != OrderState::Paid {
@@ -58,6 +67,11 @@ impl SaleImage {
             let Some((_, price)) = prices.get(at) else {
                 continue;
             };
+            let Some(known) = lists.get((price.version as usize).wrapping_sub(1)) else {
+                continue;
+            };
+            let paid = cases.get(&order.id).and_then(|case| case.paid(false));
+            let price = known.list.net_price(price, paid, order.channel);
             earnings.total = earnings.total.saturating_add(price.total);
             earnings.tax = earnings.tax.saturating_add(price.tax);
             let heads = self.seating.heads(&order.seats);

@@ -82,7 +82,17 @@ impl Sale {
             {
                 return Some(format!("{id:?} {funds:?}"));
             }
-            for fund in funds {
+            let money = self.recorded_money(id).into_iter();
+            let others = money.flat_map(|it| {
+                it.kept
+                    .iter()
+                    .copied()
+                    .chain(it.premium.map(|premium| premium.fund))
+            });
+            for fund in others
+                .filter(|fund| !self.is_lost(fund.source))
+                .chain(funds)
+            {
                 if let Source::Payment { order } = fund.source {
                     let amount = claimed.entry(order).or_default();
                     *amount = amount.saturating_add(fund.amount);

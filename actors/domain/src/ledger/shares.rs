@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
-use super::{Account, Currency, Ledger, sum};
+use super::{Account, Currency, Ledger, Posted, sum};
 use crate::ids::{ChannelId, PartnerId};
 use crate::policy::Policy;
-use crate::price::{FeePer, List, Price, WHOLE_PPM, part_of};
+use crate::price::{List, Price, WHOLE_PPM, part_of};
 
 /// The parties to one order.
 #[derive(Clone, Copy)]
@@ -46,9 +46,27 @@ impl Split {
             let rate_ppm = alike.first().map_or(0, |(_, rate)| *rate);
             self.add(
                 Account::Tax { rate_ppm },
-                list.taxes.of(alike).wrapping_mul(sign),
+                list.tax(alike).wrapping_mul(sign),
             );
         }
+    }
+
+    fn portion(&self, amount: i64) -> Split {
+        let parts = self
+            .parts
+            .iter()
+            .map(|(account, part)| (*account, part_of(*part, amount, self.whole)));
+        Split {
+            whole: amount,
+            parts: parts.collect(),
+        }
+    }
+
+    fn credits(&self, rest: Account) -> impl Iterator<Item = (Account, i64)> {
+        let left = self
+            .whole
+            .wrapping_sub(sum(self.parts.iter().map(|(_, part)| *part)));
+        self.parts.iter().copied().chain([(rest, left)])
     }
 
     fn subtract(&mut self, other: &Split) {
@@ -104,14 +122,8 @@ impl Shares {
         if shares.fees.whole != 0 {
             // The order's tax was rounded over tickets and fees together.
             let mut all = paid.clone();
-            for fee in list.fees_in(parties.channel) {
-                let times = if fee.per == FeePer::Order {
-                    1
-                } else {
-                    paid.len()
-                };
-                all.extend(core::iter::repeat_n((fee.amount, fee.tax_ppm), times));
-            }
+            let fees = list.fee_lines(&price.tickets, parties.channel);
+            all.extend(fees.map(|line| (line.amount, line.fee.tax_ppm)));
             shares.fees.add_taxes(list, all, 1);
             shares.fees.add_taxes(list, paid, -1);
         }
@@ -126,7 +138,7 @@ impl Shares {
         parties: Parties<'_>,
     ) {
         let mut earn = |partner, of: &[(i64, u32)], share_ppm: u32, per_ticket: i64| {
-            let net = list.gross(of).wrapping_sub(list.taxes.of(of));
+            let net = list.gross(of).wrapping_sub(list.tax(of));
             let share = part_of(net, share_ppm.into(), WHOLE_PPM.into());
             let fixed = sum(of.iter().map(|(amount, _)| per_ticket.min(*amount)));
             self.tickets
@@ -152,6 +164,22 @@ impl Shares {
 
     pub(crate) fn total(&self) -> i64 {
         self.tickets.whole.wrapping_add(self.fees.whole)
+    }
+
+    /// Returns the shares of so much of the tickets and of the fees.
+    pub(crate) fn portion(&self, tickets: i64, fees: i64) -> Shares {
+        Shares {
+            tickets: self.tickets.portion(tickets),
+            fees: self.fees.portion(fees),
+        }
+    }
+
+    /// Returns what `credit` drafts.
+    pub(crate) fn posted(&self) -> Posted {
+        self.tickets
+            .credits(Account::Organiser)
+            .chain(self.fees.credits(Account::FeeIncome))
+            .collect()
     }
 
     pub(crate) fn less(mut self, other: &Shares) -> Shares {
@@ -199,8 +227,10 @@ impl KnownShares {
     ) -> bool {
         let Price {
             version,
+            origin: _,
             at_ms: _,
             open: _,
+            codes: _,
             tickets,
             off,
             tax,

@@ -72,7 +72,12 @@ impl Sale {
                 },
             );
         }
-        self.after_sale.cases.change(order.0, change);
+        let overpaid = &mut self.after_sale.overpaid_profit;
+        self.after_sale.cases.change(order.0, |case| {
+            *overpaid = overpaid.wrapping_sub(case.overpaid_profit());
+            change(case);
+            *overpaid = overpaid.wrapping_add(case.overpaid_profit());
+        });
     }
 
     /// Splits a price among the parties to an order.
@@ -92,14 +97,20 @@ impl Sale {
     pub(crate) fn shares_of(&self, order: OrderId) -> Shares {
         let shares = || {
             let price = self.orders.prices()?.of_order(order)?;
-            let sold = self.seating.sold(self.orders.bill(order)?.sold)?;
-            let sections: Vec<u16> = self
-                .places_of(&self.seating.heads(&sold.seats))
-                .map(|place| place.section)
-                .collect();
-            self.shares(order, price, &sections)
+            self.shares(order, price, &self.sections_of(order))
         };
         shares().unwrap_or_default()
+    }
+
+    /// Returns the section of each ticket of an order.
+    pub(crate) fn sections_of(&self, order: OrderId) -> Vec<u16> {
+        let sold = self
+            .orders
+            .bill(order)
+            .and_then(|bill| self.seating.sold(bill.sold));
+        let heads = sold.map(|sold| self.seating.heads(&sold.seats));
+        let places = heads.iter().flat_map(|heads| self.places_of(heads));
+        places.map(|place| place.section).collect()
     }
 
     /// Drafts everybody's share of a new order, and returns its total.
@@ -205,6 +216,9 @@ impl Sale {
 
     pub(crate) fn post(&mut self, cause: Cause, order: OrderId) {
         if let Some(number) = self.after_sale.ledger.post(self.now_ms, cause, order) {
+            if self.level < 3 && cause.amends_a_sale() {
+                self.after_sale.level_2_postings.insert((order, number));
+            }
             self.after_sale
                 .tell(self.now_ms, number, OutboxTopic::Posting);
         }

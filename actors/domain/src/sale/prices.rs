@@ -1,5 +1,6 @@
 //! What can be read of prices: the lists, what holds and orders cost, and what tickets would cost now.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use crate::ids::{BuyerId, ChannelId, HoldId, OrderId, PartnerId};
@@ -7,7 +8,8 @@ use crate::orders::{PriceList, Wanted};
 use crate::outcome::SeatRuns;
 use crate::price::{Price, PurchaseOptions, Spot, Step};
 use crate::rejection::Rejection;
-use crate::sale::{HoldNow, Sale};
+use crate::sale::{HoldNow, Sale, Way};
+use crate::venue::SectionPlan;
 
 /// What tickets cost, and the list that says why.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -62,8 +64,64 @@ impl Sale {
         }
     }
 
+    /// Returns the price of an order's tickets. From log level 3 on it is at most the money that pays for them.
     pub fn price_of_order(&self, id: OrderId) -> Option<Priced> {
+        let mut priced = self.listed_price_of_order(id)?;
+        if let Some(case) = self.case(id).filter(|_| self.level >= 3) {
+            let channel = self.seating.sold(self.orders.bill(id)?.sold)?.channel;
+            priced.price =
+                priced
+                    .by
+                    .list
+                    .net_price(&priced.price, case.paid(!self.is_paid(id)), channel);
+        }
+        Some(priced)
+    }
+
+    /// Returns what the price list and its rules ask for an order's tickets, whatever was paid.
+    pub(crate) fn listed_price_of_order(&self, id: OrderId) -> Option<Priced> {
         self.priced(self.orders.prices()?.of_order(id)?)
+    }
+
+    /// Returns the add-on sections with their categories.
+    #[inline]
+    pub(crate) fn add_ons(&self) -> Vec<Spot> {
+        let spot = |section: u16| match self.venue.sections.get(usize::from(section))? {
+            SectionPlan::General { category, .. } => Some(Spot {
+                category: *category,
+                section: Some(section),
+            }),
+            SectionPlan::Seated { .. } => None,
+        };
+        let additions = self.inventory().additions.iter();
+        additions
+            .filter_map(|addition| spot(addition.section))
+            .collect()
+    }
+
+    /// Gives a section to tickets whose category has only add-ons, so that a quote counts them as a hold would.
+    fn locate_add_ons(&self, spots: &[Spot], add_ons: &[Spot]) -> Vec<Spot> {
+        if add_ons.is_empty() {
+            return spots.to_vec();
+        }
+        let mut only: BTreeMap<u16, Spot> =
+            add_ons.iter().map(|spot| (spot.category, *spot)).collect();
+        for (at, section) in (0..=u16::MAX).zip(&self.venue.sections) {
+            match section {
+                _ if add_ons.iter().any(|spot| spot.section == Some(at)) => {}
+                SectionPlan::General { category, .. } => _ = only.remove(category),
+                SectionPlan::Seated { rows, .. } => {
+                    for seat in rows.iter().flat_map(|row| &row.seats) {
+                        only.remove(&seat.category);
+                    }
+                }
+            }
+        }
+        let locate = |spot: &Spot| {
+            let add_on = only.get(&spot.category).filter(|_| spot.section.is_none());
+            *add_on.unwrap_or(spot)
+        };
+        spots.iter().map(locate).collect()
     }
 
     fn priced(&self, price: &Arc<Price>) -> Option<Priced> {
@@ -96,6 +154,8 @@ impl Sale {
         if !spots.iter().all(is_there) {
             return Err(Rejection::NoSuchSeats);
         }
+        let add_ons = self.add_ons();
+        let spots = &self.locate_add_ons(spots, &add_ons);
         let fares = self.fares(spots, self.trip(wishes)?);
         let wanted = Wanted {
             now_ms: self.now_ms.max(now_ms),
@@ -104,8 +164,11 @@ impl Sale {
             wishes,
             spots,
             fares: &fares,
+            add_ons: &add_ons,
         };
         let price = prices.quote(&wanted, tell)?;
+        let tickets = self.bearers(spots.iter().map(|spot| spot.section), Some(&price));
+        self.check_on_sale(Way::Quote, tickets, wanted.now_ms)?;
         let price = Arc::new(price);
         self.priced(&price).ok_or(Rejection::NoPrices)
     }

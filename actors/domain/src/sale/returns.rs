@@ -1,15 +1,21 @@
 //! The one way by which tickets leave an order, whether they are returned, exchanged, resold or taken back.
 
+mod occupied;
+mod reversal;
+mod terms;
+mod unrecorded;
+
+use std::collections::BTreeMap;
+
 use super::postings::draw;
-use crate::after_sale::{EventStatus, Fund, LeaseStage, OutboxTopic, Source, TicketRecord};
+use crate::after_sale::{Fund, LeaseStage, OutboxTopic, ReversalReason, Source, TicketRecord};
 use crate::bugs::{Bug, planted};
 use crate::change::{Change, Fact, SeatState};
-use crate::ids::{OrderId, PartnerId};
+use crate::ids::OrderId;
 use crate::ledger::Shares;
 use crate::order::Order;
 use crate::outcome::SeatRuns;
-use crate::policy::{RefundTier, Returns};
-use crate::price::{Price, WHOLE_PPM, part_of, sum};
+use crate::price::{Price, part_of, sum};
 use crate::rejection::Rejection;
 use crate::sale::Sale;
 use crate::ticket::Ticket;
@@ -19,15 +25,22 @@ use crate::ticket::Ticket;
 pub(crate) struct Leaving {
     pub(crate) order: Order,
     pub(crate) tickets: Vec<Ticket>,
-    staying: Vec<Ticket>,
+    /// Their prices, by place.
+    pub(crate) prices: BTreeMap<u16, i64>,
+    pub(super) staying: Vec<Ticket>,
     /// The price of those that stay.
-    rest: Option<Price>,
+    pub(super) rest: Option<Price>,
     shares: Shares,
     /// The order's funds less the price of what stays.
     worth: i64,
     /// The parts of that which the buyer gets.
     pub(crate) for_tickets: i64,
     pub(crate) for_fees: i64,
+    /// The part of a resale's premium that goes back too.
+    pub(crate) premium: i64,
+    /// The part of what is kept that pays for the discount of other orders: see `lineage`.
+    pub(super) withheld: i64,
+    pub(crate) reason: ReversalReason,
 }
 
 /// The way in which the tickets that stay are priced.
@@ -48,36 +61,34 @@ pub struct ReturnQuote {
 
 impl Leaving {
     pub(crate) fn refund(&self) -> i64 {
+        self.for_price().saturating_add(self.premium)
+    }
+
+    fn for_price(&self) -> i64 {
         self.for_tickets.saturating_add(self.for_fees)
     }
 
     pub(crate) fn kept(&self) -> i64 {
-        self.worth.saturating_sub(self.refund())
+        self.worth.saturating_sub(self.for_price())
+    }
+
+    pub(crate) fn because(self, reason: ReversalReason) -> Leaving {
+        Leaving { reason, ..self }
+    }
+
+    fn kept_shares(&self) -> Shares {
+        let kept = self.kept().max(0);
+        let fees = self
+            .shares
+            .fees
+            .whole
+            .saturating_sub(self.for_fees)
+            .clamp(0, kept);
+        self.shares.portion(kept.saturating_sub(fees), fees)
     }
 }
 
 impl Sale {
-    /// Works out what a return would bring at a time. No places: all tickets.
-    pub fn quote_return(
-        &self,
-        order: OrderId,
-        places: &[u16],
-        partner: PartnerId,
-        now_ms: u64,
-    ) -> Result<ReturnQuote, Rejection> {
-        let leaving = self.check_return(order, places, partner, now_ms.max(self.now_ms))?;
-        Ok(ReturnQuote {
-            refund: leaving.refund(),
-            kept: leaving.kept(),
-        })
-    }
-
-    /// Works out what `TakeBack` would send back. No places: all tickets.
-    pub fn quote_take_back(&self, order: OrderId, places: &[u16]) -> Result<i64, Rejection> {
-        self.check_unleased(order)?;
-        Ok(self.check_leaving(order, places, Rest::AsItIs)?.refund())
-    }
-
     /// Finds tickets of a paid order, and all that they are worth. No places: all tickets.
     pub(crate) fn check_leaving(
         &self,
@@ -109,6 +120,12 @@ impl Sale {
             .iter()
             .map(|ticket| (!leaves(ticket)).then_some(ticket.place.section))
             .collect();
+        let priced = self.listed_price_of_order(id);
+        let paid = priced.iter().flat_map(|priced| &priced.price.tickets);
+        let prices = all.iter().zip(paid).filter(|(ticket, _)| leaves(ticket));
+        let prices = prices
+            .map(|(ticket, paid)| (ticket.number.place, paid.price))
+            .collect();
         let (tickets, staying): (Vec<Ticket>, Vec<Ticket>) = all.into_iter().partition(leaves);
         if !staying.is_empty() {
             // The rest would count in its group without a ticket for groups.
@@ -118,7 +135,7 @@ impl Sale {
             self.seating
                 .check_whole(&self.places_of_tickets(&staying))?;
         }
-        let priced = self.price_of_order(id).filter(|_| !staying.is_empty());
+        let priced = priced.filter(|_| !staying.is_empty());
         // After a lost discount the tickets cost more than was paid: each then has its share of that.
         let shared = priced
             .as_ref()
@@ -133,33 +150,88 @@ impl Sale {
                         .price_kept(&priced.price, &stays, order.channel),
                 );
             }
+            if priced.price.origin > 0 {
+                return self.shared_rest(id, &stays, order.channel);
+            }
             let buyer = self.seating.buyer(order.partner, order.buyer);
-            self.orders
-                .prices()?
-                .rest(&priced.price, (order.channel, buyer), &stays)
+            self.orders.prices()?.rest(
+                &priced.price,
+                (order.channel, buyer),
+                &stays,
+                &self.add_ons(),
+            )
         });
         let sections: Vec<u16> = stays.into_iter().flatten().collect();
-        let of_rest = rest
-            .as_ref()
-            .and_then(|rest| self.shares(id, rest, &sections));
-        let shares = self.shares_of(id).less(&of_rest.unwrap_or_default());
-        let funds = sum(self.funds(id).iter().map(|fund| fund.amount));
-        let stays = rest.as_ref().map_or(0, |rest| rest.total);
-        let worth = funds
-            .saturating_sub(shared.map_or(stays, |total| part_of(stays, funds, total)))
-            .max(0);
+        let (worth, shares) = self.worth_beyond(id, rest.as_ref(), &sections, shared);
         let for_fees = shares.fees.whole.clamp(0, worth);
         let for_tickets = worth.saturating_sub(for_fees);
         Ok(Leaving {
             order,
             tickets,
+            prices,
             staying,
             rest,
             shares,
             worth,
             for_tickets,
             for_fees,
+            premium: 0,
+            withheld: 0,
+            reason: ReversalReason::Imposed,
         })
+    }
+
+    /// Returns the funds that an order does not need for the `rest` of its tickets, and their shares. `whole` is the amount
+    /// of which the rest's price is a part; `None`: what the buyer paid.
+    fn worth_beyond(
+        &self,
+        order: OrderId,
+        rest: Option<&Price>,
+        sections: &[u16],
+        whole: Option<i64>,
+    ) -> (i64, Shares) {
+        let (funds, asked) = (
+            Fund::total(&self.funds(order)),
+            rest.map_or(0, |rest| rest.total),
+        );
+        if self.level < 3 {
+            let of_rest = rest.and_then(|rest| self.shares(order, rest, sections));
+            let stays = whole.map_or(asked, |whole| part_of(asked, funds, whole));
+            return (
+                funds.saturating_sub(stays).max(0),
+                self.shares_of(order).less(&of_rest.unwrap_or_default()),
+            );
+        }
+        let goodwill = self.recorded_money(order).map_or(0, |money| money.goodwill);
+        let whole = whole.unwrap_or(funds.saturating_add(goodwill));
+        let mut stays = part_of(asked, funds, whole).min(funds);
+        if self.chargeable(order, funds) == funds {
+            stays = self.chargeable(order, stays);
+        }
+        // The platform does not fund the discount of a ticket that has left, even if some of its price is kept.
+        let shares = |price: Option<&Price>, funds, sections: &[u16]| {
+            let price = price.map(|price| Price {
+                off: Vec::new(),
+                ..price.clone()
+            });
+            price
+                .and_then(|price| self.net_shares(order, &price, funds, sections))
+                .unwrap_or_default()
+        };
+        let price = self.listed_price_of_order(order).map(|priced| priced.price);
+        let all = shares(price.as_deref(), funds, &self.sections_of(order));
+        (
+            funds.saturating_sub(stays),
+            all.less(&shares(rest, stays, sections)),
+        )
+    }
+
+    /// Adds the premium of a resold ticket to a refund that the buyer has not caused.
+    pub(crate) fn with_premium(&self, mut leaving: Leaving) -> Leaving {
+        if self.level >= 3 {
+            leaving.premium = self.premium(leaving.order.id);
+        }
+        leaving
     }
 
     /// Refuses tickets that are not the buyer's to part with: used, disputed, or at a box office.
@@ -184,103 +256,6 @@ impl Sale {
         }
     }
 
-    /// Checks a return by the ladder that the order was bought under.
-    pub(crate) fn check_return(
-        &self,
-        order: OrderId,
-        places: &[u16],
-        partner: PartnerId,
-        now_ms: u64,
-    ) -> Result<Leaving, Rejection> {
-        self.check_by((order, places), partner, now_ms, |returns| {
-            (&returns.ladder, returns.with_fees)
-        })
-    }
-
-    /// Checks the old half of an exchange. Its booking fees count, because the new order has its own.
-    pub(crate) fn check_exchange(
-        &self,
-        order: OrderId,
-        places: &[u16],
-        partner: PartnerId,
-        now_ms: u64,
-    ) -> Result<Leaving, Rejection> {
-        self.check_by((order, places), partner, now_ms, |returns| {
-            (returns.exchange.as_slice(), true)
-        })
-    }
-
-    /// Returns when the buyer chose the event: the time of the hold, or that of the order that was exchanged for this one.
-    pub(crate) fn chosen_at_ms(&self, order: OrderId) -> u64 {
-        let inherited = self.case(order).and_then(|case| case.chosen_at_ms);
-        let held = || Some(self.price_of_order(order)?.price.at_ms);
-        let placed = self.orders.bill(order).map_or(0, |bill| bill.placed_at_ms);
-        inherited.or_else(held).unwrap_or(placed)
-    }
-
-    fn check_by(
-        &self,
-        (order, places): (OrderId, &[u16]),
-        partner: PartnerId,
-        now_ms: u64,
-        terms: fn(&Returns) -> (&[RefundTier], bool),
-    ) -> Result<Leaving, Rejection> {
-        let number = self.orders.check_paid(order, partner)?.count();
-        let mut leaving = self.check_leaving(order, places, Rest::Anew)?;
-        self.check_unused(order, &leaving.tickets)?;
-        let is_given = |ticket: &Ticket| self.stub(ticket.number).is_some_and(|stub| stub.is_given);
-        if places.is_empty() && leaving.tickets.iter().any(is_given) {
-            return Err(Rejection::TicketGivenAway);
-        }
-        let is_excused = match self.desk().fate {
-            EventStatus::AsPlanned => false,
-            EventStatus::Postponed {
-                answer_until_ms,
-                orders,
-                at_ms,
-                ..
-            } => (number < orders || self.chosen_at_ms(order) < at_ms) && now_ms < answer_until_ms,
-            EventStatus::Cancelled => true,
-        };
-        let policy = self.after_sale.policy_at(if planted(Bug::PolicyNotLocked) {
-            u32::MAX
-        } else {
-            number
-        });
-        let Some(returns) = policy.returns.as_ref().filter(|_| !is_excused) else {
-            return Ok(leaving);
-        };
-        let is_final = |ticket: &Ticket| {
-            let kind = self.bearer(ticket).kind;
-            returns
-                .never
-                .iter()
-                .any(|never| never.eq_ignore_ascii_case(kind))
-        };
-        if leaving.tickets.iter().any(is_final) {
-            return Err(Rejection::NotReturnable { until_ms: 0 });
-        }
-        let (ladder, with_fees) = terms(returns);
-        let end_ms = |rung: &RefundTier| self.policy().starts_at_ms.saturating_sub(rung.before_ms);
-        let rung = ladder.iter().find(|rung| now_ms < end_ms(rung));
-        let rung = rung.ok_or(Rejection::NotReturnable {
-            until_ms: ladder.last().map_or(0, end_ms),
-        })?;
-        let share = part_of(leaving.for_tickets, rung.share_ppm.into(), WHOLE_PPM.into());
-        let left = share
-            .saturating_sub(rung.fee.saturating_mul(leaving.tickets.len() as i64))
-            .max(0);
-        if left < leaving.for_tickets
-            && let Some(priced) = self.price_of_order(order)
-        {
-            leaving.for_tickets = priced.by.list.chargeable(left);
-        }
-        if !with_fees {
-            leaving.for_fees = 0;
-        }
-        Ok(leaving)
-    }
-
     /// Frees the seats, ends the codes and sends the money back, all but `credit`. Returns the seats and the funds of that
     /// credit. The caller posts.
     pub(crate) fn take_back(
@@ -291,6 +266,58 @@ impl Sale {
     ) -> (SeatRuns, Vec<Fund>) {
         self.changing = true;
         let (id, partner) = (leaving.order.id, leaving.order.partner);
+        let taken = if self.level >= 3 {
+            self.reverse_tickets(leaving, credit, changes)
+        } else {
+            self.take_back_at_level_2(leaving, credit, changes)
+        };
+        if !self.is_paid(id) {
+            // A charge of which something is kept or credited has to know that it outlives its order.
+            let source = Source::Payment { order: id };
+            self.repay(partner, Fund { source, amount: 0 });
+        }
+        taken
+    }
+
+    fn reverse_tickets(
+        &mut self,
+        leaving: Leaving,
+        credit: i64,
+        changes: &mut Vec<Change>,
+    ) -> (SeatRuns, Vec<Fund>) {
+        let mut reversing = self.begin_reversal(leaving.order.id, leaving.reason);
+        let funds = Fund::total(&reversing.funds);
+        reversing.repay_funds(leaving.for_price().saturating_sub(credit));
+        reversing.repay_premium(leaving.premium);
+        let credited = draw(&mut reversing.funds, credit);
+        if !planted(Bug::KeptFeeRefundedLater) {
+            reversing.keep(&leaving.kept_shares());
+        }
+        reversing.record.tickets = leaving.tickets.len() as u32;
+        reversing.record.credit = credit;
+        let money = &mut reversing.money;
+        money.goodwill = part_of(money.goodwill, Fund::total(&reversing.funds), funds);
+        money.last_funds = leaving.staying.is_empty().then_some(funds);
+        if leaving.withheld > 0 {
+            self.change_lineage(leaving.order.id, |lineage| {
+                lineage.withheld = lineage.withheld.saturating_add(leaving.withheld)
+            });
+        }
+        let occupied = self.occupied_places(&leaving.tickets);
+        let seats = self.vacate(leaving, changes);
+        money.occupied.extend(self.occupy(&occupied, changes));
+        self.reverse(reversing);
+        (seats, credited)
+    }
+
+    /// Debits the shares of the order's price in proportion to the refund, whatever was posted.
+    fn take_back_at_level_2(
+        &mut self,
+        leaving: Leaving,
+        credit: i64,
+        changes: &mut Vec<Change>,
+    ) -> (SeatRuns, Vec<Fund>) {
+        let (id, partner) = (leaving.order.id, leaving.order.partner);
         let mut funds = self.funds(id);
         let repaid = draw(&mut funds, leaving.refund().saturating_sub(credit));
         let credited = draw(&mut funds, credit);
@@ -298,7 +325,6 @@ impl Sale {
             draw(&mut funds, leaving.kept());
         }
         let amount = sum(repaid.iter().map(|fund| fund.amount));
-        let places = leaving.tickets.iter().map(|ticket| ticket.number.place);
         let now_ms = self.now_ms;
         let by_partner = repaid.iter().filter(|fund| fund.source == Source::Partner);
         self.change_case(id, |case| {
@@ -306,23 +332,7 @@ impl Sale {
                 .extend(by_partner.map(|fund| (now_ms, fund.amount.saturating_neg())));
             case.funds = funds;
             case.returned = case.returned.saturating_add(amount);
-            if !leaving.staying.is_empty() {
-                case.gone.extend(places);
-                case.gone.sort_unstable();
-            }
         });
-        for ticket in &leaving.tickets {
-            if self.stub(ticket.number).is_some() {
-                self.after_sale
-                    .ticket_records
-                    .change(ticket.number, |stub| {
-                        *stub = TicketRecord {
-                            scans: core::mem::take(&mut stub.scans),
-                            ..TicketRecord::default()
-                        };
-                    });
-            }
-        }
         let currency = self.currency();
         leaving.shares.debit(
             &mut self.after_sale.ledger,
@@ -333,16 +343,6 @@ impl Sale {
         let seats = self.vacate(leaving, changes);
         for fund in repaid {
             self.repay(partner, fund);
-        }
-        if !self.is_paid(id) {
-            // A charge of which something is kept or credited has to know that it outlives its order.
-            self.repay(
-                partner,
-                Fund {
-                    source: Source::Payment { order: id },
-                    amount: 0,
-                },
-            );
         }
         self.tell(id, OutboxTopic::Returned { amount, credit });
         (seats, credited)
@@ -356,6 +356,25 @@ impl Sale {
             rest,
             ..
         } = leaving;
+        self.change_case(order.id, |case| {
+            if !staying.is_empty() {
+                case.gone
+                    .extend(tickets.iter().map(|ticket| ticket.number.place));
+                case.gone.sort_unstable();
+            }
+        });
+        for ticket in &tickets {
+            if self.stub(ticket.number).is_some() {
+                self.after_sale
+                    .ticket_records
+                    .change(ticket.number, |stub| {
+                        *stub = TicketRecord {
+                            scans: core::mem::take(&mut stub.scans),
+                            ..TicketRecord::default()
+                        };
+                    });
+            }
+        }
         let Ok(found) = self.orders.check_cancel(order.id, order.partner) else {
             return SeatRuns::default();
         };

@@ -62,7 +62,8 @@ impl Sale {
         let kept = sum(season.kept.iter().map(|(_, kept)| *kept));
         let is_claimed = season.standing == Standing::Sold || season.is_pinned();
         (0..=share.reported).contains(&share.left)
-            && (season.standing != Standing::Sold || share.left == funds())
+            && (season.standing != Standing::Sold
+                || share.left == funds().saturating_add(self.kept(order)))
             && (is_claimed || kept == 0)
             && (!season.is_first() || self.payment(order).map(Payment::left) == Some(kept))
     }

@@ -99,6 +99,7 @@ impl Seating {
         let sold = self.sold.iter().filter(|sold| !sold.is_back);
         let sold: Vec<SeatRun> = sold
             .flat_map(|sold| sold.seats.as_slice())
+            .chain(&self.occupied)
             .copied()
             .collect();
         for (section, kind) in (0_u16..).zip(&self.seats.layout.sections) {

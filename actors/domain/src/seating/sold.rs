@@ -114,6 +114,18 @@ impl Seating {
         }
     }
 
+    /// Counts available standing places as sold without an order. Returns `false` for any other places.
+    pub(crate) fn occupy_standing(&mut self, run: SeatRun) -> bool {
+        let general = self.seats.general(run.section);
+        let is_available = general.is_some_and(|general| general.free() >= run.count.into());
+        if is_available {
+            self.shift_all(&[run], SeatState::Free, SeatState::Sold);
+            self.sold_behind = self.sold_behind.saturating_add(run.count.into());
+            self.occupied.push(run);
+        }
+        is_available
+    }
+
     /// Sorts and joins runs, and refuses seats that are named twice.
     pub(crate) fn each_once(&self, runs: &[SeatRun]) -> Result<SeatRuns, Rejection> {
         self.seats
@@ -147,6 +159,7 @@ impl Seating {
         }
         self.shift_all(&runs, SeatState::Sold, SeatState::Free);
         self.sold.clear();
+        self.occupied.clear();
         self.sold_behind = 0;
         self.recount_usage();
         runs

@@ -150,6 +150,12 @@ impl Sale {
         for (at, order) in orders.into_iter().enumerate() {
             sale.restore_order(order).ok_or(StateFault::Order { at })?;
         }
+        let cases = office.iter().flat_map(|office| &office.cases);
+        for run in cases.flat_map(|(_, case)| case.occupied()) {
+            if !sale.seating.occupy_standing(*run) {
+                return Err(StateFault::Office);
+            }
+        }
         let mut sections = (0..).zip(&planes);
         if !sections.all(|(section, planes)| sale.seating.planes(section).as_ref() == Some(planes))
         {

@@ -305,3 +305,53 @@ fn a_trial_that_begins_again_refunds_its_part_and_in_the_first_event_all() {
     assert_eq!(league.refunds(), [TOTAL]);
     assert_eq!(league.orders(), [None, Some(Cancelled), Some(Cancelled)]);
 }
+
+fn paid_at_level_3() -> League {
+    let mut league = paid();
+    league.sales.iter_mut().for_each(|sale| sale.raise_level(3));
+    league
+}
+
+#[test]
+fn goodwill_for_a_part_is_refunded_by_the_first_event() {
+    for event in 0..2 {
+        let (mut league, order) = (paid_at_level_3(), ORDER);
+        league.must(
+            event,
+            Service::VoidTickets {
+                order,
+                places: vec![0],
+            },
+        );
+        league.must(
+            event,
+            Service::RefundAmount {
+                order,
+                amount: 1_300,
+            },
+        );
+        assert_eq!(league.refunds(), [1_300]);
+        league.must(0, CANCEL);
+        assert_eq!(league.refunds(), [TOTAL - 1_300]);
+    }
+}
+
+#[test]
+fn a_lost_dispute_reverses_voided_parts_and_is_no_refund() {
+    for event in 0..2 {
+        let (mut league, order) = (paid_at_level_3(), ORDER);
+        league.must(
+            event,
+            Service::VoidTickets {
+                order,
+                places: vec![],
+            },
+        );
+        league.must(0, dispute(DisputeStage::Lost));
+        assert_eq!(league.refunds(), [0; 0]);
+        for sale in &league.sales {
+            assert_eq!(sale.books().balances().count(), 0);
+            assert_eq!(sale.case(order).map(|case| case.returned), Some(0));
+        }
+    }
+}

@@ -33,7 +33,6 @@ pub fn state(versions: &Versions<'_>, plan: &mut Plan) -> SaleState {
         .collect();
     put_orders(&mut state, versions, plan);
     put_tables(&mut state, &records, plan);
-    seats::redraw(&mut state);
     if let Some(recorded) = &versions.recorded.state.office {
         let orders = state.orders.len() as u32;
         let office = state.office.get_or_insert_default();
@@ -42,6 +41,7 @@ pub fn state(versions: &Versions<'_>, plan: &mut Plan) -> SaleState {
         put_ledger(office, recorded, versions, plan);
         put_lists(office, recorded, versions, plan);
     }
+    seats::redraw(&mut state);
     state
 }
 
@@ -258,6 +258,7 @@ fn put_ledger(
     // All orders that use vouchers are one family with the transfers.
     if plan.records.contains_key(&TRANSFERS) || legs.any(|leg| leg.account == Account::Vouchers) {
         office.vouchers.clone_from(&recorded.vouchers);
+        office.voucher_labels.clone_from(&recorded.voucher_labels);
         office.transfers.clone_from(&recorded.transfers);
     }
     let (mut numbers, closed_ms) = (

@@ -84,8 +84,20 @@ fn links(record: &Record, base: &Record) -> Vec<Link> {
     );
     for case in record.case.iter().chain(&base.case) {
         links.extend(case.heirs.iter().copied().map(Link::Order));
+        links.extend(
+            case.lineage
+                .as_ref()
+                .and_then(|it| it.first)
+                .map(Link::Order),
+        );
         links.extend(case.chosen_at_ms.map(Link::Exchange));
-        for fund in &case.funds {
+        let money = case.money.iter();
+        links.extend(
+            money
+                .clone()
+                .filter_map(|it| Some(Link::Order(it.premium?.seller))),
+        );
+        for fund in money.flat_map(|it| &it.kept).chain(&case.funds) {
             if let Source::Payment { order } = fund.source {
                 links.push(Link::Order(order));
             }

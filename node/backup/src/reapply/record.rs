@@ -67,7 +67,9 @@ impl<'a> Versions<'a> {
         let numbers = providers_of(recorded).map(|name| index_or_push(&mut providers, name));
         let numbers: Vec<u32> = numbers.collect();
         let lists = recorded.prices.lists.iter().zip(&current.prices.lists);
-        let is_shared: Vec<bool> = lists.map(|(one, other)| one == other).collect();
+        let is_shared: Vec<bool> = lists
+            .map(|(one, other)| one.is_copy_of(other) || other.is_copy_of(one))
+            .collect();
         let envelopes = base.vault.as_ref().map_or(0, |vault| vault.kept.len());
 
         let [base, mut recorded, current] = [base, recorded, current].map(|state| Version {
@@ -315,6 +317,7 @@ impl Record {
     pub fn seats(&self) -> impl Iterator<Item = &SeatRun> {
         let sold = self.order.iter().filter(|_| !self.is_cancelled());
         let sold = sold.flat_map(|(_, order)| order.seats.as_slice());
+        let sold = sold.chain(self.case.iter().flat_map(Case::occupied));
         sold.chain(self.hold.iter().flat_map(|(hold, _)| hold.seats.as_slice()))
     }
 

@@ -86,6 +86,10 @@ pub fn redraw(state: &mut SaleState) {
             .iter()
             .for_each(|run| occupy(&mut planes, run, is_sold));
     }
+    let cases = state.office.iter().flat_map(|office| &office.cases);
+    for run in cases.flat_map(|(_, case)| case.occupied()) {
+        occupy(&mut planes, run, true);
+    }
     for purpose in &mut state.purposes {
         for run in std::mem::take(&mut purpose.seats) {
             let Seated { blocked, .. } = &planes[usize::from(run.section)] else {

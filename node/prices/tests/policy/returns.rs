@@ -374,20 +374,20 @@ fn after_a_lost_discount_a_ticket_is_worth_its_share_of_what_was_paid() {
     };
     assert_eq!(
         shop.serve(offer(10_700)),
-        Err(AmountNotAllowed { most: 5_350 })
+        Err(AmountNotAllowed { most: 5_200 })
     );
-    shop.serve(offer(5_350)).unwrap();
+    shop.serve(offer(5_200)).unwrap();
     let bought = shop
         .deal(
             Deal::Resale {
                 ticket: FIRST,
-                price: 5_350,
+                price: 5_200,
             },
             0,
         )
         .unwrap();
     shop.pay(bought);
-    assert_eq!(shop.owed(order), 5_350);
+    assert_eq!(shop.owed(order), 5_200);
 }
 
 #[test]

@@ -35,6 +35,8 @@ pub fn order_of(command: &Command<'_>) -> Option<OrderId> {
             Service::MakeDeal { ask } => Some(ask.order),
             Service::ReturnTickets { order, .. }
             | Service::TakeBack { order, .. }
+            | Service::VoidTickets { order, .. }
+            | Service::RefundAmount { order, .. }
             | Service::GiveTicket { order, .. }
             | Service::OfferTicket { order, .. }
             | Service::DescribeTicket { order, .. }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use super::given::amount;
 use super::{NewPrice, Prices};
 use crate::ids::{ChannelId, HoldId, OrderId};
-use crate::price::{Off, Price};
+use crate::price::{Off, Price, Spot};
 use crate::seating::Buyer;
 
 /// The part of a rule that returned tickets had, and that nobody else may have because the rule does not reopen.
@@ -26,22 +26,27 @@ impl Prices {
         price: &Price,
         (channel, buyer): (ChannelId, Buyer),
         stays: &[Option<u16>],
+        add_ons: &[Spot],
     ) -> Option<Price> {
         let mut stock = Vec::new();
         self.count_stock(price.version, Some(buyer), &price.off, &mut stock);
         Some(
             self.list(price.version)?
                 .list
-                .price_rest(price, stays, channel, &stock),
+                .price_remaining(price, stays, channel, &stock, add_ons),
         )
     }
 
     /// Gives an order the price of what has stayed.
-    pub(crate) fn shrink(&mut self, order: OrderId, rest: Price, buyer: Buyer) {
+    pub(crate) fn shrink(&mut self, order: OrderId, mut rest: Price, buyer: Buyer) {
+        self.settle_codes(&mut rest, self.of_order(order).map(Arc::as_ref));
         let Some(kept) = self.of_orders.get_mut(order.0) else {
             return;
         };
-        let rest = Arc::new(rest);
+        let rest = Arc::new(Price {
+            origin: kept.origin,
+            ..rest
+        });
         let before = core::mem::replace(kept, Arc::clone(&rest));
         self.count(&before, Some(buyer), false);
         self.count(&rest, Some(buyer), true);
@@ -59,13 +64,54 @@ impl Prices {
             };
             let (had, has) = (of(&before), of(&rest));
             if !limits.reopens && !had.is_empty() {
+                let mut given = self.given.iter().filter(|given| given.is_of(&limits.id));
+                let is_counted =
+                    !has.is_empty() || given.any(|given| given.is_shared_by(rest.origin));
                 self.forfeit(Forfeit {
                     rule: limits.id.clone(),
                     tickets: had.len().saturating_sub(has.len()) as u32,
                     amount: amount(&had).saturating_sub(amount(&has)).max(0),
-                    orders: has.is_empty().into(),
+                    orders: (!is_counted).into(),
                 });
             }
+        }
+    }
+
+    /// Gives an order the origin of `heir`, the price that takes over its `leaving` tickets. Discounts that move there and
+    /// do not reopen leave the order now, or they would be counted twice.
+    pub(crate) fn share(
+        &mut self,
+        order: OrderId,
+        leaving: &[Option<u16>],
+        heir: &Price,
+        buyer: Buyer,
+    ) {
+        let Some((before, known)) = self.of_order(order).cloned().zip(self.list(heir.version))
+        else {
+            return;
+        };
+        let mut after = Price {
+            origin: heir.origin,
+            ..Price::clone(&before)
+        };
+        after.off.retain(|off| {
+            leaving
+                .get(usize::from(off.ticket))
+                .is_none_or(Option::is_none)
+                || known
+                    .list
+                    .limits
+                    .get(usize::from(off.rule))
+                    .is_none_or(|limits| limits.reopens)
+                || heir
+                    .off
+                    .binary_search_by_key(&off.rule, |off| off.rule)
+                    .is_err()
+        });
+        self.count(&before, Some(buyer), false);
+        self.count(&after, Some(buyer), true);
+        if let Some(price) = self.of_orders.get_mut(order.0) {
+            *price = Arc::new(after);
         }
     }
 
@@ -89,7 +135,7 @@ impl Prices {
         self.forfeits.clone()
     }
 
-    /// Keeps a price that uses no rule and so needs no check.
+    /// Keeps a price that needs no check, because it has no discounts or only inherited ones.
     pub(crate) fn keep_plain(&mut self, price: Price, hold: HoldId, buyer: Buyer) {
         self.keep(NewPrice(price), hold, buyer);
     }

@@ -1,0 +1,83 @@
+//! The money of one order from its first reversal on: what is posted for it, what was kept, and what went back.
+
+use super::Fund;
+use crate::ids::OrderId;
+use crate::ledger::Posted;
+use crate::outcome::SeatRun;
+use crate::price::sum;
+
+/// Exists from log level 3 on. Amounts are in minor units.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct OrderMoney {
+    /// What is posted for the order's funds.
+    pub posted: Posted,
+    /// The money that was not refunded when its tickets left, such as a cancellation fee.
+    pub kept: Vec<Fund>,
+    pub posted_for_kept: Posted,
+    /// The goodwill refunds for tickets that the order still has.
+    pub goodwill: i64,
+    /// The order's funds just before it was cancelled.
+    pub last_funds: Option<i64>,
+    pub premium: Option<Premium>,
+    /// The refunds that the order's partner has yet to pay to the buyer.
+    pub unpaid: i64,
+    /// The resale profit that was paid out to the buyer.
+    pub profit_paid: i64,
+    /// Oldest first.
+    pub reversals: Vec<Reversal>,
+    /// Standing places that stay sold because their visitors were inside when their tickets were cancelled.
+    pub occupied: Vec<SeatRun>,
+}
+
+/// What the buyer of a resold ticket paid above face value, less what went back of that.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Premium {
+    pub seller: OrderId,
+    pub fund: Fund,
+}
+
+/// Tickets or money that left an order in one command.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Reversal {
+    pub at_ms: u64,
+    pub reason: ReversalReason,
+    pub tickets: u32,
+    pub to_provider: i64,
+    pub to_voucher: i64,
+    /// The refund of money that the order's partner collected.
+    pub by_partner: i64,
+    /// The money that pays for the new order of an exchange.
+    pub credit: i64,
+    /// The money that a lost dispute took.
+    pub disputed: i64,
+    /// The tax that the ledger reversed, by rate in millionths.
+    pub tax: Vec<(u32, i64)>,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum ReversalReason {
+    /// The order's partner asked for a return or an exchange.
+    Requested,
+    /// Staff, a cancelled event, a failed group or a resale.
+    #[default]
+    Imposed,
+    /// Money went back, and the tickets stay valid.
+    Goodwill,
+    /// Staff cancelled tickets without a refund.
+    Voided,
+    Dispute,
+    /// Leased tickets that nobody bought.
+    Unsold,
+}
+
+stored!(OrderMoney: posted kept posted_for_kept goodwill last_funds premium unpaid profit_paid reversals occupied);
+stored!(Premium: seller fund);
+stored!(Reversal: at_ms reason tickets to_provider to_voucher by_partner credit disputed tax);
+stored!(ReversalReason: 1 Requested, 2 Imposed, 3 Goodwill, 4 Voided, 5 Dispute, 6 Unsold);
+
+impl Reversal {
+    /// Returns the refund.
+    pub fn amount(&self) -> i64 {
+        sum([self.to_provider, self.to_voucher, self.by_partner])
+    }
+}

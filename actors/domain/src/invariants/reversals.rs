@@ -1,0 +1,93 @@
+//! The invariants of reversals, from log level 3 on.
+
+use crate::after_sale::Fund;
+use crate::ids::OrderId;
+use crate::ledger::{Account, Cause, Posted};
+use crate::price::sum;
+use crate::sale::Sale;
+use crate::violation::Claim;
+
+impl Sale {
+    pub(super) fn check_reversals(&self, claim: &mut Claim<'_>) {
+        if self.level < 3 || self.orders.prices().is_none() {
+            return;
+        }
+        let orders = || self.orders.bills().map(|(order, _)| order);
+        for order in orders() {
+            if let Some(invariant) = self.broken_by(order) {
+                claim(
+                    invariant,
+                    false,
+                    format!("{order:?} {:?}", self.case(order)),
+                );
+            }
+        }
+        if !orders().any(|order| self.lost_tickets_at_level_2(order)) {
+            let stray = self.stray_shares();
+            claim(
+                "the ledger has the shares of its orders",
+                stray == Posted::default(),
+                format!("{stray:?}"),
+            );
+        }
+    }
+
+    fn broken_by(&self, order: OrderId) -> Option<&'static str> {
+        let funds = Fund::total(&self.case(order)?.funds);
+        if self.is_paid(order) && self.price_of_order(order)?.price.total > funds {
+            return Some("no price is above what was paid");
+        }
+        let money = self.recorded_money(order)?;
+        let kept = Fund::total(&money.kept);
+        // The platform may fund all of a valid ticket.
+        let is_free = self.is_paid(order) && self.listed_price_of_order(order)?.price.total == 0;
+        let posted = money.posted.plus(&money.posted_for_kept);
+        if (funds, kept) == (0, 0) && !is_free && posted != Posted::default() {
+            return Some("a fully refunded order leaves every account at zero");
+        }
+        if (money.posted.total(), money.posted_for_kept.total()) != (funds, kept) {
+            return Some("an order's shares add up to its money");
+        }
+        let refunded = sum(money.reversals.iter().map(|reversal| reversal.by_partner));
+        let is_listed = self.after_sale.unpaid.contains(&order);
+        (!(0..=refunded).contains(&money.unpaid) || is_listed != (money.unpaid > 0))
+            .then_some("unpaid refunds are listed")
+    }
+
+    /// Level 2 did not record what a return left on the accounts.
+    fn lost_tickets_at_level_2(&self, order: OrderId) -> bool {
+        self.case(order).is_some_and(|case| {
+            let lost = if self.is_paid(order) {
+                case.gone.len() as u32
+            } else {
+                self.issued(order)
+            };
+            lost > self.reversals(order).iter().map(|it| it.tickets).sum()
+        })
+    }
+
+    /// Returns the difference between orders and postings. The organiser is left out, because it also bears lost disputes.
+    fn stray_shares(&self) -> Posted {
+        let postings = self
+            .books()
+            .postings()
+            .filter(|it| it.cause != Cause::Transfer);
+        let mut amounts: Vec<_> = postings
+            .flat_map(|it| &it.legs)
+            .map(|leg| (leg.account, leg.amount))
+            .collect();
+        for (order, bill) in self.orders.bills() {
+            let (money, partner) = (self.money_of(order), bill.partner);
+            let collected = sum(self.at_partner(order).into_iter().map(|(_, amount)| amount));
+            amounts.extend(
+                money
+                    .posted
+                    .credits()
+                    .chain(money.posted_for_kept.credits()),
+            );
+            amounts.push((Account::Partner { partner }, collected.wrapping_neg()));
+        }
+        amounts.retain(|(account, _)| account.shares_prices() && *account != Account::Organiser);
+        amounts.into_iter().collect()
+    }
+}

@@ -1,0 +1,74 @@
+//! What an order has credited to the accounts that share its price. A reversal debits these amounts.
+
+use super::Account;
+use crate::price::{part_of, sum};
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Posted {
+    /// Sorted by account, without zeros.
+    credits: Vec<(Account, i64)>,
+}
+
+stored!(Posted: credits);
+
+impl Account {
+    /// Returns whether the account has a share in prices.
+    pub(crate) fn shares_prices(self) -> bool {
+        use Account::*;
+        matches!(
+            self,
+            Organiser | Partner { .. } | Tax { .. } | FeeIncome | PromotionCost
+        )
+    }
+}
+
+impl Posted {
+    pub fn credits(&self) -> impl Iterator<Item = (Account, i64)> {
+        self.credits.iter().copied()
+    }
+
+    pub fn total(&self) -> i64 {
+        sum(self.credits().map(|(_, amount)| amount))
+    }
+
+    pub(crate) fn plus(&self, other: &Posted) -> Posted {
+        self.credits().chain(other.credits()).collect()
+    }
+
+    pub(crate) fn less(&self, other: &Posted) -> Posted {
+        let debits = other
+            .credits()
+            .map(|(account, amount)| (account, amount.wrapping_neg()));
+        self.credits().chain(debits).collect()
+    }
+
+    /// Returns each account's part of `amount`. The largest share absorbs the rounding difference.
+    pub(crate) fn portion(&self, amount: i64) -> Posted {
+        let total = self.total();
+        let parts = || {
+            self.credits()
+                .map(|(account, credit)| (account, part_of(credit, amount, total)))
+        };
+        let rounding = amount.wrapping_sub(sum(parts().map(|(_, part)| part)));
+        let largest = self.credits().max_by_key(|(_, credit)| *credit);
+        let largest = largest.map_or(Account::Organiser, |(account, _)| account);
+        parts().chain([(largest, rounding)]).collect()
+    }
+}
+
+impl FromIterator<(Account, i64)> for Posted {
+    fn from_iter<I: IntoIterator<Item = (Account, i64)>>(credits: I) -> Posted {
+        let mut credits = Vec::from_iter(credits);
+        credits.sort_unstable();
+        credits.dedup_by(|next, first| {
+            let is_same = next.0 == first.0;
+            if is_same {
+                first.1 = first.1.wrapping_add(next.1);
+            }
+            is_same
+        });
+        credits.retain(|(_, amount)| *amount != 0);
+        credits.shrink_to_fit();
+        Posted { credits }
+    }
+}

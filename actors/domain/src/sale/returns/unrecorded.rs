@@ -1,0 +1,91 @@
+//! Finds the money of an order that has no `OrderMoney`: nothing has left it yet, or only at log level 2.
+
+use crate::after_sale::{Deal, Fund, OrderMoney, Premium, Source};
+use crate::ids::OrderId;
+use crate::ledger::{Account, Cause, Posted, Posting};
+use crate::price::sum;
+use crate::sale::Sale;
+
+impl Sale {
+    pub(super) fn unrecorded_money(&self, order: OrderId) -> OrderMoney {
+        let mut money = OrderMoney {
+            posted: self.earned(order),
+            premium: self.unrecorded_premium(order),
+            ..OrderMoney::default()
+        };
+        if self.has_money_history(order)
+            && let Some(posted) = self.posted_in_ledger(order)
+        {
+            let amount = posted.total().saturating_sub(money.posted.total());
+            if amount == 0 {
+                money.posted = posted;
+            } else if amount > 0
+                && let Some(source) = self.sole_source(order, posted.total())
+            {
+                money.kept = vec![Fund { source, amount }];
+                money.posted_for_kept = posted.less(&money.posted);
+            }
+        }
+        money
+    }
+
+    /// Only a payment through a provider names the seller.
+    pub(super) fn unrecorded_premium(&self, order: OrderId) -> Option<Premium> {
+        let payment = self.payment(order)?;
+        let Deal::Resale { ticket, .. } = payment.deal.as_deref()? else {
+            return None;
+        };
+        let face_value = self.orders.prices()?.of_order(order)?.total;
+        let amount = payment.paying()?.money.amount.saturating_sub(face_value);
+        let (seller, source) = (self.nth_order(ticket.order)?, Source::Payment { order });
+        (amount > 0).then_some(Premium {
+            seller,
+            fund: Fund { source, amount },
+        })
+    }
+
+    /// Adds up an order's sale, referral and returns. The posting of an exchange or a resale mixes two orders and is
+    /// left out, so the caller has to check the total.
+    fn posted_in_ledger(&self, order: OrderId) -> Option<Posted> {
+        let (bill, ledger) = (self.orders.bill(order)?, self.books());
+        let is_sale = |posting: &&Posting| (posting.order, posting.cause) == (order, Cause::Sale);
+        let sale = ledger
+            .postings_at(bill.placed_at_ms)
+            .filter(is_sale)
+            .last()?;
+        let later = self
+            .after_sale
+            .level_2_postings
+            .range((order, 0)..=(order, u32::MAX));
+        let later = later.filter_map(|(_, number)| ledger.posting(*number));
+        let returns = later
+            .clone()
+            .filter(|posting| posting.cause == Cause::Return);
+        let collected = self.at_partner(order).into_iter().map(|(_, amount)| amount);
+        if collected.clone().filter(|amount| *amount < 0).count() > returns.count() {
+            return None;
+        }
+        let legs = later.chain([sale]).flat_map(|posting| &posting.legs);
+        let credits = legs
+            .filter(|leg| leg.account.shares_prices())
+            .map(|leg| (leg.account, leg.amount.wrapping_neg()));
+        // The partner's account also has the money that the partner collected.
+        let partner = bill.partner;
+        Some(
+            credits
+                .chain([(Account::Partner { partner }, sum(collected))])
+                .collect(),
+        )
+    }
+
+    /// Returns the source that holds all of `amount` for this order, if no exchange can have used any of it.
+    fn sole_source(&self, order: OrderId, amount: i64) -> Option<Source> {
+        let case = self.case(order)?;
+        if let Some(payment) = self.payment(order) {
+            let is_sole = case.heirs.is_empty() && !payment.is_for_season();
+            return (is_sole && payment.left() == amount).then_some(Source::Payment { order });
+        }
+        let collected = sum(case.at_partner.iter().map(|(_, amount)| *amount));
+        (self.desk().tally.exchanged == 0 && collected == amount).then_some(Source::Partner)
+    }
+}
