@@ -2,9 +2,11 @@
 //!
 //! Even seeds sell at plain prices, and every refund is worked out here to the cent. Odd seeds sell with discounts, and only
 //! the sums have to agree. A second replica is restored from snapshots all the time, as after a change of leader.
+//! Every fifth seed begins at log level 2 and is upgraded halfway.
 
 mod deeds;
 mod provider;
+mod staff;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -32,7 +34,8 @@ const PARTNER: PartnerId = PartnerId(1);
 #[derive(Clone, Copy, Debug)]
 struct Known {
     ticket: Ticket,
-    paid: i64,
+    /// `None` after a goodwill refund, which all tickets of an order share.
+    paid: Option<i64>,
     /// The share that comes back, by the policy at its purchase.
     percent: i64,
     is_good: bool,
@@ -60,6 +63,10 @@ struct House {
 pub fn run(seed: u64, steps: usize) -> Result<Report, String> {
     let mut house = House::open(seed)?;
     for step in 0..steps {
+        if step == steps / 2 {
+            house.sale.raise_level(3);
+            house.replica.raise_level(3);
+        }
         house.now_ms += house.draw.random_range(0..10_000);
         house.step();
         if step % 16 == 0 {
@@ -74,6 +81,7 @@ pub fn run(seed: u64, steps: usize) -> Result<Report, String> {
         .iter_mut()
         .for_each(|known| known.is_good = false);
     house.come_to_rest();
+    house.pay_debts();
     house.look()?;
     Ok(house.report)
 }
@@ -96,7 +104,7 @@ impl House {
     fn open(seed: u64) -> Result<House, String> {
         let mut sale = Sale::new(&samples::venue(), SaleRules::default(), seed)
             .map_err(|fault| fault.to_string())?;
-        sale.raise_level(2);
+        sale.raise_level(if seed % 5 == 4 { 2 } else { 3 });
         let mut house = House {
             replica: sale.clone(),
             sale,
@@ -184,7 +192,7 @@ impl House {
                     .zip(&priced.price.tickets)
                     .map(|(ticket, paid)| Known {
                         ticket,
-                        paid: paid.price,
+                        paid: Some(paid.price),
                         percent: self.percent,
                         is_good: true,
                         has_entered: false,

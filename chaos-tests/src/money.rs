@@ -87,7 +87,7 @@ pub fn run(seed: u64, steps: usize) -> Result<Report, Wrong> {
         news: Vec::new(),
         report: Report::default(),
     };
-    till.sale.raise_level(2);
+    till.sale.raise_level(3);
     till.ask(Command::SetPrices(prices::list(2, 2)));
     till.ask(Command::OpenSale);
     for step in 0..steps {

@@ -31,7 +31,7 @@ impl House {
         let at = self
             .draw
             .random_range(count.saturating_sub(14)..count.max(1));
-        match self.draw.random_range(0..100) {
+        match self.draw.random_range(0..106) {
             _ if count == 0 => self.buy(),
             0..14 => self.buy(),
             14..30 => self.pay(),
@@ -43,7 +43,11 @@ impl House {
             84..88 => self.dispute(),
             88..95 => self.box_office(),
             95..97 => self.change_policy(),
-            _ => self.goodwill(at),
+            97..100 => self.take_back(at),
+            _ if self.sale.level() < 3 => {}
+            100..103 => self.goodwill(at),
+            103..105 => self.void(at),
+            _ => self.pay_debts(),
         }
     }
 
@@ -175,10 +179,19 @@ impl House {
                 true,
             );
             self.tickets[at].is_good = false;
+            if self.sale.level() >= 3 {
+                // The new order keeps the refund terms of the old one.
+                let percent = self.tickets[at].percent;
+                let new = self
+                    .tickets
+                    .iter_mut()
+                    .filter(|it| it.ticket.order == order);
+                new.for_each(|known| known.percent = percent);
+            }
         }
     }
 
-    fn is_leased(&self, order: OrderId) -> bool {
+    pub(super) fn is_leased(&self, order: OrderId) -> bool {
         self.lease
             .as_ref()
             .is_some_and(|lease| lease.order == order)
@@ -193,7 +206,7 @@ impl House {
             && !self.is_disputed(known.ticket.order)
     }
 
-    fn name(&self, at: usize) -> (OrderId, u16) {
+    pub(super) fn name(&self, at: usize) -> (OrderId, u16) {
         let Ticket {
             order,
             number: TicketNumber { place, .. },
@@ -266,23 +279,21 @@ impl House {
             places: vec![place],
             refund_least: 0,
         };
-        self.refund(at, back, self.is_free(at), known.paid * known.percent / 100);
-    }
-
-    fn goodwill(&mut self, at: usize) {
-        let ((order, place), known) = (self.name(at), self.tickets[at]);
         self.refund(
             at,
-            Service::TakeBack {
-                order,
-                places: vec![place],
-            },
-            known.is_good && !self.is_leased(order),
-            known.paid,
+            back,
+            self.is_free(at),
+            known.paid.map(|paid| paid * known.percent / 100),
         );
     }
 
-    fn refund(&mut self, at: usize, service: Service, is_allowed: bool, amount: i64) {
+    pub(super) fn refund(
+        &mut self,
+        at: usize,
+        service: Service,
+        is_allowed: bool,
+        amount: Option<i64>,
+    ) {
         let returned = |house: &House| {
             house
                 .sale
@@ -293,7 +304,10 @@ impl House {
         let is_done = self.serve(service);
         self.expect("whether a ticket comes back", is_done, is_allowed);
         self.tickets[at].is_good &= !is_done;
-        if is_done && self.is_plain {
+        if is_done
+            && self.is_plain
+            && let Some(amount) = amount
+        {
             self.expect("the refund", returned(self) - before, amount);
         }
     }

@@ -58,6 +58,7 @@ fn served() -> Sale {
         },
     ];
     let mut commands: Vec<Command<'_>> = all().into_iter().map(Command::from).collect();
+    commands.retain(|command| command.level() <= 2);
     commands.splice(1..1, purchase);
     let joins = (commands.iter()).position(|command| command.kind() == CommandKind::JoinGroup);
     let joins = joins.expect("has a sample");

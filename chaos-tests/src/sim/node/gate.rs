@@ -35,6 +35,8 @@ pub enum Ask {
     },
     /// Answered with `true`.
     Cancel { key: u128 },
+    /// Answered with whether the amount was refunded.
+    Goodwill { key: u128, order: u128, cents: i64 },
 }
 
 pub fn address(id: NodeId) -> String {
@@ -87,10 +89,20 @@ async fn answer(hands: &Hands, body: &[u8]) -> Option<Value> {
             (NO_KEY, record)
         }
         Ask::Cancel { key } => (key, Service::CancelEvent),
+        Ask::Goodwill { .. } if hands.cluster.map().log_level() < 3 => return None,
+        Ask::Goodwill { key, order, cents } => (
+            key,
+            Service::RefundAmount {
+                order: OrderId(order),
+                amount: cents,
+            },
+        ),
     };
     match decide(hands, THEATRE, key, service.into()).await? {
         Decided::Done { .. } => Some(json!(true)),
-        Decided::Rejected(Rejection::EntryRefused | Rejection::UnknownTicket) => Some(json!(false)),
+        Decided::Rejected(
+            Rejection::EntryRefused | Rejection::UnknownTicket | Rejection::AmountNotAllowed { .. },
+        ) => Some(json!(false)),
         Decided::Rejected(_) => None,
     }
 }

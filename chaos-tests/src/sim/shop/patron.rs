@@ -150,7 +150,19 @@ impl<'a> Patron<'a> {
         let url = deal.payment.map(|payment| payment.url);
         let order = self.pay(new, url.filter(|url| !url.is_empty())).await?;
         self.shop.ledger().tickets.of(ticket).is_exchanged = true;
-        Some(TicketNumber { order, place: 0 })
+        let ticket = TicketNumber { order, place: 0 };
+        self.complain(new, ticket).await;
+        Some(ticket)
+    }
+
+    /// Has staff refund an amount as goodwill, through two nodes at once under one key.
+    async fn complain(&mut self, order: u128, ticket: TicketNumber) {
+        let (key, cents) = (self.shop.key(), self.rng.random_range(1..=3_000));
+        let ask = Ask::Goodwill { key, order, cents };
+        let answers = join(self.companion().ask(ask), self.ask(ask)).await;
+        if matches!(answers, (Some(true), _) | (_, Some(true))) {
+            self.shop.ledger().tickets.of(ticket).goodwill_cents = Some(cents);
+        }
     }
 
     fn is_cancelled(&self) -> bool {

@@ -4,7 +4,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use domain::after_sale::EventStatus;
+use domain::after_sale::{EventStatus, ReversalReason};
 use domain::ledger::Account;
 use domain::{Money, Sale, TicketNumber};
 
@@ -41,6 +41,8 @@ pub struct Told {
     pub may_be_gone: bool,
     pub is_returned: bool,
     pub is_exchanged: bool,
+    /// An acknowledged goodwill refund of an order with only this ticket.
+    pub goodwill_cents: Option<i64>,
 }
 
 /// The tickets and takings of one replica.
@@ -52,7 +54,9 @@ pub struct TicketsSeen {
     pub unnoticed: BTreeSet<TicketNumber>,
     pub is_cancelled: bool,
     pub imbalance: u64,
-    /// The price of the good tickets.
+    /// The goodwill refunds, by order number.
+    pub goodwill_cents: BTreeMap<u32, i64>,
+    /// The price of the good tickets, less their goodwill refunds.
     pub worth_cents: i64,
     /// The money at providers and partners, less what is listed as unmatched.
     pub taken_cents: i64,
@@ -133,6 +137,11 @@ impl Told {
             Some("has an acknowledged scan that is not kept exactly once")
         } else if self.refused.iter().any(|id| kept(id) > 0) {
             Some("was used up by a scan that was refused")
+        } else if self
+            .goodwill_cents
+            .is_some_and(|cents| seen.goodwill_cents.get(&ticket.order) != Some(&cents))
+        {
+            Some("has an acknowledged goodwill refund that was not made exactly once")
         } else if is_gone && is_good {
             Some("was taken back and is still good")
         } else if must_stay && !is_good {
@@ -165,6 +174,16 @@ impl TicketsSeen {
         };
         for order in 0..sale.orders_placed() {
             let issued = sale.nth_order(order).map_or(0, |id| sale.issued(id));
+            let reversals = sale
+                .nth_order(order)
+                .into_iter()
+                .flat_map(|id| sale.reversals(id));
+            for refund in reversals.filter(|it| it.reason == ReversalReason::Goodwill) {
+                *seen.goodwill_cents.entry(order).or_default() += refund.amount();
+                if sale.ticket(TicketNumber { order, place: 0 }).is_ok() {
+                    seen.worth_cents -= refund.amount();
+                }
+            }
             for place in 0..issued as u16 {
                 let number = TicketNumber { order, place };
                 if let Ok(ticket) = sale.ticket(number) {
