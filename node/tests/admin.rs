@@ -2,7 +2,7 @@
 
 mod after_sale;
 mod aliases;
-mod ask;
+pub mod ask;
 mod audit;
 mod backup;
 mod calls;
@@ -17,11 +17,13 @@ mod matrix;
 mod moves;
 mod payments;
 mod prices;
+mod promo_codes;
 mod refusals;
 mod replay;
 mod reports;
 mod rollout;
 mod session;
+mod settlement;
 mod sites;
 mod top;
 

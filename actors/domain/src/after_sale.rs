@@ -3,19 +3,26 @@
 //! No single row is ever removed from its tables, so their order is the same on every replica and after a restore.
 
 mod case;
+mod debts;
 mod groups;
+mod lineage;
+mod money;
 mod outbox;
 mod state;
 mod ticket_records;
 
 pub use crate::orders::Deal;
 pub use case::{Case, Fund, Lease, LeaseStage, Source};
+pub use debts::{Creditor, DEBTS_MAX, Debt, VoucherLabel};
 pub use groups::{Gathering, Group, GroupStage};
+pub use lineage::Lineage;
+pub use money::{OrderMoney, Premium, Reversal, ReversalReason};
 pub use outbox::{Anomaly, OutboxEntry, OutboxTopic, Position, Unusual};
 pub(crate) use state::AfterSaleImage;
 pub use state::AfterSaleState;
 pub use ticket_records::{Mark, Offer, TicketRecord};
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use sha2::{Digest as _, Sha256};
@@ -26,6 +33,7 @@ use crate::ledger::{KnownShares, Ledger};
 use crate::pieces::Pieces;
 use crate::policy::Policy;
 use crate::recent::Recent;
+use crate::schedule::{Schedule, Timetable};
 
 /// The most rows in a table that is not bounded by the event's orders.
 pub(crate) const ROWS_MAX: usize = 1 << 20;
@@ -41,6 +49,13 @@ pub(crate) struct AfterSale {
     pub(crate) ticket_records: ticket_records::TicketRecords,
     /// The amount left on each voucher.
     pub(crate) vouchers: IdTable<i64>,
+    pub(crate) voucher_labels: IdTable<VoucherLabel>,
+    /// The orders with a refund that their partner has yet to pay. Derived from the cases.
+    pub(crate) unpaid: BTreeSet<OrderId>,
+    /// The sum of `Case::overpaid_profit`. Derived from the cases.
+    pub(crate) overpaid_profit: i64,
+    /// The numbers of the postings that amended orders without an `OrderMoney`. Derived from the ledger.
+    pub(crate) level_2_postings: BTreeSet<(OrderId, u32)>,
     /// The hash of each transfer, by its reference.
     pub(crate) transfers: IdTable<u128>,
     /// The envelope of each reminder, by the number of its first one.
@@ -53,6 +68,8 @@ pub(crate) struct AfterSale {
     pub(crate) groups: IdTable<Group>,
     /// Every order that had to find a group, after its deadline. The deadlines never go back.
     pub(crate) gatherings: Pieces<(u64, OrderId)>,
+    /// Derived from the newest policy.
+    pub(crate) timetable: Timetable,
     /// The rules of an event without a policy.
     plain: Arc<Policy>,
 }
@@ -75,6 +92,8 @@ pub struct AfterSaleHeader {
     pub tally: Tally,
     /// The number of gatherings whose deadline has been dealt with.
     pub gathered: u32,
+    /// `None` until the first `SetSchedule`.
+    pub schedule: Option<Schedule>,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -100,7 +119,8 @@ pub struct Tally {
     pub resold: u32,
 }
 
-stored!(AfterSaleHeader: policies fate swept reminded reviewed positions leases closed_ms tally gathered);
+stored!(AfterSaleHeader: policies fate swept reminded reviewed positions leases closed_ms tally gathered;
+    added 3: schedule);
 stored!(EventStatus: 1 AsPlanned, 2 Postponed { starts_at_ms answer_until_ms orders at_ms }, 3 Cancelled);
 stored!(Tally: entered returned exchanged resold);
 

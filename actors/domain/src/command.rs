@@ -7,6 +7,7 @@
 #[macro_use]
 mod kind;
 
+mod add_codes;
 mod ask_reminder;
 mod block_seats;
 mod block_seats_for;
@@ -53,12 +54,14 @@ mod record_receipt;
 mod record_refund;
 mod record_scan;
 mod record_transfer;
+mod refund_amount;
 mod refund_charge;
 mod refund_share;
 mod reissue_ticket;
 mod release_hold;
 mod release_seats;
 mod release_visitors;
+mod remove_codes;
 mod remove_visitor;
 mod reopen_sale;
 mod report_lease;
@@ -74,7 +77,9 @@ mod set_prices;
 mod set_privacy;
 mod set_room;
 mod set_rules;
+mod set_schedule;
 mod set_ticket_secret;
+mod settle_debts;
 mod settle_season;
 mod start_payment;
 mod sweep_orders;
@@ -190,6 +195,12 @@ commands! {
     97 NoteReading        "note_reading"     Operator Neither Repeated   Other    2;
     98 ExpireEnvelopes    "expire_envelopes" Leader   Neither Repeated   Other    2;
     99 RecordCheck        "record_check"     Operator Neither Repeated   Other    2;
+    100 RefundAmount      "refund_amount"    Operator Neither Remembered Other    3;
+    101 VoidTickets       "void_tickets"     Operator Frees   Remembered Other    3;
+    102 SettleDebts       "settle_debts"     Operator Neither Remembered Other    3;
+    105 SetSchedule       "set_schedule"     Leader   Neither Repeated   Other    3;
+    110 AddCodes          "add_codes"        Operator Neither Remembered Other    3;
+    111 RemoveCodes       "remove_codes"     Operator Neither Remembered Other    3;
 }
 
 impl CommandKind {
@@ -361,6 +372,7 @@ impl Command<'_> {
     /// than their kind could at first.
     pub fn level(&self) -> u32 {
         let said_later = match self {
+            Command::SetPrices(prices) => return prices.list.level(),
             Command::PlaceHold(ask) => ask.wishes.is_some(),
             Command::ConfirmHold { payment, .. } => payment.is_long(),
             _ => false,

@@ -8,6 +8,7 @@ mod invariants;
 mod payments;
 mod price_list;
 mod prices;
+mod shared_uses;
 
 pub use deal::Deal;
 pub(crate) use feed::Feed;
@@ -215,8 +216,11 @@ impl Orders {
     }
 
     /// As `has_room_for`, once those are forgotten that nobody has bought by.
-    pub(crate) fn can_make_room_for(&self, list: &PriceList) -> bool {
+    pub(crate) fn can_make_room_for(&self, list: &PriceList, abridges: bool) -> bool {
         let lapsed = self.lapsed_versions();
+        if abridges && let Some(prices) = self.prices() {
+            return prices.fits_abridged(list, &lapsed);
+        }
         let used = self.prices().map(|prices| prices.size_of_used(&lapsed));
         list.fits_beside(used.unwrap_or((0, 0)))
     }
@@ -424,6 +428,7 @@ impl Orders {
             lists,
             of_holds,
             of_orders,
+            codes,
         } = state;
         for list in lists {
             if !list.list.is_sound() || !self.has_room_for(&list) {
@@ -439,8 +444,9 @@ impl Orders {
         }
         let bills = &self.bills;
         let Some(prices) = &mut self.prices else {
-            return of_holds.is_empty() && of_orders.is_empty();
+            return of_holds.is_empty() && of_orders.is_empty() && codes.0.is_empty();
         };
+        prices.codes.added = codes;
         let fits = |places: Option<u32>, tickets: usize| {
             places.and_then(|places| usize::try_from(places).ok()) == Some(tickets)
         };

@@ -67,6 +67,15 @@ pub struct RefundTier {
     pub fee: i64,
 }
 
+impl RefundTier {
+    /// The terms of an event without a policy: a full refund until the event ends. Before level 3 it never applies.
+    pub const UNTIL_END: RefundTier = RefundTier {
+        before_ms: u64::MAX,
+        share_ppm: WHOLE_PPM,
+        fee: 0,
+    };
+}
+
 /// The ways in which a ticket may change hands. Each includes those before it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum TransferPolicy {

@@ -219,7 +219,7 @@ rejections! {
              passed";
     75 RefundTooSmall { refund: u64 => a }
         Conflict Never "the event's policy allows a smaller refund than was requested: return the tickets \
-             for that amount instead";
+             for that amount instead, or ask the organiser if they are part of a season ticket";
     76 ExchangeUneven { given: u32 => a, taken: u32 => b }
         Unusable Never "an exchange needs as many new tickets as old ones; more are allowed only with a \
              hold";
@@ -295,7 +295,7 @@ rejections! {
         Conflict Later "a season ticket purchase or cancellation is in progress";
     108 PartOfSeason { first_event_id: u64 => a }
         Conflict Never "the order is part of a season ticket: view or cancel the whole season ticket at \
-             its first event";
+             its first event, or ask the organiser to refund this part";
     109 SeasonSeatsDiffer
         Conflict Never "the hold's seats differ from those in the season ticket's first event";
     110 SeasonTimedOut
@@ -314,6 +314,10 @@ rejections! {
         Unusable Never "the event has real-name tickets: enter the holder's document number";
     116 TooManyGuesses { until_ms: u64 => a }
         Conflict Later "too many wrong document numbers were tried for this ticket";
+    117 EntryEnded { until_ms: u64 => a }
+        Conflict WithOtherSeats "the event is over, or entry for these tickets has ended";
+    118 CodeUsedUp { at: u16 => a }
+        Conflict Never "the promo code for this ticket type is used up, or is in use by another hold";
 }
 
 impl Rejection {

@@ -111,7 +111,7 @@ fn list(rules: Vec<(Rule, Limits)>) -> List {
             amount: 200,
             per: FeePer::Ticket,
             tax_ppm: 190_000,
-            channels: vec![],
+            ..Fee::default()
         }],
         limits,
         terms: Terms::new(1, 0, rules).expect("valid"),

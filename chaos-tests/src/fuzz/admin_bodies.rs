@@ -73,6 +73,13 @@ pub const BODIES: &[&str] = &[
     "Recover",
     "SetAddresses",
     "Reapply",
+    "Goodwill",
+    "DebtQuery",
+    "DebtPaid",
+    "RefundPaid",
+    "GenerateCodes",
+    "ImportCodes",
+    "RemoveCodes",
 ];
 
 /// The first byte says which body the rest is; one stands for texts that are no bodies.
@@ -266,6 +273,26 @@ pub fn run(data: &[u8]) {
         57 => told(read::<requests::SetAddresses>(&body), |ask| ask.check()),
         58 => told(read::<requests::Reapply>(&body), |ask| {
             onsale_backup::reapply::read_request(&ask).map(drop)
+        }),
+        59 => told(read::<requests::Goodwill>(&body), |_| Ok(())),
+        60 => told(read::<requests::DebtQuery>(&body), |_| Ok(())),
+        61 => told(read::<requests::DebtPaid>(&body), |_| Ok(())),
+        62 => told(read::<requests::RefundPaid>(&body), |_| Ok(())),
+        63 => told(read::<requests::GenerateCodes>(&body), |ask| {
+            onsale_api::promo_codes::generate(
+                b"",
+                &ask.prefix.unwrap_or_default(),
+                ask.count.min(10),
+            )
+            .map(drop)
+        }),
+        // Any input serves as the file, and one that is JSON also as the options.
+        64 => told(
+            Some(read::<requests::ImportCodes>(&body).unwrap_or_default()),
+            |ask| onsale_api::promo_codes::read_file(&body, &ask).map(drop),
+        ),
+        65 => told(read::<requests::RemoveCodes>(&body), |ask| {
+            requests::code_target(&ask.rule, &ask.ticket_type).map(drop)
         }),
         _ => text(&body),
     }

@@ -340,7 +340,13 @@ fn of_kind(kind: CommandKind) -> Vec<(u8, Command<'static>)> {
             vec![(28, removal)]
         }
         domain::service_kinds!() => {
-            let all = (31..).zip(services::all().into_iter().chain(seasons::all()));
+            let all = (31..).zip(
+                services::all()
+                    .into_iter()
+                    .chain(seasons::all())
+                    .chain(services::refunds())
+                    .chain(services::promo_codes()),
+            );
             all.filter(|(_, service)| service.kind() == kind)
                 .map(|(turn, service)| (turn, service.into()))
                 .collect()

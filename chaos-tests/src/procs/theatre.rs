@@ -21,7 +21,7 @@ use super::stage::Stage;
 use crate::sim::verdict::tickets::{CENTS, PRICES, TicketBook, TicketsSeen};
 
 /// The log level from which on there are gates and returns.
-const LEVEL: u32 = 2;
+const LEVEL: u32 = 3;
 const SEATS: u32 = 3_000;
 /// Leaves seats side by side for the last visit.
 const VISITS_MAX: u32 = SEATS / 4;

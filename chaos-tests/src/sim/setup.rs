@@ -39,7 +39,7 @@ const FIRST: u64 = 1;
 const KEYS: u64 = 1 << 40;
 const PRICES_KEYS: u64 = 3 << 39;
 /// The log level from which on a sale can have prices or a policy.
-const PRICES_LEVEL: u32 = 2;
+const PRICES_LEVEL: u32 = 3;
 const THEATRE_ROWS: usize = 30;
 
 /// Returns the partners' keys.

@@ -16,6 +16,7 @@ mod partners;
 mod payments;
 mod prices;
 mod privacy;
+mod promo_codes;
 mod reinstate;
 mod search;
 mod seats;
@@ -46,6 +47,7 @@ pub use self::partners::{KeyList, KeyView, LoggedIn, NewKey, PartnerList, Partne
 pub use self::payments::{Charge, Payment, Payments};
 pub use self::prices::{Earned, Earnings, Prices};
 pub use self::privacy::*;
+pub use self::promo_codes::{CodesAdded, CodesRemoved, UnusedCode};
 pub use self::reinstate::{Reapplied, Reinstated};
 pub use self::search::{HoldPage, HoldRow, OrderPage, OrderRow};
 pub use self::seats::{

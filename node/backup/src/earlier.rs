@@ -70,6 +70,7 @@ fn settings_of(last: SaleState) -> anyhow::Result<SaleState> {
     };
     state.feed.trials = last.feed.trials;
     state.prices.lists = last.prices.lists;
+    state.prices.codes = last.prices.codes;
     state.office = last.office.map(|AfterSaleState { mut desk, .. }| {
         for position in &mut desk.positions {
             (position.next, position.previous, position.set_aside) = Default::default();
@@ -77,6 +78,7 @@ fn settings_of(last: SaleState) -> anyhow::Result<SaleState> {
         let desk = AfterSaleHeader {
             policies: Vec::from_iter(desk.policies.pop().map(|(_, policy)| (0, policy))),
             positions: desk.positions,
+            schedule: desk.schedule,
             ..AfterSaleHeader::default()
         };
         AfterSaleState {
@@ -159,6 +161,7 @@ pub fn lost_settings(then: &SaleState, last: &SaleState) -> Vec<&'static str> {
             "price list",
             then.prices.lists.last() != last.prices.lists.last(),
         ),
+        ("promo codes", then.prices.codes != last.prices.codes),
         ("policy", policies[0] != policies[1]),
         ("rules", then.rules != last.rules),
         (

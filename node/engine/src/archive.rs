@@ -31,6 +31,7 @@ const FOR_EVER_MS: u64 = 100 * 365 * 86_400_000;
 pub struct ArchiveNote {
     pub figures: SaleSummary,
     pub test_mode: bool,
+    pub starts_ms: Option<u64>,
     pub attention: Counts,
     pub expiries: Expiries,
     pub vault: VaultNote,
@@ -57,6 +58,7 @@ impl Archive for DirectoryArchive {
         let noted = ArchiveNote {
             figures,
             test_mode: sale.rules().test_mode,
+            starts_ms: sale.event_starts_ms(),
             attention: crate::attention::counts(sale, now_ms),
             expiries: Expiries::of(sale),
             vault: VaultNote::of(sale.vault()),

@@ -4,9 +4,10 @@ use std::time::Duration;
 
 use actors::SaleHandle;
 use domain::OrderMark;
+use domain::ids::OrderId;
 use domain::ids::SaleId;
 use domain::order::Order;
-use domain::sale::Priced;
+use domain::sale::{Priced, Sale};
 use futures::stream::BoxStream;
 use futures::{StreamExt as _, TryStreamExt as _};
 use onsale_api::prices::price_message;
@@ -15,7 +16,8 @@ use onsale_engine::routing::peer::Reader;
 use onsale_engine::routing::peer::passed_on;
 use proto::channel::v1::sales_service_client::SalesServiceClient;
 use proto::channel::v1::{
-    GetOrderResponse, NamedSeats, OrderState, WatchOrdersRequest, WatchOrdersResponse,
+    GetOrderResponse, NamedSeats, OrderState, Price, PricePart, WatchOrdersRequest,
+    WatchOrdersResponse,
 };
 use tokio::time::sleep;
 use tonic::{Request, Status};
@@ -81,7 +83,7 @@ fn follow(replica: SaleHandle, reader: Reader, mark: OrderMark) -> Orders {
                     let order = sale
                         .order(*id)
                         .filter(|order| order.partner == reader.partner)?;
-                    Some((order, sale.price_of_order(*id)))
+                    Some((order, charged(sale, *id)))
                 });
                 (orders.collect::<Vec<_>>(), news.next)
             });
@@ -145,7 +147,7 @@ fn read(SaleId(event): SaleId, position: &str) -> Result<OrderMark, Status> {
 pub(crate) fn order_message(
     order: Order,
     names: Vec<NamedSeats>,
-    priced: Option<Priced>,
+    priced: Option<(Priced, i64)>,
 ) -> GetOrderResponse {
     let Order {
         id,
@@ -171,6 +173,21 @@ pub(crate) fn order_message(
         placed_at_ms,
         seats: output::runs(&seats),
         names,
-        price: priced.map(|priced| price_message(&priced, channel)),
+        price: priced
+            .map(|(priced, premium)| with_premium(price_message(&priced, channel), premium)),
     }
+}
+
+/// Returns an order's price, and what its buyer paid above face value in a resale.
+pub(crate) fn charged(sale: &Sale, order: OrderId) -> Option<(Priced, i64)> {
+    Some((sale.price_of_order(order)?, sale.premium(order)))
+}
+
+fn with_premium(mut price: Price, amount: i64) -> Price {
+    if amount > 0 {
+        let name = "Resale premium".to_owned();
+        price.fees.push(PricePart { name, amount });
+        price.total = price.total.saturating_add(amount);
+    }
+    price
 }

@@ -35,6 +35,7 @@ pub(crate) fn rows() -> RouteTable {
     rows.part("Catalogue", catalogue::rows);
     rows.part("Waiting rooms", waiting_room::rows);
     rows.part("Prices", prices::rows);
+    rows.part("Prices", crate::promo_codes::rows);
     rows.part("Forecasts", forecast::rows);
     rows.part("Counter", box_office::rows);
     rows.part("Orders", search::rows);

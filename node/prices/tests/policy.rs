@@ -1,15 +1,21 @@
 //! Policies as organisers write them, and what a sale does by them.
 
 mod entry;
+mod exchanges;
 mod festival;
 mod files;
 mod groups;
 mod house;
 mod month;
 mod museum;
+mod on_sale;
 mod postings;
+mod pricing;
+mod promo_codes;
 mod railway;
 mod returns;
+mod reversals;
+mod schedule;
 mod shop;
 mod vault;
 mod walk;

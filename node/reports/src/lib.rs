@@ -7,6 +7,7 @@ pub mod export;
 mod facts;
 pub mod lists;
 pub mod order_search;
+pub mod promo_codes;
 mod table;
 pub mod tallies;
 mod xlsx;

@@ -252,7 +252,7 @@ fn a_rollout_upgrades_a_released_cluster_and_takes_it_back() {
     assert!(crate::admin::ask::until("the upgrade is finished", finish).finished);
     crate::admin::ask::until("the first node knows the new level", || {
         let nodes = crate::admin::ask::Asked::by(&site.local, "GET", "/v1/nodes");
-        (nodes.send_to(&site.local.nodes()[0].http_address).json()["log_level"] == 2).then_some(())
+        (nodes.send_to(&site.local.nodes()[0].http_address).json()["log_level"] == 3).then_some(())
     });
     let refused = site.roll(Some(&released), &["--to", "0.1.0"]).unwrap_err();
     assert!(refused.contains("the upgrade was finished"), "{refused}");

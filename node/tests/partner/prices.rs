@@ -42,7 +42,7 @@ fn list() -> List {
         amount: 200,
         per: FeePer::Ticket,
         tax_ppm: 0,
-        channels: vec![],
+        ..Fee::default()
     }];
     list.limits = vec![Limits {
         id: "friends".into(),

@@ -3,13 +3,16 @@
 use std::sync::Arc;
 
 use super::ticket_records::TicketRecords;
-use super::{AfterSale, AfterSaleHeader, Case, Group, OutboxEntry, TicketRecord, Unusual};
+use super::{
+    AfterSale, AfterSaleHeader, Case, Group, OutboxEntry, TicketRecord, Unusual, VoucherLabel,
+};
 use crate::id_table::{IdTable, Slab};
 use crate::ids::OrderId;
 use crate::ledger::{Ledger, Posting};
 use crate::orders::Forfeit;
 use crate::pieces::Pieces;
 use crate::price::Word;
+use crate::schedule::Timetable;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct AfterSaleState {
@@ -19,6 +22,7 @@ pub struct AfterSaleState {
     pub cases: Vec<(u128, Case)>,
     pub stubs: Vec<(u128, TicketRecord)>,
     pub vouchers: Vec<(u128, i64)>,
+    pub voucher_labels: Vec<(u128, VoucherLabel)>,
     pub transfers: Vec<(u128, u128)>,
     pub reminders: Vec<(u128, u32)>,
     pub watched: Vec<(u128, u32)>,
@@ -31,7 +35,7 @@ pub struct AfterSaleState {
 }
 
 stored!(AfterSaleState: desk providers postings cases stubs vouchers transfers reminders watched unusual news forfeits
-    groups gatherings);
+    groups gatherings; added 4: voucher_labels);
 
 #[derive(Clone, Debug)]
 pub(crate) struct AfterSaleImage {
@@ -40,6 +44,7 @@ pub(crate) struct AfterSaleImage {
     cases: Slab<Case>,
     ticket_records: Slab<TicketRecord>,
     vouchers: Slab<i64>,
+    voucher_labels: Slab<VoucherLabel>,
     transfers: Slab<u128>,
     reminders: Slab<u32>,
     watched: Slab<u32>,
@@ -58,6 +63,7 @@ impl AfterSale {
             cases: self.cases.slab(),
             ticket_records: self.ticket_records.known.slab(),
             vouchers: self.vouchers.slab(),
+            voucher_labels: self.voucher_labels.slab(),
             transfers: self.transfers.slab(),
             reminders: self.reminders.slab(),
             watched: self.watched.slab(),
@@ -70,12 +76,28 @@ impl AfterSale {
     }
 
     pub(crate) fn new(seed: u64, state: AfterSaleState) -> AfterSale {
+        let cases = table(seed, state.cases);
+        let money = |order: &OrderId| cases.get(order.0)?.money.as_deref();
+        let orders = cases.entries().map(|(order, _)| OrderId(order));
+        let amending = (0..)
+            .zip(&state.postings)
+            .filter(|(_, it)| it.cause.amends_a_sale() && money(&it.order).is_none());
+        let newest = state.desk.policies.last();
         AfterSale {
+            timetable: newest
+                .map(|(_, policy)| Timetable::of(policy))
+                .unwrap_or_default(),
+            unpaid: orders
+                .filter(|order| money(order).is_some_and(|it| it.unpaid > 0))
+                .collect(),
+            overpaid_profit: crate::price::sum(cases.iter().map(Case::overpaid_profit)),
+            level_2_postings: amending.map(|(number, it)| (it.order, number)).collect(),
             desk: state.desk,
             ledger: Ledger::new(state.providers, state.postings),
-            cases: table(seed, state.cases),
+            cases,
             ticket_records: TicketRecords::new(table(seed, state.stubs)),
             vouchers: table(seed, state.vouchers),
+            voucher_labels: table(seed, state.voucher_labels),
             transfers: table(seed, state.transfers),
             reminders: table(seed, state.reminders),
             watched: table(seed, state.watched),
@@ -90,6 +112,13 @@ impl AfterSale {
 }
 
 impl AfterSaleImage {
+    pub(crate) fn cases(&self) -> impl Iterator<Item = (OrderId, &Case)> {
+        self.cases
+            .iter()
+            .flatten()
+            .map(|(order, case)| (OrderId(*order), case))
+    }
+
     pub(crate) fn state(&self) -> AfterSaleState {
         AfterSaleState {
             desk: self.desk.clone(),
@@ -98,6 +127,7 @@ impl AfterSaleImage {
             cases: rows(&self.cases),
             stubs: rows(&self.ticket_records),
             vouchers: rows(&self.vouchers),
+            voucher_labels: rows(&self.voucher_labels),
             transfers: rows(&self.transfers),
             reminders: rows(&self.reminders),
             watched: rows(&self.watched),
@@ -121,6 +151,7 @@ impl AfterSaleState {
         are_distinct(&self.cases)
             && are_distinct(&self.stubs)
             && are_distinct(&self.vouchers)
+            && are_distinct(&self.voucher_labels)
             && are_distinct(&self.transfers)
             && are_distinct(&self.reminders)
             && are_distinct(&self.watched)

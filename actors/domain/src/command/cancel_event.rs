@@ -1,5 +1,5 @@
-//! `CancelEvent`: the sale closes and no ticket enters. `SweepOrders` then refunds every order, also those of holds that
-//! are paid afterwards. There is no way back.
+//! `CancelEvent`: the sale closes and no ticket enters. `SweepOrders` then refunds every order, also those whose open
+//! payment arrives afterwards. There is no way back.
 
 use super::service::{Served, served};
 use crate::after_sale::EventStatus;

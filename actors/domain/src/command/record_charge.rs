@@ -9,8 +9,8 @@ use crate::ids::OrderId;
 use crate::ledger::{Account, Cause};
 use crate::orders::{ChargeDisposition, ChargeName, Deal, Lapsed, Money, Payment, Verdict};
 use crate::outcome::{Done, SeatRuns};
-use crate::rejection::{Phase, Rejection};
-use crate::sale::Sale;
+use crate::rejection::Rejection;
+use crate::sale::{Sale, Way};
 use crate::season::Season;
 use crate::seating::Earmark;
 
@@ -38,9 +38,14 @@ impl Sale {
                 return Ok(self.done(0, SeatRuns::default()));
             }
             (Verdict::Pays, Some(payment)) => match payment.deal.as_deref() {
-                None => Ok(Bought::Hold(
-                    self.seating.check_hold(payment.hold, payment.partner)?,
-                )),
+                None => {
+                    let held = self.seating.check_hold(payment.hold, payment.partner)?;
+                    match self.check_checkout(held.hold()) {
+                        // The cancellation refunds this order like all others.
+                        Ok(()) | Err(Rejection::EventCancelled) => Ok(Bought::Hold(held)),
+                        Err(_) => Err(ChargeDisposition::Owed),
+                    }
+                }
                 Some(Deal::Season { parts }) => {
                     let begun = self.check_paid_season(payment, parts, &name.reference);
                     let bought = |(held, season)| Bought::Season(held, Box::new(season));
@@ -105,7 +110,8 @@ impl Sale {
         lapsed: &Lapsed,
         changes: &mut Vec<Change>,
     ) -> Option<Earmark> {
-        if self.phase != Phase::Open || self.seating.hold(payment.hold).is_some() {
+        let on_sale = self.check_places_on_sale(Way::Purchase, &lapsed.seats, Some(&lapsed.price));
+        if on_sale.is_err() || self.seating.hold(payment.hold).is_some() {
             return None;
         }
         let (buyer, partner, channel) = (payment.buyer, payment.partner, payment.channel);

@@ -33,10 +33,11 @@ impl Sale {
         } = *held.hold();
 
         let owner = self.seating.buyer(partner, buyer);
+        let add_ons = self.add_ons();
         let mut rest = None;
         if let Some(prices) = self.orders.prices_mut() {
             let stays = self.seating.stay(&held.hold().seats, parted.freed());
-            rest = prices.check_part(id, (channel, owner), &stays)?;
+            rest = prices.check_part(id, (channel, owner), &stays, &add_ons)?;
         }
 
         self.changing = true;

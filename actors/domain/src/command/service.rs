@@ -5,6 +5,7 @@
 use std::sync::Arc;
 
 use super::{CommandKind, Delivery, MakeDeal, PaymentReference, Request, Transfer};
+use crate::after_sale::Creditor;
 use crate::after_sale::TEXT_MAX;
 use crate::change::Change;
 use crate::check_in::Scan;
@@ -13,8 +14,10 @@ use crate::orders::{ChargeName, Dispute, Money};
 use crate::outcome::{Done, SeatRun, SeatRuns};
 use crate::policy::Policy;
 use crate::price::Word;
+use crate::promo_codes::{Codes, Target};
 use crate::rejection::Rejection;
 use crate::sale::Sale;
+use crate::schedule::Schedule;
 use crate::season::{Refusal, Terms};
 use crate::ticket::TicketNumber;
 use crate::vault::{Envelope, Reading, Terms as Privacy};
@@ -65,6 +68,9 @@ pub enum Service {
     TakeBack {
         order: OrderId,
         places: Vec<u16>,
+    },
+    SetSchedule {
+        schedule: Schedule,
     },
     CancelEvent,
     PostponeEvent {
@@ -182,6 +188,25 @@ pub enum Service {
         envelope: u32,
         is_match: bool,
     },
+    RefundAmount {
+        order: OrderId,
+        amount: i64,
+    },
+    VoidTickets {
+        order: OrderId,
+        places: Vec<u16>,
+    },
+    SettleDebts {
+        debts: Vec<(Creditor, i64)>,
+    },
+    AddCodes {
+        target: Target,
+        codes: Codes,
+    },
+    RemoveCodes {
+        target: Target,
+        keys: Option<Vec<String>>,
+    },
 }
 
 macro_rules! services {
@@ -244,6 +269,12 @@ services! {
     97 NoteReading { reading numbers },
     98 ExpireEnvelopes { starts_at_ms },
     99 RecordCheck { envelope is_match },
+    100 RefundAmount { order amount },
+    101 VoidTickets { order places },
+    102 SettleDebts { debts },
+    105 SetSchedule { schedule },
+    110 AddCodes { target codes },
+    111 RemoveCodes { target keys },
 }
 
 impl Service {
@@ -345,6 +376,10 @@ impl Sale {
             JoinGroup { order, name } => self.join_group(partner, *order, name),
             SetPolicy { policy } => self.set_policy(policy),
             TakeBack { order, places } => self.take_back_tickets(*order, places, changes),
+            SetSchedule { schedule } => self.set_schedule(*schedule),
+            VoidTickets { order, places } => self.void_tickets(*order, places, changes),
+            RefundAmount { order, amount } => self.refund_amount(*order, *amount),
+            SettleDebts { debts } => self.settle_debts(debts),
             CancelEvent => self.cancel_event(changes),
             PostponeEvent {
                 starts_at_ms,
@@ -420,6 +455,8 @@ impl Sale {
             } => self.pay_season(partner, (*hold, *order), parts, *provider),
             RefundShare { order, event, left } => self.refund_share(*order, *event, *left),
             NoteShare { order, left } => self.note_share(*order, *left),
+            AddCodes { target, codes } => self.add_codes(target, codes),
+            RemoveCodes { target, keys } => self.remove_codes(target, keys.as_deref()),
             SetPrivacy { terms } => self.set_privacy(terms),
             EraseEnvelopes { numbers } => self.erase_envelopes(numbers),
             ExpireEnvelopes { starts_at_ms } => self.expire_envelopes(*starts_at_ms),

@@ -7,6 +7,7 @@ use crate::after_sale::Position;
 use crate::policy::Policy;
 use crate::rejection::Rejection;
 use crate::sale::Sale;
+use crate::schedule::Timetable;
 
 /// The most policies under which orders were placed.
 const VERSIONS_MAX: usize = 256;
@@ -32,6 +33,7 @@ impl Sale {
 
     pub(super) fn put_policy(&mut self, policy: Arc<Policy>) {
         let (from, next) = (self.orders_placed(), self.news_len());
+        self.after_sale.timetable = Timetable::of(&policy);
         let desk = &mut self.after_sale.desk;
         desk.positions
             .retain(|known| policy.destinations.contains(&known.destination));

@@ -13,7 +13,7 @@ pub enum Deal {
     Voucher {
         key: u128,
     },
-    /// Exchanges tickets for as many named places at their list prices. There is no hold.
+    /// Exchanges tickets for as many named places. There is no hold.
     Move {
         old: OrderId,
         places: Vec<u16>,

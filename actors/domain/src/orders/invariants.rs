@@ -38,12 +38,18 @@ impl Orders {
         let owners = Owners { seating, bills };
         let counted = prices.counted(&owners);
         claim(
+            "promo codes have the uses of their holds and orders",
+            counted.codes == prices.codes,
+            String::new(),
+        );
+        let counted = counted.given();
+        claim(
             "discounts have given away what holds and orders have of them",
             counted == prices.given(),
             format!("{counted:?}, not {:?}", prices.given()),
         );
         // Buyers that have become one person since may have more together than one may.
-        for given in &prices.counted_by(&owners, Buyer::of_partner) {
+        for given in prices.counted_by(&owners, Buyer::of_partner).given() {
             if let Some(limit) = prices.overspent(given) {
                 claim(
                     "no discount gives away more than it may",

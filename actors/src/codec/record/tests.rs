@@ -347,6 +347,7 @@ fn every_kind_of_rule() -> List {
         Kind::Set { price: 0 },
     ];
     let who = Who {
+        uses_per_code: Some(2),
         channels: vec![7],
         members: vec!["gold".into()],
         codes: vec!["A".into(), "B".into()],
@@ -380,6 +381,9 @@ fn every_kind_of_rule() -> List {
         per: FeePer::Order,
         tax_ppm: 190_000,
         channels: vec![1, 2],
+        share_ppm: 50_000,
+        types: vec![0],
+        on_free_tickets: true,
     }];
     list.limits = (0..kinds.len()).map(limits).collect();
     list.terms = Terms::new(5, 100, kinds.map(rule).into()).expect("valid");

@@ -7,6 +7,7 @@
 use std::sync::Arc;
 
 use domain::ids::{HoldId, OrderId, Revision};
+use domain::promo_codes::AddedCodes;
 use domain::rejection::Phase;
 use domain::state::SaleState;
 use domain::stored::Stored;
@@ -289,6 +290,7 @@ fn prices_to_proto(prices: &PricesState) -> log::PricesChapter {
         lists,
         of_holds,
         of_orders,
+        codes,
     } = prices;
     let mut packed = [Vec::new(), Vec::new()];
     for (id, price) in of_holds {
@@ -302,6 +304,11 @@ fn prices_to_proto(prices: &PricesState) -> log::PricesChapter {
         lists: lists.iter().map(|list| prices::to_proto(list)).collect(),
         of_holds: of_holds.into(),
         of_orders: of_orders.into(),
+        codes: if codes.0.is_empty() {
+            Default::default()
+        } else {
+            codes.to_bytes().into()
+        },
     }
 }
 
@@ -310,11 +317,17 @@ fn prices_from_proto(chapter: &log::PricesChapter) -> Option<PricesState> {
         lists,
         of_holds,
         of_orders,
+        codes,
     } = chapter;
     let list = |list| prices::from_proto(list).map(Arc::new);
     let of_holds = unpack(of_holds, prices::price)?.into_iter();
     let of_orders = unpack(of_orders, prices::price)?.into_iter();
     Some(PricesState {
+        codes: if codes.is_empty() {
+            AddedCodes::default()
+        } else {
+            AddedCodes::from_bytes(codes)?
+        },
         lists: lists.iter().map(list).collect::<Option<_>>()?,
         of_holds: of_holds.map(|(id, price)| (HoldId(id), price)).collect(),
         of_orders: of_orders.map(|(id, price)| (OrderId(id), price)).collect(),

@@ -253,3 +253,46 @@ fn golden_chapters_of_level_2() {
     clerk.step(11, 1);
     check_golden(&clerk.sale, 2, include_str!("golden/level_2.hex"));
 }
+
+#[test]
+fn promo_codes_and_their_uses_are_restored() {
+    use domain::price::{PurchaseOptions, Word};
+    use domain::promo_codes::{Target, TargetKind};
+
+    let (mut clerk, mut list) = (Clerk::new(), List::plain(&[10, 10]));
+    list.types[0].who.uses_per_code = Some(1);
+    clerk.sale.raise_level(3);
+    clerk.ask(Command::SetPrices(Arc::new(PriceList {
+        list,
+        source: String::new(),
+    })));
+    let target = || Target::new(TargetKind::TicketType, "adult");
+    let codes = [("a1".into(), "A-1".into())].into();
+    clerk.ask(
+        domain::command::Service::AddCodes {
+            target: target(),
+            codes,
+        }
+        .into(),
+    );
+    clerk.ask(Command::OpenSale);
+    clerk.ask(Command::PlaceHold(PlaceHold {
+        hold: HoldId(1),
+        buyer: BuyerId(1),
+        ttl_ms: 0,
+        lines: &[HoldLine::General {
+            section: 1,
+            quantity: 1,
+        }],
+        seats: &[],
+        sections: &[],
+        token: None,
+        wishes: Some(&PurchaseOptions {
+            codes: Vec::from_iter(Word::new("a1")),
+            ..PurchaseOptions::default()
+        }),
+    }));
+    let sale = again(&bytes(&clerk.sale, 3));
+    assert!(sale.export() == clerk.sale.export());
+    assert_eq!(sale.code_uses(&target(), "A-1"), 1);
+}

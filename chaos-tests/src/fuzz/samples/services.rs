@@ -2,13 +2,14 @@
 
 use std::sync::Arc;
 
-use domain::after_sale::Deal;
+use domain::after_sale::{Creditor, Deal};
 use domain::check_in::Scan;
 use domain::command::{Delivery, Payer, PaymentReference, Service, Transfer};
 use domain::ids::{BuyerId, HoldId, OrderId, PartnerId};
 use domain::outcome::SeatRun;
 use domain::policy::Policy;
 use domain::price::Word;
+use domain::promo_codes::{Target, TargetKind};
 use domain::vault::{Envelope, Reading, Tags, Terms};
 use domain::{ChargeName, Dispute, DisputeStage, TicketNumber};
 use prices::policy::Known;
@@ -98,5 +99,31 @@ pub(super) fn all() -> Vec<Service> {
         NoteReading { reading: Reading::Export, numbers: vec![1] },
         EraseEnvelopes { numbers: vec![1] },
         ExpireEnvelopes { starts_at_ms: 15 },
+        SetSchedule { schedule: domain::schedule::Schedule { starts_at_ms: Some(16) } },
+    ]
+}
+
+pub(super) fn promo_codes() -> [Service; 2] {
+    let target = || Target::new(TargetKind::Rule, "r");
+    [
+        Service::AddCodes {
+            target: target(),
+            codes: [("a1".into(), "A-1".into())].into(),
+        },
+        Service::RemoveCodes {
+            target: target(),
+            keys: Some(vec!["a1".into()]),
+        },
+    ]
+}
+
+/// The refunds by staff, which need log level 3.
+#[rustfmt::skip] // A table.
+pub(super) fn refunds() -> [Service; 3] {
+    let order = OrderId(31);
+    [
+        Service::RefundAmount { order, amount: 1 },
+        Service::VoidTickets { order, places: vec![2] },
+        Service::SettleDebts { debts: vec![(Creditor::Buyer { order }, 3), (Creditor::Voucher { key: 5 }, 6)] },
     ]
 }

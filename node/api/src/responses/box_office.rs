@@ -4,7 +4,7 @@ use proto::channel::v1 as pb;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::NamedAmount;
+use super::{NamedAmount, UnusedCode};
 
 #[derive(Serialize, JsonSchema)]
 pub struct Cart {
@@ -15,6 +15,8 @@ pub struct Cart {
     pub places: Vec<CartPlace>,
     /// Null if the event has no price list.
     pub price: Option<CartPrice>,
+    /// The promo codes that had no effect, and why.
+    pub unused_codes: Vec<UnusedCode>,
 }
 
 #[derive(Serialize, JsonSchema)]

@@ -154,7 +154,8 @@ export async function open(page) {
     painter.repaint();
     const controls = () => /** @type {HTMLElement[]} */ ([...lines.querySelectorAll("select, button")]);
     const focused = controls().findIndex((control) => control === document.activeElement);
-    fill(lines, cart ? [cart.places.map(placeLine), cart.price && sums(cart.price)] : quiet(t("sell.empty")));
+    const unused = cart?.unused_codes.map((it) => h("p", { class: "note", role: "status" }, t("sell.unused", { code: it.code, why: t(`skip.${it.reason}`) })));
+    fill(lines, cart ? [cart.places.map(placeLine), unused, cart.price && sums(cart.price)] : quiet(t("sell.empty")));
     if (focused >= 0) (controls()[focused] ?? quick[0]).focus();
     paying.hidden = !cart;
     fill(confirm, t("sell.confirm", { count: places.length }), cart?.price && ` · ${money(cart.price.total, cart.price)}`);

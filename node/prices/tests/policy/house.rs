@@ -100,7 +100,7 @@ impl House {
             ..Known::default()
         };
         let mut sale = Sale::new(&venue, rules, 1).unwrap();
-        sale.raise_level(2);
+        sale.raise_level(3);
         let mut house = House {
             sale,
             now_ms: at(now),

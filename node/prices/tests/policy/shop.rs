@@ -20,7 +20,7 @@ pub const DAY_MS: u64 = 86_400_000;
 pub const START_MS: u64 = 1_788_544_800_000;
 pub const PARTNER: PartnerId = PartnerId(1);
 
-const PRICES: &str = r#"currency = "EUR"
+pub const PRICES: &str = r#"currency = "EUR"
 tax = 7
 type = { id = "adult" }
 prices = { A = "107.00", B = "160.50", C = "53.50" }
@@ -70,6 +70,10 @@ pub struct Shop {
 impl Shop {
     /// Opens 60 days before the event.
     pub fn new(policy: &str) -> Shop {
+        Shop::at_level(3, PRICES, policy)
+    }
+
+    pub fn at_level(level: u32, prices: &str, policy: &str) -> Shop {
         let sections = (0..3)
             .map(|category| SectionPlan::General {
                 capacity: 400,
@@ -81,13 +85,14 @@ impl Shop {
             ..SaleRules::default()
         };
         let mut sale = Sale::new(&Venue { sections }, rules, 1).unwrap();
-        sale.raise_level(2);
+        sale.raise_level(level);
         let mut shop = Shop {
             sale,
             now_ms: START_MS - 60 * DAY_MS,
             asked: 0,
         };
-        let list = prices::PriceList::read(PRICES, moment).unwrap().list;
+        let mut list = prices::PriceList::read(prices, moment).unwrap().list;
+        list.terms.set_corrected(level >= 3);
         shop.ask(Command::SetPrices(Arc::new(domain::PriceList {
             list,
             source: String::new(),

@@ -183,6 +183,12 @@ impl Route {
                 );
                 lease
             }
+            "{order_id}" | "{debt_id}" if self.path.ends_with("paid") => {
+                let order = id_text(&house.order(best(*event, 1)));
+                let refund = format!("/v1/events/{}/orders/{order}/refund", *event);
+                house.done("POST", &refund, r#"{"reason": "ill"}"#);
+                order
+            }
             "{order_id}" => id_text(&house.order(best(*event, 1))),
             "{hold_id}" => id_text(&house.hold(best(*event, 1)).hold_id),
             "{key_id}" => house.done("POST", "/v1/keys", SCANNER)["key_id"]
@@ -205,6 +211,7 @@ impl Route {
         let query = match (self.method, self.tail()) {
             ("POST", "/v1/events") => "?name=New&test_mode=true&dedupe=true&organiser=Opera",
             ("POST", "/v1/prices/explain") => "?ticket=Front",
+            ("POST", "/codes/import") => "?rule=guests",
             ("GET", "/changes") => "?from=0",
             _ => "",
         };
@@ -231,6 +238,15 @@ impl Route {
                 .any(|word| tail.contains(word)) =>
             {
                 house.set_policy(event)
+            }
+            tail if tail.starts_with("/codes") => {
+                let rule =
+                    "rule = { id = 'guests', kind = 'percent', off = 50, uses_per_code = 1 }";
+                house.done(
+                    "PUT",
+                    &format!("/v1/events/{event}/prices"),
+                    &format!("{PRICES}{rule}"),
+                );
             }
             "/resume" => post("pause", ""),
             "/reopen" => post("close", ""),
@@ -261,6 +277,9 @@ impl Route {
                 json!({ "told": "released", "partner_id": 1, "channel": 1, "hold_id": id_text(&id()), "buyer": "1001" })
             }
             (_, "/reapply") => json!({ "recording": empty_recording(house, path) }),
+            (_, "/codes/generate") => json!({ "rule": "guests", "count": 2 }),
+            (_, "/codes/import") => return "code\nAB-12\n".into(),
+            (_, "/codes/remove") => json!({ "rule": "guests", "all": true }),
             (_, "/rehearsal") => json!({ "visitors": 1 }),
             (_, "/listing") => {
                 json!({ "zone": "Europe/Berlin", "texts": { "en": {} }, "media": [{ "url": "https://example.org/a" }] })
@@ -273,6 +292,10 @@ impl Route {
             (_, "/cancel") => json!({ "name": "Aida" }),
             (_, "/postpone") => json!({ "starts_at": "2099-06-01", "answer_until": "2099-01-01" }),
             (_, "/orders/{order_id}/take-back") => json!({ "reason": "ill" }),
+            (_, "/orders/{order_id}/void") => json!({ "reason": "fraud" }),
+            (_, "/orders/{order_id}/goodwill") => json!({ "amount": "1", "reason": "late" }),
+            (_, "/orders/{order_id}/refund-paid") => json!({ "amount": "1" }),
+            (_, "/debts/{debt_id}/paid") => json!({ "kind": "refund", "amount": "1" }),
             (_, "/orders/{order_id}/receipts") => json!({ "destination": "mail", "text": "sent" }),
             (_, "/post/{destination}/rewind" | "/unusual/review") => json!({ "through": 0 }),
             (_, "/gate/redeem") => json!({ "gate": "north", "code": "x" }),

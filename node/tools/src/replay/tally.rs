@@ -105,6 +105,7 @@ impl Why {
             PriceAboveMaximum { .. }
             | UnknownTicketType { .. }
             | UnknownCode { .. }
+            | CodeUsedUp { .. }
             | TicketTypeNotSoldHere { .. }
             | TicketTypeNotOnSale { .. }
             | TicketTypeForOthers { .. }
