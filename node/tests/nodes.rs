@@ -17,6 +17,8 @@ pub const FAR_AHEAD: Duration = Duration::from_secs(3_600);
 /// Starts a cluster and waits until all of its nodes are ready.
 pub fn start(nodes: usize, mut base: Config) -> Local {
     base.raft.heartbeat_ms = base.raft.heartbeat_ms.min(HEARTBEAT_MS_MAX);
+    // Other tests leave no idle CPU time for the index.
+    base.node.background_niceness = 0;
     let started = Local::start(Settings {
         executable: env!("CARGO_BIN_EXE_onsale").into(),
         nodes,

@@ -108,6 +108,17 @@ pub struct Node {
     process: Option<Process>,
 }
 
+/// Leaves out the defaults, so that an older program is not given keys that it does not know.
+fn config_text(config: &Config) -> anyhow::Result<String> {
+    let mut tables = toml::Table::try_from(config)?;
+    for (name, defaults) in toml::Table::try_from(Config::default())? {
+        if let Some(toml::Value::Table(table)) = tables.get_mut(&name) {
+            table.retain(|key, value| defaults.get(key) != Some(&*value));
+        }
+    }
+    Ok(toml::to_string(&tables)?)
+}
+
 impl Local {
     /// Starts the nodes and waits, blocking, until each says that it is ready.
     pub fn start(settings: Settings) -> anyhow::Result<Local> {
@@ -416,7 +427,7 @@ impl Local {
         config.cluster.join = join;
         config.cluster.secret.clone_from(&self.secret);
         config.http.operator_key.clone_from(&self.operator_key);
-        let text = toml::to_string(&config).context("cannot write the configuration")?;
+        let text = config_text(&config).context("cannot write the configuration")?;
         std::fs::write(&node.config, text)
             .with_context(|| format!("cannot write {}", node.config.display()))
     }
@@ -430,7 +441,7 @@ impl Local {
         let file = &self.nodes[index].config;
         let mut config = Config::read(file)?;
         change(&mut config);
-        std::fs::write(file, toml::to_string(&config)?)
+        std::fs::write(file, config_text(&config)?)
             .with_context(|| format!("cannot write {}", file.display()))
     }
 

@@ -170,6 +170,7 @@ impl Config {
         let node = &self.node;
         range("node.id", node.id, 1..=u64::from(u32::MAX))?;
         range("node.threads", node.threads, 1..=64)?;
+        range("node.background_niceness", node.background_niceness, 0..=19)?;
         if node.data_dir.as_os_str().is_empty() {
             return Err(fault("node.data_dir", "must be the path of a directory"));
         }
