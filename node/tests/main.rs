@@ -8,6 +8,7 @@ mod bookers;
 mod edge;
 mod manual;
 mod membership;
+mod money_walk;
 mod nodes;
 mod otlp;
 mod partner;

@@ -1,0 +1,196 @@
+//! A seeded random walk over the public API of a real node and the sandbox provider.
+//!
+//! The walk keeps its own books of what each buyer paid and got back, and compares them with the orders, reports,
+//! ledger, settlement and provider. It ends by cancelling its events and refunding whatever was kept.
+
+#[macro_use]
+mod site;
+mod audit;
+mod changes;
+mod purchases;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
+
+use bytes::Bytes;
+use rand::rngs::StdRng;
+use rand::{RngExt as _, SeedableRng as _};
+
+use self::site::Site;
+
+const PRICES: &str = r#"
+currency = "EUR"
+type = [{ id = "adult" }, { id = "child" }, { id = "infant" }]
+prices = { Any = { adult = "47.35", child = "19.90", infant = 0 } }
+fee = [
+  { name = "Service", amount = "4.5%", tax = 19 },
+  { name = "Upkeep", amount = "0.85", types = ["adult"] },
+  { name = "Handling", amount = "1.25", per = "order", tax = 19 },
+]
+rule = [
+  { id = "family", kind = "bundle", of = { adult = 2, child = 2 }, price = 99 },
+  { id = "group", kind = "percent", off = 22, min_count = 5 },
+  { id = "coupon", kind = "amount", off = "7.70", codes = ["COUPON"] },
+]
+"#;
+
+/// Partner 1 is the shop. Only partner 2 earns commission, so the shop's account is exactly the cash that it holds.
+const POLICY: &str = r#"
+transfer = "free"
+platform_pays = ["family"]
+referrals = [{ code = "RADIO", partner = 2, percent = 7 }]
+suppliers = [{ partner = 2, sections = ["Section 1"], percent = 33 }]
+"#;
+
+const TERMS_WITH_FEES: &str = r#"
+[returns]
+refund_tiers = [{ before = "1 d", percent = 70, fee = "1.15" }]
+exchange = { before = "1 d", fee = "2.50" }
+"#;
+
+type Step = fn(&mut Walk<'_>) -> anyhow::Result<()>;
+
+/// Each step with its weight. An error is a refusal, after which the books must be unchanged.
+const STEPS: [(&str, usize, Step); 12] = [
+    ("buy", 4, purchases::buy),
+    ("voucher", 1, purchases::with_voucher),
+    ("season", 1, purchases::season),
+    ("exchange", 2, purchases::exchange),
+    ("resale", 2, purchases::resale),
+    ("return", 3, changes::return_tickets),
+    ("staff refund", 1, changes::staff_refund),
+    ("void", 1, changes::void),
+    ("goodwill", 1, changes::goodwill),
+    ("referral", 1, changes::referral),
+    ("dispute", 1, changes::dispute),
+    ("cancel season", 1, changes::cancel_season),
+];
+
+#[derive(Clone)]
+struct Order {
+    event: u64,
+    id: Bytes,
+    /// An index into `Walk::paid`. An exchange and the parts of a season ticket stay with one buyer.
+    buyer: usize,
+    /// The tickets that must be valid. `None` after a lost dispute, until the audit has seen what is left.
+    places: Option<Vec<u32>>,
+}
+
+struct Walk<'a> {
+    site: &'a Site,
+    random: StdRng,
+    events: [u64; 2],
+    price_step: i64,
+    orders: Vec<Order>,
+    /// What each buyer has paid by any means, less what the buyer's bank has taken back.
+    paid: Vec<i64>,
+    /// The part of all payments that the shop collected.
+    cash: i64,
+    vouchers_sold: i64,
+    vouchers_paid_out: i64,
+    seasons: Vec<Bytes>,
+    disputed: BTreeSet<String>,
+    next_seat: u32,
+}
+
+impl<'a> Walk<'a> {
+    /// The seed's lowest bits choose the refund terms, the kind of tax and the price step.
+    fn new(site: &'a Site, seed: u64) -> Self {
+        let terms = if seed & 1 == 0 { "" } else { TERMS_WITH_FEES };
+        let (included, price_step) = (seed & 2 == 0, if seed & 4 == 0 { 1 } else { 5 });
+        let prices = format!(
+            "step = \"0.0{price_step}\"\ntax = {{ rate = 7, included = {included} }}{PRICES}"
+        );
+        Walk {
+            site,
+            random: StdRng::seed_from_u64(seed),
+            events: [(); 2].map(|()| site.open(&prices, &format!("{POLICY}{terms}"))),
+            price_step,
+            orders: Vec::new(),
+            paid: Vec::new(),
+            cash: 0,
+            vouchers_sold: 0,
+            vouchers_paid_out: 0,
+            seasons: Vec::new(),
+            disputed: BTreeSet::new(),
+            next_seat: 0,
+        }
+    }
+
+    fn pick<T: Clone>(&mut self, among: &[T]) -> anyhow::Result<T> {
+        anyhow::ensure!(!among.is_empty(), "nothing to choose from");
+        Ok(among[self.random.random_range(0..among.len())].clone())
+    }
+
+    /// Picks some tickets of a recent order, so that changes pile up on the same orders.
+    fn pick_tickets(&mut self) -> anyhow::Result<(Order, Vec<u32>)> {
+        let has_tickets = |order: &&Order| order.places.as_ref().is_some_and(|all| !all.is_empty());
+        let recent: Vec<_> = self
+            .orders
+            .iter()
+            .rev()
+            .filter(has_tickets)
+            .take(4)
+            .cloned()
+            .collect();
+        let order = self.pick(&recent)?;
+        let mut places = order.places.clone().unwrap();
+        let (certain, share) = (self.pick(&places)?, self.pick(&[0.0, 0.0, 0.5, 1.0])?);
+        places.retain(|place| *place == certain || self.random.random_bool(share));
+        print!("buyer {}, {places:?} of {}: ", order.buyer, order.route());
+        Ok((order, places))
+    }
+
+    fn remove(&mut self, from: &Order, places: &[u32]) {
+        let is_it = |order: &&mut Order| (order.event, &order.id) == (from.event, &from.id);
+        let left = &mut self.orders.iter_mut().find(is_it).unwrap().places;
+        left.as_mut()
+            .unwrap()
+            .retain(|place| !places.contains(place));
+    }
+}
+
+impl Order {
+    fn route(&self) -> String {
+        format!("orders/{}", uuid::Uuid::from_slice(&self.id).unwrap())
+    }
+}
+
+fn run(seeds: Range<u64>, steps: usize) {
+    let site = Site::start();
+    let weighted = STEPS.iter().flat_map(|step| vec![*step; step.1]);
+    let weighted: Vec<_> = weighted.collect();
+    let mut done = BTreeMap::<&str, u32>::new();
+    for seed in seeds {
+        println!("seed {seed}");
+        let mut walk = Walk::new(&site, seed);
+        for number in 1..=steps {
+            let (name, _, step) = walk.pick(&weighted).unwrap();
+            print!("{number} {name}: ");
+            let outcome = step(&mut walk).map_err(|why| why.to_string());
+            println!("{outcome:?}");
+            if outcome.is_ok() {
+                *done.entry(name).or_default() += 1;
+            }
+            if number % 25 == 0 {
+                walk.audit();
+            }
+        }
+        walk.reconcile();
+        walk.wind_up();
+    }
+    println!("{done:?}");
+    assert_eq!(done.len(), STEPS.len(), "some step never succeeded");
+}
+
+#[test]
+fn the_books_agree_after_short_walks() {
+    run(3..5, 75);
+}
+
+#[test]
+#[ignore = "slow: takes 4,000 steps"]
+fn the_books_agree_after_long_walks() {
+    let first = std::env::var("ONSALE_SEED").map_or(8, |seed| seed.parse().unwrap());
+    run(first..first + 40, 100);
+}

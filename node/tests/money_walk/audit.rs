@@ -1,0 +1,226 @@
+//! Compares the walk's own books with everything that the node and the provider report.
+
+use std::collections::BTreeMap;
+use std::process::Command;
+
+use anyhow::{Result, ensure};
+use serde_json::{Value, json};
+
+use super::Walk;
+use super::site::{EVENT_NAME, PROGRAM, decimal, eventually};
+
+/// What the sandbox provider charges for a dispute.
+const DISPUTE_FEE: i64 = 2_000;
+
+/// Accounts with a balance other than zero.
+type Balances = BTreeMap<String, i64>;
+
+fn balance(balances: &Balances, account: &str) -> i64 {
+    balances.get(account).copied().unwrap_or(0)
+}
+
+impl Walk<'_> {
+    /// Adds up a list of accounts over both events.
+    fn accounts(&self, route: &str, list: &str, amount: fn(&Value) -> i64) -> Balances {
+        let mut sums = Balances::new();
+        for event in self.events {
+            for row in self.site.get(event, route)[list].as_array().unwrap() {
+                *sums
+                    .entry(row["account"].as_str().unwrap().into())
+                    .or_default() += amount(row);
+            }
+        }
+        sums.retain(|_, sum| *sum != 0);
+        sums
+    }
+
+    fn ledger(&self) -> Balances {
+        self.accounts("ledger", "balances", |row| row["amount"].as_i64().unwrap())
+    }
+
+    fn dispute_fees(&self) -> i64 {
+        DISPUTE_FEE * self.disputed.len() as i64
+    }
+
+    /// Waits until no money is in flight and the ledger agrees with the provider's statement.
+    pub fn await_provider(&self, disputed: i64) -> Balances {
+        let prefixes = self.events.map(|event| format!("{event}-"));
+        eventually(|| {
+            let (ledger, mut rows) = (self.ledger(), self.site.provider.statement()?);
+            rows.retain(|row| {
+                prefixes
+                    .iter()
+                    .any(|prefix| row.payment.starts_with(prefix))
+            });
+            let stated = rows.iter().map(|row| row.amount).sum::<i64>() - self.dispute_fees();
+            let accounts = [
+                "provider:sandbox",
+                "disputed:sandbox",
+                "refunds_due:sandbox",
+                "seasons",
+            ];
+            let posted = accounts.map(|account| balance(&ledger, account));
+            ensure!(
+                posted == [stated, disputed, 0, 0],
+                "the provider has {stated}, the ledger {ledger:?}"
+            );
+            Ok(ledger)
+        })
+    }
+
+    fn report_total(&self, event: u64, name: &str, heading: &str) -> i64 {
+        let report = self.site.get(event, &format!("reports/{name}"));
+        let columns = report["columns"].as_array().unwrap();
+        let column = columns
+            .iter()
+            .position(|column| column["name"] == heading)
+            .unwrap();
+        let cents = |row: &Value| {
+            row[column]
+                .as_str()
+                .unwrap()
+                .replace('.', "")
+                .parse::<i64>()
+                .unwrap()
+        };
+        report["rows"].as_array().unwrap().iter().map(cents).sum()
+    }
+
+    /// Returns the valid tickets of each order, and what each buyer has not got back.
+    fn compare(&self) -> Result<(Vec<Vec<u32>>, Vec<i64>)> {
+        let ledger = self.await_provider(0);
+        let (mut net, mut shown) = (self.paid.clone(), vec![0; self.paid.len()]);
+        let (mut premiums, mut kept) = (0, 0);
+        let (mut cash, mut profit, mut valid) = (self.cash, 0, Vec::new());
+        for order in &self.orders {
+            let (case, price) = (self.site.case(order), self.site.price(order));
+            ensure!(
+                case.returned % self.price_step == 0,
+                "{} is off the step: {case:?}",
+                order.route()
+            );
+            net[order.buyer] -= case.returned;
+            shown[order.buyer] += price.total;
+            cash -= case.returned_by_partner;
+            profit += case.resale_profit;
+            let details = self.site.get(order.event, &order.route());
+            kept += details["kept"].as_i64().unwrap();
+            premiums += details["resale_premium"].as_i64().unwrap().min(price.total);
+            let places: Vec<_> = self
+                .site
+                .tickets(order)
+                .iter()
+                .map(|(place, _)| *place)
+                .collect();
+            ensure!(
+                order.places.iter().all(|own| *own == places),
+                "{} has {places:?}",
+                order.route()
+            );
+            valid.push(places);
+        }
+        for (buyer, (net, shown)) in net.iter().zip(&shown).enumerate() {
+            ensure!(
+                shown <= net,
+                "buyer {buyer} has paid {net}, and the orders show {shown}"
+            );
+        }
+        // Kept money that pays for a related order's lost discount is reported as sales.
+        let reported = self
+            .events
+            .map(|event| self.report_total(event, "refunds", "kept"));
+        let withheld = kept - reported.iter().sum::<i64>();
+        ensure!(withheld >= 0);
+        for name in ["sales", "channels"] {
+            let total: i64 = self
+                .events
+                .iter()
+                .map(|event| self.report_total(*event, name, "total"))
+                .sum();
+            ensure!(total + premiums == shown.iter().sum::<i64>() + withheld);
+        }
+        let by_card = balance(&ledger, "provider:sandbox") + self.dispute_fees();
+        let by_voucher = self.vouchers_sold - self.vouchers_paid_out + balance(&ledger, "vouchers");
+        ensure!(by_card + by_voucher + cash == net.iter().sum::<i64>());
+        ensure!(balance(&ledger, "partner:1") == cash);
+        ensure!(balance(&ledger, "resale_profit") == -profit);
+        ensure!(ledger.values().sum::<i64>() == 0);
+        let settled = self.accounts("ledger/settlement", "accounts", |row| {
+            -row["owed"].as_i64().unwrap()
+        });
+        ensure!(
+            settled == ledger,
+            "the settlement has {settled:?}, the ledger {ledger:?}"
+        );
+        Ok((valid, net))
+    }
+
+    /// Returns what each buyer has not got back.
+    pub fn audit(&mut self) -> Vec<i64> {
+        let (valid, net) = eventually(|| self.compare());
+        for (order, places) in self.orders.iter_mut().zip(valid) {
+            order.places = Some(places);
+        }
+        net
+    }
+
+    pub fn reconcile(&self) {
+        self.await_provider(0);
+        let (local, [first, second]) = (&self.site.local, self.events);
+        let file = local.folder().join("statement.csv");
+        std::fs::write(&file, self.site.provider.statement_file().unwrap()).unwrap();
+        let output = Command::new(PROGRAM)
+            .args(["ctl", "money", "reconcile", &format!("{first},{second}")])
+            .arg(file)
+            .env(
+                "ONSALE_URL",
+                format!("http://{}", local.nodes()[0].http_address),
+            )
+            .env("ONSALE_KEY", local.operator_key())
+            .output()
+            .unwrap();
+        assert!(output.status.success(), "{output:?}");
+    }
+
+    /// Cancels both events, refunds what was kept and pays all debts. Then nobody may have gained or lost anything.
+    pub fn wind_up(&mut self) {
+        let site = self.site;
+        for event in self.events {
+            site.post(event, "cancel", json!({ "name": EVENT_NAME }))
+                .unwrap();
+        }
+        self.orders
+            .iter_mut()
+            .for_each(|order| order.places = Some(Vec::new()));
+        self.audit();
+        for order in &self.orders {
+            if let kept @ 1.. = site.refundable(order) {
+                site.goodwill(order, kept).unwrap();
+            }
+        }
+        for event in self.events {
+            for debt in site.get(event, "debts")["debts"].as_array().unwrap() {
+                let (id, amount) = (
+                    debt["debt_id"].as_str().unwrap(),
+                    debt["amount"].as_i64().unwrap(),
+                );
+                let body = json!({ "kind": debt["kind"], "amount": decimal(amount) });
+                site.post(event, &format!("debts/{id}/paid"), body).unwrap();
+                if debt["kind"] == "voucher" {
+                    self.vouchers_paid_out += amount;
+                }
+            }
+            assert_eq!(site.get(event, "debts")["count"], 0);
+        }
+        assert_eq!(self.vouchers_paid_out, self.vouchers_sold);
+        assert_eq!(self.audit(), vec![0; self.paid.len()]);
+        self.reconcile();
+        let fees = self.dispute_fees();
+        let mut left = Balances::from([
+            ("provider:sandbox".into(), -fees),
+            ("provider_cost".into(), fees),
+        ]);
+        left.retain(|_, amount| *amount != 0);
+        assert_eq!(self.ledger(), left);
+    }
+}

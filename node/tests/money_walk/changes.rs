@@ -1,0 +1,145 @@
+//! The steps that change an order.
+
+use anyhow::{Result, ensure};
+use proto::channel::v1 as pb;
+use rand::RngExt as _;
+use serde_json::json;
+
+use super::Walk;
+use super::site::eventually;
+
+/// The quote must predict the refund, or the refusal.
+pub fn return_tickets(walk: &mut Walk<'_>) -> Result<()> {
+    let (order, places) = walk.pick_tickets()?;
+    let (site, event_id) = (walk.site, order.event);
+    let quote = pb::QuoteReturnRequest {
+        event_id,
+        order_id: order.id.clone(),
+        places: places.clone(),
+    };
+    let quoted = rpc!(site, AfterSale.quote_return, quote).map(|quote| quote.refund);
+    let before = site.case(&order).returned;
+    let request = pb::ReturnTicketsRequest {
+        event_id,
+        idempotency_key: site.shop.key(),
+        order_id: order.id.clone(),
+        places: places.clone(),
+        refund_least: 0,
+    };
+    let refund =
+        rpc!(site, AfterSale.return_tickets, request).map(|_| site.case(&order).returned - before);
+    assert_eq!(
+        refund.as_ref().map_err(ToString::to_string),
+        quoted.as_ref().map_err(ToString::to_string)
+    );
+    print!("refund {}: ", refund?);
+    walk.remove(&order, &places);
+    Ok(())
+}
+
+/// Returns the refund, and the amount by which the order's price fell.
+fn cancel_as_staff(walk: &mut Walk<'_>, verb: &str) -> Result<(i64, i64)> {
+    let (order, places) = walk.pick_tickets()?;
+    let site = walk.site;
+    let (returned, total) = (site.case(&order).returned, site.price(&order).total);
+    let body = json!({ "places": places, "reason": "complaint" });
+    site.post(order.event, &format!("{}/{verb}", order.route()), body)
+        .unwrap();
+    walk.remove(&order, &places);
+    Ok((
+        site.case(&order).returned - returned,
+        total - site.price(&order).total,
+    ))
+}
+
+pub fn staff_refund(walk: &mut Walk<'_>) -> Result<()> {
+    cancel_as_staff(walk, "refund").map(|(refund, cost)| assert_eq!(refund, cost))
+}
+
+pub fn void(walk: &mut Walk<'_>) -> Result<()> {
+    cancel_as_staff(walk, "void").map(|(refund, _)| assert_eq!(refund, 0))
+}
+
+pub fn goodwill(walk: &mut Walk<'_>) -> Result<()> {
+    let (site, (order, _)) = (walk.site, walk.pick_tickets()?);
+    let (most, before) = (site.refundable(&order), site.case(&order).returned);
+    site.goodwill(&order, most + walk.price_step)
+        .expect_err("it is more than is left");
+    ensure!(most > 0, "nothing is left");
+    let amount = walk.random.random_range(1..=most / walk.price_step) * walk.price_step;
+    print!("{amount} of {most}: ");
+    site.goodwill(&order, amount).unwrap();
+    assert_eq!(site.case(&order).returned, before + amount);
+    Ok(())
+}
+
+pub fn referral(walk: &mut Walk<'_>) -> Result<()> {
+    let (order, _) = walk.pick_tickets()?;
+    let request = pb::DescribeOrderRequest {
+        event_id: order.event,
+        idempotency_key: walk.site.shop.key(),
+        order_id: order.id,
+        referral: "radio".into(),
+        ..Default::default()
+    };
+    rpc!(walk.site, AfterSale.describe_order, request).map(drop)
+}
+
+/// Disputes what is left of a card payment, which may since have paid for an exchange or a cancellation fee.
+pub fn dispute(walk: &mut Walk<'_>) -> Result<()> {
+    let recent: Vec<_> = walk.orders.iter().rev().take(6).cloned().collect();
+    let (site, order) = (walk.site, walk.pick(&recent)?);
+    let payment = format!("{}-{}", order.event, hex::encode(&order.id));
+    walk.await_provider(0);
+    let rows = site.provider.statement().unwrap();
+    let amount: i64 = rows
+        .iter()
+        .filter(|row| row.payment == payment)
+        .map(|row| row.amount)
+        .sum();
+    ensure!(
+        amount > 0 && walk.disputed.insert(payment.clone()),
+        "nothing to dispute"
+    );
+    let outcome = walk.pick(&["won", "lost", "lost"])?;
+    print!("{amount} of {} {outcome}; meanwhile ", order.route());
+    site.provider.dispute(&payment, "open").unwrap();
+    walk.await_provider(amount);
+    let returned = return_tickets(walk).map_err(|why| why.to_string());
+    print!("{returned:?}: ");
+    site.provider.dispute(&payment, outcome).unwrap();
+    walk.await_provider(0);
+    if outcome == "lost" {
+        walk.paid[order.buyer] -= amount;
+        let affected = walk
+            .orders
+            .iter_mut()
+            .filter(|other| other.buyer == order.buyer);
+        affected.for_each(|other| other.places = None);
+        walk.audit();
+    }
+    Ok(())
+}
+
+pub fn cancel_season(walk: &mut Walk<'_>) -> Result<()> {
+    let (site, event_id, order_id) = (walk.site, walk.events[0], walk.pick(&walk.seasons.clone())?);
+    let request = pb::CancelSeasonRequest {
+        event_id,
+        idempotency_key: site.shop.key(),
+        order_id: order_id.clone(),
+    };
+    let cancelled = rpc!(site, Seasons.cancel_season, request);
+    eventually(|| {
+        let request = pb::GetSeasonRequest {
+            event_id,
+            order_id: order_id.clone(),
+            with_orders: false,
+        };
+        ensure!(rpc!(site, Seasons.get_season, request)?.settled);
+        Ok(())
+    });
+    cancelled?;
+    let parts = walk.orders.iter_mut().filter(|order| order.id == order_id);
+    parts.for_each(|part| part.places = Some(Vec::new()));
+    Ok(())
+}

@@ -1,0 +1,177 @@
+//! One node, the sandbox provider, and the calls that the walk makes as a shop and as staff.
+
+use std::path::Path;
+use std::time::{Duration, Instant};
+
+use anyhow::ensure;
+use onsale::config::Config;
+use proto::channel::v1 as pb;
+use serde_json::{Value, json};
+use tokio::runtime::Runtime;
+use tools::load::{Counter, venue};
+use tools::local::Local;
+use tools::local::api::moment_in;
+use tools::local::provider::{Provider, Running, press};
+
+use super::Order;
+use crate::admin::ask::Asked;
+
+pub const PROGRAM: &str = env!("CARGO_BIN_EXE_onsale");
+pub const EVENT_NAME: &str = "Walk";
+
+pub use pb::after_sale_service_client::AfterSaleServiceClient as AfterSale;
+pub use pb::payments_service_client::PaymentsServiceClient as Payments;
+pub use pb::prices_service_client::PricesServiceClient as Prices;
+pub use pb::sales_service_client::SalesServiceClient as Sales;
+pub use pb::season_service_client::SeasonServiceClient as Seasons;
+pub use pb::tickets_service_client::TicketsServiceClient as Tickets;
+
+/// Calls an rpc as the shop. The error is the reason of the rejection.
+macro_rules! rpc {
+    ($site:expr, $client:ident.$method:ident, $request:expr) => {
+        $site
+            .runtime
+            .block_on($site.shop.call($request, |node, request| async {
+                $crate::money_walk::site::$client::new(node)
+                    .$method(request)
+                    .await
+            }))
+    };
+}
+
+pub struct Site {
+    pub local: Local,
+    pub provider: Running,
+    pub shop: Counter,
+    pub runtime: Runtime,
+}
+
+/// Repeats a check while refunds and webhooks may be in flight, and then fails with its last error.
+#[track_caller]
+pub fn eventually<T>(mut check: impl FnMut() -> anyhow::Result<T>) -> T {
+    let begun = Instant::now();
+    loop {
+        match check() {
+            Ok(value) => return value,
+            Err(why) => assert!(begun.elapsed() < Duration::from_secs(45), "{why:#}"),
+        }
+        std::thread::sleep(Duration::from_millis(5) + begun.elapsed() / 4);
+    }
+}
+
+pub fn decimal(cents: i64) -> String {
+    format!("{}.{:02}", cents / 100, cents % 100)
+}
+
+impl Site {
+    pub fn start() -> Site {
+        let (mut config, provider) = (Config::default(), Provider::new().unwrap());
+        provider.configure(&mut config);
+        let local = crate::nodes::start(1, config);
+        let provider = provider.start(Path::new(PROGRAM), &local, 0.0).unwrap();
+        let [key, _] = ["Shop", "Radio"].map(|name| local.api().partner(name).unwrap().key);
+        let runtime = Runtime::new().unwrap();
+        let shop = runtime
+            .block_on(async { Counter::new(&local.partner_addresses(), &key, 0, 1).unwrap() });
+        Site {
+            local,
+            provider,
+            shop,
+            runtime,
+        }
+    }
+
+    pub fn open(&self, prices: &str, policy: &str) -> u64 {
+        let event = json!({
+            "name": EVENT_NAME,
+            "starts_at": moment_in(Duration::from_secs(30 * 86_400)),
+            "rules": { "buyer_limit": 0, "hold_seats_max": 20 },
+            "plan": serde_json::from_slice::<Value>(&venue::plan("Hall", 2, 600)).unwrap(),
+        });
+        let create = Asked::by(&self.local, "POST", "/v1/events").body(&event.to_string());
+        let created = create.send_to(&self.local.nodes()[0].http_address);
+        assert_eq!(created.status, 201, "{}", created.text());
+        let (event, api) = (
+            created.json()["event_id"].as_u64().unwrap(),
+            self.local.api(),
+        );
+        api.set_prices(event, prices).unwrap();
+        api.set_policy(event, policy).unwrap();
+        api.command(event, "open").unwrap();
+        event
+    }
+
+    pub fn get(&self, event: u64, route: &str) -> Value {
+        serde_json::from_slice(&self.local.api().read(event, route).unwrap()).unwrap()
+    }
+
+    pub fn post(&self, event: u64, route: &str, body: Value) -> anyhow::Result<Value> {
+        self.local.api().post(event, route, &body)
+    }
+
+    /// Pays on the provider's page, waits for the order, and returns the amount.
+    pub fn pay(&self, event_id: u64, payment: pb::Payment) -> i64 {
+        if payment.state() != pb::PaymentState::Paid {
+            press(&payment.url).unwrap();
+        }
+        let request = pb::GetPaymentRequest {
+            event_id,
+            order_id: payment.order_id,
+        };
+        eventually(|| {
+            let payment = rpc!(self, Payments.get_payment, request.clone())?
+                .payment
+                .unwrap();
+            ensure!(payment.state() == pb::PaymentState::Paid, "{payment:?}");
+            Ok(payment.amount)
+        })
+    }
+
+    pub fn case(&self, order: &Order) -> pb::GetCaseResponse {
+        let request = pb::GetCaseRequest {
+            event_id: order.event,
+            order_id: order.id.clone(),
+        };
+        rpc!(self, AfterSale.get_case, request).unwrap()
+    }
+
+    /// Returns the price of an order; nothing if it is cancelled.
+    pub fn price(&self, order: &Order) -> pb::Price {
+        let request = pb::GetOrderRequest {
+            event_id: order.event,
+            order_id: order.id.clone(),
+            name_seats: false,
+        };
+        let found = rpc!(self, Sales.get_order, request).unwrap();
+        let is_paid = found.state() == pb::OrderState::Paid;
+        found.price.filter(|_| is_paid).unwrap_or_default()
+    }
+
+    /// Returns the place and the number of each valid ticket.
+    pub fn tickets(&self, order: &Order) -> Vec<(u32, String)> {
+        let request = pb::GetTicketsRequest {
+            event_id: order.event,
+            order_id: order.id.clone(),
+            ..Default::default()
+        };
+        let tickets = rpc!(self, Tickets.get_tickets, request)
+            .unwrap_or_default()
+            .tickets;
+        let place = |number: &str| number.split_once('-').unwrap().1.parse().unwrap();
+        tickets
+            .into_iter()
+            .map(|ticket| (place(&ticket.number), ticket.number))
+            .collect()
+    }
+
+    pub fn refundable(&self, order: &Order) -> i64 {
+        self.get(order.event, &order.route())["refundable"]
+            .as_i64()
+            .unwrap()
+    }
+
+    pub fn goodwill(&self, order: &Order, amount: i64) -> anyhow::Result<Value> {
+        let body = json!({ "amount": decimal(amount), "reason": "complaint" });
+        self.post(order.event, &format!("{}/goodwill", order.route()), body)
+    }
+}
