@@ -359,8 +359,6 @@ fn tell(args: &Args, plan: &Plan, outcome: &Outcome, took: Duration) {
         took.as_secs_f64()
     );
     if !violations.is_empty() {
-        text.push_str("\n--- the end of its trace:\n");
-        text.push_str(&last.join("\n"));
         text.push_str("\n--- seed ");
         text.push_str(&seed.to_string());
         text.push_str(" FAILED:");
@@ -375,6 +373,9 @@ fn tell(args: &Args, plan: &Plan, outcome: &Outcome, took: Duration) {
             again.push_str(&choice);
         }
         text.push_str(&format!("\n    again: {again}"));
+        // The trace comes last, because CI systems cut long output.
+        text.push_str("\n--- the end of its trace:\n");
+        text.push_str(&last.join("\n"));
     }
     println!("{text}");
 }

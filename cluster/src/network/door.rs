@@ -35,10 +35,16 @@ pub(crate) struct Miscall {
 }
 
 impl Miscalled {
-    /// The last one within a time: peers that mean another folder go on calling it.
-    pub(crate) fn within(&self, limit: Duration) -> Option<Miscall> {
-        let last = *self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        last.filter(|last| last.at.elapsed() < limit)
+    /// Returns the last call that has not expired. This reads no clock, because the simulator checks readiness from
+    /// outside the node, where time stands still.
+    pub(crate) fn last(&self) -> Option<Miscall> {
+        *self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Forgets a call older than `limit`. Peers that still mean another data directory keep calling.
+    pub(crate) fn expire(&self, limit: Duration) {
+        let mut last = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        last.take_if(|last| last.at.elapsed() >= limit);
     }
 
     fn note(&self, miscall: Miscall) {

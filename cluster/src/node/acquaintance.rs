@@ -50,9 +50,7 @@ impl Inner {
     pub(super) fn stranger(&self) -> Option<Stranger> {
         let node = self.config.node_id;
         let root = self.replicas.get(ROOT_GROUP)?;
-        let miscall = self
-            .miscalled
-            .within(self.gossip_period() * MISCALL_PERIODS);
+        let miscall = self.miscalled.last();
         if !is_member(root.as_ref()) {
             let known_otherwise = self.met_as_another.load(Ordering::Acquire);
             return (miscall.is_some() || known_otherwise)
@@ -124,6 +122,8 @@ impl Inner {
             if self.is_stopping() {
                 return;
             }
+            self.miscalled
+                .expire(self.gossip_period() * MISCALL_PERIODS);
             let now = self.stranger();
             if now != stranger {
                 match now {
