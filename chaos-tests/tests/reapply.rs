@@ -101,6 +101,7 @@ fn recording_brings_back_every_ticket_and_the_ledger() {
         let (sale, report) = history.merge(&history.base, &Choices::default());
         assert!(report.unfit.is_empty(), "seed {}: {report:?}", history.seed);
         history.must_be_whole(&sale);
+        assert_eq!(sale.export().purposes, history.last.export().purposes);
         assert!(sale.books().postings().eq(history.last.books().postings()));
     }
 }

@@ -16,7 +16,7 @@ pub use case::{Case, Fund, Lease, LeaseStage, Source};
 pub use debts::{Creditor, DEBTS_MAX, Debt, VoucherLabel};
 pub use groups::{Gathering, Group, GroupStage};
 pub use lineage::Lineage;
-pub use money::{OrderMoney, Premium, Reversal, ReversalReason};
+pub use money::{OCCUPIED, OrderMoney, Premium, Reversal, ReversalReason};
 pub use outbox::{Anomaly, OutboxEntry, OutboxTopic, Position, Unusual};
 pub(crate) use state::AfterSaleImage;
 pub use state::AfterSaleState;

@@ -35,6 +35,7 @@ mod lease_seats;
 mod leave_room;
 mod make_deal;
 mod move_room;
+mod note_dispute;
 mod note_reading;
 mod note_share;
 mod offer_ticket;
@@ -86,6 +87,7 @@ mod sweep_orders;
 mod take_back;
 mod unblock_purpose;
 mod unblock_seats;
+mod void_tickets;
 
 pub use crate::hold_request::{CategoryChoice, HoldLine, PlaceHold};
 pub use crate::payment_reference::PaymentReference;
@@ -199,6 +201,7 @@ commands! {
     101 VoidTickets       "void_tickets"     Operator Frees   Remembered Other    3;
     102 SettleDebts       "settle_debts"     Operator Neither Remembered Other    3;
     105 SetSchedule       "set_schedule"     Leader   Neither Repeated   Other    3;
+    106 NoteDispute       "note_dispute"     Leader   Neither Repeated   Other    3;
     110 AddCodes          "add_codes"        Operator Neither Remembered Other    3;
     111 RemoveCodes       "remove_codes"     Operator Neither Remembered Other    3;
 }

@@ -16,6 +16,7 @@
 //! commands name their round, so they may come twice, late, or from a leader that was replaced. No sale calls another:
 //! `step` says what the first event's leader has to send. `money` follows a payment that a provider has taken for all parts.
 
+mod dispute;
 mod guard;
 mod invariants;
 mod money;
@@ -26,6 +27,7 @@ mod table;
 pub use crate::bounds::PINNED_MS;
 #[doc(hidden)]
 pub use crate::compat::in_season::*;
+pub use dispute::{DisputeStatus, SeasonDispute};
 pub use money::Share;
 pub use step::{DECIDE_WITHIN_MS, SeasonStep, StepReply};
 pub(crate) use table::Seasons;
@@ -57,6 +59,7 @@ pub struct Season {
     pub share: Option<Share>,
     /// Each event's share that has not been promised back. Only the first event knows them.
     pub kept: Vec<(SaleId, i64)>,
+    pub dispute: SeasonDispute,
 }
 
 /// The facts that all parts of a season ticket share.
@@ -96,7 +99,8 @@ pub struct Refusal {
     pub why: Rejection,
 }
 
-stored!(Season: terms others standing round stage refusal share kept);
+// It begins with an event ID, which is far too small to look like a marker.
+stored!(Season: terms others standing round stage refusal share kept; added 9: dispute);
 stored!(Terms: first partner hold payment);
 stored!(Standing: 1 Unsold, 2 Sold, 3 Cancelled);
 stored!(Stage: 1 Pinned { since_ms deadline_ms }, 2 Decided, 3 AtRest);
@@ -152,6 +156,7 @@ impl Season {
             refusal: None,
             share: None,
             kept: Vec::new(),
+            dispute: SeasonDispute::default(),
         }
     }
 

@@ -1,23 +1,34 @@
 //! Refunds, cancellations and payouts by staff, each with what the naive list expects of it.
 
 use domain::command::Service;
+use domain::ids::OrderId;
 use rand::RngExt as _;
 
 use super::House;
 
 impl House {
-    pub(super) fn take_back(&mut self, at: usize) {
-        let ((order, place), known) = (self.name(at), self.tickets[at]);
-        let premium = if self.sale.level() >= 3 {
+    /// Returns the resale premium that is at stake when one ticket leaves an order.
+    pub(super) fn leaving_premium(&self, order: OrderId) -> i64 {
+        let good = self
+            .tickets
+            .iter()
+            .filter(|it| it.is_good && it.ticket.order == order);
+        if self.sale.level() >= 3 && good.count() == 1 {
             self.sale.premium(order)
         } else {
             0
-        };
+        }
+    }
+
+    pub(super) fn take_back(&mut self, at: usize) {
+        let ((order, place), known) = (self.name(at), self.tickets[at]);
+        let premium = self.leaving_premium(order);
         let service = Service::TakeBack {
             order,
             places: vec![place],
         };
-        let is_allowed = known.is_good && !self.is_leased(order);
+        let is_blocked = self.sale.level() >= 3 && self.is_disputed(order);
+        let is_allowed = known.is_good && !self.is_leased(order) && !is_blocked;
         self.refund(
             at,
             service,

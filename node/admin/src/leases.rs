@@ -1,7 +1,7 @@
 //! Blocks of seats that a box office sells without a network.
 
 use domain::Sale;
-use domain::after_sale::LeaseStage;
+use domain::after_sale::{Creditor, EventStatus, LeaseStage};
 use domain::command::Service;
 use domain::ids::{ChannelId, IdempotencyKey, OrderId, PartnerId};
 use onsale_api::operation::{Answer, Operator, Refusal};
@@ -51,12 +51,18 @@ impl Admin {
         // The seats are leased by now, so the caller has to come again under the same key.
         let unknown = |_| Problem::unknown_outcome().with("idempotency_key", id_text(key.0));
         let whole = self.whole_order(event_id, order).await.map_err(unknown)?;
+        let ends = self.report(event_id, move |sale, _| {
+            let until_ms = sale.lease(order).map_or(until_ms, |lease| lease.until_ms);
+            (until_ms, sale.sale_ends_ms(order, until_ms))
+        });
+        let (until_ms, sale_ends_ms) = ends.await.map_err(unknown)?;
         let mut told = whole.json(&venue.map, Some(&venue.key));
         Ok(json!({
             "event_id": event_id,
             "lease_id": told["order_id"].take(),
             "made_at_ms": self.now_ms(),
             "until_ms": until_ms,
+            "sale_ends_ms": sale_ends_ms,
             "currency": told["currency"].take(),
             "tax_is_added": whole.priced.is_some_and(|priced| !priced.by.list.taxes.included),
             "tickets": told["tickets"].take(),
@@ -108,6 +114,9 @@ fn row(sale: &Sale, order: OrderId, now_ms: u64) -> Option<Value> {
             LeaseStage::Forced => "ended without report",
         },
         "until": timestamp::show(lease.until_ms as i64),
+        "is_event_cancelled": sale.desk().fate == EventStatus::Cancelled,
+        "currency": sale.price_list().map(|(_, known)| known.list.currency.clone()),
+        "refund_owed": sale.debt(Creditor::Buyer { order }),
         "leased": sale.issued(order),
         "reported_sold": lease.sold.len(),
         "unreported": sale.unreported(order).len(),

@@ -137,7 +137,27 @@ impl Admin {
         if amount <= 0 {
             return Err(Problem::bad_request("amount: must be greater than zero").into());
         }
-        let mut answer = self.serve(event_id, key, service(amount)).await;
+        self.serve_explained(event_id, key, service(amount), amount, limit)
+            .await
+    }
+
+    /// Sends a command, and says why its amount is refused.
+    async fn serve_explained(
+        &self,
+        event_id: u64,
+        key: IdempotencyKey,
+        service: Service,
+        amount: i64,
+        limit: &str,
+    ) -> Answer<responses::Applied> {
+        let order = match &service {
+            Service::RefundAmount { order, .. } => Some(*order),
+            Service::SettleDebts { debts } => {
+                debts.first().and_then(|(creditor, _)| creditor.order())
+            }
+            _ => None,
+        };
+        let mut answer = self.serve(event_id, key, service).await;
         if let Err(Refusal::Problem(problem)) = &mut answer
             && problem.reason == "AMOUNT_NOT_ALLOWED"
             && let Some(most) = problem
@@ -145,13 +165,17 @@ impl Admin {
                 .get("most")
                 .and_then(|most| most.parse::<i64>().ok())
         {
+            let currency = self.event_currency(event_id).await?;
             let shown = currency.show(most);
             problem.detail = if most == 0 {
                 format!("amount: nothing is {limit}. Check the ID, and whether it was already paid")
-            } else if amount > most {
+            } else if amount.saturating_abs() > most {
                 format!("amount: only {shown} is {limit}. Enter that amount or less")
             } else {
-                "amount: must be a multiple of the price list's step".into()
+                problem.in_the_way.remove("most");
+                let step = self.report(event_id, move |sale, _| sale.price_step(order));
+                let step = currency.show(step.await?);
+                format!("amount: must be a multiple of the price list's step, {step}")
             };
         }
         answer
@@ -173,16 +197,26 @@ impl Admin {
         let code = ask.code.clone().unwrap_or_default();
         let mut service = ask.into_service(&currency, provider, partner)?;
         if let Service::RecordTransfer {
-            transfer: Transfer::VoucherSold { key, .. },
+            transfer: Transfer::VoucherSold { key: voucher, .. },
+            amount,
             ..
         } = &mut service
         {
             let level = self.parts.cluster.map().log_level();
-            *key = self
+            *voucher = self
                 .report(event_id, move |sale, _| {
                     onsale_api::voucher::key_in(sale, &code, level)
                 })
                 .await?;
+            let amount = *amount;
+            let limit = if amount < 0 {
+                "left on the voucher"
+            } else {
+                "allowed"
+            };
+            return self
+                .serve_explained(event_id, key, service, amount, limit)
+                .await;
         }
         self.serve(event_id, key, service).await
     }

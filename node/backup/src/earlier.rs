@@ -14,7 +14,7 @@ use domain::vault::VaultState;
 use proto::log::v1 as log;
 
 use crate::cut::{Cut, unpack};
-use crate::reapply::{Choices, Recording, vacated};
+use crate::reapply::{Choices, Recording, loses_blocks, vacated};
 
 /// Adds the events that were created later and have orders: with their last settings, without orders, and not on sale.
 pub fn add_later_events(cut: &mut Cut, notes: &mut Vec<String>) -> anyhow::Result<()> {
@@ -164,10 +164,7 @@ pub fn lost_settings(then: &SaleState, last: &SaleState) -> Vec<&'static str> {
         ("promo codes", then.prices.codes != last.prices.codes),
         ("policy", policies[0] != policies[1]),
         ("rules", then.rules != last.rules),
-        (
-            "blocked seats",
-            vacated(&then.planes) != vacated(&last.planes),
-        ),
+        ("blocked seats", loses_blocks(then, last)),
         (
             "postponement",
             fates[0] != fates[1] && matches!(fates[1], Some(EventStatus::Postponed { .. })),

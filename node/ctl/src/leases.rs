@@ -79,6 +79,8 @@ struct Lease {
     #[serde(rename = "made_at_ms")]
     seen_ms: u64,
     until_ms: u64,
+    #[serde(default)]
+    sale_ends_ms: Vec<u64>,
     currency: String,
     tax_is_added: bool,
     tickets: Vec<Value>,
@@ -125,7 +127,8 @@ pub fn run(client: &Client, verb: Leases) -> anyhow::Result<Shown> {
             return Ok(lease.show(lease.left(), "number place price"));
         }
         Leases::Left { file } => {
-            let lease: Lease = files::read(&file)?;
+            let mut lease: Lease = files::read(&file)?;
+            lease.seen_ms = lease.seen_ms.max(files::now_ms());
             return Ok(lease.show(lease.left(), "number place price"));
         }
         Leases::Sell {
@@ -146,9 +149,18 @@ pub fn run(client: &Client, verb: Leases) -> anyhow::Result<Shown> {
             );
             let body = json!({ "sold": lease.sold, "is_last": lease.is_closed });
             let list = format!("/v1/events/{}/leases", lease.event_id);
-            let (told, is_same) =
+            let (told, is_same): (Value, _) =
                 crate::unchanged::around(client, &list, || client.post(&path, &body))?;
             is_repeat = is_same;
+            let row = &told["leases"][0];
+            let is_cancelled = row["is_event_cancelled"] == true;
+            lease.is_closed |= is_cancelled || row["state"] != "selling";
+            files::write(&file, &lease)?;
+            if is_cancelled {
+                eprintln!(
+                    "the event is cancelled, so this lease has ended. Refund the tickets that you sold"
+                );
+            }
             told
         }
         Leases::List { event } => client.get(&format!("/v1/events/{event}/leases"))?,
@@ -166,7 +178,7 @@ pub fn run(client: &Client, verb: Leases) -> anyhow::Result<Shown> {
         "",
         &[(
             "leases",
-            "lease_id partner_id state until leased reported_sold unreported lost",
+            "lease_id partner_id state until leased reported_sold unreported lost refund_owed",
         )],
     )
     .unchanged_if(is_repeat, "there are no new sales to report"))
@@ -199,7 +211,13 @@ fn sell(file: &Path, numbers: &[String], draw: Option<&Path>) -> anyhow::Result<
 
 impl Lease {
     fn left(&self) -> impl Iterator<Item = usize> {
-        (1..=self.tickets.len()).filter(|place| !self.sold.contains(place))
+        (1..=self.tickets.len()).filter(|place| {
+            let end_ms = self.sale_ends_ms.get(place - 1);
+            // The end of the whole lease hides no ticket, so that the unsold ones can still be counted.
+            let has_ended =
+                end_ms.is_some_and(|end_ms| *end_ms <= self.seen_ms && *end_ms < self.until_ms);
+            !self.sold.contains(place) && !has_ended
+        })
     }
 
     fn sell(&mut self, numbers: &[String], now_ms: u64) -> anyhow::Result<BTreeSet<usize>> {
@@ -216,15 +234,16 @@ impl Lease {
             let found = self
                 .left()
                 .find(|place| self.tickets[place - 1]["number"] == number.trim());
-            found
-                .with_context(|| format!("ticket {number} is already sold or is not in this lease"))
+            found.with_context(|| {
+                format!("ticket {number} is already sold, no longer on sale, or not in this lease")
+            })
         });
         let mut places: BTreeSet<usize> = named.collect::<Result<_, _>>()?;
         if places.is_empty() {
             places.insert(
                 self.left()
                     .next()
-                    .context("all tickets in the lease are sold")?,
+                    .context("all tickets in the lease are sold or no longer on sale")?,
             );
         }
         self.sold.extend(&places);
@@ -252,6 +271,17 @@ impl Lease {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn tickets_of_a_past_slot_are_not_sold() {
+        let file = json!({
+            "event_id": 1, "lease_id": "", "made_at_ms": 0, "until_ms": 20, "sale_ends_ms": [10, 20], "currency": "EUR",
+            "tax_is_added": false, "tickets": [{ "number": "7-1" }, { "number": "7-2" }],
+        });
+        let mut lease: Lease = serde_json::from_value(file).expect("a lease");
+        assert!(lease.sell(&["7-1".into()], 10).is_err());
+        assert_eq!(lease.sell(&[], 10).ok(), Some([2].into()));
+    }
 
     #[test]
     fn a_box_office_sells_each_ticket_once_and_none_after_the_end_whatever_its_clock_is_set_to() {

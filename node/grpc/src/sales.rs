@@ -282,13 +282,20 @@ impl SalesService for Sales {
                     return reads::told_in_time(until, client.get_hold(request)).await;
                 }
             };
-        let read = replica.read(move |sale| (sale.hold_now(id), sale.price_of_hold(id)));
-        let (hold, priced) = reads::in_time(until, proved(&replica, read)).await?;
+        let read = replica.read_now(move |sale, now_ms| {
+            let hold = sale.hold_now(id);
+            let obstacle = match &hold {
+                HoldNow::Held(hold) => sale.check_checkout_at(hold, now_ms).err(),
+                HoldNow::Ordered(_) | HoldNow::Gone(_) => None,
+            };
+            (hold, sale.price_of_hold(id), obstacle)
+        });
+        let (hold, priced, obstacle) = reads::in_time(until, proved(&replica, read)).await?;
         let ours = |partner: PartnerId| partner == reader.partner;
         match hold {
             HoldNow::Held(hold) if ours(hold.partner) => {
                 let names = self.named(name_seats, &replica, &hold.seats, until).await?;
-                Ok(Response::new(hold_message(hold, names, priced)))
+                Ok(Response::new(hold_message(hold, names, priced, obstacle)))
             }
             HoldNow::Ordered(order) if ours(order.partner) => Err(status::ordered(order.id)),
             HoldNow::Held(_) | HoldNow::Ordered(_) => {
@@ -361,7 +368,12 @@ fn asks_for_price(request: &PlaceHoldRequest) -> bool {
     *tell_price || names_types || !codes.is_empty() || !member.is_empty() || total_max.is_some()
 }
 
-fn hold_message(hold: Hold, names: Vec<NamedSeats>, priced: Option<Priced>) -> GetHoldResponse {
+fn hold_message(
+    hold: Hold,
+    names: Vec<NamedSeats>,
+    priced: Option<Priced>,
+    obstacle: Option<Rejection>,
+) -> GetHoldResponse {
     let Hold {
         id,
         buyer,
@@ -372,6 +384,11 @@ fn hold_message(hold: Hold, names: Vec<NamedSeats>, priced: Option<Priced>) -> G
         seats,
     } = hold;
     GetHoldResponse {
+        is_event_cancelled: obstacle == Some(Rejection::EventCancelled),
+        entry_ended_ms: match obstacle {
+            Some(Rejection::EntryEnded { until_ms }) => Some(until_ms),
+            _ => None,
+        },
         hold_id: output::id(id.0),
         buyer: output::id(buyer.0),
         deadline_ms,

@@ -52,6 +52,8 @@ pub enum About {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum RefundMethod {
     Provider,
+    /// The provider pays it after an open dispute, unless the buyer's bank returns the money.
+    AfterDispute,
     /// The counter or the shop that collected the money pays it.
     Seller,
     Voucher,
@@ -60,13 +62,17 @@ pub enum RefundMethod {
 }
 
 /// What a refund or a cancellation means for the buyer's tickets.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub enum TicketOutcome {
     Returned,
     Unchanged,
     /// This number of tickets was cancelled without a refund.
     Voided(u32),
     ChargedBack,
+    /// Another buyer has bought the ticket. `profit` is the amount above face value.
+    Resold {
+        profit: Option<String>,
+    },
 }
 
 /// A ticket as a notice shows it.

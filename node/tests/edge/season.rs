@@ -361,3 +361,49 @@ async fn one_payment_buys_a_season_and_each_part_goes_back_through_the_provider(
         (vec![-18_000, -6_000, 24_000], vec![0; 4])
     );
 }
+
+#[tokio::test]
+async fn no_payment_starts_if_a_later_event_is_cancelled() {
+    let bank = Provider::new().expect("has a port");
+    let node = Node::start(|config| bank.configure(config));
+    let _bank = node.start_provider(bank);
+    let made = apply(&node, ("", "")).expect("is made");
+    let events: Vec<u64> = serde_json::from_value(made["event_ids"].clone()).expect("numbers");
+    let mut seasons = SeasonServiceClient::with_interceptor(node.channel().await, node.bearer());
+    let mut keys = node.keys(1);
+    let [hold_id, order_id] = [(); 2].map(|()| Bytes::copy_from_slice(&keys.make()));
+    let seats = vec![pb::SeatRef::default()];
+    let hold = pb::HoldSeasonRequest {
+        hold: Some(pb::PlaceHoldRequest {
+            event_id: events[0],
+            idempotency_key: hold_id.clone(),
+            lines: vec![pb::HoldLine {
+                line: Some(Line::Seats(pb::ChosenSeats { seats })),
+                tickets: Vec::new(),
+            }],
+            ..Default::default()
+        }),
+        other_event_ids: vec![events[1]],
+    };
+    seasons.hold_season(hold).await.expect("holds");
+    let later = events[1].to_string();
+    let shown: Value = node.ctl(&["events", "show", &later]).expect("is known");
+    let name = shown["name"].as_str().expect("has a name");
+    let _: Value = node
+        .ctl(&["returns", "cancel-event", &later, "--name", name])
+        .expect("cancels");
+    let refused = seasons.start_season_payment(pb::StartSeasonPaymentRequest {
+        payment: Some(pb::StartPaymentRequest {
+            event_id: events[0],
+            idempotency_key: order_id,
+            hold_id,
+            ..Default::default()
+        }),
+        other_event_ids: vec![events[1]],
+        totals: vec![6_000; 2],
+    });
+    assert_eq!(
+        refusal(refused.await),
+        ("EVENT_CANCELLED".into(), Some(events[1]))
+    );
+}

@@ -92,6 +92,12 @@ impl Case {
         Some(Fund::total(&self.funds))
     }
 
+    /// Returns the resale profit that has not been marked as paid.
+    pub(crate) fn unmarked_profit(&self) -> i64 {
+        let paid = self.money.as_ref().map_or(0, |money| money.profit_paid);
+        self.profit.saturating_sub(paid).max(0)
+    }
+
     /// Returns the resale profit that was paid out and later reversed.
     pub(crate) fn overpaid_profit(&self) -> i64 {
         let paid = self.money.as_ref().map_or(0, |money| money.profit_paid);

@@ -15,6 +15,15 @@ pub enum Creditor {
     Reseller { order: OrderId },
 }
 
+impl Creditor {
+    pub fn order(self) -> Option<OrderId> {
+        match self {
+            Creditor::Buyer { order } | Creditor::Reseller { order } => Some(order),
+            Creditor::Voucher { .. } => None,
+        }
+    }
+}
+
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Debt {
     pub creditor: Creditor,

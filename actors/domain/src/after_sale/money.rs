@@ -6,6 +6,9 @@ use crate::ledger::Posted;
 use crate::outcome::SeatRun;
 use crate::price::sum;
 
+/// The purpose that blocks the seats of cancelled tickets whose visitors are inside.
+pub const OCCUPIED: &str = "occupied";
+
 /// Exists from log level 3 on. Amounts are in minor units.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct OrderMoney {
@@ -23,6 +26,8 @@ pub struct OrderMoney {
     pub unpaid: i64,
     /// The resale profit that was paid out to the buyer.
     pub profit_paid: i64,
+    /// The place and the gross price of each leased ticket that went back as unsold, sorted.
+    pub unsold: Vec<(u16, i64)>,
     /// Oldest first.
     pub reversals: Vec<Reversal>,
     /// Standing places that stay sold because their visitors were inside when their tickets were cancelled.
@@ -43,6 +48,8 @@ pub struct Reversal {
     pub reason: ReversalReason,
     pub tickets: u32,
     pub to_provider: i64,
+    /// The part of `to_provider` that had to wait for an open dispute.
+    pub on_hold: i64,
     pub to_voucher: i64,
     /// The refund of money that the order's partner collected.
     pub by_partner: i64,
@@ -52,6 +59,10 @@ pub struct Reversal {
     pub disputed: i64,
     /// The tax that the ledger reversed, by rate in millionths.
     pub tax: Vec<(u32, i64)>,
+    /// The order had an invoice address, so this needs a credit note.
+    pub is_invoiced: bool,
+    /// The seller's profit, if the ticket was resold.
+    pub resale_profit: Option<i64>,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -70,12 +81,21 @@ pub enum ReversalReason {
     Unsold,
 }
 
-stored!(OrderMoney: posted kept posted_for_kept goodwill last_funds premium unpaid profit_paid reversals occupied);
+stored!(OrderMoney: posted kept posted_for_kept goodwill last_funds premium unpaid profit_paid unsold reversals occupied);
 stored!(Premium: seller fund);
-stored!(Reversal: at_ms reason tickets to_provider to_voucher by_partner credit disputed tax);
+stored!(Reversal: at_ms reason tickets to_provider on_hold to_voucher by_partner credit disputed tax
+    is_invoiced resale_profit);
 stored!(ReversalReason: 1 Requested, 2 Imposed, 3 Goodwill, 4 Voided, 5 Dispute, 6 Unsold);
 
 impl Reversal {
+    /// Returns the amount of its credit note.
+    pub fn credited(&self) -> i64 {
+        if !self.is_invoiced {
+            return 0;
+        }
+        sum([self.amount(), self.credit, self.disputed])
+    }
+
     /// Returns the refund.
     pub fn amount(&self) -> i64 {
         sum([self.to_provider, self.to_voucher, self.by_partner])

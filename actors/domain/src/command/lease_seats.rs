@@ -7,9 +7,10 @@ use super::service::{Served, at_most};
 use super::{PaymentReference, Request};
 use crate::after_sale::{Lease, LeaseStage};
 use crate::change::Change;
-use crate::ids::{BuyerId, HoldId, OrderId};
+use crate::ids::{BuyerId, ChannelId, HoldId, OrderId};
 use crate::outcome::SeatRun;
 use crate::policy::SellerKind;
+use crate::price::PurchaseOptions;
 use crate::rejection::Rejection;
 use crate::sale::{Sale, Way};
 
@@ -54,12 +55,14 @@ impl Sale {
             return Err(Rejection::GroupOpen);
         }
         self.check_places_on_sale(Way::Purchase, &places, price.as_ref())?;
+        self.check_leased_type(request.channel)?;
         let held = self.hold_exactly(hold, &places, price, changes)?;
 
         let reference = PaymentReference::new(b"lease").unwrap_or_default();
         let sold = self.sell(held, (order, new), &reference, changes);
+        let ends = self.sale_ends_ms(order, until_ms);
         let lease = Lease {
-            until_ms,
+            until_ms: ends.into_iter().max().unwrap_or(until_ms),
             stage: LeaseStage::Open,
             sold: Vec::new(),
             lost: Vec::new(),
@@ -67,5 +70,46 @@ impl Sale {
         self.change_case(order, |case| case.lease = Some(lease));
         self.after_sale.desk.leases.push(order);
         Ok(sold.seats)
+    }
+
+    /// Returns when a box office must stop selling each ticket of a lease: with its slot, its entry or its type's sale
+    /// period, and at `until_ms` at the latest.
+    pub fn sale_ends_ms(&self, order: OrderId, until_ms: u64) -> Vec<u64> {
+        let priced = self.listed_price_of_order(order);
+        let of_type = priced.and_then(|priced| Some(priced.by.list.types.first()?.until_ms));
+        let tickets = self.tickets(order).unwrap_or_default();
+        let ends = tickets.iter().map(|ticket| {
+            let slot = self.after_sale.timetable.slot(ticket.place.section);
+            let ends = [
+                slot.map(|slot| slot.sold_until_ms),
+                self.entry_ends_ms(self.bearer(ticket)),
+                of_type.filter(|end_ms| *end_ms > 0),
+            ];
+            ends.into_iter()
+                .flatten()
+                .filter(|_| self.level >= 3)
+                .fold(until_ms, u64::min)
+        });
+        ends.collect()
+    }
+
+    /// An offline box office cannot check memberships or codes, so the type must be open to its whole channel.
+    fn check_leased_type(&self, channel: ChannelId) -> Result<(), Rejection> {
+        let list = self.price_list().filter(|_| self.level >= 3);
+        match list
+            .as_ref()
+            .and_then(|(_, known)| known.list.types.first())
+        {
+            Some(kind) if !kind.is_on_sale(self.now_ms) => {
+                Err(Rejection::TicketTypeNotOnSale { ticket_type: 0 })
+            }
+            Some(kind)
+                if kind.who.needs_code()
+                    || !kind.who.admits(channel, &PurchaseOptions::default()) =>
+            {
+                Err(Rejection::TicketTypeForOthers { ticket_type: 0 })
+            }
+            _ => Ok(()),
+        }
     }
 }

@@ -5,6 +5,7 @@
 //! always happen in one command, so nobody is ever without a seat or has both.
 
 mod check;
+mod exchange;
 mod inherit;
 
 pub(super) use check::Agreed;
@@ -127,16 +128,18 @@ impl Sale {
             given,
             taken,
             price,
-            lineage,
+            mut lineage,
         } = agreed;
-        if let (Given::Tickets { old, .. } | Given::Resold { old, .. }, Some(price)) =
-            (&given, &price)
-        {
-            self.share_discounts(old, order, price);
+        if let Given::Tickets { old, .. } | Given::Resold { old, .. } = &given {
+            if let Some(price) = &price {
+                self.share_discounts(old, order, price);
+            }
+            self.note_retained(old);
         }
         let partner = owner.partner;
         let (mut amount, mut heritage, mut holders) = (due, None, Vec::new());
         let (mut chosen_at_ms, mut premium) = (None, None);
+        let (mut exchanged, mut moved_premium) = (None, None);
         let (cause, mut funds) = match given {
             Given::Voucher { key, credit } => {
                 self.load_voucher(key, credit.saturating_neg());
@@ -149,7 +152,12 @@ impl Sale {
                     }],
                 )
             }
-            Given::Tickets { old, credit } => {
+            Given::Tickets {
+                old,
+                credit,
+                goodwill,
+            } => {
+                let id = old.order.id;
                 heritage = self
                     .case(old.order.id)
                     .map(|case| (case.contact, case.referral.clone()));
@@ -162,6 +170,7 @@ impl Sale {
                 }));
                 let tickets = old.tickets.len() as u32;
                 let (_, funds) = self.take_back(old, credit, changes);
+                (exchanged, moved_premium) = (Some((id, goodwill)), self.take_premium(id));
                 let tally = &mut self.after_sale.desk.tally;
                 tally.exchanged = tally.exchanged.saturating_add(tickets);
                 (Cause::Exchange, funds)
@@ -175,7 +184,9 @@ impl Sale {
                 self.change_case(old.order.id, |case| {
                     case.profit = case.profit.saturating_add(profit)
                 });
+                let seller = old.order.id;
                 self.take_back(old, 0, changes);
+                self.note_resale(seller, profit);
                 let tally = &mut self.after_sale.desk.tally;
                 tally.resold = tally.resold.saturating_add(1);
                 (Cause::Resale, Vec::new())
@@ -195,7 +206,13 @@ impl Sale {
         };
         let seats = held.map(|held| self.place_order(held, (order, new), reference, changes));
         self.hand_down(order, holders);
-        for payer in paid_by(&funds) {
+        if let Some(lineage) = &mut lineage {
+            self.place_notices(order, lineage);
+        }
+        let mut sources = funds.clone();
+        let of_premium = moved_premium.map(|premium| premium.fund);
+        sources.extend(of_premium.filter(|it| funds.iter().all(|fund| fund.source != it.source)));
+        for payer in paid_by(&sources) {
             self.change_case(payer, |case| case.heirs.push(order));
         }
         let source = self
@@ -213,7 +230,11 @@ impl Sale {
             (case.chosen_at_ms, case.lineage) = (chosen_at_ms, lineage.map(Box::new));
             (case.funds, case.at_partner, case.referral) = (funds, at_partner, referral)
         });
-        self.draft_earnings(order);
+        if let Some((_, goodwill)) = exchanged.filter(|_| self.level >= 3) {
+            self.draft_exchange(order, goodwill, moved_premium);
+        } else {
+            self.draft_earnings(order);
+        }
         if let Some((seller, amount)) = premium {
             self.note_premium(order, seller, amount);
         }
@@ -221,6 +242,9 @@ impl Sale {
             self.address(order, contact);
         }
         self.post(cause, order);
+        if let Some((old, _)) = exchanged {
+            self.release_withheld(old);
+        }
         if is_chosen {
             self.await_group(order);
         }

@@ -2,7 +2,7 @@
 //! it is on offer no code opens a gate. `MakeDeal` buys it.
 
 use super::service::{Served, served};
-use crate::after_sale::Offer;
+use crate::after_sale::{Fund, Offer};
 use crate::ids::{ChannelId, OrderId, PartnerId};
 use crate::policy::TransferPolicy;
 use crate::price::{AMOUNT_MAX, Paid, part_of, sum};
@@ -23,7 +23,7 @@ impl Sale {
         let most = if allowed == TransferPolicy::Free {
             AMOUNT_MAX
         } else {
-            face.price
+            self.resale_cap(&ticket).unwrap_or(0).max(face.price)
         };
         match price {
             Some(price)
@@ -70,6 +70,7 @@ impl Sale {
         if self.level < 3 {
             return Ok(());
         }
+        self.check_resold_type(ticket, channel)?;
         self.check_separable(ticket)?;
         let (places, at) = (
             self.places_of_tickets(&[*ticket]),
@@ -82,6 +83,26 @@ impl Sale {
         }
     }
 
+    /// Keeps a ticket within the channels of its type. A resale names no membership, so members' types are not resold.
+    fn check_resold_type(
+        &self,
+        ticket: &Ticket,
+        channel: Option<ChannelId>,
+    ) -> Result<(), Rejection> {
+        let Some((priced, ticket_type)) = self.listed_price_of_order(ticket.order).zip(ticket.kind)
+        else {
+            return Ok(());
+        };
+        let kind = priced.by.list.types.get(usize::from(ticket_type));
+        let is_open = kind.is_none_or(|kind| match channel {
+            Some(channel) => kind.who.admits(channel, &Default::default()),
+            None => kind.who.members.is_empty(),
+        });
+        is_open
+            .then_some(())
+            .ok_or(Rejection::TicketTypeForOthers { ticket_type })
+    }
+
     /// Checks that a ticket may be an order by itself, and that the others of its order may stay without it.
     fn check_separable(&self, ticket: &Ticket) -> Result<(), Rejection> {
         if !self.seating.has_roles() {
@@ -91,6 +112,31 @@ impl Sale {
             .check_whole(&self.places_of_tickets(&[*ticket]))?;
         self.check_leaving(ticket.order, &[ticket.number.place], Rest::AsItIs)
             .map(drop)
+    }
+
+    /// Returns what a ticket cost its buyer before goodwill refunds, up to its original price.
+    fn resale_cap(&self, ticket: &Ticket) -> Option<i64> {
+        let order = self.order(ticket.order).filter(|_| self.level >= 3)?;
+        let Priced { price, by, .. } = self.listed_price_of_order(order.id)?;
+        let at = self
+            .tickets(order.id)
+            .ok()?
+            .iter()
+            .position(|other| other == ticket)?;
+        let paid = sum([
+            Fund::total(&self.funds(order.id)),
+            self.goodwill(order.id),
+            self.premium_within_price(order.id),
+        ]);
+        let face = by
+            .list
+            .reduced_to(&price, paid, order.channel)
+            .tickets
+            .get(at)?
+            .price;
+        let markdown = self.lineage(order.id).map_or(0, |lineage| lineage.markdown);
+        let beyond = paid.saturating_sub(price.total).min(markdown).max(0);
+        Some(by.list.chargeable(face.saturating_add(beyond)))
     }
 
     /// Returns what was paid for a ticket, without fees.

@@ -45,13 +45,18 @@ impl Sale {
         let funded: Vec<(OrderId, i64)> = funded.collect();
 
         self.changing = true;
-        let mut premium = 0;
+        let (mut premium, mut holder) = (0, None);
         if is_reversed && pays {
             // Money that was kept at level 2 can be found only while the charge stands.
             self.put_money(order, self.money_of(order));
-            if funded.iter().any(|(paid, _)| *paid == order) {
-                premium = self.premium(order);
-            }
+            holder = funded
+                .iter()
+                .map(|(paid, _)| *paid)
+                .find(|paid| self.has_premium_from(*paid, order));
+            premium = holder.map_or(0, |holder| self.premium(holder));
+        }
+        if pays {
+            self.dispute_season(order, dispute.stage);
         }
         let now_ms = self.now_ms;
         let of_season = if pays && dispute.stage == DisputeStage::Lost {
@@ -83,7 +88,7 @@ impl Sale {
             if dispute.stage == DisputeStage::Lost
                 && let Ok(mut leaving) = self.check_leaving(paid, &[], Rest::AsItIs)
             {
-                leaving.premium = if paid == order { premium } else { 0 };
+                leaving.premium = if Some(paid) == holder { premium } else { 0 };
                 self.take_back(leaving.because(ReversalReason::Dispute), 0, changes);
             }
         }
@@ -99,9 +104,19 @@ impl Sale {
         if is_reversed
             && let Some(charge) = self.payment(order).and_then(|it| it.charges.get(place))
         {
-            self.correct_returned(&family, charge.owed().saturating_sub(owed));
+            // The other events of a season ticket correct their own refunds.
+            let elsewhere = self
+                .season(order)
+                .map_or(0, |it| it.dispute.on_hold_for_others);
+            let change = charge.owed().saturating_sub(owed);
+            self.correct_returned(&family, change.saturating_add(elsewhere));
         }
         seats
+    }
+
+    fn has_premium_from(&self, order: OrderId, payment: OrderId) -> bool {
+        let premium = self.recorded_money(order).and_then(|money| money.premium);
+        premium.is_some_and(|premium| premium.fund.source == Source::Payment { order: payment })
     }
 
     /// Reverses what a dispute took beyond the tickets: a resale's premium, then money that was kept.
@@ -111,7 +126,7 @@ impl Sale {
                 return;
             }
             let mut reversing = self.begin_reversal(order, ReversalReason::Dispute);
-            if order == payment {
+            if self.has_premium_from(order, payment) {
                 excess = reversing.repay_premium(excess);
             }
             excess = reversing.repay_kept(excess, |source| {

@@ -57,7 +57,11 @@ impl Sale {
             Transfer::VoucherSold { key, .. } if amount < 0 => self.voucher(key).unwrap_or(0),
             _ => AMOUNT_MAX,
         };
-        if amount.saturating_abs() > most {
+        let is_off_step = self.level >= 3
+            && matches!(transfer, Transfer::VoucherSold { .. })
+            && amount != most.saturating_neg()
+            && !self.is_on_step(None, amount);
+        if amount.saturating_abs() > most || is_off_step {
             return Err(Rejection::AmountNotAllowed {
                 most: most.unsigned_abs(),
             });

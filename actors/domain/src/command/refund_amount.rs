@@ -6,7 +6,6 @@ use super::service::{Served, at_most, served};
 use crate::after_sale::{Fund, ReversalReason};
 use crate::ids::OrderId;
 use crate::ledger::Cause;
-use crate::orders::Charge;
 use crate::rejection::Rejection;
 use crate::sale::Sale;
 
@@ -26,8 +25,7 @@ impl Sale {
         at_most(earlier.count().saturating_add(1), REFUNDS_MAX)?;
         let mut funds = [self.funds(order), money.kept].concat();
         funds.extend(money.premium.map(|premium| premium.fund));
-        let mut charges = funds.iter().filter_map(|fund| self.charge_of(fund.source));
-        if self.is_disputed(order) || charges.any(Charge::is_disputed) {
+        if self.is_disputed(order) || funds.iter().any(|fund| self.has_open_dispute(fund.source)) {
             return Err(Rejection::OrderDisputed);
         }
         funds.retain(|fund| !self.is_lost(fund.source));

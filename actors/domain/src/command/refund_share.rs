@@ -13,6 +13,10 @@ impl Sale {
         let sold = self.season(order);
         if let Some(mut season) = sold.filter(|it| it.standing == Standing::Sold).cloned() {
             let amount = season.lower_kept(event, left);
+            if season.is_disputed() && event != season.terms.first {
+                let on_hold = &mut season.dispute.on_hold_for_others;
+                *on_hold = on_hold.saturating_add(amount);
+            }
             self.repay_season(order, &season, amount);
             self.put_season(order, season);
         }

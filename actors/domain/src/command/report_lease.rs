@@ -1,13 +1,15 @@
 //! `ReportLease`: a box office says which tickets it has sold. With its last report the others go back on sale.
 //!
-//! Reports add up, so one may come twice. A ticket that was taken back before it was reported is listed as lost.
+//! Reports add up, so one may come twice. A ticket that was taken back before it was reported is listed as lost, and
+//! the box office owes its buyer a refund.
 
 use super::service::{Served, served};
-use crate::after_sale::{Lease, LeaseStage, ReversalReason, TicketRecord};
+use crate::after_sale::{Lease, LeaseStage, Reversal, ReversalReason, TicketRecord};
 use crate::bugs::{Bug, planted};
 use crate::change::Change;
 use crate::ids::OrderId;
 use crate::ledger::Cause;
+use crate::price::{part_of, sum};
 use crate::rejection::Rejection;
 use crate::sale::{Rest, Sale};
 
@@ -27,6 +29,7 @@ impl Sale {
         let tickets = self.tickets(order).unwrap_or_default();
 
         self.changing = true;
+        let mut lost = Vec::new();
         self.change_lease(order, |lease| {
             if planted(Bug::EarlierReportForgotten) {
                 lease.sold.clear();
@@ -43,13 +46,48 @@ impl Sale {
                 };
                 if let Err(at) = list.binary_search(place) {
                     list.insert(at, *place);
+                    lost.extend((!is_sold).then_some(*place));
                 }
             }
         });
+        self.owe_for_lost(order, &lost);
         if is_open && is_last {
             return self.close_lease(order, LeaseStage::Reported, changes);
         }
         served()
+    }
+
+    /// Lists a refund for tickets that went back as unsold although buyers had paid for them. The box office has collected
+    /// what it owes, so no account changes.
+    fn owe_for_lost(&mut self, order: OrderId, places: &[u16]) {
+        let unsold = self
+            .recorded_money(order)
+            .map_or(&[][..], |money| &money.unsold);
+        let amount = sum(places.iter().filter_map(|place| {
+            let at = unsold
+                .binary_search_by_key(place, |(place, _)| *place)
+                .ok()?;
+            unsold.get(at).map(|(_, price)| *price)
+        }));
+        if amount == 0 {
+            return;
+        }
+        let (mut money, at_ms) = (self.money_of(order), self.now_ms);
+        money.unpaid = money.unpaid.saturating_add(amount);
+        money.reversals.push(Reversal {
+            at_ms,
+            by_partner: amount,
+            ..Reversal::default()
+        });
+        self.put_money(order, money);
+        self.change_case(order, |case| {
+            case.returned = case.returned.saturating_add(amount);
+            if let Some((_, collected)) = case.at_partner.first_mut() {
+                *collected = collected.saturating_add(amount);
+            }
+            case.at_partner.push((at_ms, amount.saturating_neg()));
+        });
+        self.note_change(order);
     }
 
     pub fn lease(&self, order: OrderId) -> Result<&Lease, Rejection> {
@@ -88,6 +126,16 @@ impl Sale {
         let unsold = self.unreported(order);
         match self.check_leaving(order, &unsold, Rest::AsItIs) {
             Ok(leaving) if !unsold.is_empty() => {
+                if self.level >= 3 {
+                    let (gross, net) = (leaving.refund(), sum(leaving.prices.values().copied()));
+                    let mut money = self.money_of(order);
+                    for (place, price) in &leaving.prices {
+                        money
+                            .unsold
+                            .push((*place, self.chargeable(order, part_of(*price, gross, net))));
+                    }
+                    self.put_money(order, money);
+                }
                 let (seats, _) =
                     self.take_back(leaving.because(ReversalReason::Unsold), 0, changes);
                 self.post(Cause::Return, order);

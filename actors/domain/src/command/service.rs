@@ -18,7 +18,7 @@ use crate::promo_codes::{Codes, Target};
 use crate::rejection::Rejection;
 use crate::sale::Sale;
 use crate::schedule::Schedule;
-use crate::season::{Refusal, Terms};
+use crate::season::{DisputeStatus, Refusal, Terms};
 use crate::ticket::TicketNumber;
 use crate::vault::{Envelope, Reading, Terms as Privacy};
 
@@ -167,6 +167,11 @@ pub enum Service {
         event: SaleId,
         left: i64,
     },
+    NoteDispute {
+        order: OrderId,
+        first: SaleId,
+        status: DisputeStatus,
+    },
     NoteShare {
         order: OrderId,
         left: i64,
@@ -273,6 +278,7 @@ services! {
     101 VoidTickets { order places },
     102 SettleDebts { debts },
     105 SetSchedule { schedule },
+    106 NoteDispute { order first status },
     110 AddCodes { target codes },
     111 RemoveCodes { target keys },
 }
@@ -454,6 +460,11 @@ impl Sale {
                 provider,
             } => self.pay_season(partner, (*hold, *order), parts, *provider),
             RefundShare { order, event, left } => self.refund_share(*order, *event, *left),
+            NoteDispute {
+                order,
+                first,
+                status,
+            } => self.note_dispute(*order, *first, *status),
             NoteShare { order, left } => self.note_share(*order, *left),
             AddCodes { target, codes } => self.add_codes(target, codes),
             RemoveCodes { target, keys } => self.remove_codes(target, keys.as_deref()),

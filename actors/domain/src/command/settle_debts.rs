@@ -5,9 +5,10 @@
 use std::collections::BTreeMap;
 
 use super::service::{Served, at_most, served};
-use crate::after_sale::{Creditor, DEBTS_MAX, Debt, EventStatus};
+use crate::after_sale::{Case, Creditor, DEBTS_MAX, Debt, EventStatus};
 use crate::ids::OrderId;
 use crate::ledger::{Account, Cause};
+use crate::price::sum;
 use crate::rejection::Rejection;
 use crate::sale::Sale;
 
@@ -68,12 +69,8 @@ impl Sale {
                 .voucher(key)
                 .filter(|_| self.desk().fate == EventStatus::Cancelled),
             Creditor::Reseller { order } => self.case(order).map(|case| {
-                let paid = case.money.as_ref().map_or(0, |money| money.profit_paid);
                 // `Transfer::ResaleProfitPaid` pays profits out without naming their orders.
-                case.profit
-                    .saturating_sub(paid)
-                    .min(self.profit_owed())
-                    .max(0)
+                case.unmarked_profit().min(self.profit_owed()).max(0)
             }),
         };
         owed.unwrap_or(0)
@@ -83,8 +80,29 @@ impl Sale {
         !self.after_sale.unpaid.is_empty() || self.owes_vouchers()
     }
 
-    /// What one seller has to pay back does not reduce what the others are owed.
-    fn profit_owed(&self) -> i64 {
+    /// Returns the price step of an order, or else of the current price list.
+    pub fn price_step(&self, order: Option<OrderId>) -> i64 {
+        match order.and_then(|order| self.listed_price_of_order(order)) {
+            Some(priced) => priced.by.list.terms.step(),
+            None => self
+                .price_list()
+                .map_or(1, |(_, known)| known.list.terms.step()),
+        }
+    }
+
+    pub(super) fn is_on_step(&self, order: Option<OrderId>, amount: i64) -> bool {
+        amount.checked_rem(self.price_step(order)).unwrap_or(0) == 0
+    }
+
+    /// Returns the resale profit that transfers have paid to sellers who are not marked as paid yet.
+    fn unassigned_profit(&self) -> i64 {
+        let cases = self.after_sale.cases.entries();
+        let unmarked = sum(cases.map(|(_, case)| case.unmarked_profit()));
+        unmarked.saturating_sub(self.profit_owed()).max(0)
+    }
+
+    /// Returns the resale profit that is left to pay out. What one seller has to pay back does not reduce it.
+    pub fn profit_owed(&self) -> i64 {
         let balance = self
             .books()
             .balances()
@@ -107,7 +125,8 @@ impl Sale {
         let mut left = BTreeMap::new();
         for &(creditor, amount) in debts {
             let owed = left.entry(creditor).or_insert_with(|| self.debt(creditor));
-            if !(1..=*owed).contains(&amount) {
+            let is_on_step = amount == *owed || self.is_on_step(creditor.order(), amount);
+            if !(1..=*owed).contains(&amount) || !is_on_step {
                 return Err(Rejection::AmountNotAllowed {
                     most: owed.unsigned_abs(),
                 });
@@ -116,15 +135,21 @@ impl Sale {
         }
 
         self.changing = true;
+        let mut unassigned = None;
         for (creditor, unpaid) in left {
             match creditor {
                 Creditor::Reseller { order } => {
-                    let paid = self.debt(creditor).saturating_sub(unpaid).max(0);
+                    let unmarked = self.case(order).map_or(0, Case::unmarked_profit);
+                    let paid = unmarked.saturating_sub(unpaid);
+                    // Money that a transfer has posted already is not posted again.
+                    let unassigned = unassigned.get_or_insert_with(|| self.unassigned_profit());
+                    let unposted = paid.saturating_sub(*unassigned).max(0);
+                    *unassigned = unassigned.saturating_sub(paid).max(0);
                     let mut money = self.money_of(order);
                     money.profit_paid = money.profit_paid.saturating_add(paid);
                     self.put_money(order, money);
-                    self.draft(Account::ResaleProfit, paid);
-                    self.draft(Account::Bank, paid.saturating_neg());
+                    self.draft(Account::ResaleProfit, unposted);
+                    self.draft(Account::Bank, unposted.saturating_neg());
                     self.post(Cause::Transfer, OrderId(0));
                 }
                 Creditor::Buyer { order } => {

@@ -1,17 +1,33 @@
-//! `TakeBack` and `VoidTickets`: staff cancel tickets whatever the policy says, used ones too. The first refunds all that
-//! they cost, and the second nothing.
+//! `TakeBack`: staff cancel tickets whatever the policy says, used ones too, and refund all that they cost.
 
 use super::service::Served;
-use crate::after_sale::ReversalReason;
 use crate::change::Change;
 use crate::ids::OrderId;
 use crate::rejection::Rejection;
-use crate::sale::{Leaving, Rest, Sale};
+use crate::sale::{Leaving, Rest, ReturnQuote, Sale};
 
 impl Sale {
     /// Works out what `TakeBack` would send back. No places: all tickets.
     pub fn quote_take_back(&self, order: OrderId, places: &[u16]) -> Result<i64, Rejection> {
-        Ok(self.check_take_back(order, places)?.refund())
+        Ok(self.check_staff_refund(order, places)?.refund())
+    }
+
+    /// A refund during a dispute might never be paid. Staff can void the tickets instead.
+    fn check_staff_refund(&self, order: OrderId, places: &[u16]) -> Result<Leaving, Rejection> {
+        let leaving = self.check_take_back(order, places)?;
+        if self.level >= 3 && self.is_disputed(order) {
+            return Err(Rejection::OrderDisputed);
+        }
+        Ok(leaving)
+    }
+
+    /// Works like `quote_take_back`, and also returns what other orders of the purchase get back.
+    pub fn quote_staff_refund(
+        &self,
+        order: OrderId,
+        places: &[u16],
+    ) -> Result<ReturnQuote, Rejection> {
+        Ok(self.quote_of(&self.check_staff_refund(order, places)?))
     }
 
     pub(super) fn check_take_back(
@@ -20,7 +36,8 @@ impl Sale {
         places: &[u16],
     ) -> Result<Leaving, Rejection> {
         self.check_unleased(order)?;
-        Ok(self.with_premium(self.check_leaving(order, places, Rest::AsItIs)?))
+        let leaving = self.check_leaving(order, places, Rest::AsItIs)?;
+        Ok(self.with_released(self.with_premium(leaving)))
     }
 
     pub(super) fn take_back_tickets(
@@ -29,18 +46,7 @@ impl Sale {
         places: &[u16],
         changes: &mut Vec<Change>,
     ) -> Served {
-        let leaving = self.check_take_back(order, places)?;
+        let leaving = self.check_staff_refund(order, places)?;
         Ok(self.refund(leaving, changes))
-    }
-
-    pub(super) fn void_tickets(
-        &mut self,
-        order: OrderId,
-        places: &[u16],
-        changes: &mut Vec<Change>,
-    ) -> Served {
-        let mut leaving = self.check_take_back(order, places)?;
-        (leaving.for_tickets, leaving.for_fees, leaving.premium) = (0, 0, 0);
-        Ok(self.refund(leaving.because(ReversalReason::Voided), changes))
     }
 }

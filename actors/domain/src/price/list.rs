@@ -43,6 +43,12 @@ pub struct TicketType {
     pub who: Who,
 }
 
+impl TicketType {
+    pub(crate) fn is_on_sale(&self, now_ms: u64) -> bool {
+        self.from_ms <= now_ms && (self.until_ms == 0 || now_ms < self.until_ms)
+    }
+}
+
 /// Who may have a ticket or a discount; an empty list is everybody.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Who {
@@ -121,7 +127,7 @@ impl Who {
     }
 
     /// Checks the conditions other than promo codes.
-    fn admits(&self, channel: ChannelId, wishes: &PurchaseOptions) -> bool {
+    pub(crate) fn admits(&self, channel: ChannelId, wishes: &PurchaseOptions) -> bool {
         (self.channels.is_empty() || self.channels.contains(&channel.0))
             && (self.members.is_empty() || {
                 let is_meant = |class: &String| wishes.member.is(class);
@@ -202,7 +208,13 @@ impl List {
     }
 
     fn has_level_3_keys(&self) -> bool {
-        self.fees.iter().any(Fee::has_level_3_keys) || self.limits_codes()
+        self.fees.iter().any(Fee::has_level_3_keys)
+            || self.limits_codes()
+            || self
+                .terms
+                .rules()
+                .iter()
+                .any(|rule| rule.add_on_slots.is_some())
     }
 
     /// Checks what the parts say of one another: `price` relies on it.
@@ -293,7 +305,7 @@ impl List {
             if count == 0 {
                 continue;
             }
-            if now_ms < known.from_ms || known.until_ms > 0 && now_ms >= known.until_ms {
+            if !known.is_on_sale(now_ms) {
                 return Err(Unpriced::NotNow { kind });
             }
             if !known.who.admits(channel, wishes) {

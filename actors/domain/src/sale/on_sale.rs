@@ -87,14 +87,25 @@ impl Sale {
     /// Passes a hold that is about to be paid through the guard.
     #[inline]
     pub(crate) fn check_checkout(&self, hold: &Hold) -> Result<(), Rejection> {
-        if !self.has_ended_entry(self.now_ms) {
-            return self.check_on_sale(Way::Checkout, [], self.now_ms);
+        self.check_checkout_at(hold, self.now_ms)
+    }
+
+    /// Checks whether the guard would let a hold be paid at a time.
+    #[inline]
+    pub fn check_checkout_at(&self, hold: &Hold, now_ms: u64) -> Result<(), Rejection> {
+        if !self.has_ended_entry(now_ms) {
+            return self.check_on_sale(Way::Checkout, [], now_ms);
         }
         let price = self
             .orders
             .prices()
             .and_then(|prices| prices.of_hold(hold.id));
-        self.check_places_on_sale(Way::Checkout, &hold.seats, price.map(|price| &**price))
+        self.check_places_at(
+            Way::Checkout,
+            &hold.seats,
+            price.map(|price| &**price),
+            now_ms,
+        )
     }
 
     /// Passes the tickets of sorted places through the guard. Their price has their types.
@@ -104,9 +115,19 @@ impl Sale {
         places: &SeatRuns,
         price: Option<&Price>,
     ) -> Result<(), Rejection> {
+        self.check_places_at(way, places, price, self.now_ms)
+    }
+
+    fn check_places_at(
+        &self,
+        way: Way,
+        places: &SeatRuns,
+        price: Option<&Price>,
+        now_ms: u64,
+    ) -> Result<(), Rejection> {
         let heads = self.seating.heads(places);
         let sections = self.places_of(&heads).map(|place| Some(place.section));
-        self.check_on_sale(way, self.bearers(sections, price), self.now_ms)
+        self.check_on_sale(way, self.bearers(sections, price), now_ms)
     }
 
     /// Pairs the sections of tickets with the types in their price.

@@ -5,7 +5,6 @@ use crate::bugs::{Bug, planted};
 use crate::check_in::{Bearer, Conflict, Reason};
 use crate::ids::{OrderId, SeatRef};
 use crate::order::OrderState;
-use crate::orders::{Charge, Payment};
 use crate::outcome::SeatRuns;
 use crate::rejection::Rejection;
 use crate::sale::Sale;
@@ -126,15 +125,21 @@ impl Sale {
 
     /// Returns whether some of the money that pays for an order is disputed.
     pub fn is_disputed(&self, order: OrderId) -> bool {
-        let paying = |order| self.payment(order).and_then(Payment::paying);
-        self.funds(order).iter().any(|fund| match fund.source {
-            Source::Payment { order } => paying(order).is_some_and(Charge::is_disputed),
+        self.funds(order).iter().any(|fund| {
             // A lost dispute cancels a season ticket only when the round under way has ended.
-            Source::Season { order } => {
-                paying(order).is_some_and(|charge| charge.is_disputed() || charge.is_lost())
-            }
-            Source::Partner | Source::Voucher { .. } => false,
+            let is_season = matches!(fund.source, Source::Season { .. });
+            self.has_open_dispute(fund.source) || is_season && self.is_lost(fund.source)
         })
+    }
+
+    pub(crate) fn has_open_dispute(&self, source: Source) -> bool {
+        match (self.charge_of(source), source) {
+            (Some(charge), _) => charge.is_disputed(),
+            (None, Source::Season { order }) => {
+                self.season(order).is_some_and(|it| it.is_disputed())
+            }
+            (None, _) => false,
+        }
     }
 
     /// Returns why a ticket of a paid order opens no gate at present, whatever the entry rules say.

@@ -88,7 +88,7 @@ impl Sale {
             RecordReceipt { .. } | RecordDispute { .. } | RecordDelivery { .. } => Ok(()),
             SweepOrders | BuySeason { .. } | CancelSeason { .. } | PinSeason { .. } => Ok(()),
             DecideSeason { .. } | SettleSeason { .. } | FinishSeason { .. } => Ok(()),
-            PaySeason { .. } | RefundShare { .. } | NoteShare { .. } => Ok(()),
+            PaySeason { .. } | RefundShare { .. } | NoteShare { .. } | NoteDispute { .. } => Ok(()),
         }
     }
 

@@ -115,6 +115,9 @@ impl Sale {
             } else {
                 ReversalReason::Dispute
             };
+            if reason == ReversalReason::Dispute {
+                self.drop_refunds_on_hold(order, season);
+            }
             let freed = leaving.map(|leaving| self.refund(leaving.because(reason), changes));
             if self.level >= 3 && season.share.is_some() {
                 self.refund_kept(order, i64::MAX, reason);

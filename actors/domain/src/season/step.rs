@@ -101,7 +101,23 @@ impl Sale {
             });
         }
         let aim = match season.stage {
-            Stage::AtRest => return None,
+            Stage::AtRest => {
+                let note = Service::NoteDispute {
+                    order,
+                    first: home,
+                    status: season.dispute.status,
+                };
+                return Some(SeasonStep {
+                    order,
+                    home,
+                    asks: season
+                        .others
+                        .iter()
+                        .map(|event| (*event, note.clone()))
+                        .collect(),
+                    aim: Aim::Record(note),
+                });
+            }
             Stage::Pinned { since_ms, .. } => {
                 let due_ms = since_ms.saturating_add(DECIDE_WITHIN_MS);
                 Aim::Decide { round, due_ms }

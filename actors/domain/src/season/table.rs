@@ -66,7 +66,9 @@ impl Seasons {
 impl Season {
     /// Returns whether this event's leader has something to send.
     pub(super) fn has_errand(&self) -> bool {
-        self.is_first() && !self.is_at_rest() || self.unreported().is_some()
+        self.is_first() && !self.is_at_rest()
+            || self.unreported().is_some()
+            || self.dispute.announced < self.dispute.status
     }
 
     pub(super) fn is_followed(&self) -> bool {

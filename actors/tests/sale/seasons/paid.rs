@@ -355,3 +355,37 @@ fn a_lost_dispute_reverses_voided_parts_and_is_no_refund() {
         }
     }
 }
+
+#[test]
+fn an_open_dispute_reaches_the_other_events_despite_any_crash() {
+    let goodwill = |amount| Service::RefundAmount {
+        order: ORDER,
+        amount,
+    };
+    for (end, refunded) in [(DisputeStage::Won, 2_000), (DisputeStage::Lost, 0)] {
+        for crashes in (0..EVENTS).flat_map(crashes_at) {
+            let mut league = paid_at_level_3();
+            league.must(0, goodwill(100));
+            assert_eq!(league.refunds(), [100]);
+            league.plan(&crashes);
+            let mut news = [DisputeStage::Open, end].map(dispute);
+            for news in &mut news {
+                if let Service::RecordDispute { dispute, .. } = news {
+                    dispute.amount -= 100;
+                }
+            }
+            let [opened, ended] = news;
+            league.must(0, opened);
+            league.finish();
+            assert_eq!(league.ask(1, goodwill(100)), Err(Rejection::OrderDisputed));
+            league.must(1, Service::CancelEvent);
+            league.must(1, Service::SweepOrders);
+            league.finish();
+            league.must(0, ended);
+            assert_eq!(league.refunds().iter().sum::<i64>(), refunded);
+            let returned =
+                [0, 1].map(|event| league.sales[event].case(ORDER).map(|it| it.returned));
+            assert_eq!(returned, [Some(100), Some(refunded)], "{crashes:?}");
+        }
+    }
+}

@@ -5,7 +5,7 @@ use domain::command::{PaymentReference, Service};
 use domain::ids::{HoldId, OrderId, PartnerId, SaleId};
 use domain::outcome::SeatRun;
 use domain::rejection::Rejection;
-use domain::season::{Refusal, Terms};
+use domain::season::{DisputeStatus, Refusal, Terms};
 
 use super::services::charge;
 
@@ -26,5 +26,6 @@ pub(super) fn all() -> Vec<Service> {
         PaySeason { hold, order: OrderId(43), parts: vec![(SaleId(7), 500), (SaleId(8), 600)], provider: charge().provider },
         RefundShare { order, event: SaleId(8), left: 200 },
         NoteShare { order, left: 200 },
+        NoteDispute { order: OrderId(42), first: SaleId(7), status: DisputeStatus::Open },
     ]
 }

@@ -15,6 +15,8 @@ use crate::payments::ROWS_MAX;
 
 /// The number and the sum of an event's debts of each kind.
 pub(crate) struct DebtTotals {
+    /// The listed resale profit that was paid without naming its sellers. `kinds` excludes it.
+    unassigned: i64,
     currency: String,
     kinds: BTreeMap<DebtKind, (u64, i64)>,
 }
@@ -26,7 +28,13 @@ impl DebtTotals {
             let (count, sum) = kinds.entry(DebtKind::of(debt.creditor).0).or_default();
             (*count, *sum) = (*count + 1, sum.saturating_add(debt.amount));
         }
+        let mut unassigned = 0;
+        if let Some((_, sum)) = kinds.get_mut(&DebtKind::ResaleProfit) {
+            unassigned = sum.saturating_sub(sale.profit_owed()).max(0);
+            *sum -= unassigned;
+        }
         DebtTotals {
+            unassigned,
             currency: currency(sale),
             kinds,
         }
@@ -64,7 +72,11 @@ impl Admin {
                     rows.push(row(sale, debt));
                 }
             }
-            json!({ "currency": currency(sale), "count": count, "total": total, "debts": rows })
+            let DebtTotals { currency, unassigned, .. } = DebtTotals::of(sale);
+            if id.is_none() && partner.is_none() {
+                total -= unassigned;
+            }
+            json!({ "currency": currency, "count": count, "total": total, "unassigned": unassigned, "debts": rows })
         });
         list.await
     }

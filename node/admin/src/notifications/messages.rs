@@ -30,6 +30,8 @@ pub struct Draft {
     news: OutboxEntry,
     subject: Subject,
     reversal: Option<Reversal>,
+    /// The total and the tax of an invoice whose order has changed.
+    invoiced: Option<(i64, i64)>,
     /// Empty until `open`.
     pub to: Person,
 }
@@ -145,7 +147,14 @@ impl Draft {
                     .then(|| Subject::Order(Box::new(whole)))?
             }
         };
+        let invoiced = match (carries, news.what) {
+            (Carries::Invoices, OutboxTopic::Addressed { .. }) => {
+                sale.invoiced(sale.nth_order(news.subject)?)
+            }
+            _ => None,
+        };
         Some(Draft {
+            invoiced,
             sequence: number + 1,
             news,
             subject,
@@ -204,6 +213,9 @@ impl Draft {
             // An invoice is for the amount charged, and its lines add up to that.
             fees.push(json!({ "name": "Resale premium", "amount": whole.premium }));
             data["total"] = (data["total"].as_i64().unwrap_or(0) + whole.premium).into();
+        }
+        if let Some(invoiced) = self.invoiced {
+            reversals::complete_invoice(&mut data, invoiced);
         }
         let address = address(carries, contact).cloned().unwrap_or_default();
         if !address.is_empty() {

@@ -9,13 +9,15 @@ use serde_json::{Value, json};
 pub fn is_for(carries: Carries, reversal: &Reversal) -> bool {
     match carries {
         Carries::Orders => true,
-        Carries::Invoices => reversal.amount() + reversal.credit + reversal.disputed > 0,
+        Carries::Invoices => reversal.credited() > 0,
         Carries::Mail | Carries::Sms => {
             reversal.amount() > 0
-                || matches!(
-                    reversal.reason,
-                    ReversalReason::Voided | ReversalReason::Dispute
-                )
+                || reversal.resale_profit.is_some()
+                || reversal.tickets > 0
+                    && matches!(
+                        reversal.reason,
+                        ReversalReason::Voided | ReversalReason::Dispute
+                    )
         }
         Carries::Paper | Carries::Accounting => false,
     }
@@ -47,6 +49,20 @@ pub fn describe(data: &mut Value, carries: Carries, reversal: &Reversal) {
     });
 }
 
+/// Brings an invoice to the total and tax that the order had when it was requested. One more line has the difference.
+pub fn complete_invoice(data: &mut Value, (total, tax): (i64, i64)) {
+    if data["state"] == "cancelled" {
+        (data["total"], data["fees"]) = (0.into(), json!([]));
+    }
+    let amount = total - data["total"].as_i64().unwrap_or(0);
+    if amount != 0
+        && let Some(fees) = data["fees"].as_array_mut()
+    {
+        fees.push(json!({ "name": "Amounts retained or credited later", "amount": amount }));
+        (data["total"], data["tax"]) = (total.into(), tax.into());
+    }
+}
+
 pub fn notice(reversal: &Reversal, currency: &str, status: EventStatus) -> About {
     let voucher = if status == EventStatus::Cancelled {
         RefundMethod::VoucherPayout
@@ -54,11 +70,18 @@ pub fn notice(reversal: &Reversal, currency: &str, status: EventStatus) -> About
         RefundMethod::Voucher
     };
     let parts = [
-        (RefundMethod::Provider, reversal.to_provider),
+        (
+            RefundMethod::Provider,
+            reversal.to_provider - reversal.on_hold,
+        ),
+        (RefundMethod::AfterDispute, reversal.on_hold),
         (RefundMethod::Seller, reversal.by_partner),
         (voucher, reversal.to_voucher),
     ];
     let parts = parts.into_iter().filter(|(_, amount)| *amount > 0);
+    let resold = reversal.resale_profit.map(|profit| TicketOutcome::Resold {
+        profit: (profit > 0).then(|| shown(profit, currency)),
+    });
     About::Reversal {
         amount: shown(reversal.amount(), currency),
         refunds: parts
@@ -67,10 +90,29 @@ pub fn notice(reversal: &Reversal, currency: &str, status: EventStatus) -> About
         tickets: match reversal.reason {
             ReversalReason::Goodwill => TicketOutcome::Unchanged,
             ReversalReason::Voided => TicketOutcome::Voided(reversal.tickets),
-            ReversalReason::Dispute => TicketOutcome::ChargedBack,
-            ReversalReason::Requested | ReversalReason::Imposed | ReversalReason::Unsold => {
-                TicketOutcome::Returned
-            }
+            ReversalReason::Dispute if reversal.tickets > 0 => TicketOutcome::ChargedBack,
+            ReversalReason::Dispute
+            | ReversalReason::Requested
+            | ReversalReason::Imposed
+            | ReversalReason::Unsold => resold.unwrap_or(TicketOutcome::Returned),
         },
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_chargeback_of_kept_money_sends_no_second_email() {
+        for (tickets, is_sent) in [(1, true), (0, false)] {
+            let reversal = Reversal {
+                reason: ReversalReason::Dispute,
+                tickets,
+                disputed: 200,
+                ..Reversal::default()
+            };
+            assert_eq!(is_for(Carries::Mail, &reversal), is_sent);
+        }
     }
 }

@@ -10,6 +10,8 @@ pub struct Leased {
     pub lease_id: String,
     pub made_at_ms: u64,
     pub until_ms: u64,
+    /// For each ticket, the time from which it must not be sold.
+    pub sale_ends_ms: Vec<u64>,
     pub currency: String,
     pub tax_is_added: bool,
     pub tickets: Vec<CaseTicket>,
@@ -27,6 +29,11 @@ pub struct Lease {
     /// selling, overdue, reported, or ended without report.
     pub state: String,
     pub until: String,
+    /// If true, the box office must stop selling and refund its buyers.
+    pub is_event_cancelled: bool,
+    pub currency: Option<String>,
+    /// The refunds that the box office has yet to pay.
+    pub refund_owed: i64,
     pub leased: u32,
     pub reported_sold: u32,
     pub unreported: u32,

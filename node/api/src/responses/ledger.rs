@@ -75,8 +75,10 @@ pub struct DebtList {
     pub currency: String,
     /// The number of matching debts on all pages.
     pub count: u64,
-    /// The sum of the matching debts on all pages.
+    /// The sum of the matching debts on all pages. Without a filter, it excludes `unassigned`.
     pub total: i64,
+    /// The part of the event's listed resale profits that transfers have paid without naming the sellers.
+    pub unassigned: i64,
     pub debts: Vec<Debt>,
 }
 

@@ -42,6 +42,7 @@ pub fn state(versions: &Versions<'_>, plan: &mut Plan) -> SaleState {
         put_lists(office, recorded, versions, plan);
     }
     seats::redraw(&mut state);
+    seats::block_occupied(&mut state, versions.base.state, versions.recorded.state);
     state
 }
 

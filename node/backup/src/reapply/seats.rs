@@ -2,12 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use domain::SectionPlanes;
 use domain::SectionPlanes::{General, Seated};
+use domain::after_sale::OCCUPIED;
 use domain::ids::{HoldId, OrderId};
 use domain::order::OrderState;
 use domain::outcome::SeatRun;
 use domain::state::SaleState;
+use domain::{Purpose, SectionPlanes};
 
 use super::KEPT_FOR;
 use super::record::{PricedHold, Record, Versions};
@@ -111,6 +112,68 @@ pub fn redraw(state: &mut SaleState) {
     state.planes = planes;
 }
 
+/// Blocks the available seats that were blocked as occupied between `base` and `recorded`.
+pub fn block_occupied(state: &mut SaleState, base: &SaleState, recorded: &SaleState) {
+    let mut all = occupied(state);
+    let known = all.len();
+    for &(section, seat) in occupied(recorded).difference(&occupied(base)) {
+        let (word, bit) = bit_of(seat);
+        if let Seated {
+            held,
+            sold,
+            blocked,
+            ..
+        } = &mut state.planes[usize::from(section)]
+            && (held[word] | sold[word] | blocked[word]) & bit == 0
+        {
+            blocked[word] |= bit;
+            all.insert((section, seat));
+        }
+    }
+    if all.len() == known {
+        return;
+    }
+    let all = Vec::from_iter(all);
+    let runs = all.chunk_by(|one, next| (one.0, one.1 + 1) == *next);
+    let runs = runs.flat_map(|seats| seats.chunks(u16::MAX.into()));
+    let runs = runs.map(|seats| SeatRun {
+        section: seats[0].0,
+        first: seats[0].1,
+        count: seats.len() as u16,
+    });
+    state.purposes.retain(|purpose| purpose.name != OCCUPIED);
+    state.purposes.push(Purpose {
+        name: OCCUPIED.into(),
+        seats: runs.collect(),
+    });
+    state
+        .purposes
+        .sort_by(|one, other| one.name.cmp(&other.name));
+}
+
+/// Returns whether blocks have changed in a way that a merge does not bring back.
+pub fn loses_blocks(base: &SaleState, recorded: &SaleState) -> bool {
+    let mut planes = vacated(&base.planes);
+    for (section, seat) in occupied(recorded) {
+        if let Some(Seated { blocked, .. }) = planes.get_mut(usize::from(section)) {
+            let (word, bit) = bit_of(seat);
+            blocked[word] |= bit;
+        }
+    }
+    planes != vacated(&recorded.planes)
+}
+
+fn occupied(state: &SaleState) -> BTreeSet<(u16, u32)> {
+    let purposes = state.purposes.iter().filter(|it| it.name == OCCUPIED);
+    let runs = purposes.flat_map(|it| &it.seats);
+    runs.flat_map(|run| {
+        (run.first..)
+            .take(run.count.into())
+            .map(|seat| (run.section, seat))
+    })
+    .collect()
+}
+
 /// Returns the planes with nothing held or sold.
 pub fn vacated(planes: &[SectionPlanes]) -> Vec<SectionPlanes> {
     let mut planes = planes.to_vec();
@@ -146,5 +209,9 @@ fn occupy(planes: &mut [SectionPlanes], run: &SeatRun, is_sold: bool) {
 
 /// Returns the word and the bit of each seat.
 fn bits(run: &SeatRun) -> impl Iterator<Item = (usize, u64)> + use<> {
-    (run.first..run.first + u32::from(run.count)).map(|seat| (seat as usize / 64, 1 << (seat % 64)))
+    (run.first..run.first + u32::from(run.count)).map(bit_of)
+}
+
+fn bit_of(seat: u32) -> (usize, u64) {
+    (seat as usize / 64, 1 << (seat % 64))
 }

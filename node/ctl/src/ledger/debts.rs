@@ -62,6 +62,13 @@ pub fn run(client: &Client, verb: Debts) -> anyhow::Result<Shown> {
             {
                 owed = list(client, event, Some(id), partner)?;
             }
+            if let Some(amount @ 1..) = owed["unassigned"].as_i64() {
+                eprintln!(
+                    "{} of the resale profits was already paid with `money record`, which names no seller. \
+                     Mark those sellers as paid before you pay any others",
+                    shown(amount, owed["currency"].as_str().unwrap_or_default())
+                );
+            }
             let columns = ("debts", "kind debt_id amount partner_id reference order_id");
             Ok(report(owed, "total", &[columns]))
         }

@@ -78,7 +78,7 @@ impl Seasons {
     }
 
     /// Reads the holds as they are now, for a repeated key is answered as at first even if its hold has ended. Checks that
-    /// the plans call the seats the same, and adds the prices up.
+    /// they can be paid for and that the plans call the seats the same, and adds the prices up.
     pub(super) async fn read_holds(
         &self,
         call: &Call,
@@ -102,6 +102,12 @@ impl Seasons {
         for (at, (event_id, read)) in events.iter().copied().zip(read).enumerate() {
             let hold = read.map_err(|told| at_event(event_id, told))?.into_inner();
             let refuse = |why| Err(at_event(event_id, status::rejected(why, 0)));
+            if hold.is_event_cancelled {
+                return refuse(Rejection::EventCancelled);
+            }
+            if let Some(until_ms) = hold.entry_ended_ms {
+                return refuse(Rejection::EntryEnded { until_ms });
+            }
             if at == 0 {
                 (whole.seats, whole.names) = (hold.seats, hold.names);
             } else if (&whole.seats, &whole.names) != (&hold.seats, &hold.names) {

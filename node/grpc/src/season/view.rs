@@ -26,6 +26,7 @@ pub fn season(season: Season) -> pb::GetSeasonResponse {
         refusal,
         share: _,
         kept: _,
+        dispute: _,
     } = season;
     let state = match standing {
         Standing::Unsold if is_undecided => SeasonState::Confirming,

@@ -49,7 +49,7 @@ fn english(notice: &Notice) -> Phrases {
         }
         About::Reversal {
             refunds, tickets, ..
-        } => english_reversal(event, refunds, *tickets),
+        } => english_reversal(event, refunds, tickets.clone()),
         About::Cancelled => (
             "Event cancelled",
             format!("We are sorry: {event} has been cancelled."),
@@ -74,12 +74,16 @@ fn english_reversal(
     let refunds = refunds.iter().map(|(method, amount)| {
         let whereabouts = match method {
             RefundMethod::Provider => "is on its way",
+            RefundMethod::AfterDispute => {
+                "is on hold because the payment is disputed. When the dispute ends, you will get the money \
+                 either from your bank or from us"
+            }
             RefundMethod::Seller => {
                 "is handled by the box office or shop where you paid. Please contact them if you have not received it"
             }
             RefundMethod::Voucher => "has been credited to your voucher",
             RefundMethod::VoucherPayout => {
-                "has been credited to your voucher. As the event is cancelled, please contact the organiser with \
+                "has been credited to your voucher. As the event is cancelled, please contact our customer service with \
                  your voucher code to have the balance paid out"
             }
         };
@@ -88,6 +92,17 @@ fn english_reversal(
     let refunds = refunds.collect::<Vec<_>>().join(" ");
     match tickets {
         TicketOutcome::Returned => ("Your refund", refunds),
+        TicketOutcome::Resold { profit } => {
+            let mut news = format!("Your ticket for {event} has been resold. {refunds}")
+                .trim_end()
+                .to_owned();
+            if let Some(profit) = profit {
+                news += &format!(
+                    " Your profit of {profit} will be paid separately, unless the resale is reversed."
+                );
+            }
+            ("Ticket resold", news)
+        }
         TicketOutcome::Unchanged => (
             "Your refund",
             format!("{refunds} This refund does not cancel any tickets."),
@@ -132,7 +147,7 @@ fn chinese(notice: &Notice) -> Phrases {
         }
         About::Reversal {
             refunds, tickets, ..
-        } => chinese_reversal(event, refunds, *tickets),
+        } => chinese_reversal(event, refunds, tickets.clone()),
         About::Cancelled => ("活动取消", format!("很抱歉，“{event}”已取消。")),
     };
     Phrases {
@@ -154,10 +169,11 @@ fn chinese_reversal(
     let refunds = refunds.iter().map(|(method, amount)| {
         let whereabouts = match method {
             RefundMethod::Provider => "正在原路退回",
+            RefundMethod::AfterDispute => "因付款存在争议而暂缓，争议结束后将由您的银行或我们退回",
             RefundMethod::Seller => "由您付款的售票处或商家办理，如尚未收到，请与其联系",
             RefundMethod::Voucher => "已退回您的代金券",
             RefundMethod::VoucherPayout => {
-                "已退回您的代金券。因活动已取消，请凭券码联系主办方领取余额"
+                "已退回您的代金券。因活动已取消，请凭券码联系平台客服领取余额"
             }
         };
         format!("您的“{event}”订单退款 {amount} {whereabouts}。")
@@ -165,6 +181,13 @@ fn chinese_reversal(
     let refunds: String = refunds.collect();
     match tickets {
         TicketOutcome::Returned => ("退款通知", refunds),
+        TicketOutcome::Resold { profit } => {
+            let mut news = format!("您的“{event}”门票已转售。{refunds}");
+            if let Some(profit) = profit {
+                news += &format!("如转售未被撤销，收益 {profit} 将另行支付。");
+            }
+            ("转售成功", news)
+        }
         TicketOutcome::Unchanged => ("退款通知", format!("{refunds}本次退款不会取消任何门票。")),
         TicketOutcome::Voided(count) => (
             "门票作废",
@@ -183,8 +206,8 @@ mod tests {
 
     #[test]
     fn only_a_provider_refund_is_on_its_way() {
-        use RefundMethod::{Provider, Seller, Voucher, VoucherPayout};
-        for method in [Provider, Seller, Voucher, VoucherPayout] {
+        use RefundMethod::{AfterDispute, Provider, Seller, Voucher, VoucherPayout};
+        for method in [Provider, AfterDispute, Seller, Voucher, VoucherPayout] {
             let refunds = [(method, "5.00 EUR".to_owned())];
             let (_, english) = english_reversal("Aida", &refunds, TicketOutcome::Returned);
             let (_, chinese) = chinese_reversal("Aida", &refunds, TicketOutcome::Returned);

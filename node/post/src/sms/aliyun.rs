@@ -69,6 +69,10 @@ impl Occasion {
             About::Order { .. } => Occasion::Order,
             About::Tickets { .. } => Occasion::Tickets,
             About::OpeningSoon { .. } => Occasion::OpeningSoon,
+            About::Reversal {
+                tickets: crate::TicketOutcome::Resold { .. },
+                ..
+            } => Occasion::Refund,
             About::Reversal { refunds, .. } if refunds.is_empty() => Occasion::Voided,
             About::Refund { .. } | About::Reversal { .. } => Occasion::Refund,
             About::Moved { .. } => Occasion::Moved,

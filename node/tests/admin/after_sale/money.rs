@@ -177,3 +177,51 @@ fn voided_and_goodwill_orders_reconcile_and_say_why() {
         assert_eq!(message["data"]["refund"]["provider"], amount);
     }
 }
+
+#[test]
+fn a_late_invoice_less_its_credit_notes_is_what_was_paid() {
+    let directory = tempfile::tempdir().unwrap();
+    let config = format!(
+        "post.destinations = [{{ name = 'books', carries = 'invoices', to = 'file:{}' }}]",
+        directory.path().display()
+    );
+    let night = Night::open(toml::from_str(&config).unwrap(), "post = \"books\"");
+    let order_id = night.buy_by_card(0, 2);
+    let order = uuid::Uuid::from_slice(&order_id).unwrap();
+    night.ctl(&format!(
+        "returns void EVENT {order} --places 1 --reason fraud"
+    ));
+    night.ctl(&format!("returns goodwill EVENT {order} 10 --reason late"));
+    let describe = pb::DescribeOrderRequest {
+        event_id: night.event,
+        idempotency_key: night.shop.key(),
+        order_id,
+        contact: Some(pb::Contact {
+            invoice_to: "Firm".into(),
+            ..Default::default()
+        }),
+        referral: String::new(),
+    };
+    rpc!(
+        night,
+        after_sale_service_client::AfterSaleServiceClient.describe_order,
+        describe
+    );
+    night.ctl(&format!("returns goodwill EVENT {order} 90 --reason late"));
+    let amounts = until("both documents are sent", || {
+        let amounts = directory
+            .path()
+            .read_dir()
+            .ok()?
+            .flatten()
+            .filter_map(|file| {
+                let message: Value =
+                    serde_json::from_slice(&std::fs::read(file.path()).ok()?).ok()?;
+                message["data"]["amount"]
+                    .as_i64()
+                    .or(message["data"]["total"].as_i64())
+            });
+        Some(Vec::from_iter(amounts)).filter(|amounts| amounts.len() == 2)
+    });
+    assert_eq!(amounts, [9_000; 2]);
+}

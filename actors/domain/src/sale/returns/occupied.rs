@@ -1,14 +1,11 @@
 //! Keeps the places of cancelled tickets off sale while their visitors are inside.
 
-use crate::after_sale::EventStatus;
+use crate::after_sale::{EventStatus, OCCUPIED};
 use crate::change::{Change, SeatState};
 use crate::ids::SeatRef;
 use crate::outcome::{SeatRun, SeatRuns};
 use crate::sale::Sale;
 use crate::ticket::Ticket;
-
-/// The purpose for which such seats are blocked.
-const OCCUPIED: &str = "occupied";
 
 impl Sale {
     /// Returns the places of the tickets whose last scan is an entry.

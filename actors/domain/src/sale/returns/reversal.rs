@@ -7,7 +7,7 @@ use crate::after_sale::{Fund, OrderMoney, OutboxTopic, Premium, Reversal, Revers
 use crate::ids::{OrderId, PartnerId};
 use crate::ledger::{Account, Cause, Posted, Shares};
 use crate::orders::{Charge, Payment};
-use crate::price::{Price, part_of};
+use crate::price::{Price, part_of, sum};
 use crate::sale::Sale;
 use crate::sale::postings::draw;
 
@@ -89,6 +89,39 @@ impl Sale {
     pub fn reversals(&self, order: OrderId) -> &[Reversal] {
         self.recorded_money(order)
             .map_or(&[], |money| &money.reversals)
+    }
+
+    /// Returns the total and the tax of an order's invoice: the money that it has now, plus its credit notes. A refund
+    /// after the request for the invoice therefore changes neither.
+    pub fn invoiced(&self, order: OrderId) -> Option<(i64, i64)> {
+        if self.level < 3 || !self.has_money_history(order) {
+            return None;
+        }
+        let money = self.money_of(order);
+        let mut total = vec![
+            Fund::total(&self.funds(order)),
+            Fund::total(&money.kept),
+            self.premium(order),
+        ];
+        let posted = money.posted.plus(&money.posted_for_kept);
+        let taxes = posted
+            .credits()
+            .filter(|(account, _)| matches!(account, Account::Tax { .. }));
+        let mut taxes: Vec<i64> = taxes.map(|(_, tax)| tax).collect();
+        for reversal in money.reversals.iter().filter(|it| it.is_invoiced) {
+            total.push(reversal.credited());
+            taxes.extend(reversal.tax.iter().map(|(_, tax)| tax));
+        }
+        Some((sum(total), sum(taxes)))
+    }
+
+    /// Marks an order's latest reversal as a resale.
+    pub(crate) fn note_resale(&mut self, seller: OrderId, profit: i64) {
+        self.change_case(seller, |case| {
+            if let Some(last) = case.money.as_mut().and_then(|it| it.reversals.last_mut()) {
+                last.resale_profit = Some(profit);
+            }
+        });
     }
 
     /// Returns the money that was kept for tickets that have left an order.
@@ -215,6 +248,9 @@ impl Sale {
             record: Reversal {
                 at_ms: self.now_ms,
                 reason,
+                is_invoiced: self
+                    .contact(order)
+                    .is_some_and(|it| it.tags.invoice_to != 0),
                 ..Reversal::default()
             },
             repaid: Vec::new(),
@@ -313,7 +349,12 @@ impl Sale {
                 &mut record.disputed
             }
             _ if self.is_lost(source) => &mut record.disputed,
-            Source::Payment { .. } | Source::Season { .. } => &mut record.to_provider,
+            Source::Payment { .. } | Source::Season { .. } => {
+                if self.has_open_dispute(source) {
+                    record.on_hold = record.on_hold.saturating_add(amount);
+                }
+                &mut record.to_provider
+            }
         };
         *total = total.saturating_add(amount);
     }

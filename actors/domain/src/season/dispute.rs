@@ -1,0 +1,62 @@
+//! Spreads a dispute about a season ticket's payment from its first event to the others, from log level 3 on.
+//!
+//! A lost dispute stays `Open` here: the cancellation that follows it tells the other events.
+
+use super::Season;
+use crate::ids::OrderId;
+use crate::orders::DisputeStage;
+use crate::price::sum;
+use crate::sale::Sale;
+
+/// It only moves forward, so news may come twice and in any sequence.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub enum DisputeStatus {
+    #[default]
+    Undisputed,
+    Open,
+    Won,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct SeasonDispute {
+    pub status: DisputeStatus,
+    /// The status that needs no more sending.
+    pub announced: DisputeStatus,
+    /// In the first event, the refunds that other events asked for while the dispute was open.
+    pub on_hold_for_others: i64,
+}
+
+stored!(DisputeStatus: 1 Undisputed, 2 Open, 3 Won);
+stored!(SeasonDispute: status announced on_hold_for_others);
+
+impl Season {
+    pub(crate) fn is_disputed(&self) -> bool {
+        self.dispute.status == DisputeStatus::Open
+    }
+}
+
+impl Sale {
+    /// Records in the first event that the others have to hear of a dispute.
+    pub(crate) fn dispute_season(&mut self, order: OrderId, stage: DisputeStage) {
+        let is_paid_here = |season: &&Season| self.level >= 3 && !season.kept.is_empty();
+        if let Some(mut season) = self.season(order).filter(is_paid_here).cloned() {
+            season.dispute.status = match stage {
+                DisputeStage::Open => DisputeStatus::Open,
+                DisputeStage::Won => DisputeStatus::Won,
+                DisputeStage::Lost => return,
+            };
+            self.put_season(order, season);
+        }
+    }
+
+    /// Stops counting the refunds that a lost dispute has replaced. In the first event, `RecordDispute` does that.
+    pub(super) fn drop_refunds_on_hold(&mut self, order: OrderId, season: &Season) {
+        if season.is_disputed() && !season.is_first() {
+            let amount = sum(self.reversals(order).iter().map(|it| it.on_hold));
+            self.change_case(order, |case| {
+                case.returned = case.returned.saturating_sub(amount)
+            });
+            self.note_change(order);
+        }
+    }
+}

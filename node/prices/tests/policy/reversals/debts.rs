@@ -1,0 +1,161 @@
+//! Leases, payouts and open disputes.
+
+use super::*;
+
+const LEASE: OrderId = OrderId(900);
+
+fn lease(shop: &mut Shop) -> Result<(), Rejection> {
+    let seats = vec![SeatRun {
+        section: 0,
+        first: 0,
+        count: 8,
+    }];
+    shop.serve(Service::LeaseSeats {
+        order: LEASE,
+        seats,
+        until_ms: START_MS + DAY_MS,
+    })
+}
+
+fn settle(shop: &mut Shop, creditor: Creditor, amount: i64) -> Result<(), Rejection> {
+    shop.serve(Service::SettleDebts {
+        debts: vec![(creditor, amount)],
+    })
+}
+
+#[test]
+fn offline_sales_that_are_reported_too_late_are_owed_once() {
+    for (level, owed) in [(2, 0), (3, 32_100)] {
+        let (mut shop, order) = (Shop::at_level(level, PRICES, PARTIES), LEASE);
+        let report = |sold: &[u16]| Service::ReportLease {
+            order,
+            sold: sold.into(),
+            is_last: false,
+        };
+        lease(&mut shop).unwrap();
+        shop.serve(report(&[0])).unwrap();
+        cancel_event(&mut shop);
+        for _ in 0..2 {
+            shop.serve(report(&[0, 1, 1, 5])).unwrap();
+            assert_eq!(shop.sale.debt(Creditor::Buyer { order }), owed);
+            assert_eq!(shares(&shop), []);
+        }
+    }
+}
+
+#[test]
+fn a_lease_ends_with_entry() {
+    let policy = format!("{PARTIES}entry = {{ until = 2026-09-04T19:00:00Z }}");
+    for (level, lasts_ms) in [(2, DAY_MS), (3, 3_600_000)] {
+        let mut shop = Shop::at_level(level, PRICES, &policy);
+        lease(&mut shop).unwrap();
+        assert_eq!(
+            shop.sale.lease(LEASE).unwrap().until_ms,
+            START_MS + lasts_ms
+        );
+    }
+}
+
+#[test]
+fn a_restricted_type_is_not_leased() {
+    for (condition, why) in [
+        ("members = 'club'", TicketTypeForOthers { ticket_type: 0 }),
+        ("codes = ['PRESS']", TicketTypeForOthers { ticket_type: 0 }),
+        (
+            "from = 2026-09-01T00:00:00Z",
+            TicketTypeNotOnSale { ticket_type: 0 },
+        ),
+    ] {
+        let prices = PRICES.replace("type = {", &format!("type = {{ {condition},"));
+        for (level, outcome) in [(2, Ok(())), (3, Err(why))] {
+            assert_eq!(lease(&mut Shop::at_level(level, &prices, PARTIES)), outcome);
+        }
+    }
+}
+
+#[test]
+fn a_members_ticket_is_not_resold() {
+    let prices = PRICES.replace("type = {", "type = { members = 'club',");
+    let mut shop = Shop::at_level(2, &prices, PARTIES);
+    lease(&mut shop).unwrap();
+    shop.serve(Service::ReportLease {
+        order: LEASE,
+        sold: vec![0, 1],
+        is_last: true,
+    })
+    .unwrap();
+    resell(&mut shop, LEASE, 100).unwrap();
+    shop.sale.raise_level(3);
+    assert_eq!(
+        resell(&mut shop, LEASE, 100),
+        Err(TicketTypeForOthers { ticket_type: 0 })
+    );
+}
+
+#[test]
+fn a_profit_that_a_transfer_paid_is_not_posted_again() {
+    let mut shop = Shop::new(PARTIES);
+    let [paid, waiting] = [(); 2].map(|()| {
+        let order = shop.buy(1, "");
+        resell(&mut shop, order, 20_000).unwrap();
+        assert_eq!(shop.sale.reversals(order)[0].resale_profit, Some(9_300));
+        Creditor::Reseller { order }
+    });
+    shop.serve(Service::RecordTransfer {
+        reference: "bank".into(),
+        transfer: Transfer::ResaleProfitPaid,
+        amount: 9_300,
+    })
+    .unwrap();
+    settle(&mut shop, paid, 9_300).unwrap();
+    assert_eq!(shop.sale.profit_owed(), 9_300);
+    settle(&mut shop, waiting, 9_300).unwrap();
+    assert_eq!((shop.sale.profit_owed(), shop.sale.debts().count()), (0, 0));
+}
+
+#[test]
+fn vouchers_and_partial_payouts_follow_the_step() {
+    let mut shop = Shop::at_level(2, &format!("step = 0.5\n{PRICES}"), "");
+    sell_voucher(&mut shop, 7, 1_023).unwrap();
+    shop.sale.raise_level(3);
+    assert!(sell_voucher(&mut shop, 8, 1_023).is_err());
+    cancel_event(&mut shop);
+    for (amount, is_paid) in [(123, false), (150, true), (873, true)] {
+        assert_eq!(
+            settle(&mut shop, Creditor::Voucher { key: 7 }, amount).is_ok(),
+            is_paid
+        );
+    }
+}
+
+#[test]
+fn an_open_dispute_stops_a_staff_refund_and_holds_that_of_a_cancellation() {
+    for (level, outcome, on_hold) in [(2, Ok(()), None), (3, Err(OrderDisputed), Some(11_000))] {
+        let mut shop = Shop::at_level(level, PRICES, "");
+        let order = shop.buy(1, "");
+        let dispute = Dispute {
+            stage: DisputeStage::Open,
+            amount: 11_000,
+            fee: 0,
+        };
+        shop.serve(Service::RecordDispute {
+            order,
+            charge: *charge(),
+            dispute,
+        })
+        .unwrap();
+        assert_eq!(shop.sale.quote_take_back(order, &[]).map(drop), outcome);
+        assert_eq!(
+            shop.serve(Service::TakeBack {
+                order,
+                places: vec![]
+            }),
+            outcome
+        );
+        cancel_event(&mut shop);
+        assert_eq!(
+            shop.sale.reversals(order).first().map(|it| it.on_hold),
+            on_hold
+        );
+    }
+}
