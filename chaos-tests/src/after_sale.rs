@@ -29,6 +29,7 @@ use crate::layer1::{Draw, prices};
 pub type Report = BTreeMap<&'static str, u64>;
 
 const PARTNER: PartnerId = PartnerId(1);
+const PLAIN_PRICES: [i64; 2] = [1_000, 500];
 
 /// A ticket as its holder knows it.
 #[derive(Clone, Copy, Debug)]
@@ -36,6 +37,8 @@ struct Known {
     ticket: Ticket,
     /// `None` after a goodwill refund, which all tickets of an order share.
     paid: Option<i64>,
+    /// Its price in the plain list. A return refunds a resale premium only up to that.
+    listed: i64,
     /// The share that comes back, by the policy at its purchase.
     percent: i64,
     is_good: bool,
@@ -120,7 +123,7 @@ impl House {
             wrong: None,
         };
         let plain = Arc::new(PriceList {
-            list: List::plain(&[1_000, 500]),
+            list: List::plain(&PLAIN_PRICES),
             source: String::new(),
         });
         house.ask(Command::SetPrices(if house.is_plain {
@@ -193,6 +196,9 @@ impl House {
                     .map(|(ticket, paid)| Known {
                         ticket,
                         paid: Some(paid.price),
+                        // Only the first row has the first category.
+                        listed: PLAIN_PRICES
+                            [usize::from(ticket.place.section > 0 || ticket.place.seat >= 8)],
                         percent: self.percent,
                         is_good: true,
                         has_entered: false,

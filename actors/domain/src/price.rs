@@ -7,17 +7,19 @@
 //! A list keeps the arithmetic with which it was set: `discount` for corrected lists, and `reduce` for those of log
 //! level 2.
 
-mod bundle;
 mod carry;
 mod discount;
 mod fee;
+mod groups;
 mod list;
+mod marks;
 mod offer;
 mod options;
+mod packing;
 mod plain;
 mod reduce;
 mod share;
-mod split;
+mod solver;
 mod tax;
 mod whole;
 
@@ -28,6 +30,7 @@ pub use fee::{Fee, FeeLine, FeePer};
 pub use list::{
     CATEGORIES_MAX, FEES_MAX, ID_MAX, Limits, List, TYPES_MAX, TicketType, Unpriced, Who,
 };
+pub use marks::Marks;
 pub use options::{PurchaseOptions, TicketChoice, Word};
 pub(crate) use plain::{part_of, sum};
 pub use tax::{Per, Round, Taxes};
@@ -76,6 +79,8 @@ pub struct Rule {
     /// The event starts on another day or at another hour than the rule is for, so nobody has it. Worked out before the
     /// list is put, because it takes a time zone.
     pub misses_slot: bool,
+    /// Set if the rule is for certain days or hours, and the plan has sections with and without a time slot.
+    pub add_on_slots: Option<AddOnSlots>,
     /// From this log time on, and before that; 0: always.
     pub from_ms: u64,
     pub until_ms: u64,
@@ -86,6 +91,15 @@ pub struct Rule {
     pub best_of: Option<u8>,
     /// Gives what is left of its budget rather than nothing.
     pub gives_rest: bool,
+}
+
+/// Lets an add-on follow the time slot of the ticket that it is bought with. Both lists are sorted sections.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct AddOnSlots {
+    /// The rule's sections that have no time slot. The policy says which of them are add-ons.
+    pub untimed: Vec<u16>,
+    /// The time slots that start in the rule's days and hours.
+    pub slots: Vec<u16>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -197,7 +211,7 @@ impl Rule {
             Err(Skip::NotOpen)
         } else if given.now_ms < self.from_ms || (1..=given.now_ms).contains(&self.until_ms) {
             Err(Skip::Time)
-        } else if self.misses_slot {
+        } else if self.misses_slot && self.add_on_slots.is_none() {
             Err(Skip::Slot)
         } else if given.stock_of(number).is_had {
             Err(Skip::UsesPerBuyer)
@@ -266,6 +280,17 @@ impl Terms {
     pub fn for_event(mut self, of_rule: impl Fn(usize, &Rule) -> (Vec<u16>, bool)) -> Terms {
         for (at, rule) in self.rules.iter_mut().enumerate() {
             (rule.sections, rule.misses_slot) = of_rule(at, rule);
+        }
+        self
+    }
+
+    /// Sets each rule's `add_on_slots`.
+    pub fn with_add_on_slots(
+        mut self,
+        slots: impl IntoIterator<Item = Option<AddOnSlots>>,
+    ) -> Terms {
+        for (rule, slots) in self.rules.iter_mut().zip(slots) {
+            rule.add_on_slots = slots;
         }
         self
     }

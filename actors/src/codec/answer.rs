@@ -361,7 +361,7 @@ mod tests {
         for (call_id, answer) in answers.iter().enumerate() {
             encode(call_id as u32, answer, &mut packed);
         }
-        let paid = |price| Paid { kind: 0, price };
+        let paid = |price| Paid::new(0, price);
         let price = Price {
             total: 10_400,
             tax: 700,

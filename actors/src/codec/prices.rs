@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use domain::PriceList;
 use domain::price::{
-    Fee, FeePer, Kind, Limits, List, Off, Paid, Per, Price, Round, Rule, Taxes, Terms, TicketType,
-    Who,
+    AddOnSlots, Fee, FeePer, Kind, Limits, List, Off, Paid, Per, Price, Round, Rule, Taxes, Terms,
+    TicketType, Who,
 };
 use domain::stored::Stored;
 use proto::log::v1 as log;
@@ -254,6 +254,7 @@ fn rule_to_proto(rule: &Rule, limits: &Limits) -> log::PriceRule {
         types,
         sections,
         misses_slot,
+        add_on_slots,
         from_ms,
         until_ms,
         min_count,
@@ -300,6 +301,10 @@ fn rule_to_proto(rule: &Rule, limits: &Limits) -> log::PriceRule {
         stays_used: !reopens,
         types: wide(types),
         sections: wide(sections),
+        add_on_slots: add_on_slots.as_ref().map(|add_ons| log::AddOnSlots {
+            untimed: wide(&add_ons.untimed),
+            slots: wide(&add_ons.slots),
+        }),
         misses_slot: *misses_slot,
         uses_per_buyer: *uses_per_buyer,
         from_ms: *from_ms,
@@ -322,6 +327,7 @@ fn rule_from_proto(stored: &log::PriceRule) -> Option<(Rule, Limits)> {
         types,
         sections,
         misses_slot,
+        add_on_slots,
         uses_per_buyer,
         from_ms,
         until_ms,
@@ -361,6 +367,13 @@ fn rule_from_proto(stored: &log::PriceRule) -> Option<(Rule, Limits)> {
         kind,
         types: narrow(types)?,
         sections: narrow(sections)?,
+        add_on_slots: match add_on_slots {
+            Some(log::AddOnSlots { untimed, slots }) => Some(AddOnSlots {
+                untimed: narrow(untimed)?,
+                slots: narrow(slots)?,
+            }),
+            None => None,
+        },
         misses_slot: *misses_slot,
         from_ms: *from_ms,
         until_ms: *until_ms,
@@ -409,9 +422,9 @@ pub(crate) fn put_price((id, price): (u128, &Price), out: &mut Vec<u8>) {
         out.extend_from_slice(&origin.to_le_bytes());
     }
     out.extend_from_slice(&(tickets.len() as u16).to_le_bytes());
-    for Paid { kind, price } in tickets {
-        out.extend_from_slice(&kind.to_le_bytes());
-        out.extend_from_slice(&price.to_le_bytes());
+    for paid in tickets {
+        out.extend_from_slice(&paid.packed_kind().to_le_bytes());
+        out.extend_from_slice(&paid.price.to_le_bytes());
     }
     let flags = if codes.is_empty() { 0 } else { HAS_CODES };
     out.extend_from_slice(&(off.len() as u32 | flags).to_le_bytes());
@@ -446,10 +459,9 @@ pub(crate) fn price(fields: &mut Fields<'_>) -> Option<(u128, Arc<Price>)> {
         tickets = fields.u16()?;
     }
     for _ in 0..tickets {
-        price.tickets.push(Paid {
-            kind: fields.u16()?,
-            price: fields.u64()? as i64,
-        });
+        price
+            .tickets
+            .push(Paid::unpack(fields.u16()?, fields.u64()? as i64));
     }
     let count = fields.u32()?;
     if count & HAS_CODES != 0 {

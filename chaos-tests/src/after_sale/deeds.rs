@@ -186,7 +186,13 @@ impl House {
                     .tickets
                     .iter_mut()
                     .filter(|it| it.ticket.order == order);
-                new.for_each(|known| known.percent = percent);
+                let money = self.sale.case(order).and_then(|case| case.money.as_ref());
+                for known in new {
+                    known.percent = percent;
+                    known
+                        .paid
+                        .take_if(|_| money.is_some_and(|it| it.goodwill > 0));
+                }
             }
         }
     }
@@ -274,6 +280,7 @@ impl House {
 
     fn give_back(&mut self, at: usize) {
         let ((order, place), known) = (self.name(at), self.tickets[at]);
+        let premium = self.leaving_premium(order);
         let back = Service::ReturnTickets {
             order,
             places: vec![place],
@@ -283,7 +290,9 @@ impl House {
             at,
             back,
             self.is_free(at),
-            known.paid.map(|paid| paid * known.percent / 100),
+            known
+                .paid
+                .map(|paid| ((paid + premium).min(known.listed) * known.percent + 50) / 100),
         );
     }
 

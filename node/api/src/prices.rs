@@ -65,6 +65,10 @@ fn unused_code(entry: &EnteredCode) -> Option<UnusedCode> {
             SkipReason::AnotherIsBetter,
             "another code in this order is for the same offer",
         ),
+        CodeState::Superseded => (
+            SkipReason::AnotherIsBetter,
+            "the exchange keeps the old tickets' discount, which is at least as large",
+        ),
         CodeState::TypeNotChosen => (
             SkipReason::Incomplete,
             "it unlocks a ticket type that is not in this order",

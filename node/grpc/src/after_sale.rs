@@ -90,6 +90,7 @@ fn quote(
         Ok(quote) => Ok(pb::QuoteReturnResponse {
             refund: quote.refund,
             kept: quote.kept,
+            related_refund: quote.related_refund,
         }),
         Err(why) => Err(status::rejected(why, now_ms)),
     }

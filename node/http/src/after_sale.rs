@@ -122,10 +122,12 @@ async fn quote_take_back(call: Call) -> Response {
     let places = requests::places("place", place.as_slice())?;
     call.answer(move |admin| async move {
         let quote = admin.report(event_id, move |sale, _| {
-            sale.quote_take_back(order, &places)
+            sale.quote_staff_refund(order, &places)
         });
+        let quote = quote.await?.map_err(Problem::rejected)?;
         Ok(responses::Worth {
-            refund: quote.await?.map_err(Problem::rejected)?,
+            refund: quote.refund,
+            related_refund: quote.related_refund,
         })
     })
     .await

@@ -37,19 +37,22 @@ pub fn return_tickets(walk: &mut Walk<'_>) -> Result<()> {
     Ok(())
 }
 
-/// Returns the refund, and the amount by which the order's price fell.
+/// Returns the refund, and the amount by which the order's price and kept money fell.
 fn cancel_as_staff(walk: &mut Walk<'_>, verb: &str) -> Result<(i64, i64)> {
     let (order, places) = walk.pick_tickets()?;
     let site = walk.site;
-    let (returned, total) = (site.case(&order).returned, site.price(&order).total);
+    let held = || {
+        site.price(&order).total
+            + site.get(order.event, &order.route())["kept"]
+                .as_i64()
+                .unwrap()
+    };
+    let (returned, total) = (site.case(&order).returned, held());
     let body = json!({ "places": places, "reason": "complaint" });
     site.post(order.event, &format!("{}/{verb}", order.route()), body)
         .unwrap();
     walk.remove(&order, &places);
-    Ok((
-        site.case(&order).returned - returned,
-        total - site.price(&order).total,
-    ))
+    Ok((site.case(&order).returned - returned, total - held()))
 }
 
 pub fn staff_refund(walk: &mut Walk<'_>) -> Result<()> {

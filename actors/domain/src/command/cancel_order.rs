@@ -21,7 +21,7 @@ impl Sale {
         let order = self.orders.check_cancel(id, request.partner)?;
         let seats = if self.is_served {
             let mut leaving = self.check_return(id, &[], request.partner, self.now_ms)?;
-            if leaving.kept() > 0 {
+            if self.quote_of(&leaving).kept > 0 {
                 return Err(Rejection::RefundTooSmall {
                     refund: leaving.refund().unsigned_abs(),
                 });

@@ -20,7 +20,12 @@ impl Sale {
         for number in (first..end).skip(planted(Bug::SweepSkipsOne).into()) {
             match self.nth_order(number) {
                 Some(order) if self.is_paid(order) => self.sweep(order, changes),
-                Some(order) => self.sweep_premium(order),
+                Some(order) => {
+                    self.sweep_premium(order);
+                    if self.desk().fate == EventStatus::Cancelled {
+                        self.release_withheld(order);
+                    }
+                }
                 None => {}
             }
         }

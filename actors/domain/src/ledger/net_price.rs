@@ -21,8 +21,8 @@ impl List {
         Arc::new(net)
     }
 
-    /// Lowers all ticket prices in proportion, as far as the total stays at or above `funds`. Fees and rounded taxes
-    /// depend on the ticket prices, so the amount is found by bisection.
+    /// Lowers ticket prices in proportion, underpaid ones first, as far as the total stays at or above `funds`. Fees and
+    /// rounded taxes depend on the ticket prices, so the amount is found by bisection.
     pub(crate) fn reduced_to(&self, price: &Price, funds: i64, channel: ChannelId) -> Price {
         let mut best = price.clone();
         if funds >= price.total {
@@ -30,14 +30,29 @@ impl List {
         }
         let is_waived = self.waives_fees(price, channel);
         let whole = sum(price.tickets.iter().map(|paid| paid.price));
+        let others = price.tickets.iter().filter(|paid| !paid.marks.is_underpaid);
+        let others = sum(others.map(|paid| paid.price));
         let (mut low, mut high) = (0, whole);
         while low < high {
             let amount = i64::midpoint(low, high);
-            let (mut tickets, mut seen, mut given) = (price.tickets.clone(), 0_i64, 0);
-            for paid in &mut tickets {
-                seen = seen.saturating_add(paid.price);
-                let due = self.chargeable(part_of(amount, seen, whole));
-                (paid.price, given) = (due.saturating_sub(given), due);
+            let mut tickets = price.tickets.clone();
+            for (is_underpaid, amount, whole) in [
+                (false, amount.min(others), others),
+                (
+                    true,
+                    amount.saturating_sub(others).max(0),
+                    whole.saturating_sub(others),
+                ),
+            ] {
+                let (mut seen, mut given) = (0_i64, 0);
+                for paid in tickets
+                    .iter_mut()
+                    .filter(|paid| paid.marks.is_underpaid == is_underpaid)
+                {
+                    seen = seen.saturating_add(paid.price);
+                    let due = self.chargeable(part_of(amount, seen, whole));
+                    (paid.price, given) = (due.saturating_sub(given), due);
+                }
             }
             let mut tried = self.price_plainly(price.version, price.at_ms, tickets);
             if !is_waived {

@@ -18,7 +18,7 @@ use crate::bugs::{Bug, planted};
 use crate::id_table::{IdTable, Slab};
 use crate::ids::{ChannelId, HoldId, OrderId};
 use crate::orders::PriceList;
-use crate::price::{Basket, Price, PurchaseOptions, Scratch, Spot, Step, Stock, Unpriced};
+use crate::price::{Basket, List, Price, PurchaseOptions, Scratch, Spot, Step, Stock, Unpriced};
 use crate::promo_codes::{AddedCodes, CodeBook, EnteredCodes};
 use crate::recent::Recent;
 use crate::rejection::Rejection;
@@ -289,6 +289,33 @@ impl Prices {
             version: self.version(),
             ..price
         })
+    }
+
+    /// See `Sale::preview`. The basket's stock is that of unused rules.
+    pub(crate) fn preview(
+        &self,
+        list: &List,
+        basket: &Basket<'_>,
+        tell: impl FnMut(Step),
+    ) -> Result<Price, Unpriced> {
+        let mut stock = basket.stock.to_vec();
+        for (stock, limits) in stock.iter_mut().zip(&list.limits) {
+            if let Some(given) = self.given.iter().find(|given| given.is_of(&limits.id)) {
+                stock.sold = stock.sold.saturating_add(given.tickets());
+                stock.budget = if limits.uses.is_some_and(|uses| given.orders() >= uses) {
+                    Some(0)
+                } else {
+                    stock
+                        .budget
+                        .map(|budget| budget.saturating_sub(given.amount()).max(0))
+                };
+            }
+        }
+        let basket = Basket {
+            stock: &stock,
+            ..*basket
+        };
+        list.price_with_codes(&self.codes, &basket, &mut Scratch::default(), tell)
     }
 
     /// Works out what the places of a hold cost, in the sequence in which they were asked for.

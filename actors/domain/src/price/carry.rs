@@ -1,9 +1,10 @@
 //! Carries discounts over to the tickets of an exchange, and takes back those that the tickets no longer earn.
 
 use core::cmp::Reverse;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use super::{Kind, List, Off, Paid, Price, Spot, part_of, sum};
+use super::discount::bit;
+use super::{Given, Kind, List, Off, Paid, Price, PurchaseOptions, Rule, Spot, part_of, sum};
 use crate::ids::ChannelId;
 
 /// A price with the section of each ticket.
@@ -26,6 +27,10 @@ impl Located {
         self.price.tickets.extend(&price.tickets);
         self.sections.extend(sections);
     }
+}
+
+fn covers(rule: &Rule, section: u16) -> bool {
+    !rule.misses_slot && (rule.sections.is_empty() || rule.sections.binary_search(&section).is_ok())
 }
 
 /// Returns the index of the old ticket that each new one replaces: the same type first, and the dearest first.
@@ -52,16 +57,53 @@ fn pair(old: &Price, new: &[Paid]) -> Vec<Option<usize>> {
 }
 
 impl List {
+    /// Gives new tickets the marks of those that they replace, and adds their price up.
+    pub(crate) fn inherit_marks(&self, old: &Price, new: &mut Price, channel: ChannelId) {
+        let waives_order_fee = old.tickets.iter().any(|paid| paid.marks.waives_order_fee);
+        let listed = new.tickets.iter().zip(new.listed());
+        let listed = Vec::from_iter(listed.map(|(paid, price)| Paid::new(paid.kind, price)));
+        for (paid, from) in new.tickets.iter_mut().zip(pair(old, &listed)) {
+            let was = from.and_then(|at| old.tickets.get(at));
+            paid.marks = was.map(|was| was.marks).unwrap_or_default();
+            paid.marks.waives_order_fee = waives_order_fee;
+        }
+        self.add_up(new, channel);
+    }
+
+    /// Applies to list prices the rules that anybody gets in certain sections or time slots, such as weekday prices.
+    pub(crate) fn price_by_place(
+        &self,
+        mut new: Located,
+        channel: ChannelId,
+        add_ons: &[Spot],
+    ) -> Price {
+        for ((number, rule), limits) in (0_u8..).zip(&self.terms.rules).zip(&self.limits) {
+            if !rule.sections.is_empty()
+                && !limits.is_restricted()
+                && limits.who.has(channel, &PurchaseOptions::default())
+            {
+                new.price.open |= bit(number);
+            }
+        }
+        let stays = Vec::from_iter(new.sections.into_iter().map(Some));
+        self.price_remaining(&new.price, &stays, channel, &[], add_ons)
+    }
+
     /// Gives new tickets the discounts of `old`, a price of this list. They keep the list prices that they have in `new`, a
     /// price of `newer`. The caller adds the result up. `None`: this list lacks one of their types.
-    pub(crate) fn carry(&self, old: &Price, new: &Located, newer: &List) -> Option<Price> {
+    pub(crate) fn carry(&self, old: &Located, new: &Located, newer: &List) -> Option<Price> {
+        let Located {
+            price: old,
+            sections: old_sections,
+        } = old;
+        let place_rules = self.place_rules(old, newer, new.price.at_ms);
         let undiscounted = |(paid, price): (&Paid, i64)| {
             let id = &newer.types.get(usize::from(paid.kind))?.id;
             let kind = self
                 .types
                 .iter()
                 .position(|kind| kind.id.eq_ignore_ascii_case(id))? as u16;
-            Some(Paid { kind, price })
+            Some(Paid::new(kind, price))
         };
         let tickets = new
             .price
@@ -78,31 +120,78 @@ impl List {
                 price: *listed.get(from)?,
                 ..*old.tickets.get(from)?
             };
-            for had in had.get(from)? {
-                let amount = self
-                    .carried_amount(*had, was, (*paid, *section), newer)
-                    .unwrap_or(0);
+            let had = had.get(from)?;
+            let moved = (*old_sections.get(from)?, *section);
+            let gained = self.gained(place_rules, had, paid.kind, moved);
+            let rules = had.iter().fold(gained, |rules, had| rules | bit(had.rule));
+            for (rule, terms) in self.terms.numbered(rules) {
+                let had = had.iter().find(|had| had.rule == rule);
+                let amount = match (had, &terms.kind) {
+                    (Some(had), _) => self
+                        .carried_amount(*had, was, (*paid, *section), newer)
+                        .unwrap_or(0),
+                    (None, Kind::Percent { off_ppm }) => self.terms.part(paid.price, *off_ppm),
+                    (None, Kind::Set { price }) => paid.price.saturating_sub(*price),
+                    (None, _) => 0,
+                };
                 let amount = amount.min(paid.price.saturating_sub(self.terms.floor));
-                was.price = was.price.saturating_sub(had.amount);
+                was.price = was.price.saturating_sub(had.map_or(0, |had| had.amount));
                 if amount > 0 {
                     paid.price = paid.price.saturating_sub(amount);
                     off.push(Off {
+                        rule,
                         ticket,
                         amount,
-                        ..*had
                     });
                 }
             }
         }
         off.sort_by_key(|off| (off.rule, off.ticket));
         let mut codes = new.price.codes.clone();
-        codes.inherit(&old.codes);
+        codes.supersede(&old.codes);
         Some(Price {
             tickets,
             off,
             codes,
             ..old.clone()
         })
+    }
+
+    /// Returns the rules for single tickets that were open to a purchase and that `newer` still offers without limits.
+    fn place_rules(&self, old: &Price, newer: &List, now_ms: u64) -> u64 {
+        let is_open = |number, rule: &Rule, now_ms| {
+            let given = Given {
+                now_ms,
+                open: old.open,
+                stock: &[],
+                are_rest: true,
+            };
+            rule.check_open(number, &given).is_ok()
+        };
+        let all = (0_u8..).zip(&self.terms.rules).zip(&self.limits);
+        all.filter(|((number, rule), limits)| {
+            let mut now = newer.terms.rules.iter().zip(&newer.limits);
+            rule.min_count <= 1
+                && rule.min_total == 0
+                && !limits.is_restricted()
+                && is_open(*number, rule, old.at_ms)
+                && is_open(*number, rule, now_ms)
+                && now.any(|now| now == (*rule, *limits))
+        })
+        .fold(0, |rules, ((number, _), _)| rules | bit(number))
+    }
+
+    /// Returns those of `rules` that a ticket gains by moving between sections, unless it keeps a rival discount.
+    fn gained(&self, rules: u64, had: &[Off], kind: u16, (from, to): (u16, u16)) -> u64 {
+        let had = had.iter().fold(0, |rules, had| rules | bit(had.rule));
+        let applies = |(_, rule): &(u8, &Rule)| covers(rule, to) && rule.is_for_type(kind);
+        let kept = self.terms.numbered(had).filter(applies);
+        let mut taken = BTreeSet::from_iter(kept.filter_map(|(_, rule)| rule.best_of));
+        let new = self.terms.numbered(rules).filter(applies);
+        new.filter(|(_, rule)| {
+            !covers(rule, from) && rule.best_of.is_none_or(|name| taken.insert(name))
+        })
+        .fold(0, |rules, (number, _)| rules | bit(number))
     }
 
     /// Returns what a rule takes off a new ticket, given what it took off the old one. Both prices are those before the
@@ -116,8 +205,12 @@ impl List {
     ) -> Option<i64> {
         let at = usize::from(had.rule);
         let (rule, limits) = (self.terms.rules.get(at)?, self.limits.get(at)?);
-        let is_there = rule.sections.is_empty() || rule.sections.binary_search(&section).is_ok();
-        if !is_there || !rule.is_for_type(new.kind) {
+        // An add-on follows the slots of the other tickets, which `unearned` checks.
+        let follows = rule
+            .add_on_slots
+            .iter()
+            .any(|it| it.untimed.binary_search(&section).is_ok());
+        if !(follows || covers(rule, section)) || !rule.is_for_type(new.kind) {
             return None;
         }
         let is_unlimited = || {

@@ -76,16 +76,20 @@ impl List {
     /// Returns one charge for these tickets together, or `None` if none of them pays the fee.
     fn fee_on(&self, fee: &Fee, tickets: &[Paid]) -> Option<i64> {
         let paying = tickets.iter().filter(|paid| {
-            (paid.price > 0 || self.charges_free_tickets(fee))
+            !paid.marks.waives_fees
+                && (paid.price > 0 || self.charges_free_tickets(fee))
                 && (fee.types.is_empty() || fee.types.binary_search(&paid.kind).is_ok())
         });
         let base = paying.map(|paid| paid.price).reduce(i64::saturating_add)?;
+        let is_waived =
+            fee.per == FeePer::Order && tickets.iter().all(|paid| paid.marks.waives_order_fee);
+        let fixed = (!is_waived).then_some(fee.amount);
         if fee.share_ppm == 0 {
-            return Some(fee.amount);
+            return fixed;
         }
         let rest = self
             .terms
             .part(base, WHOLE_PPM.saturating_sub(fee.share_ppm));
-        Some(fee.amount.saturating_add(base.saturating_sub(rest)))
+        Some(fixed.unwrap_or(0).saturating_add(base.saturating_sub(rest)))
     }
 }

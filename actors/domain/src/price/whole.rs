@@ -4,6 +4,7 @@
 use core::cmp::Reverse;
 
 use super::list::{List, Unpriced};
+use super::marks::Marks;
 use super::options::PurchaseOptions;
 use super::{AMOUNT_MAX, Given, Scratch, Step, Stock, Ticket};
 use crate::ids::ChannelId;
@@ -36,6 +37,7 @@ pub struct Price {
 pub struct Paid {
     pub kind: u16,
     pub price: i64,
+    pub marks: Marks,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -293,7 +295,7 @@ impl List {
                 });
             });
         off.sort_by_key(|off| (off.rule, off.ticket));
-        price.tickets = vec![Paid { kind: 0, price: 0 }; tickets.len()];
+        price.tickets = vec![Paid::new(0, 0); tickets.len()];
         for (at, ticket) in (0_u16..).zip(&tickets) {
             if let Some(paid) = price.tickets.get_mut(usize::from(place(at))) {
                 (paid.kind, paid.price) = (ticket.kind, ticket.price);

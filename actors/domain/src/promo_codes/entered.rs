@@ -30,6 +30,8 @@ pub enum CodeState {
     UsedUp,
     /// An earlier code of the request unlocks the same target.
     Redundant,
+    /// The tickets of an exchange kept their old discounts instead.
+    Superseded,
     /// No ticket has the type that it unlocks.
     TypeNotChosen,
     Skipped {
@@ -38,7 +40,7 @@ pub enum CodeState {
 }
 
 stored!(EnteredCode: at code target state serial);
-stored!(CodeState: 0 Used, 1 Spent, 2 UsedUp, 3 Redundant, 4 TypeNotChosen, 5 Skipped { why });
+stored!(CodeState: 0 Used, 1 Spent, 2 UsedUp, 3 Redundant, 4 TypeNotChosen, 5 Skipped { why }, 6 Superseded);
 stored!(Skip: 0 NotOpen, 1 Time, 2 Slot, 3 Section, 4 MinCount, 5 MinTotal, 6 Budget, 7 UsesPerBuyer, 8 Incomplete,
     9 BestOf, 10 Floor);
 stored_as! {
@@ -144,6 +146,16 @@ impl EnteredCodes {
         };
         let own = self.all().iter().filter(is_own);
         *self = EnteredCodes::new(old.counted().chain(own).cloned().collect());
+    }
+
+    /// Works like `inherit` for tickets that keep their old discounts, so that new codes for rules stay unused.
+    pub(crate) fn supersede(&mut self, old: &EnteredCodes) {
+        self.inherit(old);
+        for entry in self.all_mut().skip(old.counted().count()) {
+            if entry.is_counted() && entry.target.kind == TargetKind::Rule {
+                entry.state = CodeState::Superseded;
+            }
+        }
     }
 
     /// Returns the codes of a resold ticket. They stay used, or the seller could buy and resell without end.

@@ -118,10 +118,10 @@ impl Sale {
                 category,
             };
             let listed = known.list.listed(category, kind).ok_or(unsold)?;
-            Ok(Paid {
+            Ok(Paid::new(
                 kind,
-                price: times(listed, self.seating.fare(place.section, trip)),
-            })
+                times(listed, self.seating.fare(place.section, trip)),
+            ))
         });
         let tickets = tickets.collect::<Result<_, Rejection>>()?;
         let mut price = known.list.price_plainly(version, self.now_ms, tickets);

@@ -2,12 +2,14 @@
 //!
 //! They keep its refund terms and share its discounts. A return costs the discount that their remaining tickets no longer
 //! earn together. That comes off the returning order's own tickets first. The rest is withheld from its refund, and is
-//! repaid when the other orders' tickets go back too.
+//! repaid when the other orders' tickets go back too. A discount that tickets kept for another reason, such as a refund
+//! by staff, is never charged.
 
-use crate::after_sale::{EventStatus, Lineage, ReversalReason};
+use crate::after_sale::{EventStatus, Fund, Lineage, ReversalReason};
 use crate::ids::{ChannelId, OrderId};
 use crate::price::{Located, Price, Unearned, sum};
 use crate::sale::{Leaving, Sale};
+use crate::ticket::Ticket;
 
 impl Sale {
     pub(crate) fn lineage(&self, order: OrderId) -> Option<&Lineage> {
@@ -32,6 +34,29 @@ impl Sale {
             .bill(self.first_order(order))
             .or(self.orders.bill(order));
         bill.map_or(u32::MAX, |bill| bill.sold.count())
+    }
+
+    pub(crate) fn is_second_hand(&self, order: OrderId) -> bool {
+        self.lineage(order)
+            .is_some_and(|lineage| lineage.is_second_hand)
+    }
+
+    /// See `Lineage::notices_ms`.
+    pub(crate) fn notice_ms(&self, ticket: &Ticket) -> Option<u64> {
+        let all = &self.lineage(ticket.order)?.notices_ms;
+        let at = all.binary_search_by_key(&ticket.number.place, |(place, _)| *place);
+        Some(all.get(at.ok()?)?.1)
+    }
+
+    /// Returns the order that first got the discounts that this one shares.
+    fn origin(&self, order: OrderId) -> Option<OrderId> {
+        self.nth_order(
+            self.orders
+                .prices()?
+                .of_order(order)?
+                .origin
+                .checked_sub(1)?,
+        )
     }
 
     /// Returns the orders that share this one's discounts, itself included; none if it shares nothing.
@@ -100,6 +125,31 @@ impl Sale {
             .map(|(order, _)| self.withheld(order)))
     }
 
+    pub(crate) fn uncovered(&self, order: OrderId) -> i64 {
+        let lineage = self.origin(order).and_then(|origin| self.lineage(origin));
+        lineage.map_or(0, |lineage| lineage.uncovered)
+    }
+
+    /// Returns the discount that the valid tickets of an order's purchase have without earning it.
+    pub(crate) fn unearned_now(&self, order: OrderId) -> i64 {
+        let mut all = self.shared_tickets(order, true);
+        if let Some(own) = self
+            .listed_price_of_order(order)
+            .filter(|own| own.price.origin == 0)
+        {
+            all.join(&own.price, &self.sections_of(order));
+        }
+        self.unearned(order, all).gross()
+    }
+
+    /// Returns the unearned discount that a return does not cost, because it was paid for or granted.
+    pub(super) fn covered(&self, order: OrderId) -> i64 {
+        let settled = self
+            .unearned_now(order)
+            .saturating_sub(self.uncovered(order));
+        settled.max(self.all_withheld(order))
+    }
+
     /// Prices what stays of an order that shares its discounts. `stays` is that of `List::price_rest`.
     pub(super) fn shared_rest(
         &self,
@@ -111,7 +161,7 @@ impl Sale {
         let mut rest = priced.by.list.price_kept(&priced.price, stays, channel);
         let mut all = self.shared_tickets(order, false);
         all.join(&rest, &Vec::from_iter(stays.iter().flatten().copied()));
-        let mut unearned = self.unearned(order, all).less(self.all_withheld(order));
+        let mut unearned = self.unearned(order, all).less(self.covered(order));
         unearned.take_from(&mut rest, &priced.by.list, channel);
         Some(rest)
     }
@@ -119,40 +169,108 @@ impl Sale {
     /// Withholds from a refund the discount that other orders no longer earn.
     pub(super) fn withhold_unearned(&self, leaving: &mut Leaving) {
         let order = leaving.order.id;
-        if self.sharing(order).len() > 1 {
+        if self.origin(order).is_some() {
             let unearned = self.unearned(order, self.remaining_tickets(leaving));
-            self.withhold(leaving, &unearned.less(self.all_withheld(order)));
+            self.withhold(leaving, unearned.less(self.covered(order)).gross(), 0);
         }
     }
 
-    pub(crate) fn withhold(&self, leaving: &mut Leaving, unearned: &Unearned) {
-        leaving.withheld =
-            self.chargeable(leaving.order.id, unearned.gross().min(leaving.for_tickets));
+    /// Withholds as much of a `lost` discount as possible. The rest and `deferred` are left to later returns.
+    pub(crate) fn withhold(&self, leaving: &mut Leaving, lost: i64, deferred: i64) {
+        let order = leaving.order.id;
+        if !self.is_second_hand(order) {
+            leaving.withheld = self.chargeable(order, lost.min(leaving.for_tickets));
+        }
         leaving.for_tickets = leaving.for_tickets.saturating_sub(leaving.withheld);
+        leaving.uncovered = Some(
+            lost.saturating_sub(leaving.withheld)
+                .saturating_add(deferred),
+        );
     }
 
-    /// Repays what was withheld for tickets that have now gone back too.
-    pub(crate) fn release_withheld(&mut self, order: OrderId) {
+    /// Records what leaving tickets change in the lineage.
+    pub(super) fn note_withheld(&mut self, leaving: &Leaving) {
+        let order = leaving.order.id;
+        if leaving.withheld > 0 {
+            self.change_lineage(order, |it| {
+                it.withheld = it.withheld.saturating_add(leaving.withheld)
+            });
+        }
+        if let Some((origin, uncovered)) = self.origin(order).zip(leaving.uncovered) {
+            self.change_lineage(origin, |it| it.uncovered = uncovered);
+        }
+        self.release(order, leaving.released);
+    }
+
+    /// Records what an exchange or a resale keeps of the old tickets' money.
+    pub(crate) fn note_retained(&mut self, old: &Leaving) {
+        let amount = old.kept().saturating_sub(old.withheld);
+        if self.level >= 3 && amount > 0 {
+            self.change_lineage(old.order.id, |it| {
+                it.retained = it.retained.saturating_add(amount)
+            });
+        }
+    }
+
+    /// Returns by order the kept money that is due back once tickets have left. A cancellation visits every order itself.
+    fn releasable(&self, order: OrderId, leaving: Option<&Leaving>) -> Vec<(OrderId, i64)> {
+        if self.desk().fate == EventStatus::Cancelled {
+            let all = self
+                .lineage(order)
+                .map(|it| it.withheld.saturating_add(it.retained));
+            return Vec::from_iter(all.map(|amount| (order, amount)));
+        }
         let withheld = self.all_withheld(order);
         if withheld == 0 {
-            return;
+            return Vec::new();
         }
-        let needed = self
-            .unearned(order, self.shared_tickets(order, true))
-            .gross();
-        let mut excess = self.chargeable(order, withheld.saturating_sub(needed));
-        let mut orders = Vec::from_iter(self.sharing(order).into_iter().map(|(order, _)| order));
-        // The order itself gets exactly the refund that it was quoted.
-        orders.retain(|other| *other != order || self.desk().fate == EventStatus::Cancelled);
-        for order in orders {
+        let needed = match leaving {
+            Some(leaving) => self
+                .unearned(order, self.remaining_tickets(leaving))
+                .gross(),
+            None => self.unearned_now(order),
+        };
+        let mut excess = self.chargeable(order, withheld.saturating_sub(needed).max(0));
+        let mut all = self.sharing(order);
+        all.sort_by_key(|(other, _)| *other != order);
+        Vec::from_iter(all.into_iter().filter_map(|(order, _)| {
             let amount = excess.min(self.withheld(order));
-            if amount > 0 {
-                excess = excess.saturating_sub(amount);
-                self.change_lineage(order, |lineage| {
-                    lineage.withheld = lineage.withheld.saturating_sub(amount)
-                });
-                self.refund_kept(order, amount, ReversalReason::Imposed);
+            excess = excess.saturating_sub(amount);
+            (amount > 0).then_some((order, amount))
+        }))
+    }
+
+    /// Adds the kept money that a refund releases. Goodwill or a dispute may have taken some of it already.
+    pub(crate) fn with_released(&self, mut leaving: Leaving) -> Leaving {
+        let own = leaving.order.id;
+        for (order, amount) in self.releasable(own, Some(&leaving)) {
+            let mut kept = self.money_of(order).kept;
+            kept.retain(|fund| !self.is_lost(fund.source));
+            let refund = amount.min(Fund::total(&kept));
+            if order == own {
+                (leaving.released, leaving.of_kept) = (amount, refund);
+            } else if !self.is_second_hand(own) {
+                leaving.related_refund = leaving.related_refund.saturating_add(refund);
             }
+        }
+        leaving
+    }
+
+    fn release(&mut self, order: OrderId, amount: i64) {
+        if amount > 0 {
+            self.change_lineage(order, |lineage| {
+                let beyond = amount.saturating_sub(lineage.withheld).max(0);
+                lineage.withheld = lineage.withheld.saturating_sub(amount).max(0);
+                lineage.retained = lineage.retained.saturating_sub(beyond);
+            });
+        }
+    }
+
+    /// Repays the kept money of an order's purchase that is due back, and posts that.
+    pub(crate) fn release_withheld(&mut self, order: OrderId) {
+        for (order, amount) in self.releasable(order, None) {
+            self.release(order, amount);
+            self.refund_kept(order, amount, ReversalReason::Imposed);
         }
     }
 }

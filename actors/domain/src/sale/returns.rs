@@ -1,6 +1,8 @@
 //! The one way by which tickets leave an order, whether they are returned, exchanged, resold or taken back.
 
 mod occupied;
+mod premium;
+mod remainder;
 mod reversal;
 mod terms;
 mod unrecorded;
@@ -27,19 +29,25 @@ pub(crate) struct Leaving {
     pub(crate) tickets: Vec<Ticket>,
     /// Their prices, by place.
     pub(crate) prices: BTreeMap<u16, i64>,
-    pub(super) staying: Vec<Ticket>,
+    pub(crate) staying: Vec<Ticket>,
     /// The price of those that stay.
-    pub(super) rest: Option<Price>,
+    pub(crate) rest: Option<Price>,
     shares: Shares,
     /// The order's funds less the price of what stays.
-    worth: i64,
+    pub(crate) worth: i64,
     /// The parts of that which the buyer gets.
     pub(crate) for_tickets: i64,
     pub(crate) for_fees: i64,
     /// The part of a resale's premium that goes back too.
     pub(crate) premium: i64,
     /// The part of what is kept that pays for the discount of other orders: see `lineage`.
-    pub(super) withheld: i64,
+    pub(crate) withheld: i64,
+    /// The new value of `Lineage::uncovered`.
+    pub(super) uncovered: Option<i64>,
+    /// What was withheld or retained earlier and is due back, and the part of that which the order still has.
+    pub(crate) released: i64,
+    pub(crate) of_kept: i64,
+    pub(super) related_refund: i64,
     pub(crate) reason: ReversalReason,
 }
 
@@ -55,13 +63,15 @@ pub(crate) enum Rest {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct ReturnQuote {
     pub refund: i64,
-    /// The part that the policy keeps.
+    /// What was paid for the tickets and does not go back.
     pub kept: i64,
+    /// What other orders of the same purchase get back in addition.
+    pub related_refund: i64,
 }
 
 impl Leaving {
     pub(crate) fn refund(&self) -> i64 {
-        self.for_price().saturating_add(self.premium)
+        sum([self.for_price(), self.premium, self.of_kept])
     }
 
     fn for_price(&self) -> i64 {
@@ -136,33 +146,10 @@ impl Sale {
                 .check_whole(&self.places_of_tickets(&staying))?;
         }
         let priced = priced.filter(|_| !staying.is_empty());
-        // After a lost discount the tickets cost more than was paid: each then has its share of that.
-        let shared = priced
-            .as_ref()
-            .filter(|_| rest == Rest::AsItIs)
-            .map(|priced| priced.price.total);
-        let rest = priced.and_then(|priced| {
-            if rest == Rest::AsItIs || priced.price.off.is_empty() {
-                return Some(
-                    priced
-                        .by
-                        .list
-                        .price_kept(&priced.price, &stays, order.channel),
-                );
-            }
-            if priced.price.origin > 0 {
-                return self.shared_rest(id, &stays, order.channel);
-            }
-            let buyer = self.seating.buyer(order.partner, order.buyer);
-            self.orders.prices()?.rest(
-                &priced.price,
-                (order.channel, buyer),
-                &stays,
-                &self.add_ons(),
-            )
-        });
+        let rest = priced.and_then(|priced| self.remainder(&order, &priced, &stays, rest));
         let sections: Vec<u16> = stays.into_iter().flatten().collect();
-        let (worth, shares) = self.worth_beyond(id, rest.as_ref(), &sections, shared);
+        let (worth, shares) = self.worth_beyond(id, rest.as_ref(), &sections);
+        let rest = rest.map(|rest| rest.price);
         let for_fees = shares.fees.whole.clamp(0, worth);
         let for_tickets = worth.saturating_sub(for_fees);
         Ok(Leaving {
@@ -177,61 +164,12 @@ impl Sale {
             for_fees,
             premium: 0,
             withheld: 0,
+            uncovered: None,
+            released: 0,
+            of_kept: 0,
+            related_refund: 0,
             reason: ReversalReason::Imposed,
         })
-    }
-
-    /// Returns the funds that an order does not need for the `rest` of its tickets, and their shares. `whole` is the amount
-    /// of which the rest's price is a part; `None`: what the buyer paid.
-    fn worth_beyond(
-        &self,
-        order: OrderId,
-        rest: Option<&Price>,
-        sections: &[u16],
-        whole: Option<i64>,
-    ) -> (i64, Shares) {
-        let (funds, asked) = (
-            Fund::total(&self.funds(order)),
-            rest.map_or(0, |rest| rest.total),
-        );
-        if self.level < 3 {
-            let of_rest = rest.and_then(|rest| self.shares(order, rest, sections));
-            let stays = whole.map_or(asked, |whole| part_of(asked, funds, whole));
-            return (
-                funds.saturating_sub(stays).max(0),
-                self.shares_of(order).less(&of_rest.unwrap_or_default()),
-            );
-        }
-        let goodwill = self.recorded_money(order).map_or(0, |money| money.goodwill);
-        let whole = whole.unwrap_or(funds.saturating_add(goodwill));
-        let mut stays = part_of(asked, funds, whole).min(funds);
-        if self.chargeable(order, funds) == funds {
-            stays = self.chargeable(order, stays);
-        }
-        // The platform does not fund the discount of a ticket that has left, even if some of its price is kept.
-        let shares = |price: Option<&Price>, funds, sections: &[u16]| {
-            let price = price.map(|price| Price {
-                off: Vec::new(),
-                ..price.clone()
-            });
-            price
-                .and_then(|price| self.net_shares(order, &price, funds, sections))
-                .unwrap_or_default()
-        };
-        let price = self.listed_price_of_order(order).map(|priced| priced.price);
-        let all = shares(price.as_deref(), funds, &self.sections_of(order));
-        (
-            funds.saturating_sub(stays),
-            all.less(&shares(rest, stays, sections)),
-        )
-    }
-
-    /// Adds the premium of a resold ticket to a refund that the buyer has not caused.
-    pub(crate) fn with_premium(&self, mut leaving: Leaving) -> Leaving {
-        if self.level >= 3 {
-            leaving.premium = self.premium(leaving.order.id);
-        }
-        leaving
     }
 
     /// Refuses tickets that are not the buyer's to part with: used, disputed, or at a box office.
@@ -289,6 +227,9 @@ impl Sale {
         let funds = Fund::total(&reversing.funds);
         reversing.repay_funds(leaving.for_price().saturating_sub(credit));
         reversing.repay_premium(leaving.premium);
+        if leaving.of_kept > 0 {
+            reversing.repay_kept(leaving.of_kept, |source| !self.is_lost(source));
+        }
         let credited = draw(&mut reversing.funds, credit);
         if !planted(Bug::KeptFeeRefundedLater) {
             reversing.keep(&leaving.kept_shares());
@@ -298,11 +239,7 @@ impl Sale {
         let money = &mut reversing.money;
         money.goodwill = part_of(money.goodwill, Fund::total(&reversing.funds), funds);
         money.last_funds = leaving.staying.is_empty().then_some(funds);
-        if leaving.withheld > 0 {
-            self.change_lineage(leaving.order.id, |lineage| {
-                lineage.withheld = lineage.withheld.saturating_add(leaving.withheld)
-            });
-        }
+        self.note_withheld(&leaving);
         let occupied = self.occupied_places(&leaving.tickets);
         let seats = self.vacate(leaving, changes);
         money.occupied.extend(self.occupy(&occupied, changes));

@@ -96,6 +96,8 @@ pub struct PrintedTicket {
 pub struct Worth {
     /// The refund, including fees and taxes.
     pub refund: i64,
+    /// What other orders of the same purchase get back in addition.
+    pub related_refund: i64,
 }
 
 /// The time and channel of sale of each currently sold seat.

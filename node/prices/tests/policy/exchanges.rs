@@ -1,16 +1,20 @@
 //! Exchanges and resales keep a purchase's discounts and refund terms, and multiply neither.
 
+mod money;
+mod walk;
+
 use std::sync::Arc;
 
+use domain::TicketNumber;
 use domain::after_sale::Deal;
-use domain::command::{MakeDeal, Payer, Service};
+use domain::command::{Command, MakeDeal, Payer, Service};
 use domain::ids::{BuyerId, HoldId, OrderId};
 use domain::inventory::Slot;
 use domain::ledger::Account;
 use domain::outcome::SeatRun;
 use domain::rejection::Rejection;
 
-use crate::policy::shop::{DAY_MS, START_MS, Shop, charge, read};
+use crate::policy::shop::{DAY_MS, PARTNER, START_MS, Shop, charge, read};
 
 const HALF: &str = "kind = 'percent', off = 50, codes = 'X'";
 const FOUR: &str = "kind = 'bundle', of = { adult = 4 }, price = 320";
@@ -85,31 +89,77 @@ fn by_hold(shop: &mut Shop, old: OrderId, place: u16, section: u16) -> Result<Or
     )
 }
 
+fn face_value(shop: &Shop, order: OrderId, place: u16) -> i64 {
+    let tickets = shop.sale.tickets(order).unwrap();
+    let at = tickets
+        .iter()
+        .position(|it| it.number.place == place)
+        .unwrap();
+    shop.sale.price_of_order(order).unwrap().price.tickets[at].price / 5 * 5
+}
+
 fn by_resale(
     shop: &mut Shop,
     order: OrderId,
     place: u16,
     _section: u16,
 ) -> Result<OrderId, Rejection> {
-    let tickets = shop.sale.tickets(order)?;
-    let at = tickets
-        .iter()
-        .position(|it| it.number.place == place)
-        .unwrap();
-    let price = shop.sale.price_of_order(order).unwrap().price.tickets[at].price / 5 * 5;
+    let ticket = TicketNumber {
+        place,
+        ..shop.sale.tickets(order)?[0].number
+    };
+    let price = face_value(shop, order, place);
     shop.serve(Service::OfferTicket {
         order,
         place,
         price: Some(price),
     })?;
-    close(
-        shop,
-        Deal::Resale {
-            ticket: tickets[at].number,
-            price,
-        },
-        None,
-    )
+    close(shop, Deal::Resale { ticket, price }, None)
+}
+
+/// Resells a ticket to somebody else, who pays by card.
+fn to_stranger(shop: &mut Shop, order: OrderId, place: u16, price: i64) -> OrderId {
+    let mut numbers = shop
+        .sale
+        .tickets(order)
+        .unwrap()
+        .into_iter()
+        .map(|it| it.number);
+    let ticket = numbers.find(|it| it.place == place).unwrap();
+    shop.serve(Service::OfferTicket {
+        order,
+        place,
+        price: Some(price),
+    })
+    .unwrap();
+    let new = shop.deal(Deal::Resale { ticket, price }, 0).unwrap();
+    if price > 0 { shop.pay(new) } else { new }
+}
+
+/// Returns what buyers pay for a step; a refund is negative.
+fn cost<T>(shop: &mut Shop, step: impl FnOnce(&mut Shop) -> Result<T, Rejection>) -> i64 {
+    let before = spent(shop);
+    step(shop).unwrap();
+    spent(shop) - before
+}
+
+fn cancel_event(shop: &mut Shop) {
+    shop.serve(Service::CancelEvent).unwrap();
+    shop.serve(Service::SweepOrders).unwrap();
+}
+
+/// Limits the first rules to these sections, as weekday prices do with time slots.
+fn limit_rules(shop: &mut Shop, sections: &[&[u16]]) {
+    let mut list = shop.sale.price_list().unwrap().1.list.clone();
+    list.terms = list
+        .terms
+        .for_event(|at, _| (sections.get(at).map_or(vec![], |it| it.to_vec()), false));
+    let source = "by section".into();
+    shop.ask(Command::SetPrices(Arc::new(domain::PriceList {
+        list,
+        source,
+    })))
+    .unwrap();
 }
 
 fn price_with_code(shop: &Shop) -> i64 {
@@ -304,47 +354,4 @@ fn an_exchange_into_a_section_whose_entry_has_ended_is_refused() {
         by_seats(&mut shop, old, 0, 1),
         Err(Rejection::EntryEnded { until_ms })
     );
-}
-
-/// `Shop` checks the limits of discounts after every step. Each walk begins at level 2.
-#[test]
-fn random_splits_and_returns_end_with_everything_refunded() {
-    let rules = [
-        format!("{FOUR}, codes = 'X', uses = 1, reopens = false"),
-        format!("{HALF}, min_count = 4, budget = 250, uses_per_buyer = 1, reopens = false"),
-        format!("{HALF}, min_total = 350, uses = 1"),
-        "kind = 'amount', off = 150, codes = 'X', budget = 150".to_owned(),
-    ];
-    for (seed, rule) in (0_u64..80).zip(rules.iter().cycle()) {
-        let mut state = seed;
-        let mut below = |bound: usize| {
-            state = state
-                .wrapping_mul(6_364_136_223_846_793_005)
-                .wrapping_add(0x9e37_79b9_7f4a_7c15);
-            (state >> 33) as usize % bound
-        };
-        let mut shop = open(2, rule, "transfer = 'free'\nplatform_pays = 'coupon'");
-        let mut orders = vec![shop.buy(5, "X")];
-        shop.sale.raise_level(3);
-        loop {
-            let tickets = Vec::from_iter(
-                orders
-                    .iter()
-                    .flat_map(|order| shop.sale.tickets(*order))
-                    .flatten(),
-            );
-            let Some(ticket) = tickets.get(below(tickets.len().max(1))) else {
-                break;
-            };
-            let (order, place) = (ticket.order, ticket.number.place);
-            match [by_seats, by_hold].get(below(3)) {
-                Some(split) => {
-                    orders.push(split(&mut shop, order, place, below(3) as u16).unwrap())
-                }
-                None => _ = shop.give_back(order, &[place]).unwrap(),
-            }
-            assert!(spent(&shop) >= 0, "seed {seed}");
-        }
-        assert_eq!(spent(&shop), 0, "seed {seed}");
-    }
 }

@@ -157,7 +157,8 @@ fn s04_an_exchange_for_a_cheaper_seat() {
         2,
     )
     .unwrap();
-    shop.has_posted("Organiser 4750, Partner 250, Tax 350, RefundsDue -5350");
+    // The refund tier keeps 20 % of the difference of 53.50.
+    shop.has_posted("Organiser 3800, Partner 200, Tax 280, RefundsDue -4280");
 }
 
 #[test]

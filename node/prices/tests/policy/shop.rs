@@ -60,6 +60,18 @@ pub fn charge() -> Box<ChargeName> {
     })
 }
 
+pub struct Dice(pub u64);
+
+impl Dice {
+    pub fn below(&mut self, bound: usize) -> usize {
+        self.0 = self
+            .0
+            .wrapping_mul(6_364_136_223_846_793_005)
+            .wrapping_add(1);
+        (self.0 >> 33) as usize % bound
+    }
+}
+
 #[derive(Clone)]
 pub struct Shop {
     pub sale: Sale,

@@ -34,6 +34,8 @@ pub(super) enum Given {
     Tickets {
         old: Leaving,
         credit: i64,
+        /// The goodwill refunds that move to the new order.
+        goodwill: i64,
     },
     Voucher {
         key: u128,
@@ -67,13 +69,12 @@ impl Sale {
         if !deal.has_hold() && self.seating.hold(owner.id).is_some() {
             return Err(Rejection::HoldIdInUse);
         }
-        let mut total = self
+        let total = self
             .orders
             .owed_for(owner.id)
             .map_or(0, |money| money.amount);
         let held = self.seating.check_hold(owner.id, owner.partner);
         let held = held.and_then(|held| self.check_checkout(held.hold()).map(|()| held));
-        let (mut price, mut lineage) = (None, None);
         let (credit, given) = match deal {
             Deal::Resale { ticket, price } => {
                 return self.check_resale(*ticket, *price, order, owner);
@@ -119,12 +120,12 @@ impl Sale {
                         return Err(Rejection::ExchangeUneven { given, taken });
                     }
                 }
-                let (old, new) = self.price_exchange(old, (places, own), hold.channel, at_ms)?;
-                price = new.filter(|price| price.origin > 0);
-                total = price.as_ref().map_or(total, |price| price.total);
-                lineage = self.lineage_after(&old, places, at_ms);
-                let credit = old.refund().min(total);
-                (credit, Given::Tickets { old, credit })
+                let (owner, places) = (hold.clone(), places.clone());
+                let exchange =
+                    self.price_exchange(old, (&places, own.clone()), owner.channel, at_ms)?;
+                let mut agreed = self.agree(exchange, &places, (owner, Taken::Hold(held?)), at_ms);
+                agreed.price.take_if(|price| own.as_ref() == Some(price));
+                return Ok(agreed);
             }
         };
         let held = held?;
@@ -133,8 +134,8 @@ impl Sale {
             owner: held.hold().clone(),
             given,
             taken: Taken::Hold(held),
-            price,
-            lineage,
+            price: None,
+            lineage: None,
         })
     }
 
@@ -200,24 +201,15 @@ impl Sale {
         let kinds = old.tickets.iter().map(|ticket| self.bearer(ticket).kind);
         let price = self.list_price(&places, kinds, Some(owner.channel))?;
         self.check_places_on_sale(Way::Purchase, &places, price.as_ref())?;
-        let (old, mut price) = self.price_exchange(old, (&places, price), owner.channel, at_ms)?;
-        // The tickets keep their types, which may have needed a code.
-        if let Some(price) = price.as_mut().filter(|price| price.origin == 0)
-            && let Some(given) = self.price_of_leaving(&old)
-        {
-            price.codes.inherit(&given.codes);
-        }
-        let lineage = self.lineage_after(&old, &places, at_ms);
-        let total = price.as_ref().map_or(0, |price| price.total);
-        let credit = old.refund().min(total);
-        Ok(Agreed {
-            due: total.saturating_sub(credit),
-            owner,
-            given: Given::Tickets { old, credit },
-            taken: Taken::Places(places),
-            price,
-            lineage,
-        })
+        let price =
+            price.map(|price| self.price_named_seats(&old, (&places, price), owner.channel));
+        let exchange = self.price_exchange(old, (&places, price), owner.channel, at_ms)?;
+        Ok(self.agree(
+            exchange,
+            &places,
+            (owner, Taken::Places(places.clone())),
+            at_ms,
+        ))
     }
 
     fn check_resale(
@@ -258,7 +250,7 @@ impl Sale {
         let profit = asked.saturating_sub(paid.price);
         let places = self.places_of_tickets(&[ticket]);
         self.seating.check_whole(&places)?;
-        let lineage = self.inherit_in_resale(&old, &places, &mut price);
+        let lineage = self.inherit_in_resale(&old, &owner, &mut price);
         Ok(Agreed {
             due: price.total.saturating_add(profit),
             owner,

@@ -1,67 +1,70 @@
 //! What the new order of an exchange or a resale inherits from log level 3 on: discounts and refund terms.
 
+use core::cmp::Reverse;
+
 use crate::after_sale::Lineage;
 use crate::command::service::at_most;
-use crate::ids::{ChannelId, OrderId};
-use crate::outcome::SeatRuns;
-use crate::price::{Located, Price, TICKETS_MAX, sum};
+use crate::hold::Hold;
+use crate::ids::OrderId;
+use crate::price::{Located, Price, sum, times};
 use crate::rejection::Rejection;
-use crate::sale::{Leaving, Rest, Sale};
+use crate::sale::{Leaving, Priced, Sale};
 
 /// The most orders that share the discounts of one purchase.
 const RELATIVES_MAX: usize = 1_000;
 
 impl Sale {
-    /// Prices the new tickets of an exchange, and limits what the old ones bring. `own` is the price of the new places
-    /// alone. The buyer gets that or the old discounts, whichever costs less, but never both.
-    pub(super) fn price_exchange(
-        &self,
-        old: Leaving,
-        (places, own): (&SeatRuns, Option<Price>),
-        channel: ChannelId,
-        at_ms: u64,
-    ) -> Result<(Leaving, Option<Price>), Rejection> {
-        let price = match own {
-            Some(price) if self.level >= 3 => price,
-            _ => return Ok((old, own)),
-        };
-        let sections = self
-            .places_of(&self.seating.heads(places))
-            .map(|place| place.section)
-            .collect();
-        let own = Located { price, sections };
-        let named: Vec<u16> = old
-            .tickets
-            .iter()
-            .map(|ticket| ticket.number.place)
-            .collect();
-        let mut intact =
-            self.check_exchange(old.order.id, &named, old.order.partner, at_ms, Rest::AsItIs)?;
-        intact.tickets.clone_from(&old.tickets);
-        let cost = |old: &Leaving, price: &Price| price.total.saturating_sub(old.refund());
-        let (mut old, price) = match self.carry_discounts(&mut intact, &own, channel) {
-            Some(carried) if cost(&intact, &carried) <= cost(&old, &own.price) => (intact, carried),
-            _ => (old, own.price),
-        };
-        self.limit_to_tiers(&mut old, &price, at_ms);
-        Ok((old, Some(price)))
-    }
-
-    /// Returns the leaving tickets' part of their order's price, with an origin if the order has discounts to share.
-    pub(super) fn price_of_leaving(&self, old: &Leaving) -> Option<Price> {
+    /// Returns what the leaving tickets cost as an order of their own, before any resale below face value. The price has
+    /// an origin if the order has discounts to share.
+    pub(super) fn price_of_leaving(&self, old: &Leaving) -> Option<Located> {
         let priced = self.listed_price_of_order(old.order.id)?;
-        let mut price = priced.by.list.price_kept(
-            &priced.price,
-            &self.leaving_sections(old),
+        let (list, channel, leaving) = (
+            &priced.by.list,
             old.order.channel,
+            self.leaving_sections(old),
         );
+        let mut price = list.price_kept(&priced.price, &leaving, channel);
         price.origin = match priced.price.origin {
             0 if !priced.price.off.is_empty() => {
                 old.tickets.first()?.number.order.saturating_add(1)
             }
             origin => origin,
         };
-        Some(price)
+        let mut staying_fees = old
+            .rest
+            .iter()
+            .flat_map(|rest| list.fee_lines(&rest.tickets, channel));
+        let has_order_fee = staying_fees.any(|line| line.ticket.is_none());
+        let has_no_fees = list.waives_fees(&priced.price, channel);
+        let markdown = self.markdown(old, &priced).unwrap_or(0);
+        for paid in &mut price.tickets {
+            paid.price = paid.price.saturating_add(markdown);
+            paid.marks.is_underpaid |= markdown > 0;
+            paid.marks.waives_fees |= has_no_fees;
+            paid.marks.waives_order_fee |= has_order_fee;
+        }
+        list.add_up(&mut price, channel);
+        let sections = leaving.into_iter().flatten().collect();
+        Some(Located { price, sections })
+    }
+
+    /// Returns `Lineage::markdown`. A resale at log level 2 recorded neither that nor its discounts.
+    fn markdown(&self, old: &Leaving, priced: &Priced) -> Option<i64> {
+        if let Some(lineage) = self.lineage(old.order.id).filter(|it| it.first.is_some()) {
+            return Some(lineage.markdown);
+        }
+        let ([ticket], [paid], []) = (&*old.tickets, &*priced.price.tickets, &*priced.price.off)
+        else {
+            return None;
+        };
+        let listed = priced
+            .by
+            .list
+            .listed(self.category(ticket.place), paid.kind)?;
+        let fare = self
+            .seating
+            .fare(ticket.place.section, self.seating.trip_of(&old.order.seats));
+        Some(times(listed, fare).saturating_sub(paid.price).max(0))
     }
 
     /// Returns for each ticket of the order its section if it leaves, and `None` if it stays.
@@ -75,68 +78,6 @@ impl Sale {
         .collect()
     }
 
-    fn carry_discounts(
-        &self,
-        old: &mut Leaving,
-        new: &Located,
-        channel: ChannelId,
-    ) -> Option<Price> {
-        let order = old.order.id;
-        let given = self
-            .price_of_leaving(old)
-            .filter(|price| price.origin > 0)?;
-        let (priced, newer) = (
-            self.listed_price_of_order(order)?,
-            self.price_list_of(new.price.version)?,
-        );
-        let mut price = priced.by.list.carry(&given, new, &newer.list)?;
-        let mut before = self.shared_tickets(order, true);
-        if priced.price.origin == 0 {
-            before.join(&priced.price, &self.sections_of(order));
-        }
-        let mut after = self.remaining_tickets(old);
-        after.join(&price, &new.sections);
-        at_most(after.sections.len(), TICKETS_MAX).ok()?;
-        // Tickets of another type or section may break up a bundle or a group.
-        let mut lost = self
-            .unearned(order, after)
-            .less(self.unearned(order, before).gross());
-        lost.take_from(&mut price, &priced.by.list, channel);
-        self.withhold(old, &lost);
-        Some(price)
-    }
-
-    /// Refunds what the new tickets do not use up only as far as a return would.
-    fn limit_to_tiers(&self, old: &mut Leaving, price: &Price, at_ms: u64) {
-        let order = old.order.id;
-        let returns = self
-            .after_sale
-            .policy_at(self.terms_number(order))
-            .returns
-            .as_ref();
-        let returns = returns.filter(|_| !self.is_excused(order, at_ms));
-        let Some((returns, known)) = returns.zip(self.price_list_of(price.version)) else {
-            return;
-        };
-        let new_fees = price
-            .total
-            .saturating_sub(known.list.gross(&known.list.taxed(price)));
-        let credited_fees = old.for_fees.min(new_fees).max(0);
-        let credit = old
-            .for_tickets
-            .min(price.total.saturating_sub(credited_fees));
-        let refund = self.refund_by_tiers(
-            old,
-            old.for_tickets.saturating_sub(credit),
-            &returns.ladder,
-            at_ms,
-        );
-        if !returns.with_fees || refund.is_err() {
-            old.for_fees = credited_fees;
-        }
-        old.for_tickets = credit.saturating_add(self.chargeable(order, refund.unwrap_or(0)));
-    }
-
     pub(super) fn check_relatives(&self, old: OrderId) -> Result<(), Rejection> {
         let first = self.lineage(self.first_order(old));
         at_most(
@@ -145,62 +86,110 @@ impl Sale {
         )
     }
 
-    /// Returns the lineage of the order that takes over from `old` in these places.
+    /// Returns the lineage of the order that takes over from `old` in these sections. `place_notices` completes it.
     pub(super) fn lineage_after(
         &self,
         old: &Leaving,
-        places: &SeatRuns,
+        (sections, price): (&[u16], Option<&Price>),
         at_ms: u64,
     ) -> Option<Lineage> {
-        if self.level < 3 {
-            return None;
-        }
-        let heads = self.seating.heads(places);
-        let mut had: Vec<u64> = old
-            .tickets
-            .iter()
-            .map(|ticket| self.ticket_starts_ms(ticket))
-            .collect();
-        let mut has: Vec<u64> = self
-            .places_of(&heads)
-            .map(|place| self.section_starts_ms(place.section))
-            .collect();
-        had.sort_unstable();
-        has.sort_unstable();
-        had.resize(has.len(), had.last().copied().unwrap_or(0));
-        let delayed = had.into_iter().zip(has).find(|(had, has)| had < has);
-        let inherited = self
-            .lineage(old.order.id)
-            .and_then(|lineage| lineage.notice_ms);
-        Some(Lineage {
+        let has_own_discounts =
+            price.is_some_and(|price| price.origin == 0 && !price.off.is_empty());
+        (self.level >= 3).then(|| Lineage {
             first: Some(self.first_order(old.order.id)),
-            notice_ms: delayed
-                .map(|(had, _)| had.saturating_sub(at_ms))
-                .into_iter()
-                .chain(inherited)
-                .min(),
+            notices_ms: self.notices_after(old, (sections, price), at_ms),
+            is_second_hand: self.is_second_hand(old.order.id) && !has_own_discounts,
             ..Lineage::default()
         })
+    }
+
+    /// Returns the notices of the new tickets by index. Ended tiers follow the money: tickets are paired by price, and
+    /// one that got dearer also inherits from those that got cheaper.
+    fn notices_after(
+        &self,
+        old: &Leaving,
+        (sections, price): (&[u16], Option<&Price>),
+        at_ms: u64,
+    ) -> Vec<(u16, u64)> {
+        let mut had = Vec::from_iter(old.tickets.iter().map(|ticket| {
+            let price = old.prices.get(&ticket.number.place).copied().unwrap_or(0);
+            (price, self.ticket_starts_ms(ticket), self.notice_ms(ticket))
+        }));
+        let mut has = Vec::from_iter((0..=u16::MAX).zip(sections).map(|(at, section)| {
+            let paid = price.and_then(|price| price.tickets.get(usize::from(at)));
+            (
+                paid.map_or(0, |paid| paid.price),
+                self.section_starts_ms(*section),
+                at,
+            )
+        }));
+        had.sort_by_key(|(price, starts_ms, _)| (Reverse(*price), *starts_ms));
+        has.sort_by_key(|(price, starts_ms, _)| (Reverse(*price), *starts_ms));
+        had.resize(has.len(), (0, u64::MAX, None));
+        let pairs = had.into_iter().zip(has);
+        let cheaper = pairs.clone().filter(|((was, ..), (is, ..))| is < was);
+        let earliest_ms = cheaper
+            .clone()
+            .map(|((_, starts_ms, _), _)| starts_ms)
+            .min();
+        let shortest_ms = cheaper.filter_map(|((.., notice_ms), _)| notice_ms).min();
+        let mut notices = Vec::from_iter(pairs.filter_map(
+            |((was, from_ms, notice_ms), (is, to_ms, at))| {
+                let starts = [Some(from_ms), earliest_ms.filter(|_| is > was)];
+                let delayed = starts
+                    .into_iter()
+                    .flatten()
+                    .filter(|from_ms| *from_ms < to_ms);
+                let notices = delayed.map(|from_ms| from_ms.saturating_sub(at_ms));
+                Some((
+                    at,
+                    notices
+                        .chain(notice_ms)
+                        .chain(shortest_ms.filter(|_| is > was))
+                        .min()?,
+                ))
+            },
+        ));
+        notices.sort_unstable();
+        notices
+    }
+
+    /// Replaces the indices of notices by places, which tickets have only once their order exists.
+    pub(super) fn place_notices(&self, order: OrderId, lineage: &mut Lineage) {
+        let tickets = self.tickets(order).unwrap_or_default();
+        for (at, _) in &mut lineage.notices_ms {
+            *at = tickets
+                .get(usize::from(*at))
+                .map_or(*at, |ticket| ticket.number.place);
+        }
     }
 
     /// Gives a resold ticket its discounts, so that they stay used, and returns its order's lineage.
     pub(super) fn inherit_in_resale(
         &self,
         old: &Leaving,
-        places: &SeatRuns,
+        buyer: &Hold,
         price: &mut Price,
     ) -> Option<Lineage> {
-        let (mut lineage, given) = (
-            self.lineage_after(old, places, self.now_ms)?,
-            self.price_of_leaving(old)?,
-        );
+        let Located {
+            price: given,
+            sections,
+        } = self.price_of_leaving(old)?;
+        let mut lineage = self.lineage_after(old, (&sections, None), self.now_ms)?;
         let value = |price: &Price| sum(price.tickets.iter().map(|paid| paid.price));
-        let before = self
-            .lineage(old.order.id)
-            .map_or(0, |lineage| lineage.markdown);
-        lineage.markdown = value(&given)
-            .saturating_sub(value(price))
-            .saturating_add(before);
+        lineage.markdown = value(&given).saturating_sub(value(price));
+        let person = self.seating.buyer(buyer.partner, buyer.buyer).person();
+        let origin = given
+            .origin
+            .checked_sub(1)
+            .and_then(|number| self.order(self.nth_order(number)?));
+        lineage.is_second_hand = person.is_none()
+            || origin.is_none_or(|first| {
+                self.seating.buyer(first.partner, first.buyer).person() != person
+            });
+        for paid in &mut price.tickets {
+            paid.marks.waives_fees = true;
+        }
         price.codes = given.codes.resold();
         (price.at_ms, price.open, price.origin, price.off) =
             (given.at_ms, given.open, given.origin, given.off);
@@ -226,6 +215,9 @@ impl Sale {
             .lineage(first)
             .map_or_else(Vec::new, |first| first.relatives.clone());
         relatives.retain(|other| self.is_paid(*other) || self.withheld(*other) > 0);
+        if id != first && !relatives.contains(&id) {
+            relatives.push(id);
+        }
         relatives.push(order);
         self.change_lineage(first, |first| first.relatives = relatives);
     }

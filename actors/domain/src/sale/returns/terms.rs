@@ -24,10 +24,18 @@ impl Sale {
         let now_ms = now_ms.max(self.now_ms);
         self.check_returnable_alone(order, partner, now_ms)?;
         let leaving = self.check_return(order, places, partner, now_ms)?;
-        Ok(ReturnQuote {
+        Ok(self.quote_of(&leaving))
+    }
+
+    pub(crate) fn quote_of(&self, leaving: &Leaving) -> ReturnQuote {
+        let forfeited = self
+            .leaving_premium(leaving)
+            .saturating_sub(leaving.premium);
+        ReturnQuote {
             refund: leaving.refund(),
-            kept: leaving.kept(),
-        })
+            kept: leaving.kept().saturating_add(forfeited),
+            related_refund: leaving.related_refund,
+        }
     }
 
     /// Checks a return by the refund tiers that the order was bought under.
@@ -38,16 +46,25 @@ impl Sale {
         partner: PartnerId,
         now_ms: u64,
     ) -> Result<Leaving, Rejection> {
-        let leaving = self.check_by((order, places), partner, now_ms, Rest::Anew, |returns| {
-            (&returns.ladder, returns.with_fees)
-        })?;
-        if self.is_excused(order, now_ms) {
-            return Ok(self.with_premium(leaving));
+        let mut leaving =
+            self.check_by((order, places), partner, now_ms, Rest::Anew, |returns| {
+                (&returns.ladder, returns.with_fees)
+            })?;
+        leaving = self.with_premium(leaving);
+        if leaving.premium > 0 && !self.is_excused(order, now_ms) {
+            leaving.premium = self.premium_within_price(order);
+            if let Some(returns) = &self.after_sale.policy_at(self.terms_number(order)).returns {
+                let by_tiers =
+                    |amount| self.refund_by_tiers(&leaving, amount, &returns.ladder, now_ms);
+                let more = by_tiers(leaving.worth.saturating_add(leaving.premium))?
+                    .saturating_sub(by_tiers(leaving.worth)?);
+                leaving.premium = self.chargeable(order, more.min(leaving.premium));
+            }
         }
-        Ok(leaving)
+        Ok(self.with_released(leaving))
     }
 
-    /// Checks the old half of an exchange. Its booking fees count, because the new order has its own.
+    /// Checks the old half of an exchange. Its booking fees count, because they move to the new order.
     pub(crate) fn check_exchange(
         &self,
         order: OrderId,
@@ -188,9 +205,7 @@ impl Sale {
     }
 
     fn tier_ends_ms(&self, tier: &RefundTier, ticket: &Ticket) -> u64 {
-        let notice_ms = self
-            .lineage(ticket.order)
-            .and_then(|lineage| lineage.notice_ms);
+        let notice_ms = self.notice_ms(ticket);
         if self.level < 3 {
             self.policy().starts_at_ms.saturating_sub(tier.before_ms)
         } else if *tier == RefundTier::UNTIL_END {

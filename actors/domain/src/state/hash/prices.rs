@@ -52,9 +52,9 @@ pub(super) fn hash_price(price: &Price, words: &mut Words) {
     ] {
         words.add(word);
     }
-    hash_all(tickets, words, |Paid { kind, price }, words| {
-        words.add(u64::from(*kind));
-        words.add(*price as u64);
+    hash_all(tickets, words, |paid: &Paid, words| {
+        words.add(u64::from(paid.packed_kind()));
+        words.add(paid.price as u64);
     });
     hash_all(
         off,
@@ -168,6 +168,7 @@ fn hash_rule(rule: &Rule, words: &mut Words) {
         types,
         sections,
         misses_slot,
+        add_on_slots,
         from_ms,
         until_ms,
         min_count,
@@ -205,6 +206,10 @@ fn hash_rule(rule: &Rule, words: &mut Words) {
     words.add(*min_total as u64);
     hash_maybe(best_of.map(i64::from), words);
     words.add(u64::from(*gives_rest));
+    if let Some(add_ons) = add_on_slots {
+        hash_numbers(&add_ons.untimed, words);
+        hash_numbers(&add_ons.slots, words);
+    }
 }
 
 fn hash_who(who: &Who, words: &mut Words) {

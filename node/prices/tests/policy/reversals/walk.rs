@@ -1,18 +1,7 @@
 //! Seeded histories of orders, after which everything is refunded.
 
 use super::*;
-
-struct Dice(u64);
-
-impl Dice {
-    fn below(&mut self, bound: usize) -> usize {
-        self.0 = self
-            .0
-            .wrapping_mul(6_364_136_223_846_793_005)
-            .wrapping_add(1);
-        (self.0 >> 33) as usize % bound
-    }
-}
+use crate::policy::shop::Dice;
 
 #[test]
 fn any_history_ends_at_zero_and_quotes_equal_their_commands() {

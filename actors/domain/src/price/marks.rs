@@ -1,0 +1,59 @@
+//! What exchanges, resales and returns note on a ticket's price, from log level 3 on.
+
+use super::{Paid, Price};
+
+/// These fit into the padding of `Paid`, so they cost a plain order no memory.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Marks {
+    /// It pays no booking fees, because it comes from a resale or a lease.
+    pub(crate) waives_fees: bool,
+    /// The order that it was exchanged from has paid the fixed fees per order.
+    pub(crate) waives_order_fee: bool,
+    /// If its order has less money than it costs, this ticket bears the difference.
+    pub(crate) is_underpaid: bool,
+}
+
+const WAIVES_FEES: u16 = 1 << 15;
+const WAIVES_ORDER_FEE: u16 = 1 << 14;
+const IS_UNDERPAID: u16 = 1 << 13;
+
+impl Paid {
+    pub fn new(kind: u16, price: i64) -> Paid {
+        Paid {
+            kind,
+            price,
+            marks: Marks::default(),
+        }
+    }
+
+    /// Returns the type and the marks as they are stored. Without marks that is the type, as at log level 2.
+    pub fn packed_kind(&self) -> u16 {
+        let bit = |is_set, bit| if is_set { bit } else { 0 };
+        self.kind
+            | bit(self.marks.waives_fees, WAIVES_FEES)
+            | bit(self.marks.waives_order_fee, WAIVES_ORDER_FEE)
+            | bit(self.marks.is_underpaid, IS_UNDERPAID)
+    }
+
+    /// Reverses `packed_kind`.
+    pub fn unpack(packed: u16, price: i64) -> Paid {
+        Paid {
+            kind: packed & !(WAIVES_FEES | WAIVES_ORDER_FEE | IS_UNDERPAID),
+            price,
+            marks: Marks {
+                waives_fees: packed & WAIVES_FEES != 0,
+                waives_order_fee: packed & WAIVES_ORDER_FEE != 0,
+                is_underpaid: packed & IS_UNDERPAID != 0,
+            },
+        }
+    }
+}
+
+impl Price {
+    pub(crate) fn count_underpaid(&self) -> usize {
+        self.tickets
+            .iter()
+            .filter(|paid| paid.marks.is_underpaid)
+            .count()
+    }
+}

@@ -1,0 +1,161 @@
+//! The rules of exchanges, resales and returns, in seeded histories. `Shop` checks the invariants after every step.
+
+use domain::Ticket;
+
+use super::*;
+use crate::policy::shop::Dice;
+
+const RULES: [&str; 8] = [
+    "kind = 'bundle', of = { adult = 4 }, price = 320, codes = 'X', uses = 1, reopens = false",
+    "kind = 'bundle', of = { adult = 4 }, price = 130",
+    "kind = 'percent', off = 50, min_count = 4, budget = 250, uses_per_buyer = 1, reopens = false",
+    "kind = 'percent', off = 25, min_count = 5",
+    "kind = 'percent', off = 50, codes = 'X', min_total = 350, uses = 1",
+    "kind = 'amount', off = 150, codes = 'X', budget = 150",
+    "kind = 'percent', off = 10, codes = 'X'",
+    "kind = 'percent', off = 10, min_count = 9",
+];
+const FEES: [&str; 3] = [
+    "",
+    "fee = [{ name = 'Ticket', amount = 2 }, { name = 'Order', amount = '1.10', per = 'order' }]",
+    "fee = { name = 'Order', amount = '3.3%', per = 'order' }\ntax = { rate = 8.1, included = false }",
+];
+
+fn tickets(shop: &Shop) -> Vec<Ticket> {
+    let orders = shop.sale.orders();
+    orders
+        .flat_map(|order| shop.sale.tickets(order.id))
+        .flatten()
+        .collect()
+}
+
+fn pick(shop: &Shop, dice: &mut Dice) -> Option<(OrderId, u16, u16)> {
+    let all = tickets(shop);
+    let ticket = all.get(dice.below(all.len().max(1)))?;
+    Some((ticket.order, ticket.number.place, ticket.place.section))
+}
+
+/// Calls `check` after each step of each history. Some purchases are made at level 2.
+fn walk(terms: &str, has_resales: bool, check: impl Fn(Shop, &mut Dice)) {
+    for seed in 0..48 {
+        let dice = &mut Dice(seed as u64);
+        let (rule, fees) = (RULES[seed % 8], FEES[seed % 3]);
+        println!("seed {seed}: {rule}");
+        let prices = format!(
+            "currency = 'EUR'\nstep = '0.05'\ntype.id = 'adult'\nprices = {{ A = 100, B = 200, C = 40 }}\n{fees}\n\
+             rule = {{ id = 'coupon', {rule} }}"
+        );
+        let level = if fees.contains('%') {
+            3
+        } else {
+            2 + dice.below(2) as u32
+        };
+        let shop = &mut Shop::at_level(
+            level,
+            &prices,
+            &format!("transfer = 'free'\nplatform_pays = 'coupon'\n{terms}"),
+        );
+        if dice.below(2) == 0 {
+            limit_rules(shop, &[&[0, 1]]);
+        }
+        shop.buy(5, if rule.contains("codes") { "X" } else { "" });
+        shop.sale.raise_level(3);
+        for _ in 0..8 {
+            let Some((order, place, _)) = pick(shop, dice) else {
+                break;
+            };
+            let (step, section) = (
+                dice.below(if has_resales { 8 } else { 6 }),
+                dice.below(3) as u16,
+            );
+            println!("step {step} with {order:?}, place {place}, section {section}");
+            match step {
+                0 | 1 => _ = by_seats(shop, order, place, section).unwrap(),
+                2 => _ = by_hold(shop, order, place, section).unwrap(),
+                3 => _ = shop.give_back(order, &[place]).unwrap(),
+                4 => shop
+                    .serve(Service::TakeBack {
+                        order,
+                        places: vec![place],
+                    })
+                    .unwrap(),
+                5 => {
+                    _ = shop.serve(Service::RefundAmount {
+                        order,
+                        amount: 1_500,
+                    })
+                }
+                6 => _ = by_resale(shop, order, place, 0).unwrap(),
+                _ => _ = to_stranger(shop, order, place, [1_000, 7_000, 25_000][dice.below(3)]),
+            }
+            assert!(spent(shop) >= 0);
+            check(shop.clone(), dice);
+        }
+    }
+}
+
+const EXCHANGE_FEE: &str = "returns = { refund_tiers.before = 0, booking_fees_too = true, exchange = { before = 0, fee = 2 } }";
+
+#[test]
+fn an_equal_seat_costs_only_the_exchange_fee() {
+    for (terms, fee) in [("", 0), (EXCHANGE_FEE, 200)] {
+        walk(terms, true, |mut shop, dice| {
+            if let Some((order, place, section)) = pick(&shop, dice) {
+                let is_cheap = shop.sale.quote_take_back(order, &[place]).unwrap() < 1_000
+                    || shop.sale.premium(order) > 0;
+                let exchange = [by_seats, by_hold][dice.below(2)];
+                let paid = cost(&mut shop, |shop| exchange(shop, order, place, section));
+                // The fee comes out of the ticket's money, and rounding may favour the buyer.
+                let least = if is_cheap { 0 } else { fee } - 10;
+                assert!(
+                    (least..=fee).contains(&paid),
+                    "{paid} for {order:?}, place {place}"
+                );
+            }
+        });
+    }
+}
+
+#[test]
+fn a_resale_buyer_never_pays_for_the_sellers_discount() {
+    walk("", true, |mut shop, dice| {
+        if let Some((order, place, section)) = pick(&shop, dice) {
+            let price = face_value(&shop, order, place) / [5, 10][dice.below(2)] * 5;
+            let bought = to_stranger(&mut shop, order, place, price);
+            let order = [Some(by_seats), None][dice.below(2)]
+                .map_or(bought, |it| it(&mut shop, bought, 0, section).unwrap());
+            shop.give_back(order, &[]).unwrap();
+            assert_eq!(shop.sale.payment(bought).map_or(0, |it| it.left()), 0);
+        }
+    });
+}
+
+#[test]
+fn any_order_of_returns_gives_everything_back_as_quoted() {
+    walk("", false, |mut shop, dice| {
+        while let Some((order, place, _)) = pick(&shop, dice) {
+            let quote = shop
+                .sale
+                .quote_return(order, &[place], PARTNER, shop.now_ms)
+                .unwrap();
+            assert_eq!(
+                -cost(&mut shop, |shop| shop.give_back(order, &[place])),
+                quote.refund + quote.related_refund
+            );
+        }
+        assert_eq!(spent(&shop), 0);
+    });
+}
+
+#[test]
+fn a_cancellation_refunds_all_that_was_paid_for_exchanged_and_resold_tickets() {
+    walk(EXCHANGE_FEE, true, |mut shop, _| {
+        cancel_event(&mut shop);
+        let left = shop
+            .sale
+            .books()
+            .balances()
+            .filter(|leg| leg.account.provider().is_none());
+        assert_eq!((spent(&shop), Vec::from_iter(left)), (0, vec![]));
+    });
+}
