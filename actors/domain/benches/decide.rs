@@ -307,6 +307,7 @@ fn prices(c: &mut Criterion) {
         types: vec![],
         sections: vec![],
         misses_slot: false,
+        add_on_slots: None,
         from_ms: 0,
         until_ms: 0,
         min_count: 2,

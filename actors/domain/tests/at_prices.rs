@@ -61,6 +61,7 @@ fn rule(kind: Kind) -> Rule {
         types: vec![],
         sections: vec![],
         misses_slot: false,
+        add_on_slots: None,
         from_ms: 0,
         until_ms: 0,
         min_count: 0,

@@ -12,6 +12,7 @@ pub fn list(number: u8, categories: u16) -> Arc<PriceList> {
         types: Vec::new(),
         sections: vec![],
         misses_slot: false,
+        add_on_slots: None,
         from_ms: 0,
         until_ms: 0,
         min_count: 1 + u16::from(number % 3),

@@ -298,9 +298,14 @@ impl<'a> Listed<'a> {
 
     /// Returns whether it discounts the tickets of another rule before that rule does, or instead of it.
     fn reduces(self, other: Listed<'_>) -> bool {
+        // Groups are chosen for the lowest total, so every automatic rule has a say in them.
+        let decides_groups = self.list.terms.is_corrected()
+            && other.rule.is_repeatable()
+            && (self.rule.is_repeatable() || self.rule.is_per_ticket())
+            && !other.rule.is_per_ticket();
         self.at != other.at
-            && !self.rule.misses_slot
-            && (self.at < other.at || self.rivals().contains(&&other.limits.id))
+            && (!self.rule.misses_slot || self.rule.add_on_slots.is_some())
+            && (self.at < other.at || decides_groups || self.rivals().contains(&&other.limits.id))
             && self.types().any(|(kind, _)| other.covers(kind))
     }
 

@@ -41,11 +41,12 @@ impl Admin {
             funding.check_prices(&list)?;
         }
         let put = Command::SetPrices(Arc::new(Kept { list, source }));
-        self.command(event_id, key, put).await
+        let applied = self.command(event_id, key, put).await?;
+        Ok(self.with_file_warnings(applied).await)
     }
 
     /// Returns whether new lists get the corrected arithmetic, which all nodes must know first.
-    fn corrects_prices(&self) -> bool {
+    pub(crate) fn corrects_prices(&self) -> bool {
         self.parts.cluster.map().log_level() >= 3
     }
 
@@ -85,10 +86,19 @@ impl Admin {
             )
             .await?;
         // Only the slots follow: an earlier release may have read the rest of the file differently.
-        list.terms = list.terms.for_event(|at, rule| {
-            let rule = moved.terms.rules().get(at).unwrap_or(rule);
-            (rule.sections.clone(), rule.misses_slot)
-        });
+        list.terms = list
+            .terms
+            .for_event(|at, rule| {
+                let rule = moved.terms.rules().get(at).unwrap_or(rule);
+                (rule.sections.clone(), rule.misses_slot)
+            })
+            .with_add_on_slots(
+                moved
+                    .terms
+                    .rules()
+                    .iter()
+                    .map(|rule| rule.add_on_slots.clone()),
+            );
         if list != known.list {
             let source = known.source.clone();
             let put = Command::SetPrices(Arc::new(Kept { list, source }));

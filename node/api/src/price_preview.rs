@@ -3,7 +3,7 @@
 
 use anyhow::{Context as _, bail};
 use domain::price::TICKETS_MAX;
-use prices::{Ask, Asked, Event, PriceList, Quote, Unmatched};
+use prices::{Ask, Asked, Event, Preview, PriceList, Quote, Unmatched};
 use proto::channel::v1::SeatMap;
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -31,12 +31,18 @@ pub struct Report {
     pub not_in_plan: Vec<String>,
     /// Sections that rules refer to but that are not in the seating plan.
     pub unknown_sections: Vec<String>,
+    /// Likely mistakes, such as rules that give no discount.
+    pub warnings: Vec<String>,
 }
 
 /// Sums a list up, and compares it with a seating plan if there is one.
 pub fn report(list: PriceList, map: Option<&SeatMap>) -> Report {
     let (unmatched, unknown_sections) = map.map(|map| beside(&list, map)).unwrap_or_default();
     let (fee_descriptions, rule_descriptions) = (list.describe_fees(), list.describe_rules());
+    let warnings = match map {
+        Some(map) => with_event(map, 0, |event| list.idle_rules(Some(event))),
+        None => list.idle_rules(None),
+    };
     let currency = list.currency();
     let show = |price: &Option<i64>| price.map(|price| currency.show(price));
     let PriceList {
@@ -59,21 +65,28 @@ pub fn report(list: PriceList, map: Option<&SeatMap>) -> Report {
         without_price: unmatched.without_price,
         not_in_plan: unmatched.not_in_plan,
         unknown_sections,
+        warnings,
     }
 }
 
 /// Compares a list with a seating plan. Returns also what there is to say of sections.
 fn beside(list: &PriceList, map: &SeatMap) -> (Unmatched, Vec<String>) {
+    with_event(map, 0, |event| {
+        let (_, unmatched) = list.for_event(event);
+        let unknown = unmatched.told_sections(event);
+        (unmatched, unknown)
+    })
+}
+
+/// Calls `read` with what a price list needs to know of an event. A start of 0 is unknown.
+pub fn with_event<T>(map: &SeatMap, starts_at_ms: i64, read: impl FnOnce(&Event<'_>) -> T) -> T {
     let categories = map.categories.iter().map(|known| known.name.as_str());
     let sections = map.sections.iter().map(|known| known.name.as_str());
-    let event = Event {
+    read(&Event {
         categories: &categories.collect::<Vec<_>>(),
         sections: &sections.collect::<Vec<_>>(),
-        starts_at_ms: None,
-    };
-    let (_, unmatched) = list.for_event(&event);
-    let unknown = unmatched.told_sections(&event);
-    (unmatched, unknown)
+        starts_at_ms: (starts_at_ms != 0).then_some(starts_at_ms),
+    })
 }
 
 /// An order to be priced, in the words of `onsale ctl prices explain`.
@@ -96,6 +109,16 @@ pub struct Question {
 
 /// Prices an order; `now_ms` counts where the question names no time.
 pub fn explain(list: &PriceList, question: Question, now_ms: i64) -> anyhow::Result<Quote> {
+    Ok(preview(list, None, question, now_ms)?.quote(None)?)
+}
+
+/// Reads a question about an event, or about the file alone.
+pub fn preview(
+    list: &PriceList,
+    event: Option<&Event<'_>>,
+    question: Question,
+    now_ms: i64,
+) -> anyhow::Result<Preview> {
     let Question {
         tickets,
         at,
@@ -133,7 +156,7 @@ pub fn explain(list: &PriceList, question: Question, now_ms: i64) -> anyhow::Res
         };
         asked.extend(std::iter::repeat_n(ticket, count));
     }
-    let quote = list.quote(&Ask {
+    let ask = Ask {
         tickets: asked,
         now_ms: u64::try_from(now_ms).unwrap_or(0),
         starts_at_ms,
@@ -142,6 +165,6 @@ pub fn explain(list: &PriceList, question: Question, now_ms: i64) -> anyhow::Res
         codes,
         sold,
         used,
-    })?;
-    Ok(quote)
+    };
+    Ok(list.preview(&ask, event)?)
 }

@@ -259,6 +259,10 @@ pub enum Tickets {
 pub struct Explain {
     /// Price list (TOML), such as `config/prices/theatre.toml`.
     pub file: PathBuf,
+    /// Event ID or unique name. Uses its seating plan, start time, add-ons, promo codes and remaining budgets, as a hold
+    /// would. Without it, only the file is read.
+    #[arg(long)]
+    pub event: Option<u64>,
     /// Tickets as `CATEGORY[:TYPE[:COUNT[:SECTION]]]`, such as Stalls:child:2. The type defaults to the first in the
     /// list. Without a section, no section rules apply. Can be repeated.
     #[arg(long = "ticket", required = true, value_name = "TICKETS")]

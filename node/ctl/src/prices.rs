@@ -33,7 +33,7 @@ pub fn run(client: &Client, verb: Prices) -> anyhow::Result<Shown> {
             Shown::new(&prices, prices.file.trim_end().to_owned())
         }
         Prices::Check { file, plan } => check(&file, plan.as_deref()),
-        Prices::Explain(explain) => explained(explain),
+        Prices::Explain(explain) => explained(client, explain),
     }
 }
 
@@ -43,6 +43,7 @@ fn put(client: &Client, event: u64, file: &Path) -> anyhow::Result<Shown> {
     let path = format!("/v1/events/{event}/prices");
     let before = get_prices(client, event, None).ok().map(|it| it.version);
     let applied: Applied = client.put_text(&path, bytes(file)?)?;
+    crate::terminal::warn(&applied.warnings);
     let prices = get_prices(client, event, None)?;
     let mut table = format!("event {event} uses price list version {}", prices.version);
     if !prices.not_in_plan.is_empty() {
@@ -83,6 +84,7 @@ fn check(file: &Path, plan: Option<&Path>) -> anyhow::Result<Shown> {
     let list = read(file)?;
     let map = plan.map(seat_map).transpose()?;
     let report = price_preview::report(list, map.as_ref());
+    crate::terminal::warn(&report.warnings);
     Shown::new(&report, tables::prices(&report))
 }
 
@@ -96,9 +98,10 @@ fn seat_map(plan: &Path) -> anyhow::Result<SeatMap> {
     Ok(map.seat_map)
 }
 
-fn explained(explain: Explain) -> anyhow::Result<Shown> {
+fn explained(client: &Client, explain: Explain) -> anyhow::Result<Shown> {
     let Explain {
         file,
+        event,
         tickets,
         at,
         starts_at,
@@ -120,6 +123,36 @@ fn explained(explain: Explain) -> anyhow::Result<Shown> {
         used,
     };
     let now_ms = SystemTime::now().duration_since(UNIX_EPOCH)?.as_millis() as i64;
-    let quote = price_preview::explain(&list, question, now_ms)?;
+    let quote = match event {
+        Some(event) => client.post_text(
+            &format!("/v1/events/{event}/prices/explain?{}", query(question)?),
+            bytes(&file)?,
+        )?,
+        None => price_preview::explain(&list, question, now_ms)?,
+    };
     Shown::new(&quote, tables::quote(&quote, &list.currency()))
+}
+
+fn query(question: Question) -> anyhow::Result<String> {
+    let Question {
+        tickets,
+        at,
+        starts_at,
+        channel,
+        member,
+        codes,
+        sold,
+        used,
+    } = question;
+    let mut pairs = vec![
+        ("at", at),
+        ("starts_at", starts_at),
+        ("channel", channel.map(|channel| channel.to_string())),
+        ("member", member),
+        ("sold", Some(sold.to_string())),
+        ("used", Some(used.to_string())),
+    ];
+    pairs.extend(tickets.into_iter().map(|ticket| ("ticket", Some(ticket))));
+    pairs.extend(codes.into_iter().map(|code| ("code", Some(code))));
+    Ok(serde_urlencoded::to_string(pairs)?)
 }

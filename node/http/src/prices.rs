@@ -26,6 +26,10 @@ pub fn rows(rows: &mut RouteTable) {
     rows.post("/v1/events/{event_id}/prices/check", needs(ManageEvents), check_beside_plan)
         .takes_file("text/plain").answers::<Report>()
         .says("Validates a price list against the event's seating plan.");
+    rows.post("/v1/events/{event_id}/prices/explain", needs(ManageEvents), explain_in_event)
+        .asks::<Question>().takes_file("text/plain").answers::<prices::Quote>()
+        .says("Previews an order's price using the price list in the body and the event's add-ons, promo codes \
+             and remaining budgets.");
     rows.get("/v1/events/{event_id}/prices", needs(ReadEvents), show)
         .asks::<Which>().answers::<responses::Prices>()
         .says("Returns the current price list or an earlier version. Codes and comments require \
@@ -85,6 +89,17 @@ async fn explain(call: Call) -> Response {
     let by = call.operator()?;
     call.answer(|admin| async move { admin.explain_prices(&by, question, file).await })
         .await
+}
+
+async fn explain_in_event(call: Call) -> Response {
+    let (question, file) = (question(call.query()?)?, call.body.clone());
+    let (by, event_id) = (call.operator()?, call.number("event_id")?);
+    call.answer(move |admin| async move {
+        admin
+            .explain_event_prices(&by, event_id, question, file)
+            .await
+    })
+    .await
 }
 
 /// Reads a query pair by pair, because `ticket` and `code` may be repeated.

@@ -10,6 +10,8 @@ mod currency;
 mod describe;
 mod fee;
 mod fields;
+mod idle;
+pub mod lint;
 mod list;
 pub mod policy;
 mod quote;
@@ -20,13 +22,13 @@ mod rule;
 mod section;
 mod slot;
 
-pub use amount::{amount, percent};
+pub use amount::{amount, percent, signed_amount};
 pub use change::{Change, Unchanged};
 pub use currency::Currency;
 pub use describe::show_percent;
 pub use fields::lower;
 pub use list::{Event, PriceList, Unmatched};
-pub use quote::{Ask, Asked, NoPrice, Quote, Quoted, Skipped, said};
+pub use quote::{Ask, Asked, NoPrice, Preview, Quote, Quoted, Skipped, said};
 pub use redact::{is_redacted, redact};
 pub use section::Section;
 

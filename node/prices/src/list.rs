@@ -1,9 +1,10 @@
 //! A price list with the names that its file has for categories, beside what a sale knows of it.
 
-use domain::price::List;
+use domain::price::{AddOnSlots, List};
+use jiff::civil::DateTime;
 use units::text::{self, Names};
 
-use super::slot::{Slot, Zone, start_of_section};
+use super::slot::{Slot, Zone, start_of_section, stem_of_section};
 use super::{Currency, Section};
 
 /// Most sections that a person is told at once.
@@ -84,11 +85,17 @@ impl PriceList {
         unmatched.not_in_plan = alone.map(|(name, _)| name.clone()).collect();
 
         // Several sections may have one name: all of them are meant.
-        let known = (!self.sections.is_empty()).then(|| Names::new(event.sections));
+        let in_plan = if self.sections.is_empty() {
+            &[]
+        } else {
+            event.sections
+        };
+        let stems = in_plan
+            .iter()
+            .map(|name| stem_of_section(name).unwrap_or(name));
+        let (known, stems) = (Names::new(in_plan), Names::new(stems));
         let places = self.sections.iter().map(|section| {
-            let meant = known
-                .as_ref()
-                .map_or(&[][..], |known| known.all(&section.name));
+            let meant = [known.all(&section.name), stems.all(&section.name)].concat();
             if meant.is_empty() {
                 unmatched.sections.push(section.clone());
             }
@@ -98,36 +105,66 @@ impl PriceList {
         let has_slots = self.list.terms.is_corrected() && self.slots.iter().any(Option::is_some);
         let timed = if has_slots { event.sections } else { &[] };
         let starts: Vec<_> = timed.iter().map(|name| start_of_section(name)).collect();
-        list.terms = self.list.terms.clone().for_event(|at, rule| {
-            let named = rule.sections.iter();
-            let places = named.filter_map(|section| places.get(usize::from(*section)));
-            let mut sections: Vec<u16> = places.flatten().copied().collect();
-            sections.sort_unstable();
-            sections.dedup();
-            // A rule whose sections are all unknown is not for everywhere.
-            if sections.is_empty() && !rule.sections.is_empty() {
-                sections.push(u16::MAX);
-            }
-            let Some(slot) = self.slots.get(at).copied().flatten() else {
-                return (sections, false);
-            };
-            let start = event.starts_at_ms.zip(self.zone.as_ref());
-            let has_event = start.is_some_and(|(starts_at_ms, zone)| slot.has(starts_at_ms, zone));
-            if starts.iter().all(Option::is_none) {
-                return (sections, !has_event);
-            }
-            let covered = (0..=u16::MAX).zip(&starts).filter(|(section, start)| {
-                (sections.is_empty() || sections.binary_search(section).is_ok())
-                    && start.map_or(has_event, |start| slot.has_local(start))
+        let rules = self
+            .list
+            .terms
+            .rules()
+            .iter()
+            .enumerate()
+            .map(|(at, rule)| {
+                let named = rule.sections.iter();
+                let places = named.filter_map(|section| places.get(usize::from(*section)));
+                let mut sections: Vec<u16> = places.flatten().copied().collect();
+                sections.sort_unstable();
+                sections.dedup();
+                // A rule whose sections are all unknown is not for everywhere.
+                if sections.is_empty() && !rule.sections.is_empty() {
+                    sections.push(u16::MAX);
+                }
+                let Some(slot) = self.slots.get(at).copied().flatten() else {
+                    return ((sections, false), None);
+                };
+                let start = event.starts_at_ms.zip(self.zone.as_ref());
+                let has_event =
+                    start.is_some_and(|(starts_at_ms, zone)| slot.has(starts_at_ms, zone));
+                if starts.iter().all(Option::is_none) {
+                    return ((sections, !has_event), None);
+                }
+                among_time_slots(slot, sections, &starts, has_event)
             });
-            let covered: Vec<u16> = covered.map(|(section, _)| section).collect();
-            match covered.len() {
-                0 => (sections, true),
-                count if count == starts.len() => (sections, false),
-                _ => (covered, false),
-            }
-        });
+        let (rules, add_ons): (Vec<_>, Vec<_>) = rules.unzip();
+        list.terms = list
+            .terms
+            .for_event(|at, _| rules[at].clone())
+            .with_add_on_slots(add_ons);
         (list, unmatched)
+    }
+}
+
+/// Returns a rule's `sections`, `misses_slot` and `add_on_slots` in a plan that has time slots. There, the event's start
+/// says nothing about a visit, so it counts only for sections that the rule names.
+fn among_time_slots(
+    slot: Slot,
+    named: Vec<u16>,
+    starts: &[Option<DateTime>],
+    has_event: bool,
+) -> ((Vec<u16>, bool), Option<AddOnSlots>) {
+    let (mut covered, mut untimed, mut slots) = (Vec::new(), Vec::new(), Vec::new());
+    for (section, start) in (0..=u16::MAX).zip(starts) {
+        let is_named = named.binary_search(&section).is_ok();
+        let is_in_time = start.map_or(is_named && has_event, |start| slot.has_local(start));
+        slots.extend((is_in_time && start.is_some()).then_some(section));
+        if is_named || named.is_empty() {
+            covered.extend(is_in_time.then_some(section));
+            untimed.extend(start.is_none().then_some(section));
+        }
+    }
+    let is_unused = slots.is_empty() && covered.is_empty();
+    let add_ons = (!untimed.is_empty() && !is_unused).then_some(AddOnSlots { untimed, slots });
+    match covered.len() {
+        0 => ((named, true), add_ons),
+        count if count == starts.len() => ((named, false), add_ons),
+        _ => ((covered, false), add_ons),
     }
 }
 

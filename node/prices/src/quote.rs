@@ -1,13 +1,16 @@
 //! What tickets of a list cost together, and why.
 
+use std::borrow::Cow;
+
 use domain::ids::ChannelId;
 use domain::price::{
     Basket, List, PurchaseOptions, Scratch, Skip, Spot, Step, Stock, TICKETS_MAX, TicketChoice,
     Unpriced, Word,
 };
+use domain::sale::Sale;
 use schemars::JsonSchema;
-use serde::Serialize;
-use units::text::Names;
+use serde::{Deserialize, Serialize};
+use units::text::{Names, fold};
 
 use super::fields::lower;
 use super::list::{Event, PriceList};
@@ -40,7 +43,7 @@ pub struct Asked<'a> {
 }
 
 /// A price preview. Amounts are in minor units.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Quote {
     pub currency: String,
     pub tickets: Vec<Quoted>,
@@ -52,7 +55,7 @@ pub struct Quote {
     pub total: i64,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Quoted {
     pub category: String,
     pub kind: String,
@@ -66,10 +69,10 @@ pub struct Quoted {
 }
 
 /// A rule that did not apply.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Skipped {
     pub rule: String,
-    pub why: &'static str,
+    pub why: Cow<'static, str>,
 }
 
 /// Why tickets have no price.
@@ -77,47 +80,135 @@ pub struct Skipped {
 #[error("{0}")]
 pub struct NoPrice(pub String);
 
+/// An order whose names are resolved, so that a sale can price it quickly.
+pub struct Preview {
+    list: List,
+    categories: Vec<String>,
+    wishes: PurchaseOptions,
+    spots: Vec<Spot>,
+    stock: Vec<Stock>,
+    channel: ChannelId,
+    now_ms: u64,
+    /// The promo codes and each ticket's type as they were typed.
+    codes: Vec<String>,
+    kinds: Vec<String>,
+}
+
 impl PriceList {
+    /// Prices an order by the file alone.
     pub fn quote(&self, ask: &Ask<'_>) -> Result<Quote, NoPrice> {
+        self.preview(ask, None)?.quote(None)
+    }
+
+    /// Resolves an order's names against an event, or against the file alone.
+    pub fn preview(&self, ask: &Ask<'_>, event: Option<&Event<'_>>) -> Result<Preview, NoPrice> {
         if !(1..=TICKETS_MAX).contains(&ask.tickets.len()) {
             return Err(NoPrice(format!(
                 "an order must have 1 to {TICKETS_MAX} tickets"
             )));
         }
         let wishes = wishes(ask, &self.list)?;
-        let (sections, categories) = (self.sections_of(ask), Names::new(&self.categories));
-        let list = &self.at(ask.starts_at_ms, &sections);
-        let spots = (0..)
-            .zip(&ask.tickets)
-            .map(|(section, asked)| self.spot(asked, section, &categories));
-        let spots = spots.collect::<Result<Vec<Spot>, _>>()?;
-        let stock = list.limits.iter().map(|limits| Stock {
+        let in_plan = event.map(|event| Names::new(event.sections));
+        let own = Event {
+            categories: &Vec::from_iter(self.categories.iter().map(String::as_str)),
+            sections: &self.sections_of(ask),
+            starts_at_ms: None,
+        };
+        let mut event = *event.unwrap_or(&own);
+        event.starts_at_ms = ask.starts_at_ms.or(event.starts_at_ms);
+        let categories = Names::new(event.categories);
+        let spot = |(at, asked): (usize, &Asked<'_>)| {
+            let category = categories.find(asked.category).ok_or_else(|| {
+                let (name, known) = (asked.category, event.categories.join(", "));
+                NoPrice(format!(
+                    "unknown category {name:?}, expected one of: {known}"
+                ))
+            })?;
+            let section = match (&in_plan, asked.section) {
+                (None, _) => Some(at),
+                (Some(_), None) => None,
+                (Some(known), Some(name)) => Some(*known.all(name).first().ok_or_else(|| {
+                    NoPrice(format!("the event's seating plan has no section {name:?}"))
+                })?),
+            };
+            Ok(Spot {
+                category: category as u16,
+                section: section.map(|at| at as u16),
+            })
+        };
+        let stock = self.list.limits.iter().map(|limits| Stock {
             sold: ask.sold,
             budget: limits.budget,
             is_had: limits.uses_per_buyer.is_some_and(|most| ask.used >= most),
         });
-        let channel = ChannelId(ask.channel.unwrap_or(0));
-        let basket = Basket {
+        Ok(Preview {
+            list: self.for_event(&event).0,
+            categories: event
+                .categories
+                .iter()
+                .map(|name| (*name).to_owned())
+                .collect(),
+            wishes,
+            spots: ask
+                .tickets
+                .iter()
+                .enumerate()
+                .map(spot)
+                .collect::<Result<_, _>>()?,
+            stock: stock.collect(),
+            channel: ChannelId(ask.channel.unwrap_or(0)),
             now_ms: ask.now_ms,
+            codes: ask.codes.clone(),
+            kinds: ask
+                .tickets
+                .iter()
+                .map(|asked| asked.kind.unwrap_or_default().to_owned())
+                .collect(),
+        })
+    }
+
+    /// Returns each ticket's section, spelled as the rules have it. A preview has no plan, so these stand in for one.
+    fn sections_of<'a>(&'a self, ask: &Ask<'a>) -> Vec<&'a str> {
+        let named = self.sections.iter().map(|known| known.name.as_str());
+        let names = Names::new(named.clone());
+        let asked = ask
+            .tickets
+            .iter()
+            .map(|asked| asked.section.unwrap_or_default());
+        let asked = asked.map(|name| names.find(name).map_or(name, |at| &self.sections[at].name));
+        // With the rules' own sections present, none of them is mistaken for a similar one.
+        asked.chain(named).take(u16::MAX.into()).collect()
+    }
+}
+
+impl Preview {
+    /// Prices the order. A sale contributes its add-ons, its added promo codes and the use of its rules so far.
+    pub fn quote(&self, sale: Option<&Sale>) -> Result<Quote, NoPrice> {
+        let (list, channel) = (&self.list, self.channel);
+        let basket = Basket {
+            now_ms: self.now_ms,
             channel,
-            wishes: &wishes,
-            spots: &spots,
+            wishes: &self.wishes,
+            spots: &self.spots,
             fares: &[],
             add_ons: &[],
-            stock: &stock.collect::<Vec<_>>(),
+            stock: &self.stock,
         };
         let mut skipped = Vec::new();
         let tell = |step| {
             if let Step::Skipped { rule, why } = step {
                 skipped.push(Skipped {
                     rule: rule_id(list, rule),
-                    why: said(why),
+                    why: said(why).into(),
                 });
             }
         };
-        let price = list.price(&basket, &mut Scratch::default(), tell);
-        let price = price.map_err(|why| self.words(ask, why))?;
-        let tickets = price.tickets.iter().zip(&spots);
+        let price = match sale {
+            Some(sale) => sale.preview(list, &basket, tell),
+            None => list.price(&basket, &mut Scratch::default(), tell),
+        };
+        let price = price.map_err(|why| self.words(why))?;
+        let tickets = price.tickets.iter().zip(&self.spots);
         let tickets = tickets.zip(price.listed().into_iter().zip(price.off_by_ticket()));
         let tickets = tickets.map(|((paid, spot), (listed, off))| Quoted {
             category: self.categories[usize::from(spot.category)].clone(),
@@ -145,57 +236,19 @@ impl PriceList {
         })
     }
 
-    /// Returns each ticket's section, spelled as the rules have it. A preview has no plan, so these stand in for one.
-    fn sections_of<'a>(&'a self, ask: &Ask<'a>) -> Vec<&'a str> {
-        let named = self.sections.iter().map(|known| known.name.as_str());
-        let names = Names::new(named.clone());
-        let asked = ask
-            .tickets
-            .iter()
-            .map(|asked| asked.section.unwrap_or_default());
-        let asked = asked.map(|name| names.find(name).map_or(name, |at| &self.sections[at].name));
-        // With the rules' own sections present, none of them is mistaken for a similar one.
-        asked.chain(named).take(u16::MAX.into()).collect()
-    }
-
-    /// The list for an event of its own categories and these sections that starts at this moment.
-    fn at(&self, starts_at_ms: Option<i64>, sections: &[&str]) -> List {
-        let categories: Vec<&str> = self.categories.iter().map(String::as_str).collect();
-        let event = Event {
-            categories: &categories,
-            sections,
-            starts_at_ms,
-        };
-        self.for_event(&event).0
-    }
-
-    fn spot(&self, asked: &Asked<'_>, section: u16, categories: &Names) -> Result<Spot, NoPrice> {
-        let name = asked.category;
-        let category = categories.find(name).ok_or_else(|| {
-            let known = self.categories.join(", ");
-            NoPrice(format!(
-                "unknown category {name:?}, expected one of: {known}"
-            ))
-        })?;
-        Ok(Spot {
-            category: category as u16,
-            section: Some(section),
-        })
-    }
-
     /// Says why tickets have no price, with the names that were asked for.
-    fn words(&self, ask: &Ask<'_>, why: Unpriced) -> NoPrice {
+    fn words(&self, why: Unpriced) -> NoPrice {
         let id = |kind: u16| &self.list.types[usize::from(kind)].id;
         NoPrice(match why {
-            Unpriced::UnknownType { at } => {
-                let asked = ask.tickets[usize::from(at)].kind;
-                unknown(asked.unwrap_or_default(), &self.list.types)
-            }
+            Unpriced::UnknownType { at } => unknown(&self.kinds[usize::from(at)], &self.list.types),
             Unpriced::UnknownCode { at } => {
-                format!("unknown promo code {:?}", ask.codes[usize::from(at)])
+                format!("unknown promo code {:?}", self.codes[usize::from(at)])
             }
             Unpriced::CodeUsedUp { at } => {
-                format!("the promo code {:?} is used up", ask.codes[usize::from(at)])
+                format!(
+                    "the promo code {:?} is used up",
+                    self.codes[usize::from(at)]
+                )
             }
             Unpriced::NotSoldHere { category, kind } => {
                 let category = &self.categories[usize::from(category)];
@@ -252,7 +305,13 @@ fn wishes(ask: &Ask<'_>, list: &List) -> Result<PurchaseOptions, NoPrice> {
         codes: ask
             .codes
             .iter()
-            .map(|code| word(code, &codes))
+            .map(|code| match fold(code) {
+                // A sale keeps its generated and imported codes in this form.
+                folded if codes.0.find(code).is_none() && !folded.is_empty() => {
+                    word(&folded, &codes)
+                }
+                _ => word(code, &codes),
+            })
             .collect::<Result<_, _>>()?,
         member: word(ask.member.unwrap_or_default(), &members)?,
         total_max: None,
@@ -268,7 +327,7 @@ pub fn said(why: Skip) -> &'static str {
     match why {
         Skip::NotOpen => "it needs another channel, member class or promo code",
         Skip::Time => "it is not valid at this time",
-        Skip::Slot => "the event starts outside its slot, or has no start time",
+        Skip::Slot => "the visit starts outside its slot, or has no start time",
         Skip::Section => "no ticket is in one of its sections or time slots",
         Skip::MinCount => "too few tickets",
         Skip::MinTotal => "the order is below its minimum total",

@@ -63,6 +63,7 @@ pub fn read(value: &Value<'_>, known: &mut Known<'_>, reader: &mut Reader<'_>) -
         sections: sections.map_or(Vec::new(), |names| known.sections.read(names, reader)),
         // Of an event that starts at no known time.
         misses_slot: slot.is_some(),
+        add_on_slots: None,
         from_ms,
         until_ms,
         min_count: count(fields.get("min_count"), reader),
@@ -288,13 +289,7 @@ pub fn who(fields: &mut Fields<'_, '_>, reader: &mut Reader<'_>) -> Who {
 
 /// Reads promo codes or member classes. `otherwise` says what leaving the key out means.
 fn ids(value: &Value<'_>, otherwise: &str, reader: &mut Reader<'_>) -> Vec<String> {
-    for entry in reader.non_empty(value, otherwise) {
-        let text = entry.get_ref().as_str().unwrap_or_default();
-        if text.contains([',', ';', '，', '；', '、']) {
-            let what = "this looks like several entries in one string: write them as a list, like [\"A1\", \"B2\"]";
-            reader.refuse(entry.span(), what);
-        }
-    }
+    reader.non_empty(value, otherwise);
     reader.ids(value)
 }
 

@@ -10,6 +10,7 @@ use jiff::tz::{Offset, TimeZone, TimeZoneDatabase};
 use super::fields::{Reader, Value};
 
 const DAY_MIN: u16 = 24 * 60;
+const START_LEN: usize = "2027-03-02 10:00".len();
 const EVERY_DAY: u8 = 0b111_1111;
 
 /// The zone by whose clocks slots are meant.
@@ -57,8 +58,14 @@ fn in_week(local: DateTime) -> (u8, u16) {
 
 /// Returns the local start time with which the name of a time slot's section ends.
 pub fn start_of_section(name: &str) -> Option<DateTime> {
-    let start = name.get(name.len().saturating_sub("2027-03-02 10:00".len())..)?;
+    let start = name.get(name.len().saturating_sub(START_LEN)..)?;
     DateTime::strptime("%Y-%m-%d %H:%M", start).ok()
+}
+
+/// Returns the name that a time slot shares with the other slots of its section in a sketch.
+pub fn stem_of_section(name: &str) -> Option<&str> {
+    start_of_section(name)?;
+    Some(name.get(..name.len().saturating_sub(START_LEN))?.trim_end())
 }
 
 impl fmt::Display for Slot {

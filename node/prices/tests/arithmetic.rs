@@ -184,6 +184,52 @@ fn order_wide_discount_is_given_once_when_an_order_is_split() {
 }
 
 #[test]
+fn rival_of_a_bundle_applies_to_the_other_tickets() {
+    let family = format!("{FAMILY}, best_of = 'x'");
+    let list = rules(&["kind = 'percent', off = 15, best_of = 'x'", &family]);
+    assert_eq!(totals(&list, "4 A, 2 A child"), [35_000, 32_000]);
+    let list = rules(&[
+        &*family,
+        "kind = 'percent', off = 15, min_count = 10, best_of = 'x'",
+    ]);
+    assert_eq!(
+        totals(&list, "30 A, 20 A child, 38 B, 10 B child, 2 A baby")[1],
+        15 * 15_000 + 38 * 5_100
+    );
+}
+
+#[test]
+fn ticket_is_in_one_group_and_an_amount_keeps_its_value() {
+    let list = rules(&[FAMILY, "kind = 'cheapest', group = 3"]);
+    assert_eq!(totals(&list, "2 A, 2 A child"), [12_500, 15_000]);
+    assert_eq!(totals(&list, "5 A, 2 A child")[1], 35_000);
+    let list = rules(&[
+        "kind = 'amount', off = 30, min_count = 2",
+        "kind = 'set', price = 20, types = 'child'",
+    ]);
+    assert_eq!(totals(&list, "2 A, 1 A child"), [19_600, 19_000]);
+}
+
+#[test]
+fn largest_order_under_the_most_offers_gets_a_discount() {
+    let offer = |at| {
+        format!(
+            "kind = 'bundle', of = {{ adult = {}, child = {} }}, price = {}",
+            at % 8 + 1,
+            at / 8 + 1,
+            50 + 3 * at
+        )
+    };
+    let list = rules(&Vec::from_iter((0..64).map(offer)));
+    assert!(
+        totals(
+            &list,
+            "200 A, 200 A child, 200 B, 200 B child, 100 C, 100 C child"
+        )[1] <= 2_135_000
+    );
+}
+
+#[test]
 fn weekday_price_follows_the_slot_of_each_ticket() {
     let list = rules(&["kind = 'percent', off = 50, slot = { weekdays = 2, until = '12:00' }"])
         + "zone = 'Asia/Tokyo'";
@@ -261,4 +307,48 @@ fn descriptions_say_what_was_understood() {
             "5.00 EUR off, once per order; needs one of 2 promo codes; never applies, because its budget is zero",
         ]
     );
+}
+
+#[test]
+fn rules_that_give_no_discount_get_a_warning() {
+    let event = prices::Event {
+        categories: &["A", "B", "C"],
+        sections: &["Card", "Entry 2027-03-02 10:00"],
+        starts_at_ms: moment("2027-03-01T10:00:00Z"),
+    };
+    for (rule, idle, useful, cause) in [
+        ("kind = 'amount', off = 10, budget =", "5", "10", "`budget`"),
+        ("kind = 'percent', off = 50, budget =", "3", "0", "`budget`"),
+        ("kind = 'set', price =", "100", "99", "`price`"),
+        (
+            "kind = 'bundle', of = { child = 2 }, price =",
+            "100",
+            "99",
+            "`price`",
+        ),
+        ("kind = 'percent', off =", "0", "1", "`off`"),
+        (
+            "kind = 'percent', off = 5, codes =",
+            "'A1 B2'",
+            "['A1', 'B2']",
+            "spaces",
+        ),
+        (
+            "kind = 'percent', off = 5, slot.weekdays =",
+            "1",
+            "2",
+            "time slots",
+        ),
+    ] {
+        let [idle, useful] = [idle, useful].map(|value| {
+            read(&(rules(&[format!("{rule} {value}")]) + "zone = 'UTC'"))
+                .unwrap()
+                .idle_rules(Some(&event))
+                .concat()
+        });
+        assert!(
+            idle.contains(cause) && useful.is_empty(),
+            "{rule}: {idle}{useful}"
+        );
+    }
 }

@@ -8,7 +8,7 @@ use rand::{RngExt as _, SeedableRng as _};
 
 use crate::arithmetic::rules;
 
-const TYPES: [&str; 2] = ["adult", "child"];
+const TYPES: [&str; 5] = ["adult", "adult", "child", "child", "baby"];
 /// The category of free tickets.
 const FREE: u16 = 3;
 
@@ -27,11 +27,12 @@ fn bundle(rng: &mut StdRng) -> String {
     } else {
         String::new()
     };
-    format!("kind = 'bundle', of = {{ adult = {adults}{children} }}, price = {price}")
+    let babies = pick(rng, &["", "", "", ", baby = 1"]);
+    format!("kind = 'bundle', of = {{ adult = {adults}{children}{babies} }}, price = {price}")
 }
 
 fn group_rule(rng: &mut StdRng) -> String {
-    let (size, number): (u32, u32) = (rng.random_range(2..6), rng.random_range(5..60));
+    let (size, number): (u32, u32) = (pick(rng, &[2, 3, 4, 5, 6, 10]), rng.random_range(5..60));
     let types = pick(rng, &["", "", ", types = 'adult'", ", types = 'child'"]);
     let rule = match rng.random_range(0..7) {
         0 => format!("kind = 'percent', off = {number}, min_count = {size}{types}"),
@@ -79,15 +80,16 @@ fn total(list: &List, tickets: &[Ticket]) -> i64 {
 /// Checks both properties on pairs of baskets of up to `size` tickets each.
 fn check(size: usize, floors: &[u32], draw_rules: impl Fn(&mut StdRng) -> Vec<String>) {
     let seeds = std::env::var("PRICE_SEEDS").map_or(500, |seeds| seeds.parse().unwrap());
-    for seed in 0..seeds {
+    let first = std::env::var("PRICE_FIRST_SEED").map_or(0, |seed| seed.parse().unwrap());
+    for seed in first..first + seeds {
         let rng = &mut StdRng::seed_from_u64(seed);
         let (step, floor) = (pick(rng, &["0.01", "0.05", "1"]), pick(rng, floors));
         let mut text = format!("currency = 'EUR'\nstep = {step}\nfloor = {floor}\n");
         text += &rules(&draw_rules(rng));
-        text += "type = [{ id = 'adult' }, { id = 'child' }]\n[prices]\n";
+        text += "type = [{ id = 'adult' }, { id = 'child' }, { id = 'baby' }]\n[prices]\n";
         for category in 0..FREE {
             let (adult, child): (u32, u32) = (rng.random_range(20..100), rng.random_range(1..50));
-            text += &format!("{category} = {{ adult = {adult}, child = {child} }}\n");
+            text += &format!("{category} = {{ adult = {adult}, child = {child}, baby = 0 }}\n");
         }
         text += "free = 0";
         let list = PriceList::read(&text, |_| None).unwrap().list;
@@ -97,19 +99,24 @@ fn check(size: usize, floors: &[u32], draw_rules: impl Fn(&mut StdRng) -> Vec<St
                 .map(|_| (rng.random_range(0..=FREE), pick(rng, &TYPES)))
                 .collect::<Vec<_>>()
         });
-        for other in [other, vec![(FREE, "adult")], vec![(FREE, "child")]] {
-            let apart = total(&list, &one) + total(&list, &other);
-            let together = total(&list, &[&one[..], &other].concat());
+        // The best groups of a large order, against those that it has without a few tickets.
+        let both = [&one[..], &other].concat();
+        let (few, most) = both.split_at(rng.random_range(1..both.len().min(7)));
+        let free = [(FREE, "adult"), (FREE, "child"), (0, "baby")];
+        let pairs = free.chunks(1).map(|free| (&both[..], free));
+        for (one, other) in pairs.chain([(&one[..], &other[..]), (most, few)]) {
+            let apart = total(&list, one) + total(&list, other);
+            let together = total(&list, &[one, other].concat());
             assert!(
                 together <= apart + list.terms.step(),
                 "seed {seed}: {one:?} and {other:?} cost {together} together and {apart} apart\n{text}"
             );
-            assert_eq!(
-                together,
-                total(&list, &[&other[..], &one].concat()),
-                "seed {seed}"
-            );
         }
+        assert_eq!(
+            total(&list, &both),
+            total(&list, &[other, one].concat()),
+            "seed {seed}"
+        );
     }
 }
 
@@ -118,21 +125,32 @@ fn one_rule_is_fair_to_orders_of_any_size() {
     check(100, &[0, 10], |rng| vec![group_rule(rng)]);
 }
 
+/// Draws up to four group offers and perhaps a discount for everyone. Some or all of them may be rivals.
+fn mix(rng: &mut StdRng) -> Vec<String> {
+    let mut rules: Vec<_> = (0..rng.random_range(1..5))
+        .map(|_| group_rule(rng))
+        .collect();
+    if rng.random_bool(0.4) {
+        rules.insert(
+            rng.random_range(0..=rules.len()),
+            "kind = 'percent', off = 15".into(),
+        );
+    }
+    let (from, until) = (pick(rng, &[0, 0, 1, 2]), rng.random_range(0..7));
+    for rule in rules.iter_mut().take(until).skip(from) {
+        *rule += ", best_of = 'x'";
+    }
+    rules
+}
+
 #[test]
 fn any_mix_of_rules_is_fair_to_twelve_tickets() {
-    check(6, &[0, 0, 10, 30], |rng| {
-        let rivals = rng.random_range(0..3)..rng.random_range(0..5);
-        let best_of = |at: u32| {
-            if rivals.contains(&at) {
-                ", best_of = 'x'"
-            } else {
-                ""
-            }
-        };
-        (0..rng.random_range(1..5))
-            .map(|at| group_rule(rng) + best_of(at))
-            .collect()
-    });
+    check(6, &[0, 0, 10, 30], mix);
+}
+
+#[test]
+fn any_mix_of_rules_is_fair_to_a_hundred_tickets() {
+    check(50, &[0, 0, 10, 30], mix);
 }
 
 #[test]

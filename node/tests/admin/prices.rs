@@ -130,3 +130,36 @@ fn a_list_is_checked_and_explained_without_being_put() {
         assert_eq!(explain(wrong).problem(), "BAD_REQUEST", "{wrong}");
     }
 }
+
+#[test]
+fn preview_in_an_event_knows_its_codes_and_budgets() {
+    let event = event("Previewed");
+    let path = |tail: &str| format!("/v1/events/{event}/{tail}");
+    let list = format!(
+        "{LIST}[[rule]]\nid = 'guests'\nkind = 'amount'\noff = 10\nuses_per_code = 1\nbudget = 15"
+    );
+    let short = put(&path("prices"), &list.replace("= 15", "= 5"))
+        .send(0)
+        .json();
+    assert!(
+        short["warnings"].to_string().contains("`budget` is less"),
+        "{short}"
+    );
+    put(&path("prices"), &list).send(0);
+    post(&path("open"), "").send(0);
+    post(&path("codes/import?rule=guests"), "Code\nGRÜN-1\nBLAU-2\n").send(0);
+    let totals = || {
+        ["gr%C3%BCn1", "BLAU-2"].map(|code| {
+            let query =
+                format!("prices/explain?ticket=Front&starts_at=2027-02-01T14:00:00Z&code={code}");
+            post(&path(&query), &list).send(1).json()["total"].clone()
+        })
+    };
+    assert_eq!(totals(), [2_000, 2_000]);
+    post(
+        &path("counter/holds"),
+        r#"{"lines": [{"quantity": 1}], "codes": ["GRÜN-1"]}"#,
+    )
+    .send(0);
+    assert_eq!(totals(), [3_000, 3_000]);
+}

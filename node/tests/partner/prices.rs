@@ -24,6 +24,7 @@ fn list() -> List {
         types: vec![],
         sections: vec![],
         misses_slot: false,
+        add_on_slots: None,
         from_ms: 0,
         until_ms: 0,
         min_count: 0,

@@ -1,6 +1,9 @@
-//! Applies the rules of a corrected list to an order, one after the other. `offer` works out a single rule, and `split`
-//! looks for a cheaper way to combine several.
+//! Applies the rules of a corrected list to an order, one after the other. `offer` works out a single rule, and `groups`
+//! decides which tickets get which group offer.
 
+use std::collections::BTreeMap;
+
+use super::groups::EFFORT_MAX;
 use super::{Given, Kind, List, Off, RULES_MAX, Rule, Scratch, Skip, Spot, Step, Terms, Ticket};
 
 /// What the rules need to know about their list and event.
@@ -18,8 +21,10 @@ pub(super) struct Context<'a> {
 pub(super) struct Item {
     /// Its index in the order.
     pub at: u16,
-    /// Its part of the order: see `split`.
-    pub part: u16,
+    /// The number of its group; 0 if it is in none.
+    pub group: u16,
+    /// The planned rules that its group does not get.
+    pub waived: u64,
     pub kind: u16,
     pub price: i64,
     /// The rules whose types and sections include it.
@@ -44,16 +49,15 @@ pub(super) struct Pricing<'a> {
     pub scratch: &'a mut Scratch,
     /// The rules that are being applied.
     pub active: u64,
-    /// The rules that a buyer could have again by placing another order.
-    pub repeatable: u64,
-    /// The work left for choosing between bundles.
+    /// Those that apply to each group separately. The others, such as most promo codes, see the whole order.
+    pub planned: u64,
+    /// The planned rules that form groups.
+    pub grouping: u64,
+    /// The work left for choosing the groups.
     pub effort: usize,
     /// Why each rule gives nothing, if it does not.
     skips: [Skip; RULES_MAX],
 }
-
-/// The work that one pass over an order may spend on choosing between bundles, in tickets visited.
-pub(super) const EFFORT_MAX: usize = 200_000;
 
 pub(super) fn bit(rule: u8) -> u64 {
     1_u64.wrapping_shl(rule.into())
@@ -97,23 +101,25 @@ impl Context<'_> {
 }
 
 impl Rule {
-    /// Returns whether the rule would give its discount again to the same tickets in a larger order, codes and limits
-    /// aside.
+    /// Returns whether the rule is a group offer, codes and limits aside.
     pub fn is_repeatable(&self) -> bool {
-        let is_for_groups = self.min_count > 1;
         self.min_total == 0
             && match self.kind {
                 Kind::Bundle { .. } | Kind::Cheapest { .. } => true,
-                Kind::Percent { .. } | Kind::Set { .. } => is_for_groups || self.best_of.is_none(),
-                Kind::Amount { .. } => is_for_groups,
+                Kind::Percent { .. } | Kind::Set { .. } | Kind::Amount { .. } => self.min_count > 1,
                 Kind::First { .. } => false,
             }
     }
 
+    /// Returns whether a ticket's discount does not depend on the other tickets' prices.
+    pub fn is_per_ticket(&self) -> bool {
+        self.min_total == 0 && matches!(self.kind, Kind::Percent { .. } | Kind::Set { .. })
+    }
+
     fn matches(&self, ticket: &Ticket) -> bool {
-        let is_in = |section| self.sections.binary_search(&section).is_ok();
         self.is_for_type(ticket.kind)
-            && (self.sections.is_empty() || ticket.section.is_some_and(is_in))
+            && !self.misses_slot
+            && (self.sections.is_empty() || ticket.is_in(&self.sections))
     }
 
     pub fn is_for_type(&self, kind: u16) -> bool {
@@ -126,10 +132,32 @@ impl Rule {
     }
 }
 
+impl Ticket {
+    fn is_in(&self, sections: &[u16]) -> bool {
+        self.section
+            .is_some_and(|at| sections.binary_search(&at).is_ok())
+    }
+}
+
 impl Terms {
-    pub(super) fn numbered(&self, rules: u64) -> impl Iterator<Item = (u8, &Rule)> + Clone {
-        let all = (0_u8..).zip(&self.rules);
-        all.filter(move |(number, _)| rules & bit(*number) != 0)
+    pub(super) fn numbered(&self, mut rules: u64) -> impl Iterator<Item = (u8, &Rule)> + Clone {
+        core::iter::from_fn(move || {
+            let number = rules.trailing_zeros() as u8;
+            rules &= rules.wrapping_sub(1);
+            Some((number, self.rules.get(usize::from(number))?))
+        })
+    }
+
+    /// Returns a rule and its rivals: those with the same `best_of`.
+    pub(super) fn stage(&self, number: u8) -> u64 {
+        match self
+            .rules
+            .get(usize::from(number))
+            .and_then(|rule| rule.best_of)
+        {
+            None => bit(number),
+            best_of => self.select(|_, rule| rule.best_of == best_of),
+        }
     }
 
     fn select(&self, mut keeps: impl FnMut(u8, &Rule) -> bool) -> u64 {
@@ -152,7 +180,8 @@ impl Terms {
             given,
             scratch,
             active: 0,
-            repeatable: 0,
+            planned: 0,
+            grouping: 0,
             effort: EFFORT_MAX,
             skips: [Skip::Floor; RULES_MAX],
         };
@@ -160,7 +189,7 @@ impl Terms {
         taken.clear();
         if pricing.active != 0 {
             pricing.load(context, tickets, &mut items);
-            pricing.find_lowest(&mut items, &mut taken);
+            pricing.apply(&mut items, &mut |off| taken.push(off));
         }
         taken.sort_unstable_by_key(|off| (off.rule, off.ticket));
         let mut by_rule = taken.chunk_by(|a, b| a.rule == b.rule).peekable();
@@ -224,77 +253,168 @@ impl Pricing<'_> {
                 kind: ticket.kind,
                 price: ticket.price,
                 matches,
-                counts: matches & counts,
+                counts,
                 had: ticket.rules,
                 ..Item::default()
             }
         }));
-        self.keep(self.active, |number, rule| rule.check_size(number, items));
-        self.repeatable = self.active
-            & !context.restricted
-            & terms.select(|number, rule| {
-                rule.is_repeatable() && self.given.stock_of(number).budget.is_none()
-            });
-    }
-
-    /// Fills `taken` with the discounts of the order as a whole, or of its parts if they cost less.
-    fn find_lowest(&mut self, items: &mut [Item], taken: &mut Vec<Off>) {
-        let parts = self.split(items);
-        self.effort = EFFORT_MAX;
-        let whole = self.run(items, 0, |off| taken.push(off));
-        if let Some(mut parts) = parts {
-            let (skips, mut apart) = (self.skips, Vec::new());
-            self.effort = EFFORT_MAX;
-            if self.run(&mut parts, self.repeatable, |off| apart.push(off)) < whole {
-                *taken = apart;
-            }
-            self.skips = skips;
+        if !context.add_ons.is_empty() {
+            self.follow_slots(context, tickets, items);
         }
+        items
+            .iter_mut()
+            .for_each(|item| item.counts &= item.matches);
+        let planned = self.plannable(context);
+        self.keep(self.active, |number, rule| rule.check_size(number, items));
+        self.planned = planned & self.active;
+        self.grouping = self.planned & terms.select(|_, rule| !rule.is_per_ticket());
     }
 
-    /// Applies the active rules and returns the total. The rules in `by_part` see each part as an order of its own.
-    pub(super) fn run(
-        &mut self,
-        items: &mut [Item],
-        by_part: u64,
-        mut take: impl FnMut(Off),
-    ) -> i64 {
-        let mut rules = self.terms.numbered(self.active).peekable();
-        while let Some((number, rule)) = rules.next() {
-            let mut rivals = bit(number);
-            let is_rival =
-                |(_, next): &(u8, &Rule)| rule.best_of.is_some() && next.best_of == rule.best_of;
-            while let Some((number, _)) = rules.next_if(is_rival) {
-                rivals |= bit(number);
-            }
-            let mut best = 0_i64;
-            if rivals & by_part != 0 {
-                items.sort_by_key(|item| item.part);
-                for part in items.chunk_by_mut(|a, b| a.part == b.part) {
-                    best = best.saturating_add(self.choose(rivals & by_part, part, 0));
+    /// Gives a rule for certain times to one add-on of each section for every ticket in its time slots.
+    fn follow_slots(&self, context: &Context<'_>, tickets: &[Ticket], items: &mut [Item]) {
+        let is_add_on = |ticket: &Ticket| ticket.section.is_some_and(|at| context.is_add_on(at));
+        for (number, rule) in self.terms.numbered(self.active) {
+            let Some(follows) = &rule.add_on_slots else {
+                continue;
+            };
+            let visitors = tickets
+                .iter()
+                .filter(|ticket| ticket.is_in(&follows.slots) && !is_add_on(ticket))
+                .count();
+            let mut left = BTreeMap::new();
+            for (ticket, item) in tickets.iter().zip(items.iter_mut()) {
+                if ticket.is_in(&follows.untimed)
+                    && is_add_on(ticket)
+                    && rule.is_for_type(ticket.kind)
+                {
+                    let left = left.entry(ticket.section).or_insert(visitors);
+                    item.matches = if *left > 0 {
+                        item.matches | bit(number)
+                    } else {
+                        item.matches & !bit(number)
+                    };
+                    *left = left.saturating_sub(1);
                 }
             }
-            self.choose(rivals & !by_part, items, best);
-            for item in items.iter_mut() {
-                self.accept(item, &mut take);
-            }
         }
-        (items.iter().map(|item| item.price)).fold(0, i64::saturating_add)
     }
 
-    /// Keeps the largest offer of these rules if it beats `best`. Returns the larger of the two.
-    fn choose(&mut self, rules: u64, items: &mut [Item], mut best: i64) -> i64 {
-        for (number, rule) in self.terms.numbered(rules) {
-            let offered = self.offer(number, rule, items);
+    /// Returns the rules that apply to each group separately. They do not depend on the tickets.
+    fn plannable(&self, context: &Context<'_>) -> u64 {
+        let terms = self.terms;
+        let unlimited = terms.select(|number, _| self.given.stock_of(number).budget.is_none());
+        let automatic = self.active & !context.restricted & unlimited;
+        let offers = automatic & terms.select(|_, rule| rule.is_repeatable());
+        offers
+            | terms.select(|number, rule| {
+                if matches!(rule.kind, Kind::Bundle { .. }) {
+                    return rule.is_repeatable() && rule.best_of.is_none();
+                }
+                // Rivals of which none is a group offer compete for the whole order.
+                let stage = terms.stage(number) & automatic;
+                rule.is_per_ticket()
+                    && stage & bit(number) != 0
+                    && (stage == bit(number) || stage & offers != 0)
+            })
+    }
+
+    /// Applies the active rules. Groups are formed from the prices that the first group offer sees.
+    fn apply(&mut self, items: &mut [Item], take: &mut impl FnMut(Off)) {
+        let mut rules = self.active;
+        if self.grouping != 0
+            && let Some((first, _)) = self
+                .terms
+                .numbered(self.planned)
+                .find(|(_, rule)| rule.is_repeatable())
+        {
+            self.run(items, rules & self.before(first), take);
+            rules &= !self.before(first);
+            self.form_groups(items, rules & self.planned);
+        }
+        self.run(items, rules, take);
+    }
+
+    /// Notes why each rule that forms groups would give nothing, should it get none.
+    pub(super) fn explain_groups(&mut self, items: &mut [Item]) {
+        for (number, rule) in self.terms.numbered(self.grouping) {
+            let offered = self.offer(number, rule, items, self.budget(number));
             self.note(number, offered.err().unwrap_or(Skip::BestOf));
-            if let Some(sum) = offered.ok().filter(|sum| *sum > best) {
-                best = sum;
+        }
+    }
+
+    pub(super) fn budget(&self, number: u8) -> i64 {
+        self.given.stock_of(number).budget.unwrap_or(i64::MAX)
+    }
+
+    /// Applies rules in file order. A repeating amount waits for the last planned rule, which could otherwise cancel the
+    /// shares of some tickets.
+    pub(super) fn run(&mut self, items: &mut [Item], mut rules: u64, take: &mut impl FnMut(Off)) {
+        let groups = self.terms.numbered(rules & self.grouping);
+        let amounts = groups.filter(|(_, rule)| matches!(rule.kind, Kind::Amount { .. }));
+        let amounts = amounts.fold(0, |amounts, (number, _)| amounts | bit(number));
+        let mut waiting = 0;
+        while rules != 0 {
+            let stage = rules & self.terms.stage(rules.trailing_zeros() as u8);
+            rules &= !stage;
+            self.offer_by_group(stage & self.planned, items);
+            if !self.outbid(stage & !self.planned, items) {
+                waiting |= stage & amounts;
+            }
+            for item in items.iter_mut() {
+                item.best.take_if(|(rule, _)| waiting & bit(*rule) != 0);
+                self.accept(item, take);
+            }
+            if waiting != 0 && rules & self.planned == 0 {
+                self.offer_by_group(core::mem::take(&mut waiting), items);
+                items.iter_mut().for_each(|item| self.accept(item, take));
+            }
+        }
+    }
+
+    /// Gives each ticket the best offer that its group gets from these rules.
+    fn offer_by_group(&mut self, rules: u64, items: &mut [Item]) {
+        items.sort_by_key(|item| item.group);
+        for (number, rule) in self.terms.numbered(rules) {
+            let (mut budget, mut why) = (self.budget(number), Skip::Floor);
+            for group in items.chunk_by_mut(|a, b| a.group == b.group) {
+                if group.iter().all(|item| item.waived & bit(number) != 0) {
+                    why = Skip::BestOf;
+                } else if let Ok(sum) = self.offer(number, rule, group, budget) {
+                    (budget, why) = (budget.saturating_sub(sum), Skip::BestOf);
+                    for item in group
+                        .iter_mut()
+                        .filter(|item| item.offer > item.best.map(|best| best.1))
+                    {
+                        item.best = item.offer.map(|amount| (number, amount));
+                    }
+                }
+            }
+            if self.grouping & bit(number) == 0 {
+                self.note(number, why);
+            }
+        }
+    }
+
+    /// Lets rules for the whole order compete with the offers so far. Returns whether one of them wins.
+    fn outbid(&mut self, rules: u64, items: &mut [Item]) -> bool {
+        let mut has_won = false;
+        for (number, rule) in self.terms.numbered(rules) {
+            let offered = rule
+                .check_size(number, items)
+                .and_then(|_| self.offer(number, rule, items, self.budget(number)));
+            self.note(number, offered.err().unwrap_or(Skip::BestOf));
+            let mut leaders = items.iter().filter_map(|item| item.best);
+            let best = super::sum(leaders.clone().map(|(_, amount)| amount));
+            if offered.is_ok_and(|sum| {
+                sum > best || (sum == best && leaders.all(|(rule, _)| number < rule))
+            }) {
+                has_won = true;
                 for item in items.iter_mut() {
                     item.best = item.offer.map(|amount| (number, amount));
                 }
             }
         }
-        best
+        has_won
     }
 
     fn accept(&self, item: &mut Item, take: &mut impl FnMut(Off)) {
@@ -308,7 +428,7 @@ impl Pricing<'_> {
             .map(|rule| &rule.kind)
         {
             Some(Kind::Bundle { .. }) => (item.is_bundled, item.is_shared) = (true, true),
-            Some(Kind::Amount { .. }) => item.is_shared |= self.repeatable & bit(rule) != 0,
+            Some(Kind::Amount { .. }) => item.is_shared |= self.grouping & bit(rule) != 0,
             _ => {}
         }
         if amount > 0 {

@@ -4,7 +4,7 @@ use core::cmp::Reverse;
 
 use super::discount::{Item, Pricing, bit};
 use super::share::share;
-use super::{Kind, Rule, Scratch, Skip, Terms};
+use super::{Kind, Rule, Scratch, Skip, Terms, sum};
 
 impl Item {
     /// Returns a key that sorts by price, highest first. Tickets with equal keys are interchangeable.
@@ -21,8 +21,8 @@ impl Item {
 }
 
 impl Rule {
-    /// Checks that the order has enough tickets for the rule, and returns the size of the group.
-    pub(super) fn check_size(&self, number: u8, items: &[Item]) -> Result<usize, Skip> {
+    /// Checks that the order has enough tickets for the rule.
+    pub(super) fn check_size(&self, number: u8, items: &[Item]) -> Result<(), Skip> {
         let matching = items.iter().filter(|item| item.matches & bit(number) != 0);
         let prices = matching.map(|item| item.price);
         let Some(total) = prices.reduce(i64::saturating_add) else {
@@ -47,7 +47,7 @@ impl Rule {
         } else if total < self.min_total {
             Err(Skip::MinTotal)
         } else if is_complete() {
-            Ok(count)
+            Ok(())
         } else {
             Err(Skip::Incomplete)
         }
@@ -74,12 +74,15 @@ impl Pricing<'_> {
         number: u8,
         rule: &Rule,
         items: &mut [Item],
+        budget: i64,
     ) -> Result<i64, Skip> {
-        let count = rule.check_size(number, items)?;
+        let count = items
+            .iter()
+            .filter(|item| item.counts & bit(number) != 0)
+            .count();
         items.sort_unstable_by_key(|item| (item.rank(), item.at));
         items.iter_mut().for_each(|item| item.offer = None);
         let (terms, stock) = (self.terms, self.given.stock_of(number));
-        let budget = stock.budget.unwrap_or(i64::MAX);
         let is_matching = |item: &Item| item.matches & bit(number) != 0;
         let matching = items.iter_mut().filter(|item| is_matching(item));
         let down_to = |item: &Item, price: i64| terms.fit(item, item.price.saturating_sub(price));
@@ -113,7 +116,7 @@ impl Pricing<'_> {
             }
             Kind::Amount { off } => {
                 let groups = count.checked_div(rule.min_count.into());
-                let times = groups.filter(|_| self.repeatable & bit(number) != 0);
+                let times = groups.filter(|_| self.grouping & bit(number) != 0);
                 let room = matching.map(|item| terms.fit(item, i64::MAX));
                 let amount = off
                     .saturating_mul(times.unwrap_or(1) as i64)
@@ -130,7 +133,9 @@ impl Pricing<'_> {
                 let chosen = all.filter_map(|(at, item)| is_matching(item).then_some(at));
                 self.spread(amount, &chosen.collect::<Vec<_>>(), items);
             }
-            Kind::Bundle { .. } => self.bundle(number, rule, items, budget)?,
+            Kind::Bundle { price, .. } => {
+                self.bundle(rule.groups(number, items), price, items, budget)?
+            }
         }
         let offers = items.iter().filter_map(|item| item.offer);
         match offers.fold(0, i64::saturating_add) {
@@ -140,8 +145,37 @@ impl Pricing<'_> {
         }
     }
 
+    /// Sells each of these groups for `price`, as far as that saves money and the budget allows.
+    fn bundle(
+        &mut self,
+        groups: Vec<Vec<usize>>,
+        price: i64,
+        items: &mut [Item],
+        budget: i64,
+    ) -> Result<(), Skip> {
+        let mut why = if groups.is_empty() {
+            Skip::BestOf
+        } else {
+            Skip::Floor
+        };
+        let mut left = budget;
+        for group in groups {
+            let members = || group.iter().filter_map(|at| items.get(*at));
+            let room = sum(members().map(|item| self.terms.fit(item, i64::MAX)));
+            let saving = sum(members().map(|item| item.price)).saturating_sub(price);
+            let saving = self.terms.in_steps(saving.min(room));
+            if saving > left {
+                why = Skip::Budget;
+            } else {
+                left = left.saturating_sub(saving);
+                self.spread(saving, &group, items);
+            }
+        }
+        if left == budget { Err(why) } else { Ok(()) }
+    }
+
     /// Divides a discount among the chosen tickets by price. What the floor holds back goes to those that have room.
-    pub(super) fn spread(&mut self, mut amount: i64, chosen: &[usize], items: &mut [Item]) {
+    fn spread(&mut self, mut amount: i64, chosen: &[usize], items: &mut [Item]) {
         let terms = self.terms;
         let Scratch {
             weights,

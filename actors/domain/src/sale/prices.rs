@@ -6,7 +6,7 @@ use std::sync::Arc;
 use crate::ids::{BuyerId, ChannelId, HoldId, OrderId, PartnerId};
 use crate::orders::{PriceList, Wanted};
 use crate::outcome::SeatRuns;
-use crate::price::{Price, PurchaseOptions, Spot, Step};
+use crate::price::{Basket, List, Price, PurchaseOptions, Scratch, Spot, Step, Unpriced};
 use crate::rejection::Rejection;
 use crate::sale::{HoldNow, Sale, Way};
 use crate::venue::SectionPlan;
@@ -99,29 +99,94 @@ impl Sale {
             .collect()
     }
 
-    /// Gives a section to tickets whose category has only add-ons, so that a quote counts them as a hold would.
-    fn locate_add_ons(&self, spots: &[Spot], add_ons: &[Spot]) -> Vec<Spot> {
-        if add_ons.is_empty() {
+    /// Gives a section to tickets that have none, if a hold would cost the same in all of their category's sections.
+    fn locate(&self, list: &List, spots: &[Spot], add_ons: &[Spot], now_ms: u64) -> Vec<Spot> {
+        let unknown = spots.iter().filter(|spot| spot.section.is_none());
+        let mut sections: BTreeMap<u16, Vec<u16>> =
+            unknown.map(|spot| (spot.category, Vec::new())).collect();
+        if sections.is_empty() || self.level < 3 {
             return spots.to_vec();
         }
-        let mut only: BTreeMap<u16, Spot> =
-            add_ons.iter().map(|spot| (spot.category, *spot)).collect();
         for (at, section) in (0..=u16::MAX).zip(&self.venue.sections) {
-            match section {
-                _ if add_ons.iter().any(|spot| spot.section == Some(at)) => {}
-                SectionPlan::General { category, .. } => _ = only.remove(category),
-                SectionPlan::Seated { rows, .. } => {
-                    for seat in rows.iter().flat_map(|row| &row.seats) {
-                        only.remove(&seat.category);
-                    }
+            let mut last = None;
+            let mut add = |category| {
+                if last.replace(category) != Some(category)
+                    && let Some(known) = sections
+                        .get_mut(&category)
+                        .filter(|known| known.last() != Some(&at))
+                {
+                    known.push(at);
                 }
+            };
+            match section {
+                SectionPlan::General { category, .. } => add(*category),
+                // On a line, the trip decides the sections.
+                SectionPlan::Seated { .. } if self.inventory().line.is_some() => {}
+                SectionPlan::Seated { rows, .. } => rows
+                    .iter()
+                    .flat_map(|row| &row.seats)
+                    .for_each(|seat| add(seat.category)),
             }
         }
-        let locate = |spot: &Spot| {
-            let add_on = only.get(&spot.category).filter(|_| spot.section.is_none());
-            *add_on.unwrap_or(spot)
+        let is_on_sale = |at: &u16| {
+            self.check_on_sale(
+                Way::Quote,
+                self.bearers([Some(*at)].into_iter(), None),
+                now_ms,
+            )
+            .is_ok()
+        };
+        let traits = |at: u16| {
+            let lists = list.terms.rules().iter().flat_map(|rule| {
+                let follows = rule
+                    .add_on_slots
+                    .iter()
+                    .flat_map(|follows| [&follows.untimed, &follows.slots]);
+                follows.chain([&rule.sections])
+            });
+            let is_add_on = add_ons.iter().any(|spot| spot.section == Some(at));
+            lists
+                .map(move |sections| sections.binary_search(&at).is_ok())
+                .chain([is_add_on])
+        };
+        let typical = |all: Vec<u16>| {
+            let mut on_sale = all.iter().copied().filter(is_on_sale);
+            let Some(last) = on_sale.next_back() else {
+                return all.last().copied();
+            };
+            on_sale
+                .all(|at| traits(at).eq(traits(last)))
+                .then_some(last)
+        };
+        let typical: BTreeMap<_, _> = sections
+            .into_iter()
+            .map(|(category, all)| (category, typical(all)))
+            .collect();
+        let locate = |spot: &Spot| Spot {
+            section: spot.section.or_else(|| *typical.get(&spot.category)?),
+            ..*spot
         };
         spots.iter().map(locate).collect()
+    }
+
+    /// Prices a basket as if `list` were in force: with the sale's add-ons, promo codes and what its rules have given away.
+    pub fn preview(
+        &self,
+        list: &List,
+        basket: &Basket<'_>,
+        tell: impl FnMut(Step),
+    ) -> Result<Price, Unpriced> {
+        let add_ons = &self.add_ons();
+        let spots = &self.locate(list, basket.spots, add_ons, basket.now_ms);
+        let basket = Basket {
+            spots,
+            add_ons,
+            ..*basket
+        };
+        match self.orders.prices() {
+            Some(prices) => prices.preview(list, &basket, tell),
+            None => list.price(&basket, &mut Scratch::default(), tell),
+        }
     }
 
     fn priced(&self, price: &Arc<Price>) -> Option<Priced> {
@@ -155,7 +220,8 @@ impl Sale {
             return Err(Rejection::NoSuchSeats);
         }
         let add_ons = self.add_ons();
-        let spots = &self.locate_add_ons(spots, &add_ons);
+        let known = prices.list(prices.version()).ok_or(Rejection::NoPrices)?;
+        let spots = &self.locate(&known.list, spots, &add_ons, self.now_ms.max(now_ms));
         let fares = self.fares(spots, self.trip(wishes)?);
         let wanted = Wanted {
             now_ms: self.now_ms.max(now_ms),

@@ -365,6 +365,7 @@ fn every_kind_of_rule() -> List {
         types: vec![0],
         sections: vec![0, 7],
         misses_slot: true,
+        add_on_slots: None,
         from_ms: 1,
         until_ms: 2,
         min_count: 3,

@@ -21,6 +21,7 @@ pub fn prices(report: &Report) -> String {
         without_price,
         not_in_plan,
         unknown_sections,
+        warnings: _,
     } = report;
     let mut head = vec![currency.as_str()];
     head.extend(types.iter().map(String::as_str));

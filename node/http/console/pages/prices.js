@@ -9,7 +9,7 @@ import { money, t } from "../text.js";
 import { line, typeName } from "../tickets.js";
 
 /** @param {Page} page @param {Api["Tariff"]} tariff @param {string[]} categories @param {HTMLTextAreaElement} editor */
-function trialCart({ event, signal }, tariff, categories, editor) {
+function trialCart({ path, signal }, tariff, categories, editor) {
   const result = h("div", { "aria-live": "polite" });
   const counts = tariff.types.map(({ ticket_type }, at) => input(typeName(tariff, ticket_type), `type-${at}`, { type: "number", min: 0, max: 100, value: at ? 0 : 2 }));
   const fields = h("form", { class: "fields", onchange: explain, onsubmit: (/** @type {Event} */ event) => event.preventDefault() },
@@ -18,9 +18,9 @@ function trialCart({ event, signal }, tariff, categories, editor) {
 
   async function explain() {
     const [given, mine] = [values(fields), ++turn];
-    const query = new URLSearchParams(withQuery("", { code: given.code, starts_at: event.starts_at }));
+    const query = new URLSearchParams(withQuery("", { code: given.code }));
     tariff.types.forEach(({ ticket_type }, at) => Number(given[`type-${at}`]) > 0 && query.append("ticket", `${given.category}:${ticket_type}:${given[`type-${at}`]}`));
-    const lines = !query.has("ticket") ? null : await send("POST", `/v1/prices/explain?${query}`, editor.value).then(explained, (error) => problemBox(error, null));
+    const lines = !query.has("ticket") ? null : await send("POST", `${path}/prices/explain?${query}`, editor.value).then(explained, (error) => problemBox(error, null));
     if (mine === turn && !signal.aborted) fill(result, lines);
   }
 

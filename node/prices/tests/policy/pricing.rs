@@ -5,8 +5,11 @@ use std::sync::Arc;
 use domain::command::Command;
 use domain::ids::{BuyerId, ChannelId};
 use domain::price::{PurchaseOptions, Spot, TicketChoice, Word};
+use domain::rejection::Rejection;
+use domain::rules::SaleRules;
 use domain::sale::Enquiry;
 
+use crate::policy::house::{House, at};
 use crate::policy::shop::{PARTNER, Shop, moment};
 
 const HEAD: &str = "currency = 'EUR'\ntype = [{ id = 'adult' }, { id = 'car' }]
@@ -107,4 +110,126 @@ fn add_ons_count_only_for_rules_that_ask_for_them() {
             assert_eq!(totals, expected, "{rule}");
         }
     }
+}
+
+const TUESDAY: &str = "Entry 2027-03-02 10:00";
+const SATURDAY: &str = "Entry 2027-03-06 10:00";
+/// An exhibition that opens on Tuesday, 2 March 2027.
+const EXHIBITION: prices::Event<'_> = prices::Event {
+    categories: &["Entry", "Card", "Audio"],
+    sections: &[TUESDAY, SATURDAY, "Card", "Audio"],
+    starts_at_ms: Some(1_803_981_600_000),
+};
+
+/// Sells the exhibition with a rule for half price under these conditions.
+fn exhibition(conditions: &str) -> (House, prices::PriceList) {
+    let plan = "name = 'M'\n[[section]]\nname = 'Entry'\nplaces = 9\ndays = [2027-03-02, 2027-03-06]\ntimes = ['10:00']
+[[section]]\nname = 'Card'\nplaces = 9\n[[section]]\nname = 'Audio'\nplaces = 9";
+    let policy = "time_zone = 'UTC'\nslots.lasts = '1 h'\naddition.section = 'Audio'";
+    let mut house = House::new(
+        "museum",
+        plan,
+        policy,
+        SaleRules::default(),
+        "2027-02-01T10:00Z",
+    )
+    .open();
+    let source = format!("currency = 'EUR'\nzone = 'UTC'\ntype.id = 'adult'\nprices = {{ Entry = 20, Card = 100, Audio = 4 }}
+rule = {{ id = 'half', kind = 'percent', off = 50, {conditions} }}");
+    let written = prices::PriceList::read(&source, moment).unwrap();
+    let list = written.for_event(&EXHIBITION).0;
+    house
+        .ask(Command::SetPrices(Arc::new(domain::PriceList {
+            list,
+            source,
+        })))
+        .unwrap();
+    (house, written)
+}
+
+#[test]
+fn add_on_follows_the_slot_of_its_ticket_in_holds_and_previews() {
+    for (conditions, sections, total) in [
+        ("slot.weekdays = 2", &[TUESDAY, "Audio"][..], 1_200),
+        ("slot.weekdays = 2", &[SATURDAY, "Audio"], 2_400),
+        ("slot.weekdays = 6", &[SATURDAY, "Audio"], 1_200),
+        (
+            "slot.weekdays = 2",
+            &[TUESDAY, SATURDAY, "Audio", "Audio"],
+            3_600,
+        ),
+        ("slot.weekdays = 2", &["Card"], 10_000),
+        ("slot.weekdays = 2, sections = 'Card'", &["Card"], 5_000),
+        (
+            "slot.weekdays = 2, sections = 'Audio'",
+            &[SATURDAY, "Audio"],
+            2_400,
+        ),
+        (
+            "slot.weekdays = 6, sections = 'Audio'",
+            &[SATURDAY, "Audio"],
+            2_200,
+        ),
+        (
+            "slot.weekdays = 2, sections = 'Entry'",
+            &[TUESDAY, "Audio"],
+            1_400,
+        ),
+        ("min_count = 2", &[TUESDAY, "Audio"], 2_400),
+    ] {
+        let (mut house, list) = exhibition(conditions);
+        let asked = |name: &&'static str| prices::Asked {
+            category: name.split(' ').next().unwrap(),
+            kind: None,
+            section: Some(name),
+        };
+        let ask = prices::Ask {
+            tickets: sections.iter().map(asked).collect(),
+            ..prices::Ask::default()
+        };
+        let preview = list
+            .preview(&ask, Some(&EXHIBITION))
+            .unwrap()
+            .quote(Some(&house.sale))
+            .unwrap();
+        let lines = sections
+            .chunk_by(|a, b| a == b)
+            .map(|same| house.standing(same[0], same.len() as u16));
+        let lines = Vec::from_iter(lines);
+        let order = house.buy(&lines).unwrap();
+        let paid = house.sale.price_of_order(order).unwrap().price.total;
+        assert_eq!(
+            [preview.total, paid],
+            [total; 2],
+            "{conditions}: {sections:?}"
+        );
+    }
+}
+
+#[test]
+fn quote_without_a_section_uses_the_slots_on_sale() {
+    let (house, _) = exhibition("slot.weekdays = 6");
+    let quote = |now| {
+        let enquiry = Enquiry {
+            now_ms: at(now),
+            partner: PARTNER,
+            channel: ChannelId(1),
+            buyer: BuyerId(1),
+            wishes: &PurchaseOptions::default(),
+            spots: &[Spot {
+                category: 0,
+                section: None,
+            }],
+        };
+        house
+            .sale
+            .quote(&enquiry, |_| {})
+            .map(|priced| priced.price.total)
+    };
+    assert_eq!(quote("2027-03-01T10:00Z"), Ok(2_000));
+    assert_eq!(quote("2027-03-03T10:00Z"), Ok(1_000));
+    assert!(matches!(
+        quote("2027-03-07T10:00Z"),
+        Err(Rejection::SectionNotOnSale { .. })
+    ));
 }

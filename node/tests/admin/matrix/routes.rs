@@ -210,7 +210,7 @@ impl Route {
         });
         let query = match (self.method, self.tail()) {
             ("POST", "/v1/events") => "?name=New&test_mode=true&dedupe=true&organiser=Opera",
-            ("POST", "/v1/prices/explain") => "?ticket=Front",
+            ("POST", "/v1/prices/explain" | "/prices/explain") => "?ticket=Front",
             ("POST", "/codes/import") => "?rule=guests",
             ("GET", "/changes") => "?from=0",
             _ => "",
@@ -263,7 +263,11 @@ impl Route {
             (_, "/v1/events") => return HALL.into(),
             (_, "/block" | "/unblock") => return SEAT.into(),
             ("POST", "/queue") | (_, "/queue/times") => return ROOM.into(),
-            (_, "/prices" | "/prices/check" | "/v1/prices/check" | "/v1/prices/explain") => {
+            (
+                _,
+                "/prices" | "/prices/check" | "/prices/explain" | "/v1/prices/check"
+                | "/v1/prices/explain",
+            ) => {
                 return PRICES.into();
             }
             (_, "/v1/keys") => return SCANNER.into(),

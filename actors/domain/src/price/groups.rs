@@ -1,0 +1,196 @@
+//! Divides an order into the groups of its bundles and group offers.
+//!
+//! A ticket is in at most one group, a group's price depends only on its own tickets, and `min_count` counts the whole
+//! order. The groups of two baskets are therefore also possible in their union, so the cheapest division never costs
+//! more than separate orders do. One offer finds that division greedily; `packing` finds it where offers compete.
+
+use super::discount::{Item, Pricing, bit};
+use super::{Kind, Rule, sum};
+
+/// The work that one order may spend on its groups, in cells of the solver's tableau.
+pub(super) const EFFORT_MAX: usize = 4_000_000;
+/// The work of applying one rule to one ticket, in the same unit.
+pub(super) const VISIT: usize = 16;
+
+/// Tickets that get an offer together.
+pub(super) struct Group {
+    /// Their indices among the items.
+    pub members: Vec<usize>,
+    /// See `Item::waived`.
+    pub waived: u64,
+}
+
+/// The tickets that are being divided.
+pub(super) struct Order<'a> {
+    pub items: &'a [Item],
+    /// What each costs outside any group.
+    pub alone: Vec<i64>,
+    /// The planned rules that are still to be applied.
+    pub rules: u64,
+}
+
+/// What a group would save against its tickets alone, and what its own rule would take off.
+pub(super) struct Trial {
+    pub saving: i64,
+    pub off: i64,
+}
+
+impl Order<'_> {
+    /// Returns copies of some tickets. The `at` of each is its index among the items.
+    fn copies(&self, members: &[usize]) -> Vec<Item> {
+        let copy = |at: &usize| {
+            Some(Item {
+                at: *at as u16,
+                ..*self.items.get(*at)?
+            })
+        };
+        members.iter().filter_map(copy).collect()
+    }
+}
+
+impl Pricing<'_> {
+    /// Sets each ticket's `group` and `waived`.
+    pub(super) fn form_groups(&mut self, items: &mut [Item], rules: u64) {
+        self.explain_groups(items);
+        items.sort_unstable_by_key(|item| (item.rank(), item.at));
+        let mut order = Order {
+            items,
+            alone: Vec::new(),
+            rules,
+        };
+        let mut alone = self.after(&order, &Vec::from_iter(0..items.len()), !self.grouping);
+        alone.sort_unstable_by_key(|item| item.at);
+        order.alone = alone.iter().map(|item| item.price).collect();
+        let (saving, mut groups) = self.group_greedily(&order);
+        if self.offers_compete(rules) {
+            groups = self.pack(&order, saving).unwrap_or(groups);
+        }
+        items
+            .iter_mut()
+            .for_each(|item| item.waived = self.grouping);
+        for (number, group) in (1..=u16::MAX).zip(groups) {
+            for at in group.members {
+                if let Some(item) = items.get_mut(at) {
+                    (item.group, item.waived) = (number, group.waived);
+                }
+            }
+        }
+    }
+
+    /// Returns whether the most expensive tickets might not make the best groups.
+    fn offers_compete(&self, rules: u64) -> bool {
+        let undercuts_floor = |rule: &Rule| match &rule.kind {
+            Kind::Bundle { of, price } => {
+                *price
+                    < self
+                        .terms
+                        .floor
+                        .saturating_mul(sum(of.iter().map(|of| of.1.into())))
+            }
+            _ => false,
+        };
+        self.terms.numbered(self.grouping).any(|(number, rule)| {
+            rules & !self.before(number) != bit(number) || undercuts_floor(rule)
+        })
+    }
+
+    /// Lets each offer in turn take the most expensive tickets that are left. Returns the saving too.
+    fn group_greedily(&mut self, order: &Order<'_>) -> (i64, Vec<Group>) {
+        let (mut saving, mut groups) = (0_i64, Vec::new());
+        let mut left = Vec::from_iter(0..order.items.len());
+        for (number, rule) in self.terms.numbered(self.grouping) {
+            if self.effort == 0 {
+                break;
+            }
+            let mut items = self.after(order, &left, self.before(number) & !self.grouping);
+            items.sort_unstable_by_key(|item| (item.rank(), item.at));
+            let (waived, mut budget, mut taken) =
+                (self.excluded_by(number), self.budget(number), Vec::new());
+            for chosen in rule.groups(number, &items) {
+                let members = chosen.iter().filter_map(|at| items.get(*at));
+                let members = Vec::from_iter(members.map(|item| usize::from(item.at)));
+                let trial = self.try_group(order, &members, waived);
+                if trial.saving > 0 && trial.off <= budget {
+                    saving = saving.saturating_add(trial.saving);
+                    budget = budget.saturating_sub(trial.off);
+                    taken.extend_from_slice(&members);
+                    groups.push(Group { members, waived });
+                }
+            }
+            taken.sort_unstable();
+            left.retain(|at| taken.binary_search(at).is_err());
+        }
+        (saving, groups)
+    }
+
+    /// Returns the rules that the tickets in a rule's groups cannot have.
+    pub(super) fn excluded_by(&self, number: u8) -> u64 {
+        (self.grouping | self.terms.stage(number)) & self.planned & !bit(number)
+    }
+
+    /// Returns the rules that apply before a rule and its rivals.
+    pub(super) fn before(&self, number: u8) -> u64 {
+        bit(number).wrapping_sub(1) & !self.terms.stage(number)
+    }
+
+    /// Returns copies of some tickets with the prices that these rules leave.
+    pub(super) fn after(&mut self, order: &Order<'_>, members: &[usize], rules: u64) -> Vec<Item> {
+        self.simulate(order, members, rules).0
+    }
+
+    pub(super) fn try_group(&mut self, order: &Order<'_>, members: &[usize], waived: u64) -> Trial {
+        let (items, off) = self.simulate(order, members, !waived);
+        let alone = sum(members
+            .iter()
+            .filter_map(|at| order.alone.get(*at).copied()));
+        let saving = alone.saturating_sub(sum(items.iter().map(|item| item.price)));
+        Trial { saving, off }
+    }
+
+    fn simulate(&mut self, order: &Order<'_>, members: &[usize], rules: u64) -> (Vec<Item>, i64) {
+        let (mut items, rules) = (order.copies(members), order.rules & rules);
+        let visits = items
+            .len()
+            .saturating_mul(rules.count_ones().max(1) as usize);
+        self.effort = self.effort.saturating_sub(visits.saturating_mul(VISIT));
+        let (grouping, mut taken) = (self.grouping, 0_i64);
+        self.run(&mut items, rules, &mut |off| {
+            if grouping & bit(off.rule) != 0 {
+                taken = taken.saturating_add(off.amount);
+            }
+        });
+        (items, taken)
+    }
+}
+
+impl Rule {
+    /// Forms the rule's groups from tickets in the given order, and returns their indices. All repetitions of an amount
+    /// are one group.
+    pub(super) fn groups(&self, number: u8, items: &[Item]) -> Vec<Vec<usize>> {
+        let pool = |keeps: &dyn Fn(&Item) -> bool| {
+            let kept = items
+                .iter()
+                .enumerate()
+                .filter(|(_, item)| !item.is_bundled && keeps(item));
+            Vec::from_iter(kept.map(|(at, _)| at))
+        };
+        let chunks = |kind: Option<u16>, size: u16| {
+            let pool = pool(&|item| {
+                item.counts & bit(number) != 0 && kind.is_none_or(|kind| kind == item.kind)
+            });
+            Vec::from_iter(pool.chunks_exact(size.max(1).into()).map(<[usize]>::to_vec))
+        };
+        match &self.kind {
+            Kind::Bundle { of, .. } => (of.iter().map(|(kind, count)| chunks(Some(*kind), *count)))
+                .reduce(|all, more| {
+                    all.into_iter()
+                        .zip(more)
+                        .map(|(a, b)| [a, b].concat())
+                        .collect()
+                })
+                .unwrap_or_default(),
+            Kind::Cheapest { group, .. } => chunks(None, *group),
+            _ => vec![pool(&|item| item.matches & bit(number) != 0)],
+        }
+    }
+}

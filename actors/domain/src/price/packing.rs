@@ -1,0 +1,406 @@
+//! Finds the cheapest groups for competing offers, as an integer program over *classes* of interchangeable tickets. Its
+//! size depends on the number of different prices, not on the number of tickets.
+
+use core::ops::Range;
+use std::collections::BTreeMap;
+
+use super::discount::{Item, Pricing, bit};
+use super::groups::{Group, Order, VISIT};
+use super::solver::{Program, Sum};
+use super::{Kind, Rule};
+
+/// The limit on the ways to fill one offer's group.
+const PATTERNS_MAX: usize = 4_096;
+/// The limit on the earlier rules that a group may do without: see `waivers`.
+const WAIVERS_MAX: usize = 3;
+
+/// A number of tickets from each class. A class is known by the index of its first ticket.
+type Pattern = BTreeMap<usize, usize>;
+
+/// A variable that uses tickets.
+struct Choice {
+    variable: usize,
+    tickets: Pattern,
+    waived: u64,
+}
+
+/// The variables of one offer.
+#[derive(Default)]
+struct Offer {
+    /// Bundles, or the discounted tickets of `cheapest` groups, from the highest price down.
+    cores: Vec<Choice>,
+    /// Single tickets that complete a group, from the highest price down.
+    members: Vec<Choice>,
+    /// The members that each core needs; `None` for an amount, whose members are one group.
+    per_core: Option<usize>,
+}
+
+struct Packing<'a, 'b> {
+    pricing: &'a mut Pricing<'b>,
+    order: &'a Order<'a>,
+    /// The unused tickets of each class.
+    classes: BTreeMap<usize, Range<usize>>,
+    program: Program,
+    offers: Vec<Offer>,
+    /// Numbers of groups, each with what one more group would gain.
+    counts: Vec<(i64, Sum)>,
+}
+
+impl Pricing<'_> {
+    /// Returns groups that save more than `known`, if it finds any. The tickets are sorted by rank.
+    pub(super) fn pack(&mut self, order: &Order<'_>, known: i64) -> Option<Vec<Group>> {
+        let (mut classes, mut first) = (BTreeMap::new(), 0_usize);
+        for class in order.items.chunk_by(|a, b| a.rank() == b.rank()) {
+            let end = first.saturating_add(class.len());
+            classes.insert(first, first..end);
+            first = end;
+        }
+        let rules = self.terms.numbered(self.grouping);
+        let mut packing = Packing {
+            pricing: self,
+            order,
+            classes,
+            program: Program::default(),
+            offers: Vec::new(),
+            counts: Vec::new(),
+        };
+        for (number, rule) in rules {
+            match &rule.kind {
+                Kind::Bundle { of, .. } => packing.add_bundle(number, of)?,
+                Kind::Cheapest { group, take, .. } => {
+                    packing.add_cheapest(number, *group, *take)?
+                }
+                Kind::Amount { off } => packing.add_amount(number, *off, rule.min_count)?,
+                _ => {}
+            }
+        }
+        packing.limit_tickets();
+        let solution = packing
+            .program
+            .solve(packing.steps(known), &mut packing.pricing.effort)?;
+        packing.groups(&solution)
+    }
+}
+
+impl Packing<'_, '_> {
+    fn steps(&self, amount: i64) -> i64 {
+        amount.checked_div(self.pricing.terms.step).unwrap_or(0)
+    }
+
+    fn spend(&mut self, visits: usize) -> Option<()> {
+        self.pricing.effort = self
+            .pricing
+            .effort
+            .checked_sub(visits.saturating_mul(VISIT))?;
+        Some(())
+    }
+
+    fn classes_with(&self, keeps: impl Fn(&Item) -> bool) -> Vec<usize> {
+        let is_kept = |class: &usize| {
+            self.order
+                .items
+                .get(*class)
+                .is_some_and(|item| !item.is_bundled && keeps(item))
+        };
+        self.classes.keys().copied().filter(is_kept).collect()
+    }
+
+    fn choice(&mut self, tickets: Pattern, waived: u64, saving: i64) -> Choice {
+        let variable = self.program.variable(self.steps(saving));
+        Choice {
+            variable,
+            tickets,
+            waived,
+        }
+    }
+
+    /// Adds a variable for the tickets of a class that join a rule's groups. They lose the discounts of its rivals.
+    fn member(&mut self, number: u8, class: usize, waived: u64) -> (Choice, i64) {
+        let saving = self
+            .pricing
+            .try_group(self.order, &[class], waived | bit(number))
+            .saving;
+        (self.choice([(class, 1)].into(), waived, saving), saving)
+    }
+
+    /// Returns every way to add `count` tickets from these classes to one of the patterns, sorted by their last class.
+    fn extend(
+        &mut self,
+        patterns: Vec<Pattern>,
+        classes: &[usize],
+        count: usize,
+    ) -> Option<Vec<Pattern>> {
+        let sizes = Vec::from_iter(
+            classes
+                .iter()
+                .filter_map(|class| self.classes.get(class))
+                .map(Range::len),
+        );
+        let mut later: usize = sizes.iter().sum();
+        let mut open = Vec::from_iter(patterns.into_iter().map(|pattern| (pattern, count)));
+        let mut full = Vec::new();
+        for (class, size) in classes.iter().zip(sizes) {
+            later = later.saturating_sub(size);
+            for (pattern, needed) in core::mem::take(&mut open) {
+                for taken in needed.saturating_sub(later)..=needed.min(size) {
+                    self.spend(1)?;
+                    let mut pattern = pattern.clone();
+                    pattern.extend((taken > 0).then_some((*class, taken)));
+                    match needed.saturating_sub(taken) {
+                        0 => full.push(pattern),
+                        needed => open.push((pattern, needed)),
+                    }
+                }
+                if full.len().saturating_add(open.len()) > PATTERNS_MAX {
+                    return None;
+                }
+            }
+        }
+        Some(full)
+    }
+
+    /// Returns the sets of rules that a rule's group may do without, the usual one first. An earlier group discount
+    /// changes how a group's price is divided, which can cost it more of a later discount than it saves.
+    fn waivers(&self, number: u8) -> Vec<u64> {
+        let (terms, before) = (self.pricing.terms, self.pricing.before(number));
+        let mut waivers = vec![self.pricing.excluded_by(number)];
+        let others = self.order.rules & !self.pricing.grouping & !terms.stage(number);
+        let is_even = |rule: &Rule| {
+            matches!(rule.kind, Kind::Percent { .. })
+                && rule.types.is_empty()
+                && rule.sections.is_empty()
+                && terms.floor == 0
+        };
+        if !terms
+            .numbered(others & !before)
+            .all(|(_, rule)| is_even(rule))
+        {
+            let earlier = terms
+                .numbered(others & before)
+                .filter(|(_, rule)| rule.min_count > 1);
+            for (earlier, _) in earlier.take(WAIVERS_MAX) {
+                waivers = waivers
+                    .iter()
+                    .flat_map(|waived| [*waived, waived | bit(earlier)])
+                    .collect();
+            }
+        }
+        waivers
+    }
+
+    fn add_bundle(&mut self, number: u8, of: &[(u16, u16)]) -> Option<()> {
+        let mut patterns = vec![Pattern::new()];
+        for (kind, count) in of {
+            let classes =
+                self.classes_with(|item| item.kind == *kind && item.counts & bit(number) != 0);
+            patterns = self.extend(patterns, &classes, (*count).into())?;
+        }
+        let (waivers, mut costs) = (self.waivers(number), Sum::new());
+        let mut offer = Offer {
+            per_core: Some(0),
+            ..Offer::default()
+        };
+        for pattern in patterns {
+            self.spend(1)?;
+            let tickets = listed(&pattern);
+            let trials = waivers.iter().rev().map(|waived| {
+                (
+                    self.pricing.try_group(self.order, &tickets, *waived),
+                    *waived,
+                )
+            });
+            let (trial, waived) = trials.max_by_key(|(trial, _)| trial.saving)?;
+            if trial.saving > 0 {
+                let choice = self.choice(pattern, waived, trial.saving);
+                costs.insert(choice.variable, self.steps(trial.off));
+                offer.cores.push(choice);
+            }
+        }
+        if let Some(budget) = self.pricing.given.stock_of(number).budget {
+            self.program.limits.push((costs, self.steps(budget.max(0))));
+        }
+        self.count(&offer.cores, 0);
+        self.offers.push(offer);
+        Some(())
+    }
+
+    fn add_cheapest(&mut self, number: u8, size: u16, take: u16) -> Option<()> {
+        let classes = self.classes_with(|item| item.counts & bit(number) != 0);
+        let others = size.saturating_sub(take);
+        let mut rankings = Vec::new();
+        for waived in self.waivers(number) {
+            let mut items =
+                self.pricing
+                    .after(self.order, &classes, self.pricing.before(number) & !waived);
+            items.sort_unstable_by_key(|item| (item.price, item.rank(), item.at));
+            let ranking = Vec::from_iter(items.iter().map(|item| usize::from(item.at)));
+            // Doing without more rules helps only if other tickets are then the cheapest.
+            if rankings
+                .iter()
+                .any(|(fewer, known)| fewer & !waived == 0 && *known == ranking)
+            {
+                continue;
+            }
+            let mut offer = Offer {
+                per_core: Some(others.into()),
+                ..Offer::default()
+            };
+            let mut patterns =
+                self.extend(vec![Pattern::new()], &ranking, take.min(size).into())?;
+            // From each price up, there must be enough members for the cores.
+            let mut shortage = Sum::new();
+            for class in ranking.iter().rev() {
+                let (member, saving) = self.member(number, *class, waived);
+                shortage.insert(member.variable, -1);
+                offer.members.push(member);
+                let dearer = offer.cores.len();
+                while let Some(core) = patterns.pop_if(|core| core.contains_key(class)) {
+                    self.spend(1)?;
+                    let tickets = [listed(&core), vec![*class; others.into()]].concat();
+                    let trial = self.pricing.try_group(self.order, &tickets, waived);
+                    let saving = trial
+                        .saving
+                        .saturating_sub(saving.saturating_mul(others.into()));
+                    if saving > 0 {
+                        let core = self.choice(core, waived, saving);
+                        shortage.insert(core.variable, others.into());
+                        offer.cores.push(core);
+                    }
+                }
+                self.spend(shortage.len())?;
+                if offer.cores.len() > dearer {
+                    self.program.limits.push((shortage.clone(), 0));
+                    self.count(&offer.cores, dearer);
+                }
+            }
+            self.offers.push(offer);
+            rankings.push((waived, ranking));
+        }
+        Some(())
+    }
+
+    fn add_amount(&mut self, number: u8, off: i64, size: u16) -> Option<()> {
+        let (waived, off) = (self.pricing.excluded_by(number), self.steps(off));
+        let (times, lost) = (self.program.variable(off), self.program.variable(-1));
+        // Each repetition needs its members, and what their prices have no room for is lost.
+        let mut shortage = Sum::from([(times, size.into())]);
+        let mut excess = Sum::from([(times, off), (lost, -1)]);
+        let mut offer = Offer::default();
+        for class in self.classes_with(|item| item.matches & bit(number) != 0) {
+            self.spend(1)?;
+            let (member, _) = self.member(number, class, waived);
+            let item = self
+                .pricing
+                .after(self.order, &[class], !(waived | bit(number)))
+                .pop()?;
+            shortage.extend((item.counts & bit(number) != 0).then_some((member.variable, -1)));
+            excess.insert(
+                member.variable,
+                self.steps(self.pricing.terms.fit(&item, i64::MAX))
+                    .saturating_neg(),
+            );
+            offer.members.push(member);
+        }
+        self.program.limits.extend([(shortage, 0), (excess, 0)]);
+        self.counts.push((off, [(times, 1)].into()));
+        self.offers.push(offer);
+        Some(())
+    }
+
+    /// Notes the number of these groups as a branch. Those from `first` on decide how much it matters.
+    fn count(&mut self, cores: &[Choice], first: usize) {
+        let gains = cores
+            .iter()
+            .skip(first)
+            .filter_map(|core| self.program.gains.get(core.variable));
+        let sum = cores.iter().map(|core| (core.variable, 1)).collect();
+        self.counts.extend(gains.max().map(|gain| (*gain, sum)));
+    }
+
+    /// Lets no ticket be used twice. After the number of each offer's groups, the search settles the tickets they use.
+    fn limit_tickets(&mut self) {
+        self.counts.sort_by_key(|(gain, _)| *gain);
+        self.program
+            .branches
+            .extend(self.counts.drain(..).rev().map(|(_, sum)| sum));
+        let mut used: BTreeMap<usize, Sum> = BTreeMap::new();
+        let cores = self.offers.iter().map(|offer| &offer.cores);
+        for choices in cores.chain(self.offers.iter().map(|offer| &offer.members)) {
+            let mut by_class: BTreeMap<usize, Sum> = BTreeMap::new();
+            for choice in choices {
+                for (class, count) in &choice.tickets {
+                    for sums in [&mut used, &mut by_class] {
+                        sums.entry(*class)
+                            .or_default()
+                            .insert(choice.variable, *count as i64);
+                    }
+                }
+            }
+            self.program.branches.extend(by_class.into_values());
+        }
+        let size = |class| self.classes.get(&class).map_or(0, Range::len) as i64;
+        self.program
+            .limits
+            .extend(used.into_iter().map(|(class, sum)| (sum, size(class))));
+    }
+
+    fn groups(mut self, solution: &Sum) -> Option<Vec<Group>> {
+        let times = |choice: &Choice| {
+            solution
+                .get(&choice.variable)
+                .map_or(0, |times| *times as usize)
+        };
+        let (mut groups, mut amounts) = (Vec::new(), Vec::new());
+        let mut draw = |classes: Vec<usize>, waived| {
+            let members = classes
+                .iter()
+                .map(|class| self.classes.get_mut(class)?.next());
+            Some(Group {
+                members: members.collect::<Option<_>>()?,
+                waived,
+            })
+        };
+        for offer in &self.offers {
+            let mut members = offer
+                .members
+                .iter()
+                .flat_map(|member| listed(&member.tickets).repeat(times(member)));
+            if let Some(per_core) = offer.per_core {
+                for core in offer
+                    .cores
+                    .iter()
+                    .flat_map(|core| core::iter::repeat_n(core, times(core)))
+                {
+                    let mut classes = listed(&core.tickets);
+                    classes.extend(members.by_ref().take(per_core));
+                    groups.push(draw(classes, core.waived)?);
+                }
+            } else if let Some(member) = offer.members.iter().find(|member| times(member) > 0) {
+                amounts.push((offer, draw(members.collect(), member.waived)?));
+            }
+        }
+        // Remaining tickets share in an amount unless they would lose by it.
+        for (offer, mut group) in amounts {
+            let loses_nothing =
+                |member: &&Choice| self.program.gains.get(member.variable) == Some(&0);
+            for class in offer
+                .members
+                .iter()
+                .filter(loses_nothing)
+                .flat_map(|member| member.tickets.keys())
+            {
+                group.members.extend(self.classes.get_mut(class)?);
+            }
+            groups.push(group);
+        }
+        Some(groups)
+    }
+}
+
+/// Returns the class of each ticket in a pattern.
+fn listed(pattern: &Pattern) -> Vec<usize> {
+    pattern
+        .iter()
+        .flat_map(|(class, count)| core::iter::repeat_n(*class, *count))
+        .collect()
+}

@@ -1,0 +1,110 @@
+//! Warns of rules that are valid but will hardly ever apply. They are not errors: the list may serve other events too,
+//! fares can multiply its prices, and a budget may have been lowered on purpose.
+
+use domain::price::{Kind, Limits, List, Rule, Who};
+
+use super::list::{Event, PriceList};
+use super::slot::start_of_section;
+
+impl PriceList {
+    /// Returns a warning for each such rule. Without an event, only the file is checked. No warning quotes a code.
+    pub fn idle_rules(&self, event: Option<&Event<'_>>) -> Vec<String> {
+        let fitted = event.map(|event| self.for_event(event).0);
+        let list = fitted.as_ref().unwrap_or(&self.list);
+        let mut warnings = Vec::new();
+        for (rule, limits) in list.terms.rules().iter().zip(&list.limits) {
+            let causes = [
+                event.and_then(|event| missed_slot(rule, event)),
+                no_discount(list, rule, limits),
+            ];
+            let id = &limits.id;
+            warnings.extend(
+                causes
+                    .iter()
+                    .flatten()
+                    .map(|why| format!("the rule {id:?} gives no discount: {why}")),
+            );
+        }
+        let types = list.types.iter().map(|kind| (&kind.id, &kind.who));
+        let all = types.chain(list.limits.iter().map(|limits| (&limits.id, &limits.who)));
+        warnings.extend(all.filter(|(_, who)| has_joined_codes(who)).map(|(id, _)| {
+            format!("{id:?} has a single promo code with spaces in it. For several codes, write a list, like [\"X\", \"Y\"]")
+        }));
+        warnings
+    }
+}
+
+fn has_joined_codes(who: &Who) -> bool {
+    matches!(&who.codes[..], [code] if code.contains(char::is_whitespace))
+}
+
+fn missed_slot(rule: &Rule, event: &Event<'_>) -> Option<&'static str> {
+    if !rule.misses_slot || rule.add_on_slots.is_some() {
+        None
+    } else if event
+        .sections
+        .iter()
+        .any(|name| start_of_section(name).is_some())
+    {
+        Some("none of its time slots starts in the days and hours of `slot`")
+    } else {
+        event
+            .starts_at_ms
+            .map(|_| "the event does not start in the days and hours of `slot`")
+    }
+}
+
+fn no_discount(list: &List, rule: &Rule, limits: &Limits) -> Option<&'static str> {
+    let prices = |kind: u16| {
+        list.prices
+            .iter()
+            .filter_map(move |row| row[usize::from(kind)])
+    };
+    let kinds = (0..list.types.len() as u16).filter(|kind| rule.is_for_type(*kind));
+    let (all, floor) = (kinds.flat_map(prices), list.terms.floor());
+    let unsold = Some("a ticket type that it needs has no price");
+    if all.clone().next().is_none() {
+        return unsold;
+    }
+    let above_floor = all.filter(|price| *price > floor);
+    if above_floor.clone().next().is_none() {
+        return Some("all its tickets are free or cost no more than `floor`");
+    }
+    // The smallest discount that it can give on list prices.
+    let least = |off: &dyn Fn(i64) -> i64| {
+        let offs = above_floor
+            .clone()
+            .map(|price| off(price).min(price - floor));
+        offs.filter(|off| *off > 0).min()
+    };
+    let least = match &rule.kind {
+        Kind::Amount { off: 0 }
+        | Kind::Percent { off_ppm: 0 }
+        | Kind::Cheapest { off_ppm: 0, .. } => return Some("`off` is zero"),
+        Kind::Amount { off } => least(&|_| *off),
+        Kind::Percent { off_ppm } | Kind::Cheapest { off_ppm, .. } => least(&|price| {
+            ((i128::from(price) * i128::from(*off_ppm) / 1_000_000) as i64 - list.terms.step())
+                .max(1)
+        }),
+        Kind::Set { price } | Kind::First { price, .. } => least(&|listed| listed - price),
+        Kind::Bundle { of, price } => {
+            let (mut lowest, mut highest) = (0_i64, 0_i64);
+            for (kind, count) in of {
+                let Some((low, high)) = prices(*kind).min().zip(prices(*kind).max()) else {
+                    return unsold;
+                };
+                lowest = lowest.saturating_add(low * i64::from(*count));
+                highest = highest.saturating_add(high * i64::from(*count));
+            }
+            (highest > *price).then_some(if floor == 0 { lowest - price } else { 1 })
+        }
+    };
+    let Some(least) = least else {
+        return Some("its `price` is not below the list price of its tickets");
+    };
+    // A budget of zero is the way to pause a rule.
+    let is_short = limits
+        .budget
+        .is_some_and(|budget| (1..least).contains(&budget));
+    (is_short && !rule.gives_rest).then_some("its `budget` is less than a single discount")
+}
