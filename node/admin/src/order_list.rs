@@ -116,7 +116,7 @@ impl OrderWalk {
                     None => break,
                 },
             };
-            let (needle, from) = (Arc::clone(&at.needle), at.below);
+            let (needle, from, scope) = (Arc::clone(&at.needle), at.below, self.scope);
             let looked = self.admin.look(&at.replica, move |sale, _| {
                 let (mut found, mut below) = (Vec::new(), from);
                 let at_once = if needle.decrypts(sale) {
@@ -132,7 +132,10 @@ impl OrderWalk {
                         needle
                             .finds(sale, below)
                             .then(|| OrderFacts::of(sale, below))
-                            .flatten(),
+                            .flatten()
+                            .filter(|facts| {
+                                !scope.is_some_and(|scope| scope.hides_lease(sale, facts.order.id))
+                            }),
                     );
                 }
                 (found, below)

@@ -1,6 +1,7 @@
 //! Which orders a box-office key handles: a venue's own handles all, and an outside point of sale only its partner's.
 //!
-//! The HTTP layer calls `must_handle` for every path that refers to orders. Lists filter by `confined_to`.
+//! The HTTP layer calls `must_handle` for every path that refers to orders. Lists filter by `confined_to` and
+//! `hides_lease`.
 
 use domain::Sale;
 use domain::ids::{HoldId, OrderId, PartnerId};
@@ -38,11 +39,18 @@ impl OrderScope {
         !self.all_orders.unwrap_or(is_in_house)
     }
 
+    /// Returns whether an order is another partner's lease. It has the codes of unsold tickets, so no scope covers it.
+    pub(crate) fn hides_lease(self, sale: &Sale, id: OrderId) -> bool {
+        sale.lease(id).is_ok()
+            && sale
+                .order(id)
+                .is_some_and(|order| order.partner != self.partner)
+    }
+
     fn check(self, sale: &Sale, subject: Subject) -> Result<(), Problem> {
         let is_confined = self.is_confined(sale);
         let (owner, unknown) = match subject {
-            // A lease's order has the codes of unsold tickets, so no other box office handles it.
-            Subject::Order(id) if is_confined || sale.lease(id).is_ok() => (
+            Subject::Order(id) if is_confined || self.hides_lease(sale, id) => (
                 sale.order(id).map(|order| order.partner),
                 Rejection::UnknownOrder,
             ),

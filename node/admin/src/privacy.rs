@@ -263,5 +263,6 @@ fn listed(findings: &Findings, shown: fn(&Person) -> Person) -> responses::Perso
     });
     responses::PersonalEntries {
         entries: entries.collect(),
+        incomplete_events: findings.incomplete.iter().copied().collect(),
     }
 }

@@ -106,6 +106,17 @@ impl Admin {
             if let Some(own) = self.confined_to(scope, Some(sale.0)).await? {
                 page.rows
                     .retain(|row| row.sale != sale || row.partner == own);
+            } else if let Some(scope) = scope {
+                let mut rows = std::mem::take(&mut page.rows);
+                page.rows = self
+                    .look(&self.replica(sale.0)?, move |state, _| {
+                        rows.retain(|row| {
+                            row.sale != sale
+                                || !row.order.is_some_and(|id| scope.hides_lease(state, id))
+                        });
+                        rows
+                    })
+                    .await?;
             }
         }
         Ok(page)

@@ -122,6 +122,12 @@ fn terms(json: Value) -> Shown {
 }
 
 fn entries(json: Value) -> Shown {
+    if let Some(events) = json.get("incomplete_events") {
+        eprintln!(
+            "warning: other spellings of the name may be missing for the events {events}, which are archived or \
+             were not reached in time. Search their orders, or search by email address"
+        );
+    }
     let mut shown = json.clone();
     for entry in shown["entries"].as_array_mut().into_iter().flatten() {
         let texts = entry["texts"].as_object().into_iter().flatten();

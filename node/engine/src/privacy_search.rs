@@ -61,6 +61,8 @@ pub struct Findings {
     matched: BTreeSet<(u64, u32)>,
     /// The house's subject that was asked for exists at several organisers.
     pub is_ambiguous: bool,
+    /// The events whose names without a folded tag were not all decrypted.
+    pub incomplete: BTreeSet<u64>,
 }
 
 /// The part of the cluster's personal data that a caller may see.
@@ -239,17 +241,24 @@ impl Search {
     ) -> Result<(), SearchFailure> {
         let master = self.router.master_file().read().ok();
         let limit = self.until.saturating_duration_since(Instant::now()) / 2;
+        let with_data = findings
+            .events
+            .iter()
+            .filter(|(_, has_taken_any)| **has_taken_any);
+        findings.incomplete = with_data.map(|(event_id, _)| *event_id).collect();
         let add = async {
-            for (event_id, has_taken_any) in findings.events.iter().rev() {
-                if *has_taken_any {
-                    let found =
-                        self.tagged(*event_id, master.as_deref(), wanted, Some(Tags::UNFOLDED));
-                    let found = found.await?.entries.into_iter();
-                    findings
-                        .entries
-                        .extend(found.filter(|(_, entry)| self.sees(entry)));
-                    at_most(findings.entries.len(), ENTRIES_MAX)?;
+            for event_id in findings.incomplete.clone().into_iter().rev() {
+                let found = self
+                    .tagged(event_id, master.as_deref(), wanted, Some(Tags::UNFOLDED))
+                    .await?;
+                if found.incomplete.is_empty() {
+                    findings.incomplete.remove(&event_id);
                 }
+                let entries = found.entries.into_iter();
+                findings
+                    .entries
+                    .extend(entries.filter(|(_, entry)| self.sees(entry)));
+                at_most(findings.entries.len(), ENTRIES_MAX)?;
             }
             Ok(())
         };
@@ -286,6 +295,9 @@ impl Search {
                 _ => failure,
             })?;
             findings.events.insert(event_id, page.has_taken_any);
+            findings
+                .incomplete
+                .extend(page.is_skipped.then_some(event_id));
             for found in page.envelopes {
                 let kept = Kept::from_bytes(&found.kept).ok_or(Rejection::NotSealed)?;
                 let person = master

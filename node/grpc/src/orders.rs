@@ -46,7 +46,13 @@ pub async fn watch(
     let ending = match entrance {
         Entrance::Partners(partners) => {
             let caller = partners.caller(&request)?;
-            futures::FutureExt::boxed(ending(partners, Method::WATCH_ORDERS, caller, ends_after))
+            futures::FutureExt::boxed(ending(
+                partners,
+                Method::WATCH_ORDERS,
+                caller,
+                Some(request.get_ref().event_id),
+                ends_after,
+            ))
         }
         Entrance::Peers(_) => futures::FutureExt::boxed(timed_out(ends_after)),
     };
@@ -180,7 +186,13 @@ pub(crate) fn order_message(
 
 /// Returns an order's price, and what its buyer paid above face value in a resale.
 pub(crate) fn charged(sale: &Sale, order: OrderId) -> Option<(Priced, i64)> {
-    Some((sale.price_of_order(order)?, sale.premium(order)))
+    // Until an upgrade is finished, every node must report the same total as version 0.2.
+    let premium = if sale.level() >= 3 {
+        sale.premium(order)
+    } else {
+        0
+    };
+    Some((sale.price_of_order(order)?, premium))
 }
 
 fn with_premium(mut price: Price, amount: i64) -> Price {

@@ -87,7 +87,14 @@ impl SeatsService for Seats {
         let ending = match &self.0 {
             Entrance::Partners(partners) => {
                 let caller = partners.caller(&request)?;
-                ending(partners, Method::WATCH_SEATS, caller, ends_after).boxed()
+                ending(
+                    partners,
+                    Method::WATCH_SEATS,
+                    caller,
+                    Some(request.get_ref().event_id),
+                    ends_after,
+                )
+                .boxed()
             }
             Entrance::Peers(_) => timed_out(ends_after).boxed(),
         };

@@ -64,7 +64,7 @@ impl SessionService for Sessions {
         let partners = self.partners.clone();
         let caller = partners.caller(&request)?;
         let ends_after = deadline::timeout(request.metadata())?;
-        let ending = ending(&partners, Method::SESSION, caller.clone(), ends_after);
+        let ending = ending(&partners, Method::SESSION, caller.clone(), None, ends_after);
         let stamp = Stamp::of(&caller);
         let header = |name| request.metadata().get(name)?.to_str().ok();
         let asked = partners

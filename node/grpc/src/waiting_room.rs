@@ -284,7 +284,13 @@ impl AdmissionService for Admission {
         let known = places.into_iter().next().unwrap_or_default();
         let mut told = self.boards.watch(&self.rooms, reader, sale, visitor, known);
         told.mark_changed();
-        let ending = Box::pin(ending(partners, Method::WATCH_PLACE, caller, ends_after));
+        let ending = Box::pin(ending(
+            partners,
+            Method::WATCH_PLACE,
+            caller,
+            Some(event_id),
+            ends_after,
+        ));
         let counted = Counted::begin(&partners.metrics, Method::WATCH_PLACE);
         let watching = Watching {
             told,

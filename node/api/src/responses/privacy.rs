@@ -31,6 +31,10 @@ pub struct PurposeTerm {
 #[derive(Serialize, JsonSchema)]
 pub struct PersonalEntries {
     pub entries: Vec<PersonalEntry>,
+    /// The events in which names stored by version 0.2 were only compared as typed, because the event is archived or
+    /// the search ran out of time.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub incomplete_events: Vec<u64>,
 }
 
 /// The personal data that one request supplied.

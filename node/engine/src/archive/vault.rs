@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use domain::rejection::Rejection;
 use domain::stored::Stored as _;
-use domain::vault::{Tag, Vault};
+use domain::vault::{Tag, Tags, Vault};
 use proto::cluster::v1::{FindEnvelopesRequest, FindEnvelopesResponse};
 
 /// `None`: the leader was not reached, or the sale is frozen.
@@ -14,6 +14,7 @@ pub(crate) type Page = Option<Result<FindEnvelopesResponse, Rejection>>;
 pub struct VaultNote {
     master: Option<u64>,
     has_taken_any: bool,
+    has_unfolded: bool,
     /// The low bits of all tags, sorted. Tags are keyed hashes, so few others share them.
     tags: Box<[u32]>,
 }
@@ -24,6 +25,7 @@ impl VaultNote {
         VaultNote {
             master: vault.master(),
             has_taken_any: vault.taken() > 0,
+            has_unfolded: vault.tagged(Tags::UNFOLDED, 0).next().is_some(),
             tags: tags.into_iter().collect(),
         }
     }
@@ -40,8 +42,33 @@ impl VaultNote {
         (!may_find).then(|| {
             Ok(FindEnvelopesResponse {
                 has_taken_any: self.has_taken_any,
+                is_skipped: self.has_unfolded
+                    && Tag::from_bytes(&request.tag) == Some(Tags::UNFOLDED),
                 ..FindEnvelopesResponse::default()
             })
         })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn archived_event_reports_the_names_that_it_skips() {
+        let request = FindEnvelopesRequest {
+            tag: Tags::UNFOLDED.to_bytes().into(),
+            ..Default::default()
+        };
+        for has_unfolded in [false, true] {
+            let note = VaultNote {
+                has_unfolded,
+                ..VaultNote::of(&Vault::default())
+            };
+            assert_eq!(
+                note.answer(&request).unwrap().unwrap().is_skipped,
+                has_unfolded
+            );
+        }
     }
 }

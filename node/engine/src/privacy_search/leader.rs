@@ -96,5 +96,6 @@ fn page(
         envelopes: found.collect(),
         next,
         has_taken_any: vault.taken() > 0,
+        is_skipped: false,
     })
 }

@@ -42,8 +42,8 @@ pub struct House {
     /// All that must be in no log and in no error.
     pub secrets: Vec<String>,
     shop: String,
-    channel: Channel,
-    runtime: Runtime,
+    pub channel: Channel,
+    pub runtime: Runtime,
 }
 
 pub fn now_ms() -> u64 {

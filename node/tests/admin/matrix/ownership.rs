@@ -1,8 +1,9 @@
 //! What a role's permission does not cover: the platform's money, other partners' orders, and codes.
 
+use proto::channel::v1 as pb;
 use serde_json::json;
 
-use super::house::{House, OURS, PRICES, best, id_text};
+use super::house::{House, OTHERS, OURS, PRICES, best, id_text};
 use crate::admin::ask::until;
 
 #[test]
@@ -28,6 +29,9 @@ fn organiser_cannot_raise_the_cost_of_a_funded_rule() {
     assert_eq!(status("PUT", "/prices", &list.replace("30", "28")), 200);
     let [monday, tuesday] =
         [5, 6].map(|day| format!(r#"{{"starts_at": "2099-01-0{day}T12:00:00Z"}}"#));
+    for recovery in ["/reapply", "/reinstatements"] {
+        assert_eq!(status("POST", recovery, "{}"), 403);
+    }
     assert_eq!(status("PATCH", "", &tuesday), 200);
     assert_eq!(status("PATCH", "", &monday), 403);
 
@@ -116,6 +120,7 @@ fn box_office_handles_only_the_orders_in_its_scope() {
                 (200, handles),
                 "{list} {asked}"
             );
+            assert_eq!(seen.text().contains(lease), partner == 1, "{list} {asked}");
         }
         for (method, tail, body, is_allowed) in [
             ("GET", format!("orders/{order}"), "", handles),
@@ -151,4 +156,34 @@ fn box_office_handles_only_the_orders_in_its_scope() {
             );
         }
     }
+}
+
+#[test]
+fn watch_ends_when_its_event_passes_to_another_organiser() {
+    let mut house = House::start();
+    let event_id = house.event(OURS);
+    let (_, key) =
+        house.key(json!({ "role": "partner", "organiser": OURS, "partner_id": house.partner_id }));
+    let mut request = tonic::Request::new(pb::WatchSeatsRequest {
+        event_id,
+        ..Default::default()
+    });
+    request.set_timeout(super::PATIENCE);
+    request
+        .metadata_mut()
+        .insert("authorization", format!("Bearer {key}").parse().unwrap());
+    let mut client = pb::seats_service_client::SeatsServiceClient::new(house.channel.clone());
+    let mut watch = house
+        .runtime
+        .block_on(client.watch_seats(request))
+        .unwrap()
+        .into_inner();
+    let next = || house.runtime.block_on(watch.message()).transpose();
+    house.done(
+        "PATCH",
+        &format!("/v1/events/{event_id}"),
+        &json!({ "organiser": OTHERS }).to_string(),
+    );
+    let end = std::iter::from_fn(next).find_map(Result::err).unwrap();
+    assert_eq!(end.code(), tonic::Code::NotFound);
 }
