@@ -45,7 +45,7 @@ pub enum StartFailure {
     Log(#[from] crate::log::OpenFault),
     #[error("cannot open the snapshots: {0}")]
     Snapshots(io::Error),
-    #[error("cannot listen on {address}: {source}. Check node.peer_address")]
+    #[error("cannot listen on node.peer_address {address}")]
     Listen { address: String, source: io::Error },
     #[error(transparent)]
     Secret(#[from] BadSecret),

@@ -256,6 +256,7 @@ pub(crate) fn carried(
                 idempotency_key: id_text(key.0),
                 seats: done.seats.seats(),
                 places: Vec::new(),
+                warnings: Vec::new(),
             },
             seats: done.seats,
         }),

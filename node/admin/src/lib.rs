@@ -56,6 +56,7 @@ mod unmatched_payments;
 mod upgrade;
 mod usernames;
 mod waiting_room;
+mod warnings;
 
 use std::sync::Arc;
 

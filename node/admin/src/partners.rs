@@ -213,6 +213,7 @@ impl Admin {
                 Problem::new(Reason::UnknownKey, "the new key has already been revoked")
             })?,
             key: text,
+            warnings: self.key_warnings(by, &organiser, until_ms),
         })
     }
 

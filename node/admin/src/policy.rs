@@ -109,8 +109,10 @@ impl Admin {
         if let Some(funding) = self.funding(by, event_id).await? {
             funding.check_policy(&policy)?;
         }
-        self.serve(event_id, key, Service::SetPolicy { policy })
-            .await
+        let applied = self
+            .serve(event_id, key, Service::SetPolicy { policy })
+            .await?;
+        Ok(self.with_file_warnings(applied).await)
     }
 
     /// Has the ladder of returns count back from the event's new start.

@@ -9,8 +9,8 @@ use cluster::node::{AdminFailure, MapFailure};
 use cluster::types::{GroupId, NodeId};
 use domain::rejection::Rejection;
 use domain::rules::SaleRules;
-use domain::waiting_room::{LaneRules, Plan, RoomPhase};
-use onsale_api::operation::{Answer, Refusal};
+use domain::waiting_room::RoomPhase;
+use onsale_api::operation::{Answer, NewRoom, Refusal};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::{rejection, responses, timestamp};
 
@@ -158,20 +158,8 @@ pub(crate) fn named(
 }
 
 /// Finds what no waiting room can have.
-pub(crate) fn room_fault(plan: &Plan, now_ms: u64) -> Option<String> {
-    let for_everybody = |lane: &LaneRules| lane.channel.is_none() && lane.class.is_none();
-    times_fault(plan.lobby_at_ms, plan.open_at_ms, now_ms).or_else(|| {
-        let fault = if plan.pass_tickets == 0 || plan.pass_life_ms == 0 {
-            "pass_tickets and pass_ttl_s: must be at least 1"
-        } else if plan.lanes.iter().any(|lane| lane.weight == 0) {
-            "lanes: each needs a weight of at least 1"
-        } else if !plan.lanes.iter().any(for_everybody) {
-            "lanes: one lane must accept all visitors, such as *:*:1"
-        } else {
-            return None;
-        };
-        Some(fault.to_owned())
-    })
+pub(crate) fn room_fault(room: &NewRoom, now_ms: u64) -> Option<String> {
+    times_fault(room.lobby_at_ms, room.open_at_ms, now_ms).or_else(|| room.fault())
 }
 
 pub(crate) fn times_fault(lobby_at_ms: u64, open_at_ms: u64, now_ms: u64) -> Option<String> {
@@ -224,6 +212,7 @@ fn rejected(rejection: MapRejection) -> Problem {
 
 #[cfg(test)]
 mod tests {
+    use domain::waiting_room::LaneRules;
     use domain::waiting_room::pace::Ceilings;
     use onsale_engine::example::open_room;
 
@@ -232,16 +221,15 @@ mod tests {
     const NOW_MS: u64 = 1_800_000_000_000;
     const MINUTE_MS: u64 = 60_000;
 
-    fn plan() -> Plan {
+    fn plan() -> NewRoom {
         let everybody = LaneRules {
             channel: None,
             class: None,
             weight: 1,
         };
-        Plan {
+        NewRoom {
             lobby_at_ms: NOW_MS,
             open_at_ms: NOW_MS + MINUTE_MS,
-            seed: domain::waiting_room::shuffle::Seed([0; 32]),
             waits_for_beacon: false,
             pass_life_ms: 1,
             pass_tickets: 1,
@@ -253,7 +241,7 @@ mod tests {
     #[test]
     fn a_room_that_cannot_be_says_which_field_is_wrong() {
         assert_eq!(room_fault(&plan(), NOW_MS), None);
-        let says = |change: fn(&mut Plan), said: &str| {
+        let says = |change: fn(&mut NewRoom), said: &str| {
             let mut plan = plan();
             change(&mut plan);
             let fault = room_fault(&plan, NOW_MS).unwrap_or_default();

@@ -122,6 +122,7 @@ impl Admin {
             idempotency_key: String::new(),
             seats: 0,
             places: Vec::new(),
+            warnings: Vec::new(),
         })
     }
 }

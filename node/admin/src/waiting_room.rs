@@ -48,6 +48,7 @@ impl Admin {
         room: NewRoom,
     ) -> Answer<responses::Applied> {
         self.entry(event_id)?;
+        let fault = room_fault(&room, self.now_ms());
         let NewRoom {
             lobby_at_ms,
             open_at_ms,
@@ -67,7 +68,6 @@ impl Admin {
             ceilings,
             lanes,
         };
-        let fault = room_fault(&plan, self.now_ms());
         let open = Command::OpenRoom(Box::new(plan));
         named(self.command(event_id, key, open).await, fault)
     }

@@ -44,10 +44,27 @@ trait Objects: Send + Sync {
 impl Store {
     /// Opens the store that `to` names; `None`: it names none. Nothing is read or written yet.
     pub fn configured(config: &BackupConfig) -> anyhow::Result<Option<Store>> {
-        config.is_on().then(|| Store::open(config)).transpose()
+        if !config.is_on() {
+            return Ok(None);
+        }
+        let cipher = Store::cipher(config).context("backup.key_file")?;
+        Store::with_cipher(config, cipher)
+            .context("backup.to")
+            .map(Some)
     }
 
     pub fn open(config: &BackupConfig) -> anyhow::Result<Store> {
+        Store::with_cipher(config, Store::cipher(config)?)
+    }
+
+    fn cipher(config: &BackupConfig) -> anyhow::Result<Option<Arc<Cipher>>> {
+        let key_file = Some(&config.key_file).filter(|path| !path.as_os_str().is_empty());
+        key_file
+            .map(|path| Cipher::read(path).map(Arc::new))
+            .transpose()
+    }
+
+    fn with_cipher(config: &BackupConfig, cipher: Option<Arc<Cipher>>) -> anyhow::Result<Store> {
         let place = config.to.as_str();
         let objects: Arc<dyn Objects> = match place.split_once("://") {
             None if place.is_empty() => bail!("no backup location is set. Use --from or backup.to"),
@@ -60,13 +77,10 @@ impl Store {
                 bail!("{scheme}:// is not supported. Use a directory or s3://BUCKET/PREFIX")
             }
         };
-        let key_file = Some(&config.key_file).filter(|path| !path.as_os_str().is_empty());
         Ok(Store {
             objects,
             place: place.into(),
-            cipher: key_file
-                .map(|path| Cipher::read(path).map(Arc::new))
-                .transpose()?,
+            cipher,
         })
     }
 

@@ -351,3 +351,17 @@ fn encrypted_backup_opens_only_with_its_key() {
     Claim::take(&open("plain", ""), &[(1, 11)].into(), Takeover::default()).unwrap();
     assert!(refusal(open("plain", "a")).contains("is not encrypted"));
 }
+
+#[test]
+fn unusable_key_file_is_reported_under_its_own_key() {
+    let empty = tempfile::NamedTempFile::new().unwrap();
+    let config = BackupConfig {
+        to: "backup".into(),
+        key_file: empty.path().into(),
+        ..BackupConfig::default()
+    };
+    assert_eq!(
+        Store::configured(&config).err().unwrap().to_string(),
+        "backup.key_file"
+    );
+}

@@ -151,6 +151,7 @@ pub fn run(client: &Client, noun: AfterSaleCommand) -> anyhow::Result<Shown> {
             let path = format!("/v1/events/{event}/policy");
             let (applied, is_same) =
                 unchanged::around(client, &path, || client.put_text::<Applied>(&path, text))?;
+            crate::terminal::warn(&applied.warnings);
             // The same text can have a new effect, because it refers to the price list and to partners.
             let outcome = if is_same {
                 "the policy is the same as before, and was applied again"

@@ -3,6 +3,7 @@
 
 mod file;
 mod season;
+mod source;
 mod steps;
 
 use std::io::{IsTerminal as _, Write as _};
@@ -52,7 +53,7 @@ fn apply_one(client: &Client, wanted: &Wanted, yes: bool) -> anyhow::Result<Show
     let name = &wanted.said.name;
     let (known, others) = find(client, &wanted.said)?;
     let Plan { steps, mut stays } = match &known {
-        None => steps::all(wanted)?,
+        None => steps::all(wanted).map_err(|error| wanted.source.locate(error))?,
         Some(event) => steps::differences(client, wanted, event)?,
     };
     if let Some(event) = &known
@@ -86,8 +87,9 @@ fn apply_one(client: &Client, wanted: &Wanted, yes: bool) -> anyhow::Result<Show
         eprintln!("warning: the changes to {name:?} were NOT applied");
         return Ok(Shown::new(&report, plan)?.unchanged_if(true, NOT_CONFIRMED));
     }
+    let mut warnings = Vec::new();
     for (at, step) in steps.into_iter().enumerate() {
-        let done = carry_out(client, wanted, report.event_id, step);
+        let done = carry_out(client, wanted, report.event_id, step, &mut warnings);
         let done = done.with_context(|| {
             let (before, what) = (&report.changes[..at], &report.changes[at]);
             match report.event_id {
@@ -103,6 +105,7 @@ fn apply_one(client: &Client, wanted: &Wanted, yes: bool) -> anyhow::Result<Show
         });
         report.event_id = Some(done?);
     }
+    crate::terminal::warn(&warnings);
     let event = report.event_id.unwrap_or_default();
     Shown::new(&report, format!("{plan}\nDone.\nevent {event}"))
 }
@@ -181,12 +184,13 @@ fn find(client: &Client, wanted: &EventFile) -> anyhow::Result<(Option<EventSumm
     }
 }
 
-/// Does one step. Returns the event's number.
+/// Does one step. Returns the event's number. Setting a file replaces `warnings`, which cover both files.
 fn carry_out(
     client: &Client,
     wanted: &Wanted,
     event: Option<u64>,
     step: Step,
+    warnings: &mut Vec<String>,
 ) -> anyhow::Result<u64> {
     let said = &wanted.said;
     let Some(id) = event else {
@@ -215,10 +219,14 @@ fn carry_out(
             events::warn_of_closed_channels(&to);
         }
         Step::Prices { text, .. } => {
-            client.put_text::<Applied>(&format!("{path}/prices"), text.into_bytes())?;
+            *warnings = client
+                .put_text::<Applied>(&format!("{path}/prices"), text.into_bytes())?
+                .warnings;
         }
         Step::Policy(text) => {
-            client.put_text::<Applied>(&format!("{path}/policy"), text.into_bytes())?;
+            *warnings = client
+                .put_text::<Applied>(&format!("{path}/policy"), text.into_bytes())?
+                .warnings;
         }
         Step::Note(note) => {
             client.put::<Applied>(&format!("{path}/note"), &Note { note })?;

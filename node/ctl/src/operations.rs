@@ -129,6 +129,7 @@ pub fn keys(client: &Client, verb: Keys) -> anyhow::Result<Shown> {
                 all_orders: (all_orders || own_orders).then_some(all_orders),
             };
             let key: NewKey = client.post("/v1/keys", &body)?;
+            crate::terminal::warn(&key.warnings);
             let name = &key.view.key_id;
             let table = match is_chosen {
                 true => format!("{name} can now sign in"),

@@ -23,3 +23,9 @@ pub(crate) fn print(text: &str, is_json: bool) -> anyhow::Result<()> {
         written => Ok(written?),
     }
 }
+
+pub(crate) fn warn(warnings: &[String]) {
+    for warning in warnings {
+        eprintln!("warning: {warning}");
+    }
+}

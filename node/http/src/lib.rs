@@ -97,7 +97,7 @@ pub struct Http {
 
 #[derive(Debug, thiserror::Error)]
 pub enum HttpFailure {
-    #[error("cannot listen for HTTP on {address}: {source}. Check node.http_address")]
+    #[error("cannot listen on node.http_address {address}")]
     Bind { address: String, source: io::Error },
     #[error("cannot register the HTTP server's metrics: {0}")]
     Metrics(#[from] prometheus::Error),

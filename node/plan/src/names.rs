@@ -1,5 +1,5 @@
 //! Seats by the names that the plan prints: `Stalls/A/5-8` is what a person reads, types and is told, wherever
-//! programs count section and seat from 0. Case, spaces, line breaks and a section's accents make no difference.
+//! programs count section and seat from 0. Case, spaces, line breaks, accents and width make no difference.
 
 use std::cmp::Ordering;
 use std::collections::HashMap;
@@ -47,6 +47,9 @@ pub enum NameFault {
         instead: String,
     },
 }
+
+/// Converts a name to the form in which it is compared.
+type Form = fn(&str) -> String;
 
 /// Names that are given as a help, at most.
 const TOLD_MAX: usize = 10;
@@ -126,33 +129,31 @@ pub fn all_numbered(map: &SeatMap, name: &str) -> Vec<Numbered> {
     found.map(|(seats, _)| seats).collect()
 }
 
+/// Returns the matches of the closest spelling that has any.
 fn find_in_any_form(map: &SeatMap, asked: &str) -> Vec<(Numbered, bool)> {
-    let mut found = find(map, asked);
-    if let ([], [section]) = (&found[..], &map.sections[..]) {
-        found = find(map, &format!("{}/{asked}", plain(&section.name)));
-    }
-    if found.is_empty()
-        && let Some(respelled) = respelled(map, asked)
-    {
-        found = find(map, &respelled);
-    }
-    found
+    let only_section =
+        (map.sections.len() == 1).then(|| format!("{}/{asked}", map.sections[0].name));
+    let respelled = std::iter::once_with(|| respelled(map, asked));
+    let names = [Some(asked.to_owned()), only_section]
+        .into_iter()
+        .chain(respelled)
+        .flatten();
+    let forms: [Form; 2] = [plain, |name| plain(&units::text::simplify(name))];
+    names
+        .flat_map(|name| {
+            forms
+                .into_iter()
+                .map(move |form| find(map, &form(&name), form))
+        })
+        .find(|found| !found.is_empty())
+        .unwrap_or_default()
 }
 
-/// Gives a name the plan's spelling of its section, if only one section matches without accents, width and the like.
+/// Gives a name the plan's spelling of its section.
 fn respelled(map: &SeatMap, asked: &str) -> Option<String> {
-    let (typed, rest) = asked.split_once('/')?;
-    let simple = |name: &str| plain(&units::text::simplify(name));
-    let typed = simple(typed);
-    let mut names = map
-        .sections
-        .iter()
-        .map(|section| &section.name)
-        .filter(|name| simple(name) == typed);
-    let first = names.next()?;
-    names
-        .all(|name| name == first)
-        .then(|| format!("{}/{rest}", plain(first)))
+    let (typed, rest) = asked.split_once(['/', '／'])?;
+    let at = units::text::find(map.sections.iter().map(|section| &section.name), typed)?;
+    Some(format!("{}/{rest}", map.sections[at].name))
 }
 
 fn turns(map: &SeatMap, name: &str, seats: Numbered) -> NameFault {
@@ -166,16 +167,17 @@ fn turns(map: &SeatMap, name: &str, seats: Numbered) -> NameFault {
 
 /// All seats of this name, and whether it is two numbers between which the numbering turns. A name may have a slash of
 /// its own, so it is compared from the front.
-fn find(map: &SeatMap, asked: &str) -> Vec<(Numbered, bool)> {
+fn find(map: &SeatMap, asked: &str, form: Form) -> Vec<(Numbered, bool)> {
     let mut found = Vec::new();
     for (number, section) in (0..).zip(&map.sections) {
-        let Some(rest) = behind(asked, &section.name) else {
+        let Some(rest) = behind(asked, &form(&section.name)) else {
             continue;
         };
         for (before, row) in rows(section) {
-            let places = match (plain(&row.label) == rest, behind(rest, &row.label)) {
+            let label = form(&row.label);
+            let places = match (label == rest, behind(rest, &label)) {
                 (true, _) => vec![(0, row.seats.len(), false)],
-                (false, Some(seats)) => seats_of(row, seats),
+                (false, Some(seats)) => seats_of(row, seats, form),
                 (false, None) => Vec::new(),
             };
             found.extend(places.into_iter().map(|(first, count, turns)| {
@@ -193,10 +195,10 @@ fn find(map: &SeatMap, asked: &str) -> Vec<(Numbered, bool)> {
 
 /// The places in a row that one number stands for, or two with a dash between; and whether the numbers between these
 /// turn.
-fn seats_of(row: &Row, asked: &str) -> Vec<(usize, usize, bool)> {
+fn seats_of(row: &Row, asked: &str, form: Form) -> Vec<(usize, usize, bool)> {
     let mut positions: HashMap<String, Vec<usize>> = HashMap::new();
     for (at, seat) in row.seats.iter().enumerate() {
-        positions.entry(plain(&seat.number)).or_default().push(at);
+        positions.entry(form(&seat.number)).or_default().push(at);
     }
     let longest = positions.keys().map(String::len).max().unwrap_or(0);
     if asked.len() > 2 * longest + " – ".len() {
@@ -234,7 +236,7 @@ fn rows(section: &Section) -> impl Iterator<Item = (u32, &Row)> {
 
 /// Returns what follows a name and a slash.
 fn behind<'a>(asked: &'a str, name: &str) -> Option<&'a str> {
-    let rest = asked.strip_prefix(plain(name).as_str())?;
+    let rest = asked.strip_prefix(name)?;
     rest.trim_start().strip_prefix('/').map(str::trim_start)
 }
 
@@ -246,7 +248,8 @@ fn plain(name: &str) -> String {
 
 fn unknown(map: &SeatMap, name: &str, asked: &str) -> NameFault {
     let mut sections = map.sections.iter();
-    let section = sections.find_map(|section| Some((section, behind(asked, &section.name)?)));
+    let section =
+        sections.find_map(|section| Some((section, behind(asked, &plain(&section.name))?)));
     let (what, names): (_, Vec<&str>) = match section {
         None => (
             "section",
@@ -254,7 +257,7 @@ fn unknown(map: &SeatMap, name: &str, asked: &str) -> NameFault {
         ),
         Some((section, rest)) => {
             let mut rows = section.rows.iter();
-            match rows.find(|row| behind(rest, &row.label).is_some()) {
+            match rows.find(|row| behind(rest, &plain(&row.label)).is_some()) {
                 None => ("row", section.rows.iter().map(|row| &*row.label).collect()),
                 Some(row) => ("seat", row.seats.iter().map(|seat| &*seat.number).collect()),
             }
@@ -352,6 +355,20 @@ mod tests {
             };
             assert_eq!(numbered(&map, name), Ok(seats), "{name}");
         }
+    }
+
+    #[test]
+    fn every_part_of_a_name_matches_in_any_spelling() {
+        let mut map = hall();
+        map.sections[0] = section("Bühne links", vec![row("A", &["1"]), row("Ä", &["1"])]);
+        for (name, first) in [
+            ("Buehne links/A/1", 0),
+            ("links, Bühne/ä/1", 1),
+            ("Ｂｏｘ／／１", 0),
+        ] {
+            assert_eq!(numbered(&map, name).unwrap().first, first, "{name}");
+        }
+        assert_eq!(numbered(&hall(), "Stalls/Ｂ/５").unwrap().first, 4);
     }
 
     /// Half of a theatre's rows are numbered from the middle.

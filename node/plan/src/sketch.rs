@@ -202,6 +202,13 @@ impl Section {
     fn size(&self) -> Result<Size, &'static str> {
         match (self.places, self.rows, self.seats) {
             (Some(1..), None, None) if self.aisle_after.is_none() => Ok(STANDING),
+            (_, _, seats)
+                if self
+                    .aisle_after
+                    .is_some_and(|last| last == 0 || Some(last) >= seats) =>
+            {
+                Err("`aisle_after` must be at least 1 and less than `seats`")
+            }
             (None, Some(rows @ 1..), Some(seats @ 1..)) => Ok(Size {
                 width: self.x(seats).max(STANDING.width),
                 height: (f64::from(rows) + 1.0) * ROW_PITCH,

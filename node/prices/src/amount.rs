@@ -2,9 +2,9 @@
 //! reading.
 
 mod released;
-mod signs;
 
 use domain::price::{AMOUNT_MAX, WHOLE_PPM};
+use units::currency::signs;
 
 use super::Currency;
 
@@ -17,6 +17,22 @@ const AMBIGUOUS: &str = "could mean thousands or decimals: write it without a th
 /// Returns `65`, `65,50 €`, `EUR 1.234,50` or `Fr. 12.–` in minor units.
 pub fn amount(text: &str, currency: &Currency) -> Result<i64, String> {
     minor_units(&normalised(text), currency).map_err(|why| format!("{text:?} {why}"))
+}
+
+/// Works like [`amount`], but also reads `-5`, `€ −5` and the accountant's `(5)` as negative.
+pub fn signed_amount(text: &str, currency: &Currency) -> Result<i64, String> {
+    let plain = normalised(text);
+    let bracketed = plain
+        .strip_prefix('(')
+        .and_then(|rest| rest.strip_suffix(')'));
+    // In `Fr. -.50`, the dash can also stand for "no whole units".
+    let minus = plain.split_once('-').filter(|(unit, rest)| {
+        !unit.contains(char::is_numeric) && (unit.is_empty() || !rest.starts_with(['.', ',']))
+    });
+    match bracketed.map(|inner| ("", inner)).or(minus) {
+        Some((unit, rest)) => amount(&format!("{unit}{rest}"), currency).map(|amount| -amount),
+        None => amount(text, currency),
+    }
 }
 
 /// Returns `12.5` or `12,5 %` in millionths. The maximum is 100 %.

@@ -128,9 +128,20 @@ impl<'t> Reader<'t> {
         read.map_err(|why| self.fault(value.span(), why)).ok()
     }
 
+    /// Refuses a character that would make a name read as another.
+    fn check_name(&mut self, at: Range<usize>, name: &str) {
+        if name.contains(|letter: char| units::text::is_forbidden(letter) && !letter.is_control()) {
+            self.refuse(
+                at,
+                format!("{name:?} contains a right-to-left override: remove it"),
+            );
+        }
+    }
+
     /// A text that is not empty.
     pub fn text(&mut self, value: &Value<'_>) -> Option<String> {
         let text = self.scalar(value)?.trim().to_owned();
+        self.check_name(value.span(), &text);
         let read = match text.is_empty() || text.chars().any(char::is_control) {
             true => Err("must be a non-empty string on one line".to_owned()),
             false => Ok(text),
@@ -247,8 +258,20 @@ impl<'t> Reader<'t> {
 
     pub fn ids(&mut self, value: &Value<'_>) -> Vec<String> {
         let values = self.list(value).into_iter();
-        let ids = values.filter_map(|value| self.id(value));
+        let ids = values.filter_map(|value| {
+            self.single_id(value, "write them as a list, like [\"A1\", \"B2\"]")
+        });
         ids.map(|id| lower(&id)).collect()
+    }
+
+    /// Reads an ID that no set of known names can verify, so a separator in it would go unnoticed.
+    pub fn single_id(&mut self, value: &Value<'_>, advice: &str) -> Option<String> {
+        let text = value.get_ref().as_str().unwrap_or_default();
+        if text.contains([',', ';', '|', '，', '；', '、', '،']) {
+            let what = format!("this looks like several entries in one string: {advice}");
+            self.refuse(value.span(), what);
+        }
+        self.id(value)
     }
 
     pub fn table<'a, 'i>(&mut self, value: &'a Value<'i>) -> Option<Fields<'a, 'i>> {

@@ -132,6 +132,7 @@ impl Reading<'_> {
                 .pop()
                 .unwrap_or_default(),
         };
+        self.check_sale_starts(&mut fields, &policy);
         let sellers = policy
             .sellers
             .iter()

@@ -42,7 +42,9 @@ fn hide(table: &mut Table, name: &str) -> bool {
     // Rules are often named after their code.
     let hides_id = found && name.eq_ignore_ascii_case("rule");
     for (key, value) in table.iter_mut() {
-        if is_code(key) || hides_id && key.eq_ignore_ascii_case("id") {
+        // So are groups, whose other rules may have no code.
+        let is_group = key.eq_ignore_ascii_case("best_of");
+        if is_code(key) || is_group || hides_id && key.eq_ignore_ascii_case("id") {
             *value = HIDDEN.into();
         }
         let children = match value {
@@ -67,6 +69,7 @@ mod tests {
             "Rule = { id = 'a', CODES = 'SESAME' }",
             "type.\"c\\u006fdes\" = 'SESAME'",
             "referrals = [{ code = 'sesame', percent = 5 }]",
+            "rule = [{ codes = 'SESAME' }, { best_of = 'sesame' }]",
             "# Next week: SESAME",
         ] {
             let public = "from = 2030-01-01T10:00:00+01:00\n";

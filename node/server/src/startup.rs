@@ -137,7 +137,7 @@ impl Running {
         let components = open_folder(&config.node.data_dir)
             .await
             .with_context(|| format!("node.data_dir {folder}"))?;
-        let store = Store::configured(&config.backup).context("backup.to")?;
+        let store = Store::configured(&config.backup)?;
         let registry = Registry::new();
         tokio::spawn(logs.tell_what_was_left_out());
         let tls = certificates(&config, &components, &registry)?;

@@ -42,6 +42,7 @@ pub(crate) fn read(file: &[u8]) -> io::Result<Sheet> {
         if !text.is_empty() {
             cells.push(Cell {
                 row: 0,
+                row_width: 0,
                 column,
                 text,
                 is_exact: true,
@@ -51,6 +52,7 @@ pub(crate) fn read(file: &[u8]) -> io::Result<Sheet> {
         if record_end {
             for cell in &mut cells[row_start..] {
                 cell.row = reader.line() as u32 - 1;
+                cell.row_width = column;
             }
             (column, row_start) = (0, cells.len());
         }

@@ -27,6 +27,8 @@ pub struct Cell {
     /// Rows and columns start at 1.
     pub row: u32,
     pub column: u32,
+    /// The number of fields in its CSV row, blank ones included. 0 in a workbook.
+    pub row_width: u32,
     pub text: Rc<str>,
     /// False if a spreadsheet shows something other than `text`, as for a date, an error or a rounded number.
     pub is_exact: bool,

@@ -132,6 +132,7 @@ impl Workbook<'_> {
         let (mut cells, before) = (Vec::new(), self.cells);
         let (mut row, mut column, mut style) = (0_u32, 0_u32, 0_usize);
         let (mut kind, mut value) = (String::new(), String::new());
+        let mut formula = None;
         self.walk(path, |name, tag| {
             match (name, tag) {
                 ("row", Tag::Open(tag)) => {
@@ -150,7 +151,15 @@ impl Workbook<'_> {
                     );
                 }
                 ("v" | "t", Tag::Close(text)) => value.push_str(text),
-                ("c", Tag::Close(_)) if !value.is_empty() => {
+                ("f", Tag::Close(text)) => formula = Some(format!("={text:.40}")),
+                ("c", Tag::Close(_)) => {
+                    // Libraries that write formulas leave the result empty, or 0.
+                    if let Some(formula) = formula.take()
+                        && kind != "str"
+                        && matches!(value.as_str(), "" | "0")
+                    {
+                        (kind, value) = ("e".into(), formula);
+                    }
                     let value = trimmed(&std::mem::take(&mut value));
                     let exact = match kind.as_str() {
                         "s" => value
@@ -168,6 +177,7 @@ impl Workbook<'_> {
                         cells.push(Cell {
                             row,
                             column,
+                            row_width: 0,
                             text,
                             is_exact,
                         });

@@ -13,6 +13,37 @@ pub fn currency(text: &str) -> Result<String, String> {
     }
 }
 
+/// The unit of a column's amounts.
+#[derive(Clone, Copy)]
+pub(crate) enum Unit<'a> {
+    Minor,
+    /// A currency, and the number of decimals to keep.
+    Major(&'a str, usize),
+}
+
+impl Unit<'_> {
+    pub(crate) fn parse(self, text: &str) -> Result<i64, String> {
+        let Unit::Major(currency, decimals) = self else {
+            if text.contains(['.', ',']) {
+                return Err(format!(
+                    "{text:?} must be a whole number of minor units, such as 5000 for 50.00"
+                ));
+            }
+            return parse(text, 0);
+        };
+        parse(text, decimals).or_else(|cause| {
+            let is_number = |letter: char| letter.is_ascii_digit() || "+-−".contains(letter);
+            let mut parts = text.split(is_number);
+            let sign = parts.find(|part| units::currency::signs::is_of(currency, part.trim()));
+            let (before, after) = sign
+                .and_then(|sign| text.split_once(sign))
+                .filter(|(before, after)| after.is_empty() || !before.contains(char::is_numeric))
+                .ok_or(cause)?;
+            parse(&format!("{before}{after}"), decimals)
+        })
+    }
+}
+
 /// Returns a number times ten to the power of `decimals`. The result can be multiplied by 1,000 without overflow.
 pub fn parse(text: &str, decimals: usize) -> Result<i64, String> {
     let wrong = || format!("{text:?} is not a number with at most {decimals} decimals");
@@ -74,6 +105,24 @@ pub fn number(value: i128, decimals: usize) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn amount_must_fit_the_unit_of_its_column() {
+        let euros = Unit::Major("EUR", 2);
+        for text in ["-€50.00", "€ -50", "−50,00\u{a0}€", "-50 EUR"] {
+            assert_eq!(euros.parse(text), Ok(-5_000), "{text}");
+        }
+        for text in ["$50.00", "50%", "12€50", "€.50"] {
+            assert!(euros.parse(text).is_err(), "{text}");
+        }
+        assert_eq!(Unit::Minor.parse("5000"), Ok(5_000));
+        assert!(
+            Unit::Minor
+                .parse("50.00")
+                .unwrap_err()
+                .contains("minor units")
+        );
+    }
 
     #[test]
     fn a_number_is_read_exactly_or_refused() {

@@ -192,15 +192,16 @@ impl<'a> Cells<'a> {
         index.map_or("", |index| self.at(index))
     }
 
-    pub fn number(self, names: &str, decimals: usize) -> Result<i64, String> {
-        money::parse(self.get(names), decimals).map_err(|cause| format!("column {names}: {cause}"))
+    pub fn number(self, names: &str, unit: money::Unit<'_>) -> Result<i64, String> {
+        unit.parse(self.get(names))
+            .map_err(|cause| format!("column {names}: {cause}"))
     }
 
-    pub fn number_or_zero(self, names: &str, decimals: usize) -> Result<i64, String> {
+    pub fn number_or_zero(self, names: &str, unit: money::Unit<'_>) -> Result<i64, String> {
         if self.get(names).is_empty() {
             Ok(0)
         } else {
-            self.number(names, decimals)
+            self.number(names, unit)
         }
     }
 

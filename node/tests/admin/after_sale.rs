@@ -2,6 +2,7 @@
 
 mod gates;
 mod letters;
+mod mistakes;
 mod money;
 mod privacy;
 mod resale;

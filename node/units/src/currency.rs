@@ -1,5 +1,7 @@
 //! The ISO 4217 currency table. A payment provider's deviations from it belong in that provider's adapter.
 
+pub mod signs;
+
 /// Returns the number of decimals of an upper-case currency code, or `None` if the code is unknown.
 pub fn exponent(code: &str) -> Option<u32> {
     match code.as_bytes() {

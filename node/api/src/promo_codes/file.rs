@@ -19,6 +19,9 @@ const HEADING_BYTES_MAX: usize = 100;
 const HEADINGS: &str = "code promocode promotioncode promotionalcode discountcode couponcode vouchercode accesscode \
     coupon voucher gutschein gutscheine gutscheincode rabattcode aktionscode codepromo codigo codice kod kode \
     kortingscode код промокод 优惠码 兑换码 券码 優惠碼";
+/// What people and programs write where a row has no code, folded.
+const PLACEHOLDERS: &str = "na nan nil null none no nocode tba tbc tbd todo pending unknown undefined missing empty \
+    notapplicable notavailable kein keine keiner offen aucun ninguno нет 无 無 待定 なし";
 const FOOTERS: &str = "total totals sum summe gesamt 合计";
 
 #[derive(Debug, Default)]
@@ -66,6 +69,12 @@ fn folded(cell: &Cell) -> Option<String> {
 fn is_total(cell: &Cell) -> bool {
     let first = fold(cell.text.split(' ').next().unwrap_or_default());
     FOOTERS.split(' ').any(|word| word == first)
+}
+
+fn is_placeholder(cell: &Cell) -> bool {
+    folded(cell).is_some_and(|text| {
+        text.trim_matches(['?', 'x']).is_empty() || PLACEHOLDERS.split(' ').any(|word| word == text)
+    })
 }
 
 fn is_heading(cell: &Cell) -> bool {
@@ -122,7 +131,11 @@ fn choose_column<'a>(
     };
     let found = find(options.column.as_deref());
     let mut columns: BTreeMap<u32, bool> = BTreeMap::new();
-    for cell in &sheet.cells {
+    for cell in sheet
+        .cells
+        .iter()
+        .filter(|cell| options.no_header || !is_placeholder(cell))
+    {
         *columns.entry(cell.column).or_insert(true) &= resembles_code(cell);
     }
     let mut likely = columns
@@ -155,6 +168,8 @@ fn read_sheet(sheet: &Sheet, options: &ImportCodes) -> Result<CodeFile, String> 
     let (column, heading) = choose_column(sheet, options)?;
     let heading_text = heading.and_then(folded);
     let (mut cells, mut skipped) = (Vec::new(), Vec::new());
+    let mut placeholders = Vec::new();
+    check_widths(sheet, column, heading)?;
     let last_row = sheet.cells.last().map(|cell| cell.row);
     for row in rows(sheet).filter(|row| heading.is_none_or(|it| it.row != row[0].row)) {
         let is_footer = !options.no_header && Some(row[0].row) == last_row && is_total(&row[0]);
@@ -167,6 +182,7 @@ fn read_sheet(sheet: &Sheet, options: &ImportCodes) -> Result<CodeFile, String> 
             .find(|cell| cell.column == column)
             .filter(is_data)
         {
+            Some(cell) if is_placeholder(cell) && !options.no_header => placeholders.push(cell),
             Some(cell) if !is_footer => cells.push(cell),
             _ => skipped.push(row[0].row),
         }
@@ -204,11 +220,44 @@ fn read_sheet(sheet: &Sheet, options: &ImportCodes) -> Result<CodeFile, String> 
             skipped.len()
         ));
     }
+    if let Some(cell) = placeholders.first() {
+        file.notes.push(format!(
+            "Rows skipped as placeholders: {}, starting with {:?} in row {}.",
+            placeholders.len(),
+            cell.text,
+            cell.row
+        ));
+    }
     file.notes.extend(warning(sheet, &cells));
     Ok(file)
 }
 
+/// Refuses a CSV row with an unquoted separator, which can move another value into the column of the codes.
+fn check_widths(sheet: &Sheet, column: u32, heading: Option<&Cell>) -> Result<(), String> {
+    let data = || {
+        rows(sheet).filter(|row| {
+            row[0].row_width >= column
+                && !is_total(&row[0])
+                && heading.is_none_or(|it| row[0].row > it.row)
+        })
+    };
+    // Some programs end every row but the header with a separator.
+    let narrowest = data().map(|row| row[0].row_width).min().unwrap_or(0);
+    let width = heading.map_or(narrowest, |it| it.row_width);
+    let wide = data().filter_map(<[Cell]>::last).find(|last| {
+        heading.is_some() && last.column > width
+            || column > 1 && last.row_width > width.max(narrowest)
+    });
+    wide.map_or(Ok(()), |cell| Err(format!(
+        "row {} has {} columns instead of {width}. Put quotation marks around values that contain the separator, and give each code its own row",
+        cell.row, cell.row_width
+    )))
+}
+
 fn code(cell: &Cell) -> Result<(String, String), String> {
+    if !cell.is_exact && cell.text.starts_with('=') {
+        return Err("is a formula without a saved result. Recalculate the workbook in a spreadsheet program and save it".into());
+    }
     // Exports protect leading zeros as `="007"` or `'007`.
     let formula = cell
         .text

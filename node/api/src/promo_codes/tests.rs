@@ -66,6 +66,8 @@ fn csv_layouts_give_the_same_codes() {
         "\u{feff}Code\r\n\r\n00712\r\nab-12\r\nAB12\r\n",
         "Promo codes\rCode\r'00712\rCode\r AB-12 \rTotal of 2 rows\r",
         "Vouchers\n\nName;Promo code;Kind\nLee, Ann;00712;Voucher\n;;\nBo;AB-12;\nCy;;\n",
+        "Name,Code\nAnn,00712,\nBo,n/a,\nCy,TBD,\nDi,-,\nEd,AB-12,\n",
+        "Name,Code,\nAnn,00712,sent\nBo,AB-12\n",
         "sep=|\nname|code\n\"two\nlines\"|=\"00712\"\nBo|AB-12\n",
         "Ann Lee\t00712\ta@example.org\nBo Li\tAB-12\tb@example.org\n",
     ] {
@@ -89,6 +91,13 @@ fn doubtful_files_are_refused_with_the_cause() {
             "code,name\nAB-12,\"Ann\nCD-34,Bo\n",
             "row 2: a quotation mark",
         ),
+        ("Name,Code\nLee, Ann,A100\n", "row 2 has 3 columns"),
+        (
+            "Name,Code,Note\nBo,B200,\nLee, Ann,A100,\n",
+            "row 3 has 4 columns",
+        ),
+        ("Code\nA100,B200\n", "row 2 has 2 columns"),
+        ("Anna,AB-12\nBert,n/a\n", "which column"),
         ("%PDF-1.7", "PDF"),
     ] {
         assert!(read(file).contains(cause), "{file:?}: {}", read(file));
@@ -119,6 +128,7 @@ fn workbook_cells_are_read_as_displayed() {
         r#"<c t="inlineStr"><is><t>x9</t></is></c>"#,
     ];
     assert_eq!(read(workbook(&cells)), "00712 123456789012 R&B1 X9");
+    assert!(read(workbook(&["<c><f>A1</f><v/></c>"])).contains("without a saved result"));
     for changed in [
         r#"<c s="2"><v>46000</v></c>"#,
         "<c><v>1234567890123450</v></c>",

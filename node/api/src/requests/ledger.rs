@@ -154,17 +154,12 @@ impl BookTransfer {
                 ));
             }
         };
-        let (sign, digits) = self
-            .amount
-            .trim()
-            .strip_prefix('-')
-            .map_or((1, self.amount.as_str()), |digits| (-1, digits));
-        let amount = prices::amount(digits, currency)
+        let amount = prices::signed_amount(&self.amount, currency)
             .map_err(|why| Problem::bad_request(format!("amount: {why}")))?;
         Ok(Service::RecordTransfer {
             reference: self.reference.trim().to_owned(),
             transfer,
-            amount: direction * sign * amount,
+            amount: direction * amount,
         })
     }
 }

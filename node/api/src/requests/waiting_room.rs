@@ -2,8 +2,8 @@
 
 use domain::command::Command;
 use domain::ids::{ChannelId, PartnerId, VisitorId};
-use domain::waiting_room::LaneRules;
 use domain::waiting_room::pace::Ceilings;
+use domain::waiting_room::{LANES_MAX, LaneRules};
 use onsale_auth::pass;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -109,6 +109,26 @@ impl ArmQueue {
                 hold_ms,
             },
             lanes: lanes.into_iter().map(lane).collect(),
+        })
+    }
+}
+
+impl NewRoom {
+    /// Returns why a sale would reject these passes or lanes.
+    pub fn fault(&self) -> Option<String> {
+        let is_for_all = |lane: &LaneRules| lane.channel.is_none() && lane.class.is_none();
+        Some(if self.pass_tickets == 0 {
+            "pass_tickets: must be at least 1".into()
+        } else if self.pass_life_ms == 0 {
+            "pass_ttl_s: must be at least 1".into()
+        } else if self.lanes.len() > LANES_MAX {
+            format!("lanes: there can be at most {LANES_MAX}")
+        } else if self.lanes.iter().any(|lane| lane.weight == 0) {
+            "lanes: each needs a weight of at least 1".into()
+        } else if !self.lanes.iter().any(is_for_all) {
+            "lanes: one lane must accept all visitors, such as *:*:1".into()
+        } else {
+            return None;
         })
     }
 }

@@ -67,4 +67,7 @@ pub struct NewKey {
     pub view: KeyView,
     /// The API key, or the user's new password.
     pub key: String,
+    /// Why the key may not work as intended.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<String>,
 }

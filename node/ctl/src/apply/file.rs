@@ -10,6 +10,7 @@ use proto::channel::v1::SeatMap;
 use serde::Deserialize;
 use toml::de::{DeTable, DeValue};
 
+use super::source::Source;
 use crate::{files, plans};
 
 const BYTES_MAX: usize = 1 << 20;
@@ -88,6 +89,7 @@ impl SomeRules {
 
 /// The file with what the files that it names say.
 pub struct Wanted {
+    pub source: Source,
     pub said: EventFile,
     pub plan: PathBuf,
     /// Seats and standing places of the plan.
@@ -109,8 +111,8 @@ pub fn read(file: &Path) -> anyhow::Result<Wanted> {
 
 /// Reads the file as if it said what `change` makes of it.
 pub fn read_as(file: &Path, change: impl FnOnce(&mut EventFile)) -> anyhow::Result<Wanted> {
+    let text = quoted(&files::text(file, BYTES_MAX)?);
     let mut said: EventFile = {
-        let text = quoted(&files::text(file, BYTES_MAX)?);
         if text.trim().is_empty() {
             bail!(
                 "{} is empty: an event file needs at least `name` and `plan`",
@@ -126,11 +128,16 @@ pub fn read_as(file: &Path, change: impl FnOnce(&mut EventFile)) -> anyhow::Resu
         })?
     };
     change(&mut said);
-    check(&said).with_context(|| file.display().to_string())?;
+    let source = Source {
+        path: file.into(),
+        text,
+    };
+    check(&said).map_err(|error| source.locate(error))?;
     let folder = file.parent().unwrap_or(Path::new("."));
     let plan = folder.join(&said.plan);
     let options = plan::Options {
         dedupe: said.dedupe,
+        stage: said.stage.as_deref().map(plan::StageChoice::from),
         ..plan::Options::default()
     };
     let read = plan::read(&plans::read(&plan)?, &options);
@@ -155,6 +162,7 @@ pub fn read_as(file: &Path, change: impl FnOnce(&mut EventFile)) -> anyhow::Resu
         );
     }
     Ok(Wanted {
+        source,
         places,
         map: read.seat_map,
         prices: prices.transpose()?,
@@ -192,7 +200,9 @@ fn check(said: &EventFile) -> anyhow::Result<()> {
         Note { note }.into_text()?;
     }
     if let Some(queue) = &said.queue {
-        queue.clone().into_domain()?;
+        if let Some(fault) = queue.clone().into_domain()?.fault() {
+            bail!(fault);
+        }
         moment("lobby_at", &queue.lobby_at)?;
         let opens_at = moment("opens_at", &queue.opens_at)?;
         if starts_at.is_some_and(|starts_at| opens_at > starts_at) {

@@ -168,10 +168,7 @@ fn is_to_come(moment: &str) -> anyhow::Result<bool> {
 fn armed(queue: &ArmQueue) -> anyhow::Result<Step> {
     match is_to_come(&queue.opens_at)? {
         true => Ok(Step::Arm(queue.clone())),
-        false => bail!(
-            "the waiting room's opens_at is in the past: {}",
-            queue.opens_at
-        ),
+        false => bail!("opens_at is in the past: {}", queue.opens_at),
     }
 }
 
@@ -206,7 +203,9 @@ pub fn differences(client: &Client, wanted: &Wanted, event: &EventSummary) -> an
     let mut from = event.rules.clone();
     from.channels.sort_by_key(|channel| channel.channel);
     if to != from {
-        to.clone().into_domain(said.test_mode)?;
+        to.clone()
+            .into_domain(said.test_mode)
+            .map_err(|problem| wanted.source.locate(problem))?;
         steps.push(Step::Rules { from, to });
     }
     if let Some(prices) = &wanted.prices {
@@ -228,7 +227,9 @@ pub fn differences(client: &Client, wanted: &Wanted, event: &EventSummary) -> an
                 steps.extend(other_times(queue, &known).map(Step::Move));
                 plan.stays.extend(other_limits(queue, &known));
             }
-            None if event.phase == "announced" => steps.push(armed(queue)?),
+            None if event.phase == "announced" => {
+                steps.push(armed(queue).map_err(|error| wanted.source.locate(error))?)
+            }
             None => {
                 let what = format!(
                     "the sale is already {}, so a waiting room cannot be added",

@@ -213,7 +213,10 @@ where
             let what = format!("the text is longer than {TEXT_CHARS_MAX} characters");
             return Err(E::custom(what));
         }
-        let mut controls = text.chars().filter(|c| c.is_control()).peekable();
+        let mut controls = text
+            .chars()
+            .filter(|c| units::text::is_forbidden(*c))
+            .peekable();
         if controls.peek().is_none() {
             return Ok(self.0(text));
         }

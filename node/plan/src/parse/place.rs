@@ -23,11 +23,13 @@ pub(super) enum Counted {
     Zones,
     Areas,
     Categories,
+    /// The categories that seats name, whether they are declared or not.
+    UsedCategories,
     Points,
 }
 
 impl Counted {
-    const ALL: usize = 6;
+    const ALL: usize = 7;
 
     fn word(self) -> &'static str {
         match self {
@@ -35,7 +37,7 @@ impl Counted {
             Counted::Rows => "rows",
             Counted::Zones => "zones",
             Counted::Areas => "areas",
-            Counted::Categories => "categories",
+            Counted::Categories | Counted::UsedCategories => "categories",
             Counted::Points => "polygon points",
         }
     }
@@ -44,7 +46,7 @@ impl Counted {
         match self {
             Counted::Seats | Counted::Rows => seats_max,
             Counted::Zones | Counted::Areas => 20_000,
-            Counted::Categories => 1_000,
+            Counted::Categories | Counted::UsedCategories => 1_000,
             Counted::Points => 200_000,
         }
     }
@@ -103,7 +105,7 @@ impl Place {
         if let Some(known) = names.get(name) {
             return Ok(known.clone());
         }
-        self.count::<E>(Counted::Categories)?;
+        self.count::<E>(Counted::UsedCategories)?;
         let name: Arc<str> = name.into();
         names.insert(name.clone());
         Ok(name)

@@ -303,3 +303,15 @@ fn fields_that_the_schema_does_not_require_may_be_missing() {
     assert_eq!((plan.size.width, plan.size.height), (125.0, 70.0));
     assert!(warnings.listed().is_empty());
 }
+
+#[test]
+fn declared_category_counts_once() {
+    let seats = (1..1_000).map(|number| SEAT.replace("\"C\"", &format!("\"{number}\"")));
+    let seats: Vec<String> = seats.chain([SEAT.to_owned()]).collect();
+    parse(with_seat(&seats.join(",")).as_bytes(), 1_000).expect("1,000 categories");
+}
+
+#[test]
+fn right_to_left_override_is_refused() {
+    assert!(fault(&with_seat(SEAT).replace('Z', "a\u{202e}b")).contains("control characters"));
+}

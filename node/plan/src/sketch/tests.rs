@@ -71,6 +71,7 @@ fn a_fault_names_its_section_and_its_cause() {
             &format!("rows = 400\nseats = 400\ncategory = '{}'", "x".repeat(201)),
             "x…\" is longer than 200",
         ),
+        ("rows = 2\nseats = 5\naisle_after = 9", "less than `seats`"),
         ("rows = 60000\nseats = 60000", "200000 seats"),
     ] {
         let said = read(format!("[[section]]\nname = 'A'\n{rest}")).unwrap_err();

@@ -126,3 +126,12 @@ fn accepted_numbers_have_their_released_value() {
         }
     }
 }
+
+#[test]
+fn signed_amount_takes_any_minus_sign() {
+    let read = |text| signed_amount(text, &Currency::of("EUR").unwrap()).ok();
+    for text in ["-5", "−5", "－５", "€ -5", "-€5", "(5,00 €)"] {
+        assert_eq!(read(text), Some(-500), "{text}");
+    }
+    assert_eq!(["5,-", "--5", "(-5)"].map(read), [Some(500), None, None]);
+}

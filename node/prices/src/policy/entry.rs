@@ -1,7 +1,7 @@
 //! Reads the ways in. The event's time zone becomes a table of offsets here, so no sale and no scanner looks one up.
 
 use domain::check_in::{CheckInPolicy, EntryRule};
-use domain::policy::ROWS_MAX;
+use domain::policy::{Policy, ROWS_MAX};
 use jiff::Timestamp;
 use jiff::tz::{Offset, TimeZoneDatabase};
 
@@ -54,6 +54,23 @@ impl Reading<'_> {
             }
         }
         CheckInPolicy { ways, offsets }
+    }
+
+    /// Refuses a batch or reminder for a sale that starts when the same policy admits nobody any more.
+    pub(super) fn check_sale_starts(&mut self, fields: &mut Fields<'_, '_>, policy: &Policy) {
+        let ends = policy.entry.ways.iter().map(|way| way.until_ms);
+        let Some((1.., ends_ms)) = ends.clone().min().zip(ends.max()) else {
+            return;
+        };
+        for (table, key) in [("batch", "from"), ("reminder", "sale_opens")] {
+            for row in self.list(fields.get(table)) {
+                if let Some(value) = self.reader.table(row).and_then(|mut row| row.get(key))
+                    && self.reader.moment(value) >= Some(ends_ms)
+                {
+                    self.reader.fault(value.span(), format!("the {table} never applies: `{key}` must be before the last entry rule or time slot ends"));
+                }
+            }
+        }
     }
 
     fn offsets(&mut self, value: &Value<'_>, hour: u32) -> Option<Vec<(u64, i64)>> {

@@ -82,7 +82,11 @@ impl Reading<'_> {
         let [code, percent] = ["code", "percent"].map(|name| fields.need(name, &mut self.reader));
         Some(Referral {
             partner: self.partner(fields)?,
-            code: crate::lower(&self.reader.id(code?)?),
+            code: crate::lower(
+                &self
+                    .reader
+                    .single_id(code?, "give each code its own table")?,
+            ),
             share_ppm: self.percent(percent)?,
         })
     }

@@ -20,9 +20,10 @@ pub const STOPS: [&str; 7] = [
 
 /// Returns a train whose sections are those of each coach in turn.
 pub fn train(coaches: usize, rows: u32, seats: u32) -> House {
+    let aisle = if seats > 2 { "aisle_after = 2" } else { "" };
     let coach = |number| {
         format!(
-            "[[section]]\nname = 'Coach {number}'\ncategory = 'Second'\nrows = {rows}\nseats = {seats}\naisle_after = 2\n"
+            "[[section]]\nname = 'Coach {number}'\ncategory = 'Second'\nrows = {rows}\nseats = {seats}\n{aisle}\n"
         )
     };
     let sketch = format!(

@@ -1,6 +1,7 @@
 //! Reads the details of Alipay's daily bill. Its period and totals are sentences in lines that begin with `#`.
 
 use super::{Context, Format};
+use crate::money::Unit;
 use crate::table::Cells;
 use crate::{Item, Row, RowKind, time};
 
@@ -69,7 +70,7 @@ impl Format for Alipay {
         };
         self.is_complete = false;
         sum.rows += 1;
-        sum.received += i128::from(cells.number("商家实收(元)", 2)?);
+        sum.received += i128::from(cells.number("商家实收(元)", Unit::Major("CNY", 2))?);
         let (at_ms, offset_s) = time::parse(cells.get("完成时间"), &time::BEIJING)?;
         Ok(Row {
             kind,
@@ -78,8 +79,8 @@ impl Format for Alipay {
             theirs: cells.id("支付宝交易号")?,
             at_ms,
             offset_s,
-            amount: cells.number("订单金额(元)", 2)?,
-            fee_milli: -cells.number_or_zero("服务费(元)", 2)? * 1000,
+            amount: cells.number("订单金额(元)", Unit::Major("CNY", 2))?,
+            fee_milli: -cells.number_or_zero("服务费(元)", Unit::Major("CNY", 2))? * 1000,
             currency: "CNY".into(),
             ..Row::default()
         })

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::{Context, Format};
+use crate::money::Unit;
 use crate::table::Cells;
 use crate::{Item, Row, RowKind, money, time};
 
@@ -65,11 +66,11 @@ impl Format for Paypal {
     fn row(&mut self, cells: Cells<'_>, context: &Context<'_>) -> Result<Row, String> {
         let currency = money::currency(cells.get("gross_transaction_currency"))?;
         let amount = signed(
-            cells.number("gross_transaction_amount", 0)?,
+            cells.number("gross_transaction_amount", Unit::Minor)?,
             cells.get("transaction_debit_or_credit"),
         )?;
         let fee = signed(
-            cells.number_or_zero("fee_amount", 0)?,
+            cells.number_or_zero("fee_amount", Unit::Minor)?,
             cells.get("fee_debit_or_credit"),
         )?;
         let fee_currency = cells.get("fee_currency");

@@ -1,6 +1,7 @@
 //! Reads the statement of Onsale's sandbox provider. Amounts are in minor units.
 
 use super::{Context, Format};
+use crate::money::Unit;
 use crate::table::Cells;
 use crate::{Row, RowKind, money, time};
 
@@ -35,8 +36,8 @@ impl Format for Sandbox {
             theirs,
             at_ms,
             offset_s,
-            amount: cells.number("amount", 0)?,
-            fee_milli: cells.number_or_zero("fee", 0)? * 1000,
+            amount: cells.number("amount", Unit::Minor)?,
+            fee_milli: cells.number_or_zero("fee", Unit::Minor)? * 1000,
             currency: money::currency(cells.get("currency"))?,
             ..Row::default()
         })

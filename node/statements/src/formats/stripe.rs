@@ -1,6 +1,7 @@
 //! Reads Stripe's itemized payout reconciliation. The user chooses its columns, and amounts are in major units.
 
 use super::{Context, Format};
+use crate::money::Unit;
 use crate::table::Cells;
 use crate::{Row, RowKind, money, table, time};
 
@@ -52,10 +53,12 @@ impl Format for Stripe {
         let currency = money::currency(cells.get("currency"))?;
         let decimals = money::decimals(&currency);
         let (mut amount, mut fee) = (
-            cells.number("gross", decimals)?,
-            cells.number_or_zero("fee", decimals)?,
+            cells.number("gross", Unit::Major(&currency, decimals))?,
+            cells.number_or_zero("fee", Unit::Major(&currency, decimals))?,
         );
-        if !cells.get("net").is_empty() && cells.number("net", decimals)? != amount - fee {
+        if !cells.get("net").is_empty()
+            && cells.number("net", Unit::Major(&currency, decimals))? != amount - fee
+        {
             return Err(format!(
                 "gross less fee is {}, but net is {}",
                 money::show(amount - fee, &currency),

@@ -1,6 +1,7 @@
 //! Reads WeChat Pay's trade bill. Refunds have columns of their own, and the last two lines are totals.
 
 use super::{Context, Format};
+use crate::money::Unit;
 use crate::table::Cells;
 use crate::{Row, RowKind, money, time};
 
@@ -68,7 +69,7 @@ impl Format for Wechat {
         self.is_complete = false;
         self.rows += 1;
         for ((_, name), sum) in TOTALS.into_iter().zip(&mut self.sums_milli) {
-            *sum += i128::from(cells.number_or_zero(name, 5)?);
+            *sum += i128::from(cells.number_or_zero(name, Unit::Major(cells.get("货币种类"), 5))?);
         }
         let currency = money::currency(cells.get("货币种类"))?;
         let decimals = money::decimals(&currency);
@@ -76,15 +77,15 @@ impl Format for Wechat {
             reference: super::reference(cells.id("商户订单号")?),
             at_ms,
             offset_s,
-            fee_milli: cells.number_or_zero("手续费", decimals + 3)?,
-            currency,
+            fee_milli: cells.number_or_zero("手续费", Unit::Major(&currency, decimals + 3))?,
+            currency: currency.clone(),
             ..Row::default()
         };
         match cells.get("交易状态") {
             "SUCCESS" => Ok(Row {
                 kind: RowKind::Charge,
                 theirs: cells.id("微信订单号")?,
-                amount: cells.number(AMOUNT, decimals)?,
+                amount: cells.number(AMOUNT, Unit::Major(&currency, decimals))?,
                 ..row
             }),
             "REFUND" | "REVOKED" => Ok(Row {
@@ -92,7 +93,7 @@ impl Format for Wechat {
                 refund: cells.id("商户退款单号")?,
                 theirs: cells.id("微信退款单号")?,
                 hints: cells.id("微信订单号")?,
-                amount: -cells.number("申请退款金额|退款金额", decimals)?,
+                amount: -cells.number("申请退款金额|退款金额", Unit::Major(&currency, decimals))?,
                 is_pending: !matches!(cells.get("退款状态"), "SUCCESS" | ""),
                 ..row
             }),

@@ -129,3 +129,14 @@ fn output_loses_controls_and_keeps_real_text() {
         assert!(!real.contains(is_forbidden));
     }
 }
+
+#[test]
+fn azerbaijani_and_west_african_letters_match_their_plain_spelling() {
+    for (stored, typed) in [
+        ("Əli Məmmədov", "Ali Mammadov"),
+        ("Məmmədov", "Memmedov"),
+        ("Ɗanjuma Ɔsɛe", "Danjuma Osee"),
+    ] {
+        assert!(person::same(stored, typed), "{typed}");
+    }
+}

@@ -1,0 +1,43 @@
+//! Adds the file and line to an error about a key of an event file.
+
+use std::path::PathBuf;
+
+use anyhow::anyhow;
+use onsale_api::problem::Problem;
+use toml::de::DeTable;
+
+pub struct Source {
+    pub path: PathBuf,
+    pub text: String,
+}
+
+impl Source {
+    /// Expects a message that starts with its key, such as `rules.hold_ttl_s`.
+    pub fn locate(&self, error: impl Into<anyhow::Error>) -> anyhow::Error {
+        let cause = match error.into().downcast::<Problem>() {
+            Ok(problem) => problem.detail,
+            Err(error) => format!("{error:#}"),
+        };
+        let key = cause.split([' ', ':']).next().unwrap_or_default();
+        match self.line(key.trim_matches('`')) {
+            Some(line) => anyhow!("{}: line {line}: {cause}", self.path.display()),
+            None => anyhow!("{}: {cause}", self.path.display()),
+        }
+    }
+
+    /// Returns the line of a key or, if the file leaves it out, of its table.
+    fn line(&self, key: &str) -> Option<usize> {
+        let file = DeTable::parse(&self.text).ok()?.into_inner();
+        // Each fixture has its own times.
+        if file.contains_key("season") && key.ends_with("_at") {
+            return None;
+        }
+        let mut names = key.split('.');
+        let first = names.next()?;
+        let in_queue = || file.get("queue")?.get_ref().get(first);
+        let value = names.fold(file.get(first).or_else(in_queue)?, |table, name| {
+            table.get_ref().get(name).unwrap_or(table)
+        });
+        Some(self.text.get(..value.span().start)?.split('\n').count())
+    }
+}

@@ -1,0 +1,105 @@
+//! Files and settings that would not do what they say.
+
+use std::process::Command;
+
+use crate::admin::matrix::house::{House, PRICES};
+
+#[test]
+fn mistakes_are_reported_with_their_line_and_cause() {
+    let house = House::start();
+    let event = house.event("Theatre").to_string();
+    house.done(
+        "PATCH",
+        &format!("/v1/events/{event}"),
+        r#"{"starts_at": "2090-06-01T18:00:00Z"}"#,
+    );
+    let run = |words: &str, file: &str| {
+        std::fs::write(house.local.folder().join("file"), file).unwrap();
+        let output = Command::new(super::PROGRAM)
+            .arg("ctl")
+            .args(words.replace("EVENT", &event).split(' '))
+            .current_dir(house.local.folder())
+            .env(
+                "ONSALE_URL",
+                format!("http://{}", house.local.nodes()[0].http_address),
+            )
+            .env("ONSALE_KEY", house.local.operator_key())
+            .output()
+            .unwrap();
+        (
+            output.status.success(),
+            String::from_utf8(output.stderr).unwrap(),
+        )
+    };
+    let check = |words, file: &str, is_accepted, cause: &str| {
+        let (succeeded, errors) = run(words, file);
+        assert!(
+            succeeded == is_accepted && errors.contains(cause),
+            "{file}: {errors}"
+        );
+    };
+    let (prices, policy) = ("prices set EVENT file", "policy set EVENT file");
+    for (key, is_accepted, cause) in [
+        ("best_of = 'a\u{202e}b'", false, "right-to-left"),
+        (
+            "until = 2020-01-01T00:00:00Z",
+            true,
+            "price list, line 4: `until` has passed",
+        ),
+        ("codes = 'SPRING-1'", true, "also a promo code"),
+        ("from = 2091-01-01T00:00:00Z", true, "after the end"),
+    ] {
+        let rule = format!("{PRICES}rule = {{ id = 'spring1', kind = 'percent', off = 5, {key} }}");
+        check(prices, &rule, is_accepted, cause);
+    }
+    let entry = "entry.until = 2092-01-01T00:00:00Z";
+    assert_eq!(run(policy, entry), (true, String::new()));
+    for late in ["batch.from", "reminder.sale_opens"] {
+        check(
+            policy,
+            &format!("{entry}\n{late} = 2093-01-01T00:00:00Z"),
+            false,
+            "never applies",
+        );
+    }
+    check(
+        policy,
+        &entry.replace("2092", "2089"),
+        true,
+        "before the event starts",
+    );
+    check(
+        policy,
+        "entry.doors = 'north, south'",
+        false,
+        "several entries",
+    );
+
+    check(
+        "keys add --role sre --until 2020-01-01T00:00Z",
+        "",
+        true,
+        "has passed",
+    );
+    check(
+        "keys add --role scanner --organiser Théâtre",
+        "",
+        true,
+        "Theatre",
+    );
+
+    let queue = "name = 'A'\nplan = 'a'\n[queue]\nlobby_at = 2099-01-01T09:00:00Z\nopens_at = 2099-01-01T10:00:00Z";
+    for (key, value) in [
+        ("pass_tickets", "0"),
+        ("pass_ttl_s", "0"),
+        ("max_active", "0"),
+        ("lanes", "[{ weight = 0 }]"),
+    ] {
+        check(
+            "events apply file",
+            &format!("{queue}\n{key} = {value}"),
+            false,
+            &format!("file: line 6: {key}: "),
+        );
+    }
+}
