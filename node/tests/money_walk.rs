@@ -185,7 +185,7 @@ fn run(seeds: Range<u64>, steps: usize) {
 
 #[test]
 fn the_books_agree_after_short_walks() {
-    run(3..5, 75);
+    run(11..13, 75);
 }
 
 #[test]

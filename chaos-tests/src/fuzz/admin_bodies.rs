@@ -80,6 +80,7 @@ pub const BODIES: &[&str] = &[
     "GenerateCodes",
     "ImportCodes",
     "RemoveCodes",
+    "RevokeKeyQuery",
 ];
 
 /// The first byte says which body the rest is; one stands for texts that are no bodies.
@@ -294,6 +295,7 @@ pub fn run(data: &[u8]) {
         65 => told(read::<requests::RemoveCodes>(&body), |ask| {
             requests::code_target(&ask.rule, &ask.ticket_type).map(drop)
         }),
+        66 => told(read::<requests::RevokeKeyQuery>(&body), |_| Ok(())),
         _ => text(&body),
     }
 }

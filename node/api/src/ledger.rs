@@ -30,8 +30,11 @@ use crate::timestamp;
 #[serde(rename_all = "snake_case")]
 #[value(rename_all = "snake_case")]
 pub enum DebtKind {
+    #[value(help = "A refund that the seller must pay")]
     Refund,
+    #[value(help = "The balance of a voucher for a cancelled event")]
     Voucher,
+    #[value(help = "What a resold ticket brought above its face value")]
     ResaleProfit,
 }
 

@@ -133,7 +133,14 @@ fn each_role_reads_the_records_of_what_it_may_read() {
     );
 
     let own = search(&annas, "").json();
-    assert_eq!(own, search(&auditor, &format!("event_id={ours}")).json());
+    // She sees her event and the creation of her own key, but not the other two keys.
+    let records = own["records"].as_array().unwrap().iter();
+    let (of_keys, of_event): (Vec<_>, Vec<_>) =
+        records.partition(|record| record["change"]["command"] == "put_key");
+    assert_eq!(of_keys.len(), 1, "{of_keys:?}");
+    assert!(of_keys[0].to_string().contains(&anna), "{of_keys:?}");
+    let audited = search(&auditor, &format!("event_id={ours}")).json();
+    assert_eq!(json!(of_event), audited["records"]);
     let (own, of_sre) = (commands(&own), search(&sre, "").json());
     let of_sre = commands(&of_sre);
     for name in ["reserve_sale", "open_sale"] {
@@ -145,7 +152,7 @@ fn each_role_reads_the_records_of_what_it_may_read() {
             "{name}: {own:?}"
         );
     }
-    assert!(!own.contains(&"put_key") && !of_sre.contains(&"put_key"));
+    assert!(!of_sre.contains(&"put_key"));
     assert_eq!(
         search(&annas, &format!("event_id={others}")).problem(),
         "UNKNOWN_EVENT"

@@ -454,6 +454,8 @@ fn compare(then: &Value, now: &Value, at: &str, lost: &mut Vec<String>) {
             }
         }
         (then, now) if then == now => {}
+        // This describes the running program, not its data.
+        (then, now) if at.ends_with(" knows_log_level") && now.as_u64() > then.as_u64() => {}
         (then, now) => lost.push(format!("{at} was {then} and is {now}")),
     }
 }

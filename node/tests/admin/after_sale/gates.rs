@@ -7,7 +7,7 @@ use super::*;
 
 #[test]
 fn of_gates_at_all_nodes_one_opens_and_every_way_to_name_a_ticket_works() {
-    let night = Night::open(Config::default(), "");
+    let night = Night::open(Config::default(), "transfer = \"gift\"");
     for ticket in night.wait(night.shop.buy(20)).tickets {
         let at_once = std::sync::Barrier::new(3);
         let scan = |node: &tools::local::Node| {
