@@ -237,7 +237,11 @@ impl Sale {
         reversing.record.tickets = leaving.tickets.len() as u32;
         reversing.record.credit = credit;
         let money = &mut reversing.money;
-        money.goodwill = part_of(money.goodwill, Fund::total(&reversing.funds), funds);
+        money.goodwill = match &leaving.rest {
+            // Everything was refunded as goodwill, so there are no funds to divide it by.
+            Some(rest) if funds == 0 => money.goodwill.min(rest.total),
+            _ => part_of(money.goodwill, Fund::total(&reversing.funds), funds),
+        };
         money.last_funds = leaving.staying.is_empty().then_some(funds);
         self.note_withheld(&leaving);
         let occupied = self.occupied_places(&leaving.tickets);

@@ -230,3 +230,27 @@ fn only_the_ticket_that_moved_later_keeps_its_ended_tier() {
         [false, true]
     );
 }
+
+#[test]
+fn goodwill_of_the_whole_price_survives_a_return() {
+    let shop = &mut open(3, HALF, "");
+    let order = shop.buy(2, "");
+    shop.serve(Service::RefundAmount {
+        order,
+        amount: 20_000,
+    })
+    .unwrap();
+    assert_eq!(shop.give_back(order, &[1]), Ok(0));
+    let new = by_seats(shop, order, 0, 1).unwrap();
+    assert_eq!(
+        shop.sale
+            .case(new)
+            .unwrap()
+            .money
+            .as_ref()
+            .unwrap()
+            .goodwill,
+        10_000
+    );
+    assert_eq!(spent(shop), 10_000);
+}
