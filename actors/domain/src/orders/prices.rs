@@ -5,6 +5,7 @@
 //! changes: a new one is the next version, and a rule goes on counting under its id.
 
 mod again;
+mod cache;
 mod given;
 mod history;
 mod remainder;
@@ -46,6 +47,7 @@ pub(crate) struct Prices {
     forfeits: Vec<Forfeit>,
     /// Holds of one batch with equal prices share them.
     recent: Recent<Arc<Price>>,
+    cache: cache::PriceCache,
     scratch: Scratch,
     stock: Vec<Stock>,
 }
@@ -115,6 +117,7 @@ impl Prices {
             of_orders: IdTable::new(hash_seed),
             forfeits: Vec::new(),
             recent: Recent::default(),
+            cache: cache::PriceCache::default(),
             scratch: Scratch::default(),
             stock: Vec::new(),
         };
@@ -238,6 +241,11 @@ impl Prices {
         self.of_orders.warm_id(order.0, lines);
     }
 
+    #[inline]
+    pub(crate) fn warm_hold<'a>(&'a self, hold: HoldId, lines: &mut Lines<'a>) {
+        self.of_holds.warm_id(hold.0, lines);
+    }
+
     /// Returns for each line of a hold the categories in which its tickets are not sold.
     /// `counts` says how many tickets the lines have.
     pub(crate) fn closed(&self, wishes: &PurchaseOptions, counts: &[u16]) -> Vec<Vec<u16>> {
@@ -326,16 +334,12 @@ impl Prices {
         let Some(present) = self.versions.last() else {
             return Err(Rejection::NoPrices);
         };
-        let priced =
-            present
-                .known
-                .list
-                .price_with_codes(&self.codes, &basket, &mut self.scratch, |_| {});
+        let (version, list) = (self.version(), &present.known.list);
+        let priced = self.cache.price((version, list), &basket, || {
+            list.price_with_codes(&self.codes, &basket, &mut self.scratch, |_| {})
+        });
         self.stock = stock;
-        let price = Price {
-            version: self.version(),
-            ..priced?
-        };
+        let price = Price { version, ..priced? };
         match wanted.wishes.total_max {
             Some(most) if price.total > most => Err(Rejection::PriceAboveMaximum {
                 total: u64::try_from(price.total).unwrap_or(0),

@@ -63,6 +63,11 @@ impl Sale {
     fn name_lines<'a>(&'a self, commands: &[Option<Upcoming>], lines: &mut Lines<'a>) {
         for command in commands.iter().flatten() {
             self.memory.warm_key(command.partner, command.key, lines);
+            if let Some(prices) = self.orders.prices()
+                && let Touches::NewHold(hold, _) | Touches::NewOrder(hold, _) = command.touches
+            {
+                prices.warm_hold(hold, lines);
+            }
             match command.touches {
                 Touches::Unknown => {}
                 Touches::NewHold(hold, buyer) => {

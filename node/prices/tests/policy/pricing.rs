@@ -233,3 +233,23 @@ fn quote_without_a_section_uses_the_slots_on_sale() {
         Err(Rejection::SectionNotOnSale { .. })
     ));
 }
+
+#[test]
+fn equal_baskets_of_one_batch_use_up_their_discounts() {
+    for (rule, last_discounted) in [
+        ("kind = 'first', until_sold = 7, price = 80", 18_000),
+        ("kind = 'percent', off = 20, uses = 4", 16_000),
+        ("kind = 'percent', off = 20, budget = 160", 16_000),
+    ] {
+        let mut shop = Shop::at_level(3, &format!("{HEAD}rule = {{ id = 'early', {rule} }}"), "");
+        let totals = [(); 6].map(|()| {
+            let order = shop.buy(2, "");
+            shop.sale.price_of_order(order).unwrap().price.total
+        });
+        assert_eq!(
+            totals,
+            [16_000, 16_000, 16_000, last_discounted, 20_000, 20_000],
+            "{rule}"
+        );
+    }
+}

@@ -270,6 +270,7 @@ impl Prices {
         });
         let mut anew = Prices {
             recent: Default::default(),
+            cache: Default::default(),
             versions: self.versions.clone(),
             given: nothing.collect(),
             codes: self.codes.uncounted(),
