@@ -87,10 +87,11 @@ impl Stage {
         let mut node = self.nodes.remove(&id).expect("the node runs");
         node.log_disk.kill();
         node.snapshot_disk.kill();
+        // Waits for the threads: on a busy machine they could otherwise answer one more request.
         node.runtime
             .take()
             .expect("it has a runtime")
-            .shutdown_background();
+            .shutdown_timeout(PATIENCE);
         (node.log_disk.clone(), node.snapshot_disk.clone())
     }
 
