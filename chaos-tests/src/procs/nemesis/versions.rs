@@ -4,6 +4,7 @@
 use std::path::{Path, PathBuf};
 
 use onsale_api::requests::Span;
+use serde_json::{Value, json};
 
 use super::operations::{LEAVES_WITHIN, UPGRADE_ATTEMPTS_MAX};
 use super::{Active, Stage};
@@ -112,18 +113,20 @@ impl Stage {
     fn refuses_what_is_new(&mut self, at: usize) -> Result<(), Trouble> {
         let api = self.cluster.api_of(&[at]);
         let event = self.events[0];
-        if api.upgrade()?.finished {
+        let upgrade = api.upgrade()?;
+        if upgrade.finished {
             return Err(trouble(
                 "the second binary knows all that this version writes: there is nothing to upgrade",
             ));
         }
-        let answers = [
-            ("a note", api.set_note(event, "too early").err()),
-            (
-                "a purpose",
-                api.block_for(event, PURPOSE, vec![last_seat(0)]).err(),
-            ),
-        ];
+        let route = "orders/00000000-0000-7000-8000-000000000001/void";
+        let voided = api.post::<Value>(event, route, &json!({ "reason": "too early" }));
+        let mut answers = vec![("a cancellation without a refund", voided.err())];
+        if upgrade.log_level < 2 {
+            answers.push(("a note", api.set_note(event, "too early").err()));
+            let blocked = api.block_for(event, PURPOSE, vec![last_seat(0)]);
+            answers.push(("a purpose", blocked.err()));
+        }
         for (what, refusal) in answers {
             let words = refusal.map(|error| error.to_string());
             let words = words.unwrap_or_else(|| "it was accepted".to_owned());
