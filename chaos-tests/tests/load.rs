@@ -6,12 +6,12 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use chaos_tests::load::curve;
-use chaos_tests::load::run::capacity;
 use chaos_tests::load::scene::Cluster;
 use chaos_tests::load::soak;
 use chaos_tests::load::storm::{self, Times, Trigger};
 
 const SEED: u64 = 1;
+const CAPACITY_MIN_PER_S: f64 = 100.0;
 
 fn seconds(seconds: u64) -> Duration {
     Duration::from_secs(seconds)
@@ -39,7 +39,7 @@ fn the_shapes_run_on_three_nodes() {
         .expect("a curve");
         eprintln!("{curve:?}");
         assert_eq!(told, times.len());
-        assert!(curve.capacity_per_s > 100.0);
+        assert!(curve.capacity_per_s > CAPACITY_MIN_PER_S);
         let [calm, flood] = &curve.points[..] else {
             panic!("{} points", curve.points.len());
         };
@@ -64,10 +64,8 @@ fn the_shapes_run_on_three_nodes() {
             "{soak:?}"
         );
 
-        let per_s = capacity(&scene, SEED, seconds(1))
-            .await
-            .expect("a capacity")
-            / 4.0;
+        // A share of the measured capacity would overload a machine that has become busier since.
+        let per_s = CAPACITY_MIN_PER_S;
         let times = Times {
             calm: storm::CALM,
             before: seconds(2),
