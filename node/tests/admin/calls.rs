@@ -24,7 +24,7 @@ fn an_event_is_created_once_under_its_key() {
     let key = key(1);
     let body = format!(
         r#"{{"name": "Aida", "venue": "Arena", "organiser": "Opera", "test_mode": true, "dedupe": true,
-            "starts_at": "2036-09-01T21:30:00+02:00",
+            "starts_at": "2092-09-01T21:30:00+02:00",
             "rules": {{"hold_ttl_s": 600, "channels": [{{"channel": 2, "floor": 10}}]}},
             "plan": {HALL}}}"#
     );
@@ -35,7 +35,7 @@ fn an_event_is_created_once_under_its_key() {
     let path = format!("/v1/events/{}", event["event_id"]);
     assert_eq!(first.header("location"), path);
     assert_eq!(event["name"], "Aida");
-    assert_eq!(event["starts_at"], "2036-09-01T19:30:00Z");
+    assert_eq!(event["starts_at"], "2092-09-01T19:30:00Z");
     assert_eq!(event["phase"], "announced");
     let again = create().send(1).json();
     assert_eq!(again["event_id"], event["event_id"]);
@@ -96,9 +96,9 @@ fn an_event_is_renamed_and_put_off() {
     let event = event("Lulu");
     let path = format!("/v1/events/{event}");
     let change = |body: &str| patch(&path, body).send(1);
-    let moved = change(r#"{"name": "Lulu, new date", "starts_at": "2036-09-02T19:30:00+02:00"}"#);
+    let moved = change(r#"{"name": "Lulu, new date", "starts_at": "2092-09-02T19:30:00+02:00"}"#);
     assert_eq!(moved.status, 200, "{}", moved.text());
-    assert_eq!(moved.json()["starts_at"], "2036-09-02T17:30:00Z");
+    assert_eq!(moved.json()["starts_at"], "2092-09-02T17:30:00Z");
     until("every node tells its new name", || {
         let mut told = (0..3).map(|node| get(&path).send(node).json());
         told.all(|told| told["name"] == "Lulu, new date")

@@ -46,8 +46,8 @@ impl Shop {
         for part in ["events", "plans", "prices", "policies"] {
             let file = format!("{part}/{name}.toml");
             let text = std::fs::read_to_string(config.join(&file)).unwrap();
-            let later = [("2027-", "2077-"), ("2028-", "2078-")];
-            let text = (changes.iter().chain(&later))
+            let text = changes
+                .iter()
                 .fold(text, |text, (from, to)| text.replace(from, to));
             std::fs::create_dir(folder.path().join(part)).unwrap();
             std::fs::write(folder.path().join(file), text).unwrap();
@@ -262,7 +262,7 @@ fn museum(local: &Local) {
 
 fn festival(local: &Local) {
     let changes = [
-        ("2027-01-", "2026-01-"),
+        ("2083-01-", "2026-01-"),
         ("buyers = 4", "buyers = 2"),
         ("48 h", "3 s"),
     ];
@@ -327,8 +327,8 @@ fn a_room_is_not_sold_out_while_a_batch_is_to_come(local: &Local) {
         let changes = [
             ("Summer festival", name),
             ("open = true", "open = false"),
-            ("from = 2027-01", &format!("{time}-01")),
-            ("from = 2027-03", &format!("{time}-03")),
+            ("from = 2083-01", &format!("{time}-01")),
+            ("from = 2083-03", &format!("{time}-03")),
             ("[groups]", &the_rest),
         ];
         let shop = Shop::of(local, "festival", &changes);

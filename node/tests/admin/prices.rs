@@ -57,15 +57,15 @@ fn an_event_that_is_put_off_is_sold_at_the_prices_of_its_new_time() {
     let listed = put(&format!("{path}/prices"), LIST).send(0);
     assert_eq!(listed.status, 200, "{}", listed.text());
     costs(3_000, Some(SkipReason::Slot));
-    starts(1, "2036-07-05T12:00:00Z");
+    starts(1, "2092-07-05T12:00:00Z");
     costs(2_400, None);
-    starts(2, "2036-07-05T15:00:00Z");
+    starts(2, "2092-07-05T15:00:00Z");
     costs(3_000, Some(SkipReason::Slot));
-    starts(0, "2036-07-06T16:59:00+02:00");
+    starts(0, "2092-07-06T16:59:00+02:00");
     costs(2_400, None);
 
     // Another afternoon is nothing new, and the list stays as it was written.
-    starts(1, "2036-07-12T14:00:00+02:00");
+    starts(1, "2092-07-12T14:00:00+02:00");
     let shown = get(&format!("{path}/prices")).send(2).json();
     assert_eq!(
         (&shown["version"], &shown["file"]),

@@ -38,8 +38,6 @@ fn one_file_makes_an_event_and_changes_it() {
     let node = Node::start(|_| {});
     let folder = tempfile::tempdir().expect("a folder");
     let file = example(folder.path());
-    // Long before its lobby opens, whenever this runs.
-    change(&file, "2027-0", "2077-0");
 
     let asked = node
         .ctl(&["events", "apply", &file])

@@ -17,12 +17,12 @@ use tools::local::provider::{self, Provider};
 
 use super::node::Node;
 
-/// Applies the example with one change. Its evenings are still to come, whenever this runs.
+/// Applies the example with one change.
 fn apply(node: &Node, (from, to): (&str, &str)) -> Result<Value, String> {
     let config = Path::new(env!("CARGO_MANIFEST_DIR")).join("../config");
     let text = std::fs::read_to_string(config.join("events/season.toml")).expect("is there");
     assert!(text.contains(from), "{from}");
-    let text = text.replacen(from, to, 1).replace("2027-", "2127-");
+    let text = text.replacen(from, to, 1);
     let text = text.replace("\"../", &format!("\"{}/", config.display()));
     let file = tempfile::NamedTempFile::new().expect("a file");
     std::fs::write(&file, text).expect("is written");
@@ -47,9 +47,9 @@ fn a_file_with_a_fault_makes_no_event_and_a_good_one_may_be_repeated() {
     let node = Node::start(|_| {});
     for (change, words) in [
         (("\"Brahms\"", "\"Haydn\""), "twice"),
-        (("2027-12-18", "2020-12-18"), "starts_at is in the past"),
+        (("2083-12-18", "2020-12-18"), "starts_at is in the past"),
         (
-            ("2027-12-18T19:30:00+01:00", "2027-12-18T19:30:00"),
+            ("2083-12-18T19:30:00+01:00", "2083-12-18T19:30:00"),
             "offset",
         ),
         (("open = true", "event = 7"), "in each [[season]] table"),

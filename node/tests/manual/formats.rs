@@ -44,7 +44,7 @@ fn price_list_reference_has_every_kind_of_rule() {
 fn policy_reference_has_every_key() {
     let names = |names: &str| names.split(',').map(String::from).collect::<Vec<_>>();
     let seated = names("Terrace,Coach 1 (Hamburg – Hannover),Coach 1 (Hannover – Kassel)");
-    let standing = names("Weekend,Friday,Saturday,Sunday,Camping,Yearly card,2027-03-02 10:00");
+    let standing = names("Weekend,Friday,Saturday,Sunday,Camping,Yearly card,2083-03-02 10:00");
     let known = prices::policy::Known {
         currency: prices::Currency::of("EUR"),
         types: names("adult,child,press,crew"),
@@ -56,7 +56,7 @@ fn policy_reference_has_every_key() {
             .zip(names("Kiosk,City Radio"))
             .collect(),
         destinations: names("email,accounting"),
-        starts_at_ms: 1_800_000_000_000,
+        starts_at_ms: 3_567_225_600_000,
     };
     let pages = [
         "reference/event-policy",

@@ -296,10 +296,11 @@ impl Player {
         }
     }
 
-    /// The text with all names replaced.
+    /// The text with all names replaced. The events of `de4af26` move from 2030 to the year of later recordings.
     fn fill(&self, text: &str) -> String {
+        let text = text.replace("2030-05-01", "2099-05-01");
         let mut filled = String::new();
-        let mut rest = text;
+        let mut rest = text.as_str();
         while let Some((before, name)) = rest.split_once('{') {
             let (name, after) = name.split_once('}').expect("a name ends");
             filled.push_str(before);

@@ -11,7 +11,7 @@ use domain::stored::Stored as _;
 use crate::policy::house::{House, Want, at, file};
 use crate::policy::shop::DAY_MS;
 
-const SPRING: &str = "2027-03-02T10:00Z";
+const SPRING: &str = "2083-03-02T10:00Z";
 const WEEKEND: [(&str, u16); 4] = [
     ("Weekend", 1),
     ("Friday", 1),
@@ -47,17 +47,17 @@ fn a_weekend_is_one_ticket_at_its_own_price_with_a_place_on_each_day() {
     let earned = earned.iter().map(|one| (one.tickets, one.amount / 100));
     assert_eq!(earned.collect::<Vec<_>>(), [(2, 360), (1, 80), (1, 35)]);
 
-    assert!(house.enters(order, 0, "main", "2027-07-09T12:00Z"));
-    assert!(house.enters(order, 1, "main", "2027-07-11T12:00Z"));
+    assert!(house.enters(order, 0, "main", "2083-07-09T12:00Z"));
+    assert!(house.enters(order, 1, "main", "2083-07-11T12:00Z"));
     assert!(
-        !house.enters(order, 2, "main", "2027-07-11T12:00Z"),
+        !house.enters(order, 2, "main", "2083-07-11T12:00Z"),
         "Friday's on Sunday"
     );
     assert!(
-        !house.enters(order, 3, "main", "2027-07-11T12:00Z"),
+        !house.enters(order, 3, "main", "2083-07-11T12:00Z"),
         "camping is no way in"
     );
-    assert!(house.enters(order, 3, "camp", "2027-07-11T12:00Z"));
+    assert!(house.enters(order, 3, "camp", "2083-07-11T12:00Z"));
 }
 
 #[test]
@@ -306,7 +306,7 @@ fn batches_begin_at_their_time_for_their_channel_and_end_at_their_count() {
         hold_seats_max: 300,
         ..SaleRules::default()
     };
-    let mut house = House::example("festival", rules, "2027-01-10T08:59Z").open();
+    let mut house = House::example("festival", rules, "2083-01-10T08:59Z").open();
     let (section, weekend) = (house.section("Weekend"), |house: &House, count| {
         [house.standing("Weekend", count)]
     });
@@ -317,21 +317,21 @@ fn batches_begin_at_their_time_for_their_channel_and_end_at_their_count() {
         })
     };
     house.channel = 2;
-    assert_eq!(house.buy(&weekend(&house, 1)), from("2027-01-10T09:00Z"));
+    assert_eq!(house.buy(&weekend(&house, 1)), from("2083-01-10T09:00Z"));
     // Only VIP weekends and tables are on sale: a waiting room lets visitors in for no more.
     assert_eq!(
         house.sale.tickets_left(house.now_ms),
         (150 + 72, 1_200 + 6_000)
     );
-    house.now_ms = at("2027-01-10T09:00Z");
+    house.now_ms = at("2083-01-10T09:00Z");
     house.buy(&weekend(&house, 299)).unwrap();
     assert_eq!(
         house.buy(&[weekend(&house, 1), weekend(&house, 1)].concat()),
-        from("2027-01-17T09:00Z")
+        from("2083-01-17T09:00Z")
     );
     house.channel = 1;
-    assert_eq!(house.buy(&weekend(&house, 1)), from("2027-01-17T09:00Z"));
-    house.now_ms = at("2027-01-17T09:00Z");
+    assert_eq!(house.buy(&weekend(&house, 1)), from("2083-01-17T09:00Z"));
+    house.now_ms = at("2083-01-17T09:00Z");
     house.buy(&weekend(&house, 2)).unwrap();
     assert!(matches!(
         house.buy(&[house.standing("Friday", 1)]),
@@ -342,7 +342,7 @@ fn batches_begin_at_their_time_for_their_channel_and_end_at_their_count() {
 #[test]
 fn best_available_keeps_to_the_sections_that_are_on_sale() {
     let sketch = "[[section]]\nname = 'A'\ncategory = 'Day'\nrows = 1\nseats = 2\n[[section]]\nname = 'B'\ncategory = 'Day'\nrows = 1\nseats = 2";
-    let policy = "batch = { sections = 'A', from = 2027-04-01T00:00:00Z }";
+    let policy = "batch = { sections = 'A', from = 2083-04-01T00:00:00Z }";
     let mut house = House::new("festival", sketch, policy, SaleRules::default(), SPRING).open();
     let order = house.buy(&[Want::Best(2, Vec::new())]).unwrap();
     assert_eq!(
@@ -351,7 +351,7 @@ fn best_available_keeps_to_the_sections_that_are_on_sale() {
     );
     let later = Err(SectionNotOnSale {
         section: 0,
-        from_ms: at("2027-04-01T00:00Z"),
+        from_ms: at("2083-04-01T00:00Z"),
     });
     assert_eq!(house.buy(&[Want::Best(1, Vec::new())]), later);
     assert_eq!(house.buy(&[Want::Seats(0, 0..1)]), later);
@@ -398,7 +398,7 @@ fn what_makes_a_ticket_stays_once_something_is_sold_but_batches_may_change() {
     house.give_back(order, &[]).unwrap();
     assert_eq!(house.set_policy(""), Err(InventoryInUse));
     house
-        .set_policy(&policy.replace("2027-03-01", "2027-04-01"))
+        .set_policy(&policy.replace("2083-03-01", "2083-04-01"))
         .unwrap();
     assert_eq!(house.left("Friday"), 0);
 }

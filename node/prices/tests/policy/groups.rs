@@ -81,7 +81,7 @@ fn the_fourth_buyer_makes_the_tickets_of_all_good() {
 fn a_group_that_stays_small_is_refunded_with_its_fees_when_its_founder_s_time_is_over() {
     let mut house = festival(SaleRules::default());
     // The ladder gives nothing back any more.
-    house.now_ms = crate::policy::house::at("2027-07-05T10:00Z");
+    house.now_ms = crate::policy::house::at("2083-07-05T10:00Z");
     let early = buy(&mut house, 1);
     house.now_ms += DAY_MS;
     let orders = [

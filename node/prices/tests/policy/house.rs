@@ -96,7 +96,7 @@ impl House {
                 .map(|seats: u32| (seats > 0).then_some(seats))
                 .collect(),
             partners: vec![(PARTNER, "Shop".into())],
-            starts_at_ms: at("2027-07-09T12:00+02:00"),
+            starts_at_ms: at("2083-07-09T12:00+02:00"),
             ..Known::default()
         };
         let mut sale = Sale::new(&venue, rules, 1).unwrap();

@@ -103,7 +103,7 @@ fn best_fit_leaves_fewer_places_unsold_than_first_fit() {
             "{stops}\n[[section]]\nname = 'Second'\nrows = {}\nseats = 4",
             SEATS / 4
         );
-        let (policy, now) = (format!("[line]\n{stops}"), "2027-03-01T00:00Z");
+        let (policy, now) = (format!("[line]\n{stops}"), "2083-03-01T00:00Z");
         let mut empty = House::new("railway", &sketch, &policy, SaleRules::default(), now).open();
         empty.is_checked = false;
         let [first, best] = [false, true].map(|is_best_fit| {

@@ -112,18 +112,18 @@ fn add_ons_count_only_for_rules_that_ask_for_them() {
     }
 }
 
-const TUESDAY: &str = "Entry 2027-03-02 10:00";
-const SATURDAY: &str = "Entry 2027-03-06 10:00";
-/// An exhibition that opens on Tuesday, 2 March 2027.
+const TUESDAY: &str = "Entry 2083-03-02 10:00";
+const SATURDAY: &str = "Entry 2083-03-06 10:00";
+/// An exhibition that opens on Tuesday, 2 March 2083.
 const EXHIBITION: prices::Event<'_> = prices::Event {
     categories: &["Entry", "Card", "Audio"],
     sections: &[TUESDAY, SATURDAY, "Card", "Audio"],
-    starts_at_ms: Some(1_803_981_600_000),
+    starts_at_ms: Some(3_571_207_200_000),
 };
 
 /// Sells the exhibition with a rule for half price under these conditions.
 fn exhibition(conditions: &str) -> (House, prices::PriceList) {
-    let plan = "name = 'M'\n[[section]]\nname = 'Entry'\nplaces = 9\ndays = [2027-03-02, 2027-03-06]\ntimes = ['10:00']
+    let plan = "name = 'M'\n[[section]]\nname = 'Entry'\nplaces = 9\ndays = [2083-03-02, 2083-03-06]\ntimes = ['10:00']
 [[section]]\nname = 'Card'\nplaces = 9\n[[section]]\nname = 'Audio'\nplaces = 9";
     let policy = "time_zone = 'UTC'\nslots.lasts = '1 h'\naddition.section = 'Audio'";
     let mut house = House::new(
@@ -131,7 +131,7 @@ fn exhibition(conditions: &str) -> (House, prices::PriceList) {
         plan,
         policy,
         SaleRules::default(),
-        "2027-02-01T10:00Z",
+        "2083-02-01T10:00Z",
     )
     .open();
     let source = format!("currency = 'EUR'\nzone = 'UTC'\ntype.id = 'adult'\nprices = {{ Entry = 20, Card = 100, Audio = 4 }}
@@ -226,10 +226,10 @@ fn quote_without_a_section_uses_the_slots_on_sale() {
             .quote(&enquiry, |_| {})
             .map(|priced| priced.price.total)
     };
-    assert_eq!(quote("2027-03-01T10:00Z"), Ok(2_000));
-    assert_eq!(quote("2027-03-03T10:00Z"), Ok(1_000));
+    assert_eq!(quote("2083-03-01T10:00Z"), Ok(2_000));
+    assert_eq!(quote("2083-03-03T10:00Z"), Ok(1_000));
     assert!(matches!(
-        quote("2027-03-07T10:00Z"),
+        quote("2083-03-07T10:00Z"),
         Err(Rejection::SectionNotOnSale { .. })
     ));
 }

@@ -35,7 +35,7 @@ pub fn train(coaches: usize, rows: u32, seats: u32) -> House {
         &sketch,
         &file("policies", "railway"),
         SaleRules::default(),
-        "2027-03-01T00:00Z",
+        "2083-03-01T00:00Z",
     )
     .open()
 }
@@ -56,7 +56,7 @@ fn best(count: u16) -> Want {
 
 #[test]
 fn a_trip_is_one_ticket_with_the_same_seat_in_every_leg_at_its_fare() {
-    let mut house = House::example("railway", SaleRules::default(), "2027-03-01T00:00Z").open();
+    let mut house = House::example("railway", SaleRules::default(), "2083-03-01T00:00Z").open();
     let coach = house.section("Coach 2 (Karlsruhe – Basel)");
     for (trip, legs, fare) in [
         (("hannover", " MANNHEIM"), 3, 4 + 5 + 2),
@@ -112,7 +112,7 @@ fn a_trip_that_is_none_is_refused_and_never_shortened() {
         "[[section]]\nname = 'Second'\nrows = 1\nseats = 1",
         "",
         SaleRules::default(),
-        "2027-03-01T00:00Z",
+        "2083-03-01T00:00Z",
     )
     .open();
     plain.trip = house.trip;

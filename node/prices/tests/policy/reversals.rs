@@ -392,17 +392,17 @@ fn tickets_are_not_refundable_after_the_event() {
 
 #[test]
 fn each_ticket_has_the_refund_tier_of_its_slot() {
-    let mut house = House::example("museum", Default::default(), "2027-02-01T10:00Z").open();
+    let mut house = House::example("museum", Default::default(), "2083-02-01T10:00Z").open();
     let policy = "time_zone = 'UTC'\nslots.lasts = '30 min'\n\
         returns.refund_tiers = [{ before = '3 h' }, { before = '1 h', percent = 50 }]";
     house.set_policy(policy).unwrap();
-    let slots = [11, 13, 15].map(|hour| house.standing(&format!("Entry 2027-03-02 {hour}:00"), 1));
+    let slots = [11, 13, 15].map(|hour| house.standing(&format!("Entry 2083-03-02 {hour}:00"), 1));
     let order = house.buy(&slots).unwrap();
-    house.now_ms = at("2027-03-02T10:30Z");
+    house.now_ms = at("2083-03-02T10:30Z");
     assert_eq!(
         house.give_back(order, &[]),
         Err(NotReturnable {
-            until_ms: at("2027-03-02T10:00Z")
+            until_ms: at("2083-03-02T10:00Z")
         })
     );
     assert_eq!(house.give_back(order, &[1, 2]), Ok(800 + 1_600));
@@ -416,11 +416,11 @@ fn an_occupied_seat_is_blocked() {
         sketch,
         "",
         Default::default(),
-        "2027-02-01T10:00Z",
+        "2083-02-01T10:00Z",
     )
     .open();
     let order = house.buy(&[Want::Seats(0, 0..2)]).unwrap();
-    assert!(house.enters(order, 0, "door", "2027-02-01T11:00Z"));
+    assert!(house.enters(order, 0, "door", "2083-02-01T11:00Z"));
     house
         .ask(
             Service::VoidTickets {
@@ -436,7 +436,7 @@ fn an_occupied_seat_is_blocked() {
 
 #[test]
 fn a_cancellation_by_staff_is_owed_by_the_partner() {
-    let mut house = House::example("museum", Default::default(), "2027-02-01T10:00Z").open();
+    let mut house = House::example("museum", Default::default(), "2083-02-01T10:00Z").open();
     let order = house.buy(&[house.standing("Yearly card", 1)]).unwrap();
     house.channel = 0;
     house.ask(Command::CancelOrder { order }).unwrap();

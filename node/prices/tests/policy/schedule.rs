@@ -100,7 +100,7 @@ fn best_available_skips_sections_whose_entry_has_ended() {
 
 #[test]
 fn a_festival_stops_selling_friday_on_saturday() {
-    let mut house = House::example("festival", SaleRules::default(), "2027-07-10T10:00:00Z").open();
+    let mut house = House::example("festival", SaleRules::default(), "2083-07-10T10:00:00Z").open();
     assert_eq!(house.left("Friday"), 0);
     assert!(matches!(
         house.buy(&[house.standing("Friday", 1)]),

@@ -220,7 +220,7 @@ fn no_sequence_of_commands_breaks_a_ticket_apart() {
         &sketch,
         &resale("festival"),
         rules,
-        "2027-03-02T00:00Z",
+        "2083-03-02T00:00Z",
     )
     .open();
     let mut railway = train(2, 2, 4);

@@ -90,17 +90,9 @@ fn seats_of_orders_that_do_not_fit_stay_off_sale_until_they_do() {
     assert_eq!(taken(&local, event), [0, 5, 0]);
 }
 
-/// Puts a copy of an example in `config/events` on, with its dates in the future.
+/// Applies an example in `config/events`.
 fn apply(local: &Local, name: &str) -> u64 {
-    let config = Path::new(env!("CARGO_MANIFEST_DIR")).join("../config");
-    for part in ["events", "plans", "prices", "policies"] {
-        let file = format!("{part}/{name}.toml");
-        let written = std::fs::read_to_string(config.join(&file)).unwrap();
-        let later = written.replace("2027-", "2077-").replace("2028-", "2078-");
-        std::fs::create_dir_all(local.folder().join(part)).unwrap();
-        std::fs::write(local.folder().join(file), later).unwrap();
-    }
-    let file = local.folder().join(format!("events/{name}.toml"));
+    let file = Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("../config/events/{name}.toml"));
     let said = ctl(local, &["--json", "events", "apply", "--yes", text(&file)]).unwrap();
     let mut values = serde_json::Deserializer::from_str(&said).into_iter::<Value>();
     values.next().unwrap().unwrap()["event_id"]

@@ -125,14 +125,14 @@ fn an_organiser_neither_outlives_their_key_nor_dismisses_their_auditor() {
         .key(json!({ "role": "organiser", "organiser": OURS, "until": "2098-01-01T00:00:00Z" }));
     let (auditor, _) = house.key(json!({ "role": "auditor", "organiser": OURS }));
     let make = |until: Option<&str>| {
-        let body = json!({ "role": "organiser", "organiser": OURS, "from": "2030-01-01T00:00:00Z", "until": until });
+        let body = json!({ "role": "organiser", "organiser": OURS, "from": "2086-01-01T00:00:00Z", "until": until });
         house
             .ask(&key, "POST", "/v1/keys", &body.to_string())
             .status
     };
     assert_eq!(make(None), 403);
     assert_eq!(make(Some("2099-01-01T00:00:00Z")), 403);
-    assert_eq!(make(Some("2029-01-01T00:00:00Z")), 400);
+    assert_eq!(make(Some("2085-01-01T00:00:00Z")), 400);
     assert_eq!(make(Some("2098-01-01T00:00:00Z")), 201);
     let revoked = house.ask(&key, "DELETE", &format!("/v1/keys/{auditor}"), "");
     assert_eq!(revoked.problem(), "FORBIDDEN");

@@ -1,6 +1,6 @@
 //! The examples of `config/` as the demo sells them: their files, with dates that suit an evening of half a minute.
 
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::time::Duration;
 
 use anyhow::Context as _;
 use toml::{Table, Value};
@@ -10,7 +10,6 @@ use crate::local::api::moment_in;
 
 /// The last batch begins so long after the doors have opened.
 const LAST_BATCH_AFTER: Duration = Duration::from_secs(3);
-const YEAR_S: u64 = 31_556_952;
 
 #[derive(clap::ValueEnum, Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Example {
@@ -43,7 +42,6 @@ macro_rules! files {
 }
 
 impl Files {
-    /// Moves all dates into the next year.
     pub fn of(example: Example) -> anyhow::Result<Files> {
         let texts = match example {
             Example::Festival => files!("festival"),
@@ -51,9 +49,7 @@ impl Files {
             Example::Railway => files!("railway"),
             Example::Season => anyhow::bail!("the season example cannot run as a single event"),
         };
-        let next_year = 1971 + SystemTime::now().duration_since(UNIX_EPOCH)?.as_secs() / YEAR_S;
-        let [sketch, prices, policy] =
-            texts.map(|text| text.replace("2027-", &format!("{next_year}-")));
+        let [sketch, prices, policy] = texts.map(String::from);
         let policy = policy
             .parse()
             .context("the example's policy is not valid TOML")?;

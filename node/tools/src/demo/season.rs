@@ -194,9 +194,7 @@ async fn rush(
 /// Puts the example on as an organiser does, with `events apply`. Returns its events, which are not open yet.
 fn put_on(program: &Path, local: &Local) -> anyhow::Result<Vec<u64>> {
     let folder = tempfile::tempdir().context("cannot create a directory for the example")?;
-    // Its evenings are still to come, whenever this runs.
-    let season = SEASON.replace("2027-", "2127-");
-    let season = season.replace("open = true", "open = false");
+    let season = SEASON.replace("open = true", "open = false");
     for (part, name, text) in [
         ("events", "season.toml", season.as_str()),
         ("prices", "season.toml", PRICES),
