@@ -20,8 +20,8 @@ fn faults(text: &str) -> String {
     refused.expect_err("has faults").to_string()
 }
 
-const LATE: u64 = 20_270_201;
-const EARLY: u64 = 20_270_101;
+const LATE: u64 = 20_830_201;
+const EARLY: u64 = 20_830_101;
 
 type Named = (&'static str, Option<&'static str>);
 
