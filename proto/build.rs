@@ -36,6 +36,9 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     std::fs::write(out.join("methods.rs"), partner_methods(&descriptors))?;
     tonic_prost_build::configure()
         .bytes(".")
+        // Every call of a session is as large as the largest request.
+        .boxed(".onsale.channel.v1.JoinRequest.contact")
+        .boxed(".onsale.channel.v1.StartPaymentRequest.contact")
         .codec_path("crate::codec::Codec")
         .extern_path(
             ".onsale.channel.v1.GetSeatMapResponse",

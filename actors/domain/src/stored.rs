@@ -6,7 +6,7 @@
 
 use std::sync::Arc;
 
-use crate::ids::{BuyerId, ChannelId, HoldId, OrderId, PartnerId};
+use crate::ids::{BuyerId, ChannelId, HoldId, OrderId, PartnerId, VisitorId};
 use crate::outcome::SeatRun;
 
 pub trait Stored: Sized {
@@ -135,6 +135,7 @@ stored_as! {
     OrderId: |id| id.0, Some(OrderId(id));
     HoldId: |id| id.0, Some(HoldId(id));
     BuyerId: |id| id.0, Some(BuyerId(id));
+    VisitorId: |id| id.0, Some(VisitorId(id));
     PartnerId: |id| id.0, Some(PartnerId(id));
     ChannelId: |id| id.0, Some(ChannelId(id));
     String: |text| text.as_bytes().to_vec(), String::from_utf8(text).ok();

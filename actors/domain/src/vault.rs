@@ -2,6 +2,7 @@
 //!
 //! Orders, tickets and reminders refer to an envelope by its number. Only erasure and the end of retention remove one, and
 //! its number is never used again. An envelope that was replaced stays until then, so that it is still found and erased.
+//! The envelopes of unpaid orders and of visitors are found by their origin instead, and go as soon as they are not needed.
 
 mod envelope;
 mod terms;
@@ -12,9 +13,10 @@ pub use envelope::{Envelope, Tag, Tags, WORDS_MAX};
 pub use terms::{KEEP_DAYS_MAX, Purpose, Term, Terms};
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::RangeInclusive;
 use std::sync::Arc;
 
-use crate::ids::{OrderId, PartnerId};
+use crate::ids::{HoldId, OrderId, PartnerId};
 use crate::pieces::Pieces;
 use crate::rejection::Rejection;
 
@@ -22,6 +24,8 @@ use crate::rejection::Rejection;
 const ENVELOPES_MAX: u32 = 1 << 22;
 /// The most envelopes that one command erases or names.
 pub const AT_ONCE_MAX: usize = 1_000;
+/// The most holders that can be named before payment. They have to fit into one command.
+pub const CHECKOUT_HOLDERS_MAX: usize = 100;
 /// The wrong document numbers that cost no waiting. Each further one doubles the wait.
 const MISSES_FREE: u32 = 3;
 const FIRST_WAIT_MS: u64 = 60_000;
@@ -35,6 +39,9 @@ pub struct Vault {
     by_purpose: BTreeSet<(Purpose, u32)>,
     /// The orders that go to each address, where the policy counts them.
     addressed: BTreeMap<Tag, u32>,
+    checkouts: BTreeSet<(OrderId, u32)>,
+    /// The envelope of each visitor who has a contact, by the visitor's number.
+    visitors: BTreeMap<u32, u32>,
 }
 
 /// The part of the vault that stays small.
@@ -73,9 +80,32 @@ pub struct Kept {
 /// The thing for which an envelope was given.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Origin {
-    Order { order: OrderId },
-    Ticket { order: OrderId, place: u16 },
-    Reminder { row: u128 },
+    Order {
+        order: OrderId,
+    },
+    Ticket {
+        order: OrderId,
+        place: u16,
+    },
+    Reminder {
+        row: u128,
+    },
+    /// An order that is not paid yet: its contact, or the holder of the ticket at `place`.
+    Checkout {
+        order: OrderId,
+        hold: Option<HoldId>,
+        place: Option<u16>,
+    },
+    /// The contact of the person to whom a ticket was given.
+    Recipient {
+        order: OrderId,
+        place: u16,
+    },
+    /// A visitor of the waiting room, who is waitlisted if too few tickets were left at the time.
+    Visitor {
+        number: u32,
+        is_waitlisted: bool,
+    },
 }
 
 /// The ways in which personal data is shown unmasked.
@@ -99,15 +129,18 @@ pub(crate) struct VaultImage(VaultHeader, Pieces<Option<Kept>>);
 stored!(VaultState: ledger kept);
 stored!(VaultHeader: terms erased expired erasures readings);
 stored!(Kept: envelope partner by_staff origin replaces at_ms counted misses missed_ms);
-stored!(Origin: 1 Order { order }, 2 Ticket { order place }, 3 Reminder { row });
+stored!(Origin: 1 Order { order }, 2 Ticket { order place }, 3 Reminder { row }, 4 Checkout { order hold place },
+    5 Recipient { order place }, 6 Visitor { number is_waitlisted });
 stored!(Reading: 1 Export, 2 List, 3 Order, 4 Kit);
 
 impl Origin {
     pub fn purpose(self) -> Purpose {
         match self {
-            Origin::Order { .. } => Purpose::Contact,
-            Origin::Ticket { .. } => Purpose::Admission,
-            Origin::Reminder { .. } => Purpose::Reminder,
+            Origin::Order { .. }
+            | Origin::Recipient { .. }
+            | Origin::Checkout { place: None, .. } => Purpose::Contact,
+            Origin::Ticket { .. } | Origin::Checkout { .. } => Purpose::Admission,
+            Origin::Reminder { .. } | Origin::Visitor { .. } => Purpose::Reminder,
         }
     }
 }
@@ -211,6 +244,50 @@ impl Vault {
         self.check_master(envelope.master)
     }
 
+    /// Works like `check_new` for envelopes that come together.
+    pub(crate) fn check_all<'a>(
+        &self,
+        envelopes: impl Iterator<Item = &'a Arc<Envelope>>,
+    ) -> Result<(), Rejection> {
+        let mut master = None;
+        for (number, envelope) in (self.taken()..).zip(envelopes) {
+            self.check_new(envelope)?;
+            if number >= ENVELOPES_MAX {
+                return Err(Rejection::TooMuchToKeep { max: ENVELOPES_MAX });
+            }
+            if *master.get_or_insert(envelope.master) != envelope.master {
+                return Err(Rejection::OtherMasterKey);
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns whether an order that is not paid has a contact or a holder.
+    pub fn has_checkouts(&self) -> bool {
+        !self.checkouts.is_empty()
+    }
+
+    /// Returns the entries of these unpaid orders, each with its order and its number.
+    pub(crate) fn checkouts(
+        &self,
+        orders: RangeInclusive<OrderId>,
+    ) -> impl Iterator<Item = (OrderId, u32, &Kept)> {
+        let found = self
+            .checkouts
+            .range((*orders.start(), 0)..=(*orders.end(), u32::MAX));
+        found.filter_map(|(order, number)| Some((*order, *number, self.get(*number)?)))
+    }
+
+    pub(crate) fn visitor(&self, visitor: u32) -> Option<&Kept> {
+        self.get(*self.visitors.get(&visitor)?)
+    }
+
+    pub(crate) fn remove_visitor(&mut self, visitor: u32) {
+        if let Some(number) = self.visitors.get(&visitor).copied() {
+            self.remove(number);
+        }
+    }
+
     pub(crate) fn orders_to(&self, address: Tag) -> u32 {
         self.addressed.get(&address).copied().unwrap_or(0)
     }
@@ -222,6 +299,13 @@ impl Vault {
             let tags = kept.envelope.tags.indexed();
             self.tagged.extend(tags.map(|tag| (tag, number)));
             self.by_purpose.insert((kept.origin.purpose(), number));
+            match kept.origin {
+                Origin::Checkout { order, .. } => _ = self.checkouts.insert((order, number)),
+                Origin::Visitor {
+                    number: visitor, ..
+                } => _ = self.visitors.insert(visitor, number),
+                _ => {}
+            }
             for address in &kept.counted {
                 let orders = self.addressed.entry(*address).or_default();
                 *orders = orders.saturating_add(1);
@@ -235,22 +319,31 @@ impl Vault {
     pub(crate) fn erase(&mut self, numbers: &[u32]) -> u32 {
         let before = self.held();
         for number in numbers {
-            let Some(kept) = self.kept.get_mut(*number as usize).and_then(Option::take) else {
-                continue;
-            };
-            for tag in kept.envelope.tags.indexed() {
-                self.tagged.remove(&(tag, *number));
-            }
-            self.by_purpose.remove(&(kept.origin.purpose(), *number));
-            for address in kept.counted {
-                match self.orders_to(address).saturating_sub(1) {
-                    0 => self.addressed.remove(&address),
-                    orders => self.addressed.insert(address, orders),
-                };
-            }
+            self.remove(*number);
         }
         self.ledger.erasures = self.ledger.erasures.saturating_add(1);
         before.saturating_sub(self.held())
+    }
+
+    /// Removes an envelope with its key and tags. This alone does not count as an erasure.
+    pub(crate) fn remove(&mut self, number: u32) -> Option<Kept> {
+        let kept = self.kept.get_mut(number as usize)?.take()?;
+        for tag in kept.envelope.tags.indexed() {
+            self.tagged.remove(&(tag, number));
+        }
+        self.by_purpose.remove(&(kept.origin.purpose(), number));
+        match kept.origin {
+            Origin::Checkout { order, .. } => _ = self.checkouts.remove(&(order, number)),
+            Origin::Visitor { number, .. } => _ = self.visitors.remove(&number),
+            _ => {}
+        }
+        for address in &kept.counted {
+            match self.orders_to(*address).saturating_sub(1) {
+                0 => self.addressed.remove(address),
+                orders => self.addressed.insert(*address, orders),
+            };
+        }
+        Some(kept)
     }
 
     pub(crate) fn header_mut(&mut self) -> &mut VaultHeader {

@@ -68,16 +68,18 @@ impl Outline {
         if now_ms.saturating_sub(sale.now_ms()) < around.config.rest_after_ms {
             return None;
         }
-        let is_over =
-            (1..now_ms.saturating_sub(OVER_AFTER_MS)).contains(&sale.ends_ms(starts_at_ms));
+        let is_over = (1..now_ms.saturating_sub(OVER_AFTER_MS))
+            .contains(&sale.ends_ms(starts_at_ms))
+            && sale.sale_closes_ms() <= Some(now_ms);
         let is_finished = (sale.phase() == Phase::Closed || is_over)
             && sale.next_deadline_ms().is_none()
             && !sale.has_debts()
+            && !sale.vault().has_checkouts()
             && !(sale.has_payments_due() || sale.has_errands() || sale.has_seasons_due())
             && sale.office_counts(now_ms) == sale.office_counts(u64::MAX);
         is_finished.then(|| Outline {
             has_vault: sale.image().has_vault(),
-            summary: Summary::of(sale),
+            summary: Summary::of(sale, now_ms),
             figures: SaleStats::of(sale, 0, now_ms),
             remarks: Remarks::of(sale),
             note: archive.note(sale, now_ms),

@@ -345,7 +345,8 @@ fn of_kind(kind: CommandKind) -> Vec<(u8, Command<'static>)> {
                     .into_iter()
                     .chain(seasons::all())
                     .chain(services::refunds())
-                    .chain(services::promo_codes()),
+                    .chain(services::promo_codes())
+                    .chain(services::contacts()),
             );
             all.filter(|(_, service)| service.kind() == kind)
                 .map(|(turn, service)| (turn, service.into()))

@@ -157,6 +157,7 @@ impl Shop {
             other_event_ids,
             order_id,
             payment_reference,
+            ..Default::default()
         };
         Ok(call!(self, SeasonServiceClient::confirm_season, request).is_some())
     }

@@ -1,4 +1,4 @@
-//! Has the sales that this node leads erase personal data whose retention has ended.
+//! Has the sales that this node leads erase personal data whose retention has ended, or whose order was never paid.
 //!
 //! It is no duty of the sale's actor, because only the cluster map knows when every event starts.
 
@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use domain::Sale;
 use domain::command::Service;
-use domain::ids::IdempotencyKey;
+use domain::ids::{IdempotencyKey, OrderId};
 use onsale_api::operation::{Answer, Refusal};
 use onsale_engine::archive::ArchiveNote;
 
@@ -58,6 +58,29 @@ impl Admin {
             }
             let expire = Service::ExpireEnvelopes { starts_at_ms };
             self.serve(event_id, IdempotencyKey(0), expire).await?;
+        }
+        self.drop_checkouts(event_id).await
+    }
+
+    async fn drop_checkouts(&self, event_id: u64) -> Answer<()> {
+        let mut next = Some(OrderId(0));
+        while let Some(from) = next {
+            let replica = self.leading_replica(event_id)?;
+            let look = move |sale: &Sale, now_ms| sale.abandoned_checkouts(from, now_ms);
+            // An event with checkouts is not archived.
+            let found = replica
+                .read_or_note(look, |_: &ArchiveNote| Some((Vec::new(), None)))
+                .await;
+            let (orders, rest) = found.map_err(|failure| self.read_failed(failure))?;
+            if !orders.is_empty() {
+                self.serve(
+                    event_id,
+                    IdempotencyKey(0),
+                    Service::DropCheckouts { orders },
+                )
+                .await?;
+            }
+            next = rest;
         }
         Ok(())
     }

@@ -18,7 +18,7 @@ use domain::ids::{ChannelId, HoldId, IdempotencyKey, PartnerId};
 use domain::order::OrderState;
 use domain::outcome::Outcome;
 use domain::rejection::Phase;
-use domain::vault::AT_ONCE_MAX;
+use domain::vault::{AT_ONCE_MAX, Origin};
 use onsale_api::gap::{Line, Recorded};
 use onsale_auth::pass;
 use onsale_auth::secret::random;
@@ -205,8 +205,21 @@ fn homes(map: &Map, groups: &BTreeMap<GroupId, log::GroupSnapshot>) -> BTreeMap<
 fn gone_envelopes(sale: &Sale, last: Option<&Sale>) -> BTreeSet<u32> {
     let has = |sale: &Sale, number: u32| sale.vault().get(number).is_some();
     let kept = (0..sale.vault().taken()).filter(|number| has(sale, *number));
-    kept.filter(|number| !last.is_some_and(|last| has(last, *number)))
-        .collect()
+    kept.filter(|number| {
+        !last.is_some_and(|last| has(last, *number) || was_applied(sale, last, *number))
+    })
+    .collect()
+}
+
+/// Returns whether the envelope of an unpaid order is only gone because the payment has moved it to another number.
+fn was_applied(sale: &Sale, last: &Sale, number: u32) -> bool {
+    let kept = sale.vault().get(number);
+    kept.filter(|kept| matches!(kept.origin, Origin::Checkout { .. }))
+        .is_some_and(|kept| {
+            let tag = kept.envelope.tags.all().take(1);
+            let mut later = tag.flat_map(|tag| last.vault().tagged(tag, number));
+            later.any(|later| last.vault().envelope(Some(later)) == Some(&kept.envelope))
+        })
 }
 
 fn erase(sale: &mut Sale, numbers: BTreeSet<u32>) {

@@ -5,6 +5,7 @@
 //! seat exists, or is asked for twice, the sale decides.
 
 mod after_sale;
+mod checkout;
 mod lists;
 mod personal;
 mod requests;
@@ -22,6 +23,7 @@ use onsale_auth::token::read_token;
 use proto::channel::v1::JoinRequest;
 use tonic_types::FieldViolation;
 
+pub use self::checkout::{Checkout, Prepared, second_key};
 pub use self::lists::Lists;
 pub use self::lists::{read_buyer, read_trip, read_types};
 pub use self::personal::{Personal, Sealed};

@@ -377,8 +377,13 @@ impl Entry {
     pub fn given_for(&self) -> (Option<OrderId>, Option<u32>) {
         match self.kept.origin {
             Origin::Order { order } => (Some(order), None),
-            Origin::Ticket { order, place } => (Some(order), Some(u32::from(place) + 1)),
-            Origin::Reminder { .. } => (None, None),
+            Origin::Checkout { order, place, .. } => {
+                (Some(order), place.map(|at| u32::from(at) + 1))
+            }
+            Origin::Ticket { order, place } | Origin::Recipient { order, place } => {
+                (Some(order), Some(u32::from(place) + 1))
+            }
+            Origin::Reminder { .. } | Origin::Visitor { .. } => (None, None),
         }
     }
 }

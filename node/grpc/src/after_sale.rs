@@ -13,10 +13,12 @@ use proto::channel::v1::after_sale_service_server::AfterSaleService;
 use tickets::TicketId;
 use tonic::{Request, Response, Status};
 
+use crate::call::Call;
 use crate::payment_page::Page;
 use crate::reads::{self, Consistency, Location};
 use crate::sales::{Sales, chosen, read_id};
-use crate::{Entrance, Lane, output, privacy, status};
+use crate::season::Seasons;
+use crate::{Entrance, Lane, contacts, output, privacy, status};
 
 const OFFERS_MAX: usize = 500;
 
@@ -247,6 +249,9 @@ impl AfterSaleService for AfterSale {
             .filter(|_| asked.payment_reference.is_empty());
         let page = at_provider.map(|order| Page::of(order, &partners.config.providers));
         let page = page.transpose().map_err(status::bad_request)?;
+        if let Some(order) = &request.get_ref().order {
+            contacts::before_payment(&self.entrance, &request, "order.", order).await?;
+        }
         let decided = self.sales.decide_for(request).await?;
         let seats = output::runs(&decided.done.seats);
         let payment = match (decided.told, page) {
@@ -268,6 +273,10 @@ impl AfterSaleService for AfterSale {
         &self,
         request: Request<pb::GiveTicketRequest>,
     ) -> Answer<pb::GiveTicketResponse> {
+        if let Some(recipient) = &request.get_ref().recipient {
+            let log_index = contacts::send_ticket(&self.entrance, &request, recipient).await?;
+            return Ok(Response::new(pb::GiveTicketResponse { log_index }));
+        }
         let request = privacy::seal(&self.entrance, request).await?;
         let (_, log_index, _) = self.sales.decide(request).await?;
         Ok(Response::new(pb::GiveTicketResponse { log_index }))
@@ -295,7 +304,12 @@ impl AfterSaleService for AfterSale {
         request: Request<pb::DescribeOrderRequest>,
     ) -> Answer<pb::DescribeOrderResponse> {
         let request = privacy::seal(&self.entrance, request).await?;
-        let (_, log_index, _) = self.sales.decide(request).await?;
+        let call = Call::of(&request);
+        let described = self.sales.decide_for(request).await?;
+        Seasons::new(self.entrance.clone())
+            .share_contact(&call, &described)
+            .await?;
+        let log_index = described.log_index;
         Ok(Response::new(pb::DescribeOrderResponse { log_index }))
     }
 

@@ -4,8 +4,10 @@
 
 mod after_sale;
 mod buying;
+mod call;
 mod catalogue;
 mod config;
+mod contacts;
 mod deadline;
 mod ending;
 mod feature_flags;

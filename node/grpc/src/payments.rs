@@ -17,7 +17,7 @@ use tonic::{Request, Response, Status};
 use crate::payment_page::Page;
 use crate::reads::{self, Consistency, Location};
 use crate::sales::{Sales, read_id};
-use crate::{Entrance, Lane, status};
+use crate::{Entrance, Lane, contacts, status};
 
 #[derive(Clone)]
 pub struct Payments {
@@ -77,6 +77,7 @@ impl PaymentsService for Payments {
         let page = Page::of(request.get_mut(), &partners.config.providers);
         let page = page.map_err(status::bad_request)?;
         page.must_be_offered()?;
+        contacts::before_payment(&self.entrance, &request, "", request.get_ref()).await?;
         let decided = self.sales.decide_for(request).await?;
         match decided.told {
             Some(AnswerDetail::Payment(payment)) => Ok(Response::new(StartPaymentResponse {

@@ -5,8 +5,9 @@ use std::sync::Arc;
 use actors::codec::record;
 use domain::command::Service;
 use domain::ids::{IdempotencyKey, PartnerId, SaleId};
+use domain::vault::Envelope;
 use futures::{StreamExt as _, TryStreamExt as _, stream};
-use onsale_api::privacy::{Field, Wanted, receipt};
+use onsale_api::privacy::{Field, Person, Wanted, receipt};
 use onsale_auth::Caller;
 use onsale_engine::input::{Personal, Sealed, Violations};
 use onsale_engine::privacy_search::{self, Findings, Search, SearchFailure, TOGETHER};
@@ -16,6 +17,7 @@ use proto::channel::v1::person::KnownBy;
 use tokio::time::Instant;
 use tonic::{Request, Status};
 
+use crate::call::Call;
 use crate::{Entrance, Partners, deadline, status, unary};
 
 /// Older versions know no personal data.
@@ -56,13 +58,29 @@ pub(crate) async fn seal<M: Personal>(
     let Ok(Some(person)) = check.none(person) else {
         return Ok(request.map(|message| Sealed(message, None)));
     };
-    let partners = partners(entrance)?;
-    let (caller, event_id) = (partners.caller(&request)?, request.get_ref().event_id());
+    let event_id = request.get_ref().event_id();
+    let call = Call::of(&request);
+    let envelope = seal_person(entrance, &call, event_id, &person, LEVEL).await?;
+    Ok(request.map(|message| Sealed(message, Some(envelope))))
+}
+
+/// Seals a person for a command that needs this log level.
+pub(crate) async fn seal_person(
+    entrance: &Entrance,
+    call: &Call,
+    event_id: u64,
+    person: &Person,
+    level: cluster::level::Level,
+) -> Result<Arc<Envelope>, Status> {
+    let (partners, level) = (partners(entrance)?, level.max(person.level()));
+    if partners.router.log_level() < level {
+        return Err(status::upgrade_unfinished(level));
+    }
+    let caller = partners.caller(&call.with(()))?;
     partners.must_know(&caller, SaleId(event_id))?;
     let router = Arc::clone(&partners.router);
-    let envelope = privacy_search::seal(router, (event_id, caller.partner), &person).await;
-    let envelope = envelope.map_err(|why| status::rejected(why, 0))?;
-    Ok(request.map(|message| Sealed(message, Some(envelope))))
+    let envelope = privacy_search::seal(router, (event_id, caller.partner), person).await;
+    envelope.map_err(|why| status::rejected(why, 0))
 }
 
 fn wanted(person: Option<&pb::Person>, partner: PartnerId) -> Result<Wanted, Status> {

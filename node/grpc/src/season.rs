@@ -3,6 +3,7 @@
 //! A purchase or a cancellation is only begun here, and then watched: the first event's leader carries it out
 //! (`actors::broker`), whatever becomes of this call. Holds and payments are in `season/`.
 
+mod contact;
 mod holds;
 mod payment;
 mod view;
@@ -12,7 +13,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use domain::ids::{OrderId, SaleId};
 use futures::future::try_join_all;
-use onsale_engine::input::Violations;
+use onsale_engine::input::{Checkout, Violations};
 use onsale_engine::routing::peer::Reader;
 use onsale_engine::routing::peer::passed_on;
 use proto::channel::v1 as pb;
@@ -21,9 +22,9 @@ use proto::channel::v1::season_service_client::SeasonServiceClient;
 use proto::channel::v1::season_service_server::SeasonService;
 use proto::channel::v1::{FailureReason, SeasonState};
 use tokio::time::{Instant, sleep};
-use tonic::metadata::MetadataMap;
-use tonic::{Extensions, Request, Response, Status};
+use tonic::{Request, Response, Status};
 
+use crate::call::Call;
 use crate::reads::{self, Consistency, Location};
 use crate::sales::{Decided, Sales, chosen, read_id};
 use crate::{Entrance, Lane, deadline, output, status};
@@ -38,25 +39,6 @@ type Answer<T> = Result<Response<T>, Status>;
 pub struct Seasons {
     entrance: Entrance,
     sales: Sales,
-}
-
-/// A partner's call, in whose name single events are asked.
-struct Call {
-    metadata: MetadataMap,
-    extensions: Extensions,
-}
-
-impl Call {
-    fn of<T>(request: &Request<T>) -> Call {
-        Call {
-            metadata: request.metadata().clone(),
-            extensions: request.extensions().clone(),
-        }
-    }
-
-    fn with<T>(&self, message: T) -> Request<T> {
-        Request::from_parts(self.metadata.clone(), self.extensions.clone(), message)
-    }
 }
 
 impl Seasons {
@@ -183,6 +165,16 @@ impl SeasonService for Seasons {
     ) -> Answer<pb::ConfirmSeasonResponse> {
         let first = request.get_ref().event_id;
         self.admit(&request, first, &request.get_ref().other_event_ids)?;
+        let asked = request.get_ref();
+        let checkout = Checkout::read(asked, "", asked.contact.as_ref(), &asked.holders);
+        if let Some(checkout) = checkout.map_err(status::bad_request)? {
+            self.store_checkout(
+                &Call::of(&request),
+                (first, &asked.other_event_ids),
+                &checkout,
+            )
+            .await?;
+        }
         let begun = self.sales.decide_for(request).await;
         let begun = begun.map_err(|refused| view::at_event(first, refused))?;
         let asked = &begun.asked;

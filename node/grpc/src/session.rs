@@ -198,6 +198,19 @@ impl Session {
                     .refuse(call_id, FailureReason::Busy, shed.retry_after_ms);
                 continue;
             }
+            let is_personal = match &call {
+                Some(Call::StartPayment(start)) => {
+                    start.contact.is_some() || !start.holders.is_empty()
+                }
+                Some(Call::Join(join)) => join.contact.is_some(),
+                _ => false,
+            };
+            if is_personal && room > 0 {
+                let why = "a session does not accept a contact or holders. Send this request as a unary call";
+                let violations = vec![FieldViolation::new("call", why)];
+                room -= self.keep_out(call_id, Obstacle::Malformed(violations));
+                continue;
+            }
             if let Some(Call::StartPayment(start)) = &mut call {
                 match Page::of(start, &self.partners.config.providers) {
                     Ok(page) if page.must_be_offered().is_err() => {

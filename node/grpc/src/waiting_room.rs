@@ -38,7 +38,7 @@ use crate::ending::ending;
 use crate::meter::Counted;
 use crate::metrics::Method;
 use crate::reads::{self, Consistency, Location};
-use crate::{Entrance, Lane, Partners, deadline, status, unary};
+use crate::{Entrance, Lane, Partners, contacts, deadline, status, unary};
 
 pub use self::check::{Check, Unmet};
 pub use self::entry::Obstacle;
@@ -152,6 +152,7 @@ impl AdmissionService for Admission {
         let caller = partners.admitted(&request)?;
         let until = deadline::of_call(request.metadata(), partners.config.timeout)?;
         let traced = crate::traced(&request);
+        let contact = contacts::of_visitor(&self.rooms.entrance, &request).await?;
         let mut message = request.into_inner();
         partners.must_know(&caller, SaleId(message.event_id))?;
         let stamp = Stamp::of(&caller);
@@ -162,6 +163,9 @@ impl AdmissionService for Admission {
             check.finish(until).await?;
         }
         let (log_index, _) = self.decide(&message, stamp, until, traced).await?;
+        if let Some(contact) = contact {
+            self.decide(&contact, stamp, until, None).await?;
+        }
         Ok(Response::new(JoinResponse { log_index }))
     }
 

@@ -1,5 +1,6 @@
 //! Policies as organisers write them, and what a sale does by them.
 
+mod contacts;
 mod entry;
 mod exchanges;
 mod festival;

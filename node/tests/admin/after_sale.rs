@@ -1,6 +1,9 @@
 //! Gates, returns, money and post on three real nodes beside the sandbox's provider, through the commands that people use.
 
+mod contacts;
+mod emails;
 mod gates;
+mod invoices;
 mod letters;
 mod mistakes;
 mod money;

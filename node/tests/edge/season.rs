@@ -154,6 +154,7 @@ async fn a_partner_holds_buys_reads_and_cancels_a_season_as_one() {
         other_event_ids: others.clone(),
         order_id: Bytes::new(),
         payment_reference: "cash".into(),
+        ..Default::default()
     };
     let get = |event_id, order_id| pb::GetSeasonRequest {
         event_id,

@@ -215,6 +215,7 @@ pub fn season(walk: &mut Walk<'_>) -> Result<()> {
             other_event_ids: vec![second],
             order_id: id.clone(),
             payment_reference: hex::encode(&id),
+            ..Default::default()
         };
         rpc!(site, Seasons.confirm_season, request).unwrap();
         walk.cash += held.total;

@@ -208,10 +208,22 @@ async fn payments_begin_over_a_session_too() {
         ..ask.clone()
     };
     let mut session = Session::open(&house).await;
-    let calls = vec![call(1, &ask), call(2, &elsewhere), call(3, &of_nothing)];
+    let personal = StartPaymentRequest {
+        contact: Some(Box::default()),
+        ..ask.clone()
+    };
+    let calls = vec![
+        call(1, &ask),
+        call(2, &elsewhere),
+        call(3, &of_nothing),
+        call(4, &personal),
+    ];
     session.send(calls, vec![]).await;
-    let (_, mut told) = session.receive(0, 3).await;
+    let (_, mut told) = session.receive(0, 4).await;
     told.sort_by_key(|told| told.call_id);
+    assert!(
+        matches!(&told[3].result, Some(Outcome::Failed(failed)) if failed.detail.contains("unary"))
+    );
     let Some(Outcome::Payment(begun)) = &told[0].result else {
         panic!("{told:?}");
     };

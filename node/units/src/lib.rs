@@ -2,5 +2,7 @@
 
 pub mod currency;
 pub mod duration;
+pub mod email;
 pub mod file;
+pub mod phone;
 pub mod text;

@@ -1,12 +1,13 @@
 //! The outbox: notifications to deliver, and the delivery position of each destination.
 
+use super::UndeliveredMessage;
 use crate::ids::OrderId;
 
 /// One thing that happened. The letter about it is written from the state at the time of sending.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct OutboxEntry {
     pub at_ms: u64,
-    /// The number of the order, the reminder or the posting, counted from 0.
+    /// The number of the order, the reminder, the visitor or the posting, counted from 0.
     pub subject: u32,
     pub what: OutboxTopic,
 }
@@ -17,10 +18,16 @@ pub enum OutboxTopic {
     /// The buyer's addresses are known or have changed. The flags say which are new.
     Addressed {
         paper: bool,
+        /// Always false from log level 3 on, which has `Invoiced`.
         invoice: bool,
     },
     /// A ticket has another code.
     Reissued,
+    /// Replaces `Reissued` from log level 3 on.
+    CodeChanged {
+        place: u16,
+        cause: CodeChange,
+    },
     /// Tickets went back for this amount, and for a credit towards others.
     Returned {
         amount: i64,
@@ -36,6 +43,31 @@ pub enum OutboxTopic {
     Reversed {
         number: u32,
     },
+    /// The recipient of a gift gets this code of the ticket.
+    Given {
+        place: u16,
+        generation: u16,
+    },
+    /// `EventMoved` for the recipient of a gift.
+    GiftMoved {
+        place: u16,
+    },
+    /// `EventCancelled` for the recipient of a gift.
+    GiftCancelled {
+        place: u16,
+    },
+    /// A visitor of the waiting room has a pass until this time.
+    Admitted {
+        until_ms: u64,
+    },
+    /// `Admitted` for a visitor who gave the contact while too few tickets were left.
+    AvailableAgain {
+        until_ms: u64,
+    },
+    /// An invoice or a credit note was issued. The number is an index into `Sale::invoices`.
+    Invoiced {
+        number: u32,
+    },
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -45,8 +77,27 @@ pub struct Position {
     pub next: u32,
     /// The sequence number of the last letter that it was sent. Letters count from 1.
     pub previous: u32,
-    /// The sequence numbers of letters that it refused.
+    /// The sequence numbers of messages that it refused before log level 3.
     pub set_aside: Vec<u32>,
+    /// The messages up to `next` that are still to be sent, by sequence number.
+    pub retrying: Vec<UndeliveredMessage>,
+    /// The messages that failed permanently, by sequence number.
+    pub failed: Vec<UndeliveredMessage>,
+    /// The number of failed messages for which the list had no room.
+    pub failed_unlisted: u32,
+}
+
+/// The reason why a ticket got another code.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum CodeChange {
+    /// The old code was lost, or somebody else has seen it.
+    Replaced,
+    Given,
+    /// The price is that of `Offer`.
+    Offered {
+        price: i64,
+    },
+    Withdrawn,
 }
 
 /// An order that a person should look at.
@@ -65,8 +116,23 @@ pub enum Anomaly {
 }
 
 stored!(OutboxEntry: at_ms subject what);
-stored!(OutboxTopic: 1 Placed, 2 Addressed { paper invoice }, 3 Reissued, 4 Returned { amount credit }, 5 PaymentChanged, 6 EventMoved,
-    7 EventCancelled, 8 Reminder, 9 Posting, 10 Reversed { number });
-stored!(Position: destination next previous set_aside);
+stored!(OutboxTopic: 1 Placed, 2 Addressed { paper invoice }, 3 Reissued, 20 CodeChanged { place cause },
+    4 Returned { amount credit }, 5 PaymentChanged, 6 EventMoved,
+    7 EventCancelled, 8 Reminder, 9 Posting, 10 Reversed { number },
+    12 Given { place generation }, 13 GiftMoved { place }, 14 GiftCancelled { place }, 15 Admitted { until_ms },
+    16 AvailableAgain { until_ms }, 18 Invoiced { number });
+stored!(Position: destination next previous set_aside; added 20: retrying failed failed_unlisted);
+stored!(CodeChange: 1 Replaced, 2 Given, 3 Offered { price }, 4 Withdrawn);
 stored!(Unusual: order at_ms why);
 stored!(Anomaly: 1 PaidSlowly { after_ms }, 2 ManyTries { tries }, 3 SharedAddress { orders });
+
+impl OutboxTopic {
+    /// Returns whether log level 2 may have meant an invoice or a credit note by it.
+    #[inline]
+    pub(crate) fn is_level_2_invoicing(self) -> bool {
+        matches!(
+            self,
+            OutboxTopic::Addressed { invoice: true, .. } | OutboxTopic::Returned { .. }
+        )
+    }
+}

@@ -20,6 +20,8 @@ pub struct TicketRecord {
     pub offer: Option<Offer>,
     /// Oldest first.
     pub scans: Vec<Scan>,
+    /// The number of the envelope with the recipient's contact. It stays after a refund, to announce a cancellation.
+    pub recipient: Option<u32>,
 }
 
 /// A ticket that is up for resale. It opens no gate meanwhile.
@@ -31,7 +33,7 @@ pub struct Offer {
     pub taker: Option<OrderId>,
 }
 
-stored!(TicketRecord: holder medium is_given reissued_ms offer scans);
+stored!(TicketRecord: holder medium is_given reissued_ms offer scans; added 15: recipient);
 stored!(Offer: price taker);
 
 /// The ways to look for tickets beside their numbers.

@@ -15,6 +15,7 @@ impl Sale {
     ) -> Result<Done, Rejection> {
         self.changing = true;
         self.orders.payments_mut()?.close(order, provider);
+        self.drop_if_abandoned(order);
         Ok(self.done(0, SeatRuns::default()))
     }
 }

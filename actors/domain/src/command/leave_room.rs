@@ -12,6 +12,13 @@ impl Sale {
         request: &Request<'_>,
         visitor: VisitorId,
     ) -> Result<Done, Rejection> {
-        self.in_room(|room, now_ms| room.leave(visitor, request.partner, now_ms))
+        let done = self.in_room(|room, now_ms| room.leave(visitor, request.partner, now_ms))?;
+        if let Some(status) = self
+            .room()
+            .and_then(|room| room.status(visitor, request.partner))
+        {
+            self.vault.remove_visitor(status.number);
+        }
+        Ok(done)
     }
 }

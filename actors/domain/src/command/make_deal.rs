@@ -238,11 +238,14 @@ impl Sale {
         if let Some((seller, amount)) = premium {
             self.note_premium(order, seller, amount);
         }
+        self.apply_checkout(order);
+        let contact = contact.filter(|_| self.contact(order).is_none());
         if let Some(contact) = contact.filter(|number| self.vault.get(*number).is_some()) {
             self.address(order, contact);
         }
         self.post(cause, order);
         if let Some((old, _)) = exchanged {
+            self.inherit_invoice(old, order);
             self.release_withheld(old);
         }
         if is_chosen {
@@ -278,6 +281,7 @@ impl Sale {
                             ..old
                         }
                     });
+                self.send_gift(ticket.number);
             }
         }
     }

@@ -83,8 +83,9 @@ impl Sale {
         }
         let seats = match bought {
             Ok(Bought::Hold(held)) => {
-                self.sell(held, (order, new), &name.reference, changes)
-                    .seats
+                let done = self.sell(held, (order, new), &name.reference, changes);
+                self.apply_checkout(order);
+                done.seats
             }
             Ok(Bought::Deal(agreed)) => {
                 self.close_deal(*agreed, (order, new), &name.reference, changes)

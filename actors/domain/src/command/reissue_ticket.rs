@@ -2,7 +2,7 @@
 //! it. Holder and entries stay. In every phase.
 
 use super::service::at_most;
-use crate::after_sale::OutboxTopic;
+use crate::after_sale::{CodeChange, OutboxTopic};
 use crate::command::Request;
 use crate::ids::OrderId;
 use crate::outcome::{Done, SeatRuns};
@@ -23,7 +23,7 @@ impl Sale {
         self.check_reissue(&ticket)?;
 
         self.changing = true;
-        self.reissue(&ticket);
+        self.reissue(&ticket, CodeChange::Replaced);
         Ok(self.done(0, SeatRuns::default()))
     }
 
@@ -35,13 +35,19 @@ impl Sale {
         )
     }
 
-    pub(super) fn reissue(&mut self, ticket: &Ticket) {
+    pub(super) fn reissue(&mut self, ticket: &Ticket, cause: CodeChange) {
         self.ticket_codes.reissue(ticket.number);
         self.is_served = true;
         self.after_sale
             .ticket_records
             .change(ticket.number, |stub| stub.reissued_ms = self.now_ms);
         self.note_change(ticket.order);
-        self.tell(ticket.order, OutboxTopic::Reissued);
+        if self.level >= 3 {
+            let place = ticket.number.place;
+            self.tell(ticket.order, OutboxTopic::CodeChanged { place, cause });
+        } else {
+            self.tell(ticket.order, OutboxTopic::Reissued);
+        }
+        self.send_gift(ticket.number);
     }
 }

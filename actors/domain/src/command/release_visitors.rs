@@ -7,13 +7,20 @@ use crate::sale::Sale;
 impl Sale {
     /// Nobody is let in to a sale that does not sell.
     pub(crate) fn release_visitors(&mut self, up_to: u64) -> Result<Done, Rejection> {
-        if self.phase != Phase::Open {
-            return Err(Rejection::NotOnSale { phase: self.phase });
+        let phase = self.phase_at(self.now_ms);
+        if phase != Phase::Open {
+            return Err(Rejection::NotOnSale { phase });
         }
         let (free, _) = self.tickets_left(self.now_ms);
-        self.in_room(|room, now_ms| {
-            room.release(up_to, free, now_ms, |_| {});
+        let (mut admitted, mut until_ms) = (Vec::new(), 0);
+        let done = self.in_room(|room, now_ms| {
+            until_ms = now_ms.saturating_add(room.plan().pass_life_ms.into());
+            room.release(up_to, free, now_ms, |number| admitted.push(number));
             Ok(())
-        })
+        })?;
+        for number in admitted {
+            self.notify_visitor(number, until_ms);
+        }
+        Ok(done)
     }
 }

@@ -4,12 +4,14 @@
 
 use std::sync::Arc;
 
-use super::{CommandKind, Delivery, MakeDeal, PaymentReference, Request, Transfer};
+use super::{
+    Attempts, CommandKind, Delivery, MakeDeal, PaymentReference, Request, Resolution, Transfer,
+};
 use crate::after_sale::Creditor;
 use crate::after_sale::TEXT_MAX;
 use crate::change::Change;
 use crate::check_in::Scan;
-use crate::ids::{HoldId, OrderId, SaleId};
+use crate::ids::{HoldId, OrderId, SaleId, VisitorId};
 use crate::orders::{ChargeName, Dispute, Money};
 use crate::outcome::{Done, SeatRun, SeatRuns};
 use crate::policy::Policy;
@@ -124,6 +126,15 @@ pub enum Service {
     RecordDelivery {
         delivery: Delivery,
     },
+    SetDefaultEmail {
+        destination: String,
+    },
+    RecordAttempts {
+        attempts: Attempts,
+    },
+    ResolveMessages {
+        resolution: Resolution,
+    },
     SweepOrders,
     BuySeason {
         hold: HoldId,
@@ -212,6 +223,27 @@ pub enum Service {
         target: Target,
         keys: Option<Vec<String>>,
     },
+    DescribeCheckout {
+        order: OrderId,
+        /// `None` for a deal without a hold.
+        hold: Option<HoldId>,
+        contact: Option<Arc<Envelope>>,
+        holders: Vec<(u16, Arc<Envelope>)>,
+    },
+    /// `GiveTicket` with the contact of the recipient.
+    SendTicket {
+        order: OrderId,
+        place: u16,
+        holder: Option<Arc<Envelope>>,
+        recipient: Arc<Envelope>,
+    },
+    DescribeVisitor {
+        visitor: VisitorId,
+        contact: Arc<Envelope>,
+    },
+    DropCheckouts {
+        orders: Vec<OrderId>,
+    },
 }
 
 macro_rules! services {
@@ -281,6 +313,13 @@ services! {
     106 NoteDispute { order first status },
     110 AddCodes { target codes },
     111 RemoveCodes { target keys },
+    117 DescribeCheckout { order hold contact holders },
+    118 SendTicket { order place holder recipient },
+    119 DescribeVisitor { visitor contact },
+    120 DropCheckouts { orders },
+    121 SetDefaultEmail { destination },
+    122 RecordAttempts { attempts },
+    123 ResolveMessages { resolution },
 }
 
 impl Service {
@@ -290,6 +329,7 @@ impl Service {
         match self {
             GiveTicket { holder, .. } | DescribeTicket { holder, .. } => holder.as_mut(),
             DescribeOrder { contact, .. } => contact.as_mut(),
+            ResolveMessages { resolution } => resolution.contact.as_mut(),
             AskReminder { contact } => Some(contact),
             _ => None,
         }
@@ -298,10 +338,32 @@ impl Service {
     /// Returns the bytes that a retry repeats, where they are not the record's: each attempt is sealed under a new key.
     pub fn as_asked(&self) -> Option<Vec<u8>> {
         use CommandKind::*;
-        let may_be_sealed = matches!(self.kind(), GiveTicket | DescribeTicket | DescribeOrder);
+        let may_be_sealed = matches!(
+            self.kind(),
+            GiveTicket
+                | SendTicket
+                | DescribeCheckout
+                | DescribeTicket
+                | DescribeOrder
+                | ResolveMessages
+        );
         let mut asked = may_be_sealed.then(|| self.clone())?;
-        let envelope = asked.envelope_mut()?;
-        *envelope = Arc::new(envelope.as_asked());
+        let envelopes: Vec<&mut Arc<Envelope>> = match &mut asked {
+            Service::DescribeCheckout {
+                contact, holders, ..
+            } => holders
+                .iter_mut()
+                .map(|(_, holder)| holder)
+                .chain(contact)
+                .collect(),
+            Service::SendTicket {
+                holder, recipient, ..
+            } => holder.iter_mut().chain([recipient]).collect(),
+            other => vec![other.envelope_mut()?],
+        };
+        for envelope in envelopes {
+            *envelope = Arc::new(envelope.as_asked());
+        }
         Some(crate::stored::Stored::to_bytes(&asked))
     }
 }
@@ -355,7 +417,23 @@ impl Sale {
                 order,
                 place,
                 holder,
-            } => self.give_ticket(partner, (*order, *place), holder.as_ref()),
+            } => self.give_ticket(partner, (*order, *place), holder.as_ref(), None),
+            SendTicket {
+                order,
+                place,
+                holder,
+                recipient,
+            } => self.give_ticket(partner, (*order, *place), holder.as_ref(), Some(recipient)),
+            DescribeCheckout {
+                order,
+                hold,
+                contact,
+                holders,
+            } => self.describe_checkout(partner, (*order, *hold), contact.as_ref(), holders),
+            DescribeVisitor { visitor, contact } => {
+                self.describe_visitor(partner, *visitor, contact)
+            }
+            DropCheckouts { orders } => self.drop_checkouts(orders),
             OfferTicket {
                 order,
                 place,
@@ -382,7 +460,7 @@ impl Sale {
             JoinGroup { order, name } => self.join_group(partner, *order, name),
             SetPolicy { policy } => self.set_policy(policy),
             TakeBack { order, places } => self.take_back_tickets(*order, places, changes),
-            SetSchedule { schedule } => self.set_schedule(*schedule),
+            SetSchedule { schedule } => self.set_schedule(*schedule, changes),
             VoidTickets { order, places } => self.void_tickets(*order, places, changes),
             RefundAmount { order, amount } => self.refund_amount(*order, *amount),
             SettleDebts { debts } => self.settle_debts(debts),
@@ -426,6 +504,9 @@ impl Sale {
                 dispute,
             } => self.record_dispute(*order, charge, *dispute, changes),
             RecordDelivery { delivery } => self.record_delivery(delivery),
+            SetDefaultEmail { destination } => self.set_default_email(destination),
+            RecordAttempts { attempts } => self.record_attempts(attempts),
+            ResolveMessages { resolution } => self.resolve_messages(resolution),
             SweepOrders => self.sweep_orders(changes),
             BuySeason {
                 hold,

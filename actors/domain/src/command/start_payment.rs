@@ -29,7 +29,9 @@ impl Sale {
         let money = self.orders.owed_for(id).ok_or(Rejection::NoPrices)?;
         if money.amount == 0 || planted(Bug::OrderBeforeMoney) {
             let payment = PaymentReference::new(FREE).unwrap_or_default();
-            return Ok(self.sell(held, (order, new), &payment, changes));
+            let done = self.sell(held, (order, new), &payment, changes);
+            self.apply_checkout(order);
+            return Ok(done);
         }
         self.orders.check_payments()?;
 

@@ -55,8 +55,10 @@ impl Sale {
 
     fn sweep(&mut self, order: OrderId, changes: &mut Vec<Change>) {
         if self.desk().fate != EventStatus::Cancelled {
+            self.notify_recipients(order, |place| OutboxTopic::GiftMoved { place });
             return self.tell(order, OutboxTopic::EventMoved);
         }
+        self.notify_recipients(order, |place| OutboxTopic::GiftCancelled { place });
         self.tell(order, OutboxTopic::EventCancelled);
         if self.check_unleased(order).is_err() {
             self.change_lease(order, |lease| lease.stage = LeaseStage::Forced);

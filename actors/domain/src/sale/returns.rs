@@ -231,8 +231,15 @@ impl Sale {
             reversing.repay_kept(leaving.of_kept, |source| !self.is_lost(source));
         }
         let credited = draw(&mut reversing.funds, credit);
+        let (order, kept) = (leaving.order.id, leaving.kept_shares());
+        let before = (kept.total() > 0).then(|| {
+            (
+                self.funded_amounts(order),
+                reversing.money.retained_by_rate(),
+            )
+        });
         if !planted(Bug::KeptFeeRefundedLater) {
-            reversing.keep(&leaving.kept_shares());
+            reversing.keep(&kept);
         }
         reversing.record.tickets = leaving.tickets.len() as u32;
         reversing.record.credit = credit;
@@ -247,6 +254,10 @@ impl Sale {
         let occupied = self.occupied_places(&leaving.tickets);
         let seats = self.vacate(leaving, changes);
         money.occupied.extend(self.occupy(&occupied, changes));
+        if let Some((amounts, retained)) = before {
+            let more = self.retained_of(order, (&amounts, Fund::total(&reversing.funds)), &kept);
+            money.kept_by_rate = [retained, more].concat();
+        }
         self.reverse(reversing);
         (seats, credited)
     }
@@ -311,6 +322,7 @@ impl Sale {
                     .change(ticket.number, |stub| {
                         *stub = TicketRecord {
                             scans: core::mem::take(&mut stub.scans),
+                            recipient: stub.recipient,
                             ..TicketRecord::default()
                         };
                     });

@@ -70,9 +70,13 @@ impl Sale {
                     Deal::Voucher { .. } | Deal::Resale { .. } | Deal::Season { .. } => Ok(()),
                 }
             }
-            LeaseSeats { order, .. } => self.check_unclaimed(*order),
+            LeaseSeats { order, .. } | DescribeCheckout { order, .. } => {
+                self.check_unclaimed(*order)
+            }
             // Either would have been a reason to refuse the cancellation that is under way.
-            GiveTicket { order, .. } => self.check_unpinned_order(*order),
+            GiveTicket { order, .. } | SendTicket { order, .. } => {
+                self.check_unpinned_order(*order)
+            }
             RecordScan { ticket, scan, .. } => match self.nth_order(ticket.order) {
                 Some(order) if !scan.is_offline => self.check_unpinned_order(order),
                 _ => Ok(()),
@@ -81,11 +85,13 @@ impl Sale {
             SetSchedule { .. } | AddCodes { .. } | RemoveCodes { .. } | JoinGroup { .. } => Ok(()),
             SetPrivacy { .. } | EraseEnvelopes { .. } | ExpireEnvelopes { .. } => Ok(()),
             RefundAmount { .. } | VoidTickets { .. } | SettleDebts { .. } => Ok(()),
+            DescribeVisitor { .. } | DropCheckouts { .. } => Ok(()),
             NoteReading { .. } | RecordCheck { .. } => Ok(()),
             SetPolicy { .. } | TakeBack { .. } | CancelEvent | PostponeEvent { .. } => Ok(()),
             ReportLease { .. } | EndLease { .. } | RecordTransfer { .. } => Ok(()),
             ClosePeriod { .. } | ReviewUnusual { .. } | RewindPost { .. } => Ok(()),
             RecordReceipt { .. } | RecordDispute { .. } | RecordDelivery { .. } => Ok(()),
+            SetDefaultEmail { .. } | RecordAttempts { .. } | ResolveMessages { .. } => Ok(()),
             SweepOrders | BuySeason { .. } | CancelSeason { .. } | PinSeason { .. } => Ok(()),
             DecideSeason { .. } | SettleSeason { .. } | FinishSeason { .. } => Ok(()),
             PaySeason { .. } | RefundShare { .. } | NoteShare { .. } | NoteDispute { .. } => Ok(()),

@@ -137,10 +137,13 @@ impl Sale {
         let new = self.orders.check_unbilled(order)?;
         season.standing = Standing::Sold;
         let Some(share) = season.share else {
-            return Ok(self.sell(held, (order, new), &terms.payment, changes).seats);
+            let done = self.sell(held, (order, new), &terms.payment, changes);
+            self.apply_checkout(order);
+            return Ok(done.seats);
         };
         let seats = self.place_order(held, (order, new), &terms.payment, changes);
         self.post_share(order, share);
+        self.apply_checkout(order);
         Ok(seats)
     }
 

@@ -10,7 +10,7 @@ pub enum Purpose {
     Contact,
     /// Knowing the holder of a ticket.
     Admission,
-    /// Telling a visitor that the sale opens.
+    /// Telling a visitor that the sale opens, or that it is their turn.
     Reminder,
 }
 

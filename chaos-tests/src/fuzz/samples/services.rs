@@ -5,7 +5,7 @@ use std::sync::Arc;
 use domain::after_sale::{Creditor, Deal};
 use domain::check_in::Scan;
 use domain::command::{Delivery, Payer, PaymentReference, Service, Transfer};
-use domain::ids::{BuyerId, HoldId, OrderId, PartnerId};
+use domain::ids::{BuyerId, HoldId, OrderId, PartnerId, VisitorId};
 use domain::outcome::SeatRun;
 use domain::policy::Policy;
 use domain::price::Word;
@@ -67,6 +67,7 @@ pub(super) fn all() -> Vec<Service> {
     let (deal, provider) = (Deal::Resale { ticket: ticket(1), price: 900 }, charge().provider);
     let ask = domain::command::MakeDeal { order: OrderId(33), hold: HoldId(34), buyer: BuyerId(35), deal, payer: Payer::Provider { provider } };
     let scan = Scan { id: 7, at_ms: 8, gate: text("north"), is_offline: true, ..Scan::default() };
+    let message = domain::after_sale::UndeliveredMessage { sequence: 3, previous: 2, order: Some(order), attempts: 1, due_ms: 4, cause: Arc::new(text("450")) };
     let delivery = Delivery { destination: text("shop"), trials: 0, from: 0, next: 3, previous: 2, set_aside: vec![1] };
     vec![
         SetPolicy { policy: Arc::new(policy) },
@@ -99,7 +100,10 @@ pub(super) fn all() -> Vec<Service> {
         NoteReading { reading: Reading::Export, numbers: vec![1] },
         EraseEnvelopes { numbers: vec![1] },
         ExpireEnvelopes { starts_at_ms: 15 },
-        SetSchedule { schedule: domain::schedule::Schedule { starts_at_ms: Some(16) } },
+        SetDefaultEmail { destination: text("shop") },
+        RecordAttempts { attempts: domain::command::Attempts { destination: text("shop"), from: 2, next: 3, retrying: vec![message], ..Default::default() } },
+        ResolveMessages { resolution: domain::command::Resolution { destination: text("shop"), sequence: Some(3), ..Default::default() } },
+        SetSchedule { schedule: domain::schedule::Schedule { starts_at_ms: Some(16), sale_closes_at_ms: Some(u64::MAX), ..Default::default() } },
     ]
 }
 
@@ -125,5 +129,17 @@ pub(super) fn refunds() -> [Service; 3] {
         Service::RefundAmount { order, amount: 1 },
         Service::VoidTickets { order, places: vec![2] },
         Service::SettleDebts { debts: vec![(Creditor::Buyer { order }, 3), (Creditor::Voucher { key: 5 }, 6)] },
+    ]
+}
+
+#[rustfmt::skip] // A table.
+pub(super) fn contacts() -> [Service; 4] {
+    let order = OrderId(31);
+    let person = || Arc::new(Envelope { master: 1, key: vec![2], sealed: vec![3], print: 4, tags: Tags::default() });
+    [
+        Service::DescribeCheckout { order, hold: Some(HoldId(2)), contact: None, holders: vec![(1, person())] },
+        Service::SendTicket { order, place: 1, holder: None, recipient: person() },
+        Service::DescribeVisitor { visitor: VisitorId(5), contact: person() },
+        Service::DropCheckouts { orders: vec![order] },
     ]
 }

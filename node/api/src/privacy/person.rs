@@ -15,13 +15,20 @@ pub struct Person {
     pub paper_to: String,
     pub invoice_to: String,
     pub document: String,
+    /// The shop's page that notifications link to.
+    pub order_url: String,
+    pub vat_number: String,
 }
 
 const STARS: &str = "***";
+/// The number of texts that log level 2 knows.
+const LEVEL_2_TEXTS: usize = 8;
+const URL_BYTES_MAX: usize = 1_000;
+const VAT_BYTES_MAX: usize = 40;
 
 impl Person {
     /// Returns each text with its name, in the sequence in which they are sealed.
-    fn texts(&self) -> [(&'static str, &String); 8] {
+    fn texts(&self) -> [(&'static str, &String); 10] {
         let Person {
             subject,
             name,
@@ -31,6 +38,8 @@ impl Person {
             paper_to,
             invoice_to,
             document,
+            order_url,
+            vat_number,
         } = self;
         [
             ("subject", subject),
@@ -41,7 +50,41 @@ impl Person {
             ("paper_to", paper_to),
             ("invoice_to", invoice_to),
             ("document", document),
+            ("order_url", order_url),
+            ("vat_number", vat_number),
         ]
+    }
+
+    /// Returns the log level from which all nodes can read these texts.
+    pub fn level(&self) -> u32 {
+        let is_plain = self.texts()[LEVEL_2_TEXTS..]
+            .iter()
+            .all(|(_, text)| text.is_empty());
+        if is_plain { 2 } else { 3 }
+    }
+
+    /// Returns each malformed field with what it must be. No message repeats the field's value.
+    pub fn faults(&self) -> Vec<(&'static str, String)> {
+        let fault = |field, text: &str| match field {
+            _ if text.is_empty() => None,
+            "mail" => units::email::to_ascii(text)
+                .err()
+                .map(|why| format!("must be an email address such as ada@example.org, but {why}")),
+            "phone" => units::phone::read(text)
+                .err()
+                .map(|why| format!("must be a phone number such as +44 7700 900123, but {why}")),
+            "order_url" if !is_web_address(text) => Some(format!(
+                "must be an https:// or http:// URL of at most {URL_BYTES_MAX} bytes, without spaces"
+            )),
+            "vat_number" if text.len() > VAT_BYTES_MAX => {
+                Some(format!("must be at most {VAT_BYTES_MAX} bytes"))
+            }
+            _ => None,
+        };
+        let texts = self.texts().into_iter();
+        texts
+            .filter_map(|(field, text)| Some((field, fault(field, text)?)))
+            .collect()
     }
 
     /// Returns the texts that are not empty, by name.
@@ -82,6 +125,8 @@ impl Person {
             paper_to: mask(&self.paper_to, 0, 0),
             invoice_to: mask(&self.invoice_to, 0, 0),
             document: mask(&self.document, 0, 0),
+            order_url: mask(&self.order_url, 0, 0),
+            vat_number: mask(&self.vat_number, 0, 0),
         }
     }
 
@@ -111,8 +156,15 @@ impl Person {
 
     pub fn to_bytes(&self) -> Vec<u8> {
         let mut bytes = Vec::new();
+        // Equal contacts must have equal bytes in every version, or a repeated call would notify the buyer again.
+        let count = if self.level() > 2 {
+            usize::MAX
+        } else {
+            LEVEL_2_TEXTS
+        };
         self.texts()
             .iter()
+            .take(count)
             .for_each(|(_, text)| text.put(&mut bytes));
         bytes
     }
@@ -129,13 +181,50 @@ impl Person {
             paper_to: next()?,
             invoice_to: next()?,
             document: next()?,
+            order_url: next().unwrap_or_default(),
+            vat_number: next().unwrap_or_default(),
         })
     }
+}
+
+fn is_web_address(url: &str) -> bool {
+    let (scheme, rest) = url.split_once("://").unwrap_or_default();
+    url.len() <= URL_BYTES_MAX
+        && ["https", "http"]
+            .iter()
+            .any(|web| web.eq_ignore_ascii_case(scheme))
+        && rest.starts_with(|c: char| c.is_alphanumeric() || c == '[')
+        && !rest.contains(|c: char| c.is_whitespace() || units::text::is_forbidden(c))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn person_without_added_texts_keeps_the_released_bytes() {
+        let mut person = Person::default();
+        assert_eq!(person.to_bytes(), [0; 32]);
+        for padding in 0..10 {
+            assert!(Person::from_bytes(&vec![0; 32 + padding]) == Some(person.clone()));
+        }
+        person.vat_number = "DE1".into();
+        assert!(Person::from_bytes(&person.to_bytes()) == Some(person));
+    }
+
+    #[test]
+    fn link_must_lead_to_a_web_page() {
+        assert!(is_web_address("HTTPS://shop.example/o/1?t=a&b#c"));
+        for url in [
+            "javascript://a",
+            "shop.example",
+            "https://",
+            "https://a b",
+            "https://a\nb",
+        ] {
+            assert!(!is_web_address(url), "{url}");
+        }
+    }
 
     #[test]
     fn masks_and_logs_keep_little_of_a_person() {

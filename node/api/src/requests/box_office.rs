@@ -163,9 +163,11 @@ impl CounterOrder {
         let payment =
             payment.ok_or_else(|| Problem::bad_request("payment_reference: is too long"))?;
         let mail = personal("email", &self.mail)?;
-        if !mail.is_empty() && !mail.contains('@') {
+        if !mail.is_empty()
+            && let Err(why) = units::email::to_ascii(&mail)
+        {
             return Err(Problem::bad_request(format!(
-                "email: {mail:?} is not a valid email address"
+                "email: {mail:?} is not a valid email address: {why}"
             )));
         }
         let contact = Person {

@@ -9,6 +9,7 @@ use domain::ledger::Account;
 use domain::policy::Policy;
 use domain::season::PINNED_MS;
 use domain::state::SaleState;
+use domain::vault::Origin;
 use domain::{Reissued, TicketNumber};
 
 use super::plan::Plan;
@@ -73,7 +74,9 @@ fn import_price_lists(state: &mut SaleState, versions: &Versions<'_>, plan: &mut
 
 /// Adds the sealed personal data that recorded orders and tickets refer to.
 fn import_envelopes(state: &mut SaleState, versions: &Versions<'_>, plan: &mut Plan) {
+    let mut checkouts = missing_checkouts(versions, plan);
     let references = plan.records.values_mut().flat_map(Record::envelopes_mut);
+    let references = references.chain(&mut checkouts);
     let mut references: Vec<&mut u32> = references.filter(|number| **number >= FOREIGN).collect();
     let Some(recorded) = versions
         .recorded
@@ -114,6 +117,23 @@ fn import_envelopes(state: &mut SaleState, versions: &Versions<'_>, plan: &mut P
             .for_each(|number| **number = vault.kept.len() as u32);
         vault.kept.push(kept);
     }
+}
+
+/// Returns references to the contacts and holders of unpaid orders that come back.
+fn missing_checkouts(versions: &Versions<'_>, plan: &Plan) -> Vec<u32> {
+    let shared = versions
+        .base
+        .state
+        .vault
+        .as_ref()
+        .map_or(0, |it| it.kept.len());
+    let recorded = versions.recorded.state.vault.iter().flat_map(|it| &it.kept);
+    let later = (FOREIGN..).zip(recorded).skip(shared);
+    let missing = later.filter_map(|(number, kept)| match kept.as_ref()?.origin {
+        Origin::Checkout { order, .. } if plan.records.contains_key(&order) => Some(number),
+        _ => None,
+    });
+    missing.collect()
 }
 
 fn put_orders(state: &mut SaleState, versions: &Versions<'_>, plan: &Plan) {
@@ -291,17 +311,25 @@ fn put_ledger(
     let sent = sent
         .filter(|_| !office.desk.positions.is_empty())
         .unwrap_or(usize::MAX);
+    let undelivered: BTreeSet<usize> = (recorded.desk.positions.iter())
+        .filter(|_| !office.desk.positions.is_empty())
+        .flat_map(|it| it.retrying.iter().chain(&it.failed))
+        .map(|message| message.sequence as usize)
+        .collect();
     office.news.extend(
         recorded
             .news
             .iter()
-            .skip(sent.max(known))
-            .filter_map(|news| {
+            .zip(1_usize..)
+            .skip(known)
+            .filter(|(_, sequence)| *sequence > sent || undelivered.contains(sequence))
+            .filter_map(|(news, _)| {
                 let then = news.subject as usize;
                 let subject = match news.what {
                     OutboxTopic::Reminder
                     | OutboxTopic::EventMoved
                     | OutboxTopic::EventCancelled => return None,
+                    what if what.is_for_visitor() => return None,
                     OutboxTopic::Posting => *numbers.get(&then)?,
                     _ => plan
                         .records

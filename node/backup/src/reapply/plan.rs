@@ -255,6 +255,9 @@ fn merge_record(sides: [&Record; 3], takes_money: bool, is_ahead: bool) -> Recor
     }
     if let Some(case) = &mut merged.case {
         case.contact = pick(sides.map(|it| it.case.as_ref()?.contact));
+        // Documents that were issued stand, whichever side has the money.
+        let invoices = sides.map(|it| it.case.as_ref().map_or(&[][..], |case| &case.invoices));
+        case.invoices = pick(invoices).to_vec();
     }
     for (place, generation) in &recorded.generations {
         let newest = merged.generations.entry(*place).or_default();
@@ -264,6 +267,7 @@ fn merge_record(sides: [&Record; 3], takes_money: bool, is_ahead: bool) -> Recor
         let stubs = sides.map(|it| it.stubs.get(place));
         let mut stub = pick(stubs).cloned().unwrap_or_default();
         stub.holder = pick(stubs.map(|stub| stub?.holder));
+        stub.recipient = pick(stubs.map(|stub| stub?.recipient));
         stub.is_given |= later.is_given;
         for scan in &later.scans {
             if !stub

@@ -331,7 +331,14 @@ impl Record {
     }
 
     pub fn envelopes_mut(&mut self) -> impl Iterator<Item = &mut u32> {
-        let contact = self.case.iter_mut().flat_map(|case| &mut case.contact);
-        contact.chain(self.stubs.values_mut().flat_map(|stub| &mut stub.holder))
+        let contact = self.case.iter_mut().flat_map(|case| {
+            let customers = case.invoices.iter_mut().map(|it| &mut it.customer);
+            customers.chain(&mut case.contact)
+        });
+        contact.chain(
+            self.stubs
+                .values_mut()
+                .flat_map(|stub| stub.holder.iter_mut().chain(&mut stub.recipient)),
+        )
     }
 }

@@ -16,7 +16,7 @@ use tickets::TicketId;
 use super::{Lists, Personal as _, ToRecord, Violations};
 
 impl Violations {
-    pub(super) fn place(&mut self, field: &str, place: u32) -> u16 {
+    pub fn place(&mut self, field: &str, place: u32) -> u16 {
         let from_zero = u16::try_from(place)
             .ok()
             .and_then(|place| place.checked_sub(1));

@@ -54,7 +54,7 @@ impl<M: Personal> ToRecord for Sealed<M> {
 }
 
 impl Violations {
-    fn contact(&mut self, contact: &pb::Contact) -> Person {
+    pub fn contact(&mut self, field: &str, contact: &pb::Contact) -> Person {
         let pb::Contact {
             name,
             language,
@@ -63,21 +63,36 @@ impl Violations {
             paper_to,
             invoice_to,
             subject,
+            order_url,
+            vat_number,
         } = contact;
-        if !mail.trim().is_empty() && !mail.contains('@') {
-            self.add("contact.mail", "must be an email address");
-        }
         let joined = |address: &str| address.lines().collect::<Vec<_>>().join(", ");
-        Person {
-            subject: self.line("contact.subject", subject),
-            name: self.line("contact.name", name),
-            language: self.line("contact.language", language),
-            mail: self.line("contact.mail", mail),
-            phone: self.line("contact.phone", phone),
-            paper_to: self.line("contact.paper_to", &joined(paper_to)),
-            invoice_to: self.line("contact.invoice_to", &joined(invoice_to)),
+        let mut line = |name: &str, text: &str| self.line(&format!("{field}.{name}"), text);
+        let person = Person {
+            subject: line("subject", subject),
+            name: line("name", name),
+            language: line("language", language),
+            mail: line("mail", mail),
+            phone: line("phone", phone),
+            paper_to: line("paper_to", &joined(paper_to)),
+            invoice_to: line("invoice_to", &joined(invoice_to)),
             document: String::new(),
+            order_url: order_url.trim().into(),
+            vat_number: line("vat_number", vat_number),
+        };
+        for (name, fault) in person.faults() {
+            self.add(&format!("{field}.{name}"), fault);
         }
+        person
+    }
+
+    /// Reads a contact whose only purpose is to be notified.
+    pub fn reachable(&mut self, field: &str, contact: &pb::Contact) -> Person {
+        let person = self.contact(field, contact);
+        if person.mail.is_empty() && person.phone.is_empty() {
+            self.add(field, "must have an email address or a phone number");
+        }
+        person
     }
 
     fn holder(&mut self, name: &str, document: &str, subject: &str) -> Option<Person> {
@@ -109,16 +124,14 @@ impl Personal for DescribeTicketRequest {
 
 impl Personal for DescribeOrderRequest {
     fn person(&self, check: &mut Violations) -> Option<Person> {
-        self.contact.as_ref().map(|contact| check.contact(contact))
+        self.contact
+            .as_ref()
+            .map(|contact| check.contact("contact", contact))
     }
 }
 
 impl Personal for AskReminderRequest {
     fn person(&self, check: &mut Violations) -> Option<Person> {
-        let person = check.contact(&self.contact.clone().unwrap_or_default());
-        if person.mail.is_empty() && person.phone.is_empty() {
-            check.add("contact", "must have an email address or a phone number");
-        }
-        Some(person)
+        Some(check.reachable("contact", &self.contact.clone().unwrap_or_default()))
     }
 }

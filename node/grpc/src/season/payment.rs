@@ -6,7 +6,7 @@
 use actors::codec::answer::AnswerDetail;
 use domain::ids::SaleId;
 use domain::rejection::Rejection;
-use onsale_engine::input::Violations;
+use onsale_engine::input::{Checkout, Violations};
 use proto::channel::v1 as pb;
 use proto::channel::v1::FailureReason;
 use proto::channel::v1::payments_service_server::PaymentsService as _;
@@ -48,10 +48,22 @@ impl Seasons {
             );
         }
         check.none(()).map_err(status::bad_request)?;
+        let asked = request.get_ref();
+        let checkout = Checkout::read(
+            asked,
+            "payment.",
+            payment.contact.as_deref(),
+            &payment.holders,
+        );
+        let checkout = checkout.map_err(status::bad_request)?;
 
         let call = Call::of(&request);
         let checked = timeout_at(until, self.check_unless_begun(&call, payment, &parts)).await;
         checked.map_err(|_| status::failed(FailureReason::DeadlinePassed, 0))??;
+        if let Some(checkout) = checkout {
+            self.store_checkout(&call, (first, &asked.other_event_ids), &checkout)
+                .await?;
+        }
         let begun = self.sales.decide_for(request).await;
         match begun.map_err(|refused| at_event(first, refused))?.told {
             Some(AnswerDetail::Payment(payment)) => Ok(page.put_into(*payment)),

@@ -199,7 +199,7 @@ impl Row for Rpc {
             }
             "ask_reminder" => {
                 let contact = pb::Contact {
-                    phone: "1".into(),
+                    phone: "+44 7700 900123".into(),
                     ..Default::default()
                 };
                 of_event!(AskReminderRequest, contact: Some(contact))
@@ -280,6 +280,7 @@ fn season<'a>(house: &'a House, label: &'static str, event_id: u64) -> Sample<'a
         other_event_ids,
         order_id: order_id.clone(),
         payment_reference: "cash".into(),
+        ..Default::default()
     };
     if label == "confirm_season" {
         return sending(house, label, confirm);

@@ -38,6 +38,7 @@ pub fn order_of(command: &Command<'_>) -> Option<OrderId> {
             | Service::VoidTickets { order, .. }
             | Service::RefundAmount { order, .. }
             | Service::GiveTicket { order, .. }
+            | Service::SendTicket { order, .. }
             | Service::OfferTicket { order, .. }
             | Service::DescribeTicket { order, .. }
             | Service::DescribeOrder { order, .. }

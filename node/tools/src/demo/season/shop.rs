@@ -133,6 +133,7 @@ impl Shop {
             other_event_ids: self.events[1..].to_vec(),
             order_id: Bytes::new(),
             payment_reference: COLLECTED.into(),
+            ..Default::default()
         };
         self.call(request, |node, request| async {
             SeasonServiceClient::new(node).confirm_season(request).await

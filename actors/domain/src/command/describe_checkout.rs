@@ -1,0 +1,86 @@
+//! `DescribeCheckout`: stores the contact and the holders of an order that is not paid yet. It precedes the command that
+//! starts the payment. The command that places the order applies them; otherwise `DropCheckouts` removes them.
+
+use std::sync::Arc;
+
+use super::service::{Served, at_most, served};
+use crate::ids::{HoldId, OrderId, PartnerId};
+use crate::rejection::Rejection;
+use crate::sale::Sale;
+use crate::vault::{CHECKOUT_HOLDERS_MAX, Envelope, Kept, Origin};
+
+impl Sale {
+    pub(super) fn describe_checkout(
+        &mut self,
+        partner: PartnerId,
+        (order, hold): (OrderId, Option<HoldId>),
+        contact: Option<&Arc<Envelope>>,
+        holders: &[(u16, Arc<Envelope>)],
+    ) -> Served {
+        at_most(holders.len(), CHECKOUT_HOLDERS_MAX)?;
+        let contact = contact.map(|contact| (None, contact));
+        let named = holders.iter().map(|(place, holder)| (Some(*place), holder));
+        // The contact comes last, so that its confirmation finds the tickets named.
+        let people = named.chain(contact);
+        self.vault.check_all(people.clone().map(|(_, it)| it))?;
+        for (_, holder) in holders {
+            self.check_holder(holder)?;
+        }
+        if let Some(hold) = hold {
+            let held = self.seating.check_hold(hold, partner)?;
+            self.orders.check_unawaited(hold)?;
+            let tickets = self.seating.tickets_in(&held.hold().seats);
+            if holders
+                .iter()
+                .any(|(place, _)| u32::from(*place) >= tickets)
+            {
+                return Err(Rejection::UnknownTicket);
+            }
+        }
+        let _free = self.orders.check_new(order)?;
+
+        self.changing = true;
+        self.take_checkout(order, |_, kept| kept.partner == partner);
+        for (place, envelope) in people {
+            let origin = Origin::Checkout { order, hold, place };
+            self.keep((partner, false), origin, envelope, None, Vec::new());
+        }
+        served()
+    }
+
+    /// Gives a new order the contact and the holders that were stored for it.
+    pub(crate) fn apply_checkout(&mut self, order: OrderId) {
+        for kept in self.take_checkout(order, |_, _| true) {
+            let Origin::Checkout { hold, place, .. } = kept.origin else {
+                continue;
+            };
+            if hold.is_some() && hold != self.orders.bill(order).map(|bill| bill.hold) {
+                continue;
+            }
+            // A refusal changes nothing: the order is another partner's, or an exchange has kept the ticket's holder.
+            let (partner, person) = (kept.partner, Some(&kept.envelope));
+            let _refusal = match place {
+                Some(place) => self.describe_ticket((partner, false), (order, place), person, None),
+                None => self.describe_order(partner, order, person, &String::new()),
+            };
+        }
+    }
+
+    /// Removes the selected entries of an unpaid order from the vault, and returns them.
+    pub(super) fn take_checkout(
+        &mut self,
+        order: OrderId,
+        selects: impl Fn(&Sale, &Kept) -> bool,
+    ) -> Vec<Kept> {
+        if !self.vault.has_checkouts() {
+            return Vec::new();
+        }
+        let entries = self.vault.checkouts(order..=order);
+        let selected = entries.filter(|(_, _, kept)| selects(self, kept));
+        let numbers: Vec<u32> = selected.map(|(_, number, _)| number).collect();
+        let taken = numbers
+            .into_iter()
+            .filter_map(|number| self.vault.remove(number));
+        taken.collect()
+    }
+}

@@ -1,0 +1,62 @@
+//! `DropCheckouts`: removes the contacts and holders of orders that can no longer be paid.
+//!
+//! Abandoned checkouts are common during a sale, so this starts no scrub of the nodes' files. The next erasure does.
+
+use super::service::{Served, at_most, served};
+use crate::idempotency::REMEMBERED_MS;
+use crate::ids::OrderId;
+use crate::orders::Stage;
+use crate::sale::Sale;
+use crate::season::Season;
+use crate::vault::{AT_ONCE_MAX, Kept, Origin};
+
+/// A bank debit can take this long, and still buys the seats of an expired hold.
+const LATE_PAYMENT_MS: u64 = 14 * 86_400_000;
+
+impl Sale {
+    pub(super) fn drop_checkouts(&mut self, orders: &[OrderId]) -> Served {
+        at_most(orders.len(), AT_ONCE_MAX)?;
+
+        self.changing = true;
+        for order in orders {
+            self.drop_if_abandoned(*order);
+        }
+        served()
+    }
+
+    pub(super) fn drop_if_abandoned(&mut self, order: OrderId) {
+        self.take_checkout(order, |sale, kept| sale.is_abandoned(kept, sale.now_ms));
+    }
+
+    /// Examines a bounded number of checkouts from `from` on. Returns the orders for `DropCheckouts`, and where to continue.
+    pub fn abandoned_checkouts(
+        &self,
+        from: OrderId,
+        now_ms: u64,
+    ) -> (Vec<OrderId>, Option<OrderId>) {
+        let mut entries = self.vault.checkouts(from..=OrderId(u128::MAX));
+        let page = entries.by_ref().take(AT_ONCE_MAX);
+        let abandoned = page.filter(|(_, _, kept)| self.is_abandoned(kept, now_ms));
+        let mut orders: Vec<OrderId> = abandoned.map(|(order, ..)| order).collect();
+        orders.dedup();
+        (
+            orders,
+            entries.map(|(order, ..)| order).find(|order| *order > from),
+        )
+    }
+
+    fn is_abandoned(&self, kept: &Kept, now_ms: u64) -> bool {
+        let Origin::Checkout { order, hold, .. } = kept.origin else {
+            return false;
+        };
+        let age_ms = now_ms.saturating_sub(kept.at_ms);
+        match (self.payment(order), hold) {
+            _ if self.season(order).is_some_and(Season::is_pinned) => false,
+            (Some(payment), _) if payment.lapsed.is_some() => age_ms >= LATE_PAYMENT_MS,
+            (Some(payment), _) => payment.stage != Stage::Awaiting,
+            (None, Some(hold)) => self.seating.hold(hold).is_none(),
+            // A retry may still start the payment.
+            (None, None) => age_ms >= REMEMBERED_MS,
+        }
+    }
+}

@@ -1,0 +1,119 @@
+//! Notifications for guests, who have no order of their own: recipients of gifts, and visitors of the waiting room.
+
+use std::sync::Arc;
+
+use crate::after_sale::{OutboxEntry, OutboxTopic};
+use crate::ids::OrderId;
+use crate::rejection::Rejection;
+use crate::sale::Sale;
+use crate::ticket::{Ticket, TicketNumber};
+use crate::vault::{Envelope, Kept, Origin};
+
+impl OutboxTopic {
+    /// Returns whether the message goes to `Sale::guest`. Only email and SMS carry these.
+    pub fn is_for_guest(self) -> bool {
+        use OutboxTopic::{GiftCancelled, GiftMoved, Given};
+        self.is_for_visitor()
+            || matches!(self, Given { .. } | GiftMoved { .. } | GiftCancelled { .. })
+    }
+
+    /// Returns whether the entry's subject is the number of a visitor.
+    pub fn is_for_visitor(self) -> bool {
+        matches!(
+            self,
+            OutboxTopic::Admitted { .. } | OutboxTopic::AvailableAgain { .. }
+        )
+    }
+}
+
+impl Sale {
+    /// Returns the contact that an entry for a guest goes to, or `None` if it was erased or the message is outdated.
+    pub fn guest(&self, entry: OutboxEntry) -> Option<&Kept> {
+        let order = entry.subject;
+        let ticket = |place| self.ticket(TicketNumber { order, place }).ok();
+        let place = match entry.what {
+            OutboxTopic::Admitted { until_ms } | OutboxTopic::AvailableAgain { until_ms } => {
+                return self
+                    .vault
+                    .visitor(entry.subject)
+                    .filter(|_| self.now_ms < until_ms);
+            }
+            OutboxTopic::Given { place, generation } if ticket(place)?.generation == generation => {
+                place
+            }
+            OutboxTopic::GiftMoved { place } if ticket(place).is_some() => place,
+            OutboxTopic::GiftCancelled { place } => place,
+            _ => return None,
+        };
+        self.recipient(TicketNumber { order, place })
+    }
+
+    /// Replaces the contact that an entry for a guest goes to, without adding a message.
+    pub(crate) fn correct_guest(
+        &mut self,
+        entry: OutboxEntry,
+        contact: &Arc<Envelope>,
+    ) -> Result<(), Rejection> {
+        use OutboxTopic::{GiftCancelled, GiftMoved, Given};
+        self.vault.check_new(contact)?;
+        let known = self.guest(entry).ok_or(Rejection::UnknownOrder)?;
+        let (owner, origin) = ((known.partner, known.by_staff), known.origin);
+
+        self.changing = true;
+        if let Given { place, .. } | GiftMoved { place } | GiftCancelled { place } = entry.what {
+            let ticket = TicketNumber {
+                order: entry.subject,
+                place,
+            };
+            let old = self.stub(ticket).and_then(|stub| stub.recipient);
+            let new = Some(self.keep(owner, origin, contact, old, Vec::new()));
+            self.after_sale
+                .ticket_records
+                .change(ticket, |stub| stub.recipient = new);
+        } else {
+            self.vault.remove_visitor(entry.subject);
+            self.keep(owner, origin, contact, None, Vec::new());
+        }
+        Ok(())
+    }
+
+    /// Returns the contact of the person to whom a ticket was given.
+    pub fn recipient(&self, ticket: TicketNumber) -> Option<&Kept> {
+        self.vault.get(self.stub(ticket)?.recipient?)
+    }
+
+    /// Sends a ticket's current code to its recipient, unless the ticket is on offer.
+    pub(crate) fn send_gift(&mut self, number: TicketNumber) {
+        if self.recipient(number).is_some()
+            && self.stub(number).is_some_and(|stub| stub.offer.is_none())
+            && let Ok(Ticket {
+                order, generation, ..
+            }) = self.ticket(number)
+        {
+            let place = number.place;
+            self.tell(order, OutboxTopic::Given { place, generation });
+        }
+    }
+
+    /// Notifies each recipient of an order's tickets.
+    pub(crate) fn notify_recipients(&mut self, order: OrderId, topic: fn(u16) -> OutboxTopic) {
+        for ticket in self.tickets(order).unwrap_or_default() {
+            if self.recipient(ticket.number).is_some() {
+                self.tell(order, topic(ticket.number.place));
+            }
+        }
+    }
+
+    /// Notifies an admitted visitor who has a contact. The pass ends at `until_ms`.
+    pub(crate) fn notify_visitor(&mut self, number: u32, until_ms: u64) {
+        let topic = match self.vault.visitor(number).map(|kept| kept.origin) {
+            Some(Origin::Visitor {
+                is_waitlisted: true,
+                ..
+            }) => OutboxTopic::AvailableAgain { until_ms },
+            Some(_) => OutboxTopic::Admitted { until_ms },
+            None => return,
+        };
+        self.after_sale.tell(self.now_ms, number, topic);
+    }
+}

@@ -1,0 +1,149 @@
+//! Reads the contact and the holders that come with a payment. They go to the sale in a command of their own.
+
+use domain::after_sale::Deal;
+use domain::check_in::folded;
+use domain::command::{Command, Service};
+use domain::ids::{HoldId, OrderId};
+use domain::stored::Stored as _;
+use domain::vault::CHECKOUT_HOLDERS_MAX;
+use onsale_api::privacy::Person;
+use proto::channel::v1 as pb;
+
+use super::{Lists, Refused, ToRecord, Violations};
+
+/// Leaves room for the header in a record of 64 KiB.
+const BODY_BYTES_MAX: usize = 60_000;
+
+/// The contents of a `DescribeCheckout`, before they are sealed for an event.
+pub struct Checkout {
+    pub key: Vec<u8>,
+    pub order: OrderId,
+    pub hold: Option<HoldId>,
+    pub contact: Option<Person>,
+    pub holders: Vec<(u16, Person)>,
+}
+
+impl Checkout {
+    /// Validates the whole request, unless it names nobody. `prefix` is the path to `contact` and `holders` in it.
+    pub fn read(
+        request: &impl ToRecord,
+        prefix: &str,
+        contact: Option<&pb::Contact>,
+        holders: &[pb::Holder],
+    ) -> Result<Option<Checkout>, Refused> {
+        // A form without entries must not replace the contact that an exchange inherits.
+        let contact = contact.filter(|contact| **contact != pb::Contact::default());
+        if contact.is_none() && holders.is_empty() {
+            return Ok(None);
+        }
+        let (mut check, mut lists) = (Violations::default(), Lists::default());
+        let key = request.key().unwrap_or_default();
+        let command = request.command(check.key("idempotency_key", key), &mut check, &mut lists);
+        let checkout = purchase(&command).map(|(order, hold, tickets)| Checkout {
+            key: second_key(key),
+            order,
+            hold,
+            contact: contact.map(|contact| check.contact(&format!("{prefix}contact"), contact)),
+            holders: check.holders(&format!("{prefix}holders"), holders, tickets),
+        });
+        check.none(checkout)
+    }
+}
+
+/// Returns the order that a command buys, its hold, and the most tickets that it can have. The sale counts a hold's.
+fn purchase(command: &Command<'_>) -> Option<(OrderId, Option<HoldId>, u32)> {
+    let (order, hold) = match command {
+        Command::StartPayment { order, hold, .. } => (order, hold),
+        Command::Service(service) => match &**service {
+            Service::BuySeason { order, hold, .. } | Service::PaySeason { order, hold, .. } => {
+                (order, hold)
+            }
+            Service::MakeDeal { ask } => match &ask.deal {
+                Deal::Resale { .. } => return Some((ask.order, None, 1)),
+                Deal::Move { seats, .. } => {
+                    let tickets = seats.iter().map(|run| u32::from(run.count)).sum();
+                    return Some((ask.order, None, tickets));
+                }
+                _ => (&ask.order, &ask.hold),
+            },
+            _ => return None,
+        },
+        _ => return None,
+    };
+    Some((*order, Some(*hold), u32::MAX))
+}
+
+impl Violations {
+    fn holders(&mut self, field: &str, given: &[pb::Holder], tickets: u32) -> Vec<(u16, Person)> {
+        let mut holders: Vec<(u16, Person)> = Vec::new();
+        if given.len() > CHECKOUT_HOLDERS_MAX {
+            let why = format!(
+                "must have at most {CHECKOUT_HOLDERS_MAX} entries. Name the others with DescribeTicket"
+            );
+            self.add(field, why);
+            return holders;
+        }
+        for (at, holder) in (0_u32..).zip(given) {
+            let field = |name: &str| format!("{field}[{at}].{name}");
+            let position = if holder.place == 0 {
+                at + 1
+            } else {
+                holder.place
+            };
+            let place = self.place(&field("place"), position);
+            if position > tickets || holders.iter().any(|(taken, _)| *taken == place) {
+                self.add(
+                    &field("place"),
+                    "must be a ticket of the order that has no other holder",
+                );
+            }
+            let person = Person {
+                name: self.line(&field("name"), &holder.name),
+                document: self.line(&field("document"), &holder.document),
+                subject: self.line(&field("subject"), &holder.subject),
+                ..Person::default()
+            };
+            if folded(&person.name).is_empty() {
+                self.add(&field("name"), "must be a name");
+            }
+            holders.push((place, person));
+        }
+        holders
+    }
+}
+
+/// Derives the idempotency key of a call's second command. It differs from the call's key in its random bits only.
+pub fn second_key(key: &[u8]) -> Vec<u8> {
+    let mask = 0x1e37_79b9_7f4a_7c15_u128.to_be_bytes();
+    key.iter()
+        .zip(mask)
+        .map(|(byte, mask)| byte ^ mask)
+        .collect()
+}
+
+/// A command whose personal data is sealed already.
+pub struct Prepared {
+    pub event_id: u64,
+    pub key: Option<Vec<u8>>,
+    pub service: Service,
+}
+
+impl ToRecord for Prepared {
+    fn event_id(&self) -> u64 {
+        self.event_id
+    }
+
+    fn key(&self) -> Option<&[u8]> {
+        self.key.as_deref()
+    }
+
+    fn command<'a>(&'a self, _: u128, check: &mut Violations, _: &'a mut Lists) -> Command<'a> {
+        if self.service.to_bytes().len() > BODY_BYTES_MAX {
+            check.add(
+                "holders",
+                "are too long for one call. Name some of them with DescribeTicket",
+            );
+        }
+        Command::from(self.service.clone())
+    }
+}

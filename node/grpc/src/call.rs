@@ -1,0 +1,22 @@
+//! A partner's call, in whose name further requests are made.
+
+use tonic::metadata::MetadataMap;
+use tonic::{Extensions, Request};
+
+pub(crate) struct Call {
+    metadata: MetadataMap,
+    extensions: Extensions,
+}
+
+impl Call {
+    pub fn of<T>(request: &Request<T>) -> Call {
+        Call {
+            metadata: request.metadata().clone(),
+            extensions: request.extensions().clone(),
+        }
+    }
+
+    pub fn with<T>(&self, message: T) -> Request<T> {
+        Request::from_parts(self.metadata.clone(), self.extensions.clone(), message)
+    }
+}

@@ -1,0 +1,290 @@
+//! Contacts of unpaid orders, of the recipients of gifts and of visitors.
+
+use std::sync::Arc;
+
+use domain::after_sale::{Deal, OutboxTopic};
+use domain::command::{Command, MakeDeal, Payer, Service};
+use domain::ids::{BuyerId, HoldId, OrderId, VisitorId};
+use domain::rejection::Rejection;
+use domain::rules::SaleRules;
+use domain::vault::{Envelope, Terms};
+use domain::venue::{SectionPlan, Venue};
+use domain::waiting_room::shuffle::Seed;
+use domain::waiting_room::{LaneRules, Plan};
+use domain::{Sale, TicketNumber};
+
+use crate::policy::shop::{DAY_MS, START_MS, Shop, charge};
+use crate::policy::vault::{named, sealed};
+
+const POLICY: &str = "post = 'mail'\nhandover = 'free'\nreturns = { exchange = { before = 0 } }";
+const FIRST: TicketNumber = TicketNumber { order: 0, place: 0 };
+
+fn email(address: &str) -> Arc<Envelope> {
+    sealed(address, |tags, tag| tags.mail = tag)
+}
+
+fn describe(hold: HoldId, name: &str, place: u16) -> Service {
+    Service::DescribeCheckout {
+        order: OrderId(hold.0),
+        hold: Some(hold),
+        contact: Some(email(name)),
+        holders: vec![(place, named(name))],
+    }
+}
+
+/// Starts Ada's payment for one ticket. The order has the ID of its hold.
+fn check_out(shop: &mut Shop) -> OrderId {
+    let hold = shop.hold(0, 1, "");
+    shop.serve(describe(hold, "Ada", 0)).unwrap();
+    let (order, provider) = (OrderId(hold.0), charge().provider);
+    shop.ask(Command::StartPayment {
+        hold,
+        order,
+        provider,
+    })
+    .unwrap();
+    order
+}
+
+/// Lets time pass, drops abandoned checkouts, and returns the number of entries that are left.
+fn entries_after(shop: &mut Shop, days: u64) -> u32 {
+    shop.now_ms += days * DAY_MS;
+    shop.ask(Command::ExpireHolds).unwrap();
+    let (orders, _) = shop.sale.abandoned_checkouts(OrderId(0), shop.now_ms);
+    shop.serve(Service::DropCheckouts { orders }).unwrap();
+    shop.sale.vault().held()
+}
+
+fn confirmations(sale: &Sale) -> usize {
+    let entries = (0..).map_while(|number| sale.news(number));
+    entries
+        .filter(|entry| matches!(entry.what, OutboxTopic::Addressed { .. }))
+        .count()
+}
+
+/// Returns the messages to guests that would be sent now.
+fn to_guests(sale: &Sale) -> Vec<(OutboxTopic, Arc<Envelope>)> {
+    let entries = (0..).map_while(|number| sale.news(number));
+    entries
+        .filter_map(|entry| Some((entry.what, Arc::clone(&sale.guest(entry)?.envelope))))
+        .collect()
+}
+
+fn assert_is_adas(sale: &Sale, order: OrderId) {
+    assert_eq!(sale.contact(order), Some(&email("Ada")));
+    assert_eq!(sale.holder(FIRST), Some(&named("Ada")));
+    assert_eq!((confirmations(sale), sale.vault().held()), (1, 2));
+}
+
+#[test]
+fn payment_applies_contact_and_holders_once_even_if_it_is_late() {
+    for days in [0, 13] {
+        let mut shop = Shop::new(POLICY);
+        let order = check_out(&mut shop);
+        assert_eq!(
+            (entries_after(&mut shop, days), confirmations(&shop.sale)),
+            (2, 0)
+        );
+        shop.pay(order);
+        shop.pay(order);
+        entries_after(&mut shop, 20);
+        assert_is_adas(&shop.sale, order);
+    }
+}
+
+#[test]
+fn free_order_gets_its_contact_at_once() {
+    let prices = "currency = 'EUR'\ntype = { id = 'adult' }\nprices = { A = 0, B = 1, C = 1 }";
+    let mut shop = Shop::at_level(3, prices, POLICY);
+    let order = check_out(&mut shop);
+    assert_is_adas(&shop.sale, order);
+}
+
+#[test]
+fn unpaid_checkouts_are_dropped_without_a_scrub() {
+    let mut shop = Shop::new(POLICY);
+    let (order, provider) = (check_out(&mut shop), charge().provider);
+    shop.ask(Command::ReleaseHold {
+        hold: HoldId(order.0),
+    })
+    .unwrap();
+    shop.ask(Command::ClosePayment { order, provider }).unwrap();
+    assert_eq!(shop.sale.vault().held(), 0);
+
+    check_out(&mut shop);
+    let never_started = shop.hold(0, 1, "");
+    shop.serve(describe(never_started, "Bob", 0)).unwrap();
+    assert_eq!(
+        [0, 1, 13].map(|days| entries_after(&mut shop, days)),
+        [4, 2, 0]
+    );
+    assert_eq!(shop.sale.vault().ledger().erasures, 0);
+}
+
+#[test]
+fn erased_checkout_stays_erased_after_payment() {
+    let mut shop = Shop::new(POLICY);
+    let order = check_out(&mut shop);
+    shop.serve(Service::EraseEnvelopes {
+        numbers: vec![0, 1],
+    })
+    .unwrap();
+    shop.pay(order);
+    assert_eq!((shop.sale.tickets_sold(), shop.sale.vault().held()), (1, 0));
+}
+
+#[test]
+fn wrong_holders_are_refused_before_payment() {
+    let mut shop = Shop::new(POLICY);
+    let hold = shop.hold(0, 1, "");
+    assert_eq!(
+        shop.serve(describe(hold, "Ada", 1)),
+        Err(Rejection::UnknownTicket)
+    );
+    let terms = Arc::new(Terms {
+        real_names: true,
+        ..Terms::default()
+    });
+    shop.serve(Service::SetPrivacy { terms }).unwrap();
+    assert_eq!(
+        shop.serve(describe(hold, "Ada", 0)),
+        Err(Rejection::DocumentNeeded)
+    );
+    assert_eq!(shop.sale.vault().held(), 0);
+}
+
+#[test]
+fn exchange_takes_a_new_contact_but_no_new_holder() {
+    let mut shop = Shop::new(POLICY);
+    let old = check_out(&mut shop);
+    shop.pay(old);
+    let hold = shop.hold(1, 1, "");
+    shop.serve(describe(hold, "Bob", 0)).unwrap();
+    let (order, provider) = (OrderId(hold.0), charge().provider);
+    let deal = Deal::Exchange {
+        old,
+        places: Vec::new(),
+    };
+    let ask = MakeDeal {
+        order,
+        hold,
+        buyer: BuyerId(1),
+        deal,
+        payer: Payer::Provider { provider },
+    };
+    shop.serve(Service::MakeDeal { ask }).unwrap();
+    shop.pay(order);
+    assert_eq!(shop.sale.contact(order), Some(&email("Bob")));
+    assert_eq!(
+        shop.sale.holder(TicketNumber { order: 1, place: 0 }),
+        Some(&named("Ada"))
+    );
+    assert_eq!(confirmations(&shop.sale), 2);
+}
+
+#[test]
+fn latest_recipient_gets_each_code_and_each_change_of_the_event() {
+    let mut shop = Shop::new(POLICY);
+    let (order, place) = (shop.buy(2, ""), 1);
+    for name in ["Bob", "Eve"] {
+        shop.serve(Service::SendTicket {
+            order,
+            place,
+            holder: None,
+            recipient: email(name),
+        })
+        .unwrap();
+    }
+    let given = |generation| (OutboxTopic::Given { place, generation }, email("Eve"));
+    assert_eq!(to_guests(&shop.sale), [given(2)]);
+    shop.ask(Command::ReissueTicket { order, place }).unwrap();
+    shop.serve(Service::PostponeEvent {
+        starts_at_ms: START_MS + DAY_MS,
+        answer_until_ms: START_MS,
+    })
+    .unwrap();
+    shop.serve(Service::SweepOrders).unwrap();
+    assert_eq!(
+        to_guests(&shop.sale),
+        [given(3), (OutboxTopic::GiftMoved { place }, email("Eve"))]
+    );
+    shop.serve(Service::CancelEvent).unwrap();
+    shop.serve(Service::SweepOrders).unwrap();
+    assert_eq!(
+        to_guests(&shop.sale),
+        [(OutboxTopic::GiftCancelled { place }, email("Eve"))]
+    );
+}
+
+#[test]
+fn visitors_are_notified_of_their_turn_and_of_returned_tickets() {
+    let mut shop = Shop::new("");
+    let sections = [0, 1, 2]
+        .map(|category| SectionPlan::General {
+            capacity: 1,
+            category,
+        })
+        .into();
+    shop.sale = Sale::new(&Venue { sections }, SaleRules::default(), 1).unwrap();
+    shop.sale.raise_level(3);
+    shop.set_policy("post = 'mail'");
+    let plan = Plan {
+        lobby_at_ms: shop.now_ms,
+        open_at_ms: shop.now_ms + 1,
+        seed: Seed([1; 32]),
+        waits_for_beacon: false,
+        pass_life_ms: 60_000,
+        pass_tickets: 3,
+        ceilings: Default::default(),
+        lanes: vec![LaneRules {
+            channel: None,
+            class: None,
+            weight: 1,
+        }],
+    };
+    shop.ask(Command::SetPrices(
+        Shop::new("").sale.price_list().unwrap().1,
+    ))
+    .unwrap();
+    shop.ask(Command::OpenRoom(Box::new(plan))).unwrap();
+    shop.now_ms += 1;
+    let until_ms = shop.now_ms + 60_000;
+    let join = |shop: &mut Shop, id, name| {
+        let visitor = VisitorId(id);
+        shop.ask(Command::JoinRoom {
+            visitor,
+            class: 0,
+            party: 3,
+        })
+        .unwrap();
+        shop.serve(Service::DescribeVisitor {
+            visitor,
+            contact: email(name),
+        })
+        .unwrap();
+        shop.ask(Command::ReleaseVisitors { up_to: 9 }).unwrap();
+    };
+
+    join(&mut shop, 1, "Ada");
+    join(&mut shop, 1, "Ada");
+    let hold = shop.hold(0, 1, "");
+    for (id, name) in [(2, "Eve"), (3, "Bbo"), (3, "Bob")] {
+        join(&mut shop, id, name);
+    }
+    shop.ask(Command::LeaveRoom {
+        visitor: VisitorId(2),
+    })
+    .unwrap();
+    let mut expected = vec![(OutboxTopic::Admitted { until_ms }, email("Ada"))];
+    assert_eq!(
+        (&to_guests(&shop.sale), shop.sale.vault().held()),
+        (&expected, 2)
+    );
+
+    shop.ask(Command::ReleaseHold { hold }).unwrap();
+    shop.ask(Command::ReleaseVisitors { up_to: 9 }).unwrap();
+    expected.push((OutboxTopic::AvailableAgain { until_ms }, email("Bob")));
+    assert_eq!(to_guests(&shop.sale), expected);
+    entries_after(&mut shop, 1);
+    assert_eq!(to_guests(&shop.sale), []);
+}

@@ -1,0 +1,158 @@
+//! Contacts that come with a season ticket's payment and with a gift, as the partner's export shows them.
+
+use pb::after_sale_service_client::AfterSaleServiceClient;
+
+use super::*;
+
+const LINK: &str = "https://shop.example/orders/1?token=a";
+
+fn contact(mail: &str) -> pb::Contact {
+    pb::Contact {
+        mail: mail.into(),
+        order_url: LINK.into(),
+        ..Default::default()
+    }
+}
+
+/// Returns the events that have an entry with this address.
+fn events_with(night: &Night, mail: &str) -> Vec<u64> {
+    let known_by = Some(pb::person::KnownBy::Mail(mail.into()));
+    let export = pb::ExportSubjectRequest {
+        person: Some(pb::Person { known_by }),
+    };
+    let mut entries = rpc!(
+        night,
+        after_sale_service_client::AfterSaleServiceClient.export_subject,
+        export
+    )
+    .entries;
+    entries.retain(|entry| entry.texts["mail"] == mail && entry.texts["order_url"] == LINK);
+    entries.iter().map(|entry| entry.event_id).collect()
+}
+
+fn start_season(night: &Night, other: u64, mail: &str) -> pb::Payment {
+    let best = pb::BestAvailable {
+        quantity: 1,
+        ..Default::default()
+    };
+    let line = pb::HoldLine {
+        line: Some(pb::hold_line::Line::BestAvailable(best)),
+        tickets: Vec::new(),
+    };
+    let hold = pb::PlaceHoldRequest {
+        event_id: night.event,
+        idempotency_key: night.shop.key(),
+        lines: vec![line],
+        ..Default::default()
+    };
+    let hold = pb::HoldSeasonRequest {
+        hold: Some(hold),
+        other_event_ids: vec![other],
+    };
+    let held = rpc!(
+        night,
+        season_service_client::SeasonServiceClient.hold_season,
+        hold
+    );
+    let start = pb::StartSeasonPaymentRequest {
+        payment: Some(pb::StartPaymentRequest {
+            event_id: night.event,
+            idempotency_key: night.shop.key(),
+            hold_id: held.hold_id,
+            contact: Some(Box::new(contact(mail))),
+            holders: vec![pb::Holder {
+                name: "Ada Byron".into(),
+                ..Default::default()
+            }],
+            ..Default::default()
+        }),
+        other_event_ids: vec![other],
+        totals: vec![5_000; 2],
+    };
+    let [first, retried] = [start.clone(), start].map(|start| {
+        rpc!(
+            night,
+            season_service_client::SeasonServiceClient.start_season_payment,
+            start
+        )
+    });
+    assert_eq!(first, retried);
+    first.payment.unwrap()
+}
+
+#[test]
+fn season_ticket_has_one_contact_from_checkout_on() {
+    let mut config = Config::default();
+    config.privacy.retention_every_s = 1;
+    let night = Night::open(config, "handover = 'free'");
+    let (api, plan) = (night.local.api(), venue::plan("Hall", 1, 500));
+    let other = NewEvent {
+        name: "Tosca",
+        venue: "Hall",
+        test_mode: false,
+        hold_ttl_s: 600,
+        plan: &plan,
+        dedupe: false,
+    };
+    let other = api.open_event(&other).unwrap().event_id;
+    api.set_prices(other, PRICES).unwrap();
+    let both = [night.event, other];
+
+    let order_id = night.pay(Some(start_season(&night, other, "ada@münchen.example")));
+    let release = pb::ReleaseSeasonRequest {
+        event_id: night.event,
+        idempotency_key: night.shop.key(),
+        hold_id: start_season(&night, other, "bob@example.org").hold_id,
+        other_event_ids: vec![other],
+    };
+    assert_eq!(events_with(&night, "bob@example.org"), both);
+    rpc!(
+        night,
+        season_service_client::SeasonServiceClient.release_season,
+        release
+    );
+    until("the unpaid contact is dropped", || {
+        events_with(&night, "bob@example.org")
+            .is_empty()
+            .then_some(())
+    });
+    assert_eq!(events_with(&night, "ada@münchen.example"), both);
+
+    let describe = |mail| {
+        let ask = pb::DescribeOrderRequest {
+            event_id: other,
+            idempotency_key: night.shop.key(),
+            order_id: order_id.clone(),
+            contact: Some(contact(mail)),
+            referral: String::new(),
+        };
+        night
+            .runtime
+            .block_on(night.shop.call(ask, |node, ask| async {
+                AfterSaleServiceClient::new(node).describe_order(ask).await
+            }))
+    };
+    let refusal = describe("ada@example,org").unwrap_err().to_string();
+    assert!(refusal.contains("contact.mail"), "{refusal}");
+    until("the second event has the order", || {
+        describe("ada@example.org").ok()
+    });
+    assert_eq!(events_with(&night, "ada@example.org"), both);
+
+    let gift = pb::GiveTicketRequest {
+        event_id: night.event,
+        idempotency_key: night.shop.key(),
+        order_id,
+        place: 1,
+        recipient: Some(contact("eve@example.org")),
+        ..Default::default()
+    };
+    for attempt in [gift.clone(), gift] {
+        rpc!(
+            night,
+            after_sale_service_client::AfterSaleServiceClient.give_ticket,
+            attempt
+        );
+    }
+    assert_eq!(events_with(&night, "eve@example.org"), [night.event]);
+}
