@@ -1,5 +1,7 @@
 //! Reads phone numbers as buyers type them.
 
+use units::phone::Number;
+
 /// Checks for a calling code: one to three digits.
 pub fn is_country(code: &str) -> bool {
     (1..=3).contains(&code.len()) && !code.starts_with('0') && is_digits(code)
@@ -9,29 +11,38 @@ pub fn is_country(code: &str) -> bool {
 ///
 /// Only digits pass, because services read a comma as a second recipient and a prefix as another channel.
 pub fn international(typed: &str, country: &str) -> Result<String, &'static str> {
-    let typed = typed.trim();
-    // "+49 (0)170" shows the zero that only callers within the country dial.
-    let typed = if typed.starts_with("(0)") {
-        typed.to_owned()
-    } else {
-        typed.replacen("(0)", "", 1)
-    };
-    let bare = typed.replace(|c: char| c.is_whitespace() || "-./()".contains(c), "");
-    let number = match bare.strip_prefix('+').or(bare.strip_prefix("00")) {
-        Some(number) => number.to_owned(),
-        None if country.is_empty() => {
+    let number = match units::phone::read(typed).map_err(|_| "the phone number is invalid")? {
+        Number::International(number) => number,
+        Number::Local(_) if country.is_empty() => {
             return Err(
                 "the phone number has no country code, and the destination does not set country",
             );
         }
         // North America dials 1 where others dial 0, and no area code begins with it.
-        None if country == "1" => format!("1{}", bare.strip_prefix('1').unwrap_or(&bare)),
-        None => format!("{country}{}", bare.strip_prefix('0').unwrap_or(&bare)),
+        Number::Local(bare) if country == "1" => {
+            format!("1{}", bare.strip_prefix('1').unwrap_or(&bare))
+        }
+        Number::Local(bare)
+            if bare.starts_with(country) && bare.len() > national_digits_max(country) =>
+        {
+            bare
+        }
+        Number::Local(bare) => format!("{country}{}", bare.strip_prefix('0').unwrap_or(&bare)),
     };
     if (7..=15).contains(&number.len()) && !number.starts_with('0') && is_digits(&number) {
         Ok(number)
     } else {
         Err("the phone number is invalid")
+    }
+}
+
+/// Returns the length above which a mobile number that begins with its country's code cannot be a national one.
+fn national_digits_max(country: &str) -> usize {
+    match country {
+        "45" | "47" | "53" | "64" | "65" => 9,
+        "55" => 11,
+        _ if country.len() == 3 => 9,
+        _ => 10,
     }
 }
 
@@ -51,6 +62,11 @@ mod tests {
             ("0170 1234567", "49", Some("491701234567")),
             ("1 (415) 555.0100", "1", Some("14155550100")),
             ("138 0000 0000", "86", Some("8613800000000")),
+            ("447700900123", "44", Some("447700900123")),
+            ("86 138 0000 0000", "86", Some("8613800000000")),
+            ("4520123456", "45", Some("4520123456")),
+            ("91234 56789", "91", Some("919123456789")),
+            ("55 99123 4567", "55", Some("5555991234567")),
             ("0170 1234567", "", None),
             ("+1234567,+1234568", "", None),
             ("whatsapp:+14155550100", "1", None),
