@@ -1,8 +1,16 @@
-//! A notice to a buyer, and its layout as plain text. The sentences are in `languages`.
+//! The content of an email or SMS to a buyer. `wording` picks its sentences from `languages`, `plain` and `html` lay them
+//! out, and `email` adds the attachments.
 
+mod calendar;
+mod email;
+mod html;
 mod languages;
+mod plain;
+mod wording;
 
-use crate::text::line;
+pub use calendar::{Calendar, CalendarEntry};
+pub use email::{Attachment, Email};
+pub use languages::{Language, Languages};
 
 /// A message to a buyer. Amounts and times are already formatted.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -10,11 +18,12 @@ pub struct Notice {
     /// A mail address or a phone number.
     pub to: String,
     pub name: String,
-    /// `en` or `zh`, with or without a region. Other languages get English.
+    /// A language tag, such as `zh-CN`. A language without a file gets English.
     pub language: String,
     pub event: String,
     pub order: String,
     pub about: About,
+    pub details: Details,
 }
 
 /// The occasion of a notice.
@@ -46,6 +55,52 @@ pub enum About {
         refunds: Vec<(RefundMethod, String)>,
         tickets: TicketOutcome,
     },
+    /// Tickets that do not come from an ordinary purchase. `total` may be empty.
+    Issued {
+        reason: IssueReason,
+        total: String,
+        tickets: Vec<NoticeTicket>,
+    },
+    /// The buyer has given a ticket away.
+    Given {
+        ticket: String,
+    },
+    Offered {
+        ticket: String,
+        price: String,
+    },
+    YourTurn {
+        until: String,
+    },
+    /// Tickets are available again for somebody on the waiting list.
+    WaitingList {
+        until: String,
+    },
+    Test,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum IssueReason {
+    Season,
+    Exchange,
+    Resale,
+    /// The old code was lost.
+    Replaced,
+    /// The ticket is no longer offered for resale.
+    Withdrawn,
+    Gift,
+}
+
+/// What has changed about an event that was moved.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum EventChange {
+    #[default]
+    Date,
+    Venue,
+    DateAndVenue,
+    DateRemoved,
+    /// The event has got its first date, or another refund deadline.
+    Other,
 }
 
 /// How a part of a refund reaches the buyer.
@@ -66,6 +121,7 @@ pub enum RefundMethod {
 pub enum TicketOutcome {
     Returned,
     Unchanged,
+    Exchanged,
     /// This number of tickets was cancelled without a refund.
     Voided(u32),
     ChargedBack,
@@ -80,44 +136,92 @@ pub enum TicketOutcome {
 pub struct NoticeTicket {
     pub place: String,
     pub code: String,
-    /// A picture that is attached to mails unless it is empty.
+    /// Not used: many email programs do not show SVG.
+    #[doc(hidden)]
     pub svg: String,
+    /// The QR code, or empty.
+    pub png: Vec<u8>,
+    /// The number that staff can type at the entrance.
+    pub number: String,
+    /// Labels with their values, such as the ticket type.
+    pub details: Vec<(String, String)>,
 }
 
-pub(crate) struct Words {
-    pub subject: String,
-    pub text: String,
-    /// One line for an SMS, without the tickets.
-    pub short: String,
+impl NoticeTicket {
+    /// The most tickets in the body of an email that has a PDF. Email programs cut off long messages.
+    pub const SHOWN_MAX: usize = 20;
+}
+
+/// The optional parts of a notice, in its language. Empty ones are left out.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Details {
+    pub languages: Languages,
+    pub organiser: Organiser,
+    /// The event's date, or those of the tickets' time slots.
+    pub dates: Vec<String>,
+    /// The first date, for the subject and for an SMS.
+    pub short_date: String,
+    pub time_zone: String,
+    pub venue: String,
+    pub address: String,
+    /// The number by which staff know the order.
+    pub order_number: String,
+    /// The shop's page for this recipient.
+    pub link: String,
+    /// Sentences that follow the occasion's text in an email.
+    pub remarks: Vec<String>,
+    pub price: Vec<PriceLine>,
+    pub refund_terms: Vec<String>,
+    /// Only for `About::Moved`.
+    pub change: EventChange,
+    /// Only for `About::Moved`.
+    pub moved_tickets: Vec<NoticeTicket>,
+    pub calendar: Calendar,
+    pub pdf: Vec<u8>,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Organiser {
+    pub name: String,
+    pub address: String,
+    pub email: String,
+    pub phone: String,
+    pub website: String,
+    /// The picture, with its width and height in pixels.
+    pub logo: Option<(Attachment, u32, u32)>,
+    /// The organiser's own words, above the tickets.
+    pub message: String,
+    pub footer: String,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct PriceLine {
+    pub label: String,
+    pub amount: String,
+    pub is_total: bool,
 }
 
 impl Notice {
-    pub(crate) fn words(&self) -> Words {
-        let phrases = languages::phrases(self);
-        let mut short = line(&phrases.news);
-        let mut text = format!("{}\n\n{short}\n", line(&phrases.greeting));
-        for (number, ticket) in (1..).zip(self.tickets()) {
-            text += &format!("\n{number}. {}\n", line(&ticket.place));
-            if !ticket.code.is_empty() {
-                text += &format!("   {}\n", line(&ticket.code));
-            }
-        }
-        if !self.order.is_empty() {
-            let order = line(&phrases.order);
-            text += &format!("\n{order}\n");
-            short += &format!(" {order}");
-        }
-        Words {
-            subject: line(&phrases.subject),
-            text,
-            short,
+    fn phrases(&self) -> &Language {
+        self.details.languages.find(&self.language)
+    }
+
+    fn tickets(&self) -> &[NoticeTicket] {
+        match &self.about {
+            About::Order { tickets, .. }
+            | About::Tickets { tickets }
+            | About::Issued { tickets, .. } => tickets,
+            About::Moved { .. } => &self.details.moved_tickets,
+            _ => &[],
         }
     }
 
-    pub(crate) fn tickets(&self) -> &[NoticeTicket] {
-        match &self.about {
-            About::Order { tickets, .. } | About::Tickets { tickets } => tickets,
-            _ => &[],
+    /// Returns the tickets for the body of an email. The PDF has all of them.
+    fn shown_tickets(&self) -> &[NoticeTicket] {
+        let all = self.tickets();
+        if self.details.pdf.is_empty() {
+            return all;
         }
+        &all[..all.len().min(NoticeTicket::SHOWN_MAX)]
     }
 }

@@ -2,7 +2,7 @@
 //! it is on offer no code opens a gate. `MakeDeal` buys it.
 
 use super::service::{Served, served};
-use crate::after_sale::{Fund, Offer};
+use crate::after_sale::{CodeChange, Fund, Offer};
 use crate::ids::{ChannelId, OrderId, PartnerId};
 use crate::policy::TransferPolicy;
 use crate::price::{AMOUNT_MAX, Paid, part_of, sum};
@@ -53,7 +53,8 @@ impl Sale {
         self.after_sale
             .ticket_records
             .change(ticket.number, |stub| stub.offer = offer);
-        self.reissue(&ticket);
+        let cause = price.map_or(CodeChange::Withdrawn, |price| CodeChange::Offered { price });
+        self.reissue(&ticket, cause);
         served()
     }
 

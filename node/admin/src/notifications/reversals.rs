@@ -9,7 +9,6 @@ use serde_json::{Value, json};
 pub fn is_for(carries: Carries, reversal: &Reversal) -> bool {
     match carries {
         Carries::Orders => true,
-        Carries::Invoices => reversal.credited() > 0,
         Carries::Mail | Carries::Sms => {
             reversal.amount() > 0
                 || reversal.resale_profit.is_some()
@@ -19,19 +18,13 @@ pub fn is_for(carries: Carries, reversal: &Reversal) -> bool {
                         ReversalReason::Voided | ReversalReason::Dispute
                     )
         }
-        Carries::Paper | Carries::Accounting => false,
+        Carries::Paper | Carries::Invoices | Carries::Accounting => false,
     }
 }
 
 /// Adds a reversal to a message's payload.
-pub fn describe(data: &mut Value, carries: Carries, reversal: &Reversal) {
-    // A chargeback is not a refund, but it needs a credit note too.
-    let written_off = if carries == Carries::Invoices {
-        reversal.disputed
-    } else {
-        0
-    };
-    data["amount"] = (reversal.amount() + written_off).into();
+pub fn describe(data: &mut Value, reversal: &Reversal) {
+    data["amount"] = reversal.amount().into();
     data["credit"] = reversal.credit.into();
     data["charged_back"] = reversal.disputed.into();
     data["refund"] = json!({
@@ -47,20 +40,6 @@ pub fn describe(data: &mut Value, carries: Carries, reversal: &Reversal) {
         ReversalReason::Dispute => "chargeback",
         ReversalReason::Unsold => "unsold",
     });
-}
-
-/// Brings an invoice to the total and tax that the order had when it was requested. One more line has the difference.
-pub fn complete_invoice(data: &mut Value, (total, tax): (i64, i64)) {
-    if data["state"] == "cancelled" {
-        (data["total"], data["fees"]) = (0.into(), json!([]));
-    }
-    let amount = total - data["total"].as_i64().unwrap_or(0);
-    if amount != 0
-        && let Some(fees) = data["fees"].as_array_mut()
-    {
-        fees.push(json!({ "name": "Amounts retained or credited later", "amount": amount }));
-        (data["total"], data["tax"]) = (total.into(), tax.into());
-    }
 }
 
 pub fn notice(reversal: &Reversal, currency: &str, status: EventStatus) -> About {
@@ -91,6 +70,7 @@ pub fn notice(reversal: &Reversal, currency: &str, status: EventStatus) -> About
             ReversalReason::Goodwill => TicketOutcome::Unchanged,
             ReversalReason::Voided => TicketOutcome::Voided(reversal.tickets),
             ReversalReason::Dispute if reversal.tickets > 0 => TicketOutcome::ChargedBack,
+            ReversalReason::Requested if reversal.credit > 0 => TicketOutcome::Exchanged,
             ReversalReason::Dispute
             | ReversalReason::Requested
             | ReversalReason::Imposed

@@ -1,228 +1,302 @@
-//! The sentences of notices, with one function per language.
+//! Reads language files, and writes their phrases, dates and seat names.
 
-use super::{About, Notice, RefundMethod, TicketOutcome};
+use std::collections::BTreeMap;
+use std::sync::{Arc, LazyLock};
+use std::{fmt, fs};
 
-pub struct Phrases {
-    pub subject: String,
-    pub greeting: String,
-    pub news: String,
-    pub order: String,
-}
+use jiff::civil::DateTime;
 
-pub fn phrases(notice: &Notice) -> Phrases {
-    match notice
-        .language
-        .to_ascii_lowercase()
-        .split(['-', '_'])
-        .next()
-    {
-        Some("zh") => chinese(notice),
-        _ => english(notice),
-    }
-}
+const ENGLISH: &str = include_str!("../../languages/en.toml");
+const CHINESE: &str = include_str!("../../languages/zh.toml");
+const FILE_BYTES_MAX: u64 = 256 << 10;
+const DATE_PARTS: [&str; 10] = [
+    "weekday", "day", "month", "month_short", "month_number", "year", "hour", "hour_12", "minute", "am_pm",
+];
 
-fn english(notice: &Notice) -> Phrases {
-    let event = &notice.event;
-    let (title, news) = match &notice.about {
-        About::Order { total, .. } => (
-            "Your order",
-            format!("Thank you for your order for {event}. The total is {total}."),
-        ),
-        About::Tickets { .. } => (
-            "Your tickets",
-            format!("Your tickets for {event} are ready."),
-        ),
-        About::OpeningSoon { at } => (
-            "On sale soon",
-            format!("Tickets for {event} go on sale soon: {at}."),
-        ),
-        About::Refund { amount } => (
-            "Your refund",
-            format!("Your refund of {amount} for {event} is on its way."),
-        ),
-        About::Moved { to, answer_until } => {
-            let mut news = format!("{event} has moved to {to}. Your tickets remain valid.");
-            if !answer_until.is_empty() {
-                news += &format!(" If you cannot come, ask for a refund by {answer_until}.");
-            }
-            ("Event moved", news)
-        }
-        About::Reversal {
-            refunds, tickets, ..
-        } => english_reversal(event, refunds, tickets.clone()),
-        About::Cancelled => (
-            "Event cancelled",
-            format!("We are sorry: {event} has been cancelled."),
-        ),
-    };
-    Phrases {
-        subject: format!("{title}: {event}"),
-        greeting: match notice.name.trim() {
-            "" => "Hello,".into(),
-            name => format!("Hello {name},"),
-        },
-        news,
-        order: format!("Order: {}", notice.order),
-    }
-}
+/// Phrases by `table.key`.
+type Phrases = BTreeMap<String, String>;
 
-fn english_reversal(
-    event: &str,
-    refunds: &[(RefundMethod, String)],
-    tickets: TicketOutcome,
-) -> (&'static str, String) {
-    let refunds = refunds.iter().map(|(method, amount)| {
-        let whereabouts = match method {
-            RefundMethod::Provider => "is on its way",
-            RefundMethod::AfterDispute => {
-                "is on hold because the payment is disputed. When the dispute ends, you will get the money \
-                 either from your bank or from us"
-            }
-            RefundMethod::Seller => {
-                "is handled by the box office or shop where you paid. Please contact them if you have not received it"
-            }
-            RefundMethod::Voucher => "has been credited to your voucher",
-            RefundMethod::VoucherPayout => {
-                "has been credited to your voucher. As the event is cancelled, please contact our customer service with \
-                 your voucher code to have the balance paid out"
-            }
-        };
-        format!("Your refund of {amount} for {event} {whereabouts}.")
+static BUILT_IN: LazyLock<Languages> = LazyLock::new(|| {
+    let all = [("en", ENGLISH), ("zh", CHINESE)].map(|(tag, source)| {
+        let phrases = parse(source).expect("the built-in files are valid");
+        (tag.to_owned(), Language { tag: tag.to_owned(), phrases })
     });
-    let refunds = refunds.collect::<Vec<_>>().join(" ");
-    match tickets {
-        TicketOutcome::Returned => ("Your refund", refunds),
-        TicketOutcome::Resold { profit } => {
-            let mut news = format!("Your ticket for {event} has been resold. {refunds}")
-                .trim_end()
-                .to_owned();
-            if let Some(profit) = profit {
-                news += &format!(
-                    " Your profit of {profit} will be paid separately, unless the resale is reversed."
-                );
-            }
-            ("Ticket resold", news)
-        }
-        TicketOutcome::Unchanged => (
-            "Your refund",
-            format!("{refunds} This refund does not cancel any tickets."),
-        ),
-        TicketOutcome::Voided(1) => (
-            "Ticket cancelled",
-            format!("One ticket in your order for {event} has been cancelled without a refund."),
-        ),
-        TicketOutcome::Voided(count) => (
-            "Tickets cancelled",
-            format!(
-                "{count} tickets in your order for {event} have been cancelled without a refund."
-            ),
-        ),
-        TicketOutcome::ChargedBack => {
-            let news =
-                format!("Your order for {event} has been cancelled after a chargeback. {refunds}");
-            ("Order cancelled", news.trim_end().into())
-        }
+    Languages(Arc::new(all.into()))
+});
+
+/// The languages in which a node writes. The default has English and Chinese. Cloning is cheap.
+#[derive(Clone, PartialEq, Eq)]
+pub struct Languages(Arc<BTreeMap<String, Language>>);
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Language {
+    tag: String,
+    phrases: Phrases,
+}
+
+impl Default for Languages {
+    fn default() -> Self {
+        BUILT_IN.clone()
     }
 }
 
-fn chinese(notice: &Notice) -> Phrases {
-    let event = &notice.event;
-    let (title, news) = match &notice.about {
-        About::Order { total, .. } => (
-            "订单通知",
-            format!("感谢您订购“{event}”的门票，合计 {total}。"),
-        ),
-        About::Tickets { .. } => ("出票通知", format!("您的“{event}”门票已出票。")),
-        About::OpeningSoon { at } => ("即将开售", format!("“{event}”将于 {at} 开售。")),
-        About::Refund { amount } => (
-            "退款通知",
-            format!("您的“{event}”订单正在退款，金额 {amount}。"),
-        ),
-        About::Moved { to, answer_until } => {
-            let mut news = format!("“{event}”已改至 {to}，您的门票仍然有效。");
-            if !answer_until.is_empty() {
-                news += &format!("如无法到场，请在 {answer_until} 前申请退款。");
-            }
-            ("活动变更", news)
-        }
-        About::Reversal {
-            refunds, tickets, ..
-        } => chinese_reversal(event, refunds, tickets.clone()),
-        About::Cancelled => ("活动取消", format!("很抱歉，“{event}”已取消。")),
-    };
-    Phrases {
-        subject: format!("{title}：{event}"),
-        greeting: match notice.name.trim() {
-            "" => "您好！".into(),
-            name => format!("{name}，您好！"),
-        },
-        news,
-        order: format!("订单号：{}", notice.order),
+impl fmt::Debug for Languages {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_list().entries(self.0.keys()).finish()
     }
 }
 
-fn chinese_reversal(
-    event: &str,
-    refunds: &[(RefundMethod, String)],
-    tickets: TicketOutcome,
-) -> (&'static str, String) {
-    let refunds = refunds.iter().map(|(method, amount)| {
-        let whereabouts = match method {
-            RefundMethod::Provider => "正在原路退回",
-            RefundMethod::AfterDispute => "因付款存在争议而暂缓，争议结束后将由您的银行或我们退回",
-            RefundMethod::Seller => "由您付款的售票处或商家办理，如尚未收到，请与其联系",
-            RefundMethod::Voucher => "已退回您的代金券",
-            RefundMethod::VoucherPayout => {
-                "已退回您的代金券。因活动已取消，请凭券码联系平台客服领取余额"
-            }
+impl Languages {
+    /// Adds the `.toml` files of a directory to the built-in languages. An empty name adds none.
+    pub fn load(directory: &str) -> Result<Languages, String> {
+        let mut all = Languages::default();
+        if directory.is_empty() {
+            return Ok(all);
+        }
+        let unreadable = |error: std::io::Error| {
+            format!("cannot read the language files in {directory}: {error}. Check `notifications.languages_dir`")
         };
-        format!("您的“{event}”订单退款 {amount} {whereabouts}。")
-    });
-    let refunds: String = refunds.collect();
-    match tickets {
-        TicketOutcome::Returned => ("退款通知", refunds),
-        TicketOutcome::Resold { profit } => {
-            let mut news = format!("您的“{event}”门票已转售。{refunds}");
-            if let Some(profit) = profit {
-                news += &format!("如转售未被撤销，收益 {profit} 将另行支付。");
+        let mut files = Vec::new();
+        for entry in fs::read_dir(directory).map_err(unreadable)? {
+            let entry = entry.map_err(unreadable)?;
+            let name = normalise(&entry.file_name().to_string_lossy());
+            if let Some(tag) = name.strip_suffix(".toml").filter(|_| !name.starts_with('.')) {
+                files.push((tag.to_owned(), entry.path()));
             }
-            ("转售成功", news)
         }
-        TicketOutcome::Unchanged => ("退款通知", format!("{refunds}本次退款不会取消任何门票。")),
-        TicketOutcome::Voided(count) => (
-            "门票作废",
-            format!("您的“{event}”订单中有 {count} 张门票已作废，不予退款。"),
-        ),
-        TicketOutcome::ChargedBack => (
-            "订单取消",
-            format!("因付款被拒付，您的“{event}”订单已取消。{refunds}"),
-        ),
+        // Each language comes after the one from which it takes its missing phrases.
+        files.sort_by_key(|(tag, _)| (tag != "en", tag.clone()));
+        for (tag, path) in files {
+            let source = if fs::metadata(&path).is_ok_and(|file| file.len() > FILE_BYTES_MAX) {
+                Err(format!("it is larger than {} KiB", FILE_BYTES_MAX >> 10))
+            } else {
+                fs::read_to_string(&path).map_err(|error| error.to_string())
+            };
+            source
+                .and_then(|source| all.insert(tag, &source))
+                .map_err(|why| format!("cannot use the language file {}: {why}", path.display()))?;
+        }
+        Ok(all)
     }
+
+    /// Returns the closest language: for `de-AT` that is `de-at`, then `de`, then English.
+    pub fn find(&self, tag: &str) -> &Language {
+        let tag = normalise(tag);
+        let mut tag = tag.as_str();
+        loop {
+            if let Some(language) = self.0.get(tag) {
+                return language;
+            }
+            tag = tag.rsplit_once('-').map_or("en", |(parent, _)| parent);
+        }
+    }
+
+    fn insert(&mut self, tag: String, source: &str) -> Result<(), String> {
+        let is_tag = matches!(tag.find('-').unwrap_or(tag.len()), 2 | 3) && crate::text::is_name(&tag, 35);
+        if !is_tag {
+            return Err("its name is not a language tag. Name it like de.toml or pt-BR.toml".into());
+        }
+        let mut phrases = self.find(&tag).phrases.clone();
+        for (key, phrase) in parse(source)? {
+            check(&key, &phrase)?;
+            phrases.insert(key, phrase);
+        }
+        Arc::make_mut(&mut self.0).insert(tag.clone(), Language { tag, phrases });
+        Ok(())
+    }
+}
+
+impl Language {
+    pub fn tag(&self) -> &str {
+        &self.tag
+    }
+
+    /// Returns a phrase as it is in the file.
+    pub fn text(&self, key: &str) -> &str {
+        debug_assert!(self.has(key), "en.toml has no {key}");
+        self.phrases.get(key).map_or("", String::as_str)
+    }
+
+    pub(super) fn has(&self, key: &str) -> bool {
+        self.phrases.contains_key(key)
+    }
+
+    /// Replaces the placeholders of a phrase. Braces in the values stay as they are.
+    pub fn fill(&self, key: &str, values: &[(&str, &str)]) -> String {
+        let mut parts = self.text(key).split('{');
+        let mut text = parts.next().unwrap_or_default().to_owned();
+        for (name, rest) in parts.filter_map(|part| part.split_once('}')) {
+            let value = values.iter().find(|(known, _)| *known == name);
+            debug_assert!(value.is_some(), "{key} needs {name}");
+            text += value.map_or("", |(_, value)| *value);
+            text += rest;
+        }
+        text
+    }
+
+    pub fn labelled(&self, label: &str, value: &str) -> String {
+        self.fill("layout.labelled", &[("label", label), ("value", value)])
+    }
+
+    /// Joins the parts that are not empty with commas.
+    pub fn list(&self, parts: &[impl AsRef<str>]) -> String {
+        self.join("layout.comma", parts)
+    }
+
+    /// Joins sentences into a paragraph.
+    pub fn paragraph(&self, sentences: &[impl AsRef<str>]) -> String {
+        self.join("layout.space", sentences)
+    }
+
+    fn join(&self, separator: &str, parts: &[impl AsRef<str>]) -> String {
+        let parts = parts.iter().map(|part| part.as_ref());
+        Vec::from_iter(parts.filter(|part| !part.is_empty())).join(self.text(separator))
+    }
+
+    /// Writes a local time with the pattern `date.long`, `date.short` or `date.time`.
+    pub fn date(&self, pattern: &str, at: DateTime) -> String {
+        let name = |list: &str, index: i8| {
+            let name = self.text(list).split(',').nth(index.unsigned_abs().into());
+            name.unwrap_or_default().trim().to_owned()
+        };
+        let values = [
+            name("names.weekdays", at.weekday().to_monday_zero_offset()),
+            at.day().to_string(),
+            name("names.months", at.month() - 1),
+            name("names.months_short", at.month() - 1),
+            at.month().to_string(),
+            at.year().to_string(),
+            format!("{:02}", at.hour()),
+            ((at.hour() + 11) % 12 + 1).to_string(),
+            format!("{:02}", at.minute()),
+            name("names.am_pm", at.hour() / 12),
+        ];
+        let values = DATE_PARTS.into_iter().zip(values.iter().map(String::as_str));
+        self.fill(pattern, &Vec::from_iter(values))
+    }
+
+    /// Writes `Stalls, Row 6, Seat 18`. A label that already has a word, such as `Box 2` or `6排`, stays as it is.
+    pub fn seat(&self, section: &str, row: &str, seat: &str, is_table: bool) -> String {
+        let name = |key: &str, label: &str| {
+            let label = label.trim();
+            let letters = label.chars().filter(|c| c.is_alphabetic()).count();
+            let has_word = letters >= 3 && label.contains(|c: char| c.is_lowercase() || c == ' ')
+                || label.contains(['排', '座', '号', '號', '桌']);
+            if label.is_empty() || has_word {
+                return label.to_owned();
+            }
+            self.fill(key, &[("label", label)])
+        };
+        let row = name(if is_table { "seat.table" } else { "seat.row" }, row);
+        self.list(&[section.to_owned(), row, name("seat.seat", seat)])
+    }
+}
+
+fn normalise(tag: &str) -> String {
+    tag.trim().to_ascii_lowercase().replace('_', "-")
+}
+
+fn parse(source: &str) -> Result<Phrases, String> {
+    let tables: BTreeMap<String, Phrases> =
+        toml::from_str(source.trim_start_matches('\u{feff}')).map_err(|error| error.to_string())?;
+    let phrases = tables.into_iter().flat_map(|(table, phrases)| {
+        phrases.into_iter().map(move |(key, phrase)| (format!("{table}.{key}"), phrase))
+    });
+    Ok(phrases.collect())
+}
+
+/// Returns the name after each opening brace, or `None` if the brace is not closed.
+fn placeholders(phrase: &str) -> impl Iterator<Item = Option<&str>> {
+    phrase.split('{').skip(1).map(|part| Some(part.split_once('}')?.0))
+}
+
+/// Checks a translation against the English phrase.
+fn check(key: &str, phrase: &str) -> Result<(), String> {
+    let Some(english) = BUILT_IN.find("en").phrases.get(key) else {
+        return Err(format!("`{key}` is not a known phrase. Use the keys of the built-in en.toml"));
+    };
+    let count = english.split(',').count();
+    if key.starts_with("names.") && phrase.split(',').count() != count {
+        return Err(format!("`{key}` must have {count} names, separated by commas"));
+    }
+    let allowed = if key.starts_with("date.") {
+        DATE_PARTS.to_vec()
+    } else {
+        placeholders(english).flatten().collect()
+    };
+    for name in placeholders(phrase) {
+        let name = name.ok_or_else(|| format!("`{key}` has a {{ without a }}"))?;
+        if !allowed.contains(&name) {
+            return Err(format!("`{key}` has the unknown placeholder {{{name}}}. It can use {allowed:?}"));
+        }
+    }
+    Ok(())
 }
 
 #[cfg(test)]
 mod tests {
+    use std::collections::BTreeSet;
+
     use super::*;
 
+    fn load(files: &[(&str, &str)]) -> Result<Languages, String> {
+        let directory = tempfile::tempdir().unwrap();
+        for (name, source) in files {
+            fs::write(directory.path().join(name), source).unwrap();
+        }
+        Languages::load(directory.path().to_str().unwrap())
+    }
+
     #[test]
-    fn only_a_provider_refund_is_on_its_way() {
-        use RefundMethod::{AfterDispute, Provider, Seller, Voucher, VoucherPayout};
-        for method in [Provider, AfterDispute, Seller, Voucher, VoucherPayout] {
-            let refunds = [(method, "5.00 EUR".to_owned())];
-            let (_, english) = english_reversal("Aida", &refunds, TicketOutcome::Returned);
-            let (_, chinese) = chinese_reversal("Aida", &refunds, TicketOutcome::Returned);
-            assert!(english.contains("5.00 EUR") && chinese.contains("5.00 EUR"));
-            assert_eq!(
-                [english.contains("on its way"), chinese.contains("正在")],
-                [method == Provider; 2]
-            );
+    fn chinese_has_every_phrase_and_placeholder() {
+        let (english, chinese) = (parse(ENGLISH).unwrap(), parse(CHINESE).unwrap());
+        assert!(english.keys().eq(chinese.keys()));
+        for (key, phrase) in &chinese {
+            check(key, phrase).unwrap();
+            let [ours, theirs] = [phrase, &english[key]].map(|text| BTreeSet::from_iter(placeholders(text)));
+            assert!(ours == theirs || key.starts_with("date."), "{key}");
         }
     }
 
     #[test]
-    fn chargeback_promises_no_refund() {
-        let (_, english) = english_reversal("Aida", &[], TicketOutcome::ChargedBack);
-        let (_, chinese) = chinese_reversal("Aida", &[], TicketOutcome::ChargedBack);
-        assert!(!english.contains("refund") && !chinese.contains("退款"));
+    fn missing_phrases_come_from_the_closest_language() {
+        let all = load(&[
+            ("de_AT.toml", "seat.seat = 'Sitz {label}'"),
+            ("de.toml", "\u{feff}seat.row = 'Reihe {label}'\r\n"),
+            ("en.toml", "date.time = '{hour_12}:{minute} {am_pm}'"),
+            ("README.md", "not a language"),
+        ])
+        .unwrap();
+        let seat = |tag| all.find(tag).seat("Stalls", "6", "18", false);
+        assert_eq!(seat("DE-at"), "Stalls, Reihe 6, Sitz 18");
+        assert_eq!(seat("de-CH"), "Stalls, Reihe 6, Seat 18");
+        assert_eq!(seat("zh-Hans-CN"), "Stalls，6排，18座");
+        assert_eq!(seat("fr"), "Stalls, Row 6, Seat 18");
+        let at = jiff::civil::date(2031, 3, 1).at(0, 5, 0, 0);
+        assert_eq!(all.find("de").date("date.time", at), "12:05 am");
+        assert_eq!(all.find("").date("date.long", at), "Saturday, 1 March 2031, 00:05");
+    }
+
+    #[test]
+    fn invalid_file_is_refused_with_its_name() {
+        for (name, source, why) in [
+            ("de.toml", "seat.rwo = 'Reihe'", "not a known phrase"),
+            ("de.toml", "seat.row = '{row}'", "unknown placeholder {row}"),
+            ("de.toml", "seat.row = '{label'", "without a }"),
+            ("de.toml", "names.months = 'Januar'", "12 names"),
+            ("german.toml", "", "not a language tag"),
+        ] {
+            let error = load(&[(name, source)]).unwrap_err();
+            assert!(error.contains(name) && error.contains(why), "{error}");
+        }
+    }
+
+    #[test]
+    fn seat_labels_are_not_named_twice() {
+        let english = BUILT_IN.find("en");
+        assert_eq!(english.seat("Floor", "", "", false), "Floor");
+        assert_eq!(english.seat("Hall", "4", "2", true), "Hall, Table 4, Seat 2");
+        assert_eq!(english.seat("Hall", "Row 4", "2号", false), "Hall, Row 4, 2号");
+        assert_eq!(english.seat("Hall", "VIII", "2a", false), "Hall, Row VIII, Seat 2a");
     }
 }

@@ -10,7 +10,9 @@ use ureq::http::Uri;
 
 use super::{Call, Message, encode, failure, receipt};
 use crate::http::Answer;
-use crate::{About, DestinationConfig, Notice, Receipt, Undelivered, text};
+use crate::{
+    About, DestinationConfig, EventChange, IssueReason, Notice, Receipt, Undelivered, text,
+};
 
 const ALGORITHM: &str = "ACS3-HMAC-SHA256";
 const VALUE_CHARS_MAX: usize = 35;
@@ -39,6 +41,14 @@ pub enum Occasion {
     Cancelled,
     /// Tickets were cancelled without a refund.
     Voided,
+    GiftGiven,
+    GiftReceived,
+    ResaleOffered,
+    /// Only the venue has changed.
+    NewVenue,
+    YourTurn,
+    WaitingList,
+    Test,
 }
 
 /// A text that the service has approved.
@@ -61,11 +71,28 @@ pub enum Variable {
     Amount,
     Time,
     Until,
+    /// The event's date and time.
+    Date,
+    Venue,
 }
 
 impl Occasion {
-    fn of(about: &About) -> Occasion {
-        match about {
+    fn of(notice: &Notice) -> Occasion {
+        match &notice.about {
+            About::Issued {
+                reason: IssueReason::Gift,
+                ..
+            } => Occasion::GiftReceived,
+            About::Issued { total, .. } if total.is_empty() => Occasion::Tickets,
+            About::Issued { .. } => Occasion::Order,
+            About::Given { .. } => Occasion::GiftGiven,
+            About::Offered { .. } => Occasion::ResaleOffered,
+            About::YourTurn { .. } => Occasion::YourTurn,
+            About::WaitingList { .. } => Occasion::WaitingList,
+            About::Test => Occasion::Test,
+            About::Moved { .. } if notice.details.change == EventChange::Venue => {
+                Occasion::NewVenue
+            }
             About::Order { .. } => Occasion::Order,
             About::Tickets { .. } => Occasion::Tickets,
             About::OpeningSoon { .. } => Occasion::OpeningSoon,
@@ -82,11 +109,24 @@ impl Occasion {
 
     fn has(self, variable: Variable) -> bool {
         match variable {
-            Variable::Event | Variable::Name => true,
-            Variable::Order => self != Occasion::OpeningSoon,
-            Variable::Amount => matches!(self, Occasion::Order | Occasion::Refund),
+            Variable::Event | Variable::Name | Variable::Date | Variable::Venue => true,
+            Variable::Order => !matches!(
+                self,
+                Occasion::OpeningSoon
+                    | Occasion::GiftReceived
+                    | Occasion::YourTurn
+                    | Occasion::WaitingList
+                    | Occasion::Test
+            ),
+            Variable::Amount => matches!(
+                self,
+                Occasion::Order | Occasion::Refund | Occasion::ResaleOffered
+            ),
             Variable::Time => matches!(self, Occasion::OpeningSoon | Occasion::Moved),
-            Variable::Until => self == Occasion::Moved,
+            Variable::Until => matches!(
+                self,
+                Occasion::Moved | Occasion::NewVenue | Occasion::YourTurn | Occasion::WaitingList
+            ),
         }
     }
 }
@@ -95,11 +135,16 @@ impl Variable {
     fn name_and_value(self, notice: &Notice) -> (&'static str, String) {
         let (amount, time, until) = match &notice.about {
             About::Order { total: amount, .. }
+            | About::Issued { total: amount, .. }
+            | About::Offered { price: amount, .. }
             | About::Refund { amount }
             | About::Reversal { amount, .. } => (&**amount, "", ""),
             About::OpeningSoon { at } => ("", &**at, ""),
             About::Moved { to, answer_until } => ("", &**to, &**answer_until),
-            About::Tickets { .. } | About::Cancelled => ("", "", ""),
+            About::YourTurn { until } | About::WaitingList { until } => ("", "", &**until),
+            About::Tickets { .. } | About::Given { .. } | About::Cancelled | About::Test => {
+                ("", "", "")
+            }
         };
         // An order's id fits only without its hyphens.
         let order = notice.order.replace('-', "");
@@ -110,6 +155,8 @@ impl Variable {
             Variable::Amount => ("amount", amount),
             Variable::Time => ("time", time),
             Variable::Until => ("until", until),
+            Variable::Date => ("date", &*notice.details.short_date),
+            Variable::Venue => ("venue", &*notice.details.venue),
         };
         (
             name,
@@ -152,7 +199,7 @@ pub(super) fn call(
     uri: &Uri,
     message: &Message<'_>,
 ) -> Result<Option<Call>, Undelivered> {
-    let Some(template) = config.templates.get(&Occasion::of(&message.notice.about)) else {
+    let Some(template) = config.templates.get(&Occasion::of(message.notice)) else {
         return Ok(None);
     };
     let values: Value = template
@@ -219,6 +266,10 @@ pub(super) fn judge(answer: &Answer, said: &Value) -> Result<Receipt, Undelivere
     let code = said["Code"].as_str();
     if code == Some("OK") && answer.status.is_success() {
         return Ok(receipt(&said["BizId"]));
+    }
+    // One number has had its share of messages for this minute, hour or day.
+    if code == Some("isv.BUSINESS_LIMIT_CONTROL") {
+        return Err(failure(answer, code, false).into_deferred());
     }
     let callers = code.and_then(|code| code.strip_prefix("isv."));
     let is_final =

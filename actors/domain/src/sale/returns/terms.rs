@@ -27,6 +27,29 @@ impl Sale {
         Ok(self.quote_of(&leaving))
     }
 
+    /// Returns a ticket's refund tiers, each after its end, and whether they refund booking fees. An end of `u64::MAX`
+    /// never comes.
+    pub fn refund_terms(&self, ticket: &Ticket) -> (Vec<(u64, RefundTier)>, bool) {
+        let policy = self.after_sale.policy_at(self.terms_number(ticket.order));
+        let kind = self.bearer(ticket).kind;
+        let is_final = |returns: &Returns| {
+            returns
+                .never
+                .iter()
+                .any(|never| never.eq_ignore_ascii_case(kind))
+        };
+        let with_end = |tier: &RefundTier| (self.tier_ends_ms(tier, ticket), *tier);
+        match &policy.returns {
+            None if self.level < 3 => (vec![(u64::MAX, RefundTier::UNTIL_END)], true),
+            None => (vec![with_end(&RefundTier::UNTIL_END)], true),
+            Some(returns) if is_final(returns) => (Vec::new(), false),
+            Some(returns) => (
+                returns.ladder.iter().map(with_end).collect(),
+                returns.with_fees,
+            ),
+        }
+    }
+
     pub(crate) fn quote_of(&self, leaving: &Leaving) -> ReturnQuote {
         let forfeited = self
             .leaving_premium(leaving)
@@ -87,7 +110,7 @@ impl Sale {
     }
 
     /// Returns whether a postponement or cancellation entitles an order to a full refund.
-    pub(crate) fn is_excused(&self, order: OrderId, now_ms: u64) -> bool {
+    pub fn is_excused(&self, order: OrderId, now_ms: u64) -> bool {
         match self.desk().fate {
             EventStatus::AsPlanned => false,
             EventStatus::Postponed {

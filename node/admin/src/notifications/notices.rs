@@ -1,0 +1,347 @@
+//! Puts the facts of an email or SMS into the recipient's language and the venue's time. The crate `post` lays them out.
+
+mod facts;
+mod money;
+#[cfg(test)]
+mod tests;
+mod ticket_pages;
+mod times;
+
+pub use facts::Facts;
+
+use domain::TicketNumber;
+use domain::after_sale::{EventStatus, GroupStage};
+use onsale_api::privacy::Person;
+use onsale_api::text::id_text;
+use post::{
+    About, Attachment, Details, EventChange, Language, Notice, NoticeTicket, Organiser,
+    TicketOutcome,
+};
+use tickets::TicketId;
+
+use self::facts::{Occasion, TypeNames};
+use super::letterhead::Letterhead;
+use super::reversals;
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Format {
+    /// With pictures and attachments.
+    Email,
+    /// The text of an email, for a webhook or a file.
+    Text,
+    Sms,
+}
+
+#[derive(Clone, Copy)]
+struct Writer<'a> {
+    facts: &'a Facts,
+    head: &'a Letterhead,
+    language: &'a Language,
+    /// The language that the recipient asked for. The organiser's texts may exist in it although no language file does.
+    tag: &'a str,
+    format: Format,
+}
+
+pub fn write(facts: &Facts, head: &Letterhead, to: &Person, format: Format) -> Notice {
+    let languages = &head.stationery.languages;
+    let language = languages.find(&to.language);
+    let tag = if to.language.is_empty() {
+        language.tag()
+    } else {
+        &to.language
+    };
+    let writer = Writer {
+        facts,
+        head,
+        language,
+        tag,
+        format,
+    };
+    let (performance, purchase, about) =
+        (&head.performance, facts.purchase.as_ref(), writer.about());
+    let mut details = Details {
+        languages: languages.clone(),
+        organiser: writer.organiser(),
+        dates: writer.dates(),
+        short_date: writer.short_date(),
+        time_zone: writer.zone_name().unwrap_or_default().to_owned(),
+        venue: performance.venue.clone(),
+        address: performance.address.clone(),
+        order_number: writer.order_number(),
+        link: to.order_url.clone(),
+        remarks: writer.remarks(&about),
+        change: writer.change(),
+        ..Details::default()
+    };
+    if facts.occasion.is_purchase() {
+        (details.price, details.refund_terms) = (writer.price(), writer.refund_terms());
+    }
+    if matches!(facts.occasion, Occasion::Moved) {
+        details.moved_tickets = writer.tickets();
+    }
+    if format == Format::Email {
+        (details.calendar, details.pdf) = (writer.calendar(), writer.pdf());
+    }
+    Notice {
+        to: if format == Format::Sms {
+            to.phone.clone()
+        } else {
+            to.mail.clone()
+        },
+        name: to.name.clone(),
+        language: to.language.clone(),
+        event: performance.title(tag).to_owned(),
+        order: purchase
+            .map(|purchase| id_text(purchase.id.0))
+            .unwrap_or_default(),
+        about,
+        details,
+    }
+}
+
+impl Writer<'_> {
+    fn about(&self) -> About {
+        let bill = self.bill().filter(|_| self.facts.occasion.is_purchase());
+        let total = bill.map(|bill| self.amount(bill.total)).unwrap_or_default();
+        match self.facts.occasion {
+            Occasion::Confirmation if bill.is_some() => About::Order {
+                total,
+                tickets: self.tickets(),
+            },
+            Occasion::Confirmation | Occasion::Reissued => About::Tickets {
+                tickets: self.tickets(),
+            },
+            Occasion::Issued(reason) => About::Issued {
+                reason,
+                total,
+                tickets: self.tickets(),
+            },
+            Occasion::Given(ticket) => About::Given {
+                ticket: self.ticket_name(ticket),
+            },
+            Occasion::Offered(ticket, price) => About::Offered {
+                ticket: self.ticket_name(ticket),
+                price: self.ticket_price(price),
+            },
+            Occasion::Refund(amount) => About::Refund {
+                amount: self.amount(amount),
+            },
+            Occasion::Reversal(ref reversal, status) => {
+                reversals::notice(reversal, self.currency(), status)
+            }
+            Occasion::Moved => self.moved(),
+            Occasion::Cancelled => About::Cancelled,
+            Occasion::Reminder { opens_at_ms } => About::OpeningSoon {
+                at: self.time(opens_at_ms),
+            },
+            Occasion::YourTurn { until_ms } => About::YourTurn {
+                until: self.end_of_turn(until_ms),
+            },
+            Occasion::WaitingList { until_ms } => About::WaitingList {
+                until: self.end_of_turn(until_ms),
+            },
+        }
+    }
+
+    fn change(&self) -> EventChange {
+        let last = self.head.performance.last_move.as_ref();
+        match last.map_or((true, false), |last| {
+            (
+                last.previous_starts_at_ms.is_some(),
+                last.previous_venue.is_some(),
+            )
+        }) {
+            (true, _) if self.starts().is_empty() => EventChange::DateRemoved,
+            (true, true) => EventChange::DateAndVenue,
+            (true, false) => EventChange::Date,
+            (false, true) if !self.head.performance.venue.is_empty() => EventChange::Venue,
+            (false, _) => EventChange::Other,
+        }
+    }
+
+    fn moved(&self) -> About {
+        let date = self
+            .first_start_ms()
+            .map(|at_ms| self.time(at_ms))
+            .unwrap_or_default();
+        let venue = &self.head.performance.venue;
+        let until_ms = self
+            .facts
+            .purchase
+            .as_ref()
+            .and_then(|purchase| purchase.refund_until_ms);
+        About::Moved {
+            to: match self.change() {
+                EventChange::Venue => venue.clone(),
+                EventChange::DateAndVenue => self.language.list(&[&date, venue]),
+                _ => date,
+            },
+            answer_until: until_ms.map(|at_ms| self.time(at_ms)).unwrap_or_default(),
+        }
+    }
+
+    fn remarks(&self, about: &About) -> Vec<String> {
+        let (facts, language, mut remarks) = (self.facts, self.language, Vec::new());
+        let is_moved = matches!(about, About::Moved { .. });
+        if let Some(last) = self
+            .head
+            .performance
+            .last_move
+            .as_ref()
+            .filter(|_| is_moved)
+        {
+            if let Some(at_ms) = last
+                .previous_starts_at_ms
+                .filter(|at_ms| *at_ms > 0 && facts.own_starts_ms.is_empty())
+            {
+                remarks.push(language.fill(
+                    "remark.previous_date",
+                    &[("time", &self.time(at_ms as u64))],
+                ));
+            }
+            if let Some(venue) = last
+                .previous_venue
+                .as_deref()
+                .filter(|venue| !venue.is_empty())
+            {
+                remarks.push(language.fill("remark.previous_venue", &[("venue", venue)]));
+            }
+        }
+        if let Occasion::Reversal(reversal, status) = &facts.occasion
+            && reversal.tickets > 0
+            && *status != EventStatus::Cancelled
+        {
+            if matches!(
+                about,
+                About::Reversal {
+                    tickets: TicketOutcome::Returned,
+                    ..
+                }
+            ) {
+                let key = if reversal.tickets == 1 {
+                    "remark.returned_one"
+                } else {
+                    "remark.returned"
+                };
+                remarks.push(language.fill(key, &[("count", &reversal.tickets.to_string())]));
+            }
+            if (1..=NoticeTicket::SHOWN_MAX).contains(&facts.tickets.len()) {
+                let names = Vec::from_iter(
+                    facts
+                        .tickets
+                        .iter()
+                        .map(|one| self.ticket_name(one.ticket.number)),
+                );
+                remarks.push(language.fill("remark.remaining", &[("tickets", &names.join("; "))]));
+            }
+        }
+        let purchase = facts.purchase.as_ref();
+        let conditional = [
+            (
+                "remark.group_waiting",
+                facts.occasion.has_codes() && facts.group == Some(GroupStage::Waiting),
+            ),
+            (
+                "remark.group_failed",
+                facts.group == Some(GroupStage::LetGo),
+            ),
+            (
+                "remark.not_shown",
+                purchase.is_some_and(|purchase| purchase.has_hidden_tickets),
+            ),
+            (
+                "remark.refund_follows",
+                *about == About::Cancelled && purchase.is_some_and(|purchase| purchase.is_refunded),
+            ),
+            (
+                "remark.calendar",
+                is_moved && self.format == Format::Email && !self.starts().is_empty(),
+            ),
+        ];
+        let keys = conditional.into_iter().filter(|(_, applies)| *applies);
+        remarks.extend(keys.map(|(key, _)| language.text(key).to_owned()));
+        remarks
+    }
+
+    fn organiser(&self) -> Organiser {
+        let profile = &self.head.profile;
+        let logo = profile
+            .logo
+            .as_ref()
+            .filter(|_| self.format == Format::Email)
+            .map(|logo| {
+                let picture = Attachment {
+                    name: logo.media_type.replace("image/", "logo."),
+                    content_type: logo.media_type.clone(),
+                    bytes: logo.content[..].into(),
+                };
+                (picture, logo.width, logo.height)
+            });
+        let message = if self.facts.occasion.has_codes() {
+            profile.message(self.tag)
+        } else {
+            ""
+        };
+        Organiser {
+            name: profile.name.clone(),
+            address: profile.address.clone(),
+            email: profile.email.clone(),
+            phone: profile.phone.clone(),
+            website: profile.website.clone(),
+            logo,
+            message: message.to_owned(),
+            footer: profile.footer(self.tag).to_owned(),
+        }
+    }
+
+    fn order_number(&self) -> String {
+        let purchase = self.facts.purchase.as_ref();
+        purchase
+            .map(|purchase| (u64::from(purchase.number) + 1).to_string())
+            .unwrap_or_default()
+    }
+
+    /// Names a ticket by its seat, and by its number if the seat does not identify it or has left the order.
+    fn ticket_name(&self, number: TicketNumber) -> String {
+        let typed = TicketId::typed(self.head.event_id, number);
+        let Some(one) = self
+            .facts
+            .tickets
+            .iter()
+            .find(|one| one.ticket.number == number)
+        else {
+            return typed;
+        };
+        let seat = self.head.seat_words(&one.ticket, self.tag);
+        match self
+            .head
+            .map
+            .sections
+            .get(usize::from(one.ticket.place.section))
+        {
+            Some(section) if !section.rows.is_empty() => seat,
+            _ => self.language.list(&[seat, typed]),
+        }
+    }
+
+    fn type_name<'n>(&self, names: &'n TypeNames) -> &'n str {
+        let Some(((_, id), names)) = names.split_last() else {
+            return "";
+        };
+        let primary = |tag: &str| {
+            tag.split(['-', '_'])
+                .next()
+                .unwrap_or_default()
+                .to_ascii_lowercase()
+        };
+        let best = names.iter().min_by_key(|(tag, _)| {
+            (
+                !tag.eq_ignore_ascii_case(self.tag),
+                primary(tag) != primary(self.tag),
+                !tag.is_empty(),
+                primary(tag) != "en",
+            )
+        });
+        best.map_or(id, |(_, name)| name)
+    }
+}

@@ -1,0 +1,284 @@
+//! Reads from a sale what one email or SMS says. Times are Unix milliseconds, and amounts are in minor units.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use domain::after_sale::{CodeChange, EventStatus, GroupStage, OutboxEntry, OutboxTopic, Reversal, Source};
+use domain::ids::OrderId;
+use domain::order::Order;
+use domain::policy::RefundTier;
+use domain::rejection::Rejection;
+use domain::vault::Envelope;
+use domain::{Sale, Ticket, TicketNumber};
+use onsale_api::prices::price_message;
+use onsale_engine::privacy::Decryptor;
+use post::IssueReason;
+
+#[derive(Clone, Default)]
+pub struct Facts {
+    pub occasion: Occasion,
+    pub at_ms: u64,
+    /// The start in the sale's schedule. A node's copy of the cluster map may be older.
+    pub starts_at_ms: Option<u64>,
+    /// Sections with the times that apply to them in place of the event's start.
+    pub own_starts_ms: BTreeSet<(u16, u64)>,
+    /// `None` unless the recipient is the buyer.
+    pub purchase: Option<Purchase>,
+    pub tickets: Vec<TicketFacts>,
+    pub group: Option<GroupStage>,
+}
+
+#[derive(Clone, Default)]
+pub enum Occasion {
+    #[default]
+    Confirmation,
+    /// A new code before log level 3, which did not record the ticket or the cause.
+    Reissued,
+    Issued(IssueReason),
+    Given(TicketNumber),
+    Offered(TicketNumber, i64),
+    /// A refund before log level 3, which did not record where the money went.
+    Refund(i64),
+    Reversal(Reversal, EventStatus),
+    Moved,
+    Cancelled,
+    Reminder { opens_at_ms: u64 },
+    YourTurn { until_ms: u64 },
+    WaitingList { until_ms: u64 },
+}
+
+/// What only the buyer may know.
+#[derive(Clone)]
+pub struct Purchase {
+    pub id: OrderId,
+    /// Counted from 0.
+    pub number: u32,
+    pub bill: Option<Bill>,
+    pub is_season: bool,
+    pub is_refunded: bool,
+    /// Some tickets were given away or are offered for resale.
+    pub has_hidden_tickets: bool,
+    /// The end of the full refund that a move has offered.
+    pub refund_until_ms: Option<u64>,
+}
+
+#[derive(Clone, Default)]
+pub struct Bill {
+    pub currency: String,
+    /// The number of tickets for each type and price.
+    pub tickets: BTreeMap<(TypeNames, i64), i64>,
+    pub fees: Vec<(String, i64)>,
+    pub premium: i64,
+    pub tax: i64,
+    pub is_tax_added: bool,
+    pub total: i64,
+    pub by_voucher: i64,
+}
+
+/// A ticket type's names by language, followed by its ID.
+pub type TypeNames = Vec<(String, String)>;
+
+#[derive(Clone)]
+pub struct TicketFacts {
+    pub ticket: Ticket,
+    pub terms: Arc<Terms>,
+    pub price: Option<i64>,
+    pub sealed_holder: Option<Arc<Envelope>>,
+    /// Empty until `Facts::open`.
+    pub holder: String,
+}
+
+/// What an order's tickets of one type and section share.
+#[derive(Clone, Default, PartialEq, Eq)]
+pub struct Terms {
+    pub names: TypeNames,
+    /// The start of their slot, or of an entry that begins after the event has.
+    pub own_start_ms: Option<u64>,
+    /// The periods in which the gates admit them. 0 is an open end.
+    pub entry_ms: BTreeSet<(u64, u64)>,
+    /// Each tier after its end.
+    pub refunds: Vec<(u64, RefundTier)>,
+    pub refunds_fees: bool,
+}
+
+impl Terms {
+    pub fn has_entry_times(&self) -> bool {
+        self.entry_ms.first().is_some_and(|period| *period != (0, 0))
+    }
+}
+
+impl Occasion {
+    /// Returns whether the message has the codes of its tickets.
+    pub fn has_codes(&self) -> bool {
+        matches!(self, Occasion::Confirmation | Occasion::Reissued | Occasion::Issued(_) | Occasion::Moved)
+    }
+
+    pub fn is_purchase(&self) -> bool {
+        use IssueReason::{Exchange, Resale, Season};
+        matches!(self, Occasion::Confirmation | Occasion::Issued(Season | Exchange | Resale))
+    }
+}
+
+impl Facts {
+    /// Returns `None` if the entry needs no message, or if its message would no longer be true.
+    pub fn of(sale: &Sale, entry: OutboxEntry, reversal: Option<Reversal>) -> Option<Facts> {
+        let order = || sale.order(sale.nth_order(entry.subject)?);
+        let status = sale.desk().fate;
+        let (occasion, place) = match entry.what {
+            OutboxTopic::Addressed { .. } => (purchase_occasion(sale, &order()?), None),
+            OutboxTopic::Reissued => (Occasion::Reissued, None),
+            OutboxTopic::CodeChanged { place, cause } => {
+                let ticket = TicketNumber { order: entry.subject, place };
+                let occasion = match cause {
+                    CodeChange::Replaced => Occasion::Issued(IssueReason::Replaced),
+                    CodeChange::Withdrawn => Occasion::Issued(IssueReason::Withdrawn),
+                    CodeChange::Given => Occasion::Given(ticket),
+                    CodeChange::Offered { price } => Occasion::Offered(ticket, price),
+                };
+                (occasion, Some(place))
+            }
+            OutboxTopic::Returned { amount, .. } if amount > 0 => (Occasion::Refund(amount), None),
+            OutboxTopic::Reversed { .. } => (Occasion::Reversal(reversal?, status), None),
+            OutboxTopic::EventCancelled | OutboxTopic::GiftCancelled { .. } => (Occasion::Cancelled, None),
+            _ if status == EventStatus::Cancelled => return None,
+            OutboxTopic::EventMoved => (Occasion::Moved, None),
+            OutboxTopic::GiftMoved { place } => (Occasion::Moved, Some(place)),
+            OutboxTopic::Given { place, .. } => (Occasion::Issued(IssueReason::Gift), Some(place)),
+            OutboxTopic::Reminder => (Occasion::Reminder { opens_at_ms: sale.policy().opens_at_ms }, None),
+            OutboxTopic::Admitted { until_ms } => (Occasion::YourTurn { until_ms }, None),
+            OutboxTopic::AvailableAgain { until_ms } => (Occasion::WaitingList { until_ms }, None),
+            _ => return None,
+        };
+        let mut facts = Facts {
+            occasion,
+            at_ms: entry.at_ms,
+            starts_at_ms: sale.desk().schedule.as_ref().and_then(|schedule| schedule.starts_at_ms),
+            ..Facts::default()
+        };
+        if entry.what != OutboxTopic::Reminder && !entry.what.is_for_visitor() {
+            facts.add_order(sale, entry, &order()?, place)?;
+        }
+        Some(facts)
+    }
+
+    pub fn open(&mut self, decryptor: &Decryptor) -> Result<(), Rejection> {
+        for ticket in &mut self.tickets {
+            ticket.holder = decryptor.open(ticket.sealed_holder.as_ref())?.name;
+        }
+        Ok(())
+    }
+
+    /// Adds the order, with all its tickets or the one at `place`.
+    fn add_order(&mut self, sale: &Sale, entry: OutboxEntry, order: &Order, place: Option<u16>) -> Option<()> {
+        let is_buyer = !entry.what.is_for_guest();
+        let mut tickets = tickets_of(sale, order.id);
+        let bill = is_buyer.then(|| bill(sale, order, &tickets)).flatten();
+        tickets.retain(|one| place.is_none_or(|place| place == one.ticket.number.place));
+        let starts = tickets.iter().filter_map(|one| Some((one.ticket.place.section, one.terms.own_start_ms?)));
+        self.own_starts_ms = starts.collect();
+        if tickets.is_empty() {
+            let sections = order.seats.as_slice().iter().map(|run| run.section);
+            let start = |section| Some((section, own_start_ms(sale, section, &entry_periods(sale, section, None))?));
+            self.own_starts_ms = BTreeSet::from_iter(sections).into_iter().filter_map(start).collect();
+        }
+        let count = tickets.len();
+        if self.occasion.has_codes() {
+            tickets.retain(|one| {
+                let record = sale.stub(one.ticket.number);
+                record.is_none_or(|record| record.offer.is_none() && !(is_buyer && record.is_given))
+            });
+            // The buyer hears of a move even if others have all the tickets, because the refund is the buyer's.
+            if count == 0 || tickets.is_empty() && !(is_buyer && matches!(self.occasion, Occasion::Moved)) {
+                return None;
+            }
+        }
+        self.purchase = is_buyer.then(|| Purchase {
+            id: order.id,
+            number: entry.subject,
+            bill,
+            is_season: sale.season(order.id).is_some(),
+            is_refunded: sale.case(order.id).is_some_and(|case| case.returned > 0),
+            has_hidden_tickets: tickets.len() < count,
+            refund_until_ms: match sale.desk().fate {
+                EventStatus::Postponed { answer_until_ms, .. } if sale.is_excused(order.id, entry.at_ms) => Some(answer_until_ms),
+                _ => None,
+            },
+        });
+        self.group = sale.gathering(order.id).map(|gathering| gathering.stage);
+        self.tickets = tickets;
+        Some(())
+    }
+}
+
+fn purchase_occasion(sale: &Sale, order: &Order) -> Occasion {
+    // An exchange inherits the time at which its buyer chose the event. A resale records its own.
+    match sale.case(order.id).and_then(|case| case.chosen_at_ms) {
+        Some(at_ms) if at_ms < order.placed_at_ms => Occasion::Issued(IssueReason::Exchange),
+        Some(_) => Occasion::Issued(IssueReason::Resale),
+        None if sale.season(order.id).is_some() => Occasion::Issued(IssueReason::Season),
+        None => Occasion::Confirmation,
+    }
+}
+
+fn tickets_of(sale: &Sale, order: OrderId) -> Vec<TicketFacts> {
+    let priced = sale.price_of_order(order);
+    let (priced, mut known) = (priced.as_ref(), BTreeMap::new());
+    let tickets = sale.tickets(order).unwrap_or_default().into_iter().enumerate();
+    Vec::from_iter(tickets.map(|(index, ticket)| {
+        let (refunds, refunds_fees) = sale.refund_terms(&ticket);
+        // An exchange can have ended some tiers for single tickets.
+        let ends_ms = Vec::from_iter(refunds.iter().map(|(end_ms, _)| *end_ms));
+        let terms = known.entry((ticket.place.section, ticket.kind, ends_ms)).or_insert_with(|| {
+            let kind = priced.and_then(|priced| priced.by.list.types.get(usize::from(ticket.kind?)));
+            let mut names = kind.map(|kind| kind.names.clone()).unwrap_or_default();
+            names.extend(kind.map(|kind| (String::new(), kind.id.clone())));
+            let entry_ms = entry_periods(sale, ticket.place.section, Some(sale.bearer(&ticket).kind));
+            let own_start_ms = own_start_ms(sale, ticket.place.section, &entry_ms);
+            Arc::new(Terms { names, own_start_ms, entry_ms, refunds, refunds_fees })
+        });
+        TicketFacts {
+            ticket,
+            terms: Arc::clone(terms),
+            price: priced.and_then(|priced| Some(priced.price.tickets.get(index)?.price)),
+            sealed_holder: sale.holder(ticket.number).cloned(),
+            holder: String::new(),
+        }
+    }))
+}
+
+/// Returns when the gates admit a section's tickets of one type, or of any.
+fn entry_periods(sale: &Sale, section: u16, kind: Option<&str>) -> BTreeSet<(u64, u64)> {
+    let is_named = |named: &String| kind.is_none_or(|kind| named.eq_ignore_ascii_case(kind));
+    let rules = sale.policy().entry.ways.iter().filter(|rule| {
+        (rule.sections.is_empty() || rule.sections.contains(&section))
+            && (rule.types.is_empty() || rule.types.iter().any(is_named))
+    });
+    rules.map(|rule| (rule.from_ms, rule.until_ms)).collect()
+}
+
+fn own_start_ms(sale: &Sale, section: u16, entry_ms: &BTreeSet<(u64, u64)>) -> Option<u64> {
+    let slot = sale.policy().inventory.slots.iter().find(|slot| slot.section == section);
+    let first_ms = entry_ms.first().map(|(from_ms, _)| *from_ms);
+    let later_ms = first_ms.filter(|from_ms| *from_ms > sale.section_starts_ms(section));
+    slot.map(|slot| slot.starts_ms).or(later_ms)
+}
+
+fn bill(sale: &Sale, order: &Order, tickets: &[TicketFacts]) -> Option<Bill> {
+    let priced = sale.price_of_order(order.id)?;
+    let (price, premium) = (price_message(&priced, order.channel), sale.premium(order.id));
+    let mut lines = BTreeMap::new();
+    for one in tickets {
+        *lines.entry((one.terms.names.clone(), one.price.unwrap_or(0))).or_default() += 1;
+    }
+    let vouchers = sale.funds(order.id).into_iter().filter(|fund| matches!(fund.source, Source::Voucher { .. }));
+    Some(Bill {
+        currency: price.currency,
+        tickets: lines,
+        fees: price.fees.into_iter().map(|fee| (fee.name, fee.amount)).collect(),
+        premium,
+        tax: price.tax,
+        is_tax_added: !priced.by.list.taxes.included,
+        total: price.total + premium,
+        by_voucher: vouchers.map(|fund| fund.amount).sum(),
+    })
+}

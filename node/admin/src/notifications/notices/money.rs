@@ -1,0 +1,116 @@
+//! The price and the refund terms of a notice.
+
+use domain::price::WHOLE_PPM;
+use onsale_api::ledger::shown;
+use post::PriceLine;
+
+use super::Writer;
+use super::facts::{Bill, Terms};
+
+impl Writer<'_> {
+    pub(super) fn bill(&self) -> Option<&Bill> {
+        self.facts.purchase.as_ref()?.bill.as_ref()
+    }
+
+    pub(super) fn currency(&self) -> &str {
+        self.bill().map_or("", |bill| &bill.currency)
+    }
+
+    pub(super) fn amount(&self, amount: i64) -> String {
+        shown(amount, self.currency())
+    }
+
+    /// Writes a price in the terms of the price list, which may add tax to it.
+    pub(super) fn ticket_price(&self, price: i64) -> String {
+        let amount = self.amount(price);
+        if self.bill().is_some_and(|bill| bill.is_tax_added && bill.tax > 0) {
+            return self.language.fill("price.before_tax", &[("amount", &amount)]);
+        }
+        amount
+    }
+
+    /// Returns the lines that add up to the total, the total, and what it includes.
+    pub(super) fn price(&self) -> Vec<PriceLine> {
+        let Some(bill) = self.bill() else {
+            return Vec::new();
+        };
+        let line = |label: &str, amount: i64| PriceLine {
+            label: label.to_owned(),
+            amount: self.amount(amount),
+            is_total: false,
+        };
+        let optional = |key: &str, amount: i64| (amount != 0).then(|| line(self.language.text(key), amount));
+        let tickets = bill.tickets.iter();
+        let mut lines = Vec::from_iter(
+            tickets.map(|((names, price), count)| line(&format!("{count} × {}", self.type_name(names)), price * count)),
+        );
+        let fees = bill.fees.iter().filter(|(_, amount)| *amount != 0);
+        lines.extend(fees.map(|(name, amount)| line(name, *amount)));
+        lines.extend(optional("price.premium", bill.premium));
+        lines.extend(optional("price.tax", bill.tax).filter(|_| bill.is_tax_added));
+        lines.push(PriceLine { is_total: true, ..line(self.language.text("price.total"), bill.total) });
+        lines.extend(optional("price.tax_included", bill.tax).filter(|_| !bill.is_tax_added));
+        lines.extend(optional("price.voucher", bill.by_voucher));
+        lines
+    }
+
+    pub(super) fn refund_terms(&self) -> Vec<String> {
+        let (Some(purchase), Some(bill)) = (&self.facts.purchase, self.bill().filter(|bill| bill.total > 0)) else {
+            return Vec::new();
+        };
+        let (language, mut lines) = (self.language, Vec::new());
+        if let Some(until_ms) = purchase.refund_until_ms {
+            lines.push(language.fill("terms.moved", &[("time", &self.date("date.short", until_ms))]));
+        }
+        let mut distinct = Vec::from_iter(self.facts.tickets.iter().map(|one| &*one.terms));
+        distinct.dedup();
+        let is_uniform = distinct.windows(2).all(|pair| pair[0].refunds == pair[1].refunds);
+        for terms in distinct {
+            let tiers = self.tiers(terms, bill);
+            if is_uniform {
+                lines.extend(tiers);
+                break;
+            }
+            let date = terms.own_start_ms.map(|at_ms| self.date("date.short", at_ms)).unwrap_or_default();
+            let label = language.list(&[self.type_name(&terms.names), &date]);
+            let line = language.labelled(&label, &language.paragraph(&tiers));
+            if !lines.contains(&line) {
+                lines.push(line);
+            }
+        }
+        lines.extend(purchase.is_season.then(|| language.text("terms.season").to_owned()));
+        lines
+    }
+
+    /// Describes the refund tiers that have not ended.
+    fn tiers(&self, terms: &Terms, bill: &Bill) -> Vec<String> {
+        let (language, mut lines) = (self.language, Vec::new());
+        let mut closing = Vec::new();
+        for (end_ms, tier) in terms.refunds.iter().filter(|(end_ms, _)| *end_ms > self.facts.at_ms) {
+            if *end_ms == u64::MAX {
+                lines.push(language.text("terms.any_time").to_owned());
+                break;
+            }
+            let key = if tier.share_ppm == WHOLE_PPM && tier.fee == 0 { "terms.full" } else { "terms.share" };
+            let percent = (f64::from(tier.share_ppm) / 10_000.0).to_string();
+            let time = self.date("date.short", *end_ms);
+            let mut sentences = vec![language.fill(key, &[("time", &time), ("percent", &percent)])];
+            if tier.fee > 0 {
+                sentences.push(language.fill("terms.fee", &[("amount", &self.amount(tier.fee))]));
+            }
+            lines.push(language.paragraph(&sentences));
+            closing = vec![language.text("terms.later")];
+        }
+        if lines.is_empty() {
+            return vec![language.text("terms.none").to_owned()];
+        }
+        if !terms.refunds_fees && bill.fees.iter().any(|(_, amount)| *amount > 0) {
+            closing.push(language.text("terms.fees_kept"));
+        }
+        if bill.premium > 0 {
+            closing.push(language.text("terms.premium_kept"));
+        }
+        lines.extend((!closing.is_empty()).then(|| language.paragraph(&closing)));
+        lines
+    }
+}

@@ -1,0 +1,211 @@
+//! Lays a notice out as HTML. Email programs drop style sheets and block remote pictures, so the layout is one column of
+//! tables with inline styles, and every picture is a part of the message.
+
+use super::wording::{Wording, is_web_address};
+use super::{Notice, NoticeTicket, Organiser};
+use crate::text::line;
+
+const TABLE: &str = r#"table role="presentation" width="100%" cellpadding="0" cellspacing="0" border="0""#;
+/// Outlook does not pass fonts on to nested tables, so each cell has this.
+const FONT: &str = "font-family:'Segoe UI',Roboto,Helvetica,Arial,'PingFang SC','Microsoft YaHei',sans-serif;\
+    line-height:1.5;word-break:break-word;color:#1c2230;";
+const MUTED: &str = "font-size:14px;color:#596173;";
+const ACCENT: &str = "#24408e";
+const RULE: &str = "1px solid #d9dde5";
+const LOGO_WIDTH_MAX: f64 = 220.0;
+const LOGO_HEIGHT_MAX: f64 = 64.0;
+
+pub(super) fn page(notice: &Notice, wording: &Wording) -> String {
+    let (language, details) = (notice.phrases(), &notice.details);
+    let mut body = element("h1", "margin:0 0 16px;font-size:26px;line-height:1.25", &wording.title);
+    for text in [&wording.greeting, &wording.text, &wording.more] {
+        body += &element("p", "margin:0 0 12px", text);
+    }
+    let mut rows = vec![row("", &body), section(&event(notice))];
+    rows.extend(wording.link.iter().map(|(label, address)| section(&button(label, address))));
+    rows.push(section(&lines(&details.organiser.message)));
+    for (number, shown) in (1..).zip(notice.shown_tickets()) {
+        rows.push(section(&ticket(notice, number, shown)));
+    }
+    rows.push(section(&element("div", MUTED, &wording.instructions)));
+    let terms = details.refund_terms.iter().map(|term| element("p", "margin:0 0 4px;font-size:14px", term));
+    for (label, content) in [("label.price", price(notice)), ("label.refunds", terms.collect())] {
+        if !content.is_empty() {
+            let heading = element("h2", "margin:8px 0 6px;font-size:17px", language.text(label));
+            rows.push(section(&(heading + &content)));
+        }
+    }
+    let card = format!("padding:24px 20px;background-color:#ffffff;border-radius:10px;border-top:4px solid {ACCENT}");
+    let content = [
+        row(&card, &(masthead(&details.organiser) + &table(&rows.concat()))),
+        row(&format!("padding:16px 20px;{MUTED}font-size:13px"), &footer(&details.organiser, wording)),
+    ];
+    format!(
+        r#"<!DOCTYPE html>
+<html lang="{tag}" dir="{direction}">
+<head>
+<meta charset="utf-8">
+<meta name="viewport" content="width=device-width,initial-scale=1">
+<meta name="color-scheme" content="only light">
+<meta name="format-detection" content="telephone=no">
+<title>{subject}</title>
+</head>
+<body style="margin:0;padding:0;background-color:#eef0f4;-webkit-text-size-adjust:100%">
+<div style="display:none;max-height:0;overflow:hidden;mso-hide:all">{preview}</div>
+<{TABLE} bgcolor="{background}"><tr><td align="center" style="padding:16px 10px">
+<!--[if mso]><table role="presentation" width="560"><tr><td><![endif]-->
+<{TABLE} lang="{tag}" dir="{direction}" style="max-width:560px;table-layout:fixed">
+{content}</table>
+<!--[if mso]></td></tr></table><![endif]-->
+</td></tr></table>
+</body>
+</html>
+"#,
+        tag = escape(language.tag()),
+        direction = escape(language.text("layout.direction")),
+        subject = escape(&wording.subject),
+        preview = escape(&wording.text),
+        background = "#eef0f4",
+        content = content.concat(),
+    )
+}
+
+/// Returns the file name and content ID of a ticket's QR code. Tickets count from 1.
+///
+/// Some email programs share content IDs within a conversation, where a new code must not show the old picture.
+pub(super) fn code_name(number: usize, ticket: &NoticeTicket) -> String {
+    let hash = ring::digest::digest(&ring::digest::SHA256, ticket.code.as_bytes());
+    format!("ticket-{number}-{}.png", hex::encode(&hash.as_ref()[..4]))
+}
+
+fn masthead(organiser: &Organiser) -> String {
+    let mut content = String::new();
+    if let Some((logo, width, height)) = &organiser.logo {
+        let (width, height) = (f64::from(*width), f64::from(*height));
+        let scale = (LOGO_WIDTH_MAX / width).min(LOGO_HEIGHT_MAX / height).min(1.0);
+        content = format!(
+            r#"<img src="cid:{}" width="{}" height="{}" alt="" style="display:block;border:0;margin-bottom:8px">"#,
+            escape(&logo.name),
+            (width * scale).ceil(),
+            (height * scale).ceil(),
+        );
+    }
+    content += &element("div", &format!("font-weight:bold;color:{ACCENT}"), &organiser.name);
+    table(&row("padding-bottom:16px", &content))
+}
+
+fn event(notice: &Notice) -> String {
+    let details = &notice.details;
+    let mut content = element("h2", "margin:0 0 4px;font-size:20px;line-height:1.3", &notice.event);
+    content.extend(details.dates.iter().map(|date| element("div", "font-weight:bold", date)));
+    content += &element("div", "margin-top:4px", &details.venue);
+    content += &element("div", MUTED, &details.address);
+    table(&row("padding:16px;background-color:#f2f5fc;border-radius:8px", &content))
+}
+
+fn button(label: &str, address: &str) -> String {
+    let style = "display:block;padding:13px;color:#ffffff;font-weight:bold;text-decoration:none";
+    let cell = format!("background-color:{ACCENT};border-radius:8px;text-align:center;mso-padding-alt:13px");
+    table(&row(&cell, &link(address, style, label)))
+}
+
+fn ticket(notice: &Notice, number: usize, ticket: &NoticeTicket) -> String {
+    let language = notice.phrases();
+    let (position, count) = (number.to_string(), notice.tickets().len().to_string());
+    let caption = language.fill("ticket.caption", &[("number", &position), ("count", &count)]);
+    let mut content = element("div", MUTED, &caption);
+    content += &element("h3", "margin:0 0 4px;font-size:19px;line-height:1.3", &ticket.place);
+    for (label, value) in &ticket.details {
+        content += &element("div", "font-size:14px", &language.labelled(label, value));
+    }
+    if !ticket.png.is_empty() {
+        content += &format!(
+            r#"<div><img src="cid:{}" width="240" height="240" alt="{}" style="border:0;max-width:100%;height:auto"></div>"#,
+            code_name(number, ticket),
+            escape(&language.fill("ticket.code", &[("number", &position)])),
+        );
+    }
+    if !ticket.number.is_empty() {
+        content += &element("div", MUTED, language.text("label.number"));
+        content += &element("div", "font:bold 18px Consolas,Menlo,monospace;direction:ltr", &ticket.number);
+    }
+    table(&row(&format!("padding:16px 8px;border:{RULE};border-radius:8px;text-align:center"), &content))
+}
+
+fn price(notice: &Notice) -> String {
+    let (mut rows, mut is_below_total) = (String::new(), false);
+    for one in &notice.details.price {
+        let style = if one.is_total {
+            format!("font-size:16px;font-weight:bold;border-top:{RULE};")
+        } else if is_below_total {
+            MUTED.to_owned()
+        } else {
+            "font-size:15px;".to_owned()
+        };
+        is_below_total |= one.is_total;
+        rows += &format!(
+            r#"<tr valign="top"><td style="{FONT}{style}padding:4px 0">{}</td>
+<td align="right" style="{FONT}{style}padding:4px 0 4px 12px;white-space:nowrap">{}</td></tr>
+"#,
+            escape(&one.label),
+            escape(&one.amount),
+        );
+    }
+    table(&rows)
+}
+
+fn footer(organiser: &Organiser, wording: &Wording) -> String {
+    let style = format!("color:{ACCENT}");
+    let mut contact = vec![element("b", "", &organiser.name), lines(&organiser.address), escape(&organiser.phone)];
+    if !organiser.email.is_empty() {
+        let address = organiser.email.replace('%', "%25").replace('?', "%3F").replace('#', "%23");
+        contact.push(link(&format!("mailto:{address}"), &style, &organiser.email));
+    }
+    if is_web_address(&organiser.website) {
+        contact.push(link(&organiser.website, &style, &organiser.website));
+    }
+    contact.retain(|part| !part.is_empty());
+    let parts = [contact.join("<br>\n"), lines(&organiser.footer), lines(&wording.small_print.join("\n"))];
+    Vec::from_iter(parts.into_iter().filter(|part| !part.is_empty())).join("<br><br>\n")
+}
+
+// These three take HTML, and return nothing for empty content.
+
+fn table(rows: &str) -> String {
+    if rows.is_empty() {
+        return String::new();
+    }
+    format!("<{TABLE}>\n{rows}</table>\n")
+}
+
+fn row(style: &str, content: &str) -> String {
+    if content.is_empty() {
+        return String::new();
+    }
+    format!("<tr><td style=\"{FONT}font-size:16px;{style}\">\n{content}</td></tr>\n")
+}
+
+fn section(content: &str) -> String {
+    row("padding:8px 0", content)
+}
+
+// The rest take text, and escape it.
+
+fn element(name: &str, style: &str, text: &str) -> String {
+    if text.is_empty() {
+        return String::new();
+    }
+    format!("<{name} style=\"{style}\">{}</{name}>\n", escape(text))
+}
+
+fn link(address: &str, style: &str, label: &str) -> String {
+    format!(r#"<a href="{}" style="{style}">{}</a>"#, escape(address), escape(label))
+}
+
+fn lines(text: &str) -> String {
+    Vec::from_iter(text.trim().lines().map(escape)).join("<br>\n")
+}
+
+fn escape(text: &str) -> String {
+    line(text).replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;").replace('"', "&quot;")
+}

@@ -1,0 +1,95 @@
+//! Lays a notice out as plain text and as an SMS.
+
+use super::wording::Wording;
+use super::{About, EventChange, IssueReason, Notice};
+use crate::text::line;
+
+/// A longer link would cost more than one further SMS segment.
+const SMS_LINK_BYTES_MAX: usize = 150;
+
+pub(crate) struct Words {
+    pub subject: String,
+    pub text: String,
+    /// One line for an SMS, without the codes.
+    pub short: String,
+}
+
+impl Notice {
+    pub(crate) fn words(&self) -> Words {
+        let wording = Wording::of(self);
+        Words { text: body(self, &wording), short: sms(self, &wording), subject: wording.subject }
+    }
+}
+
+pub(super) fn body(notice: &Notice, wording: &Wording) -> String {
+    let (language, details) = (notice.phrases(), &notice.details);
+    let organiser = &details.organiser;
+    let event = [&notice.event].into_iter().chain(&details.dates);
+    let mut blocks = vec![
+        block([&wording.greeting]),
+        block([&wording.text]),
+        block([&wording.more]),
+        block(event.chain([&details.venue, &details.address])),
+        block(wording.link.iter().flat_map(|(label, address)| [label, address])),
+        paragraphs(&organiser.message),
+    ];
+    for (number, ticket) in (1..).zip(notice.shown_tickets()) {
+        let mut lines = vec![format!("{number}. {}", ticket.place)];
+        lines.extend(ticket.details.iter().map(|(label, value)| language.labelled(label, value)));
+        if !ticket.number.is_empty() {
+            lines.push(language.labelled(language.text("label.number"), &ticket.number));
+        }
+        if details.pdf.is_empty() {
+            lines.push(ticket.code.clone());
+        }
+        blocks.push(block(lines).replace('\n', "\n   "));
+    }
+    blocks.push(block([&wording.instructions]));
+    blocks.push(block(details.price.iter().map(|one| language.labelled(&one.label, &one.amount))));
+    if !details.refund_terms.is_empty() {
+        blocks.push(format!("{}\n{}", language.text("label.refunds"), block(&details.refund_terms)));
+    }
+    let postal = [organiser.name.as_str()].into_iter().chain(organiser.address.lines());
+    let contact = [&organiser.email, &organiser.phone, &organiser.website].map(String::as_str);
+    blocks.extend([block(&wording.small_print), block(postal.chain(contact)), paragraphs(&organiser.footer)]);
+    blocks.retain(|block| !block.is_empty());
+    blocks.join("\n\n") + "\n"
+}
+
+/// Puts each text that is not empty on one line.
+fn block(texts: impl IntoIterator<Item = impl AsRef<str>>) -> String {
+    let lines = texts.into_iter().map(|text| line(text.as_ref()));
+    Vec::from_iter(lines.filter(|line| !line.is_empty())).join("\n")
+}
+
+fn paragraphs(text: &str) -> String {
+    Vec::from_iter(text.trim().lines().map(line)).join("\n")
+}
+
+fn sms(notice: &Notice, wording: &Wording) -> String {
+    let (language, details) = (notice.phrases(), &notice.details);
+    let event = match (&notice.about, details.change) {
+        (About::Moved { .. }, EventChange::Date | EventChange::DateAndVenue) => String::new(),
+        (About::Order { .. } | About::Tickets { .. } | About::Issued { .. }, _) => {
+            language.list(&[&details.short_date, &details.venue])
+        }
+        _ => details.short_date.clone(),
+    };
+    let mut sentences = vec![wording.text.clone()];
+    if !event.is_empty() {
+        sentences.push(language.fill("layout.sms_event", &[("details", &event)]));
+    }
+    let (label, reference) = match (&notice.about, notice.tickets()) {
+        (About::Issued { reason: IssueReason::Gift, .. }, [ticket]) => ("label.number", &ticket.number),
+        _ if details.order_number.is_empty() => ("label.order", &notice.order),
+        _ => ("label.order", &details.order_number),
+    };
+    if !reference.is_empty() {
+        sentences.push(language.labelled(language.text(label), reference));
+    }
+    let text = line(&language.paragraph(&sentences));
+    match &wording.link {
+        Some((_, link)) if link.len() <= SMS_LINK_BYTES_MAX => format!("{text} {link}"),
+        _ => text,
+    }
+}

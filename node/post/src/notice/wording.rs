@@ -1,0 +1,172 @@
+//! Chooses the sentences of a notice, which the plain text, the HTML and the SMS share.
+
+use super::{About, EventChange, IssueReason, Notice, RefundMethod, TicketOutcome};
+use crate::text::line;
+
+pub struct Wording {
+    pub title: String,
+    pub subject: String,
+    pub greeting: String,
+    /// What has happened. An SMS has only this.
+    pub text: String,
+    pub more: String,
+    /// The label and the address of the shop's link.
+    pub link: Option<(String, String)>,
+    /// How to use the tickets.
+    pub instructions: String,
+    /// The order's number and ID, and the time zone.
+    pub small_print: Vec<String>,
+}
+
+impl Wording {
+    pub fn of(notice: &Notice) -> Wording {
+        let (language, details) = (notice.phrases(), &notice.details);
+        let occasion = occasion(notice);
+        let title = language.text(&format!("{occasion}.title")).to_owned();
+        let subject = match language.list(&[&notice.event, &details.short_date]).as_str() {
+            "" => title.clone(),
+            event => language.fill("layout.subject", &[("title", &title), ("event", event)]),
+        };
+        let greeting = match notice.name.trim() {
+            "" => language.text("layout.greeting_without_name").to_owned(),
+            name => language.fill("layout.greeting", &[("name", name)]),
+        };
+        let key = format!("{occasion}.more");
+        let mut more = Vec::from_iter(language.has(&key).then(|| language.text(&key)));
+        more.extend(details.remarks.iter().map(String::as_str));
+        let button = if !notice.order.is_empty() {
+            "button.order"
+        } else if notice.tickets().is_empty() {
+            "button.shop"
+        } else {
+            "button.ticket"
+        };
+        Wording {
+            title,
+            subject: line(&subject),
+            greeting: line(&greeting),
+            text: line(&text(notice, occasion)),
+            more: line(&language.paragraph(&more)),
+            link: is_web_address(&details.link).then(|| (language.text(button).to_owned(), details.link.clone())),
+            instructions: instructions(notice),
+            small_print: small_print(notice),
+        }
+    }
+}
+
+pub fn is_web_address(text: &str) -> bool {
+    let scheme = text.split_once("://").map(|(scheme, _)| scheme.to_ascii_lowercase());
+    matches!(scheme.as_deref(), Some("http" | "https")) && !text.contains(|c: char| c.is_whitespace() || c.is_control())
+}
+
+/// Returns the occasion's table in the language files.
+fn occasion(notice: &Notice) -> &'static str {
+    match &notice.about {
+        About::Order { .. } => "order",
+        About::Tickets { .. } => "tickets",
+        About::Issued { reason, .. } => match reason {
+            IssueReason::Season => "season",
+            IssueReason::Exchange => "exchange",
+            IssueReason::Resale => "resale_bought",
+            IssueReason::Replaced => "replaced",
+            IssueReason::Withdrawn => "resale_withdrawn",
+            IssueReason::Gift => "gift_received",
+        },
+        About::Given { .. } => "gift_given",
+        About::Offered { .. } => "resale_offered",
+        About::Refund { .. } => "refund",
+        About::Reversal { tickets, .. } => match tickets {
+            TicketOutcome::Returned | TicketOutcome::Unchanged | TicketOutcome::Exchanged => "refund",
+            TicketOutcome::Voided(1) => "voided_one",
+            TicketOutcome::Voided(_) => "voided",
+            TicketOutcome::ChargedBack => "chargeback",
+            TicketOutcome::Resold { .. } => "resale_sold",
+        },
+        About::Moved { .. } => match notice.details.change {
+            EventChange::Date => "new_date",
+            EventChange::Venue => "new_venue",
+            EventChange::DateAndVenue => "new_date_and_venue",
+            EventChange::DateRemoved => "date_removed",
+            EventChange::Other => "update",
+        },
+        About::OpeningSoon { .. } => "reminder",
+        About::YourTurn { .. } => "your_turn",
+        About::WaitingList { .. } => "waiting_list",
+        About::Cancelled => "cancelled",
+        About::Test => "test",
+    }
+}
+
+fn text(notice: &Notice, occasion: &str) -> String {
+    let (language, key) = (notice.phrases(), format!("{occasion}.text"));
+    let event = ("event", notice.event.as_str());
+    let with = |key: &str, name: &str, value: &str| language.fill(key, &[event, (name, value)]);
+    let plain = |key: &str| language.fill(key, &[event]);
+    match &notice.about {
+        About::Order { total: amount, .. } | About::Issued { total: amount, .. } | About::Refund { amount } => {
+            with(&key, "amount", amount)
+        }
+        About::Tickets { .. } | About::Cancelled | About::Test => plain(&key),
+        About::Given { ticket } => with(&key, "ticket", ticket),
+        About::Offered { ticket, price } => language.fill(&key, &[event, ("ticket", ticket), ("amount", price)]),
+        About::OpeningSoon { at: time } | About::YourTurn { until: time } | About::WaitingList { until: time } => {
+            with(&key, "time", time)
+        }
+        About::Moved { to, answer_until } if answer_until.is_empty() => with(&key, "to", to),
+        About::Moved { to, answer_until } => {
+            language.paragraph(&[with(&key, "to", to), with("update.refund", "time", answer_until)])
+        }
+        About::Reversal { refunds, tickets, .. } => {
+            let refunds = refunds.iter().map(|(method, amount)| with(refund_phrase(*method), "amount", amount));
+            let mut sentences = Vec::from_iter(refunds);
+            match tickets {
+                TicketOutcome::Returned => {}
+                TicketOutcome::Unchanged => sentences.push(plain("refund.goodwill")),
+                TicketOutcome::Exchanged => sentences.push(plain("refund.exchange")),
+                TicketOutcome::Voided(count) => sentences.insert(0, with(&key, "count", &count.to_string())),
+                TicketOutcome::ChargedBack => sentences.insert(0, plain(&key)),
+                TicketOutcome::Resold { profit } => {
+                    sentences.insert(0, plain(&key));
+                    sentences.extend(profit.iter().map(|profit| with("resale_sold.profit", "amount", profit)));
+                }
+            }
+            language.paragraph(&sentences)
+        }
+    }
+}
+
+fn refund_phrase(method: RefundMethod) -> &'static str {
+    match method {
+        RefundMethod::Provider => "refund.provider",
+        RefundMethod::AfterDispute => "refund.after_dispute",
+        RefundMethod::Seller => "refund.seller",
+        RefundMethod::Voucher => "refund.voucher",
+        RefundMethod::VoucherPayout => "refund.voucher_payout",
+    }
+}
+
+fn instructions(notice: &Notice) -> String {
+    if notice.details.pdf.is_empty() {
+        return String::new();
+    }
+    let language = notice.phrases();
+    let more = match notice.tickets().len() - notice.shown_tickets().len() {
+        0 => String::new(),
+        count => language.fill("ticket.more", &[("count", &count.to_string())]),
+    };
+    language.paragraph(&[more.as_str(), language.text("ticket.attached")])
+}
+
+fn small_print(notice: &Notice) -> Vec<String> {
+    let (language, details) = (notice.phrases(), &notice.details);
+    let mut lines = Vec::new();
+    for (label, value) in [("label.order", &details.order_number), ("label.order_id", &notice.order)] {
+        if !value.is_empty() {
+            lines.push(language.labelled(language.text(label), value));
+        }
+    }
+    if !details.time_zone.is_empty() {
+        lines.push(language.fill("layout.time_zone", &[("zone", &details.time_zone)]));
+    }
+    lines
+}
