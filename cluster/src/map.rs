@@ -12,20 +12,23 @@ pub(crate) mod machine;
 mod node;
 mod partner;
 mod pass_key;
+mod profile;
 mod rejection;
 mod release;
 mod sale;
+mod series;
 mod sites;
 mod snapshot;
 mod stay;
 mod stray;
 pub(crate) mod trail;
 mod trust;
+mod upload;
 
 use std::collections::BTreeMap;
 
 use proto::log::v1::map_change::Change;
-use proto::log::v1::{LogLevel, PutBrake, PutRelease};
+use proto::log::v1::{LogLevel, PutBrake, PutRelease, PutSeriesMember};
 
 use crate::level::{self, Level};
 use crate::types::{GroupId, NodeId};
@@ -37,6 +40,7 @@ pub use listing::Listing;
 pub use node::{NodeEntry, NodeState};
 pub use partner::Partner;
 pub use pass_key::PassKey;
+pub use profile::Profile;
 pub use rejection::MapRejection;
 pub use release::{BUCKETS, RELEASES_MAX};
 pub use sale::{SaleEntry, SaleState};
@@ -46,6 +50,7 @@ pub use stay::{MOVES_LEVEL, MOVES_MAX, Move, MoveStage, Stay, sale_index};
 pub use stray::{STRAYS_MAX, Stray, StrayId};
 pub use trail::Trail;
 pub use trust::{Trust, TrustPurpose};
+pub use upload::Uploads;
 
 /// One version of the map. Readers hold it as long as they like.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -72,6 +77,11 @@ pub struct Map {
     pub releases: BTreeMap<String, PutRelease>,
     /// The catalogue's entries, by sale.
     pub listings: BTreeMap<u64, Listing>,
+    /// The performances of all series, by sale.
+    pub series: BTreeMap<u64, PutSeriesMember>,
+    pub uploads: Uploads,
+    /// By organiser.
+    pub profiles: BTreeMap<String, Profile>,
     /// Rises by one with each change that was not rejected.
     pub version: u64,
     /// What the log level was raised to; 0 before it ever was.
@@ -105,7 +115,11 @@ impl Map {
             Change::TakeInvitation(take) => self.take_invitation(take),
             Change::PutBrake(put) => self.put_brake(put),
             Change::PutRelease(put) => self.put_release(put),
-            Change::PutListing(put) => self.put_listing(put),
+            Change::PutUpload(put) => self.put_upload(put),
+            Change::RemoveUpload(remove) => self.remove_upload(remove),
+            Change::PutProfile(put) => self.put_profile(put),
+            Change::PutSeriesMember(put) => self.put_series_member(put),
+            Change::PutListing(put) => self.change_listing(put),
         }?;
         // A map from a snapshot may say anything; it must not stop the root group.
         self.version = self.version.saturating_add(1);

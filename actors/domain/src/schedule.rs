@@ -14,9 +14,17 @@ const DEFAULT_DURATION_MS: u64 = 86_400_000;
 pub struct Schedule {
     /// `None`: the event has no date.
     pub starts_at_ms: Option<u64>,
+    pub ends_at_ms: Option<u64>,
+    /// The sales window, as far as the organiser has set it.
+    pub sale_opens_at_ms: Option<u64>,
+    pub sale_closes_at_ms: Option<u64>,
+    /// How often the date or venue has changed. Buyers are notified when this number rises.
+    pub moves: u32,
+    /// Until when the last change entitles them to a full refund.
+    pub refund_until_ms: u64,
 }
 
-stored!(Schedule: starts_at_ms);
+stored!(Schedule: starts_at_ms ends_at_ms sale_opens_at_ms sale_closes_at_ms moves refund_until_ms);
 
 /// The slots and entry rules of a policy by section. It is derived, and in no snapshot.
 #[derive(Clone, Debug, Default)]
@@ -29,6 +37,10 @@ pub(crate) struct Timetable {
     last_end_ms: Option<u64>,
     /// The latest start of an entry rule that has no end.
     open_from_ms: Option<u64>,
+    /// Whether any entry rule is limited to ticket types, sections or weekdays.
+    pub(crate) is_selective: bool,
+    /// Whether a ticket of the current price list may have no entry. `Sale::index_entry` sets it.
+    pub(crate) has_gaps: bool,
 }
 
 fn end_of(rule: &EntryRule) -> Option<u64> {
@@ -49,6 +61,10 @@ impl Timetable {
         Timetable {
             slots: slots.map(|slot| (slot.section, *slot)).collect(),
             rules,
+            is_selective: all
+                .iter()
+                .any(|it| !it.types.is_empty() || !it.sections.is_empty() || it.weekdays != 0),
+            has_gaps: false,
             first_end_ms: all.iter().filter_map(end_of).min(),
             last_end_ms: all.iter().filter_map(end_of).max(),
             open_from_ms: open.map(|rule| rule.from_ms).max(),
@@ -60,29 +76,45 @@ impl Timetable {
     }
 
     /// Returns the time from which the gates admit nobody.
-    fn gates_close_ms(&self) -> Option<u64> {
+    pub(crate) fn gates_close_ms(&self) -> Option<u64> {
         self.last_end_ms.filter(|_| self.open_from_ms.is_none())
     }
 
-    /// Returns the end of the last entry rule. A rule without an end lasts a day from its own or the event's start.
-    pub(crate) fn event_ends_ms(&self, starts_ms: Option<u64>) -> Option<u64> {
+    /// Returns the end of the last entry rule. A rule without an end lasts until `ends_ms`, or else a day from its own
+    /// or the event's start.
+    pub(crate) fn event_ends_ms(
+        &self,
+        starts_ms: Option<u64>,
+        ends_ms: Option<u64>,
+    ) -> Option<u64> {
         self.gates_close_ms().or_else(|| {
+            if ends_ms.is_some() {
+                return ends_ms.max(self.last_end_ms);
+            }
             let from_ms = starts_ms?.max(self.open_from_ms.unwrap_or(0));
             Some(from_ms.saturating_add(DEFAULT_DURATION_MS)).max(self.last_end_ms)
         })
     }
 
+    /// Returns the entry rules of a section. `policy` is the one that was indexed.
+    pub(crate) fn rules_in<'a>(
+        &'a self,
+        policy: &'a Policy,
+        section: u16,
+    ) -> impl Iterator<Item = &'a EntryRule> {
+        let keys = [None, Some(section)].into_iter();
+        let positions = keys.filter_map(move |key| self.rules.get(&key)).flatten();
+        positions.filter_map(move |at| policy.entry.ways.get(*at))
+    }
+
     /// Returns the time from which no gate admits a ticket. `policy` is the one that was indexed.
     pub(crate) fn entry_ends_ms(&self, policy: &Policy, ticket: Bearer<'_>) -> Option<u64> {
-        if ticket.section.is_none() {
+        let Some(section) = ticket.section else {
             return self.gates_close_ms();
-        }
-        let keys = [None, ticket.section];
-        let positions = keys.iter().filter_map(|key| self.rules.get(key)).flatten();
+        };
         let mut last_ms = None;
-        for rule in positions.filter_map(|at| policy.entry.ways.get(*at)) {
-            let is_named = |kind: &String| kind.eq_ignore_ascii_case(ticket.kind);
-            if rule.types.is_empty() || rule.types.iter().any(is_named) {
+        for rule in self.rules_in(policy, section) {
+            if rule.is_for_type(ticket.kind) {
                 last_ms = last_ms.max(Some(end_of(rule)?));
             }
         }

@@ -254,7 +254,7 @@ impl Owner {
 
     fn summary(&self) -> Summary {
         let of_state = match &self.state {
-            State::Live { sale, .. } => Summary::of(sale),
+            State::Live { sale, .. } => Summary::of(sale, self.now_ms()),
             State::Archived(archived) => archived.summary.clone(),
             State::Frozen(frozen) => Summary::of_frozen(&frozen.checkpoint, &frozen.freeze_state),
         };

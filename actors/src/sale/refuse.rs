@@ -139,7 +139,7 @@ impl Owner {
             return Outlook::Good;
         };
         let free = sale.free_to_admit();
-        if sale.phase() != Phase::Open || free == 0 {
+        if sale.phase_at(sale.now_ms()) != Phase::Open || free == 0 {
             Outlook::Hopeless
         } else if free <= FEW
             && (!self.refusals.is_empty() || takes + self.in_flight.takes() >= free as usize)

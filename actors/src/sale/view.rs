@@ -108,9 +108,9 @@ pub struct Bookings {
 
 impl Summary {
     /// Leaves out what only the sale's actor knows.
-    pub(super) fn of(sale: &Sale) -> Summary {
+    pub(super) fn of(sale: &Sale, now_ms: u64) -> Summary {
         Summary {
-            phase: sale.phase(),
+            phase: sale.phase_at(now_ms),
             counts: sale.counts(),
             revision: sale.revision(),
             applied_index: 0,
@@ -147,7 +147,7 @@ impl Summary {
 impl SaleStats {
     pub(super) fn of(sale: &Sale, applied_index: u64, now_ms: u64) -> SaleStats {
         SaleStats {
-            phase: sale.phase(),
+            phase: sale.phase_at(now_ms),
             counts: sale.counts(),
             oversold_seats: sale.oversold_seats(),
             orphan_seats: sale.orphan_seats(),

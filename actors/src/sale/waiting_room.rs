@@ -105,7 +105,7 @@ impl RoomView {
         Some(RoomView {
             applied_index,
             now_ms: sale.now_ms(),
-            sale_phase: sale.phase(),
+            sale_phase: sale.phase_at(now_ms),
             phase: room.phase(),
             is_paused: room.is_paused(),
             is_closed: room.is_closed(),

@@ -81,6 +81,7 @@ pub const BODIES: &[&str] = &[
     "ImportCodes",
     "RemoveCodes",
     "RevokeKeyQuery",
+    "SelectMessages",
 ];
 
 /// The first byte says which body the rest is; one stands for texts that are no bodies.
@@ -163,6 +164,7 @@ pub fn run(data: &[u8]) {
         19 => told(read::<Replace>(&body), |_| Ok(())),
         20 => told(read::<ChangeEvent>(&body), |change| {
             let change = change.into_change()?;
+            change.details.create(change.starts_at.as_deref())?;
             change.name.iter().for_each(|name| named(name));
             Ok(())
         }),
@@ -296,6 +298,7 @@ pub fn run(data: &[u8]) {
             requests::code_target(&ask.rule, &ask.ticket_type).map(drop)
         }),
         66 => told(read::<requests::RevokeKeyQuery>(&body), |_| Ok(())),
+        67 => told(read::<requests::SelectMessages>(&body), |_| Ok(())),
         _ => text(&body),
     }
 }

@@ -162,6 +162,7 @@ fn changes() -> Vec<Change> {
             venue: "Hall".to_owned(),
             organiser: "us".to_owned(),
             starts_at_ms: 5,
+            details: None,
             test_mode: true,
         }),
         Change::SetSaleState(log::SetSaleState {
@@ -174,6 +175,7 @@ fn changes() -> Vec<Change> {
             venue: "Hall".to_owned(),
             organiser: "us".to_owned(),
             starts_at_ms: 7,
+            details: None,
         }),
         Change::PutPartner(log::PutPartner {
             partner_id: 1,
@@ -226,6 +228,18 @@ fn changes() -> Vec<Change> {
             zone: "Europe/Berlin".to_owned(),
             texts: vec![log::ListedText::default()],
             ..log::PutListing::default()
+        }),
+        Change::PutUpload(log::PutUpload {
+            id: "01".to_owned(),
+            content: vec![7; 40].into(),
+            ..log::PutUpload::default()
+        }),
+        Change::PutProfile(log::PutProfile {
+            logo_id: "01".to_owned(),
+            ..log::PutProfile::default()
+        }),
+        Change::RemoveUpload(log::RemoveUpload {
+            id: "01".to_owned(),
         }),
         Change::TakeInvitation(log::TakeInvitation {
             id: "00ff".to_owned(),

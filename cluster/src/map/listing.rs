@@ -14,6 +14,17 @@ pub struct Listing(pub Arc<pb::PutListing>);
 impl Eq for Listing {}
 
 impl Map {
+    /// Stores a listing, and makes its time zone the sale's.
+    pub(super) fn change_listing(&mut self, put: &pb::PutListing) -> Result<(), MapRejection> {
+        if self.log_level() >= 3
+            && !put.zone.is_empty()
+            && let Some(sale) = self.sales.get_mut(&put.sale_id)
+        {
+            sale.details.zone.clone_from(&put.zone);
+        }
+        self.put_listing(put)
+    }
+
     pub(super) fn put_listing(&mut self, put: &pb::PutListing) -> Result<(), MapRejection> {
         if !self.sales.contains_key(&put.sale_id) {
             return Err(MapRejection::UnknownSale);

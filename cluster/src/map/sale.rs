@@ -23,6 +23,7 @@ pub struct SaleEntry {
     pub starts_at_ms: i64,
     pub test_mode: bool,
     pub state: SaleState,
+    pub details: pb::SaleDetails,
 }
 
 impl SaleEntry {
@@ -37,6 +38,7 @@ impl SaleEntry {
             starts_at_ms,
             test_mode,
             state: _,
+            details,
         } = self;
         pb::ReserveSale {
             sale_id: *sale_id,
@@ -46,6 +48,7 @@ impl SaleEntry {
             organiser: organiser.clone(),
             starts_at_ms: *starts_at_ms,
             test_mode: *test_mode,
+            details: written(details),
         }
     }
 
@@ -57,6 +60,7 @@ impl SaleEntry {
             venue: self.venue.clone(),
             organiser: self.organiser.clone(),
             starts_at_ms: self.starts_at_ms,
+            details: written(&self.details),
         }
     }
 
@@ -69,6 +73,7 @@ impl SaleEntry {
             organiser,
             starts_at_ms,
             test_mode,
+            details,
         } = reserve;
         SaleEntry {
             sale_id: *sale_id,
@@ -79,8 +84,14 @@ impl SaleEntry {
             starts_at_ms: *starts_at_ms,
             test_mode: *test_mode,
             state,
+            details: details.clone().unwrap_or_default(),
         }
     }
+}
+
+/// Omits empty details, so that such a sale has the bytes that it had before log level 3.
+fn written(details: &pb::SaleDetails) -> Option<pb::SaleDetails> {
+    (*details != pb::SaleDetails::default()).then(|| details.clone())
 }
 
 impl SaleState {
@@ -133,6 +144,7 @@ impl Map {
             venue,
             organiser,
             starts_at_ms,
+            details,
         } = describe;
         let sale = self.sales.get_mut(sale_id);
         let sale = sale.ok_or(MapRejection::UnknownSale)?;
@@ -140,6 +152,10 @@ impl Map {
         sale.venue.clone_from(venue);
         sale.organiser.clone_from(organiser);
         sale.starts_at_ms = *starts_at_ms;
+        let before = std::mem::replace(&mut sale.details, details.clone().unwrap_or_default());
+        if sale.details.zone.is_empty() {
+            sale.details.zone = before.zone;
+        }
         Ok(())
     }
 
@@ -152,6 +168,7 @@ impl Map {
         self.sales.remove(&remove.sale_id);
         self.stays.remove(&remove.sale_id);
         self.listings.remove(&remove.sale_id);
+        self.remove_series_member(remove.sale_id);
         self.trusts
             .retain(|(sale_id, _), _| *sale_id != remove.sale_id);
         Ok(())

@@ -36,6 +36,7 @@ fn reserve(sale_id: u64, group_id: GroupId) -> Change {
         organiser: "Acme".into(),
         starts_at_ms: 1_800_000_000_000,
         test_mode: false,
+        details: None,
     })
 }
 

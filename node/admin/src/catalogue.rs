@@ -1,6 +1,7 @@
 //! The catalogue for staff: searches that include drafts, listings, and the plan from which an event is copied.
 
 use cluster::level::Level;
+use cluster::map::SaleEntry;
 use domain::venue::SectionPlan;
 use onsale_api::listing::Listing;
 use onsale_api::operation::{Answer, Operator};
@@ -8,6 +9,7 @@ use onsale_api::problem::{Problem, Reason};
 use onsale_api::responses::{CataloguePage, PlanFile};
 use onsale_api::time_zone::Zone;
 use onsale_engine::catalogue::{self, Fault};
+use onsale_engine::performance::Performance;
 use proto::channel::v1::SearchEventsRequest;
 use proto::log::v1::PutListing;
 use proto::log::v1::map_change::Change;
@@ -42,26 +44,53 @@ impl Admin {
     }
 
     pub fn read_listing(&self, event_id: u64) -> Answer<Listing> {
-        self.entry(event_id)?;
+        let zone = self.zone_of(&self.entry(event_id)?);
         let map = self.parts.cluster.map();
-        let listing = map
-            .listings
-            .get(&event_id)
-            .map(|stored| catalogue::listing(&stored.0));
-        Ok(listing.map(Listing::from).unwrap_or_default())
+        let stored = map.listings.get(&event_id);
+        let mut listing = stored
+            .map(|stored| Listing::from(catalogue::listing(&stored.0)))
+            .unwrap_or_default();
+        if zone.is_some() || stored.is_some() {
+            listing.zone = zone.unwrap_or_default().name().to_owned();
+        }
+        Ok(listing)
     }
 
-    pub async fn put_listing(&self, put: PutListing) -> Answer<Listing> {
-        self.entry(put.sale_id)?;
+    pub async fn put_listing(&self, mut put: PutListing) -> Answer<Listing> {
+        let entry = self.entry(put.sale_id)?;
         self.must_have_reached(LEVEL)?;
-        let listing = catalogue::listing(&put).into();
+        // Writing back a listing that was read must not turn an inferred zone into a chosen one.
+        if put.zone.is_empty() || put.zone == self.zone(put.sale_id).name() {
+            let listed = Some(self.listed_zone(put.sale_id));
+            put.zone = listed
+                .filter(|zone| zone != "UTC" && entry.details.zone.is_empty())
+                .unwrap_or_default();
+        }
         let changed = self.parts.cluster.change_map(Change::PutListing(put)).await;
-        changed.map(|_| listing).map_err(map_failed)
+        changed.map_err(map_failed)?;
+        self.read_listing(entry.sale_id)
+    }
+
+    pub fn performance(&self, event_id: u64) -> Answer<Performance> {
+        let performance = Performance::in_map(&self.parts.cluster.map(), event_id);
+        Ok(performance.ok_or_else(|| Problem::unknown_event(event_id))?)
     }
 
     pub(crate) fn zone(&self, event_id: u64) -> Zone {
+        self.performance(event_id).unwrap_or_default().zone
+    }
+
+    /// Returns `None` if nothing says where the event takes place.
+    pub(crate) fn zone_of(&self, entry: &SaleEntry) -> Option<Zone> {
+        onsale_api::performance::zone_of(&entry.details, &self.listed_zone(entry.sale_id))
+    }
+
+    pub(crate) fn listed_zone(&self, event_id: u64) -> String {
         let map = self.parts.cluster.map();
-        catalogue::zone_of(map.listings.get(&event_id).map(|stored| stored.0.as_ref()))
+        map.listings
+            .get(&event_id)
+            .map(|stored| stored.0.zone.clone())
+            .unwrap_or_default()
     }
 
     pub async fn read_plan(&self, event_id: u64) -> Answer<PlanFile> {

@@ -125,7 +125,14 @@ impl Admin {
     }
 
     pub async fn open(&self, event_id: u64, key: IdempotencyKey) -> Answer<responses::Applied> {
-        self.entry(event_id)?;
+        let opens_ms = self.entry(event_id)?.details.sale_opens_at_ms;
+        if opens_ms > self.now_ms() as i64 {
+            let why = format!(
+                "the sale opens by itself at {}. To open it earlier, change or remove its sale_opens_at",
+                self.zone(event_id).show(opens_ms)
+            );
+            return Err(Problem::new(Reason::Conflict, why).into());
+        }
         self.must_be_finished(event_id).await?;
         self.must_not_be_armed(event_id).await?;
         self.command(event_id, key, Command::OpenSale).await

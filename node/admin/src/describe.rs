@@ -3,8 +3,9 @@
 use cluster::group::Proposed;
 use cluster::level::Level;
 use cluster::map::SaleEntry;
-use domain::ids::{IdempotencyKey, SaleId};
-use onsale_api::operation::{Answer, EventChange, Operator};
+use domain::ids::SaleId;
+use domain::rejection::Phase;
+use onsale_api::operation::Answer;
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::responses;
 use proto::log::v1::RemoveSale;
@@ -15,52 +16,17 @@ use crate::moves::moving;
 use crate::refusals::map_failed;
 
 /// Older versions know neither of the two changes.
-const LEVEL: Level = 2;
+pub(crate) const LEVEL: Level = 2;
 
 impl Admin {
-    /// An event that is put off may have other prices from then on. Should that fail, repeating the change does it.
-    pub async fn change(
-        &self,
-        by: &Operator,
-        event_id: u64,
-        key: IdempotencyKey,
-        change: EventChange,
-    ) -> Answer<responses::EventEntry> {
-        self.must_have_reached(LEVEL)?;
-        // Its creation is finished by repeating it as it was.
-        self.must_be_finished(event_id).await?;
-        let Some(starts_at_ms) = change.starts_at_ms else {
-            return self.describe(event_id, change).await;
-        };
-        self.leading_replica(event_id)?;
-        let _turn = self.editing.lock(event_id).await;
-        self.check_funded_start(by, event_id, starts_at_ms).await?;
-        let described = self.describe(event_id, change).await?;
-        self.sync_schedule(event_id).await?;
-        self.follow_start(event_id, key).await?;
-        self.move_policy(event_id, key, starts_at_ms).await?;
-        Ok(described)
-    }
-
-    async fn describe(&self, event_id: u64, change: EventChange) -> Answer<responses::EventEntry> {
-        let known = self.entry(event_id)?;
-        let EventChange {
-            name,
-            venue,
-            organiser,
-            starts_at_ms,
-        } = change;
-        let changed = SaleEntry {
-            name: name.unwrap_or(known.name),
-            venue: venue.unwrap_or(known.venue),
-            organiser: organiser.unwrap_or(known.organiser),
-            starts_at_ms: starts_at_ms.unwrap_or(known.starts_at_ms),
-            ..known
-        };
-        let describe = Change::DescribeSale(changed.describe());
+    /// Stores an event's description. Unless `sets_zone`, the map keeps its time zone, which a listing may have changed.
+    pub(crate) async fn describe(&self, mut entry: SaleEntry, sets_zone: bool) -> Answer<()> {
+        if !sets_zone {
+            entry.details.zone.clear();
+        }
+        let describe = Change::DescribeSale(entry.describe());
         let described = self.parts.cluster.change_map(describe).await;
-        described.map_err(map_failed)?;
-        Ok(self.view(&changed))
+        described.map(drop).map_err(map_failed)
     }
 
     /// First its group forgets the sale, then the map: a deletion that broke off is finished by repeating it.
@@ -120,6 +86,14 @@ impl Admin {
              events close`"
         } else if phase == "open" || phase == "paused" {
             "cannot delete the event: it is on sale. Close it first with `onsale ctl events \
+             close`"
+        } else if self
+            .report(event_id, |sale, _| {
+                matches!(sale.phase(), Phase::Open | Phase::Paused)
+            })
+            .await?
+        {
+            "cannot delete the event: only its sales window keeps it off sale. Close it first with `onsale ctl events \
              close`"
         } else if holds == 0 {
             "cannot delete the event: buyers still have money at a payment provider or on \

@@ -33,7 +33,13 @@ use crate::refusals::{map_failed, no_leader, too_large, unfinished};
 const MAP_DELAY_MAX: Duration = Duration::from_secs(2);
 
 impl Admin {
-    pub async fn create(&self, event: NewEvent) -> Answer<responses::EventSummary> {
+    pub async fn create(&self, mut event: NewEvent) -> Answer<responses::EventSummary> {
+        if let Err(unfinished) = self.must_have_reached(crate::schedule::LEVEL) {
+            event.details.offset.clear();
+            if event.details != log::SaleDetails::default() {
+                return Err(unfinished.into());
+            }
+        }
         let sale_id = sale_id(event.key);
         self.must_know(&event.rules)?;
         let blueprint = self.draw(&event).await?;
@@ -91,6 +97,7 @@ impl Admin {
             self.command(sale_id, part_key(key, part), block).await?;
         }
         self.sync_schedule(sale_id).await?;
+        self.start_default_email(sale_id).await?;
         let opened = Change::SetSaleState(SetSaleState {
             sale_id,
             state: log::SaleState::Opened.into(),
@@ -196,8 +203,12 @@ impl Admin {
                 }
             }
         };
-        let same = entry.reserve() == self::entry(sale_id, entry.group, event).reserve();
-        if !same {
+        let mut asked = self::entry(sale_id, entry.group, event);
+        // The listing and files that follow a creation may have set the time zone since.
+        asked.details.zone.clone_from(&entry.details.zone);
+        asked.details.file_zone.clone_from(&entry.details.file_zone);
+        asked.details.offset.clone_from(&entry.details.offset);
+        if entry.reserve() != asked.reserve() {
             return Err(another(
                 sale_id,
                 "with a different name, venue, organiser, time or mode",
@@ -218,6 +229,7 @@ fn entry(sale_id: u64, group: GroupId, event: &NewEvent) -> SaleEntry {
         starts_at_ms: event.starts_at_ms,
         test_mode: event.rules.test_mode,
         state: SaleState::Reserved,
+        details: event.details.clone(),
     }
 }
 
@@ -247,7 +259,7 @@ fn another(sale_id: u64, how: &str) -> Problem {
 
 /// Below 2^53, so that JSON carries it: 41 bits of the key's milliseconds, 11 of its randomness.
 /// The same key is the same event.
-fn sale_id(key: IdempotencyKey) -> u64 {
+pub(crate) fn sale_id(key: IdempotencyKey) -> u64 {
     let random = (key.0 ^ (key.0 >> 11) ^ (key.0 >> 22) ^ (key.0 >> 33)) as u64;
     ((key.made_at_ms() & ((1 << 41) - 1)) << 11) | (random & 0x7ff)
 }

@@ -36,6 +36,7 @@ mod policy;
 mod price_preview;
 mod prices;
 mod privacy;
+mod profile;
 mod promo_codes;
 mod reads;
 mod real_names;
@@ -44,16 +45,19 @@ mod refusals;
 mod rehearsal;
 mod reinstate;
 mod reports;
+mod reschedule;
 pub(crate) mod retention;
 mod schedule;
 mod search;
 mod seats;
+mod series;
 mod session;
 mod shedding;
 mod standby;
 mod tickets;
 mod unmatched_payments;
 mod upgrade;
+mod uploads;
 mod usernames;
 mod waiting_room;
 mod warnings;
@@ -85,6 +89,7 @@ pub use self::audit::Sealed;
 pub use self::checkout::Checkout;
 pub use self::order_list::OrderWalk;
 pub use self::order_scope::Subject;
+pub use self::series::Original;
 
 /// The parts of a node's configuration that the use cases read.
 pub struct Settings {
@@ -140,6 +145,9 @@ pub struct Admin {
     catalogue: onsale_engine::catalogue::Catalogue,
     first_link: session::FirstLink,
     rehearsals: Shares,
+    /// Each preview of emails and each test message occupies a blocking thread.
+    previews: Arc<Semaphore>,
+    test_messages: Arc<Semaphore>,
 }
 
 fn known(identity: Identity) -> Operator {
@@ -181,6 +189,8 @@ impl Admin {
             venues: Default::default(),
             catalogue: Default::default(),
             first_link: Default::default(),
+            previews: Arc::new(Semaphore::new(4)),
+            test_messages: Arc::new(Semaphore::new(4)),
             rehearsals: Shares::new(rehearsal::AT_ONCE),
         }
     }

@@ -1,21 +1,18 @@
-//! An event's policy, and its fate: postponed or cancelled.
+//! An event's policy, and its cancellation.
 
 use std::sync::Arc;
 
 use domain::after_sale::EventStatus;
 use domain::command::Service;
 use domain::ids::{IdempotencyKey, PartnerId};
-use domain::policy::Policy;
-use domain::rejection::Rejection;
 use onsale_api::ledger::DebtKind;
-use onsale_api::operation::{Answer, EventChange, Operator};
-use onsale_api::problem::{Problem, Reason};
+use onsale_api::operation::{Answer, Operator};
+use onsale_api::problem::Problem;
 use onsale_api::{price_list, responses, timestamp};
 use prices::policy::Known;
 use serde_json::{Value, json};
 
 use crate::Admin;
-use crate::after_sale::step;
 use crate::ledger::DebtTotals;
 use crate::notifications::dispatcher::serves;
 use crate::prices::must_be_original;
@@ -103,87 +100,23 @@ impl Admin {
         }
         let read = move || prices::policy::read(&source, &known, timestamp::read);
         let read = self.parse(event_id, read).await?;
-        let policy = Arc::new(
-            read.map_err(|faults| Problem::bad_request(faults.to_string().replace('\n', "; ")))?,
-        );
+        let mut policy =
+            read.map_err(|faults| Problem::bad_request(faults.to_string().replace('\n', "; ")))?;
+        // Only an event from log level 3 has a default email to turn off.
+        let has_default = self
+            .look(&replica, |sale, _| !sale.desk().default_email.is_empty())
+            .await?;
+        policy.is_silent &= has_default;
+        let no_email = self.default_email_warning(&event.organiser, &policy.destinations);
+        let policy = Arc::new(policy);
         if let Some(funding) = self.funding(by, event_id).await? {
             funding.check_policy(&policy)?;
         }
-        let applied = self
+        let mut applied = self
             .serve(event_id, key, Service::SetPolicy { policy })
             .await?;
+        applied.warnings.extend(no_email.filter(|_| has_default));
         Ok(self.with_file_warnings(applied).await)
-    }
-
-    /// Has the ladder of returns count back from the event's new start.
-    pub(crate) async fn move_policy(
-        &self,
-        event_id: u64,
-        key: IdempotencyKey,
-        starts_at_ms: i64,
-    ) -> Answer<()> {
-        let known = self
-            .report(event_id, |sale, _| sale.desk().policies.last().cloned())
-            .await?;
-        if let (Some((_, known)), Ok(starts_at_ms @ 1..)) = (known, u64::try_from(starts_at_ms)) {
-            let policy = Arc::new(Policy {
-                starts_at_ms,
-                ..Policy::clone(&known)
-            });
-            self.serve(event_id, step(key, 2), Service::SetPolicy { policy })
-                .await?;
-        }
-        Ok(())
-    }
-
-    /// Moves the event's start and asks its buyers. If it breaks off, repeating it finishes it.
-    pub async fn postpone(
-        &self,
-        by: &Operator,
-        event_id: u64,
-        key: IdempotencyKey,
-        starts_at_ms: u64,
-        answer_until_ms: u64,
-    ) -> Answer<Value> {
-        if !(self.now_ms()..=starts_at_ms).contains(&answer_until_ms) {
-            return Err(Problem::bad_request(
-                "answer_until: must be between now and the new start time",
-            )
-            .into());
-        }
-        let (fate, policy) = self
-            .report(event_id, |sale, _| {
-                (sale.desk().fate, Arc::clone(sale.policy()))
-            })
-            .await?;
-        if fate == EventStatus::Cancelled {
-            return Err(Problem::rejected(Rejection::EventCancelled).into());
-        }
-        if policy
-            .entry
-            .ways
-            .iter()
-            .any(|way| (1..starts_at_ms).contains(&way.until_ms))
-        {
-            let why = "an entry rule ends before the new start time. Update the entry times in \
-                 the event's policy first";
-            return Err(Problem::new(Reason::Conflict, why).into());
-        }
-        let change = EventChange {
-            starts_at_ms: Some(starts_at_ms as i64),
-            ..EventChange::default()
-        };
-        self.change(by, event_id, key, change).await?;
-        self.serve(
-            event_id,
-            step(key, 3),
-            Service::PostponeEvent {
-                starts_at_ms,
-                answer_until_ms,
-            },
-        )
-        .await?;
-        self.returns(event_id).await
     }
 
     /// Cancels the event, if the caller has its name right: nothing undoes this.

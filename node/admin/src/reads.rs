@@ -73,6 +73,10 @@ impl Admin {
             .stays
             .get(&sale.sale_id)
             .and_then(|it| it.moving);
+        let (zone, details) = (self.zone_of(sale), &sale.details);
+        let has_zone = zone.is_some() || self.parts.cluster.map().log_level() >= 3;
+        let zone = zone.unwrap_or_default();
+        let local = |at_ms: i64| (at_ms != 0).then(|| zone.local(at_ms).to_string());
         responses::EventEntry {
             moving: moving.map(crate::moves::view),
             event_id: sale.sale_id,
@@ -80,6 +84,13 @@ impl Admin {
             venue: sale.venue.clone(),
             organiser: sale.organiser.clone(),
             starts_at: (sale.starts_at_ms != 0).then(|| timestamp::show(sale.starts_at_ms)),
+            starts_at_local: local(sale.starts_at_ms),
+            time_zone: has_zone.then(|| zone.name().to_owned()),
+            address: Some(details.address.clone()).filter(|address| !address.is_empty()),
+            ends_at: local(details.ends_at_ms),
+            sale_opens_at: local(details.sale_opens_at_ms),
+            sale_closes_at: local(details.sale_closes_at_ms),
+            series_id: self.parts.cluster.map().series_of(sale.sale_id),
             test_mode: sale.test_mode,
             state: match sale.state {
                 SaleState::Reserved => "reserved",

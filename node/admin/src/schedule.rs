@@ -1,33 +1,54 @@
-//! Copies each event's start from the cluster map into its sale's log.
+//! Keeps each sale in step with the cluster map: its times, the prices and entry rules that depend on them, and the
+//! notices of a new date or venue. In the other direction, the map learns the time zone of the sale's files.
 //!
 //! Creating or changing an event does this before it answers. A background task covers events from before log level 3,
 //! restored events, and changes that were interrupted.
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
 use cluster::level::Level;
-use cluster::map::SaleState;
+use cluster::map::{SaleEntry, SaleState};
 use domain::command::Service;
 use domain::ids::IdempotencyKey;
+use domain::policy::Policy;
 use domain::schedule::Schedule;
 use onsale_api::operation::Answer;
+use onsale_api::time_zone::Zone;
+use onsale_api::timestamp;
 use onsale_engine::archive::ArchiveNote;
+use prost::Message as _;
 use tokio::time::{sleep, timeout};
+use xxhash_rust::xxh3::xxh3_64;
 
 use crate::Admin;
+use crate::after_sale::step;
 
-const LEVEL: Level = 3;
+pub(crate) const LEVEL: Level = 3;
 /// The time between two rounds while the map changes, and while it does not.
 const PAUSE_MIN: Duration = Duration::from_millis(250);
 const PAUSE_MAX: Duration = Duration::from_secs(5);
 
+fn schedule_of(entry: &SaleEntry) -> Schedule {
+    let time = |at_ms: i64| u64::try_from(at_ms).ok().filter(|at_ms| *at_ms > 0);
+    let last_move = entry.details.last_move.as_ref();
+    Schedule {
+        starts_at_ms: time(entry.starts_at_ms),
+        ends_at_ms: time(entry.details.ends_at_ms),
+        sale_opens_at_ms: time(entry.details.sale_opens_at_ms),
+        sale_closes_at_ms: time(entry.details.sale_closes_at_ms),
+        moves: last_move.map_or(0, |last| last.number),
+        refund_until_ms: last_move.map_or(0, |last| last.refund_until_ms),
+    }
+}
+
 impl Admin {
-    /// Gives the sale the start that the map has. The caller keeps that start from changing meanwhile.
+    /// Gives the sale the schedule that the map has. The caller keeps that from changing meanwhile.
     pub(crate) async fn sync_schedule(&self, event_id: u64) -> Answer<()> {
+        let schedule = schedule_of(&self.entry(event_id)?);
         if self.must_have_reached(LEVEL).is_ok()
-            && let Some(schedule) = self.missing_schedule(event_id).await?
+            && self.known_schedule(event_id).await? != Some(schedule)
         {
             self.serve(
                 event_id,
@@ -39,30 +60,121 @@ impl Admin {
         Ok(())
     }
 
-    /// Returns the map's schedule if the sale has a different one. It does not load an archived sale.
-    async fn missing_schedule(&self, event_id: u64) -> Answer<Option<Schedule>> {
-        let listed = u64::try_from(self.entry(event_id)?.starts_at_ms);
-        let starts_at_ms = listed.ok().filter(|at_ms| *at_ms > 0);
+    /// Reads the sale's schedule without loading an archived sale.
+    async fn known_schedule(&self, event_id: u64) -> Answer<Option<Schedule>> {
         let replica = self.replica(event_id)?;
         let known = replica.read_or_note(
-            |sale, _| sale.event_starts_ms(),
-            |note: &ArchiveNote| Some(note.starts_ms),
+            |sale, _| ArchiveNote::schedule_of(sale),
+            |note: &ArchiveNote| Some(note.schedule),
         );
-        let known = known.await.map_err(|failure| self.read_failed(failure))?;
-        Ok((known != starts_at_ms).then_some(Schedule { starts_at_ms }))
+        known.await.map_err(|failure| self.read_failed(failure))
+    }
+
+    /// Moves the prices and the policy to the map's start. Call it before `sync_schedule`, which marks the work as done.
+    pub(crate) async fn sync_files(&self, event_id: u64) -> Answer<()> {
+        let entry = self.entry(event_id)?;
+        // Each attempt compares states, so it must not get the remembered outcome of another.
+        let hash = xxh3_64(&entry.describe().encode_to_vec());
+        let key = IdempotencyKey(u128::from(self.now_ms()) << 80 | u128::from(hash));
+        self.follow_start(event_id, key).await?;
+        let known = self
+            .report(event_id, |sale, _| sale.desk().policies.last().cloned())
+            .await?;
+        if let Some((_, known)) = known {
+            let policy = self.policy_for(&entry, &known).await?;
+            if policy != known {
+                self.serve(event_id, step(key, 2), Service::SetPolicy { policy })
+                    .await?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns a policy as it applies at the entry's start.
+    pub(crate) async fn policy_for(
+        &self,
+        entry: &SaleEntry,
+        policy: &Arc<Policy>,
+    ) -> Answer<Arc<Policy>> {
+        let (from_ms, to_ms, policy) = (
+            policy.starts_at_ms as i64,
+            entry.starts_at_ms,
+            Arc::clone(policy),
+        );
+        if to_ms <= 0 || to_ms == from_ms {
+            return Ok(policy);
+        }
+        let zone = self.zone_of(entry).unwrap_or_default();
+        let moved = self.parse(entry.sale_id, move || {
+            let shifted = |at_ms| zone.local(zone.shift(at_ms, from_ms, to_ms)).to_string();
+            prices::policy::reschedule(&policy, to_ms as u64, timestamp::read, shifted)
+        });
+        Ok(Arc::new(moved.await?))
+    }
+
+    /// Gives the map the time zone of the policy or else the price list, and returns a warning for each of them that
+    /// disagrees with the event. The caller holds the event's lock.
+    pub(crate) async fn sync_zone(&self, event_id: u64) -> Answer<Vec<String>> {
+        let replica = self.replica(event_id)?;
+        let files = replica.read_or_note(
+            |sale, _| Some((Arc::clone(sale.policy()), sale.price_list())),
+            |_: &ArchiveNote| Some(None),
+        );
+        let files = files.await.map_err(|failure| self.read_failed(failure))?;
+        let Some((policy, list)) = files.filter(|_| self.must_have_reached(LEVEL).is_ok()) else {
+            return Ok(Vec::new());
+        };
+        let list = list.map(|(_, list)| ("price list", list.source.clone()));
+        let files = [("policy", policy.source.clone())].into_iter().chain(list);
+        let files: Vec<_> = files
+            .filter(|(_, source)| source.to_ascii_lowercase().contains("zone"))
+            .collect();
+        if files.is_empty() {
+            return Ok(Vec::new());
+        }
+        let named = self.parse(event_id, move || {
+            let zones = files.iter().filter_map(|(file, source)| {
+                Some((*file, Zone::find(&prices::policy::named_zone(source)?)?))
+            });
+            zones.collect::<Vec<_>>()
+        });
+        let (named, mut entry) = (named.await?, self.entry(event_id)?);
+        if let Some((_, zone)) = named
+            .first()
+            .filter(|(_, zone)| zone.name() != entry.details.file_zone)
+        {
+            entry.details.file_zone = zone.name().to_owned();
+            self.describe(entry.clone(), false).await?;
+        }
+        let (own, at_ms) = (
+            self.zone(event_id),
+            entry.starts_at_ms.max(self.now_ms() as i64),
+        );
+        let others = named
+            .iter()
+            .filter(|(_, zone)| zone.local(at_ms) != own.local(at_ms));
+        Ok(Vec::from_iter(others.map(|(file, zone)| {
+            format!(
+                "the {file} uses the time zone {}, but buyers see the event's times in {}. Change one of them",
+                zone.name(),
+                own.name()
+            )
+        })))
     }
 
     /// Keeps the sales that this node leads in step with the map. A failure is retried in the next round.
     pub async fn keep_schedules(self: Arc<Self>) {
         let cluster = &self.parts.cluster;
-        let (mut version, mut synced) = (cluster.map_version(), BTreeSet::new());
+        let (mut version, mut synced) = (cluster.map_version(), BTreeMap::new());
         loop {
             sleep(PAUSE_MIN).await;
             let before = std::mem::take(&mut synced);
             if cluster.ready() && self.must_have_reached(LEVEL).is_ok() {
-                for event @ (event_id, _) in self.led_starts() {
-                    if before.contains(&event) || self.repair_schedule(event_id).await.is_ok() {
-                        synced.insert(event);
+                for (event_id, schedule) in self.led_schedules() {
+                    if before.get(&event_id) == Some(&schedule)
+                        || self.repair_schedule(event_id).await.is_ok()
+                    {
+                        synced.insert(event_id, schedule);
                     }
                 }
             }
@@ -72,22 +184,29 @@ impl Admin {
         }
     }
 
-    fn led_starts(&self) -> Vec<(u64, i64)> {
+    fn led_schedules(&self) -> Vec<(u64, Schedule)> {
         let cluster = &self.parts.cluster;
         let map = cluster.map();
         let led = map.sales.values().filter(|entry| {
             entry.state != SaleState::Reserved
                 && cluster.leader(entry.group) == Some(cluster.node_id())
         });
-        led.map(|entry| (entry.sale_id, entry.starts_at_ms))
+        led.map(|entry| (entry.sale_id, schedule_of(entry)))
             .collect()
     }
 
     async fn repair_schedule(&self, event_id: u64) -> Answer<()> {
-        if self.missing_schedule(event_id).await?.is_some() {
-            let _turn = self.editing.lock(event_id).await;
-            self.sync_schedule(event_id).await?;
+        let _turn = self.editing.lock(event_id).await;
+        let known = self.known_schedule(event_id).await?.unwrap_or_default();
+        let listed = schedule_of(&self.entry(event_id)?);
+        // A new leader's map may be behind the sale.
+        if listed.moves < known.moves {
+            return Ok(());
         }
-        Ok(())
+        if listed.moves > known.moves {
+            self.sync_files(event_id).await?;
+        }
+        self.sync_schedule(event_id).await?;
+        self.sync_zone(event_id).await.map(drop)
     }
 }

@@ -333,6 +333,7 @@ mod tests {
             venue: String::new(),
             organiser: String::new(),
             starts_at_ms: 0,
+            details: Default::default(),
             test_mode: false,
             state,
         };

@@ -18,7 +18,45 @@ impl Admin {
         applied
     }
 
-    async fn file_warnings(&self, event_id: u64) -> Answer<Vec<String>> {
+    /// Names the tickets that cannot be sold because no gate would admit them.
+    async fn entry_warnings(&self, event_id: u64) -> Answer<Vec<String>> {
+        const NAMED_MAX: usize = 5;
+        let gaps = self
+            .look(&self.replica(event_id)?, |sale, _| {
+                sale.tickets_without_entry()
+            })
+            .await?;
+        if gaps.is_empty() {
+            return Ok(Vec::new());
+        }
+        let map = self.read_layout(event_id).await?.map;
+        let warning = |(kind, sections): (String, Vec<u16>)| {
+            let named = sections
+                .iter()
+                .filter_map(|at| map.sections.get(usize::from(*at)));
+            let mut places =
+                Vec::from_iter(named.take(NAMED_MAX).map(|it| format!("{:?}", it.name))).join(", ");
+            if sections.len() == map.sections.len() {
+                places = "any section".into();
+            } else if sections.len() > NAMED_MAX {
+                places += &format!(" and {} more", sections.len() - NAMED_MAX);
+            }
+            let tickets = if kind.is_empty() {
+                "tickets".into()
+            } else {
+                format!("{kind:?} tickets")
+            };
+            format!(
+                "no entry rule admits {tickets} in {places}, so they cannot be sold, and gates refuse any that \
+                 were. Add them to an [[entry]] rule in the policy"
+            )
+        };
+        Ok(gaps.into_iter().map(warning).collect())
+    }
+
+    /// Also gives the event the time zone of its files, so the caller holds the event's lock.
+    pub(crate) async fn file_warnings(&self, event_id: u64) -> Answer<Vec<String>> {
+        let other_zones = self.sync_zone(event_id).await.unwrap_or_default();
         let now_ms = self.now_ms();
         let (prices, policy, times) = self
             .look(&self.replica(event_id)?, move |sale, _| {
@@ -37,6 +75,8 @@ impl Admin {
                 .unwrap_or_default(),
             None => Vec::new(),
         };
+        all.extend(self.entry_warnings(event_id).await.unwrap_or_default());
+        all.extend(other_zones);
         let check = move || {
             let list = prices.iter().map(|(_, list)| ("price list", &list.source));
             for (file, source) in list.chain([("policy", &policy.source)]) {

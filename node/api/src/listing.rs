@@ -13,7 +13,7 @@ pub struct Listing {
     /// A category of your choice, such as concert or theatre.
     pub kind: String,
     pub city: String,
-    /// The venue's time zone, such as Europe/Berlin. Reports use it to group by day. Empty means UTC.
+    /// The venue's time zone, such as Europe/Berlin. It is the event's `time_zone`, and an empty one leaves that as it is.
     pub zone: String,
     /// Texts by BCP 47 language tag, such as en or zh-Hant.
     pub texts: BTreeMap<String, Text>,

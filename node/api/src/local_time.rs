@@ -3,7 +3,17 @@
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
 
+use crate::time_zone::Zone;
 use crate::timestamp;
+
+/// Turns `2027-06-01T12:00:00+02:00` into `2027-06-01 12:00 +02:00`. Any other text is returned as it is.
+pub fn at_venue(text: &str) -> String {
+    let zone = Zone::of_timestamp(text).unwrap_or_default();
+    match timestamp::read(text) {
+        Some(unix_ms) => format!("{} {}", zone.show(unix_ms), zone.name()),
+        None => text.to_owned(),
+    }
+}
 
 /// `2027-06-01T10:00:00Z (2027-06-01 12:00 local time)`. What is no moment is repeated as it is.
 pub fn repeated(text: &str) -> String {

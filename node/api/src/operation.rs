@@ -102,6 +102,7 @@ pub struct NewEvent {
     pub organiser: String,
     /// Unix milliseconds; 0 when not said.
     pub starts_at_ms: i64,
+    pub details: proto::log::v1::SaleDetails,
     pub rules: SaleRules,
     /// A seating plan in the JSON format of seats.pretix.eu.
     pub plan: Bytes,
@@ -117,8 +118,13 @@ pub struct EventChange {
     pub name: Option<String>,
     pub venue: Option<String>,
     pub organiser: Option<String>,
-    /// Unix milliseconds; 0 when it is not to be said.
-    pub starts_at_ms: Option<i64>,
+    /// Times stay text until the event's time zone is known. An empty start removes the date.
+    pub starts_at: Option<String>,
+    pub details: crate::performance::Details,
+    /// The deadline for refunds, after the name that it has in the request.
+    pub refund_until: Option<(&'static str, String)>,
+    /// Whether a new venue or address describes the same place.
+    pub is_correction: bool,
 }
 
 /// A waiting room to be opened; its seed is made by the node.

@@ -5,6 +5,7 @@ mod after_sale;
 mod box_office;
 mod catalogue;
 mod check_in;
+mod emails;
 mod events;
 mod feature_flags;
 mod forecast;
@@ -34,7 +35,8 @@ pub use self::after_sale::*;
 pub use self::box_office::*;
 pub use self::catalogue::*;
 pub use self::check_in::*;
-pub use self::events::{Applied, EventEntry, EventList, EventSummary, SeatCounts};
+pub use self::emails::{EmailList, EmailSummary, TestMessageSent};
+pub use self::events::{Applied, ChangedEvent, EventEntry, EventList, EventSummary, SeatCounts};
 pub use self::feature_flags::*;
 pub use self::forecast::{
     Band, Forecast, PriceDecision, PriceProposal, PriceSuggestion, RecommendationList, Recommended,

@@ -2,13 +2,14 @@
 
 use std::fmt;
 
-use jiff::tz::{TimeZone, TimeZoneDatabase};
+use jiff::civil::DateTime;
+use jiff::tz::{Offset, TimeZone, TimeZoneDatabase};
 use jiff::{Timestamp, ToSpan as _};
 
 use crate::timestamp;
 
 #[derive(Clone, Debug)]
-pub struct Zone(TimeZone);
+pub struct Zone(TimeZone, String);
 
 /// A moment with the offset that its venue's clocks had then.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -18,20 +19,76 @@ pub struct Local {
 }
 
 impl Zone {
-    /// Finds a zone by its name in any letter case. An empty name is UTC.
+    /// Finds a zone by its name in any letter case, or by an offset such as `+02:00`. An empty name is UTC.
     pub fn find(name: &str) -> Option<Zone> {
         match name.trim() {
             "" => Some(Zone::default()),
-            name => TimeZoneDatabase::bundled()
-                .get(name)
-                .ok()
-                .filter(|zone| zone.iana_name().is_some())
-                .map(Zone),
+            offset if offset.starts_with(['+', '-']) => Zone::fixed(offset),
+            name => {
+                let zone = TimeZoneDatabase::bundled().get(name).ok()?;
+                let name = zone.iana_name()?.to_owned();
+                Some(Zone(zone, name))
+            }
         }
     }
 
+    fn fixed(offset: &str) -> Option<Zone> {
+        let minutes = -timestamp::read(&format!("1970-01-01T00:00{offset}"))? / 60_000;
+        if minutes == 0 {
+            return Some(Zone::default());
+        }
+        let name = format!(
+            "{}{:02}:{:02}",
+            &offset[..1],
+            minutes.abs() / 60,
+            minutes.abs() % 60
+        );
+        Some(Zone(
+            TimeZone::fixed(Offset::from_seconds(minutes as i32 * 60).ok()?),
+            name,
+        ))
+    }
+
+    /// Returns the offset with which a timestamp is written. `Z` says nothing about the venue.
+    pub fn of_timestamp(text: &str) -> Option<Zone> {
+        let (_, time) = text.trim().split_once(['T', 't', ' '])?;
+        Zone::fixed(&time[time.find(['+', '-'])?..])
+    }
+
     pub fn name(&self) -> &str {
-        self.0.iana_name().unwrap_or("UTC")
+        &self.1
+    }
+
+    /// Returns what the venue's clocks show.
+    pub fn civil(&self, unix_ms: i64) -> DateTime {
+        self.0
+            .to_datetime(Timestamp::from_millisecond(unix_ms).unwrap_or(Timestamp::MAX))
+    }
+
+    /// Formats a time like `2027-02-01 19:30`.
+    pub fn show(&self, unix_ms: i64) -> String {
+        self.civil(unix_ms).strftime("%Y-%m-%d %H:%M").to_string()
+    }
+
+    /// Reads a timestamp. Without an offset, it is the venue's time.
+    pub fn read(&self, text: &str) -> Option<i64> {
+        let at_ms = timestamp::read(text)?;
+        if text.ends_with(['Z', 'z']) || Zone::of_timestamp(text).is_some() {
+            return Some(at_ms);
+        }
+        self.when_clocks_show(at_ms)
+    }
+
+    /// Moves a time as far on the venue's clocks as `to_ms` is from `from_ms`. It stays if that would leave the calendar.
+    pub fn shift(&self, at_ms: i64, from_ms: i64, to_ms: i64) -> i64 {
+        let [at, from, to] = [at_ms, from_ms, to_ms].map(|unix_ms| self.local(unix_ms).clock_ms());
+        let moved = self.when_clocks_show(at + to - from);
+        moved.filter(|_| from_ms != to_ms).unwrap_or(at_ms)
+    }
+
+    fn when_clocks_show(&self, clock_ms: i64) -> Option<i64> {
+        let clock = Offset::UTC.to_datetime(Timestamp::from_millisecond(clock_ms).ok()?);
+        Some(self.0.to_timestamp(clock).ok()?.as_millisecond())
     }
 
     pub fn local(&self, unix_ms: i64) -> Local {
@@ -67,7 +124,7 @@ impl Zone {
 
 impl Default for Zone {
     fn default() -> Zone {
-        Zone(TimeZone::UTC)
+        Zone(TimeZone::UTC, "UTC".into())
     }
 }
 

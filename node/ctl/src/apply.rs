@@ -2,6 +2,7 @@
 //! what it would change, and does that. What is the same already is left alone, so it may be repeated.
 
 mod file;
+mod performance;
 mod season;
 mod source;
 mod steps;
@@ -9,8 +10,9 @@ mod steps;
 use std::io::{IsTerminal as _, Write as _};
 
 use anyhow::{Context as _, bail};
+use onsale_api::performance::Details;
 use onsale_api::requests::{Note, Rules};
-use onsale_api::responses::{Applied, EventEntry, EventList, EventSummary};
+use onsale_api::responses::{Applied, ChangedEvent, EventEntry, EventList, EventSummary};
 use onsale_api::{local_time, timestamp};
 use serde::Serialize;
 use serde_json::json;
@@ -148,7 +150,7 @@ fn find(client: &Client, wanted: &EventFile) -> anyhow::Result<(Option<EventSumm
             Some(starts_at) => format!(
                 "event {} at {}",
                 event.event_id,
-                local_time::repeated(starts_at)
+                local_time::at_venue(event.starts_at_local.as_ref().unwrap_or(starts_at))
             ),
             None => format!("event {} without a start time", event.event_id),
         });
@@ -201,6 +203,10 @@ fn carry_out(
                 venue: said.venue.as_deref().unwrap_or_default(),
                 organiser: said.organiser.as_deref().unwrap_or_default(),
                 starts_at: said.starts_at.as_deref(),
+                details: Details {
+                    sale_opens_at: None,
+                    ..said.details()
+                },
                 test_mode: said.test_mode,
                 dedupe: said.dedupe,
                 stage: said.stage.as_deref(),
@@ -213,7 +219,15 @@ fn carry_out(
     let path = format!("/v1/events/{id}");
     match step {
         Step::Create { .. } => {}
-        Step::Describe(change) => _ = client.patch::<EventEntry>(&path, &change)?,
+        Step::Describe { change, .. } => {
+            crate::terminal::warn(&client.patch::<ChangedEvent>(&path, &change)?.warnings)
+        }
+        Step::Listing(listing) => {
+            _ = client.put::<serde_json::Value>(&format!("{path}/listing"), &listing)?
+        }
+        Step::OpenAt(time) => {
+            _ = client.patch::<EventEntry>(&path, &json!({ "sale_opens_at": time }))?
+        }
         Step::Rules { to, .. } => {
             client.put::<Applied>(&format!("{path}/rules"), &to)?;
             events::warn_of_closed_channels(&to);

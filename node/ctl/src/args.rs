@@ -8,7 +8,9 @@ use std::path::PathBuf;
 use clap::{Args as ClapArgs, Subcommand};
 
 pub use self::waiting_room::{Arm, Ceiling, Queue, SetQueue};
-pub use events::{Apply, Change, ChannelChange, Create, Events, RuleChanges, Seats, SetRules};
+pub use events::{
+    Apply, Change, ChannelChange, Create, EditListing, Events, RuleChanges, Seats, SetRules,
+};
 
 const GLOBAL: &str = "Global options";
 
@@ -71,6 +73,9 @@ pub enum Noun {
         #[command(subcommand)]
         verb: Events,
     },
+    /// Repeat an event on further dates, and change the performances together.
+    #[command(subcommand)]
+    Series(crate::series::Series),
     /// Validate seating plans. Works offline.
     Plan {
         #[command(subcommand)]
@@ -123,6 +128,12 @@ pub enum Noun {
         #[command(subcommand)]
         verb: Queue,
     },
+    /// Manage the name, logo, contact and texts that buyers see of an organiser.
+    #[command(subcommand)]
+    Profile(crate::profile::Verb),
+    /// Manage the logos and pictures that the cluster stores.
+    #[command(subcommand)]
+    Uploads(crate::uploads::Verb),
     /// Manage sales partners.
     Partners {
         #[command(subcommand)]

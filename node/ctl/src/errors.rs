@@ -67,7 +67,7 @@ pub fn state_advice(client: &Client, event: u64, phase: &str) -> String {
             );
         }
         "closed" => {
-            return "The sale is closed. Only an event in test mode can be reset, with `onsale ctl events reopen`".into();
+            return "The sale is closed. If it closed by itself, give it a later date or --sale-closes-at. Only an event in test mode can be reset, with `onsale ctl events reopen`".into();
         }
         other => return format!("The sale is {other}"),
     };

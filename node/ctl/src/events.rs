@@ -3,19 +3,19 @@
 use std::path::Path;
 
 use anyhow::{Context as _, bail};
-use onsale_api::local_time;
+use onsale_api::performance::Details;
 use onsale_api::requests::{
-    ChangeEvent, Channel, DecidePrices, MoveEvent, Note, ProposePrices, Rules, SeatList,
+    Channel, DecidePrices, MoveEvent, Note, ProposePrices, Rules, SeatList,
 };
 use onsale_api::responses::{
-    Applied, Blocked, EventEntry, EventList, EventSummary, Forecast, Layout, Moved, PriceDecision,
+    Applied, Blocked, EventList, EventSummary, Forecast, Layout, Moved, PriceDecision,
     PriceProposal, RecommendationList,
 };
 use serde::Serialize;
 use serde_json::value::RawValue;
 use serde_json::{Value, json};
 
-use super::args::{Change, ChannelChange, Create, Events, RuleChanges, Seats, SetRules};
+use super::args::{ChannelChange, Create, Events, RuleChanges, Seats, SetRules};
 use super::{Shown, apply, plans, tables};
 use crate::catalogue::Catalogue;
 use crate::client::Client;
@@ -42,7 +42,8 @@ pub fn run(client: &Client, verb: Events, as_json: bool) -> anyhow::Result<Shown
             }
             Shown::new(&summary, tables::event(&shown))
         }
-        Events::Change(change) => described(client, change),
+        Events::Change(change) => crate::performance::change(client, change),
+        Events::Listing(edit) => crate::listing::run(client, edit),
         Events::Delete { event } => {
             client.order("DELETE", &format!("/v1/events/{event}"), &json!({}))?;
             Ok(Shown::done(&format!("event {event} was deleted")))
@@ -147,6 +148,8 @@ struct Body<'a> {
     organiser: &'a str,
     #[serde(skip_serializing_if = "Option::is_none")]
     starts_at: Option<&'a str>,
+    #[serde(flatten)]
+    details: &'a Details,
     test_mode: bool,
     dedupe: bool,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -161,6 +164,7 @@ pub(crate) struct New<'a> {
     pub venue: &'a str,
     pub organiser: &'a str,
     pub starts_at: Option<&'a str>,
+    pub details: Details,
     pub test_mode: bool,
     pub dedupe: bool,
     pub stage: Option<&'a str>,
@@ -180,6 +184,7 @@ pub(crate) fn create(client: &Client, new: &New<'_>) -> anyhow::Result<EventSumm
         venue: new.venue,
         organiser: new.organiser,
         starts_at: new.starts_at,
+        details: &new.details,
         test_mode: new.test_mode,
         dedupe: new.dedupe,
         stage: new.stage,
@@ -212,6 +217,7 @@ fn created(client: &Client, new: Create) -> anyhow::Result<Shown> {
             venue: &new.venue,
             organiser: &new.organiser,
             starts_at: new.starts_at.as_deref(),
+            details: new.details,
             test_mode: new.test_mode,
             dedupe: new.dedupe,
             stage: new.stage.as_deref(),
@@ -219,34 +225,7 @@ fn created(client: &Client, new: Create) -> anyhow::Result<Shown> {
             plan: &new.plan,
         },
     )?;
-    let mut table = tables::event(&summary);
-    if let Some(starts_at) = &new.starts_at {
-        table += &format!("\nstarts at {}", local_time::repeated(starts_at));
-    }
-    Shown::new(&summary, table)
-}
-
-fn described(client: &Client, change: Change) -> anyhow::Result<Shown> {
-    let Change {
-        event,
-        name,
-        venue,
-        organiser,
-        starts_at,
-    } = change;
-    let body = ChangeEvent {
-        name,
-        venue,
-        organiser,
-        starts_at,
-    };
-    let entry: EventEntry = client.patch(&format!("/v1/events/{event}"), &body)?;
-    let starts_at = entry.starts_at.as_deref();
-    let starts_at = starts_at.map_or("no start time".into(), |at| {
-        format!("starts at {}", local_time::repeated(at))
-    });
-    let said = format!("event {event}: {}, {starts_at}", entry.name);
-    Shown::new(&entry, said)
+    Shown::new(&summary, tables::event(&summary))
 }
 
 pub(super) fn changed(rules: Rules, changes: RuleChanges) -> Rules {
@@ -302,6 +281,17 @@ fn command(client: &Client, event: u64, verb: &str, outcome: &str) -> anyhow::Re
     let applied: Applied = client
         .post(&format!("/v1/events/{event}/{verb}"), &json!({}))
         .map_err(|error| errors::wrong_state(client, event, verb, error))?;
+    let is_shut = || {
+        let summary = client.get::<EventSummary>(&format!("/v1/events/{event}"));
+        summary.is_ok_and(|it| {
+            it.revision >= applied.revision && ["announced", "closed"].contains(&it.phase.as_str())
+        })
+    };
+    if ["open", "resume", "reopen"].contains(&verb) && is_shut() {
+        eprintln!(
+            "warning: nothing is sold, because the event is outside its sales window. Change its times with `onsale ctl events change`"
+        );
+    }
     Shown::new(&applied, format!("event {event}: {outcome}"))
 }
 

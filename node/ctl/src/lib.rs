@@ -19,25 +19,32 @@ mod feature_flags;
 mod files;
 mod leases;
 mod ledger;
+mod listing;
 mod nodes;
 mod operations;
 mod order_details;
 mod payments;
+mod performance;
 mod plans;
 mod prices;
 mod privacy;
 mod problems;
+mod profile;
 mod promo_codes;
 mod reinstate;
 mod replacement;
 mod reports;
 mod rollout;
+mod series;
 mod shedding;
 mod standby;
 mod tables;
 mod tickets;
 mod top;
 mod unchanged;
+mod undelivered;
+mod uploads;
+mod venue_time;
 pub mod verify_queue;
 mod waiting_room;
 
@@ -101,7 +108,11 @@ impl Shown {
 impl Args {
     /// Looks up the events that the command line names.
     pub fn look_up(&self, names: &EventNames) -> anyhow::Result<()> {
-        names.look_up(|| self.client())
+        names.look_up(|| self.client())?;
+        if let Some(event) = names.only_event().filter(|_| !self.json) {
+            venue_time::use_event(&self.client()?, event);
+        }
+        Ok(())
     }
 
     fn client(&self) -> anyhow::Result<Client> {
@@ -120,6 +131,7 @@ pub fn run(args: Args) -> anyhow::Result<()> {
     let already = unchanged::reason(&client, &noun);
     let shown = match noun {
         args::Noun::Events { verb } => events::run(&client, verb, json)?,
+        args::Noun::Series(verb) => series::run(&client, verb, json)?,
         args::Noun::Plan { verb } => plans::run(verb)?,
         args::Noun::Prices { verb } => prices::run(&client, verb)?,
         args::Noun::Tickets { verb } => tickets::run(&client, verb)?,
@@ -133,6 +145,8 @@ pub fn run(args: Args) -> anyhow::Result<()> {
         args::Noun::Holds { verb } => operations::holds(&client, verb, json)?,
         args::Noun::Privacy(verb) => privacy::run(&client, verb)?,
         args::Noun::Queue { verb } => waiting_room::run(&client, verb)?,
+        args::Noun::Profile(verb) => profile::run(&client, verb)?,
+        args::Noun::Uploads(verb) => uploads::run(&client, verb)?,
         args::Noun::Partners { verb } => operations::partners(&client, verb)?,
         args::Noun::Keys { verb } => operations::keys(&client, verb)?,
         args::Noun::Nodes { verb } => operations::nodes(&client, verb)?,

@@ -17,8 +17,9 @@ use onsale_api::responses::{
 use plan::Report;
 use serde_json::Value;
 
-use crate::catalogue::{Catalogue, start_ms};
+use crate::catalogue::{Catalogue, local_start, start_ms};
 use crate::problems::{TroubleList, Troubled};
+use crate::venue_time;
 
 pub use forecast::{forecast, price_decision, price_proposal, recommendations};
 pub use orders::{holds, orders};
@@ -33,7 +34,7 @@ pub fn counted(count: impl std::fmt::Display, noun: &str) -> String {
 }
 
 pub fn events(list: &EventList, catalogue: &Catalogue) -> String {
-    let mut table = with(&[
+    let mut headings = vec![
         "event",
         "name",
         "venue",
@@ -41,12 +42,19 @@ pub fn events(list: &EventList, catalogue: &Catalogue) -> String {
         "state",
         "group",
         "leader",
-    ]);
+    ];
+    headings.extend(
+        list.events
+            .iter()
+            .any(|entry| entry.series_id.is_some())
+            .then_some("series"),
+    );
+    let mut table = with(&headings);
     let mut entries: Vec<&EventEntry> = list.events.iter().collect();
     entries.sort_by_key(|entry| (start_ms(entry), entry.event_id));
     for entry in entries {
         let test = if entry.test_mode { " (test)" } else { "" };
-        table.add_row([
+        let mut row = vec![
             entry.event_id.to_string(),
             format!("{}{test}", entry.name),
             entry.venue.clone(),
@@ -54,7 +62,9 @@ pub fn events(list: &EventList, catalogue: &Catalogue) -> String {
             catalogue.state(entry).to_owned(),
             entry.group.to_string(),
             number(entry.leader),
-        ]);
+        ];
+        row.extend(entry.series_id.map(|id| id.to_string()));
+        table.add_row(row);
     }
     numbers(&mut table, &[0, 5, 6]);
     table.to_string()
@@ -112,7 +122,7 @@ pub fn event(event: &EventSummary) -> String {
         ("name", entry.name.clone()),
         ("venue", entry.venue.clone()),
         ("organiser", entry.organiser.clone()),
-        ("starts at", entry.starts_at.clone().unwrap_or_default()),
+        ("starts at", local_start(entry).unwrap_or_default()),
         ("test mode", entry.test_mode.to_string()),
         ("phase", phase.clone()),
         ("seats", seats.total.to_string()),
@@ -130,6 +140,23 @@ pub fn event(event: &EventSummary) -> String {
         ("applied index", applied_index.to_string()),
         ("digest", digest.clone()),
     ];
+    rows.splice(5..5, crate::performance::rows(entry));
+    let at = |text: &Option<String>| text.as_deref().and_then(crate::catalogue::date);
+    let details = [
+        ("ends at", at(&entry.ends_at)),
+        ("time zone", entry.time_zone.clone()),
+        ("address", entry.address.clone()),
+        ("sale opens at", at(&entry.sale_opens_at)),
+        ("sale closes at", at(&entry.sale_closes_at)),
+        ("series", entry.series_id.map(|id| id.to_string())),
+    ];
+    // They follow the start.
+    rows.splice(
+        5..5,
+        details
+            .into_iter()
+            .filter_map(|(name, value)| Some((name, value?))),
+    );
     rows.extend(entry.moving.iter().map(|it| {
         (
             "move",
@@ -480,8 +507,8 @@ pub fn queue(queue: &Queue) -> String {
         ("phase", queue.phase.clone()),
         ("paused", queue.paused.to_string()),
         ("closed to new visitors", queue.closed.to_string()),
-        ("lobby at", queue.lobby_at.clone()),
-        ("opens at", queue.opens_at.clone()),
+        ("lobby at", venue_time::show(&queue.lobby_at)),
+        ("opens at", venue_time::show(&queue.opens_at)),
         ("joined", queue.joined.to_string()),
         ("waiting", queue.waiting.to_string()),
         ("admitted", queue.released.to_string()),

@@ -36,6 +36,7 @@ fn entry() -> EventEntry {
         state: "opened".into(),
         group: 3,
         leader: Some(2),
+        ..EventEntry::default()
     }
 }
 

@@ -72,16 +72,6 @@ fn event_goal(noun: &Noun) -> Option<Goal> {
             json!({ "note": note }),
             "the event already has this note",
         ),
-        Noun::Events {
-            verb: Events::Change(to),
-        } => (
-            format!("/v1/events/{}", to.event),
-            json!({
-                "name": to.name, "venue": to.venue, "organiser": to.organiser,
-                "starts_at": to.starts_at.as_deref().map(utc),
-            }),
-            "the event already has these details",
-        ),
         Noun::Queue {
             verb:
                 Queue::Move {

@@ -13,6 +13,7 @@ use actors::Sales;
 use actors::archive::{Archive, ArchivedBytes, Note};
 use cluster::Cluster;
 use domain::Sale;
+use domain::schedule::Schedule;
 
 use self::files::Folder;
 use self::retention::Expiries;
@@ -31,10 +32,19 @@ const FOR_EVER_MS: u64 = 100 * 365 * 86_400_000;
 pub struct ArchiveNote {
     pub figures: SaleSummary,
     pub test_mode: bool,
-    pub starts_ms: Option<u64>,
+    pub schedule: Option<Schedule>,
     pub attention: Counts,
     pub expiries: Expiries,
     pub vault: VaultNote,
+}
+
+impl ArchiveNote {
+    /// Returns the sale's schedule, or `None` if it needs one because only its policy has a start.
+    pub fn schedule_of(sale: &Sale) -> Option<Schedule> {
+        sale.desk()
+            .schedule
+            .or(sale.event_starts_ms().is_none().then(Schedule::default))
+    }
 }
 
 #[derive(Debug)]
@@ -58,7 +68,7 @@ impl Archive for DirectoryArchive {
         let noted = ArchiveNote {
             figures,
             test_mode: sale.rules().test_mode,
-            starts_ms: sale.event_starts_ms(),
+            schedule: ArchiveNote::schedule_of(sale),
             attention: crate::attention::counts(sale, now_ms),
             expiries: Expiries::of(sale),
             vault: VaultNote::of(sale.vault()),

@@ -26,7 +26,7 @@ pub fn counts(sale: &Sale, now_ms: u64) -> Counts {
     let (payments, office) = (sale.payment_counts(), sale.office_counts(now_ms));
     let shut = sale
         .room()
-        .filter(|room| room.is_paused() && sale.phase() != Phase::Closed);
+        .filter(|room| room.is_paused() && sale.phase_at(now_ms) != Phase::Closed);
     [
         0,
         payments.unmatched.into(),
@@ -36,6 +36,6 @@ pub fn counts(sale: &Sale, now_ms: u64) -> Counts {
         office.overdue_leases.into(),
         office.unusual.into(),
         shut.map_or(0, |room| room.census().waiting),
-        (sale.phase() == Phase::Paused).into(),
+        (sale.phase_at(now_ms) == Phase::Paused).into(),
     ]
 }

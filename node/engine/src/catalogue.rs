@@ -8,7 +8,6 @@ use std::time::Duration;
 
 use domain::ids::SaleId;
 use futures::{StreamExt as _, stream};
-use onsale_api::time_zone::Zone;
 use prost::Message as _;
 use proto::channel::v1::{
     Event, EventMedium, EventText, Listing, SearchEventsRequest, SearchEventsResponse,
@@ -19,6 +18,7 @@ use tokio::time::{Instant, timeout_at};
 
 use self::search::Search;
 use crate::archive::ArchiveNote;
+use crate::performance::Performance;
 use crate::routing::peer::event_at_peer;
 use crate::routing::{EventEntry, Owner, Router};
 use crate::summary::SaleSummary;
@@ -121,8 +121,8 @@ async fn read(router: &dyn Router, sale: SaleId, until: Instant) -> Option<SaleS
 
 /// Returns an event as the cluster map describes it, without its listing.
 pub fn described(entry: EventEntry) -> Event {
-    let starts_at_local = (entry.starts_at_ms != 0)
-        .then(|| zone_of(entry.listing.as_deref()).local(entry.starts_at_ms));
+    let zone = Performance::of(&entry).zone;
+    let starts_at_local = (entry.starts_at_ms != 0).then(|| zone.local(entry.starts_at_ms));
     Event {
         event_id: entry.sale.0,
         name: entry.name,
@@ -132,6 +132,10 @@ pub fn described(entry: EventEntry) -> Event {
         starts_at_local: starts_at_local
             .map(|local| local.to_string())
             .unwrap_or_default(),
+        time_zone: zone.name().to_owned(),
+        address: entry.details.address,
+        ends_at_ms: entry.details.ends_at_ms,
+        series_id: entry.series_id.unwrap_or(0),
         test_mode: entry.test_mode,
         ..Event::default()
     }
@@ -140,20 +144,15 @@ pub fn described(entry: EventEntry) -> Event {
 /// Returns an event with its listing and its figures.
 pub fn whole(entry: EventEntry, figures: Option<SaleSummary>) -> Event {
     let listing = entry.listing.as_deref().map(listing);
-    let event = Event {
-        listing,
-        ..described(entry)
-    };
+    let mut event = described(entry);
+    event.listing = listing.map(|listing| Listing {
+        zone: event.time_zone.clone(),
+        ..listing
+    });
     match figures {
         Some(figures) => figures.add_to(event),
         None => event,
     }
-}
-
-pub fn zone_of(listing: Option<&PutListing>) -> Zone {
-    listing
-        .and_then(|listing| Zone::find(&listing.zone))
-        .unwrap_or_default()
 }
 
 pub fn listing(stored: &PutListing) -> Listing {

@@ -23,6 +23,8 @@ pub struct EventEntry {
     pub organiser: String,
     pub starts_at_ms: i64,
     pub test_mode: bool,
+    pub series_id: Option<u64>,
+    pub details: proto::log::v1::SaleDetails,
     pub listing: Option<Arc<PutListing>>,
 }
 

@@ -18,6 +18,7 @@ pub struct SaleSummary {
     pub prices: Option<PriceRange>,
     pub popularity: u64,
     pub sale_opens_at_ms: u64,
+    pub sale_closes_at_ms: u64,
     pub takes_reminders: bool,
     pub cancelled: bool,
     pub sold_out: bool,
@@ -28,7 +29,7 @@ impl SaleSummary {
         let (counts, room, policy) = (sale.counts(), sale.room(), sale.policy());
         let cancelled = sale.desk().fate == EventStatus::Cancelled;
         SaleSummary {
-            phase: match sale.phase() {
+            phase: match sale.phase_at(now_ms) {
                 Phase::Announced => EventPhase::Announced,
                 Phase::Open => EventPhase::Open,
                 Phase::Paused => EventPhase::Paused,
@@ -49,7 +50,11 @@ impl SaleSummary {
             prices: prices(sale, now_ms),
             popularity: u64::from(orders_since(sale, now_ms.saturating_sub(DAY_MS)))
                 + room.map_or(0, |room| room.census().waiting),
-            sale_opens_at_ms: room.map_or(policy.opens_at_ms, |room| room.plan().open_at_ms),
+            sale_opens_at_ms: room
+                .map(|room| room.plan().open_at_ms)
+                .max(sale.sale_opens_ms())
+                .unwrap_or(policy.opens_at_ms),
+            sale_closes_at_ms: sale.sale_closes_ms().unwrap_or(0),
             takes_reminders: policy.remind_at_ms != 0 && now_ms < policy.opens_at_ms && !cancelled,
             cancelled,
             sold_out: counts.held == 0 && sale.tickets_left(now_ms) == (0, 0),
@@ -64,6 +69,7 @@ impl SaleSummary {
             prices,
             popularity,
             sale_opens_at_ms,
+            sale_closes_at_ms,
             takes_reminders,
             cancelled,
             sold_out,
@@ -75,6 +81,7 @@ impl SaleSummary {
             prices,
             popularity,
             sale_opens_at_ms,
+            sale_closes_at_ms,
             takes_reminders,
             cancelled,
             sold_out,
@@ -92,6 +99,7 @@ impl From<Event> for SaleSummary {
             prices: event.prices,
             popularity: event.popularity,
             sale_opens_at_ms: event.sale_opens_at_ms,
+            sale_closes_at_ms: event.sale_closes_at_ms,
             takes_reminders: event.takes_reminders,
             cancelled: event.cancelled,
             sold_out: event.sold_out,

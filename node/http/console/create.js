@@ -128,8 +128,8 @@ async function blockAlike(from, step) {
 async function copied({ event, path, listing }, changes, key, to, more) {
   /** @type {[Api["PlanFile"], Api["Prices"] | null]} */
   const [plan, prices] = await Promise.all([get(`${path}/plan`), getUnless("NO_PRICES", `${path}/prices`)]);
-  const { venue, organiser, rules, starts_at } = event;
-  await setUp(await send("POST", "/v1/events", { venue, organiser, rules, starts_at, ...plan, ...changes }, key), key, to, async (step) => {
+  const { venue, address, organiser, rules, starts_at } = event;
+  await setUp(await send("POST", "/v1/events", { venue, address, organiser, rules, starts_at, ...plan, ...changes }, key), key, to, async (step) => {
     await step("PUT", "/listing", { ...listing, draft: true });
     if (prices) await step("PUT", "/prices", prices.file);
     await blockAlike(path, step);
@@ -145,13 +145,18 @@ export function copy(page) {
     check(t("create.test"), "test", page.event.test_mode),
     quiet(t("copy.hint")),
   ];
-  ask(t("copy"), fields, ({ name, start, test }, key) =>
-    copied(page, { name, starts_at: momentOf(start, page.zone), test_mode: Boolean(test) }, key, "", async (step) => {
+  const { ends_at, sale_closes_at } = page.event;
+  ask(t("copy"), fields, ({ name, start, test }, key) => {
+    const starts_at = momentOf(start, page.zone);
+    return copied(page, { name, ends_at, sale_closes_at, test_mode: Boolean(test) }, key, "", async (step) => {
       /** @type {Api["PolicyFile"]} */
       const { source } = await get(`${page.path}/policy`);
       if (page.event.note) await step("PUT", "/note", { note: page.event.note });
       if (source) await step("PUT", "/policy", source);
-    }));
+      // The date comes last, so that the end and the entry rules move with it.
+      await step("PATCH", "", { starts_at });
+    });
+  });
 }
 
 /** A waiting room is armed before its sale opens, so the visitors come to a copy in test mode. @param {Page} page @param {string} [look] */
@@ -159,6 +164,7 @@ export const rehearse = (page, look) =>
   action(t("rehearse"), (key) =>
     copied(page, { name: t("rehearse.name", { name: page.event.name.slice(0, 180) }), test_mode: true }, key, "", async (step) => {
       const [lobby_at, opens_at] = [-60000, 4000].map((afterMs) => new Date(now() + afterMs).toISOString());
+      if (Date.parse(page.event.starts_at ?? "") < now()) await step("PATCH", "", { starts_at: "" });
       await step("POST", "/queue", { lobby_at, opens_at, per_minute: 900, pass_life_s: 30 });
       await step("POST", "/rehearsal", { visitors: 500 });
     }), look);

@@ -1,4 +1,4 @@
-//! Handlers for what follows a purchase: policy, returns, cancellation, postponement, notifications and unusual orders.
+//! Handlers for what follows a purchase: policy, returns, cancellation, postponement and unusual orders.
 
 use actix_web::HttpResponse;
 use domain::command::Service;
@@ -54,12 +54,6 @@ pub fn rows(rows: &mut RouteTable) {
     rows.post("/v1/events/{event_id}/orders/{order_id}/receipts", needs(ManageOrders), receipt)
         .takes::<Receipt>().answers::<Applied>()
         .says("Records a tracking number or an invoice number.");
-    rows.get("/v1/events/{event_id}/post", needs(ReadEvents), post)
-        .answers::<responses::PostReport>()
-        .says("Returns the delivery progress of each notification destination.");
-    rows.post("/v1/events/{event_id}/post/{destination}/rewind", needs(ManageEvents), rewind)
-        .takes::<Through>().answers::<Applied>()
-        .says("Redelivers notifications to a destination, starting after a sequence number.");
     rows.get("/v1/events/{event_id}/unusual", needs(ReadOrders), unusual)
         .answers::<responses::UnusualList>()
         .says("Lists unusual orders that have not been reviewed.");
@@ -100,13 +94,11 @@ async fn cancel(call: Call) -> Response {
 
 async fn postpone(call: Call) -> Response {
     let (event_id, key, ask) = (call.number("event_id")?, call.key, call.json::<Postpone>()?);
-    let start_ms = requests::instant("starts_at", &ask.starts_at)?;
-    let until_ms = requests::instant("answer_until", &ask.answer_until)?;
+    requests::instant("starts_at", &ask.starts_at)?;
+    requests::instant("answer_until", &ask.answer_until)?;
     let by = call.operator()?;
-    call.answer(
-        move |admin| async move { admin.postpone(&by, event_id, key, start_ms, until_ms).await },
-    )
-    .await
+    call.answer(move |admin| async move { admin.postpone(&by, event_id, key, ask).await })
+        .await
 }
 
 async fn case(call: Call) -> Response {
@@ -188,14 +180,6 @@ async fn receipt(call: Call) -> Response {
     .await
 }
 
-async fn rewind(call: Call) -> Response {
-    let (destination, next) = (
-        call.text("destination").to_owned(),
-        call.json::<Through>()?.through,
-    );
-    serve(&call, Service::RewindPost { destination, next }).await
-}
-
 async fn review(call: Call) -> Response {
     let up_to = call.json::<Through>()?.through;
     serve(&call, Service::ReviewUnusual { up_to }).await
@@ -204,12 +188,6 @@ async fn review(call: Call) -> Response {
 async fn returns(call: Call) -> Response {
     let event_id = call.number("event_id")?;
     call.answer(move |admin| async move { admin.returns(event_id).await })
-        .await
-}
-
-async fn post(call: Call) -> Response {
-    let event_id = call.number("event_id")?;
-    call.answer(move |admin| async move { admin.post_report(event_id).await })
         .await
 }
 

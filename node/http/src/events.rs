@@ -36,8 +36,8 @@ pub fn rows(rows: &mut RouteTable) {
         .asks::<ShowQuery>().answers::<responses::EventSummary>()
         .says("Returns an event with its phase, counts and rules.");
     rows.patch("/v1/events/{event_id}", needs(ManageEvents), change)
-        .takes::<ChangeEvent>().answers::<responses::EventEntry>()
-        .says("Changes an event's name, venue, organiser or start time.");
+        .takes::<ChangeEvent>().answers::<responses::ChangedEvent>()
+        .says("Changes an event's details. A new date or venue notifies its buyers and offers them a refund.");
     rows.delete("/v1/events/{event_id}", needs(ManageEvents), delete)
         .says("Deletes an event that has no orders.");
     rows.get("/v1/events/{event_id}/layout", needs(ReadEvents), layout)

@@ -6,12 +6,14 @@ mod inventory;
 mod line;
 mod money;
 mod names;
+mod reschedule;
 
 use domain::ids::PartnerId;
 use domain::policy::{PARTNERS_MAX, Policy, ROWS_MAX, TransferPolicy, Watch};
 use toml::de::DeTable;
 
 use self::names::Names;
+pub use self::reschedule::{missed_rules, named_zone, reschedule, shift, suits_start};
 use crate::fields::{Fields, Reader, Value};
 use crate::{Currency, Faults, Moment};
 
@@ -112,6 +114,7 @@ impl Reading<'_> {
         let mut entry = self.entry(&mut fields);
         let transfer = fields.renamed("transfer", "handover", &mut self.reader);
         let destinations = fields.renamed("notifications", "post", &mut self.reader);
+        let names = self.destinations(destinations);
         let policy = Policy {
             source: source.to_owned(),
             starts_at_ms: self.known.starts_at_ms,
@@ -124,7 +127,8 @@ impl Reading<'_> {
             referrals: self.rows(fields.get("referrals"), PARTNERS_MAX, Self::referral),
             suppliers: self.rows(fields.get("suppliers"), ROWS_MAX, Self::supplier),
             platform_pays: self.names(fields.get("platform_pays"), &self.known.rules),
-            destinations: self.destinations(destinations),
+            is_silent: destinations.is_some() && names.is_empty(),
+            destinations: names,
             remind_at_ms,
             opens_at_ms,
             watch: self

@@ -1,6 +1,8 @@
 //! Gates, returns, money and post on three real nodes beside the sandbox's provider, through the commands that people use.
 
 mod contacts;
+mod delivery;
+mod email_texts;
 mod emails;
 mod gates;
 mod invoices;
@@ -9,6 +11,7 @@ mod mistakes;
 mod money;
 mod privacy;
 mod resale;
+mod reschedule;
 mod sms;
 mod spelling;
 mod wallets;

@@ -163,6 +163,8 @@ impl Router for Town {
             venue: "The Bowl".into(),
             organiser: "us".into(),
             starts_at_ms: 0,
+            details: Default::default(),
+            series_id: None,
             test_mode: false,
             listing: None,
         })

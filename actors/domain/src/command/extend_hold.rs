@@ -17,8 +17,9 @@ impl Sale {
         ttl_ms: u32,
         changes: &mut Vec<Change>,
     ) -> Result<Done, Rejection> {
-        if !matches!(self.phase, Phase::Open | Phase::Paused) {
-            return Err(Rejection::PhaseForbids { phase: self.phase });
+        let phase = self.phase_at(self.now_ms);
+        if !matches!(phase, Phase::Open | Phase::Paused) {
+            return Err(Rejection::PhaseForbids { phase });
         }
         let held = self.seating.check_hold(id, request.partner)?;
         let deadline_ms = self.seating.check_extension(&held, ttl_ms, self.now_ms)?;

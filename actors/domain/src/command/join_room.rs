@@ -15,8 +15,9 @@ impl Sale {
         class: u8,
         party: u8,
     ) -> Result<Done, Rejection> {
-        if self.phase == Phase::Closed {
-            return Err(Rejection::NotOnSale { phase: self.phase });
+        let phase = self.phase_at(self.now_ms);
+        if phase == Phase::Closed {
+            return Err(Rejection::NotOnSale { phase });
         }
         let arrival = Arrival {
             visitor,

@@ -19,6 +19,16 @@ impl Sale {
         }
 
         self.changing = true;
+        self.offer_refunds(starts_at_ms, answer_until_ms);
+        if self.level >= 3 {
+            let schedule = self.after_sale.desk.schedule.get_or_insert_default();
+            schedule.starts_at_ms = Some(starts_at_ms);
+        }
+        served()
+    }
+
+    /// Has every order so far notified, and lets it be returned in full.
+    pub(super) fn offer_refunds(&mut self, starts_at_ms: u64, answer_until_ms: u64) {
         let orders = self.orders_placed();
         self.after_sale.desk.fate = EventStatus::Postponed {
             starts_at_ms,
@@ -27,10 +37,5 @@ impl Sale {
             at_ms: self.now_ms,
         };
         self.after_sale.desk.swept = 0;
-        if self.level >= 3 {
-            let schedule = self.after_sale.desk.schedule.get_or_insert_default();
-            schedule.starts_at_ms = Some(starts_at_ms);
-        }
-        served()
     }
 }

@@ -1,13 +1,28 @@
 //! `SetSchedule`: brings the event's times from the cluster map into the sale's log, so that decisions can use them.
+//! After a change of date or venue, it also starts the notices and the offer of a refund.
 
 use super::service::{Served, served};
+use crate::after_sale::EventStatus;
+use crate::change::Change;
 use crate::sale::Sale;
 use crate::schedule::Schedule;
 
 impl Sale {
-    pub(super) fn set_schedule(&mut self, schedule: Schedule) -> Served {
+    pub(super) fn set_schedule(&mut self, schedule: Schedule, changes: &mut Vec<Change>) -> Served {
         self.changing = true;
-        self.after_sale.desk.schedule = Some(schedule);
+        let before = self
+            .after_sale
+            .desk
+            .schedule
+            .replace(schedule)
+            .unwrap_or_default();
+        if schedule.moves > before.moves
+            && (self.orders_placed() > 0 || self.seating.holds_len() > 0)
+            && self.desk().fate != EventStatus::Cancelled
+        {
+            self.offer_refunds(schedule.starts_at_ms.unwrap_or(0), schedule.refund_until_ms);
+        }
+        self.open_with_window(changes);
         served()
     }
 }

@@ -28,6 +28,9 @@ impl Sale {
             self.pass_time(request, changes);
         }
         let outcome = self.answer(request, changes);
+        if !self.after_sale.to_invoice.is_empty() {
+            self.issue_invoices();
+        }
         self.update_digest(request, &outcome);
         self.due_ms = self.next_due_ms();
         self.changing = false;
@@ -41,6 +44,7 @@ impl Sale {
             self.expire_due(changes);
         }
         self.pass_room_time(changes);
+        self.open_with_window(changes);
         self.changing = false;
     }
 
@@ -48,9 +52,10 @@ impl Sale {
     #[inline]
     pub(crate) fn next_due_ms(&self) -> u64 {
         let hold_ms = self.seating.next_deadline_ms().unwrap_or(u64::MAX);
+        let due_ms = hold_ms.min(self.opening_due_ms().unwrap_or(u64::MAX));
         match &self.room {
-            None => hold_ms,
-            Some(room) => hold_ms.min(room.next_event_ms().unwrap_or(u64::MAX)),
+            None => due_ms,
+            Some(room) => due_ms.min(room.next_event_ms().unwrap_or(u64::MAX)),
         }
     }
 

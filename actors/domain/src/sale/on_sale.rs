@@ -1,8 +1,9 @@
-//! The guard that every way to get a ticket passes: the phase, the cancellation, slots and the end of entry.
+//! The guard that every way to get a ticket passes: the phase and sales window, the cancellation, slots and the end of entry.
 //!
 //! Batches, limits and passes depend on counts, so `seating` and `waiting_room` check them.
 //! `docs/reference/sale-conditions.md` has the whole table.
 
+mod entry;
 mod hold;
 
 use crate::after_sale::EventStatus;
@@ -35,16 +36,17 @@ impl Sale {
         tickets: impl IntoIterator<Item = Bearer<'a>>,
         now_ms: u64,
     ) -> Result<(), Rejection> {
-        if self.phase != Phase::Open {
-            self.check_while_not_open(way)?;
+        let phase = self.phase_until(self.scheduled_close_ms(), now_ms);
+        if phase != Phase::Open {
+            self.check_while_not_open(way, phase)?;
         }
         tickets
             .into_iter()
             .try_for_each(|ticket| self.check_in_time(way, ticket, now_ms))
     }
 
-    fn check_while_not_open(&self, way: Way) -> Result<(), Rejection> {
-        let (phase, is_cancelled) = (self.phase, self.desk().fate == EventStatus::Cancelled);
+    fn check_while_not_open(&self, way: Way, phase: Phase) -> Result<(), Rejection> {
+        let is_cancelled = self.desk().fate == EventStatus::Cancelled;
         match way {
             Way::Purchase => Err(Rejection::NotOnSale { phase }),
             _ if self.level < 3 => Ok(()),
@@ -69,19 +71,24 @@ impl Sale {
                 from_ms: 0,
             });
         }
-        // The start alone does not stop the organiser's own sales: the event may be an exhibition that lasts for weeks.
+        // The organiser may keep the sales window open past the event's end, but resale ends with the event.
         let assumed_end = || self.event_ends_ms().filter(|_| way == Way::Resale);
         match self.entry_ends_ms(ticket).or_else(assumed_end) {
             Some(until_ms) if until_ms <= now_ms => Err(Rejection::EntryEnded { until_ms }),
+            _ if !self.has_entry(ticket, now_ms) => Err(Rejection::NoEntry),
             _ => Ok(()),
         }
     }
 
-    /// Returns whether any entry rule has ended. Until then, holds and their checkout need not look at single tickets.
+    /// Returns whether an entry rule has ended or is missing. Otherwise, holds need not look at single tickets.
     #[inline]
-    pub(crate) fn has_ended_entry(&self, now_ms: u64) -> bool {
-        let first_end_ms = self.after_sale.timetable.first_end_ms;
-        first_end_ms.is_some_and(|end_ms| end_ms <= now_ms) && self.level >= 3
+    pub(crate) fn may_lack_entry(&self, now_ms: u64) -> bool {
+        let timetable = &self.after_sale.timetable;
+        (timetable.has_gaps
+            || timetable
+                .first_end_ms
+                .is_some_and(|end_ms| end_ms <= now_ms))
+            && self.level >= 3
     }
 
     /// Passes a hold that is about to be paid through the guard.
@@ -93,7 +100,7 @@ impl Sale {
     /// Checks whether the guard would let a hold be paid at a time.
     #[inline]
     pub fn check_checkout_at(&self, hold: &Hold, now_ms: u64) -> Result<(), Rejection> {
-        if !self.has_ended_entry(now_ms) {
+        if !self.may_lack_entry(now_ms) && !self.has_unindexed_tickets(hold) {
             return self.check_on_sale(Way::Checkout, [], now_ms);
         }
         let price = self

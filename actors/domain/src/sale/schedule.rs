@@ -1,6 +1,8 @@
-//! When the event, a section and a ticket start and end, in Unix milliseconds.
+//! When the event, its sales window, a section and a ticket start and end, in Unix milliseconds.
 
+use crate::change::Change;
 use crate::check_in::Bearer;
+use crate::rejection::Phase;
 use crate::sale::Sale;
 use crate::ticket::Ticket;
 
@@ -13,11 +15,74 @@ impl Sale {
         }
     }
 
-    /// Returns the end of the last slot or entry rule, or else a day after the start. `None`: the event never ends.
+    /// Returns the end of the last slot or entry rule, or else the organiser's end, or else a day after the start.
+    /// `None`: the event never ends.
     pub fn event_ends_ms(&self) -> Option<u64> {
-        self.after_sale
+        self.after_sale.timetable.event_ends_ms(
+            self.event_starts_ms(),
+            self.desk().schedule.and_then(|it| it.ends_at_ms),
+        )
+    }
+
+    #[inline]
+    pub fn sale_opens_ms(&self) -> Option<u64> {
+        self.desk().schedule.as_ref()?.sale_opens_at_ms
+    }
+
+    /// Returns the time from which nothing is sold. `None`: only `CloseSale` ends the sale.
+    pub fn sale_closes_ms(&self) -> Option<u64> {
+        let gates_ms = self
+            .after_sale
             .timetable
-            .event_ends_ms(self.event_starts_ms())
+            .gates_close_ms()
+            .filter(|_| self.level >= 3);
+        gates_ms.into_iter().chain(self.scheduled_close_ms()).min()
+    }
+
+    /// Returns the close of the sales window, unless the entry rules set it. Those refuse each ticket themselves.
+    #[inline]
+    pub(crate) fn scheduled_close_ms(&self) -> Option<u64> {
+        let schedule = self.desk().schedule.as_ref()?;
+        schedule
+            .sale_closes_at_ms
+            .or_else(|| match self.after_sale.timetable.gates_close_ms() {
+                Some(_) => None,
+                None => self.event_ends_ms(),
+            })
+    }
+
+    /// Returns the phase that buyers see. The stored one stays as it is when the window closes, so that a later date
+    /// resumes the sale and `CloseSale` still ends it.
+    pub fn phase_at(&self, now_ms: u64) -> Phase {
+        self.phase_until(self.sale_closes_ms(), now_ms.max(self.now_ms))
+    }
+
+    #[inline]
+    pub(crate) fn phase_until(&self, closes_ms: Option<u64>, now_ms: u64) -> Phase {
+        if closes_ms.is_some_and(|at_ms| at_ms <= now_ms) {
+            Phase::Closed
+        } else if self.phase == Phase::Open && self.sale_opens_ms() > Some(now_ms) {
+            Phase::Announced
+        } else {
+            self.phase
+        }
+    }
+
+    /// Returns when the sales window opens, if the sale is waiting for that.
+    #[inline]
+    pub(crate) fn opening_due_ms(&self) -> Option<u64> {
+        self.sale_opens_ms()
+            .filter(|at_ms| *at_ms > self.now_ms && self.phase != Phase::Closed)
+    }
+
+    pub(crate) fn open_with_window(&mut self, changes: &mut Vec<Change>) {
+        if self.phase == Phase::Announced
+            && self
+                .sale_opens_ms()
+                .is_some_and(|at_ms| at_ms <= self.now_ms)
+        {
+            self.set_phase(Phase::Open, changes);
+        }
     }
 
     /// Returns the time from which deadlines count back: the section's slot, or else the event's last known start, or 0.

@@ -31,7 +31,7 @@ impl Sale {
         envelopes.flat_map(|number| self.marked(Mark::Holder(number), TicketNumber::default()))
     }
 
-    /// Returns the time from which retention counts: the event's start or the end of its entry, whichever is last.
+    /// Returns the time from which retention counts: the event's start, its end or the end of its entry, whichever is last.
     /// `starts_at_ms` is the start that the cluster map has.
     pub fn ends_ms(&self, starts_at_ms: u64) -> u64 {
         let postponed_ms = match self.desk().fate {
@@ -41,6 +41,7 @@ impl Sale {
         let ways = self.policy().entry.ways.iter();
         ways.flat_map(|way| [way.from_ms, way.until_ms])
             .filter(|at_ms| *at_ms < TIME_MAX_MS)
+            .chain(self.desk().schedule.and_then(|it| it.ends_at_ms))
             .chain([postponed_ms, self.policy().starts_at_ms])
             .fold(starts_at_ms, u64::max)
     }

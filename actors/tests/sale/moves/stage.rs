@@ -270,6 +270,7 @@ fn first_map() -> Map {
         venue: String::new(),
         organiser: String::new(),
         starts_at_ms: 0,
+        details: Default::default(),
         test_mode: false,
         state: SaleState::Opened,
     };

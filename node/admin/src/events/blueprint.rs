@@ -118,6 +118,7 @@ mod tests {
             venue: String::new(),
             organiser: String::new(),
             starts_at_ms: 0,
+            details: Default::default(),
             rules: SaleRules::default(),
             plan: plan.into(),
             dedupe: false,

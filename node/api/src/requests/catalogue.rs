@@ -32,6 +32,8 @@ pub struct CatalogueQuery {
     price_least: Option<String>,
     /// Only events with a price of at most this amount. Requires `currency`.
     price_most: Option<String>,
+    /// Only the performances of the series with this ID.
+    series: u64,
     order: CatalogueOrder,
     page: String,
     /// Events per page, up to 1,000. 0 selects the default of 100.
@@ -82,6 +84,7 @@ impl CatalogueQuery {
                 .map(|text| amount("price_most", text))
                 .transpose()?,
             words: self.q,
+            series_id: self.series,
             kind: self.kind,
             place: self.place,
             currency: self.currency,
@@ -127,7 +130,10 @@ pub fn listing(event_id: u64, listing: Listing) -> Result<PutListing, Problem> {
         sale_id: event_id,
         kind: kind.trim().to_lowercase(),
         city: city.trim().to_owned(),
-        zone: Zone::find(&zone).ok_or_else(unknown)?.name().to_owned(),
+        zone: match zone.trim() {
+            "" => String::new(),
+            name => Zone::find(name).ok_or_else(unknown)?.name().to_owned(),
+        },
         texts,
         media: media
             .into_iter()
@@ -196,7 +202,7 @@ fn listed_medium(
 }
 
 /// Reads `en`, `zh-Hant` or `pt_BR`.
-fn language(field: &str, tag: &str) -> Result<String, Problem> {
+pub fn language(field: &str, tag: &str) -> Result<String, Problem> {
     let language = tag.trim().to_lowercase().replace('_', "-");
     let mut parts = language.split('-');
     let is_tag = parts.next().is_some_and(|first| {

@@ -7,8 +7,9 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 
-use super::{Rules, moment, text};
+use super::{Rules, text};
 use crate::operation::{EventChange, NewEvent};
+use crate::performance::Details;
 use crate::problem::{Problem, Reason};
 
 /// A new event, including its seating plan.
@@ -22,6 +23,16 @@ pub struct CreateEvent<'a> {
     pub organiser: String,
     /// The start time (RFC 3339).
     pub starts_at: Option<String>,
+    /// The venue's time zone, such as Europe/Berlin or +02:00.
+    pub time_zone: Option<String>,
+    /// The venue's postal address.
+    pub address: Option<String>,
+    /// The end time.
+    pub ends_at: Option<String>,
+    /// When the sale opens by itself.
+    pub sale_opens_at: Option<String>,
+    /// When the sale closes by itself, if not with the event.
+    pub sale_closes_at: Option<String>,
     #[serde(default)]
     pub test_mode: bool,
     #[serde(default)]
@@ -45,6 +56,16 @@ pub struct CreateEventQuery {
     #[serde(default)]
     pub organiser: String,
     pub starts_at: Option<String>,
+    /// The venue's time zone, such as Europe/Berlin or +02:00.
+    pub time_zone: Option<String>,
+    /// The venue's postal address.
+    pub address: Option<String>,
+    /// The end time.
+    pub ends_at: Option<String>,
+    /// When the sale opens by itself.
+    pub sale_opens_at: Option<String>,
+    /// When the sale closes by itself, if not with the event.
+    pub sale_closes_at: Option<String>,
     #[serde(default)]
     pub test_mode: bool,
     pub hold_ttl_s: Option<u32>,
@@ -55,8 +76,8 @@ pub struct CreateEventQuery {
     pub stage: Option<String>,
 }
 
-/// Changes to an event's details. Omitted fields are unchanged.
-#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
+/// Changes to an event's details. Omitted fields are unchanged, and a time without an offset is the venue's.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ChangeEvent {
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -68,41 +89,59 @@ pub struct ChangeEvent {
     /// The start time (RFC 3339). An empty string removes it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub starts_at: Option<String>,
+    /// The venue's time zone, such as Europe/Berlin or +02:00.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub time_zone: Option<String>,
+    /// The venue's postal address. An empty string removes it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub address: Option<String>,
+    /// The end time. An empty string removes it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub ends_at: Option<String>,
+    /// When the sale opens by itself. An empty string removes it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub sale_opens_at: Option<String>,
+    /// When the sale closes by itself, if not with the event. An empty string removes it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub sale_closes_at: Option<String>,
+    /// Until when buyers can get a full refund after a change of date or venue. Defaults to the new start.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub refund_until: Option<String>,
+    /// Whether the new `venue` and `address` describe the same place, so that buyers need no notice of them.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub correction: bool,
 }
 
 impl ChangeEvent {
     pub fn into_change(self) -> Result<EventChange, Problem> {
-        let ChangeEvent {
-            name,
-            venue,
-            organiser,
-            starts_at,
-        } = self;
-        let texts = [
-            ("name", &name),
-            ("venue", &venue),
-            ("organiser", &organiser),
-        ];
-        for (field, given) in texts {
+        for (field, given) in [
+            ("name", &self.name),
+            ("venue", &self.venue),
+            ("organiser", &self.organiser),
+        ] {
             if let Some(given) = given {
                 text(field, given, field == "name")?;
             }
         }
-        if texts.iter().all(|(_, given)| given.is_none()) && starts_at.is_none() {
+        if self == ChangeEvent::default() {
             return Err(Problem::bad_request(
-                "nothing to change: specify name, venue, organiser or starts_at",
+                "nothing to change: specify a field, such as name, venue or starts_at",
             ));
         }
-        let starts_at_ms = match starts_at.as_deref() {
-            None => None,
-            Some("") => Some(0),
-            given => Some(starts_at_ms(given)?),
-        };
         Ok(EventChange {
-            name,
-            venue,
-            organiser,
-            starts_at_ms,
+            name: self.name,
+            venue: self.venue,
+            organiser: self.organiser,
+            starts_at: self.starts_at,
+            details: Details {
+                time_zone: self.time_zone,
+                address: self.address,
+                ends_at: self.ends_at,
+                sale_opens_at: self.sale_opens_at,
+                sale_closes_at: self.sale_closes_at,
+            },
+            refund_until: self.refund_until.map(|text| ("refund_until", text)),
+            is_correction: self.correction,
         })
     }
 }
@@ -117,12 +156,21 @@ impl CreateEvent<'_> {
     ) -> Result<NewEvent, Problem> {
         let plan = plan_of(body, self.plan);
         let rules = self.rules.into_domain(self.test_mode)?;
+        let details = Details {
+            time_zone: self.time_zone,
+            address: self.address,
+            ends_at: self.ends_at,
+            sale_opens_at: self.sale_opens_at,
+            sale_closes_at: self.sale_closes_at,
+        };
+        let (starts_at_ms, details) = details.create(self.starts_at.as_deref())?;
         checked(NewEvent {
             key,
             name: self.name,
             venue: self.venue,
             organiser: self.organiser,
-            starts_at_ms: starts_at_ms(self.starts_at.as_deref())?,
+            starts_at_ms,
+            details,
             rules,
             plan,
             dedupe: dedupe || self.dedupe,
@@ -142,12 +190,21 @@ impl CreateEventQuery {
                 "the body must be a seating plan",
             ));
         }
+        let details = Details {
+            time_zone: self.time_zone,
+            address: self.address,
+            ends_at: self.ends_at,
+            sale_opens_at: self.sale_opens_at,
+            sale_closes_at: self.sale_closes_at,
+        };
+        let (starts_at_ms, details) = details.create(self.starts_at.as_deref())?;
         checked(NewEvent {
             key,
             name: self.name.unwrap_or_default(),
             venue: self.venue,
             organiser: self.organiser,
-            starts_at_ms: starts_at_ms(self.starts_at.as_deref())?,
+            starts_at_ms,
+            details,
             rules: rules.into_domain(self.test_mode)?,
             plan: Bytes::clone(plan),
             dedupe: self.dedupe,
@@ -161,10 +218,6 @@ fn checked(event: NewEvent) -> Result<NewEvent, Problem> {
     text("venue", &event.venue, false)?;
     text("organiser", &event.organiser, false)?;
     Ok(event)
-}
-
-fn starts_at_ms(text: Option<&str>) -> Result<i64, Problem> {
-    text.map_or(Ok(0), |text| moment("starts_at", text))
 }
 
 /// The part of `body` that `raw` was read from, without a copy.

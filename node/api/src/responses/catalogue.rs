@@ -28,6 +28,11 @@ pub struct CatalogueEvent {
     pub organiser: String,
     /// The start time, with the venue's UTC offset.
     pub starts_at: Option<String>,
+    pub ends_at: Option<String>,
+    pub time_zone: String,
+    pub address: String,
+    /// The same for all performances of a series.
+    pub series_id: Option<u64>,
     pub test_mode: bool,
     pub listing: Listing,
     /// announced, open, paused, closed or cancelled; unknown while the sale cannot be read.
@@ -37,6 +42,8 @@ pub struct CatalogueEvent {
     /// The number of orders in the last 24 hours plus the number of waiting visitors.
     pub popularity: u64,
     pub sale_opens_at: Option<String>,
+    /// When the sale closes by itself. Null if it never does.
+    pub sale_closes_at: Option<String>,
     pub takes_reminders: bool,
     /// Whether no tickets are available, held or due in a later batch. Some seats may still be unsold.
     pub sold_out: bool,
@@ -76,10 +83,13 @@ pub struct Matter {
     pub count: u64,
     pub event_id: u64,
     pub name: String,
+    /// The start time, with the venue's UTC offset.
+    pub starts_at: Option<String>,
 }
 
 impl From<pb::Event> for CatalogueEvent {
     fn from(event: pb::Event) -> CatalogueEvent {
+        let zone = crate::time_zone::Zone::find(&event.time_zone).unwrap_or_default();
         CatalogueEvent {
             phase: match event.phase() {
                 _ if event.cancelled => "cancelled",
@@ -94,6 +104,10 @@ impl From<pb::Event> for CatalogueEvent {
             venue: event.venue,
             organiser: event.organiser,
             starts_at: Some(event.starts_at_local).filter(|text| !text.is_empty()),
+            ends_at: (event.ends_at_ms != 0).then(|| zone.local(event.ends_at_ms).to_string()),
+            time_zone: event.time_zone,
+            address: event.address,
+            series_id: Some(event.series_id).filter(|id| *id != 0),
             test_mode: event.test_mode,
             listing: event.listing.map(Listing::from).unwrap_or_default(),
             seats: event.seats.map(|seats| SeatCounts {
@@ -119,6 +133,8 @@ impl From<pb::Event> for CatalogueEvent {
             popularity: event.popularity,
             sale_opens_at: (event.sale_opens_at_ms != 0)
                 .then(|| moment_text(event.sale_opens_at_ms)),
+            sale_closes_at: (event.sale_closes_at_ms != 0)
+                .then(|| moment_text(event.sale_closes_at_ms)),
             takes_reminders: event.takes_reminders,
             sold_out: event.sold_out,
         }

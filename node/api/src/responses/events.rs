@@ -12,7 +12,7 @@ pub(super) fn is_none(count: &u32) -> bool {
 }
 
 /// An event's entry in the cluster map.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct EventEntry {
     pub event_id: u64,
     pub name: String,
@@ -21,6 +21,27 @@ pub struct EventEntry {
     /// The start time (RFC 3339), if set.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub starts_at: Option<String>,
+    /// The start time with the venue's UTC offset, which the other times also have.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub starts_at_local: Option<String>,
+    /// The venue's time zone, such as Europe/Berlin or +02:00.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub time_zone: Option<String>,
+    /// The venue's postal address.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub address: Option<String>,
+    /// The end time.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub ends_at: Option<String>,
+    /// When the sale opens by itself.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub sale_opens_at: Option<String>,
+    /// When the sale closes by itself, if not with the event.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub sale_closes_at: Option<String>,
+    /// The same for all performances of a series.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub series_id: Option<u64>,
     pub test_mode: bool,
     /// reserved, opened or closed. If it is reserved, creation did not finish: repeat the request.
     pub state: String,
@@ -30,6 +51,31 @@ pub struct EventEntry {
     /// Absent unless the event is being moved to another group.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub moving: Option<Moving>,
+}
+
+impl EventEntry {
+    /// Returns the name with the start in the venue's time, which tells performances apart.
+    pub fn label(&self) -> String {
+        match self.starts_at_local.as_ref().or(self.starts_at.as_ref()) {
+            Some(start) => format!("{}, {}", self.name, crate::local_time::at_venue(start)),
+            None => self.name.clone(),
+        }
+    }
+}
+
+/// An event after a change, and what the change entailed.
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
+pub struct ChangedEvent {
+    #[serde(flatten)]
+    pub entry: EventEntry,
+    /// Until when buyers can get a full refund. Present if this request announced a new date or venue to them.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub refund_until: Option<String>,
+    /// Whether the times in the policy's entry rules moved with the start.
+    #[serde(default)]
+    pub entry_rules_moved: bool,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<String>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]

@@ -3,7 +3,9 @@
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, anyhow, bail};
-use onsale_api::requests::{ArmQueue, Channel, Note, Rules};
+use onsale_api::listing::Listing;
+use onsale_api::performance::{Details, named_zone};
+use onsale_api::requests::{self, ArmQueue, Channel, Note, Rules};
 use onsale_api::{price_list, timestamp};
 use prices::PriceList;
 use proto::channel::v1::SeatMap;
@@ -29,6 +31,12 @@ pub struct EventFile {
     pub venue: Option<String>,
     pub organiser: Option<String>,
     pub starts_at: Option<String>,
+    pub time_zone: Option<String>,
+    pub address: Option<String>,
+    pub ends_at: Option<String>,
+    pub sale_opens_at: Option<String>,
+    pub sale_closes_at: Option<String>,
+    pub listing: Option<Listing>,
     #[serde(default)]
     pub test_mode: bool,
     /// Files are named from where this one is.
@@ -49,6 +57,53 @@ pub struct EventFile {
     /// Makes several events of the file.
     #[serde(default, deserialize_with = "plan::non_empty")]
     pub season: Vec<super::season::Fixture>,
+}
+
+impl EventFile {
+    pub fn details(&self) -> Details {
+        Details {
+            time_zone: self.time_zone.clone(),
+            address: self.address.clone(),
+            ends_at: self.ends_at.clone(),
+            sale_opens_at: self.sale_opens_at.clone(),
+            sale_closes_at: self.sale_closes_at.clone(),
+        }
+    }
+
+    /// Gives every time the venue's offset, if the file has a time zone.
+    fn localise(&mut self) -> anyhow::Result<()> {
+        let listed = self
+            .listing
+            .as_mut()
+            .map(|listing| std::mem::take(&mut listing.zone));
+        let listed = listed.filter(|zone| !zone.is_empty());
+        let Some(name) = self.time_zone.as_ref().or(listed.as_ref()) else {
+            return Ok(());
+        };
+        let zone = named_zone(name)?;
+        if listed.is_some_and(|listed| !listed.trim().eq_ignore_ascii_case(zone.name())) {
+            bail!(
+                "listing.zone differs from time_zone, but an event has one time zone. Remove one of them"
+            );
+        }
+        self.time_zone = Some(zone.name().to_owned());
+        let own = [
+            &mut self.starts_at,
+            &mut self.ends_at,
+            &mut self.sale_opens_at,
+            &mut self.sale_closes_at,
+        ];
+        let queue = self
+            .queue
+            .iter_mut()
+            .flat_map(|queue| [&mut queue.lobby_at, &mut queue.opens_at]);
+        for text in own.into_iter().flatten().chain(queue) {
+            if let Some(at_ms) = zone.read(text) {
+                *text = zone.local(at_ms).to_string();
+            }
+        }
+        Ok(())
+    }
 }
 
 /// The rules that the file names.
@@ -132,7 +187,9 @@ pub fn read_as(file: &Path, change: impl FnOnce(&mut EventFile)) -> anyhow::Resu
         path: file.into(),
         text,
     };
-    check(&said).map_err(|error| source.locate(error))?;
+    said.localise()
+        .and_then(|()| check(&said))
+        .map_err(|error| source.locate(error))?;
     let folder = file.parent().unwrap_or(Path::new("."));
     let plan = folder.join(&said.plan);
     let options = plan::Options {
@@ -187,6 +244,22 @@ fn check(said: &EventFile) -> anyhow::Result<()> {
             bail!("`{key}` is empty: it must be the path of a file");
         }
     }
+    for (key, time) in [
+        ("ends_at", &said.ends_at),
+        ("sale_opens_at", &said.sale_opens_at),
+        ("sale_closes_at", &said.sale_closes_at),
+    ] {
+        if let Some(time) = time.as_ref().filter(|time| !time.is_empty()) {
+            moment(key, time)?;
+        }
+    }
+    if starts_at.is_some() {
+        said.details().create(said.starts_at.as_deref())?;
+    }
+    if let Some(listing) = &said.listing {
+        requests::listing(0, listing.clone())
+            .map_err(|problem| anyhow!("listing: {}", problem.detail))?;
+    }
     if said.another && said.starts_at.is_none() {
         bail!("`another` requires `starts_at`, which distinguishes the performances");
     }
@@ -222,7 +295,7 @@ fn moment(field: &str, text: &str) -> anyhow::Result<i64> {
     moment.with_context(|| {
         format!(
             "{field}: {text:?} is not a valid timestamp with an offset, such as \
-             2027-02-01T19:30:00+01:00"
+             2027-02-01T19:30:00+01:00. Set `time_zone` to omit offsets"
         )
     })
 }

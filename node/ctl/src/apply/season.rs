@@ -20,6 +20,8 @@ pub struct Fixture {
     /// Follows the season's name in the event's.
     name: String,
     starts_at: String,
+    ends_at: Option<String>,
+    sale_closes_at: Option<String>,
     /// Finds the event by its number, to rename or move it.
     event: Option<u64>,
     /// Replaces the season's price list.
@@ -72,6 +74,9 @@ fn check(said: &EventFile) -> anyhow::Result<()> {
     if said.starts_at.is_some() || said.event.is_some() {
         bail!("in a season file, set `starts_at` and `event` in each [[season]] table");
     }
+    if said.ends_at.is_some() {
+        bail!("in a season file, set `ends_at` in each [[season]] table");
+    }
     if said.queue.is_some() {
         bail!(
             "a season file cannot have a waiting room. Enable one for its first event with \
@@ -94,12 +99,16 @@ fn read(path: &Path, fixture: &Fixture) -> anyhow::Result<Wanted> {
     let Fixture {
         name,
         starts_at,
+        ends_at,
+        sale_closes_at,
         event,
         prices,
     } = fixture.clone();
     file::read_as(path, |said| {
         said.name = format!("{}: {name}", said.name);
         (said.starts_at, said.event) = (Some(starts_at), event);
+        said.ends_at = ends_at;
+        said.sale_closes_at = sale_closes_at.or(said.sale_closes_at.take());
         said.prices = prices.or(said.prices.take());
     })
 }

@@ -5,13 +5,15 @@ use std::fmt;
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use anyhow::bail;
+use onsale_api::listing::Listing;
 use onsale_api::requests::{ArmQueue, ChangeEvent, MoveQueue, Rules};
-use onsale_api::responses::{self, EventEntry, EventSummary, Queue};
+use onsale_api::responses::{self, EventSummary, Queue};
 use onsale_api::{local_time, price_list, timestamp};
 use prices::PriceList;
 use proto::channel::v1::SeatMap;
 
-use super::file::{EventFile, Prices, Wanted};
+use super::file::{Prices, Wanted};
+use super::performance;
 use crate::client::Client;
 
 /// One thing that differs.
@@ -22,7 +24,13 @@ pub enum Step {
         starts_at: Option<String>,
         test_mode: bool,
     },
-    Describe(ChangeEvent),
+    Describe {
+        change: Box<ChangeEvent>,
+        has_buyers: bool,
+    },
+    Listing(Listing),
+    /// Comes last, so that nothing is sold before the prices and the policy are set.
+    OpenAt(String),
     Rules {
         from: Rules,
         to: Rules,
@@ -60,28 +68,25 @@ impl fmt::Display for Step {
                     crate::tables::counted(places, "place")
                 )?;
                 if let Some(starts_at) = starts_at {
-                    write!(f, ", starting at {}", local_time::repeated(starts_at))?;
+                    write!(f, ", starting at {}", local_time::at_venue(starts_at))?;
                 }
                 f.write_str(if *test_mode { ", in test mode" } else { "" })
             }
-            Step::Describe(ChangeEvent {
-                name,
-                venue,
-                organiser,
-                starts_at,
-            }) => {
-                let said = [("name", name), ("venue", venue), ("organiser", organiser)];
-                let said = said
-                    .iter()
-                    .filter_map(|(what, to)| Some(format!("{what}: {}", to.as_ref()?)));
-                let time = starts_at.as_deref().map(local_time::repeated);
-                let said = said.chain(time.map(|time| format!("starts at {time}")));
-                write!(
-                    f,
-                    "update the details: {}",
-                    said.collect::<Vec<_>>().join(", ")
-                )
+            Step::Describe { change, has_buyers } => {
+                write!(f, "update the details: {}", performance::in_words(change))?;
+                if *has_buyers
+                    && (change.starts_at.is_some()
+                        || change.venue.is_some()
+                        || change.address.is_some())
+                {
+                    f.write_str(
+                        " (a new date or venue notifies the buyers and offers them a refund)",
+                    )?;
+                }
+                Ok(())
             }
+            Step::Listing(_) => write!(f, "set the listing"),
+            Step::OpenAt(time) => write!(f, "open the sale at {}", local_time::at_venue(time)),
             Step::Rules { from, to } => write!(f, "set rules: {}", differing(from, to)),
             Step::Prices { changes, .. } if changes.is_empty() => {
                 write!(f, "set the price list")
@@ -99,12 +104,12 @@ impl fmt::Display for Step {
             Step::Note(_) => write!(f, "set the box office note"),
             Step::Arm(queue) => {
                 let (lobby, opens) = (&queue.lobby_at, &queue.opens_at);
-                let (lobby, opens) = (local_time::repeated(lobby), local_time::repeated(opens));
+                let (lobby, opens) = (local_time::at_venue(lobby), local_time::at_venue(opens));
                 write!(f, "open a waiting room at {lobby}, and the sale at {opens}")
             }
             Step::Move(times) => {
                 let (lobby, opens) = (&times.lobby_at, &times.opens_at);
-                let (lobby, opens) = (local_time::repeated(lobby), local_time::repeated(opens));
+                let (lobby, opens) = (local_time::at_venue(lobby), local_time::at_venue(opens));
                 write!(
                     f,
                     "move the waiting room to {lobby}, and the sale to {opens}"
@@ -152,9 +157,15 @@ pub fn all(wanted: &Wanted) -> anyhow::Result<Plan> {
         changes: Vec::new(),
     }));
     steps.extend(wanted.policy.clone().map(Step::Policy));
+    steps.extend(said.listing.clone().map(Step::Listing));
     steps.extend(said.note.clone().map(Step::Note));
     steps.extend(said.queue.as_ref().map(armed).transpose()?);
-    steps.extend(said.open.then_some(Step::Open));
+    let opens_at = said.sale_opens_at.clone().filter(|time| !time.is_empty());
+    steps.extend(
+        opens_at
+            .map(Step::OpenAt)
+            .or(said.open.then_some(Step::Open)),
+    );
     let stays = Vec::new();
     Ok(Plan { steps, stays })
 }
@@ -198,7 +209,14 @@ pub fn differences(client: &Client, wanted: &Wanted, event: &EventSummary) -> an
         plan.stays.push(what.to_owned());
     }
     let steps = &mut plan.steps;
-    steps.extend(description(said, &event.entry).map(Step::Describe));
+    let mut change = Box::new(performance::difference(said, &event.entry));
+    let opens_at = change.sale_opens_at.take_if(|time| {
+        event.phase == "announced" && !time.is_empty() && matches!(is_to_come(time), Ok(false))
+    });
+    let has_buyers = event.orders > 0;
+    steps.extend(
+        (*change != ChangeEvent::default()).then_some(Step::Describe { change, has_buyers }),
+    );
     let to = said.rules.over(&event.rules);
     let mut from = event.rules.clone();
     from.channels.sort_by_key(|channel| channel.channel);
@@ -215,8 +233,19 @@ pub fn differences(client: &Client, wanted: &Wanted, event: &EventSummary) -> an
     }
     if let Some(text) = &wanted.policy {
         let known: serde_json::Value = client.get(&format!("/v1/events/{id}/policy"))?;
-        steps.extend((known["source"] != **text).then(|| Step::Policy(text.clone())));
+        let (is_same, is_moved) = (
+            known["source"] == **text,
+            performance::is_moved(said, &event.entry),
+        );
+        let policy = Step::Policy(text.clone());
+        if is_moved {
+            performance::check_entry(text, is_same, said, &event.entry)
+                .map_err(|error| wanted.source.locate(error))?;
+        }
+        // A move shifts the stored entry times, but the file's must hold.
+        steps.extend((is_moved || !is_same).then_some(policy));
     }
+    steps.extend(performance::other_listing(client, said, id)?.map(Step::Listing));
     let note = said.note.clone().filter(|note| *note != event.note);
     steps.extend(note.map(Step::Note));
     if let Some(queue) = &said.queue {
@@ -239,7 +268,12 @@ pub fn differences(client: &Client, wanted: &Wanted, event: &EventSummary) -> an
             }
         }
     }
-    if said.open && event.phase == "announced" {
+    plan.steps.extend(opens_at.map(Step::OpenAt));
+    let window = said
+        .sale_opens_at
+        .as_ref()
+        .or(event.entry.sale_opens_at.as_ref());
+    if said.open && event.phase == "announced" && window.is_none_or(String::is_empty) {
         plan.steps.push(Step::Open);
     }
     Ok(plan)
@@ -260,32 +294,6 @@ fn is_same_plan(map: &SeatMap, layout: &responses::Layout) -> bool {
                     row.label == known.label && seats.eq(known_seats)
                 })
         })
-}
-
-fn description(wanted: &EventFile, known: &EventEntry) -> Option<ChangeEvent> {
-    let other = |wanted: &Option<String>, known: &str| wanted.clone().filter(|to| to != known);
-    let at = |text: &Option<String>| timestamp::read(text.as_deref()?);
-    let starts_at = match at(&wanted.starts_at) == at(&known.starts_at) {
-        true => None,
-        false => wanted.starts_at.clone(),
-    };
-    let name = (wanted.name.trim() != known.name.trim()).then(|| wanted.name.clone());
-    let change = ChangeEvent {
-        name,
-        venue: other(&wanted.venue, &known.venue),
-        organiser: other(&wanted.organiser, &known.organiser),
-        starts_at,
-    };
-    let ChangeEvent {
-        name,
-        venue,
-        organiser,
-        starts_at,
-    } = &change;
-    let changes = [name, venue, organiser, starts_at]
-        .iter()
-        .any(|text| text.is_some());
-    changes.then_some(change)
 }
 
 fn other_prices(wanted: &Prices, known: Option<&responses::Prices>) -> Option<Step> {

@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 
 use clap::{Args as ClapArgs, Subcommand};
+use onsale_api::performance::Details;
 use onsale_api::requests::{PricedCategory, Span};
 
 #[derive(Subcommand, Debug)]
@@ -22,8 +23,10 @@ pub enum Events {
         /// Event ID or unique name.
         event: u64,
     },
-    /// Change an event's name, start time, venue or organiser. Omitted values are kept.
+    /// Change an event's details. A new date or venue notifies its buyers and offers them a refund.
     Change(Change),
+    /// Show or change what shops display of an event. Omitted values are kept.
+    Listing(EditListing),
     /// Permanently delete an event that has no orders.
     Delete {
         /// Event ID or unique name.
@@ -168,6 +171,8 @@ pub struct Create {
     /// Start time, such as 2026-09-01T19:30:00+02:00.
     #[arg(long)]
     pub starts_at: Option<String>,
+    #[command(flatten)]
+    pub details: Details,
     /// Create the event in test mode, so that `events reopen` can reset it.
     #[arg(long)]
     pub test_mode: bool,
@@ -197,6 +202,44 @@ pub struct Change {
     /// New start time, such as 2026-09-01T19:30:00+02:00. An empty string removes it.
     #[arg(long)]
     pub starts_at: Option<String>,
+    #[command(flatten)]
+    pub details: Details,
+    /// Deadline for full refunds after a change of date or venue. Defaults to the new start.
+    #[arg(long)]
+    pub refund_until: Option<String>,
+    /// The new venue and address describe the same place, so do not notify buyers of them.
+    #[arg(long)]
+    pub correction: bool,
+}
+
+#[derive(ClapArgs, Debug)]
+pub struct EditListing {
+    /// Event ID or unique name.
+    pub event: u64,
+    /// Category, such as concert or theatre.
+    #[arg(long)]
+    pub kind: Option<String>,
+    /// The venue's city.
+    #[arg(long)]
+    pub city: Option<String>,
+    /// Language of the title and description.
+    #[arg(long, default_value = "en")]
+    pub language: String,
+    /// Title for buyers. An empty string removes it.
+    #[arg(long)]
+    pub title: Option<String>,
+    /// Description in plain text. An empty string removes it.
+    #[arg(long)]
+    pub description: Option<String>,
+    /// Link to an image. Can be repeated. Replaces all images, and an empty string removes them.
+    #[arg(long, value_name = "URL")]
+    pub image: Vec<String>,
+    /// Link to a video. Can be repeated. Replaces all videos, and an empty string removes them.
+    #[arg(long, value_name = "URL")]
+    pub video: Vec<String>,
+    /// Whether partners' searches omit the event.
+    #[arg(long, value_name = "true|false")]
+    pub draft: Option<bool>,
 }
 
 #[derive(ClapArgs, Debug)]

@@ -222,6 +222,7 @@ mod tests {
             state: if event_id == 20 { "closed" } else { "opened" }.into(),
             group: 1,
             leader: None,
+            ..EventEntry::default()
         };
         let sales = [
             (1, "open", 5),

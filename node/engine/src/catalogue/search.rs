@@ -25,6 +25,7 @@ pub struct Search {
     starts_ms: Option<RangeInclusive<i64>>,
     /// The currency, and the range in its minor units.
     price: Option<(String, RangeInclusive<i64>)>,
+    series_id: u64,
     order: EventOrder,
     pub skip: usize,
     pub page_size: usize,
@@ -44,6 +45,7 @@ impl Search {
             order,
             page_size,
             page_token,
+            series_id,
         } = request;
         for (field, text, max) in [
             ("words", words, WORDS_BYTES_MAX),
@@ -67,6 +69,7 @@ impl Search {
             until_ms.saturating_sub(1)
         };
         Ok(Search {
+            series_id: *series_id,
             words: text::Search::new(words),
             kind: (!kind.trim().is_empty()).then(|| text::Names::new([kind])),
             place: text::Search::new(place),
@@ -113,6 +116,7 @@ impl Search {
             .is_none_or(|wanted| wanted.find(kind).is_some())
             && self.starts_ms.as_ref().is_none_or(starts)
             && self.place.matches([city, &entry.venue])
+            && (self.series_id == 0 || entry.series_id == Some(self.series_id))
             && has_words()
     }
 
@@ -178,6 +182,8 @@ mod tests {
                 organiser: String::new(),
                 starts_at_ms,
                 test_mode: false,
+                details: Default::default(),
+                series_id: None,
                 listing: Some(Arc::new(PutListing {
                     kind: kind.into(),
                     city: city.into(),

@@ -175,7 +175,7 @@ impl Router for ClusterRouter {
     }
 }
 
-fn entry(map: &Map, entry: &SaleEntry) -> EventEntry {
+pub(crate) fn entry(map: &Map, entry: &SaleEntry) -> EventEntry {
     let SaleEntry {
         sale_id,
         group: _,
@@ -185,6 +185,7 @@ fn entry(map: &Map, entry: &SaleEntry) -> EventEntry {
         starts_at_ms,
         test_mode,
         state: _,
+        details,
     } = entry;
     EventEntry {
         sale: SaleId(*sale_id),
@@ -193,6 +194,8 @@ fn entry(map: &Map, entry: &SaleEntry) -> EventEntry {
         organiser: organiser.clone(),
         starts_at_ms: *starts_at_ms,
         test_mode: *test_mode,
+        details: details.clone(),
+        series_id: map.series_of(*sale_id),
         listing: map
             .listings
             .get(sale_id)

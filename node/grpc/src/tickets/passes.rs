@@ -6,7 +6,8 @@ use std::sync::Arc;
 use bytes::Bytes;
 use domain::ids::SaleId;
 use domain::rejection::Rejection;
-use onsale_api::time_zone::Zone;
+use onsale_engine::performance::Performance;
+use onsale_engine::profile::Profile;
 use onsale_engine::routing::EventEntry;
 use onsale_engine::seat_names::through;
 use onsale_engine::wallets::Unsigned;
@@ -30,6 +31,7 @@ impl Tickets {
         let partners = self.partners()?;
         let wallets = Arc::clone(&partners.config.wallets);
         let asked = request.get_ref().clone();
+        let until = deadline::of_call(request.metadata(), partners.config.timeout)?;
         let ours = &wallets.config.google_issuer_id;
         let issuer_id = own_or(&asked.issuer_id, ours);
         if !google::is_issuer_id(issuer_id) {
@@ -45,8 +47,15 @@ impl Tickets {
         let (is_ours, now_s) = (issuer_id == ours, partners.wall.now_ms() / 1000);
         aside(move || {
             let account = wallets.account.as_ref().filter(|_| is_ours);
-            let signed =
-                account.map(|account| account.sign(&pass, &wallets.config.google_origins, now_s));
+            // The other half of the time is for the long link, in case Google does not answer.
+            let limit = (until - tokio::time::Instant::now()) / 2;
+            let origins = &wallets.config.google_origins;
+            let signed = account.map(|account| match &wallets.google_api {
+                Some(api) if api.store(account, &pass, now_s, limit) => {
+                    account.sign_stored(&pass, origins, now_s)
+                }
+                _ => account.sign(&pass, origins, now_s),
+            });
             let jwt = signed.transpose().map_err(status::internal)?;
             Ok(GetGooglePassResponse {
                 class_json: pass.class.to_string(),
@@ -138,18 +147,26 @@ impl Tickets {
         let sale = SaleId(request.get_ref().event_id);
         let ticket = self.get_tickets(request).await?.into_inner().tickets.pop();
         let ticket = ticket.ok_or_else(|| status::rejected(Rejection::UnknownTicket, 0))?;
-        let event = self.entrance.router().event(sale);
-        face(
-            event.ok_or_else(|| status::failed(FailureReason::UnknownEvent, 0))?,
-            ticket,
-        )
+        let router = self.entrance.router();
+        let mut event = router
+            .event(sale)
+            .ok_or_else(|| status::failed(FailureReason::UnknownEvent, 0))?;
+        if let Some(cluster) = router.cluster() {
+            event.organiser = Profile::of(&cluster.map(), &event.organiser).name;
+        }
+        face(event, ticket)
     }
 }
 
 fn face(event: EventEntry, ticket: Ticket) -> Result<Face, Status> {
     let rotating = ticket.rotating.ok_or_else(status::ticket_on_offer)?;
+    let Performance {
+        zone,
+        address,
+        ends_at_ms,
+        ..
+    } = Performance::of(&event);
     let listing = event.listing.unwrap_or_default();
-    let zone = Zone::find(&listing.zone).unwrap_or_default();
     let (mut head, mut also) = (ticket.seat, ticket.also);
     // A trip has one seat, so its legs are named as one.
     if let Some((head, last)) = head
@@ -174,10 +191,16 @@ fn face(event: EventEntry, ticket: Ticket) -> Result<Face, Status> {
         event: event.name,
         organiser: event.organiser,
         venue: event.venue,
+        address,
+        // A time slot does not last until the end of the event.
+        ends_at: ends_at_ms
+            .filter(|_| ticket.slot_starts_ms == 0)
+            .map(|at_ms| zone.local(at_ms).to_string()),
         city: listing.city.clone(),
         starts_at: (starts_ms != 0).then(|| zone.local(starts_ms).to_string()),
-        number: ticket.number,
-        ticket_type: ticket.ticket_type,
+        // A leader of an older version supplies neither the typed number nor the name.
+        number: own_or(&ticket.typed_number, &ticket.number).into(),
+        ticket_type: own_or(&ticket.ticket_type_name, &ticket.ticket_type).into(),
         holder: ticket.holder,
         seats: seats.collect(),
         code: ticket.code,
@@ -195,12 +218,8 @@ fn one(event_id: u64, order_id: &Bytes, place: u32) -> GetTicketsRequest {
     }
 }
 
-fn own_or<'a>(partners: &'a str, operators: &'a str) -> &'a str {
-    if partners.is_empty() {
-        operators
-    } else {
-        partners
-    }
+fn own_or<'a>(own: &'a str, fallback: &'a str) -> &'a str {
+    if own.is_empty() { fallback } else { own }
 }
 
 fn malformed(field: &str, why: &str) -> Status {

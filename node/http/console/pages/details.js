@@ -1,11 +1,13 @@
 // An event's details: what the catalogue shows of it, its rules, quotas and policy, its blocked seats, and its end.
 
 import { get, send, stepKey } from "../api.js";
-import { action, ask, form, notify, partly, submit } from "../ask.js";
+import { action, ask, form, notify, partly, showWarnings, submit, tell } from "../ask.js";
 import { copy, organiserField, zoneField } from "../create.js";
 import { bar, button, card, check, field, h, input, quiet } from "../dom.js";
 import { table } from "../table.js";
-import { clockAt, language, momentOf, money, number, t } from "../text.js";
+import { clockAt, dated, language, momentOf, money, number, t } from "../text.js";
+
+const TIMES = /** @type {const} */ (["starts_at", "ends_at", "sale_opens_at", "sale_closes_at"]);
 
 const POLICY = `transfer = "face value"
 
@@ -35,12 +37,23 @@ function editable({ may, reload }, fields, write) {
 /** @param {Page} page */
 function listingCard(page) {
   const { event, listing, path, zone } = page;
-  const start = event.starts_at ? clockAt(event.starts_at, zone) : "";
+  /** @param {typeof TIMES[number]} name */
+  const clock = (name) => {
+    const at = event[name];
+    return at ? clockAt(at, zone) : "";
+  };
+  /** @param {typeof TIMES[number]} name @param {string} label @param {string} [hint] */
+  const time = (name, label, hint) => input(label, name, { type: "datetime-local", value: clock(name) }, hint);
   const texts = Object.entries(listing.texts).map(([tag, text]) => ({ tag, ...text }));
   const fields = [
     input(t("event.name"), "name", { required: true, value: event.name }),
-    h("div", { class: "pair" }, input(t("event.start"), "start", { type: "datetime-local", value: start }, event.orders ? t("details.start.hint") : undefined), zoneField(zone)),
+    event.orders > 0 && quiet(t("details.start.hint")),
+    h("div", { class: "pair" }, time("starts_at", t("event.start")), time("ends_at", t("event.end"))),
+    zoneField(zone),
+    h("div", { class: "pair" }, time("sale_opens_at", t("event.opens"), t("event.opens.hint")), time("sale_closes_at", t("event.closes"), t("event.closes.hint"))),
     h("div", { class: "fields" }, input(t("event.venue"), "venue", { value: event.venue }), input(t("event.city"), "city", { value: listing.city }), input(t("event.kind"), "kind", { value: listing.kind })),
+    input(t("event.address"), "address", { maxlength: 200, value: event.address }),
+    event.orders > 0 && check(t("details.correction"), "correction", false),
     organiserField(page.session, event.organiser),
     several(texts, { tag: texts.length ? "" : language, title: "", description: "" }, t("details.text"), ({ tag, title, description }, at) => [
       h("div", { class: "pair" }, input(t("language"), `tag-${at}`, { value: tag }, t("details.tag.hint")), input(t("details.title"), `title-${at}`, { value: title })),
@@ -54,16 +67,26 @@ function listingCard(page) {
     check(t("details.publish"), "published", !listing.draft),
   ];
   return card(t("details.listing"), editable(page, fields, async (given, key) => {
-    const { name, venue, kind, city, organiser = event.organiser } = given;
-    const isMoved = given.start !== start || given.zone !== zone;
-    const starts_at = isMoved ? given.start && momentOf(given.start, given.zone) : undefined;
+    const { kind, city } = given;
+    /** @type {Record<string, string>} */
+    const changes = {};
+    for (const name of /** @type {const} */ (["name", "venue", "address", "organiser"])) {
+      if (name in given && given[name] !== (event[name] ?? "")) changes[name] = given[name];
+    }
+    // Choosing the right zone must not move an event that has buyers.
+    const keepsClocks = given.zone !== zone && !event.orders;
+    for (const name of TIMES) {
+      if (given[name] !== clock(name) || (keepsClocks && given[name])) changes[name] = given[name] && momentOf(given[name], given.zone);
+    }
     const tags = filled(given, "tag");
     if (new Set(tags.map((at) => given[`tag-${at}`])).size < tags.length) throw new Error(t("details.twice"));
     const texts = Object.fromEntries(tags.map((at) => [given[`tag-${at}`], { title: given[`title-${at}`], description: given[`description-${at}`] }]));
     const media = filled(given, "url").map((at) => ({ url: given[`url-${at}`], caption: given[`caption-${at}`], language: given[`language-${at}`], video: Boolean(given[`video-${at}`]) }));
     await send("PUT", `${path}/listing`, { kind, city, zone: given.zone, texts, media, draft: !given.published }, key);
-    const isRenamed = name !== event.name || venue !== event.venue || organiser !== event.organiser;
-    if (isMoved || isRenamed) await send("PATCH", path, { name, venue, organiser, starts_at }, stepKey(key, 1)).catch(partly);
+    if (!Object.keys(changes).length) return;
+    /** @type {Api["ChangedEvent"]} */
+    const { warnings } = await send("PATCH", path, { ...changes, correction: Boolean(given.correction) }, stepKey(key, 1)).catch(partly);
+    if (warnings?.length) addEventListener("opened", () => tell(t("saved"), warnings.map((warning) => h("p", {}, warning))), { once: true });
   }));
 }
 
@@ -93,7 +116,7 @@ async function policyCard(page) {
   /** @type {Api["PolicyFile"]} */
   const { source } = await get(`${page.path}/policy`, page.signal);
   const editor = field(t("policy.what"), h("textarea", { name: "source", rows: 8, spellcheck: "false", placeholder: POLICY }, source), t("policy.hint"));
-  return card(t("policy"), editable(page, editor, (given, key) => send("PUT", `${page.path}/policy`, given.source, key)));
+  return card(t("policy"), editable(page, editor, (given, key) => send("PUT", `${page.path}/policy`, given.source, key).then(showWarnings)));
 }
 
 /** @param {Page} page */
@@ -121,13 +144,13 @@ async function fateCard(page) {
     const [orders, total, currency] = ["orders", "total", "currency"].map((name) => totals[columns.findIndex((column) => column.name === name)]);
     const [whole, part = ""] = String(total ?? 0).split(".");
     const sum = currency ? `, ${money(Number(whole + part), { currency: String(currency), decimals: part.length })}` : "";
-    ask(t("fate.cancel"), [quiet(t("fate.cancel.hint")), input(t("fate.cancel.name"), "name", { required: true }, event.name)],
+    ask(t("fate.cancel"), [h("p", {}, dated(event.name, event.starts_at_local)), quiet(t("fate.cancel.hint")), input(t("fate.cancel.name"), "name", { required: true }, event.name)],
       ({ name }, key) => send("POST", `${path}/cancel`, { name }, key).then(page.reload), submit(t("fate.cancel.confirm", { count: Number(orders ?? 0) }) + sum, "danger"));
   }
   const times = () => ["start", "until"].map((name) => input(t(`fate.postpone.${name}`), name, { type: "datetime-local", required: true }, page.zone));
   const postpone = () => ask(t("fate.postpone"), times(), ({ start, until }, key) =>
     send("POST", `${path}/postpone`, { starts_at: momentOf(start, page.zone), answer_until: momentOf(until, page.zone) }, key).then(page.reload));
-  const remove = () => ask(t("fate.delete"), quiet(t("fate.delete.hint")), (_, key) => send("DELETE", path, undefined, key).then(() => (location.hash = "#/events")), submit(t("fate.delete"), "danger"));
+  const remove = () => ask(t("fate.delete"), [h("p", {}, dated(event.name, event.starts_at_local)), quiet(t("fate.delete.hint"))], (_, key) => send("DELETE", path, undefined, key).then(() => (location.hash = "#/events")), submit(t("fate.delete"), "danger"));
   return card(t("column.event"), fate === "cancelled" && h("p", {}, t("fate.cancelled", { count: orders_to_go + refunds_under_way + unpaid_refunds + unpaid_vouchers })),
     bar(may("events:manage") && button(t("copy"), () => copy(page)),
       may("events:manage") && fate !== "cancelled" && event.orders > 0 && button(t("fate.postpone"), postpone),

@@ -151,7 +151,7 @@ impl Reading<'_> {
 }
 
 /// Returns whether a rule's period contains none of its weekdays.
-fn misses_its_weekdays(way: &EntryRule, offsets: &[(u64, i64)]) -> bool {
+pub(super) fn misses_its_weekdays(way: &EntryRule, offsets: &[(u64, i64)]) -> bool {
     if way.weekdays == 0 || way.until_ms <= way.from_ms {
         return false;
     }

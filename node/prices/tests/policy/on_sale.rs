@@ -102,7 +102,25 @@ impl Scene {
                 policy = with("entry = [{ types = 'child' }, { sections = 'A', types = 'adult' }]");
                 policy.entry.ways[usize::from(situation == "entry ended")].until_ms = now_ms;
             }
+            "other type" => policy = with("entry.types = 'child'"),
+            "other section" => policy = with("entry.sections = 'B'"),
+            // It is Monday, and the rule ends on Friday.
+            "weekday passed" => {
+                policy = with("entry.types = 'adult'");
+                (policy.entry.ways[0].weekdays, policy.entry.ways[0].until_ms) =
+                    (1 << 6, now_ms + 4 * DAY_MS);
+            }
             "a day later" => policy.starts_at_ms = now_ms - DAY_MS,
+            "before window" | "after window" => {
+                let at = |name: &str, at_ms: u64| (situation == name).then_some(at_ms);
+                let schedule = domain::schedule::Schedule {
+                    starts_at_ms: Some(policy.starts_at_ms),
+                    sale_opens_at_ms: at("before window", now_ms + DAY_MS),
+                    sale_closes_at_ms: at("after window", now_ms),
+                    ..Default::default()
+                };
+                return Service::SetSchedule { schedule }.into();
+            }
             "disputed" => {
                 let dispute = Dispute {
                     stage: DisputeStage::Open,
@@ -264,7 +282,7 @@ impl Scene {
         let decided = self.shop.ask(request.command);
         assert_eq!(
             early,
-            decided.err().filter(|_| "NE".contains(letter(decided)))
+            decided.err().filter(|_| "NEG".contains(letter(decided)))
         );
         decided
     }
@@ -278,6 +296,7 @@ fn letter(outcome: Result<(), Rejection>) -> char {
         Err(Rejection::SectionNotOnSale { .. }) => 'S',
         Err(Rejection::EntryEnded { .. }) => 'E',
         Err(Rejection::NotReturnable { .. }) => 'R',
+        Err(Rejection::NoEntry) => 'G',
         Err(Rejection::OrderDisputed) => 'D',
         Err(Rejection::LimitPerBuyer { .. }) => 'L',
         Err(Rejection::QueueRequired) => 'Q',
@@ -297,6 +316,9 @@ fn every_way_passes_the_same_guards() {
         ("slot passed",   ["SSS ...... SSS S", "SSS ...... ... ."]),
         ("batch to come", ["SSS ...... SSS .", "SSS ...... ... ."]),
         ("entry ended",   ["EER EEEEER EEE E", "... ...... ... ."]),
+        ("other type",    ["GGG GGGGGG GGG G", "... ...... ... ."]),
+        ("other section", ["GGG GGGGGG GGG G", "... ...... ... ."]),
+        ("weekday passed",["GGG GGGGGG GGG G", "... ...... ... ."]),
         ("others ended",  ["... ...... ... .", "... ...... ... ."]),
         ("a day later",   ["..R .....R EEE .", "... ...... ... ."]),
         ("disputed",      ["..D .....D DDD .", "..D .....D DDD ."]),
@@ -378,5 +400,44 @@ fn a_season_part_is_returned_alone_only_after_a_postponement() {
         assert_eq!(refund(&shop), postponed);
         shop.now_ms = answer_until_ms;
         assert_eq!(refund(&shop), refused);
+    }
+}
+
+#[test]
+fn a_change_of_prices_cannot_bypass_the_entry_rules() {
+    let mut scene = Scene::new(3, "other type");
+    assert_eq!(
+        scene.shop.sale.tickets_without_entry(),
+        [("adult".to_owned(), vec![0, 1, 2])]
+    );
+    for (kind, outcome) in [("child", Ok(())), ("student", Err(Rejection::NoEntry))] {
+        let (_, known) = scene.shop.sale.price_list().unwrap();
+        let mut list = known.list.clone();
+        list.types[0].id = kind.into();
+        let command = Command::SetPrices(Arc::new(domain::PriceList {
+            list,
+            source: String::new(),
+        }));
+        scene.shop.ask(command).unwrap();
+        assert_eq!(scene.clone().attempt("hold"), outcome);
+        // The earlier hold is for an adult, whom the list no longer has.
+        assert_eq!(scene.clone().attempt("confirm"), Err(Rejection::NoEntry));
+    }
+}
+
+#[test]
+fn every_way_respects_the_sales_window() {
+    for (situation, expected) in [
+        ("before window", "NNN ...... NNN ."),
+        ("after window", "NNN ...... NNN N"),
+    ] {
+        let scene = Scene::new(3, situation);
+        let attempt = |way: &&str| letter(scene.clone().attempt(way));
+        assert_eq!(
+            WAYS.map(|ways| String::from_iter(ways.iter().map(attempt)))
+                .join(" "),
+            expected,
+            "{situation}"
+        );
     }
 }

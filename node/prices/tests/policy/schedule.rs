@@ -7,13 +7,14 @@ use domain::check_in::EntryRule;
 use domain::command::{CategoryChoice, Command, HoldLine, PlaceHold, Service};
 use domain::ids::{BuyerId, HoldId};
 use domain::policy::Policy;
+use domain::rejection::Phase;
 use domain::rejection::Rejection::EntryEnded;
 use domain::rules::SaleRules;
 use domain::schedule::Schedule;
 use domain::venue::{RowPlan, SeatPlan, SectionPlan, Venue};
 
 use crate::policy::house::House;
-use crate::policy::shop::{DAY_MS, START_MS, Shop};
+use crate::policy::shop::{DAY_MS, START_MS, Shop, moment, read};
 
 /// Gives section 0, 1 and so on an entry rule that ends at these times.
 fn end_entry(shop: &mut Shop, ends_ms: &[u64]) {
@@ -44,7 +45,10 @@ fn an_event_ends_with_its_last_entry_rule_or_a_day_after_its_start() {
     ] {
         let mut shop = Shop::new("");
         shop.serve(Service::SetSchedule {
-            schedule: Schedule { starts_at_ms },
+            schedule: Schedule {
+                starts_at_ms,
+                ..Schedule::default()
+            },
         })
         .unwrap();
         end_entry(&mut shop, rules);
@@ -107,4 +111,87 @@ fn a_festival_stops_selling_friday_on_saturday() {
         Err(EntryEnded { .. })
     ));
     house.buy(&[house.standing("Weekend", 1)]).unwrap();
+}
+
+#[test]
+fn sale_closes_with_the_event_unless_the_organiser_sets_a_time() {
+    let day = |days: u64| Some(START_MS + days * DAY_MS);
+    for (starts_at_ms, ends_at_ms, sale_closes_at_ms, rule, closes) in [
+        (None, None, None, None, None),
+        (day(0), None, None, None, day(1)),
+        (day(0), day(3), None, None, day(3)),
+        (day(0), day(3), None, day(5), day(5)),
+        (day(0), day(3), day(2), day(5), day(2)),
+        (day(0), None, day(9), None, day(9)),
+    ] {
+        let mut shop = Shop::new("");
+        let schedule = Schedule {
+            starts_at_ms,
+            ends_at_ms,
+            sale_closes_at_ms,
+            ..Schedule::default()
+        };
+        shop.serve(Service::SetSchedule { schedule }).unwrap();
+        end_entry(&mut shop, rule.as_slice());
+        assert_eq!(shop.sale.sale_closes_ms(), closes, "{schedule:?}");
+        if let Some(at_ms) = closes {
+            assert_eq!(
+                [at_ms - 1, at_ms].map(|at_ms| shop.sale.phase_at(at_ms)),
+                [Phase::Open, Phase::Closed]
+            );
+            shop.now_ms = at_ms;
+        }
+        shop.ask(Command::CloseSale).unwrap();
+    }
+}
+
+#[test]
+fn each_move_notifies_once_and_offers_a_refund() {
+    let mut shop = Shop::new("returns.never = 'adult'");
+    let order = shop.buy(1, "");
+    for (moves, notices) in [(0, 0), (1, 1), (1, 0), (2, 1)] {
+        let schedule = Schedule {
+            moves,
+            refund_until_ms: START_MS,
+            ..Schedule::default()
+        };
+        shop.serve(Service::SetSchedule { schedule }).unwrap();
+        assert_eq!(shop.sale.unswept(), notices);
+        assert_eq!(shop.clone().give_back(order, &[1]).is_ok(), moves > 0);
+        shop.serve(Service::SweepOrders).unwrap();
+    }
+}
+
+#[test]
+fn entry_rules_move_unless_they_already_suit_the_new_date() {
+    let rule = |day: u8| {
+        format!(
+            "entry = {{ from = 2026-09-{day:02}T17:00:00Z, until = 2026-09-{day:02}T21:00:00Z }}"
+        )
+    };
+    let last_day = "entry.until = 2026-12-31T00:00:00Z".to_owned();
+    let fridays = "time_zone = 'UTC'\nentry.weekdays = 'fri'".to_owned();
+    let shifted = |at_ms: i64| {
+        jiff::Timestamp::from_millisecond(at_ms + 10 * DAY_MS as i64)
+            .unwrap()
+            .to_string()
+    };
+    for (old, new, missed) in [
+        (&rule(4), &rule(14), 0),
+        (&rule(14), &rule(14), 0),
+        (&last_day, &last_day, 0),
+        (&fridays, &fridays, 1),
+    ] {
+        let moved = prices::policy::reschedule(
+            &read(old).unwrap(),
+            START_MS + 10 * DAY_MS,
+            moment,
+            shifted,
+        );
+        assert_eq!(
+            (&moved.source, &moved.entry),
+            (new, &read(new).unwrap().entry)
+        );
+        assert_eq!(prices::policy::missed_rules(&moved, 0), missed, "{old}");
+    }
 }

@@ -456,6 +456,7 @@ pub fn source_in(group: u32, backup: &[Shipped]) -> anyhow::Result<Source> {
         venue: "Hall".to_owned(),
         organiser: String::new(),
         starts_at_ms: 0,
+        details: Default::default(),
         test_mode: false,
         state: SaleState::Opened,
     };

@@ -1,0 +1,63 @@
+//! `onsale ctl events listing`: shows or changes what shops display of an event.
+
+use onsale_api::listing::{Listing, Medium, Text};
+
+use crate::Shown;
+use crate::args::EditListing;
+use crate::client::Client;
+
+pub fn run(client: &Client, edit: EditListing) -> anyhow::Result<Shown> {
+    let path = format!("/v1/events/{}/listing", edit.event);
+    let known: Listing = client.get(&path)?;
+    let mut listing = edited(known.clone(), edit);
+    if listing != known {
+        listing = client.put(&path, &listing)?;
+    }
+    let Listing {
+        kind,
+        city,
+        zone: _,
+        texts,
+        media,
+        draft,
+    } = &listing;
+    let mut lines = vec![format!("kind: {kind}\ncity: {city}\ndraft: {draft}")];
+    for (language, Text { title, description }) in texts {
+        lines.push(format!(
+            "title ({language}): {title}\ndescription ({language}): {description}"
+        ));
+    }
+    for Medium { url, video, .. } in media {
+        lines.push(format!("{}: {url}", if *video { "video" } else { "image" }));
+    }
+    Shown::new(&listing, lines.join("\n"))
+}
+
+fn edited(mut listing: Listing, edit: EditListing) -> Listing {
+    listing.kind = edit.kind.unwrap_or(listing.kind);
+    listing.city = edit.city.unwrap_or(listing.city);
+    listing.draft = edit.draft.unwrap_or(listing.draft);
+    if edit.title.is_some() || edit.description.is_some() {
+        let language = edit.language.trim().to_lowercase().replace('_', "-");
+        let known = listing.texts.remove(&language).unwrap_or_default();
+        let text = Text {
+            title: edit.title.unwrap_or(known.title),
+            description: edit.description.unwrap_or(known.description),
+        };
+        listing
+            .texts
+            .extend((text != Text::default()).then_some((language, text)));
+    }
+    for (urls, video) in [(edit.image, false), (edit.video, true)] {
+        listing
+            .media
+            .retain(|medium| urls.is_empty() || medium.video != video);
+        let urls = urls.into_iter().filter(|url| !url.is_empty());
+        listing.media.extend(urls.map(|url| Medium {
+            url,
+            video,
+            ..Medium::default()
+        }));
+    }
+    listing
+}

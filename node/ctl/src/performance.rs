@@ -1,0 +1,82 @@
+//! `onsale ctl events change`, and how commands show an event's date and place.
+
+use onsale_api::local_time::at_venue;
+use onsale_api::performance::Details;
+use onsale_api::requests::ChangeEvent;
+use onsale_api::responses::{ChangedEvent, EventEntry};
+
+use crate::args::Change;
+use crate::client::Client;
+use crate::{Shown, terminal};
+
+pub fn change(client: &Client, change: Change) -> anyhow::Result<Shown> {
+    let Change {
+        event,
+        name,
+        venue,
+        organiser,
+        starts_at,
+        details,
+        refund_until,
+        correction,
+    } = change;
+    let Details {
+        time_zone,
+        address,
+        ends_at,
+        sale_opens_at,
+        sale_closes_at,
+    } = details;
+    let body = ChangeEvent {
+        name,
+        venue,
+        organiser,
+        starts_at,
+        time_zone,
+        address,
+        ends_at,
+        sale_opens_at,
+        sale_closes_at,
+        refund_until,
+        correction,
+    };
+    let path = format!("/v1/events/{event}");
+    // A retry reports the outcome of its first attempt.
+    let before = client
+        .get::<EventEntry>(&path)
+        .ok()
+        .filter(|_| !client.has_idempotency_key());
+    let changed: ChangedEvent = client.patch(&path, &body)?;
+    terminal::warn(&changed.warnings);
+    let mut lines = vec![format!("event {event}: {}", changed.entry.label())];
+    lines.extend(rows(&changed.entry).map(|(name, value)| format!("  {name}: {value}")));
+    if changed.entry_rules_moved {
+        lines.push("The entry rules moved with the event. Update your copy of the policy.".into());
+    }
+    if let Some(until) = &changed.refund_until {
+        lines.push(format!(
+            "The change is announced to buyers, who can request a full refund until {}.",
+            at_venue(until)
+        ));
+    }
+    let is_same = before.as_ref() == Some(&changed.entry) && changed.refund_until.is_none();
+    Ok(Shown::new(&changed, lines.join("\n"))?
+        .unchanged_if(is_same, "the event already has these details"))
+}
+
+/// Returns the details that an event has beside its start and venue.
+pub fn rows(entry: &EventEntry) -> impl Iterator<Item = (&'static str, String)> {
+    let time = |text: &Option<String>| text.as_deref().map(at_venue);
+    let rows = [
+        ("ends at", time(&entry.ends_at)),
+        (
+            "time zone",
+            entry.time_zone.clone().filter(|zone| zone != "UTC"),
+        ),
+        ("address", entry.address.clone()),
+        ("sale opens at", time(&entry.sale_opens_at)),
+        ("sale closes at", time(&entry.sale_closes_at)),
+    ];
+    rows.into_iter()
+        .filter_map(|(name, value)| Some((name, value?)))
+}

@@ -1,0 +1,85 @@
+//! What people read of an event: its title, and when and where it takes place.
+
+use std::sync::Arc;
+
+use cluster::map::Map;
+use onsale_api::performance::zone_of;
+use onsale_api::time_zone::Zone;
+use proto::log::v1::PutListing;
+
+use crate::routing::{EventEntry, cluster_map};
+
+#[derive(Clone, Debug, Default)]
+pub struct Performance {
+    pub event_id: u64,
+    pub name: String,
+    pub organiser: String,
+    pub venue: String,
+    pub address: String,
+    pub zone: Zone,
+    pub starts_at_ms: Option<i64>,
+    /// Set only if the organiser gave an end.
+    pub ends_at_ms: Option<i64>,
+    pub last_move: Option<Move>,
+    pub listing: Option<Arc<PutListing>>,
+}
+
+/// A change of date or venue. It has the previous value of what changed.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Move {
+    /// Counts the event's changes from 1.
+    pub number: u32,
+    pub previous_starts_at_ms: Option<i64>,
+    pub previous_venue: Option<String>,
+}
+
+impl Performance {
+    pub fn in_map(map: &Map, event_id: u64) -> Option<Performance> {
+        Some(Performance::of(&cluster_map::entry(
+            map,
+            map.sales.get(&event_id)?,
+        )))
+    }
+
+    pub fn of(entry: &EventEntry) -> Performance {
+        let time = |at_ms: i64| (at_ms != 0).then_some(at_ms);
+        let listed_zone = entry.listing.as_ref().map_or("", |listing| &listing.zone);
+        Performance {
+            event_id: entry.sale.0,
+            name: entry.name.clone(),
+            organiser: entry.organiser.clone(),
+            venue: entry.venue.clone(),
+            address: entry.details.address.clone(),
+            zone: zone_of(&entry.details, listed_zone).unwrap_or_default(),
+            starts_at_ms: time(entry.starts_at_ms),
+            ends_at_ms: time(entry.details.ends_at_ms),
+            last_move: entry.details.last_move.as_ref().map(|last| Move {
+                number: last.number,
+                previous_starts_at_ms: time(last.previous_starts_at_ms),
+                previous_venue: Some(last.previous_venue.clone()).filter(|venue| !venue.is_empty()),
+            }),
+            listing: entry.listing.clone(),
+        }
+    }
+
+    /// Returns the listing's title in a language or another variant of it, or else the event's name.
+    pub fn title(&self, language: &str) -> &str {
+        let tag = language.to_lowercase().replace('_', "-");
+        let texts = self.listing.iter().flat_map(|listing| &listing.texts);
+        texts
+            .filter(|text| {
+                !text.title.trim().is_empty()
+                    && text.language.split('-').next() == tag.split('-').next()
+            })
+            .min_by_key(|text| text.language != tag)
+            .map_or(self.name.as_str(), |text| text.title.as_str())
+    }
+
+    /// Returns the name with the start in the venue's time, which tells performances apart.
+    pub fn label(&self) -> String {
+        match self.starts_at_ms {
+            Some(at_ms) => format!("{}, {}", self.name, self.zone.show(at_ms)),
+            None => self.name.clone(),
+        }
+    }
+}

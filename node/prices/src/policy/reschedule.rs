@@ -1,0 +1,130 @@
+//! Moves a policy's entry rules with its event, both in the file and in the form that the sale keeps.
+
+use std::ops::Range;
+
+use domain::check_in::EntryRule;
+use domain::policy::Policy;
+use toml::de::DeTable;
+
+use super::entry::misses_its_weekdays;
+use crate::Moment;
+use crate::fields::{Fields, Reader};
+
+const DAY_MS: i64 = 86_400_000;
+
+/// A `from` or `until` of an entry rule, and its position in the file.
+struct EntryTime {
+    is_end: bool,
+    at_ms: i64,
+    span: Range<usize>,
+}
+
+fn entry_times(source: &str, moment: Moment) -> Vec<EntryTime> {
+    let Ok(table) = DeTable::parse(source) else {
+        return Vec::new();
+    };
+    let (mut reader, mut times) = (Reader::new(source, moment), Vec::new());
+    let rules = Fields::of(&table)
+        .get("entry")
+        .map(|rules| reader.list(rules));
+    for rule in rules.unwrap_or_default() {
+        for (key, is_end) in [("from", false), ("until", true)] {
+            if let Some(value) = reader.table(rule).and_then(|mut rule| rule.get(key))
+                && let Some(at_ms) = reader.moment(value)
+            {
+                times.push(EntryTime {
+                    is_end,
+                    at_ms: at_ms as i64,
+                    span: value.span(),
+                });
+            }
+        }
+    }
+    times.sort_by_key(|time| time.span.start);
+    times
+}
+
+/// Returns whether entry begins at most `late_ms` after a start, and no rule has ended by that start.
+fn fit(times: &[EntryTime], starts_ms: i64, late_ms: i64) -> bool {
+    let of = |is_end: bool| {
+        times
+            .iter()
+            .filter(move |time| time.is_end == is_end)
+            .map(|time| time.at_ms)
+    };
+    of(false).min() <= Some(starts_ms + late_ms) && of(true).all(|at_ms| at_ms > starts_ms)
+}
+
+/// Returns whether the entry times in a policy's text could be meant for an event with this start.
+pub fn suits_start(source: &str, moment: Moment, starts_ms: i64) -> bool {
+    fit(&entry_times(source, moment), starts_ms, DAY_MS)
+}
+
+/// Replaces each `from` and `until` of the entry rules with an RFC 3339 timestamp, and keeps all other text.
+pub fn shift(source: &str, moment: Moment, shifted: impl Fn(i64) -> String) -> String {
+    let mut text = source.to_owned();
+    for time in entry_times(source, moment).into_iter().rev() {
+        text.replace_range(time.span, &shifted(time.at_ms));
+    }
+    text
+}
+
+/// Returns the policy for a new start. Time slots never move, because the seating plan names their dates.
+pub fn reschedule(
+    policy: &Policy,
+    starts_ms: u64,
+    moment: Moment,
+    shifted: impl Fn(i64) -> String,
+) -> Policy {
+    let mut moved = Policy {
+        starts_at_ms: starts_ms,
+        ..policy.clone()
+    };
+    let (old_ms, new_ms) = (policy.starts_at_ms as i64, starts_ms as i64);
+    let times = entry_times(&policy.source, moment);
+    // The organiser may have set the rules for the new date first, or only a last day that is still ahead.
+    let has_last_day = new_ms - old_ms >= DAY_MS && times.iter().all(|time| time.is_end);
+    let is_prepared = fit(&times, new_ms, 0) && (!fit(&times, old_ms, 0) || has_last_day);
+    if old_ms == 0 || old_ms == new_ms || is_prepared || !policy.inventory.slots.is_empty() {
+        return moved;
+    }
+    moved.source = shift(&policy.source, moment, &shifted);
+    let times = moved
+        .entry
+        .ways
+        .iter_mut()
+        .flat_map(|rule| [&mut rule.from_ms, &mut rule.until_ms]);
+    for at_ms in times.filter(|at_ms| **at_ms > 0) {
+        *at_ms = moment(&shifted(*at_ms as i64)).map_or(*at_ms, |to_ms| to_ms.max(1) as u64);
+    }
+    moved
+}
+
+/// Counts the entry rules and time slots that admit nobody from the policy's start on. `ends_ms` is 0 if it is not set.
+pub fn missed_rules(policy: &Policy, ends_ms: u64) -> usize {
+    let starts_ms = policy.starts_at_ms;
+    let is_missed = |rule: &&EntryRule| {
+        let from_ms = rule.from_ms.max(starts_ms);
+        let until_ms = if rule.until_ms > 0 {
+            rule.until_ms
+        } else {
+            ends_ms.max(from_ms + 1)
+        };
+        let rest = EntryRule {
+            from_ms,
+            until_ms,
+            weekdays: rule.weekdays,
+            ..EntryRule::default()
+        };
+        starts_ms > 0 && (until_ms <= from_ms || misses_its_weekdays(&rest, &policy.entry.offsets))
+    };
+    policy.entry.ways.iter().filter(is_missed).count()
+}
+
+/// Returns the time zone that a policy or a price list names.
+pub fn named_zone(source: &str) -> Option<String> {
+    let table = DeTable::parse(source.trim_start_matches('\u{feff}')).ok()?;
+    let mut fields = Fields::of(&table);
+    let zone = fields.get("time_zone").or(fields.get("zone"))?;
+    zone.get_ref().as_str().map(str::to_owned)
+}
