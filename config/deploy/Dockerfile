@@ -19,10 +19,19 @@ COPY --from=build /onsale /onsale
 FROM ${BUILD_IMAGE} AS data
 RUN mkdir -p /empty/onsale
 
+# The fonts of PDF tickets, with their licences. The run image has no package manager.
+FROM ${BUILD_IMAGE} AS fonts
+WORKDIR /fonts
+RUN apt-get update && apt-get download fonts-dejavu-core fonts-wqy-microhei \
+    && dpkg-deb --extract fonts-dejavu-core_*.deb . \
+    && dpkg-deb --extract fonts-wqy-microhei_*.deb . \
+    && rm -rf /var/lib/apt/lists/*
+
 FROM ${RUN_IMAGE}
 LABEL org.opencontainers.image.title="Onsale" \
       org.opencontainers.image.description="A ticketing backend for high-demand on-sales" \
       org.opencontainers.image.licenses="Apache-2.0"
+COPY --from=fonts /fonts/usr/share /usr/share
 COPY --from=program /onsale /usr/bin/onsale
 COPY LICENSE /usr/share/doc/onsale/LICENSE
 COPY --from=data --chown=65532:65532 /empty/onsale /var/lib/onsale

@@ -1,12 +1,15 @@
 //! Codes of tickets: static ones, which scanners of today read, and rotating ones for phones. Both are computed from an
 //! event's secret when somebody asks, and stored nowhere. The event's sale knows whether a ticket is good; without a
-//! network a `Scanner` decides by a kit. `wallet` puts the codes into passes for phones.
+//! network a `Scanner` decides by a kit. `wallet` puts the codes into passes for phones, and `pdf` on paper.
 
 mod code_keys;
 mod draw;
 mod gate_name;
 mod id;
 pub mod kit;
+mod number;
+pub mod pdf;
+pub mod picture;
 pub mod rotating;
 mod scanner;
 pub mod signed;
@@ -14,7 +17,7 @@ mod verdict;
 pub mod wallet;
 
 pub use code_keys::CodeKeys;
-pub use draw::svg;
+pub use draw::{png, svg};
 pub use gate_name::gate_name;
 pub use id::TicketId;
 pub use scanner::Scanner;
@@ -56,13 +59,19 @@ pub enum Fault {
     AnotherEvent,
     #[error("the barcode has expired, or the phone's clock is wrong")]
     Stale,
-    #[error("not a valid ticket number: enter one like 1042-3")]
+    #[error("not a valid ticket number: enter one like 1042-3-KQFMB")]
     NoNumber,
+    #[error("wrong performance, or a typing error: check the ticket's date and number")]
+    WrongNumber,
 }
 
 impl EventKey {
     pub fn new(event_id: u64, secret: [u8; 32]) -> EventKey {
         EventKey { event_id, secret }
+    }
+
+    pub fn event_id(&self) -> u64 {
+        self.event_id
     }
 
     fn signing_key(&self) -> SigningKey {

@@ -1,0 +1,137 @@
+//! PDF tickets, one on each A4 page. The caller supplies every text, already translated.
+//!
+//! `fonts` finds font files, `glyphs` selects and embeds their characters, `text` breaks lines, and `page` is the layout.
+
+mod fonts;
+mod glyphs;
+mod logo;
+mod page;
+mod text;
+
+use std::collections::VecDeque;
+use std::sync::{Arc, Mutex, PoisonError};
+
+use pdf_writer::{Filter, Name, Pdf, Rect, Ref, TextStr};
+
+pub use self::fonts::{FontError, Fonts};
+use self::glyphs::Glyphs;
+pub use self::logo::Logo;
+use crate::draw::zlib;
+
+const CACHED_LOGOS_MAX: usize = 32;
+
+/// The tickets of one order.
+#[derive(Clone, Default)]
+pub struct Document<'a> {
+    pub language: &'a str,
+    pub organiser: &'a str,
+    /// A PNG or JPEG file. One that cannot be decoded is left out.
+    pub logo: Option<&'a [u8]>,
+    /// The paragraphs of small print on every page.
+    pub notes: Vec<String>,
+    pub tickets: Vec<Ticket>,
+}
+
+/// One page. Empty texts take no space.
+#[derive(Clone, Default)]
+pub struct Ticket {
+    pub title: String,
+    pub when: String,
+    pub venue: String,
+    pub address: String,
+    pub seat: String,
+    /// Labels and values, such as the holder and the price.
+    pub details: Vec<(String, String)>,
+    /// The content of the QR code.
+    pub code: String,
+    /// What staff type when the code does not scan.
+    pub number: String,
+    /// A note in the top right corner, such as "Ticket 1 of 2".
+    pub caption: String,
+}
+
+/// Makes PDFs. It keeps the fonts and the most recently decoded logos.
+#[derive(Default)]
+pub struct Printer {
+    fonts: Fonts,
+    logos: Mutex<VecDeque<(Vec<u8>, Arc<Logo>)>>,
+}
+
+impl Printer {
+    pub fn new(fonts: Fonts) -> Printer {
+        Printer {
+            fonts,
+            logos: Mutex::default(),
+        }
+    }
+
+    /// Returns whether the fonts have every character of a text.
+    pub fn can_print(&self, text: &str) -> bool {
+        let glyphs = Glyphs::new(&self.fonts);
+        text::clean(text)
+            .chars()
+            .all(|character| glyphs.has(character))
+    }
+
+    /// Returns the PDF. The same document and fonts always give the same bytes.
+    pub fn print(&self, document: &Document<'_>) -> Vec<u8> {
+        let logo = document.logo.and_then(|file| self.logo(file));
+        write(document, &self.fonts, logo.as_deref())
+            // A font with a damaged glyph must not cost the buyer the ticket.
+            .or_else(|_| write(document, &Fonts::default(), logo.as_deref()))
+            .expect("only embedding a font can fail")
+    }
+
+    fn logo(&self, file: &[u8]) -> Option<Arc<Logo>> {
+        // Decoding under the lock keeps at most one full-size picture in memory.
+        let mut logos = self.logos.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some((_, logo)) = logos.iter().find(|(known, _)| known.as_slice() == file) {
+            return Some(Arc::clone(logo));
+        }
+        let logo = Arc::new(Logo::decode(file).ok()?);
+        logos.push_front((file.to_vec(), Arc::clone(&logo)));
+        logos.truncate(CACHED_LOGOS_MAX);
+        Some(logo)
+    }
+}
+
+fn write(
+    document: &Document<'_>,
+    fonts: &Fonts,
+    logo: Option<&Logo>,
+) -> Result<Vec<u8>, subsetter::Error> {
+    let (mut pdf, mut next) = (Pdf::new(), Ref::new(1));
+    let [catalog, tree, resources] = [(); 3].map(|()| next.bump());
+    let mut glyphs = Glyphs::new(fonts);
+    let mut pages = Vec::new();
+    for ticket in &document.tickets {
+        let (id, content) = (next.bump(), next.bump());
+        let drawn = page::draw(document, ticket, logo, &mut glyphs);
+        pdf.stream(content, &zlib(&drawn))
+            .filter(Filter::FlateDecode);
+        pdf.page(id)
+            .parent(tree)
+            .media_box(Rect::new(0.0, 0.0, page::WIDTH, page::HEIGHT))
+            .contents(content)
+            .pair(Name(b"Resources"), resources);
+        pages.push(id);
+    }
+    pdf.pages(tree).count(pages.len() as i32).kids(pages);
+    pdf.catalog(catalog)
+        .pages(tree)
+        .lang(TextStr(document.language));
+    if let Some(first) = document.tickets.first() {
+        let parts = [first.title.as_str(), first.when.as_str()];
+        pdf.document_info(next.bump())
+            .title(TextStr(parts.join(", ").trim_end_matches(", ")))
+            .author(TextStr(document.organiser));
+    }
+    let fonts = glyphs.embed(&mut pdf, &mut next)?;
+    let logo = logo.map(|logo| (page::LOGO, logo.embed(&mut pdf, &mut next)));
+    let mut resources = pdf.indirect(resources).dict();
+    let fonts = fonts.iter().map(|(name, id)| (Name(name.as_bytes()), *id));
+    resources.insert(Name(b"Font")).dict().pairs(fonts);
+    resources.insert(Name(b"XObject")).dict().pairs(logo);
+    drop(resources);
+    Ok(pdf.finish())
+}

@@ -1,0 +1,300 @@
+//! The layout of a ticket's page. Lengths are in points, and heights count from the top.
+//!
+//! Every text has a maximum height, and their sum fits the page. So no text can cover the code or push it off.
+
+use pdf_writer::types::{LineJoinStyle, TextRenderingMode};
+use pdf_writer::{Content, Name, Str};
+use qrcode::Color;
+
+use super::glyphs::{Glyph, Glyphs, resource_name};
+use super::logo::Logo;
+use super::{Document, Ticket, text};
+use crate::draw::{QUIET_ZONE, modules};
+
+pub const WIDTH: f32 = 595.0;
+pub const HEIGHT: f32 = 842.0;
+pub const LOGO: Name<'static> = Name(b"Logo");
+
+const MARGIN: f32 = 44.0;
+const PADDING: f32 = 24.0;
+const LEFT: f32 = MARGIN + PADDING;
+const RIGHT: f32 = WIDTH - LEFT;
+const HEADER_HEIGHT: f32 = 50.0;
+const CARD_TOP: f32 = MARGIN + HEADER_HEIGHT + 16.0;
+/// Includes the quiet zone.
+const CODE_SIDE: f32 = 196.0;
+const CODE_LEFT: f32 = WIDTH - MARGIN - 12.0 - CODE_SIDE;
+
+type Colour = [f32; 3];
+const INK: Colour = [0.08, 0.09, 0.13];
+const MUTED: Colour = [0.35, 0.37, 0.42];
+const ACCENT: Colour = [0.13, 0.23, 0.52];
+
+#[derive(Clone, Copy)]
+struct Style {
+    size: f32,
+    bold: bool,
+    colour: Colour,
+    /// The share of the box's free width and height that lies before the text.
+    align: (f32, f32),
+}
+
+fn regular(size: f32, colour: Colour) -> Style {
+    Style {
+        size,
+        bold: false,
+        colour,
+        align: (0.0, 0.0),
+    }
+}
+
+fn bold(size: f32, colour: Colour) -> Style {
+    Style {
+        bold: true,
+        ..regular(size, colour)
+    }
+}
+
+impl Style {
+    fn aligned(self, across: f32, down: f32) -> Style {
+        Style {
+            align: (across, down),
+            ..self
+        }
+    }
+}
+
+struct Page<'a, 'f> {
+    content: Content,
+    glyphs: &'a mut Glyphs<'f>,
+}
+
+/// Returns the content stream of a ticket's page.
+pub fn draw(
+    document: &Document<'_>,
+    ticket: &Ticket,
+    logo: Option<&Logo>,
+    glyphs: &mut Glyphs<'_>,
+) -> Vec<u8> {
+    let mut page = Page {
+        content: Content::new(),
+        glyphs,
+    };
+    page.content.set_line_join(LineJoinStyle::RoundJoin);
+    page.header(document.organiser, logo, &ticket.caption);
+    let fold = page.event(ticket) + 18.0;
+    let details_end = page.details(ticket, fold + PADDING);
+    let bottom = details_end.max(page.code(ticket, fold + 12.0)) + 18.0;
+    page.outline(fold, bottom);
+    let notes: Vec<_> = document
+        .notes
+        .iter()
+        .map(|note| note.trim())
+        .filter(|note| !note.is_empty())
+        .collect();
+    let top = bottom + PADDING;
+    page.text(
+        &notes.join("\n\n"),
+        regular(9.5, MUTED),
+        (LEFT, RIGHT),
+        top,
+        HEIGHT - MARGIN - top,
+    );
+    page.content.finish().into_vec()
+}
+
+// A method that returns a number returns where its part ends.
+impl Page<'_, '_> {
+    fn header(&mut self, organiser: &str, logo: Option<&Logo>, caption: &str) {
+        let mut left = MARGIN;
+        if let Some(logo) = logo {
+            let (width, height) = (logo.width as f32, logo.height as f32);
+            let scale = (150.0 / width).min(HEADER_HEIGHT / height);
+            let (width, height) = (width * scale, height * scale);
+            let bottom = HEIGHT - MARGIN - (HEADER_HEIGHT + height) / 2.0;
+            self.content
+                .save_state()
+                .transform([width, 0.0, 0.0, height, left, bottom]);
+            self.content.x_object(LOGO).restore_state();
+            left += width + 14.0;
+        }
+        let split = WIDTH - MARGIN - 130.0;
+        let style = bold(14.0, INK).aligned(0.0, 0.5);
+        self.text(
+            organiser,
+            style,
+            (left, split - 12.0),
+            MARGIN,
+            HEADER_HEIGHT,
+        );
+        let style = regular(10.0, MUTED).aligned(1.0, 0.5);
+        self.text(
+            caption,
+            style,
+            (split, WIDTH - MARGIN),
+            MARGIN,
+            HEADER_HEIGHT,
+        );
+    }
+
+    fn event(&mut self, ticket: &Ticket) -> f32 {
+        let mut top = CARD_TOP + PADDING;
+        for (text, style, gap, height) in [
+            (&ticket.title, bold(26.0, INK), 0.0, 80.0),
+            (&ticket.when, bold(14.0, ACCENT), 6.0, 38.0),
+            (&ticket.venue, regular(13.0, INK), 10.0, 36.0),
+            (&ticket.address, regular(10.5, MUTED), 2.0, 42.0),
+        ] {
+            if !text.is_empty() {
+                top = self.text(text, style, (LEFT, RIGHT), top + gap, height);
+            }
+        }
+        top
+    }
+
+    fn details(&mut self, ticket: &Ticket, top: f32) -> f32 {
+        const GAP: f32 = 7.0;
+        let (split, right, end) = (LEFT + 78.0, CODE_LEFT - 6.0, top + 290.0);
+        let mut top = self.text(&ticket.seat, bold(17.0, INK), (LEFT, right), top, 68.0) + GAP;
+        let rows: Vec<_> = ticket
+            .details
+            .iter()
+            .filter(|(_, value)| !value.is_empty())
+            .collect();
+        for (index, (label, value)) in rows.iter().enumerate() {
+            // A row may grow while it leaves two lines, or an equal share, for each of the following ones.
+            let (free, following) = (end - top, (rows.len() - index - 1) as f32);
+            let height = (free - 35.0 * following).max(free / (following + 1.0)) - GAP;
+            let label_end = self.text(
+                label,
+                regular(9.0, MUTED),
+                (LEFT, split - 8.0),
+                top + GAP + 1.5,
+                height - 1.5,
+            );
+            top = label_end.max(self.text(
+                value,
+                regular(10.5, INK),
+                (split, right),
+                top + GAP,
+                height,
+            ));
+        }
+        top
+    }
+
+    /// Draws the QR code as one path, which stays sharp at any zoom, and the number below it.
+    fn code(&mut self, ticket: &Ticket, top: f32) -> f32 {
+        if let Some((width, modules)) = modules(&ticket.code).filter(|_| !ticket.code.is_empty()) {
+            let scale = CODE_SIDE / (width + 2 * QUIET_ZONE) as f32;
+            self.content.save_state().set_fill_gray(0.0);
+            self.content
+                .transform([scale, 0.0, 0.0, -scale, CODE_LEFT, HEIGHT - top]);
+            for (y, row) in (QUIET_ZONE..).zip(modules.chunks(width)) {
+                let mut x = QUIET_ZONE;
+                for run in row.chunk_by(|a, b| a == b) {
+                    if run[0] == Color::Dark {
+                        self.content.rect(x as f32, y as f32, run.len() as f32, 1.0);
+                    }
+                    x += run.len();
+                }
+            }
+            self.content.fill_nonzero().restore_state();
+        }
+        let style = bold(13.0, INK).aligned(0.5, 0.0);
+        self.text(
+            &ticket.number,
+            style,
+            (CODE_LEFT, CODE_LEFT + CODE_SIDE),
+            top + CODE_SIDE,
+            18.0,
+        )
+    }
+
+    /// Draws the ticket's edge, with a coloured top and a notch at each end of the perforation.
+    fn outline(&mut self, fold: f32, bottom: f32) {
+        const NOTCH: f32 = 9.0;
+        // A cubic curve with handles of this length is close to a half circle.
+        const HANDLE: f32 = NOTCH * 4.0 / 3.0;
+        let (left, right) = (MARGIN, WIDTH - MARGIN);
+        let [top, fold, bottom] = [CARD_TOP, fold, bottom].map(|y| HEIGHT - y);
+        let (above, below) = (fold + NOTCH, fold - NOTCH);
+        let path = self
+            .content
+            .save_state()
+            .set_stroke_gray(0.72)
+            .set_line_width(1.0);
+        path.move_to(left, top).line_to(left, above);
+        path.cubic_to(left + HANDLE, above, left + HANDLE, below, left, below);
+        path.line_to(left, bottom)
+            .line_to(right, bottom)
+            .line_to(right, below);
+        path.cubic_to(right - HANDLE, below, right - HANDLE, above, right, above);
+        path.line_to(right, top).stroke();
+        path.set_dash_pattern([3.0, 4.0], 0.0);
+        path.move_to(LEFT - 8.0, fold)
+            .line_to(RIGHT + 8.0, fold)
+            .stroke();
+        path.set_fill_rgb(ACCENT[0], ACCENT[1], ACCENT[2]);
+        path.rect(left - 0.5, top - 6.0, right - left + 1.0, 6.0);
+        path.fill_nonzero().restore_state();
+    }
+
+    fn text(
+        &mut self,
+        text: &str,
+        style: Style,
+        (left, right): (f32, f32),
+        mut top: f32,
+        height: f32,
+    ) -> f32 {
+        let text::Block { size, lines } = text::fit(
+            self.glyphs,
+            text,
+            style.size,
+            style.bold,
+            (right - left, height),
+        );
+        let heights = lines
+            .iter()
+            .map(|line| size * text::line_height(line.is_empty()));
+        top += style.align.1 * (height - heights.clone().sum::<f32>());
+        let [red, green, blue] = style.colour;
+        self.content
+            .set_fill_rgb(red, green, blue)
+            .set_stroke_rgb(red, green, blue);
+        self.content.set_line_width(size / 30.0).begin_text();
+        for (line, height) in lines.iter().zip(heights) {
+            let width: f32 = line.iter().map(|glyph| size * glyph.width).sum();
+            let x = left + style.align.0 * (right - left - width);
+            self.content
+                .set_text_matrix([1.0, 0.0, 0.0, 1.0, x, HEIGHT - top - size]);
+            for run in line.chunk_by(|a, b| a.font == b.font) {
+                self.show(run, size, style.bold);
+            }
+            top += height;
+        }
+        self.content.end_text();
+        top
+    }
+
+    /// Shows glyphs of one font. An outline makes them bold if the font is not.
+    fn show(&mut self, run: &[Glyph], size: f32, bold: bool) {
+        let Glyph { font, is_bold, .. } = run[0];
+        let mode = if bold && !is_bold {
+            TextRenderingMode::FillStroke
+        } else {
+            TextRenderingMode::Fill
+        };
+        let codes: Vec<u8> = match font {
+            Some(_) => run
+                .iter()
+                .flat_map(|glyph| glyph.code.to_be_bytes())
+                .collect(),
+            None => run.iter().map(|glyph| glyph.code as u8).collect(),
+        };
+        self.content
+            .set_font(Name(resource_name(font).as_bytes()), size);
+        self.content.set_text_rendering_mode(mode).show(Str(&codes));
+    }
+}

@@ -1,0 +1,228 @@
+//! PDF tickets, PNG codes and the check of pictures. Poppler and ZBar read the results back.
+
+use std::io::Write as _;
+use std::process::{Command, Stdio};
+
+use tickets::pdf::{Document, Fonts, Logo, Printer, Ticket};
+use tickets::picture::{Picture, PictureError};
+use tickets::{EventKey, TicketId};
+
+fn code(number: u32) -> String {
+    let id: TicketId = format!("{}-1-0-9f3a21", number + 1).parse().unwrap();
+    EventKey::new(7, [9; 32]).code(id, 0)
+}
+
+fn document(logo: Option<&[u8]>) -> Document<'_> {
+    let ordinary = Ticket {
+        title: "The Magic Flute 魔笛".into(),
+        when: "Saturday 12 June, 19:30".into(),
+        venue: "City Opera (Main Stage) \\".into(),
+        address: "Opernstraße 1\n10117 Berlin".into(),
+        seat: "Stalls, Row 6, Seat 18".into(),
+        details: vec![
+            ("Name".into(), "李雷".into()),
+            ("Buyer".into(), "Zoe\u{308} Dvořák".into()),
+        ],
+        code: code(1),
+        number: "1042-3".into(),
+        caption: "Ticket 1 of 2".into(),
+    };
+    let long = "Wide words 很长的名字 ".repeat(40) + &"W".repeat(200);
+    let overfull = Ticket {
+        title: long.clone(),
+        when: long.clone(),
+        venue: long.clone(),
+        address: "line\n".repeat(100),
+        seat: long.clone(),
+        details: vec![(long.clone(), long.clone()); 8],
+        code: code(2),
+        number: "1042-4".into(),
+        caption: long,
+    };
+    Document {
+        language: "en",
+        organiser: "City Opera",
+        logo,
+        notes: vec!["Doors open at seven.".into(), "No refunds.".into()],
+        tickets: vec![ordinary, overfull],
+    }
+}
+
+/// Pipes a file through a program, which must find nothing to complain about.
+fn pipe(command: &str, input: &[u8]) -> Vec<u8> {
+    let (program, arguments) = command.split_once(' ').unwrap();
+    let mut child = Command::new(program)
+        .args(arguments.split(' '))
+        .stdin(Stdio::piped())
+        .stdout(Stdio::piped())
+        .stderr(Stdio::piped())
+        .spawn()
+        .expect(program);
+    child.stdin.take().unwrap().write_all(input).unwrap();
+    let output = child.wait_with_output().unwrap();
+    let errors = String::from_utf8_lossy(&output.stderr);
+    assert!(
+        output.status.success() && errors.is_empty(),
+        "{command}: {errors}"
+    );
+    output.stdout
+}
+
+fn scan(png: &[u8]) -> String {
+    let found = pipe(
+        "zbarimg --quiet --raw --nodbus -Sdisable -Sqrcode.enable png:-",
+        png,
+    );
+    String::from_utf8(found).unwrap().trim().to_owned()
+}
+
+/// Checks the code and the end of each page, and returns the text.
+fn read_back(pdf: &[u8]) -> String {
+    for page in [1, 2] {
+        let picture = pipe(&format!("pdftoppm -png -r 100 -f {page} -l {page} -"), pdf);
+        assert_eq!(scan(&picture), code(page));
+    }
+    let text = String::from_utf8(pipe("pdftotext - -", pdf)).unwrap();
+    for on_each_page in ["\x0c", "1042-", "No refunds."] {
+        assert_eq!(text.matches(on_each_page).count(), 2, "{text}");
+    }
+    assert!(text.contains("City Opera (Main Stage) \\"), "{text}");
+    text
+}
+
+#[test]
+#[ignore = "external-tools: needs Poppler, ZBar and a Chinese font"]
+fn pdf_has_chinese_names_as_text_and_codes_that_scan() {
+    let fonts = Fonts::load(&[]).unwrap();
+    assert_eq!(fonts.warning(), None);
+    let pdf = Printer::new(fonts).print(&document(None));
+    let text = read_back(&pdf);
+    assert!(
+        text.contains("李雷") && text.contains("Zoë Dvořák"),
+        "{text}"
+    );
+    assert!(pdf.len() < 60_000, "{} bytes", pdf.len());
+}
+
+#[test]
+#[ignore = "external-tools: needs Poppler and ZBar"]
+fn pdf_works_without_fonts() {
+    let text = read_back(&Printer::default().print(&document(None)));
+    assert!(text.contains("??") && text.contains("Zoë Dvorák"), "{text}");
+}
+
+#[test]
+#[ignore = "external-tools: needs Poppler and fonts-wqy-microhei"]
+fn configured_font_comes_before_those_of_the_system() {
+    let fonts = Fonts::load(&["/usr/share/fonts/truetype/wqy/wqy-microhei.ttc".into()]).unwrap();
+    let listed = pipe("pdffonts -", &Printer::new(fonts).print(&document(None)));
+    let listed = String::from_utf8(listed).unwrap();
+    assert!(
+        listed.contains("+WenQuanYi") && !listed.contains("Bold"),
+        "{listed}"
+    );
+}
+
+#[test]
+#[ignore = "external-tools: needs Poppler and ZBar"]
+fn logo_of_each_format_is_printed() {
+    // A code as the logo lets the scanner judge the picture.
+    let (printer, png) = (Printer::default(), tickets::png("logo").unwrap());
+    let corner = |logo: &[u8], format: &str| {
+        let mut document = document(Some(logo));
+        document.tickets.truncate(1);
+        pipe(
+            &format!("pdftoppm {format} -r 288 -x 176 -y 176 -W 200 -H 200 -"),
+            &printer.print(&document),
+        )
+    };
+    for format in [
+        "-png",
+        "-png -gray",
+        "-jpeg",
+        "-jpeg -gray",
+        "-jpeg -jpegopt progressive=y",
+        "-jpegcmyk",
+    ] {
+        assert_eq!(
+            scan(&corner(&corner(&png, format), "-png")),
+            "logo",
+            "{format}"
+        );
+    }
+}
+
+#[test]
+#[ignore = "external-tools: needs ZBar"]
+fn png_codes_scan() {
+    for code in (0..100).map(code) {
+        assert_eq!(scan(&tickets::png(&code).unwrap()), code);
+    }
+}
+
+#[test]
+fn missing_fonts_are_reported() {
+    assert!(
+        Fonts::default()
+            .warning()
+            .unwrap()
+            .contains("notifications.fonts")
+    );
+    let printer = Printer::default();
+    assert!(printer.can_print("Größe:\n5 €") && !printer.can_print("李雷"));
+    for (path, cause) in [
+        ("absent.ttf", "absent.ttf"),
+        ("Cargo.toml", "not a valid font"),
+    ] {
+        let error = Fonts::load(&[path.into()]).err().unwrap().to_string();
+        assert!(error.contains(cause), "{error}");
+    }
+}
+
+#[test]
+fn damaged_logo_is_left_out() {
+    let printer = Printer::default();
+    let print = |logo: Option<&[u8]>| {
+        let tickets = vec![Ticket::default()];
+        printer.print(&Document {
+            logo,
+            tickets,
+            ..Document::default()
+        })
+    };
+    let mut png = tickets::png("logo").unwrap();
+    assert!(print(Some(&png)).len() > print(None).len());
+    png[60] ^= 0xff;
+    assert_eq!(Logo::decode(&png).err(), Some(PictureError::Damaged));
+    assert_eq!(print(Some(&png)), print(None));
+}
+
+#[test]
+fn pictures_are_identified_by_content_and_bounded() {
+    let mut png = tickets::png("logo").unwrap();
+    let picture = Picture::identify(&png).unwrap();
+    assert_eq!(
+        (picture.media_type, picture.width, picture.height),
+        ("image/png", 232, 232)
+    );
+    for length in 0..png.len() {
+        assert!(Picture::identify(&png[..length]).is_err(), "{length}");
+    }
+    let svg = tickets::svg("logo").unwrap();
+    assert_eq!(
+        Picture::identify(svg.as_bytes()),
+        Err(PictureError::UnsupportedType)
+    );
+    png[16..20].copy_from_slice(&5000_u32.to_be_bytes());
+    assert_eq!(
+        Logo::decode(&png).err(),
+        Some(PictureError::TooManyPixels(4096))
+    );
+    png[16..20].copy_from_slice(&9000_u32.to_be_bytes());
+    assert_eq!(
+        Picture::identify(&png),
+        Err(PictureError::TooManyPixels(8192))
+    );
+    png.resize(300_000, 0);
+    assert_eq!(Logo::decode(&png).err(), Some(PictureError::LogoTooLarge));
+}
