@@ -5,24 +5,30 @@
 mod case;
 mod debts;
 mod groups;
+mod invoice;
 mod lineage;
 mod money;
 mod outbox;
 mod state;
 mod ticket_records;
+mod undelivered;
 
 pub use crate::orders::Deal;
 pub use case::{Case, Fund, Lease, LeaseStage, Source};
 pub use debts::{Creditor, DEBTS_MAX, Debt, VoucherLabel};
 pub use groups::{Gathering, Group, GroupStage};
+pub use invoice::{
+    Invoice, InvoiceAmounts, InvoiceItem, InvoiceKind, InvoiceLine, InvoicedOrder, TaxSubtotal,
+};
 pub use lineage::Lineage;
 pub use money::{OCCUPIED, OrderMoney, Premium, Reversal, ReversalReason};
-pub use outbox::{Anomaly, OutboxEntry, OutboxTopic, Position, Unusual};
+pub use outbox::{Anomaly, CodeChange, OutboxEntry, OutboxTopic, Position, Unusual};
 pub(crate) use state::AfterSaleImage;
 pub use state::AfterSaleState;
 pub use ticket_records::{Mark, Offer, TicketRecord};
+pub use undelivered::{CAUSE_MAX, FAILED_MAX, RETRYING_MAX, UndeliveredMessage};
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use sha2::{Digest as _, Sha256};
@@ -56,6 +62,10 @@ pub(crate) struct AfterSale {
     pub(crate) overpaid_profit: i64,
     /// The numbers of the postings that amended orders without an `OrderMoney`. Derived from the ledger.
     pub(crate) level_2_postings: BTreeSet<(OrderId, u32)>,
+    /// The order number and the index of each entry with `OutboxTopic::is_level_2_invoicing`. Derived from the outbox.
+    pub(crate) level_2_invoicing: BTreeSet<(u32, u32)>,
+    /// The orders that the current command has marked, with the contact and the number of reversals that they had.
+    pub(crate) to_invoice: BTreeMap<OrderId, (Option<u32>, usize)>,
     /// The hash of each transfer, by its reference.
     pub(crate) transfers: IdTable<u128>,
     /// The envelope of each reminder, by the number of its first one.
@@ -94,6 +104,8 @@ pub struct AfterSaleHeader {
     pub gathered: u32,
     /// `None` until the first `SetSchedule`.
     pub schedule: Option<Schedule>,
+    /// The destination while the policy lists none. Empty for events from before log level 3.
+    pub default_email: String,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -120,7 +132,7 @@ pub struct Tally {
 }
 
 stored!(AfterSaleHeader: policies fate swept reminded reviewed positions leases closed_ms tally gathered;
-    added 3: schedule);
+    added 3: schedule default_email);
 stored!(EventStatus: 1 AsPlanned, 2 Postponed { starts_at_ms answer_until_ms orders at_ms }, 3 Cancelled);
 stored!(Tally: entered returned exchanged resold);
 
@@ -133,6 +145,22 @@ pub fn key_of(text: impl AsRef<[u8]>) -> u128 {
 /// Returns the key of a voucher, however its code is typed. The code itself never enters the log.
 pub fn voucher_key(code: &str) -> u128 {
     key_of(crate::check_in::folded(code))
+}
+
+impl AfterSaleHeader {
+    /// Returns whether the event's only destination is `default_email`.
+    #[inline]
+    pub fn uses_default_email(&self) -> bool {
+        let newest = self.policies.last();
+        !self.default_email.is_empty()
+            && newest.is_none_or(|(_, policy)| policy.destinations.is_empty() && !policy.is_silent)
+    }
+
+    /// Returns whether the policy lists destinations, which may want every order and posting.
+    #[inline]
+    pub fn has_chosen_destinations(&self) -> bool {
+        !self.positions.is_empty() && !self.uses_default_email()
+    }
 }
 
 impl AfterSale {
@@ -150,7 +178,16 @@ impl AfterSale {
 
     /// Adds news, if the event has anybody to tell.
     pub(crate) fn tell(&mut self, at_ms: u64, subject: u32, what: OutboxTopic) {
-        if !self.desk.positions.is_empty() {
+        let is_for_systems = matches!(
+            what,
+            OutboxTopic::Placed | OutboxTopic::PaymentChanged | OutboxTopic::Posting
+        );
+        if self.desk.has_chosen_destinations() || !is_for_systems && self.desk.uses_default_email()
+        {
+            if what.is_level_2_invoicing() {
+                self.level_2_invoicing
+                    .insert((subject, self.outbox.len() as u32));
+            }
             self.outbox.push(OutboxEntry {
                 at_ms,
                 subject,

@@ -103,10 +103,11 @@ impl Recording {
         let versions = Versions::new(&self.base, &self.recorded, current);
         let mut plan = plan::make(&versions, choices);
         let state = assemble::state(&versions, &mut plan);
-        let sale = Sale::restore(state).context(
+        let mut sale = Sale::restore(state).context(
             "the recorded orders conflict with the event. If its inventory changed after \
              the restore point, set that policy again",
         )?;
+        sale.reconcile_invoices();
         self.check(&sale, current)?;
         Ok((sale, plan.report))
     }

@@ -1,6 +1,6 @@
 //! The record of an order to which something happened after its purchase. Most orders have none.
 
-use super::{Gathering, Lineage, OrderMoney};
+use super::{Gathering, Invoice, Lineage, OrderMoney};
 use crate::ids::OrderId;
 use crate::ledger::Account;
 use crate::outcome::SeatRun;
@@ -31,6 +31,8 @@ pub struct Case {
     pub gathering: Option<Box<Gathering>>,
     pub money: Option<Box<OrderMoney>>,
     pub lineage: Option<Box<Lineage>>,
+    /// Invoices and credit notes, oldest first.
+    pub invoices: Vec<Invoice>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -77,7 +79,7 @@ pub enum LeaseStage {
 }
 
 stored!(Case: gone funds heirs returned profit at_partner chosen_at_ms referral contact receipts lease gathering;
-    added 1: money lineage);
+    added 1: money lineage invoices);
 stored!(Fund: source amount);
 stored!(Source: 1 Partner, 2 Payment { order }, 3 Voucher { key }, 4 Season { order });
 stored!(Lease: until_ms stage sold lost);

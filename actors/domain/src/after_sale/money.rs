@@ -17,6 +17,8 @@ pub struct OrderMoney {
     /// The money that was not refunded when its tickets left, such as a cancellation fee.
     pub kept: Vec<Fund>,
     pub posted_for_kept: Posted,
+    /// How `kept` was divided among tax rates, in millionths, when it last grew.
+    pub kept_by_rate: Vec<(u32, i64)>,
     /// The goodwill refunds for tickets that the order still has.
     pub goodwill: i64,
     /// The order's funds just before it was cancelled.
@@ -57,10 +59,6 @@ pub struct Reversal {
     pub credit: i64,
     /// The money that a lost dispute took.
     pub disputed: i64,
-    /// The tax that the ledger reversed, by rate in millionths.
-    pub tax: Vec<(u32, i64)>,
-    /// The order had an invoice address, so this needs a credit note.
-    pub is_invoiced: bool,
     /// The seller's profit, if the ticket was resold.
     pub resale_profit: Option<i64>,
 }
@@ -81,21 +79,13 @@ pub enum ReversalReason {
     Unsold,
 }
 
-stored!(OrderMoney: posted kept posted_for_kept goodwill last_funds premium unpaid profit_paid unsold reversals occupied);
+stored!(OrderMoney: posted kept posted_for_kept kept_by_rate goodwill last_funds premium unpaid profit_paid unsold
+    reversals occupied);
 stored!(Premium: seller fund);
-stored!(Reversal: at_ms reason tickets to_provider on_hold to_voucher by_partner credit disputed tax
-    is_invoiced resale_profit);
+stored!(Reversal: at_ms reason tickets to_provider on_hold to_voucher by_partner credit disputed resale_profit);
 stored!(ReversalReason: 1 Requested, 2 Imposed, 3 Goodwill, 4 Voided, 5 Dispute, 6 Unsold);
 
 impl Reversal {
-    /// Returns the amount of its credit note.
-    pub fn credited(&self) -> i64 {
-        if !self.is_invoiced {
-            return 0;
-        }
-        sum([self.amount(), self.credit, self.disputed])
-    }
-
     /// Returns the refund.
     pub fn amount(&self) -> i64 {
         sum([self.to_provider, self.to_voucher, self.by_partner])

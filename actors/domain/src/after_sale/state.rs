@@ -92,6 +92,12 @@ impl AfterSale {
                 .collect(),
             overpaid_profit: crate::price::sum(cases.iter().map(Case::overpaid_profit)),
             level_2_postings: amending.map(|(number, it)| (it.order, number)).collect(),
+            level_2_invoicing: (0..)
+                .zip(&state.news)
+                .filter(|(_, entry)| entry.what.is_level_2_invoicing())
+                .map(|(index, entry)| (entry.subject, index))
+                .collect(),
+            to_invoice: Default::default(),
             desk: state.desk,
             ledger: Ledger::new(state.providers, state.postings),
             cases,

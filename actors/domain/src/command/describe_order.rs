@@ -20,6 +20,7 @@ impl Sale {
     ) -> Served {
         contact.map_or(Ok(()), |contact| self.vault.check_new(contact))?;
         let number = self.orders.check_paid(order, partner)?.count();
+        contact.map_or(Ok(()), |contact| self.check_invoice_address(order, contact))?;
         let known = self.case(order).cloned().unwrap_or_default();
         let is_referred = !referral.is_empty() && !known.referral.eq_ignore_ascii_case(referral);
         if is_referred && !known.referral.is_empty() {
@@ -72,12 +73,13 @@ impl Sale {
             let contact = sale.contact(order);
             contact.map_or_else(Tags::default, |contact| contact.tags.clone())
         };
+        self.mark_for_invoicing(order);
         let old = tags(self);
         self.change_case(order, |case| case.contact = Some(envelope));
         let new = tags(self);
         let (paper, invoice) = (
             old.paper_to != new.paper_to,
-            old.invoice_to != new.invoice_to,
+            old.invoice_to != new.invoice_to && self.level < 3,
         );
         self.tell(order, OutboxTopic::Addressed { paper, invoice });
     }

@@ -1,6 +1,6 @@
 //! The invariants of reversals, from log level 3 on.
 
-use crate::after_sale::Fund;
+use crate::after_sale::{Fund, Invoice};
 use crate::ids::OrderId;
 use crate::ledger::{Account, Cause, Posted};
 use crate::price::sum;
@@ -36,6 +36,15 @@ impl Sale {
         let funds = Fund::total(&self.case(order)?.funds);
         if self.is_paid(order) && self.price_of_order(order)?.price.total > funds {
             return Some("no price is above what was paid");
+        }
+        if let documents @ [_, ..] = self.invoices(order) {
+            let money = self.money_of(order);
+            let premium = money.premium.map_or(0, |premium| premium.fund.amount);
+            if Invoice::balance(documents).total()
+                != sum([funds, Fund::total(&money.kept), premium])
+            {
+                return Some("invoices less credit notes equal what was paid");
+            }
         }
         let money = self.recorded_money(order)?;
         let kept = Fund::total(&money.kept);

@@ -177,7 +177,11 @@ impl Master {
             mailbox: tag(Field::Address, &person.mail),
             phone: tag(Field::Phone, &person.phone),
             paper_to: tag(Field::Address, &person.paper_to),
-            invoice_to: tag(Field::Address, &person.invoice_to),
+            // A new VAT number corrects the invoice, as a new address does.
+            invoice_to: match tag(Field::Address, &person.invoice_to) {
+                0 => 0,
+                address => address ^ tag(Field::Document, &person.vat_number),
+            },
             document: tag(Field::Document, &person.document),
             words: self.with_folded(event_id, person, words),
         }

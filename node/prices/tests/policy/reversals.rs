@@ -1,6 +1,7 @@
 //! Reversals, goodwill and debts. A ticket costs 107.00 plus a fee of 3.00; three cost 110.00 in all with the code `TRIO`.
 
 mod debts;
+mod invoices;
 mod walk;
 
 use domain::after_sale::{Creditor, Deal};

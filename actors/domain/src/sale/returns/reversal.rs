@@ -7,7 +7,7 @@ use crate::after_sale::{Fund, OrderMoney, OutboxTopic, Premium, Reversal, Revers
 use crate::ids::{OrderId, PartnerId};
 use crate::ledger::{Account, Cause, Posted, Shares};
 use crate::orders::{Charge, Payment};
-use crate::price::{Price, part_of, sum};
+use crate::price::{Price, part_of};
 use crate::sale::Sale;
 use crate::sale::postings::draw;
 
@@ -89,30 +89,6 @@ impl Sale {
     pub fn reversals(&self, order: OrderId) -> &[Reversal] {
         self.recorded_money(order)
             .map_or(&[], |money| &money.reversals)
-    }
-
-    /// Returns the total and the tax of an order's invoice: the money that it has now, plus its credit notes. A refund
-    /// after the request for the invoice therefore changes neither.
-    pub fn invoiced(&self, order: OrderId) -> Option<(i64, i64)> {
-        if self.level < 3 || !self.has_money_history(order) {
-            return None;
-        }
-        let money = self.money_of(order);
-        let mut total = vec![
-            Fund::total(&self.funds(order)),
-            Fund::total(&money.kept),
-            self.premium(order),
-        ];
-        let posted = money.posted.plus(&money.posted_for_kept);
-        let taxes = posted
-            .credits()
-            .filter(|(account, _)| matches!(account, Account::Tax { .. }));
-        let mut taxes: Vec<i64> = taxes.map(|(_, tax)| tax).collect();
-        for reversal in money.reversals.iter().filter(|it| it.is_invoiced) {
-            total.push(reversal.credited());
-            taxes.extend(reversal.tax.iter().map(|(_, tax)| tax));
-        }
-        Some((sum(total), sum(taxes)))
     }
 
     /// Marks an order's latest reversal as a resale.
@@ -198,7 +174,7 @@ impl Sale {
     }
 
     /// Splits the `funds` that pay for tickets at a price.
-    pub(super) fn net_shares(
+    pub(crate) fn net_shares(
         &self,
         order: OrderId,
         price: &Price,
@@ -238,7 +214,8 @@ impl Sale {
         }
     }
 
-    pub(crate) fn begin_reversal(&self, order: OrderId, reason: ReversalReason) -> Reversing {
+    pub(crate) fn begin_reversal(&mut self, order: OrderId, reason: ReversalReason) -> Reversing {
+        self.mark_for_invoicing(order);
         let money = self.money_of(order);
         Reversing {
             order,
@@ -248,9 +225,6 @@ impl Sale {
             record: Reversal {
                 at_ms: self.now_ms,
                 reason,
-                is_invoiced: self
-                    .contact(order)
-                    .is_some_and(|it| it.tags.invoice_to != 0),
                 ..Reversal::default()
             },
             repaid: Vec::new(),
@@ -282,11 +256,6 @@ impl Sale {
             .less(&money.posted)
             .less(&money.posted_for_kept);
         self.draft_debits(&reversed);
-        for (account, amount) in reversed.credits() {
-            if let Account::Tax { rate_ppm } = account {
-                record.tax.push((rate_ppm, amount));
-            }
-        }
         if let Some(Premium { seller, .. }) = money.premium.filter(|_| of_premium > 0) {
             self.draft(Account::ResaleProfit, of_premium);
             self.change_case(seller, |case| {

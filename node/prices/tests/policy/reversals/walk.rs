@@ -49,7 +49,7 @@ fn any_history_ends_at_zero_and_quotes_equal_their_commands() {
     }
 }
 
-fn step(shop: &mut Shop, dice: &mut Dice) -> Result<(), Rejection> {
+pub(super) fn step(shop: &mut Shop, dice: &mut Dice) -> Result<(), Rejection> {
     let number = dice.below(shop.sale.orders_placed() as usize);
     let order = shop.sale.nth_order(number as u32).unwrap();
     let places = Vec::from_iter((0..dice.below(3)).map(|_| dice.below(4) as u16));

@@ -1,0 +1,228 @@
+//! Issues invoices and credit notes, from log level 3 on.
+//!
+//! A command marks an order before it changes the order's money or contact. When the command ends, the difference between
+//! what is invoiced and what is paid becomes a credit note. No way of refunding therefore needs code of its own here.
+
+mod amounts;
+mod level_2;
+
+use crate::after_sale::{
+    Invoice, InvoiceAmounts, InvoiceKind, InvoicedOrder, OutboxEntry, OutboxTopic, Reversal,
+};
+use crate::ids::OrderId;
+use crate::orders::Charge;
+use crate::price::sum;
+use crate::rejection::Rejection;
+use crate::sale::Sale;
+use crate::vault::Envelope;
+
+/// The most times that the customer of one order's invoice can be corrected.
+const CORRECTIONS_MAX: usize = 20;
+
+/// A document with its place among those of its order.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct IssuedInvoice {
+    pub order: OrderId,
+    /// Counted from 0. `None`: a credit note or a change of address of log level 2.
+    pub number: Option<usize>,
+    /// The number of the invoice that it credits or replaces.
+    pub refers_to: Option<usize>,
+    pub document: Invoice,
+    /// The order's invoices less its credit notes, up to and including this one.
+    pub balance: InvoiceAmounts,
+}
+
+impl Sale {
+    /// Returns an order's invoices and credit notes, oldest first.
+    pub fn invoices(&self, order: OrderId) -> &[Invoice] {
+        self.case(order).map_or(&[], |case| &case.invoices)
+    }
+
+    /// Returns the document that an entry of the outbox announces, if any.
+    pub fn invoice_in_outbox(&self, index: u32) -> Option<IssuedInvoice> {
+        let entry = self.news(index)?;
+        let OutboxTopic::Invoiced { number } = entry.what else {
+            return self.level_2_document(index, entry);
+        };
+        let order = self.nth_order(entry.subject)?;
+        let documents = self.invoices(order).get(..=number as usize)?;
+        let (document, earlier) = documents.split_last()?;
+        Some(IssuedInvoice {
+            order,
+            number: Some(earlier.len()),
+            refers_to: earlier.iter().rposition(|it| !it.is_credit_note()),
+            document: document.clone(),
+            balance: Invoice::balance(documents),
+        })
+    }
+
+    /// Refuses a contact that would correct an invoice once too often.
+    pub(crate) fn check_invoice_address(
+        &self,
+        order: OrderId,
+        contact: &Envelope,
+    ) -> Result<(), Rejection> {
+        let documents = self.invoices(order).iter();
+        let corrections = documents.filter(|it| it.kind == InvoiceKind::Cancellation);
+        if corrections.count() >= CORRECTIONS_MAX && self.is_new_customer(order, contact) {
+            return Err(Rejection::TooMuchToKeep {
+                max: CORRECTIONS_MAX as u32,
+            });
+        }
+        Ok(())
+    }
+
+    /// A contact without an invoice address leaves the invoice in force.
+    fn is_new_customer(&self, order: OrderId, contact: &Envelope) -> bool {
+        let customer = |it: &Envelope| (it.tags.name, it.tags.invoice_to);
+        let known = self
+            .vault
+            .envelope(self.invoices(order).last().map(|it| it.customer));
+        contact.tags.invoice_to != 0
+            && known.is_none_or(|known| customer(known) != customer(contact))
+    }
+
+    /// Has an order's invoice brought up to date when the command ends. Call it before the order changes.
+    pub(crate) fn mark_for_invoicing(&mut self, order: OrderId) {
+        if self.level < 3 || self.after_sale.to_invoice.contains_key(&order) {
+            return;
+        }
+        self.changing = true;
+        self.carry_invoice_over(order);
+        let before = (
+            self.case(order).and_then(|case| case.contact),
+            self.reversals(order).len(),
+        );
+        self.after_sale.to_invoice.insert(order, before);
+    }
+
+    /// Issues the documents of the marked orders.
+    #[cold]
+    pub(super) fn issue_invoices(&mut self) {
+        for (order, (contact, reversals)) in core::mem::take(&mut self.after_sale.to_invoice) {
+            self.credit_invoice(order, reversals);
+            if let Some(customer) = self.case(order).and_then(|case| case.contact)
+                && Some(customer) != contact
+                && self
+                    .contact(order)
+                    .is_some_and(|it| self.is_new_customer(order, it))
+            {
+                self.follow_invoice(
+                    order,
+                    InvoiceKind::Cancellation,
+                    Invoice::balance(self.invoices(order)),
+                );
+                self.issue(order, self.new_invoice(order, customer));
+            }
+        }
+    }
+
+    /// Invoices the new order of an exchange to the old one's customer, if its contact has lost the invoice address.
+    pub(crate) fn inherit_invoice(&mut self, old: OrderId, order: OrderId) {
+        if self.contact(order).is_none_or(|it| it.tags.invoice_to == 0)
+            && let Some(customer) = self.invoices(old).last().map(|it| it.customer)
+        {
+            self.issue(order, self.new_invoice(order, customer));
+        }
+    }
+
+    /// Issues the credit notes that are missing after a backup's orders were merged into this sale.
+    pub fn reconcile_invoices(&mut self) {
+        for order in Vec::from_iter(self.orders.bills().map(|(order, _)| order)) {
+            self.credit_invoice(order, self.reversals(order).len());
+        }
+    }
+
+    /// Credits what is invoiced but no longer paid. The reversals from the index `first` on say where the money went.
+    fn credit_invoice(&mut self, order: OrderId, first: usize) {
+        if self.invoices(order).is_empty() {
+            return;
+        }
+        let amounts = Invoice::balance(self.invoices(order)).less(&self.paid_amounts(order));
+        // A return without a refund can still move money between tax rates, such as from a fee to a lost discount.
+        if amounts.total() == 0 && amounts.by_rate().values().all(|it| it.tax == 0) {
+            return;
+        }
+        let causes = self.reversals(order).get(first..).unwrap_or_default();
+        let all = |part: fn(&Reversal) -> i64| sum(causes.iter().map(part));
+        let reversal = Box::new(Reversal {
+            reason: causes.first().map(|it| it.reason).unwrap_or_default(),
+            to_provider: all(|it| it.to_provider),
+            to_voucher: all(|it| it.to_voucher),
+            by_partner: all(|it| it.by_partner),
+            credit: all(|it| it.credit),
+            disputed: all(|it| it.disputed),
+            ..Reversal::default()
+        });
+        self.follow_invoice(order, InvoiceKind::Credit { reversal }, amounts);
+    }
+
+    /// Issues a credit note with the customer and the date of service of the order's invoice, if there is one.
+    fn follow_invoice(&mut self, order: OrderId, kind: InvoiceKind, amounts: InvoiceAmounts) {
+        if let Some(last) = self.invoices(order).last() {
+            let (at_ms, status) = (self.now_ms, self.invoiced_order(order));
+            let document = Invoice {
+                kind,
+                at_ms,
+                amounts,
+                status,
+                ..*last
+            };
+            self.issue(order, document);
+        }
+    }
+
+    fn new_invoice(&self, order: OrderId, customer: u32) -> Invoice {
+        let sections = self.sections_of(order).into_iter();
+        let slots = sections.filter_map(|section| self.after_sale.timetable.slot(section));
+        Invoice {
+            kind: InvoiceKind::Invoice,
+            at_ms: self.now_ms,
+            customer,
+            service_at_ms: slots
+                .map(|slot| slot.starts_ms)
+                .min()
+                .or(self.event_starts_ms()),
+            amounts: self.paid_amounts(order),
+            status: self.invoiced_order(order),
+        }
+    }
+
+    fn invoiced_order(&self, order: OrderId) -> InvoicedOrder {
+        let case = self.case(order);
+        let charges = || self.payment(order).into_iter().flat_map(|it| &it.charges);
+        InvoicedOrder {
+            is_cancelled: !self.is_paid(order),
+            is_partly_returned: case.is_some_and(|case| !case.gone.is_empty()),
+            is_disputed: self.is_disputed(order),
+            returned: case.map_or(0, |case| case.returned),
+            refund_due: sum(charges().map(Charge::owed)),
+            refunded: sum(charges().map(Charge::refunded)),
+            resale_profit: case.map_or(0, |case| case.profit),
+        }
+    }
+
+    fn issue(&mut self, order: OrderId, document: Invoice) {
+        if self.has_money_history(order) {
+            // What level 2 retained is inferred from state that other orders can change.
+            self.put_money(order, self.money_of(order));
+        }
+        if let Some(bill) = self.orders.bill(order)
+            && document.kind != InvoiceKind::CarriedOver
+        {
+            let entry = OutboxEntry {
+                at_ms: self.now_ms,
+                subject: bill.sold.count(),
+                what: OutboxTopic::Invoiced {
+                    number: self.invoices(order).len() as u32,
+                },
+            };
+            // This happens without a destination too, so that one that is added later can be rewound to it.
+            self.after_sale.outbox.push(entry);
+        }
+        self.change_case(order, |case| {
+            case.invoices.reserve_exact(1);
+            case.invoices.push(document);
+        });
+    }
+}

@@ -1,0 +1,211 @@
+//! Itemises the money that an order has now, with its tax by rate. The tax is the ledger's, less that of discounts which
+//! the platform pays for.
+
+use std::collections::BTreeMap;
+
+use crate::after_sale::{Fund, InvoiceAmounts, InvoiceItem, InvoiceLine, OrderMoney, TaxSubtotal};
+use crate::ids::OrderId;
+use crate::ledger::{Account, Posted, Shares};
+use crate::price::{WHOLE_PPM, part_of, sum};
+use crate::sale::Sale;
+use crate::ticket::Ticket;
+
+impl Sale {
+    /// Returns what the buyer has paid for an order and has not got back.
+    pub(super) fn paid_amounts(&self, order: OrderId) -> InvoiceAmounts {
+        let (money, mut amounts) = (self.money_of(order), self.funded_amounts(order));
+        let taxes = taxes_in(&money.posted_for_kept);
+        for (rate_ppm, gross) in money.retained_by_rate() {
+            let tax = taxes.get(&rate_ppm).copied().unwrap_or(0);
+            amounts.push(InvoiceItem::Retained, rate_ppm, TaxSubtotal { gross, tax });
+        }
+        // The premium goes to the ticket's previous owner, and the ledger has no tax for it.
+        let gross = money.premium.map_or(0, |premium| premium.fund.amount);
+        amounts.push(InvoiceItem::ResalePremium, 0, TaxSubtotal { gross, tax: 0 });
+        InvoiceAmounts::sum([(1, &amounts)])
+    }
+
+    /// Returns the tickets and fees that an order has now.
+    pub(crate) fn funded_amounts(&self, order: OrderId) -> InvoiceAmounts {
+        let mut amounts = self
+            .itemise(order, Fund::total(&self.funds(order)))
+            .unwrap_or_else(|| {
+                let tickets = self.tickets(order).unwrap_or_default();
+                let lines = tickets.iter().map(|ticket| line(item_of(ticket), (0, 0)));
+                InvoiceAmounts {
+                    is_net: false,
+                    lines: lines.collect(),
+                }
+            });
+        if !self.is_paid(order) {
+            amounts.lines.retain(|line| line.amount != 0);
+        }
+        amounts
+    }
+
+    /// Divides `funds` among the tickets and fees of an order's price. Returns `None` if it has no price.
+    pub(super) fn itemise(&self, order: OrderId, funds: i64) -> Option<InvoiceAmounts> {
+        let priced = self.listed_price_of_order(order)?;
+        let channel = self.seating.sold(self.orders.bill(order)?.sold)?.channel;
+        let (list, mut listed) = (&priced.by.list, (*priced.price).clone());
+        listed.off.clear();
+        let taxes = taxes_in(&self.net_shares(order, &listed, funds, &[])?.posted());
+        let price = list.reduced_to(&listed, funds, channel);
+
+        let tickets = self.tickets(order).unwrap_or_default();
+        let items = tickets
+            .iter()
+            .map(item_of)
+            .chain(core::iter::repeat(InvoiceItem::Unitemised));
+        let mut lines = Vec::from_iter(
+            items
+                .zip(list.taxed(&price))
+                .map(|(item, taxed)| line(item, taxed)),
+        );
+        if !list.waives_fees(&price, channel) {
+            for charge in list.fee_lines(&price.tickets, channel) {
+                let index = list.fees.iter().position(|fee| fee == charge.fee)? as u16;
+                lines.push(line(
+                    InvoiceItem::Fee { index },
+                    (charge.amount, charge.fee.tax_ppm),
+                ));
+            }
+        }
+        lines.sort_by_key(|line| line.rate_ppm);
+        let rates = lines
+            .chunk_by(|a, b| a.rate_ppm == b.rate_ppm)
+            .map(|alike| {
+                let taxed = Vec::from_iter(alike.iter().map(|line| (line.amount, line.rate_ppm)));
+                (alike, list.gross(&taxed))
+            });
+        let mut amounts = InvoiceAmounts {
+            is_net: !list.taxes.included,
+            lines: Vec::new(),
+        };
+        for (alike, gross) in apportion(funds, rates) {
+            let rate_ppm = alike.first()?.rate_ppm;
+            let tax = taxes.get(&rate_ppm).copied().unwrap_or(0);
+            let weights = alike.iter().map(|line| (*line, line.amount));
+            for (line, amount) in apportion(amounts.of_lines(TaxSubtotal { gross, tax }), weights) {
+                amounts.lines.push(InvoiceLine { amount, ..line });
+            }
+            amounts.lines.push(InvoiceLine {
+                item: InvoiceItem::Tax,
+                rate_ppm,
+                quantity: 0,
+                amount: tax,
+            });
+        }
+        Some(amounts)
+    }
+
+    /// Divides the money that a return keeps by tax rate. The order had the amounts `before`, and has `funds` left.
+    pub(crate) fn retained_of(
+        &self,
+        order: OrderId,
+        (before, funds): (&InvoiceAmounts, i64),
+        kept: &Shares,
+    ) -> Vec<(u32, i64)> {
+        let left = before.less(&self.itemise(order, funds).unwrap_or_default());
+        let weights = |are_fees: bool| {
+            let lines = left.lines.iter().filter(move |line| {
+                line.item != InvoiceItem::Tax
+                    && matches!(line.item, InvoiceItem::Fee { .. }) == are_fees
+            });
+            lines.map(|line| {
+                let added_ppm = if before.is_net { line.rate_ppm } else { 0 };
+                (
+                    line.rate_ppm,
+                    part_of(line.amount, with_tax(added_ppm), with_tax(0)),
+                )
+            })
+        };
+        [
+            apportion(kept.tickets.whole, merged(weights(false))),
+            apportion(kept.fees.whole, merged(weights(true))),
+        ]
+        .concat()
+    }
+}
+
+impl OrderMoney {
+    /// Divides the kept money by tax rate.
+    pub(crate) fn retained_by_rate(&self) -> Vec<(u32, i64)> {
+        let kept = Fund::total(&self.kept);
+        let mut weights = merged(self.kept_by_rate.iter().copied());
+        weights.retain(|_, weight| *weight != 0);
+        let taxes = taxes_in(&self.posted_for_kept);
+        if weights.is_empty() {
+            // Level 2 recorded only the tax. What its rounding cannot explain had none.
+            let gross = |rate: u32, tax: i64| part_of(tax, with_tax(rate), rate.into());
+            weights.extend(taxes.iter().map(|(rate, tax)| (*rate, gross(*rate, *tax))));
+            let untaxed = kept.wrapping_sub(sum(weights.values().copied()));
+            if untaxed > sum(taxes.keys().map(|rate| gross(*rate, 2))) {
+                weights.insert(0, untaxed);
+            }
+        }
+        let without_amount = taxes.into_keys().map(|rate| (rate, 0));
+        Vec::from_iter(merged(
+            apportion(kept, weights).into_iter().chain(without_amount),
+        ))
+    }
+}
+
+fn item_of(ticket: &Ticket) -> InvoiceItem {
+    InvoiceItem::Ticket {
+        place: ticket.number.place,
+        kind: ticket.kind,
+        section: ticket.place.section,
+        seat: ticket.place.seat,
+        last_section: ticket.last_section,
+    }
+}
+
+fn line(item: InvoiceItem, (amount, rate_ppm): (i64, u32)) -> InvoiceLine {
+    InvoiceLine {
+        item,
+        rate_ppm,
+        quantity: 1,
+        amount,
+    }
+}
+
+fn taxes_in(posted: &Posted) -> BTreeMap<u32, i64> {
+    merged(posted.credits().filter_map(|(account, tax)| match account {
+        Account::Tax { rate_ppm } => Some((rate_ppm, tax)),
+        _ => None,
+    }))
+}
+
+fn merged(amounts: impl Iterator<Item = (u32, i64)>) -> BTreeMap<u32, i64> {
+    let mut sums: BTreeMap<u32, i64> = BTreeMap::new();
+    for (rate_ppm, amount) in amounts {
+        let known = sums.entry(rate_ppm).or_default();
+        *known = known.wrapping_add(amount);
+    }
+    sums
+}
+
+/// Returns a gross amount in millionths of its net amount.
+pub(super) fn with_tax(rate_ppm: u32) -> i64 {
+    WHOLE_PPM.saturating_add(rate_ppm).into()
+}
+
+/// Divides an amount by weight without losing a unit. If nothing has weight, the last key gets all of it.
+pub(super) fn apportion<K>(
+    amount: i64,
+    weights: impl IntoIterator<Item = (K, i64)>,
+) -> Vec<(K, i64)> {
+    let mut parts = Vec::from_iter(weights);
+    let whole = sum(parts.iter().map(|(_, weight)| *weight));
+    let (mut seen, mut given) = (0_i64, 0_i64);
+    for (_, part) in &mut parts {
+        seen = seen.wrapping_add(*part);
+        let due = part_of(amount, seen, whole);
+        (*part, given) = (due.wrapping_sub(given), due);
+    }
+    if let Some((_, last)) = parts.last_mut() {
+        *last = last.wrapping_add(amount.wrapping_sub(given));
+    }
+    parts
+}

@@ -1,0 +1,132 @@
+//! Invoices that were requested at log level 2, which stored no documents. They are reconstructed from the outbox.
+
+use super::IssuedInvoice;
+use super::amounts::{apportion, with_tax};
+use crate::after_sale::{
+    Invoice, InvoiceAmounts, InvoiceItem, InvoiceKind, OutboxEntry, OutboxTopic, Reversal,
+    TaxSubtotal,
+};
+use crate::ids::OrderId;
+use crate::price::part_of;
+use crate::sale::Sale;
+
+impl Sale {
+    /// Stores what is left of such an invoice, so that credit notes can refer to it.
+    pub(super) fn carry_invoice_over(&mut self, order: OrderId) {
+        if self.invoices(order).is_empty()
+            && let Some(invoice) = self.level_2_remainder(order)
+        {
+            self.issue(order, invoice);
+        }
+    }
+
+    fn level_2_remainder(&self, order: OrderId) -> Option<Invoice> {
+        if let Some(first) = self.invoices(order).first() {
+            return (first.kind == InvoiceKind::CarriedOver).then(|| first.clone());
+        }
+        let customer = self.case(order)?.contact?;
+        // The address may have been erased or removed since.
+        let is_invoiced = self
+            .contact(order)
+            .is_some_and(|it| it.tags.invoice_to != 0)
+            || self.level_2_entries(order).next().is_some();
+        is_invoiced.then(|| Invoice {
+            kind: InvoiceKind::CarriedOver,
+            ..self.new_invoice(order, customer)
+        })
+    }
+
+    /// Returns an order's first request for an invoice, and the requests and returns after it, with their indexes.
+    fn level_2_entries(&self, order: OrderId) -> impl Iterator<Item = (u32, OutboxTopic)> {
+        let number = self
+            .orders
+            .bill(order)
+            .map_or(u32::MAX, |bill| bill.sold.count());
+        let entries = self
+            .after_sale
+            .level_2_invoicing
+            .range((number, 0)..=(number, u32::MAX));
+        entries
+            .filter_map(move |(_, index)| Some((*index, self.news(*index)?.what)))
+            .skip_while(|(_, topic)| !matches!(topic, OutboxTopic::Addressed { .. }))
+    }
+
+    pub(super) fn level_2_document(&self, index: u32, entry: OutboxEntry) -> Option<IssuedInvoice> {
+        let order = self
+            .nth_order(entry.subject)
+            .filter(|_| entry.what.is_level_2_invoicing())?;
+        let is_first = self
+            .level_2_entries(order)
+            .position(|(at, _)| at == index)?
+            == 0;
+        let remainder = self.level_2_remainder(order)?;
+        let credited = |topic| self.level_2_credit(order, &remainder.amounts, topic);
+        let later = self.level_2_entries(order).filter(|(at, _)| *at > index);
+        let later = Vec::from_iter(later.map(|(_, topic)| credited(topic)));
+        let balance =
+            InvoiceAmounts::sum(later.iter().chain([&remainder.amounts]).map(|it| (1, it)));
+        // A change of address has one entry, which cannot be both a credit note and an invoice. It gets no amounts.
+        let amounts = if is_first {
+            balance.clone()
+        } else {
+            credited(entry.what)
+        };
+        let kind = match entry.what {
+            OutboxTopic::Returned { .. } if amounts.total() == 0 => return None,
+            OutboxTopic::Returned { credit, .. } => InvoiceKind::Credit {
+                reversal: Box::new(Reversal {
+                    credit,
+                    ..Reversal::default()
+                }),
+            },
+            _ => InvoiceKind::Invoice,
+        };
+        Some(IssuedInvoice {
+            order,
+            number: is_first.then_some(0),
+            refers_to: (!is_first).then_some(0),
+            document: Invoice {
+                kind,
+                at_ms: entry.at_ms,
+                amounts,
+                ..remainder
+            },
+            balance,
+        })
+    }
+
+    /// Divides a return among the tax rates in the same proportion as the tickets that stayed, or else the last ones.
+    fn level_2_credit(
+        &self,
+        order: OrderId,
+        remainder: &InvoiceAmounts,
+        topic: OutboxTopic,
+    ) -> InvoiceAmounts {
+        let mut amounts = InvoiceAmounts {
+            is_net: remainder.is_net,
+            lines: Vec::new(),
+        };
+        let OutboxTopic::Returned { amount, credit } = topic else {
+            return amounts;
+        };
+        let mut items = remainder.lines.iter().map(|line| line.item);
+        let rates = if items.any(|item| matches!(item, InvoiceItem::Ticket { .. })) {
+            remainder.by_rate()
+        } else {
+            let total = self
+                .listed_price_of_order(order)
+                .map_or(0, |it| it.price.total);
+            self.itemise(order, total).unwrap_or_default().by_rate()
+        };
+        let weights = rates.into_iter().map(|(rate_ppm, it)| (rate_ppm, it.gross));
+        for (rate_ppm, gross) in apportion(amount.saturating_add(credit), weights) {
+            let tax = part_of(gross, rate_ppm.into(), with_tax(rate_ppm));
+            amounts.push(
+                InvoiceItem::Unitemised,
+                rate_ppm,
+                TaxSubtotal { gross, tax },
+            );
+        }
+        amounts
+    }
+}

@@ -1,0 +1,264 @@
+//! Writes the payloads of invoices and credit notes from the documents that the sale has stored.
+
+use std::sync::Arc;
+
+use domain::after_sale::{InvoiceItem, InvoiceKind, InvoiceLine, Reversal};
+use domain::ids::{PartnerId, SeatRef};
+use domain::price::List;
+use domain::rejection::Rejection;
+use domain::sale::IssuedInvoice;
+use domain::vault::Envelope;
+use domain::{Sale, TicketNumber};
+use onsale_api::privacy::Person;
+use onsale_api::text::id_text;
+use onsale_engine::performance::Performance;
+use onsale_engine::privacy::Decryptor;
+use onsale_engine::seat_names::ticket_place;
+use proto::channel::v1::SeatMap;
+use serde_json::{Value, json};
+use tickets::TicketId;
+
+use super::reversals;
+use crate::order_details::WholeOrder;
+
+/// One invoice or credit note, taken from the sale in one read.
+pub struct InvoiceDraft {
+    issued: IssuedInvoice,
+    sequence: u32,
+    order_number: u32,
+    /// `None` if it was erased.
+    customer: Option<Arc<Envelope>>,
+    whole: WholeOrder,
+    is_test: bool,
+}
+
+/// What an invoice needs from outside the sale.
+pub struct EventFacts<'a> {
+    pub event_id: u64,
+    pub map: &'a SeatMap,
+    pub performance: &'a Performance,
+    pub seller: Value,
+}
+
+/// Describes an event to a printer or an invoicing service. Times have the venue's offset.
+pub fn event_json(performance: &Performance, language: &str) -> Value {
+    let local = |at_ms: i64| performance.zone.local(at_ms).to_string();
+    json!({
+        "name": performance.title(language),
+        "starts_at": performance.starts_at_ms.map(local),
+        "ends_at": performance.ends_at_ms.map(local),
+        "time_zone": performance.zone.name(),
+        "venue": performance.venue,
+        "address": performance.address,
+    })
+}
+
+impl InvoiceDraft {
+    /// Returns `None` if this entry of the outbox is not a document, or belongs to another partner than `only`.
+    pub fn of(sale: &Sale, number: u32, only: Option<PartnerId>) -> Option<InvoiceDraft> {
+        let issued = sale.invoice_in_outbox(number)?;
+        let whole = WholeOrder::of(sale, issued.order)
+            .filter(|it| only.is_none_or(|only| only == it.order.partner))?;
+        Some(InvoiceDraft {
+            sequence: number + 1,
+            order_number: sale.news(number)?.subject,
+            customer: sale
+                .vault()
+                .envelope(Some(issued.document.customer))
+                .cloned(),
+            is_test: sale.rules().test_mode,
+            issued,
+            whole,
+        })
+    }
+
+    /// Decrypts the customer, who may differ from the order's current contact.
+    pub fn open(&mut self, sight: &Decryptor) -> Result<Person, Rejection> {
+        self.whole.open_holders(sight)?;
+        sight.open(self.customer.as_ref())
+    }
+
+    pub fn kind(&self) -> &'static str {
+        if self.issued.document.is_credit_note() {
+            "invoice.credited"
+        } else {
+            "invoice.requested"
+        }
+    }
+
+    pub fn data(&self, to: &Person, event: &EventFacts<'_>) -> Value {
+        let document = &self.issued.document;
+        let mut data = self.order_json(event.map);
+        match &document.kind {
+            InvoiceKind::Credit { reversal } if self.issued.number.is_none() => {
+                // Log level 2 did not record where a refund went, or why.
+                data["credit"] = reversal.credit.into();
+            }
+            InvoiceKind::Credit { reversal } => reversals::describe(&mut data, reversal),
+            InvoiceKind::Cancellation => {
+                reversals::describe(&mut data, &Reversal::default());
+                data["reason"] = "correction".into();
+            }
+            InvoiceKind::Invoice | InvoiceKind::CarriedOver => {}
+        }
+        if let Some(credit) = data["credit"].as_i64() {
+            data["amount"] = (document.amounts.total() - credit).into();
+        }
+        data["event_id"] = event.event_id.into();
+        data["event"] = event_json(event.performance, &to.language);
+        data["seller"] = event.seller.clone();
+        data["name"] = json!(to.name);
+        data["to"] = json!(to.invoice_to);
+        data["vat_number"] = json!(to.vat_number);
+        data["is_erased"] = self.customer.is_none().into();
+        data["document"] = self.document_json(event);
+        data
+    }
+
+    fn document_json(&self, event: &EventFacts<'_>) -> Value {
+        let IssuedInvoice {
+            order,
+            number,
+            refers_to,
+            document,
+            ..
+        } = &self.issued;
+        // The parts of a season ticket share their order ID.
+        let id = |number: usize| format!("{}-{}-{}", event.event_id, id_text(order.0), number + 1);
+        let (zone, amounts) = (&event.performance.zone, &document.amounts);
+        let taxes = amounts.by_rate().into_iter().map(|(rate_ppm, it)| {
+            json!({ "tax_ppm": rate_ppm, "net": it.gross - it.tax, "tax": it.tax, "total": it.gross })
+        });
+        let lines = amounts.lines.iter().filter_map(|line| {
+            let (kind, description) = self.describe(line.item, event.map)?;
+            Some(json!({
+                "kind": kind,
+                "description": description,
+                "quantity": line.quantity,
+                "amount": line.amount,
+                "tax_ppm": line.rate_ppm,
+            }))
+        });
+        json!({
+            "id": number.map_or_else(|| format!("{}.{}", id(0), self.sequence), id),
+            "kind": if document.is_credit_note() { "credit_note" } else { "invoice" },
+            "refers_to": refers_to.map(id),
+            "is_test": self.is_test,
+            "issued_at": zone.local(document.at_ms as i64).to_string(),
+            "service": "admission",
+            "service_at": document.service_at_ms.map(|at_ms| zone.local(at_ms as i64).to_string()),
+            "net": amounts.total() - amounts.tax(),
+            "tax": amounts.tax(),
+            "total": amounts.total(),
+            "taxes": taxes.collect::<Value>(),
+            "lines_include_tax": !amounts.is_net,
+            "lines": lines.collect::<Value>(),
+        })
+    }
+
+    /// Writes the fields that all order webhooks have, for the order as it was after this document.
+    fn order_json(&self, map: &SeatMap) -> Value {
+        let (order, status, balance) = (
+            &self.whole.order,
+            self.issued.document.status,
+            &self.issued.balance,
+        );
+        let (mut tickets, mut fees) = (Vec::new(), Vec::new());
+        for line in &balance.lines {
+            if let Some(ticket) = self.ticket_json(line, map) {
+                tickets.push(ticket);
+            } else if let Some((_, name)) = self.describe(line.item, map) {
+                fees.push(json!({ "name": name, "amount": line.amount }));
+            }
+        }
+        let receipts = self.whole.case.receipts.iter();
+        let receipts = receipts.map(|(name, text)| json!({ "destination": name, "text": text }));
+        json!({
+            "order_id": id_text(order.id.0),
+            "partner_id": order.partner.0,
+            "payment_reference": String::from_utf8_lossy(order.payment.as_bytes()),
+            "state": match (status.is_cancelled, status.is_partly_returned) {
+                (true, _) => "cancelled",
+                (false, true) => "partly returned",
+                (false, false) => "paid",
+            },
+            "currency": self.list().map_or("", |list| &list.currency),
+            "total": balance.total(),
+            "tax": balance.tax(),
+            "tickets": tickets,
+            "fees": fees,
+            "returned": status.returned,
+            "refund_due": status.refund_due,
+            "refunded": status.refunded,
+            "resale_profit": status.resale_profit,
+            "is_disputed": status.is_disputed,
+            "receipts": receipts.collect::<Value>(),
+        })
+    }
+
+    fn ticket_json(&self, line: &InvoiceLine, map: &SeatMap) -> Option<Value> {
+        let InvoiceItem::Ticket {
+            place,
+            kind,
+            section,
+            seat,
+            last_section,
+        } = line.item
+        else {
+            return None;
+        };
+        let found = self
+            .whole
+            .tickets
+            .binary_search_by_key(&place, |it| it.ticket.number.place);
+        let now = found.ok().map(|at| &self.whole.tickets[at].listed);
+        Some(json!({
+            "number": TicketId::short(TicketNumber { order: self.order_number, place }),
+            "ticket_type": self.type_id(kind).unwrap_or_default(),
+            "place": ticket_place(map, SeatRef { section, seat }, last_section),
+            "price": kind.map(|_| line.amount),
+            "tax_ppm": kind.map(|_| line.rate_ppm),
+            "holder": now.map_or("", |it| &it.holder),
+            "is_blocked": now.is_some_and(|it| it.is_blocked),
+            "entries": now.map_or(0, |it| it.scans.iter().filter(|scan| !scan.exit).count()),
+        }))
+    }
+
+    /// Returns the kind and the description of an item. Tax has no line in a payload.
+    fn describe(&self, item: InvoiceItem, map: &SeatMap) -> Option<(&'static str, String)> {
+        Some(match item {
+            InvoiceItem::Ticket {
+                kind,
+                section,
+                seat,
+                last_section,
+                ..
+            } => {
+                let place = ticket_place(map, SeatRef { section, seat }, last_section);
+                let kind = self
+                    .type_id(kind)
+                    .map(|id| format!(" ({id})"))
+                    .unwrap_or_default();
+                ("ticket", format!("Ticket{kind}, {place}"))
+            }
+            InvoiceItem::Fee { index } => {
+                let fee = self
+                    .list()
+                    .and_then(|list| list.fees.get(usize::from(index)));
+                ("fee", fee.map_or("Fee", |fee| &fee.name).to_owned())
+            }
+            InvoiceItem::Retained => ("retained", "Amount not refunded".into()),
+            InvoiceItem::ResalePremium => ("resale_premium", "Resale premium".into()),
+            InvoiceItem::Unitemised => ("other", "Tickets and fees".into()),
+            InvoiceItem::Tax => return None,
+        })
+    }
+
+    fn list(&self) -> Option<&List> {
+        self.whole.priced.as_ref().map(|priced| &priced.by.list)
+    }
+
+    fn type_id(&self, kind: Option<u16>) -> Option<&str> {
+        Some(&self.list()?.types.get(usize::from(kind?))?.id)
+    }
+}

@@ -1,0 +1,267 @@
+//! Invoices and credit notes, as a destination receives them. Tickets have 7% tax, and the fee has 19%.
+
+use std::collections::BTreeMap;
+
+use domain::after_sale::InvoiceKind;
+use domain::ids::SaleId;
+use domain::sale::IssuedInvoice;
+
+use super::*;
+use crate::policy::shop::Dice;
+use crate::policy::vault::{named, sealed};
+
+fn invoice_to(shop: &mut Shop, order: OrderId, address: &str) -> Result<(), Rejection> {
+    let contact = Some(sealed(address, |tags, tag| tags.invoice_to = tag));
+    shop.serve(Service::DescribeOrder {
+        order,
+        contact,
+        referral: String::new(),
+    })
+}
+
+fn erase_everybody(shop: &mut Shop) {
+    let numbers = (0..shop.sale.vault().taken()).collect();
+    shop.serve(Service::EraseEnvelopes { numbers }).unwrap();
+}
+
+fn documents(shop: &Shop) -> Vec<IssuedInvoice> {
+    (0..shop.sale.news_len())
+        .filter_map(|index| shop.sale.invoice_in_outbox(index))
+        .collect()
+}
+
+fn sign(issued: &IssuedInvoice) -> i64 {
+    if issued.document.is_credit_note() {
+        -1
+    } else {
+        1
+    }
+}
+
+fn totals(shop: &Shop) -> Vec<i64> {
+    documents(shop)
+        .iter()
+        .map(|it| sign(it) * it.document.amounts.total())
+        .collect()
+}
+
+/// Returns the rate in percent, the net amount and the tax.
+fn taxes(issued: &IssuedInvoice) -> Vec<(u32, i64, i64)> {
+    let rates = issued.document.amounts.by_rate().into_iter();
+    rates
+        .map(|(rate, it)| (rate / 10_000, it.gross - it.tax, it.tax))
+        .collect()
+}
+
+#[test]
+fn a_credit_note_has_the_tax_of_the_refund_and_a_correction_cancels_the_rest() {
+    let shop = &mut Shop::new(TIERS);
+    let order = shop.buy(2, "");
+    invoice_to(shop, order, "Acne").unwrap();
+    assert_eq!(shop.give_back(order, &[1]), Ok(8_560));
+    for address in ["Acme", "ACME"] {
+        invoice_to(shop, order, address).unwrap();
+    }
+    assert_eq!(totals(shop), [22_000, -8_560, -13_440, 13_440]);
+    let all = documents(shop);
+    assert_eq!(taxes(&all[0]), [(7, 20_000, 1_400), (19, 504, 96)]);
+    assert_eq!(taxes(&all[1]), [(7, 8_000, 560), (19, 0, 0)]);
+    assert_eq!(all[2].document.kind, InvoiceKind::Cancellation);
+    assert_eq!(taxes(&all[2]), taxes(&all[3]));
+    let links = Vec::from_iter(all.iter().map(|it| (it.refers_to, it.document.customer)));
+    assert_eq!(links, [(None, 0), (Some(0), 0), (Some(0), 0), (Some(0), 1)]);
+    goodwill(shop, order, 100).unwrap();
+    assert_eq!(documents(shop)[4].refers_to, Some(3));
+}
+
+#[test]
+fn an_invoice_outlasts_its_address() {
+    let shop = &mut Shop::new("");
+    let order = shop.buy(2, "");
+    invoice_to(shop, order, "Acme").unwrap();
+    let contact = Some(named("Ada"));
+    shop.serve(Service::DescribeOrder {
+        order,
+        contact,
+        referral: String::new(),
+    })
+    .unwrap();
+    shop.give_back(order, &[0]).unwrap();
+    erase_everybody(shop);
+    let new = shop
+        .deal(
+            Deal::Exchange {
+                old: order,
+                places: vec![1],
+            },
+            1,
+        )
+        .unwrap();
+    shop.pay(new);
+    assert_eq!(totals(shop), [22_000, -11_000, 16_350, -11_000]);
+}
+
+#[test]
+fn corrections_are_limited() {
+    let shop = &mut Shop::new("");
+    let order = shop.buy(1, "");
+    for number in 0..=20 {
+        invoice_to(shop, order, &format!("Street {number}")).unwrap();
+    }
+    assert_eq!(
+        invoice_to(shop, order, "Lane"),
+        Err(TooMuchToKeep { max: 20 })
+    );
+    assert_eq!(invoice_to(shop, order, "STREET 20"), Ok(()));
+}
+
+#[test]
+fn unsold_tickets_of_a_lease_are_credited() {
+    let (shop, order) = (&mut Shop::new(PARTIES), OrderId(900));
+    let seats = vec![SeatRun {
+        section: 0,
+        count: 3,
+        first: 0,
+    }];
+    shop.serve(Service::LeaseSeats {
+        order,
+        seats,
+        until_ms: START_MS,
+    })
+    .unwrap();
+    invoice_to(shop, order, "Kiosk").unwrap();
+    shop.serve(Service::ReportLease {
+        order,
+        sold: vec![0],
+        is_last: true,
+    })
+    .unwrap();
+    assert_eq!(totals(shop), [32_100, -21_400]);
+}
+
+#[test]
+fn a_season_ticket_is_invoiced_and_credited_event_by_event() {
+    let (shop, order, round) = (&mut Shop::new(""), OrderId(900), 0);
+    let (hold, provider) = (shop.hold(0, 1, ""), charge().provider);
+    let parts = vec![(SaleId(1), 11_000), (SaleId(2), 5_000)];
+    shop.serve(Service::PaySeason {
+        hold,
+        order,
+        parts,
+        provider,
+    })
+    .unwrap();
+    shop.pay(order);
+    shop.serve(Service::DecideSeason {
+        order,
+        round,
+        refusal: None,
+    })
+    .unwrap();
+    shop.serve(Service::FinishSeason { order, round }).unwrap();
+    invoice_to(shop, order, "Acme").unwrap();
+    lose_dispute(shop, order, 16_000);
+    assert_eq!(totals(shop), [11_000, -11_000]);
+}
+
+#[test]
+fn an_invoice_from_before_the_upgrade_keeps_its_total_and_gets_credit_notes() {
+    for is_erased in [false, true] {
+        let shop = &mut Shop::at_level(2, PRICES, &format!("notifications = 'mail'\n{TIERS}"));
+        let order = shop.buy(3, "");
+        invoice_to(shop, order, "Acne").unwrap();
+        shop.give_back(order, &[2]).unwrap();
+        invoice_to(shop, order, "Acme").unwrap();
+        assert_eq!(totals(shop), [33_000, -8_560, 0]);
+        assert!(!shop.sale.case(order).unwrap().has_added_fields());
+        if is_erased {
+            erase_everybody(shop);
+        }
+        shop.sale.raise_level(3);
+        shop.give_back(order, &[1]).unwrap();
+        invoice_to(shop, order, "Acme Ltd").unwrap();
+        assert_eq!(totals(shop), [33_000, -8_560, 0, -8_560, -15_880, 15_880]);
+        assert_eq!(taxes(&documents(shop)[3])[0], (7, 8_000, 560));
+    }
+}
+
+#[test]
+fn documents_never_change_and_add_up_to_the_money_in_any_history() {
+    for seed in 0..60 {
+        println!("seed {seed}");
+        let dice = &mut Dice(seed);
+        let tax = [
+            "tax = 7",
+            "tax = { rate = 8.1, included = false }",
+            "tax = 0",
+        ][dice.below(3)];
+        let fee = ["amount = 3,", "amount = \"3.3%\","];
+        let prices = PRICES
+            .replace("tax = 7", tax)
+            .replace(fee[0], fee[dice.below(2)]);
+        let parties = PARTIES.replace("platform_pays = \"coupon\"", "");
+        let shop = &mut Shop::at_level(
+            3,
+            &prices,
+            &format!("{parties}{}", ["", TIERS][dice.below(2)]),
+        );
+        sell_voucher(shop, 7, 5_000).unwrap();
+        let by_voucher = shop.deal(Deal::Voucher { key: 7 }, 0).unwrap();
+        shop.pay(by_voucher);
+        for buy in [Shop::buy, buy_in_cash] {
+            buy(
+                shop,
+                3 + dice.below(3) as u16,
+                ["", "TEN", "TRIO"][dice.below(3)],
+            );
+        }
+        let mut sent = Vec::new();
+        for turn in 0..18 {
+            let orders = Vec::from_iter(shop.sale.orders().map(|order| order.id));
+            for order in &orders {
+                if shop.sale.invoices(*order).is_empty() || dice.below(12) == 0 {
+                    let _cancelled = invoice_to(shop, *order, &format!("Street {turn}"));
+                }
+            }
+            let all = documents(shop);
+            assert!(all.starts_with(&sent));
+            assert!(all.iter().all(|it| it.document.amounts.total() >= 0));
+            sent = all;
+            check_against_money(shop, &orders);
+            match turn {
+                8 => erase_everybody(shop),
+                16 => cancel_event(shop),
+                _ => _ = walk::step(shop, dice),
+            }
+        }
+    }
+}
+
+/// Compares the documents with what providers, partners and the voucher have paid, and with the ledger's tax.
+fn check_against_money(shop: &Shop, orders: &[OrderId]) {
+    let sale = &shop.sale;
+    let by_card: i64 = orders
+        .iter()
+        .filter_map(|it| sale.payment(*it))
+        .map(|it| it.left())
+        .sum();
+    let in_cash: i64 = orders
+        .iter()
+        .flat_map(|it| sale.at_partner(*it))
+        .map(|(_, amount)| amount)
+        .sum();
+    let by_voucher = 5_000 - sale.voucher(7).unwrap();
+    assert_eq!(
+        totals(shop).iter().sum::<i64>(),
+        by_card + in_cash + by_voucher
+    );
+
+    let mut open = BTreeMap::from_iter(shares(shop));
+    for issued in documents(shop) {
+        for (rate_ppm, it) in issued.document.amounts.by_rate() {
+            *open.entry(Account::Tax { rate_ppm }).or_default() += sign(&issued) * it.tax;
+        }
+    }
+    open.retain(|account, amount| matches!(account, Account::Tax { .. }) && *amount != 0);
+    assert_eq!(open, BTreeMap::new());
+}

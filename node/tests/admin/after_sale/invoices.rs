@@ -1,0 +1,101 @@
+//! The payloads that an invoicing service and a printer receive.
+
+use serde_json::json;
+
+use super::*;
+
+/// Waits for a number of messages, and returns their payloads in order.
+fn payloads(directory: &Path, count: usize) -> Vec<Value> {
+    let mut messages = until("the messages are written", || {
+        let files = directory.read_dir().ok()?.flatten().map(|file| file.path());
+        let files = files.filter(|file| file.extension().is_some_and(|it| it == "json"));
+        let messages = files
+            .filter_map(|file| serde_json::from_slice::<Value>(&std::fs::read(file).ok()?).ok());
+        Some(Vec::from_iter(messages)).filter(|all| all.len() == count)
+    });
+    messages.sort_by_key(|it| it["sequence"].to_string());
+    messages.iter_mut().map(|it| it["data"].take()).collect()
+}
+
+#[test]
+fn a_late_invoice_less_its_credit_notes_is_what_was_paid() {
+    let directory = tempfile::tempdir().unwrap();
+    let config = ["invoices", "paper"].map(|name| {
+        let to = directory.path().join(name);
+        format!(
+            "[[post.destinations]]\nname = '{name}'\ncarries = '{name}'\nto = 'file:{}'\n",
+            to.display()
+        )
+    });
+    let policy = "post = ['invoices', 'paper']\nentry.types = 'adult'";
+    let night = Night::open(toml::from_str(&config.concat()).unwrap(), policy);
+    let prices = "currency = 'EUR'\ntax = 25\ntype = [{ id = 'adult' }, { id = 'student' }]\n\
+                  prices.Any = { adult = 50, student = 20 }";
+    std::fs::write(night.local.folder().join("prices.toml"), prices).unwrap();
+    let output = until("the prices are set", || {
+        Some(night.run(0, "ctl prices put EVENT prices.toml", "")).filter(|it| it.status.success())
+    });
+    let warnings = String::from_utf8_lossy(&output.stderr);
+    assert!(
+        warnings.contains("no entry rule admits") && warnings.contains("student"),
+        "{warnings}"
+    );
+
+    let order_id = night.buy_by_card(0, 2);
+    let order = uuid::Uuid::from_slice(&order_id).unwrap();
+    night.ctl(&format!(
+        "returns void EVENT {order} --places 1 --reason fraud"
+    ));
+    night.ctl(&format!("returns goodwill EVENT {order} 10 --reason late"));
+    for vat_number in ["DE1", "DE2"] {
+        let describe = pb::DescribeOrderRequest {
+            event_id: night.event,
+            idempotency_key: night.shop.key(),
+            order_id: order_id.clone(),
+            contact: Some(pb::Contact {
+                invoice_to: "Firm".into(),
+                paper_to: "Street 1".into(),
+                vat_number: vat_number.into(),
+                ..Default::default()
+            }),
+            referral: String::new(),
+        };
+        rpc!(
+            night,
+            after_sale_service_client::AfterSaleServiceClient.describe_order,
+            describe
+        );
+    }
+    night.ctl(&format!("returns goodwill EVENT {order} 90 --reason late"));
+
+    let sent = payloads(&directory.path().join("invoices"), 4);
+    let taxes = json!([{ "tax_ppm": 250_000, "net": 7_200, "tax": 1_800, "total": 9_000 }]);
+    assert!(
+        sent.iter().all(|it| it["document"]["taxes"] == taxes),
+        "{sent:?}"
+    );
+    let summary = |it: &Value| {
+        json!([
+            it["total"],
+            it["amount"],
+            it["reason"],
+            it["vat_number"],
+            it["document"]["refers_to"]
+        ])
+    };
+    let [first, second] = [0, 2].map(|at| sent[at]["document"]["id"].as_str().unwrap());
+    let expected = json!([
+        [9_000, null, null, "DE1", null],
+        [0, 9_000, "correction", "DE1", first],
+        [9_000, null, null, "DE2", first],
+        [0, 9_000, "goodwill", "DE2", second],
+    ]);
+    assert_eq!(sent.iter().map(summary).collect::<Value>(), expected);
+
+    for payload in [&sent[0], &payloads(&directory.path().join("paper"), 1)[0]] {
+        assert_eq!(
+            [&payload["event"]["name"], &payload["event"]["venue"]],
+            ["Aida", "Hall"]
+        );
+    }
+}
