@@ -7,7 +7,7 @@
 
 mod browser;
 mod checkout;
-mod keys;
+pub mod keys;
 mod particulars;
 mod server;
 mod stage;

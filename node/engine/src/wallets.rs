@@ -1,18 +1,21 @@
 //! The operator's accounts at Google Wallet and Apple Wallet: the `[wallet]` table of the configuration,
 //! and the files that it names. The passes themselves are made in `tickets::wallet`.
 
+mod certificate;
+mod google_api;
 mod signer;
 
 use std::fmt;
 use std::io::Read as _;
 use std::path::{Path, PathBuf};
-use std::time::Duration;
+use std::time::{Duration, UNIX_EPOCH};
 
 use anyhow::{Context as _, anyhow, ensure};
 use serde::{Deserialize, Serialize};
 use tickets::wallet::apple::{self, Images};
 use tickets::wallet::google::{self, Account};
 
+pub use self::google_api::GoogleApi;
 pub use self::signer::{Signer, Unsigned};
 
 /// The most bytes of the key file, and of all images together. Every pass carries the images.
@@ -27,10 +30,20 @@ pub struct WalletConfig {
     pub google_key_file: PathBuf,
     /// The sites that may show Google's save button.
     pub google_origins: Vec<String>,
+    /// The Wallet API, where passes are stored to keep their save links short.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub google_api_url: String,
     pub apple_pass_type_id: String,
     pub apple_team_id: String,
     /// A folder with `icon.png` and further images of every pass.
     pub apple_images: PathBuf,
+    /// The pass certificate. The file may also contain the key and the intermediate certificate.
+    #[serde(skip_serializing_if = "is_unset")]
+    pub apple_certificate: PathBuf,
+    #[serde(skip_serializing_if = "is_unset")]
+    pub apple_key: PathBuf,
+    #[serde(skip_serializing_if = "is_unset")]
+    pub apple_intermediate: PathBuf,
     /// A program with its arguments that reads a manifest and writes its signature.
     pub apple_signer: Vec<String>,
     pub apple_signer_timeout_ms: u64,
@@ -45,6 +58,10 @@ impl Default for WalletConfig {
             apple_pass_type_id: String::new(),
             apple_team_id: String::new(),
             apple_images: PathBuf::new(),
+            google_api_url: String::new(),
+            apple_certificate: PathBuf::new(),
+            apple_key: PathBuf::new(),
+            apple_intermediate: PathBuf::new(),
             apple_signer: Vec::new(),
             apple_signer_timeout_ms: 3000,
         }
@@ -58,7 +75,35 @@ impl WalletConfig {
         if has_google && !google::is_issuer_id(&self.google_issuer_id) {
             return Err(("google_issuer_id", "must be the numeric issuer ID"));
         }
-        let has_apple = !self.apple_pass_type_id.is_empty()
+        if !self.google_api_url.is_empty() {
+            if !["https://", "http://127.0.0.1:"]
+                .iter()
+                .any(|start| self.google_api_url.starts_with(start))
+            {
+                return Err(("google_api_url", "must begin with https://"));
+            }
+            if is_unset(&self.google_key_file) {
+                return Err((
+                    "google_key_file",
+                    "must be set together with google_api_url",
+                ));
+            }
+        }
+        let has_certificate = is_set(&self.apple_certificate);
+        if has_certificate && !self.apple_signer.is_empty() {
+            return Err((
+                "apple_signer",
+                "cannot be combined with apple_certificate. Remove one of them",
+            ));
+        }
+        if !has_certificate && (is_set(&self.apple_key) || is_set(&self.apple_intermediate)) {
+            return Err((
+                "apple_certificate",
+                "must be set together with apple_key and apple_intermediate",
+            ));
+        }
+        let has_apple = has_certificate
+            || !self.apple_pass_type_id.is_empty()
             || !self.apple_team_id.is_empty()
             || !self.apple_signer.is_empty();
         if has_apple && !apple::is_pass_type_id(&self.apple_pass_type_id) {
@@ -92,6 +137,7 @@ impl fmt::Debug for WalletConfig {
 pub struct Wallets {
     pub config: WalletConfig,
     pub account: Option<Account>,
+    pub google_api: Option<GoogleApi>,
     pub images: Images,
     pub signer: Option<Signer>,
 }
@@ -103,7 +149,15 @@ impl Wallets {
             is_set(key_file).then(|| Account::read(&read(key_file)?).map_err(|why| anyhow!(why)));
         let images = is_set(folder).then(|| images(folder));
         let timeout = Duration::from_millis(config.apple_signer_timeout_ms);
+        let google_api =
+            (!config.google_api_url.is_empty()).then(|| GoogleApi::new(&config.google_api_url));
+        let signer = if is_set(&config.apple_certificate) {
+            Some(Signer::in_process(certificate::open(config)?))
+        } else {
+            Signer::program(&config.apple_signer, timeout)
+        };
         Ok(Wallets {
+            google_api: google_api.transpose().context("wallet.google_api_url")?,
             account: account
                 .transpose()
                 .with_context(|| format!("wallet.google_key_file {}", key_file.display()))?,
@@ -111,7 +165,7 @@ impl Wallets {
                 .transpose()
                 .with_context(|| format!("wallet.apple_images {}", folder.display()))?
                 .unwrap_or_default(),
-            signer: Signer::new(&config.apple_signer, timeout),
+            signer,
             config: config.clone(),
         })
     }
@@ -131,6 +185,16 @@ impl PartialEq for Wallets {
 
 fn is_set(path: &Path) -> bool {
     !path.as_os_str().is_empty()
+}
+
+fn is_unset(path: &Path) -> bool {
+    !is_set(path)
+}
+
+fn now_s() -> i64 {
+    UNIX_EPOCH
+        .elapsed()
+        .map_or(0, |since| since.as_secs() as i64)
 }
 
 fn read(file: &Path) -> anyhow::Result<Vec<u8>> {

@@ -232,9 +232,17 @@ fn coded(
     let rotating = key.rotating(id);
     let bare = Ticket {
         number: TicketId::short(ticket.number),
+        typed_number: TicketId::typed(key.event_id(), ticket.number),
         ticket_type: types
             .and_then(|types| types.get(usize::from(kind)))
             .map_or_else(String::new, |kind| kind.id.clone()),
+        ticket_type_name: types
+            .and_then(|types| types.get(usize::from(kind)))
+            .map_or_else(String::new, |kind| {
+                let names = kind.names.iter();
+                let best = names.min_by_key(|(tag, _)| (!tag.starts_with("en"), !tag.is_empty()));
+                best.map_or(&kind.id, |(_, name)| name).clone()
+            }),
         has_entered: stub.has_entered(),
         holder,
         medium: stub.medium,

@@ -18,6 +18,8 @@ pub enum Destination {
     Notification(Box<dyn Resolver>),
     PaymentProvider,
     Captcha,
+    /// The Google Wallet API and its token endpoint.
+    GoogleWallet,
     /// The JWKS endpoint of an OpenID Connect issuer.
     IssuerKeys,
     /// A node's HTTP API, called by `ctl`, by the tools or to accept an invitation.
@@ -52,6 +54,7 @@ fn build(destination: Destination, options: Options, proxy: Option<Proxy>) -> Ag
         Destination::Notification(guard) => (None,  0,         Some(guard), false,       true),
         Destination::PaymentProvider     => (None,  0,         None,        false,       true),
         Destination::Captcha             => (None,  0,         None,        false,       false),
+        Destination::GoogleWallet        => (None,  0,         None,        false,       true),
         Destination::IssuerKeys          => (proxy, 10,        None,        true,        false),
         Destination::ClusterApi          => (proxy, 10,        None,        false,       false),
         Destination::Prometheus          => (proxy, 10,        None,        true,        false),

@@ -48,6 +48,7 @@ fn destinations_follow_their_rules() {
     for (destination, server, moved, missing, client) in [
         (notification, "origin", 302, Ok(404), "onsale/"),
         (PaymentProvider, "origin", 302, Ok(404), "onsale/"),
+        (GoogleWallet, "origin", 302, Ok(404), "onsale/"),
         (Captcha, "origin", 302, Ok(404), "ureq/"),
         (IssuerKeys, "proxy", 200, Err(404), "ureq/"),
         (ClusterApi, "proxy", 200, Ok(404), "ureq/"),

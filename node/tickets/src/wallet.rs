@@ -2,6 +2,7 @@
 //! `apple` have their formats. Nothing here reads a file or calls a service.
 
 pub mod apple;
+pub mod cms;
 pub mod google;
 mod icon;
 
@@ -14,10 +15,13 @@ pub struct Face {
     pub event: String,
     pub organiser: String,
     pub venue: String,
+    /// The venue's address on one line.
+    pub address: String,
     pub city: String,
     /// RFC 3339 with the venue's offset.
     pub starts_at: Option<String>,
-    /// The ticket's number as people read it, like `1042-3`.
+    pub ends_at: Option<String>,
+    /// The number that staff type at the door, like `1042-3-KQFMB`.
     pub number: String,
     pub ticket_type: String,
     pub holder: String,
@@ -48,6 +52,17 @@ impl Face {
     fn issuer(&self) -> &str {
         let mut names = [&self.organiser, &self.venue].into_iter();
         names.find(|name| !name.is_empty()).unwrap_or(&self.event)
+    }
+
+    /// Returns the address with the city, unless it already names it.
+    fn location(&self) -> String {
+        if self.address.contains(&self.city) {
+            self.address.clone()
+        } else if self.address.is_empty() {
+            self.city.clone()
+        } else {
+            format!("{}, {}", self.address, self.city)
+        }
     }
 
     /// Returns all places, one a line.
@@ -131,6 +146,28 @@ mod tests {
             "Friday / A / 1, Saturday"
         );
         assert_eq!(apple["semantics"]["seats"].as_array().unwrap().len(), 2);
+    }
+
+    #[test]
+    fn passes_show_the_address_and_the_end() {
+        for address in ["Main Street 1", "Main Street 1, Berlin"] {
+            let end = "2099-07-01T22:00:00+02:00";
+            let (google, apple) = passes(&Face {
+                venue: "Opera".into(),
+                address: address.into(),
+                city: "Berlin".into(),
+                ends_at: Some(end.into()),
+                ..face(&[])
+            });
+            let shown = "Main Street 1, Berlin";
+            assert_eq!(
+                google.class["venue"]["address"]["defaultValue"]["value"],
+                shown
+            );
+            assert_eq!(apple["eventTicket"]["backFields"][1]["value"], shown);
+            assert_eq!(google.class["dateTime"]["end"], end);
+            assert_eq!(apple["semantics"]["eventEndDate"], end);
+        }
     }
 
     #[test]

@@ -1,27 +1,40 @@
-//! Runs the operator's program that signs an Apple pass. The node never sees the certificate's key.
+//! Signs Apple passes, in the process or by running the operator's program.
 
+use std::os::unix::fs::PermissionsExt as _;
+use std::path::Path;
 use std::process::Stdio;
+use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Context as _, anyhow, ensure};
 use tickets::wallet::apple;
+use tickets::wallet::cms::Identity;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::process::Command;
 use tokio::sync::Semaphore;
 
 const LOG_TARGET: &str = "onsale::wallets::signer";
 
-/// Programs that run at once, and calls that may run or wait for one.
+/// Signatures that are made at once, and calls that may run or wait for one.
 const RUNNING_MAX: usize = 4;
 const CALLS_MAX: usize = 64;
 const SIGNATURE_BYTES_MAX: usize = 64 << 10;
 
 pub struct Signer {
+    method: Method,
+    calls: Semaphore,
+    running: Semaphore,
+}
+
+enum Method {
+    InProcess(Arc<Identity>),
+    Program(Program),
+}
+
+struct Program {
     program: String,
     arguments: Vec<String>,
     timeout: Duration,
-    calls: Semaphore,
-    running: Semaphore,
 }
 
 /// The reason why there is no signature.
@@ -33,35 +46,70 @@ pub enum Unsigned {
 }
 
 impl Signer {
+    pub(super) fn in_process(identity: Identity) -> Signer {
+        Signer::new(Method::InProcess(Arc::new(identity)))
+    }
+
     /// Returns `None` for an empty command.
-    pub(super) fn new(command: &[String], timeout: Duration) -> Option<Signer> {
+    pub(super) fn program(command: &[String], timeout: Duration) -> Option<Signer> {
         let (program, arguments) = command.split_first()?;
-        Some(Signer {
+        if !is_installed(program) {
+            tracing::warn!(
+                target: LOG_TARGET,
+                program,
+                "Apple passes cannot be signed, because the program in wallet.apple_signer was not found. Install \
+                 it, or set wallet.apple_certificate instead"
+            );
+        }
+        Some(Signer::new(Method::Program(Program {
             program: program.clone(),
             arguments: arguments.to_vec(),
             timeout,
+        })))
+    }
+
+    fn new(method: Method) -> Signer {
+        Signer {
+            method,
             calls: Semaphore::new(CALLS_MAX),
             running: Semaphore::new(RUNNING_MAX),
-        })
+        }
     }
 
     /// Returns the detached signature of a manifest. Dropping the future kills the program.
     pub async fn sign(&self, manifest: &[u8]) -> Result<Vec<u8>, Unsigned> {
         let _call = self.calls.try_acquire().map_err(|_| Unsigned::Busy)?;
         let _running = self.running.acquire().await.map_err(|_| Unsigned::Busy)?;
-        let signed = tokio::time::timeout(self.timeout, self.run(manifest)).await;
-        signed
-            .unwrap_or_else(|_| Err(anyhow!("the signer timed out")))
-            .map_err(|why| {
-                tracing::warn!(
-                    target: LOG_TARGET,
-                    why = format!("{why:#}"),
-                    "wallet.apple_signer failed to sign a pass"
-                );
-                Unsigned::Failed
-            })
+        let (key, signed) = match &self.method {
+            Method::InProcess(identity) => ("apple_certificate", sign(Arc::clone(identity), manifest.to_vec()).await),
+            Method::Program(program) => {
+                let signed = tokio::time::timeout(program.timeout, program.run(manifest)).await;
+                ("apple_signer", signed.unwrap_or_else(|_| Err(anyhow!("the signer timed out"))))
+            }
+        };
+        signed.map_err(|why| {
+            tracing::warn!(target: LOG_TARGET, why = format!("{why:#}"), "wallet.{key} failed to sign a pass");
+            Unsigned::Failed
+        })
     }
+}
 
+async fn sign(identity: Arc<Identity>, manifest: Vec<u8>) -> anyhow::Result<Vec<u8>> {
+    let signing = tokio::task::spawn_blocking(move || identity.sign(&manifest, super::now_s()));
+    signing.await?.map_err(|why| anyhow!(why))
+}
+
+fn is_installed(program: &str) -> bool {
+    let is_executable =
+        |path: &Path| path.metadata().is_ok_and(|file| file.is_file() && file.permissions().mode() & 0o111 != 0);
+    if program.contains('/') {
+        return is_executable(Path::new(program));
+    }
+    let directories = std::env::var_os("PATH").unwrap_or_else(|| "/bin:/usr/bin".into());
+    std::env::split_paths(&directories).any(|directory| is_executable(&directory.join(program)))
+}
+
+impl Program {
     async fn run(&self, manifest: &[u8]) -> anyhow::Result<Vec<u8>> {
         let mut child = Command::new(&self.program)
             .args(&self.arguments)

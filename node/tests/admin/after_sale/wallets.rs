@@ -1,5 +1,7 @@
 //! Passes for wallets from real nodes: their codes at the gate, and their signatures before `openssl` and `unzip`.
 
+mod signing;
+
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use base64::Engine as _;
@@ -25,7 +27,7 @@ fn shell(folder: &Path, script: &str) -> Option<String> {
         .then(|| String::from_utf8_lossy(&done.stdout).into_owned())
 }
 
-/// Makes a service account, and a pass certificate below an authority. The signer is that of the manual.
+/// Makes a service account, and a pass certificate below an authority. OpenSSL is the signer.
 fn accounts(folder: &Path) -> WalletConfig {
     let script = "openssl genpkey -algorithm RSA -out pass.key
         openssl pkey -in pass.key -pubout -out public.pem
@@ -68,7 +70,11 @@ fn passes_are_signed_and_open_the_gate() {
     base.cluster.replicas = 1;
     let night = Night::open(base, "handover = 'free'");
     for (method, tail, body) in [
-        ("PATCH", "", r#"{"starts_at": "2099-07-01T17:30:00Z"}"#),
+        (
+            "PATCH",
+            "",
+            r#"{"starts_at": "2099-07-01T17:30:00Z", "address": "Main Street 1"}"#,
+        ),
         (
             "PUT",
             "/listing",
@@ -85,6 +91,8 @@ fn passes_are_signed_and_open_the_gate() {
                 .then_some(())
         });
     }
+    let named = PRICES.replace("\"adult\"", "\"adult\", name = \"Full price\"");
+    night.local.api().set_prices(night.event, &named).unwrap();
     let order_id = night.wait(night.shop.buy(3)).order_id;
     let google = pb::GetGooglePassRequest {
         event_id: night.event,
@@ -117,6 +125,9 @@ fn google_saves_a_rotating_code(night: &Night, folder: &Path, asked: &pb::GetGoo
     let [class, object] =
         [&pass.class_json, &pass.object_json].map(|text| text.parse::<Value>().unwrap());
     assert_eq!(class["dateTime"]["start"], "2099-07-01T19:30:00+02:00");
+    assert!(pass.class_json.contains("Main Street 1, Berlin"));
+    assert_eq!(object["ticketType"]["defaultValue"]["value"], "Full price");
+    assert!(object["ticketNumber"].as_str().unwrap().starts_with("1-1-"));
     assert_eq!(
         pass.save_url,
         format!("https://pay.google.com/gp/v/save/{}", pass.jwt)

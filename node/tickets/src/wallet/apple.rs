@@ -90,7 +90,7 @@ impl Pass {
 }
 
 fn contents(face: &Face) -> Value {
-    let places = face.places();
+    let (places, location) = (face.places(), face.location());
     let secondary = match &face.seats[..] {
         [seat] => fields(&[
             ("section", "SECTION", &seat.section),
@@ -102,7 +102,7 @@ fn contents(face: &Face) -> Value {
     let mut back = fields(&[
         ("number", "Ticket", &face.number),
         ("places", "Places", &places),
-        ("city", "City", &face.city),
+        if face.address.is_empty() { ("city", "City", face.city.as_str()) } else { ("address", "Address", location.as_str()) },
     ]);
     for field in &mut back {
         // Wallet would turn whatever looks like an address into a link.
@@ -141,6 +141,9 @@ fn contents(face: &Face) -> Value {
         "semantics": filled([("eventName", &face.event), ("venueName", &face.venue)], text),
     });
     pass["semantics"]["seats"] = seats.collect();
+    if let Some(end) = &face.ends_at {
+        pass["semantics"]["eventEndDate"] = json!(end);
+    }
     if let Some(start) = &face.starts_at {
         pass["relevantDate"] = json!(start);
         pass["semantics"]["eventStartDate"] = json!(start);

@@ -77,17 +77,17 @@ fn class(face: &Face, issuer_id: &str) -> Value {
         "reviewStatus": "UNDER_REVIEW",
         "multipleDevicesAndHoldersAllowedStatus": "ONE_USER_ALL_DEVICES",
     });
-    if !face.venue.is_empty() {
-        // Google demands an address, and an event has at most a city.
-        let address = if face.city.is_empty() {
-            &face.venue
-        } else {
-            &face.city
-        };
-        class["venue"] = json!({ "name": localized(&face.venue), "address": localized(address) });
+    // Google demands both a name and an address, so each stands in for the other.
+    let location = face.location();
+    let known = [&face.venue, &location].into_iter().filter(|text| !text.is_empty());
+    if let Some((name, address)) = known.clone().next().zip(known.clone().next_back()) {
+        class["venue"] = json!({ "name": localized(name), "address": localized(address) });
     }
     if let Some(start) = &face.starts_at {
         class["dateTime"] = json!({ "start": start });
+    }
+    if let Some(end) = &face.ends_at {
+        class["dateTime"]["end"] = json!(end);
     }
     // A save link never changes a class that exists, so an event with a new date needs a new one.
     let print = hex::encode(&Sha256::digest(class.to_string())[..4]);
@@ -102,6 +102,7 @@ fn localized(text: &str) -> Value {
 /// A service account that may issue passes.
 pub struct Account {
     email: String,
+    token_url: String,
     key: RsaKeyPair,
 }
 
@@ -118,11 +119,12 @@ impl Account {
         let key = STANDARD
             .decode(body)
             .ok()
-            .and_then(|der| RsaKeyPair::from_pkcs8(&der).ok());
+            .and_then(|der| RsaKeyPair::from_pkcs8(&der).or_else(|_| RsaKeyPair::from_der(&der)).ok());
         Ok(Account {
             email: email.into(),
+            token_url: file["token_uri"].as_str().unwrap_or_default().into(),
             key: key
-                .ok_or("private_key is not an RSA key of 2048 to 4096 bits in PKCS #8 format")?,
+                .ok_or("private_key is not an RSA key of 2048 to 4096 bits")?,
         })
     }
 
@@ -133,14 +135,44 @@ impl Account {
         origins: &[String],
         now_s: u64,
     ) -> Result<String, &'static str> {
-        let claims = json!({
+        let payload = json!({ "eventTicketClasses": [pass.class], "eventTicketObjects": [pass.object] });
+        self.save_token(&payload, origins, now_s)
+    }
+
+    /// Returns the much shorter token for a pass that Google already has.
+    pub fn sign_stored(&self, pass: &Pass, origins: &[String], now_s: u64) -> Result<String, &'static str> {
+        let object = json!({ "id": pass.object["id"], "classId": pass.class["id"] });
+        self.save_token(&json!({ "eventTicketObjects": [object] }), origins, now_s)
+    }
+
+    /// Returns the key file's token endpoint, or an empty text.
+    pub fn token_url(&self) -> &str {
+        &self.token_url
+    }
+
+    /// Returns the token that the token endpoint exchanges for access to the Wallet API (RFC 7523).
+    pub fn assertion(&self, now_s: u64) -> Result<String, &'static str> {
+        self.token(&json!({
+            "iss": self.email,
+            "aud": self.token_url,
+            "scope": "https://www.googleapis.com/auth/wallet_object.issuer",
+            "iat": now_s,
+            "exp": now_s + 3600,
+        }))
+    }
+
+    fn save_token(&self, payload: &Value, origins: &[String], now_s: u64) -> Result<String, &'static str> {
+        self.token(&json!({
             "iss": self.email,
             "aud": "google",
             "typ": "savetowallet",
             "iat": now_s,
             "origins": origins,
-            "payload": { "eventTicketClasses": [pass.class], "eventTicketObjects": [pass.object] },
-        });
+            "payload": payload,
+        }))
+    }
+
+    fn token(&self, claims: &Value) -> Result<String, &'static str> {
         let header = URL_SAFE_NO_PAD.encode(r#"{"alg":"RS256","typ":"JWT"}"#);
         let signed = format!("{header}.{}", URL_SAFE_NO_PAD.encode(claims.to_string()));
         let mut signature = vec![0; self.key.public().modulus_len()];

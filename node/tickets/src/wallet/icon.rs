@@ -1,12 +1,7 @@
 //! Draws the icon of passes whose operator has none: a white ticket on a dark square.
 
-use std::io::Read as _;
+pub(crate) use crate::draw::PNG_SIGNATURE as PNG;
 
-use flate2::read::ZlibEncoder;
-use flate2::{Compression, Crc};
-
-/// The first bytes of every PNG file.
-pub const PNG: &[u8] = b"\x89PNG\r\n\x1a\n";
 /// The icon's width and height in points.
 const SIDE: u32 = 29;
 
@@ -25,26 +20,7 @@ pub fn draw(scale: u32) -> Vec<u8> {
             }
         }));
     }
-    let mut packed = Vec::new();
-    // Memory is read and written without faults.
-    _ = ZlibEncoder::new(&rows[..], Compression::fast()).read_to_end(&mut packed);
-    // Eight bits of grey, not interlaced.
-    let header = [
-        &side.to_be_bytes()[..],
-        &side.to_be_bytes(),
-        &[8, 0, 0, 0, 0],
-    ]
-    .concat();
-    let mut png = PNG.to_vec();
-    for (kind, content) in [(b"IHDR", header), (b"IDAT", packed), (b"IEND", Vec::new())] {
-        let chunk = [&kind[..], &content].concat();
-        let mut crc = Crc::new();
-        crc.update(&chunk);
-        png.extend((content.len() as u32).to_be_bytes());
-        png.extend(chunk);
-        png.extend(crc.sum().to_be_bytes());
-    }
-    png
+    crate::draw::grey_png(side, 8, &rows)
 }
 
 fn is_ticket(x: u32, y: u32) -> bool {

@@ -1,0 +1,66 @@
+//! Reads the certificates and the key with which the node signs Apple passes.
+
+use std::path::Path;
+
+use anyhow::{Context as _, anyhow};
+use rustls::pki_types::pem::PemObject as _;
+use rustls::pki_types::{CertificateDer, PrivateKeyDer};
+use tickets::wallet::cms::{Certificate, Identity, IdentityError};
+
+use super::{WalletConfig, is_set, now_s, read};
+
+const LOG_TARGET: &str = "onsale::wallets::certificate";
+
+const RENEWAL_S: i64 = 30 * 86_400;
+
+/// Only warns of a certificate that phones will reject, so that its expiry cannot keep a node from starting.
+pub(super) fn open(config: &WalletConfig) -> anyhow::Result<Identity> {
+    let mut chain = Vec::new();
+    for (key, file) in [
+        ("apple_certificate", &config.apple_certificate),
+        ("apple_intermediate", &config.apple_intermediate),
+    ] {
+        if is_set(file) {
+            chain.extend(certificates(file).with_context(|| format!("wallet.{key} {}", file.display()))?);
+        }
+    }
+    let key_file = if is_set(&config.apple_key) {
+        &config.apple_key
+    } else {
+        &config.apple_certificate
+    };
+    let bytes = read(key_file).with_context(|| format!("wallet.apple_key {}", key_file.display()))?;
+    let key = PrivateKeyDer::from_pem_slice(&bytes).map_or(bytes, |key| key.secret_der().to_vec());
+    let identity = Identity::new(&key, &chain).map_err(|error| match error {
+        IdentityError::Key => anyhow!("wallet.apple_key {}: {error}", key_file.display()),
+        IdentityError::Certificate => anyhow!("wallet.apple_certificate: {error}"),
+        IdentityError::Intermediate => anyhow!("wallet.apple_intermediate: {error}"),
+    })?;
+    let expires = identity.expires();
+    if expires.as_second() - now_s() < RENEWAL_S {
+        tracing::warn!(
+            target: LOG_TARGET,
+            "Apple passes cannot be signed after {expires}. Renew wallet.apple_certificate or wallet.apple_intermediate"
+        );
+    }
+    if !identity.names(&config.apple_pass_type_id) || !identity.names(&config.apple_team_id) {
+        tracing::warn!(
+            target: LOG_TARGET,
+            "phones will reject Apple passes, because wallet.apple_certificate was issued for other IDs. Check \
+             wallet.apple_pass_type_id and wallet.apple_team_id"
+        );
+    }
+    Ok(identity)
+}
+
+/// Reads PEM, or DER as in the `.cer` files that Apple provides.
+fn certificates(file: &Path) -> anyhow::Result<Vec<Certificate>> {
+    let bytes = read(file)?;
+    if let Some(certificate) = Certificate::read(&bytes) {
+        return Ok(vec![certificate]);
+    }
+    let all: Option<Vec<_>> = CertificateDer::pem_slice_iter(&bytes).map(|der| Certificate::read(&der.ok()?)).collect();
+    all.filter(|all| !all.is_empty()).context(
+        "is not a certificate in PEM or DER format. Convert a .p12 file with `openssl pkcs12 -legacy -nodes`",
+    )
+}

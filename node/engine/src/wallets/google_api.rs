@@ -1,0 +1,99 @@
+//! Stores a pass through the Google Wallet API, so that its save link needs only the ID.
+
+use std::sync::{Mutex, PoisonError};
+use std::time::{Duration, Instant};
+
+use anyhow::{Context as _, anyhow, ensure};
+use onsale_auth::trust::Trust;
+use serde_json::Value;
+use tickets::wallet::google::{Account, Pass};
+use tokio::sync::Semaphore;
+use ureq::typestate::WithBody;
+use ureq::{Agent, RequestBuilder};
+
+const LOG_TARGET: &str = "onsale::wallets::google_api";
+
+const CALLS_MAX: usize = 16;
+/// Google's access tokens last an hour.
+const TOKEN_USE_S: u64 = 1800;
+const CONFLICT: u16 = 409;
+
+pub struct GoogleApi {
+    url: String,
+    agent: Agent,
+    calls: Semaphore,
+    /// The access token, and the Unix time at which to replace it.
+    token: Mutex<(String, u64)>,
+}
+
+impl GoogleApi {
+    pub(super) fn new(url: &str) -> anyhow::Result<GoogleApi> {
+        let options = outbound::Options {
+            tls: Some(Trust::default().config()?),
+            ..Default::default()
+        };
+        Ok(GoogleApi {
+            url: format!("{}/walletobjects/v1", url.trim_end_matches('/')),
+            agent: outbound::agent(outbound::Destination::GoogleWallet, options),
+            calls: Semaphore::new(CALLS_MAX),
+            token: Mutex::default(),
+        })
+    }
+
+    /// Blocks for at most `limit`, and returns whether Google has the pass. The cause of a failure is logged.
+    pub fn store(&self, account: &Account, pass: &Pass, now_s: u64, limit: Duration) -> bool {
+        let stored = self.try_store(account, pass, now_s, Instant::now() + limit);
+        if let Err(why) = &stored {
+            tracing::warn!(
+                target: LOG_TARGET,
+                why = format!("{why:#}"),
+                "cannot store a pass at wallet.google_api_url, so its save link contains the whole pass"
+            );
+        }
+        stored.is_ok()
+    }
+
+    fn try_store(&self, account: &Account, pass: &Pass, now_s: u64, deadline: Instant) -> anyhow::Result<()> {
+        let _call = self.calls.try_acquire().ok().context("too many calls are in progress")?;
+        let bearer = format!("Bearer {}", self.token(account, now_s, deadline)?);
+        let send = |request: RequestBuilder<WithBody>, resource: &Value| -> anyhow::Result<u16> {
+            let mut response = until(deadline, request)?.header("authorization", &bearer).send_json(resource)?;
+            // Reading the body lets the next request use the connection.
+            response.body_mut().read_to_vec()?;
+            let status = response.status();
+            ensure!(status.is_success() || status == CONFLICT, "HTTP {status}");
+            Ok(status.as_u16())
+        };
+        // A class's ID changes with its contents, so one that exists is up to date.
+        send(self.agent.post(format!("{}/eventTicketClass", self.url)), &pass.class)?;
+        let objects = format!("{}/eventTicketObject", self.url);
+        if send(self.agent.post(&objects), &pass.object)? == CONFLICT {
+            let id = pass.object["id"].as_str().unwrap_or_default();
+            send(self.agent.put(format!("{objects}/{id}")), &pass.object)?;
+        }
+        Ok(())
+    }
+
+    fn token(&self, account: &Account, now_s: u64, deadline: Instant) -> anyhow::Result<String> {
+        let cached = || self.token.lock().unwrap_or_else(PoisonError::into_inner);
+        let (token, until_s) = cached().clone();
+        if now_s < until_s {
+            return Ok(token);
+        }
+        let assertion = account.assertion(now_s).map_err(|why| anyhow!(why))?;
+        let mut response = until(deadline, self.agent.post(account.token_url()))?.send_form([
+            ("grant_type", "urn:ietf:params:oauth:grant-type:jwt-bearer"),
+            ("assertion", assertion.as_str()),
+        ])?;
+        ensure!(response.status().is_success(), "the token request failed with HTTP {}", response.status());
+        let body: Value = response.body_mut().read_json()?;
+        let token = body["access_token"].as_str().context("the response has no access token")?;
+        *cached() = (token.into(), now_s + TOKEN_USE_S);
+        Ok(token.into())
+    }
+}
+
+fn until(deadline: Instant, request: RequestBuilder<WithBody>) -> anyhow::Result<RequestBuilder<WithBody>> {
+    let left = deadline.checked_duration_since(Instant::now()).context("timed out")?;
+    Ok(request.config().timeout_global(Some(left)).build())
+}

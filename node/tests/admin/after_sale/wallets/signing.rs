@@ -1,0 +1,112 @@
+//! Signing without other programs: Apple's certificates, and short save links against a mock of Google's API.
+
+use std::io::{BufRead as _, BufReader, Read as _};
+use std::net::TcpListener;
+use std::time::Duration;
+
+use tickets::wallet::{Face, apple, google};
+
+use super::*;
+use crate::providers::keys::{AUTHORITY, MERCHANT, PROVIDER};
+
+#[tokio::test]
+async fn certificate_signs_only_with_its_key_and_issuer_until_it_expires() {
+    let file = tempfile::NamedTempFile::new().unwrap();
+    let open = |parts: &[&str]| {
+        std::fs::write(&file, parts.join("\nBag Attributes\n")).unwrap();
+        let config = WalletConfig {
+            apple_certificate: file.path().into(),
+            ..WalletConfig::default()
+        };
+        Wallets::open(&config).map(|wallets| wallets.signer.unwrap())
+    };
+    let (key, issuer) = (MERCHANT.private_pem(), AUTHORITY.certificate("authority", 49, &AUTHORITY));
+    let [valid, expired] = [49, 20].map(|year| MERCHANT.certificate("pass", year, &AUTHORITY));
+    let signer = open(&[&issuer, &key, &valid]).unwrap();
+    assert!(apple::is_signature(&signer.sign(b"{}").await.unwrap()));
+    let signer = open(&[&expired, &issuer, &key]).unwrap();
+    assert_eq!(signer.sign(b"{}").await, Err(Unsigned::Failed));
+    for (opened, setting) in [
+        (open(&["text"]), "apple_certificate"),
+        (open(&[&valid, &issuer]), "apple_key"),
+        (open(&[&valid, &key]), "apple_intermediate"),
+        (open(&[&valid, &issuer, &PROVIDER.private_pem()]), "apple_certificate"),
+    ] {
+        let error = opened.err().unwrap().to_string();
+        assert!(error.starts_with(&format!("wallet.{setting}")), "{error}");
+    }
+}
+
+/// Answers each request with the next status, and returns the requests.
+fn google_mock(listener: &TcpListener, statuses: &[u16]) -> Vec<String> {
+    let answer = |status| {
+        let mut stream = BufReader::new(listener.accept().unwrap().0);
+        let mut request = String::new();
+        while stream.read_line(&mut request).unwrap() > 2 {}
+        let length = request.lines().find_map(|line| line.strip_prefix("content-length: ")?.parse().ok());
+        stream.by_ref().take(length.unwrap()).read_to_string(&mut request).unwrap();
+        let response = format!("HTTP/1.1 {status} -\r\nconnection: close\r\n\r\n{{\"access_token\": \"granted\"}}");
+        stream.get_mut().write_all(response.as_bytes()).unwrap();
+        request
+    };
+    statuses.iter().map(answer).collect()
+}
+
+#[test]
+fn stored_google_pass_has_a_short_link() {
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let url = format!("http://{}", listener.local_addr().unwrap());
+    let mock = std::thread::spawn(move || google_mock(&listener, &[200, 200, 200, 409, 409, 200, 403]));
+    let file = tempfile::NamedTempFile::new().unwrap();
+    let account = json!({ "client_email": "a@shop.example", "private_key": MERCHANT.private_pem(), "token_uri": url });
+    std::fs::write(&file, account.to_string()).unwrap();
+    let config = WalletConfig {
+        google_key_file: file.path().into(),
+        google_api_url: url,
+        ..WalletConfig::default()
+    };
+    let wallets = Wallets::open(&config).unwrap();
+    let (api, account) = (wallets.google_api.unwrap(), wallets.account.unwrap());
+    let face = Face {
+        event: "Aida ".repeat(200),
+        rotating_pattern: "1-2".into(),
+        ..Face::default()
+    };
+    let pass = google::Pass::new(&face, "33");
+    let stored = [0, 1, 2].map(|now_s| api.store(&account, &pass, now_s, Duration::from_secs(60)));
+    assert_eq!(stored, [true, true, false]);
+    let requests = mock.join().unwrap();
+    let assertion = requests[0].split_once("assertion=").unwrap().1;
+    assert_eq!(assertion, account.assertion(0).unwrap());
+    assert!(requests[1].starts_with("POST /walletobjects/v1/eventTicketClass ") && requests[1].contains("Aida"));
+    assert!(requests[5].starts_with("PUT /walletobjects/v1/eventTicketObject/33.0-1-2 "));
+    assert!(requests[1..].iter().all(|request| request.contains("Bearer granted")));
+    assert!(google::save_url(&account.sign_stored(&pass, &[], 0).unwrap()).len() < 1800);
+}
+
+#[tokio::test]
+#[ignore = "external-tools: needs openssl"]
+async fn openssl_verifies_a_signature_made_in_the_process() {
+    let directory = tempfile::tempdir().unwrap();
+    let directory = directory.path();
+    let config = WalletConfig {
+        apple_signer: Vec::new(),
+        apple_certificate: directory.join("pass.cer"),
+        apple_key: directory.join("pass.key"),
+        apple_intermediate: directory.join("wwdr.pem"),
+        ..accounts(directory)
+    };
+    config.check().unwrap();
+    shell(directory, "openssl x509 -in pass.pem -outform DER -out pass.cer").unwrap();
+    let signer = Wallets::open(&config).unwrap().signer.unwrap();
+    std::fs::write(directory.join("signature"), signer.sign(b"{}").await.unwrap()).unwrap();
+    let verify = "openssl cms -verify -binary -inform DER -in signature -content manifest -CAfile wwdr.pem -purpose any";
+    for (manifest, is_valid) in [("{}", true), ("{ }", false)] {
+        std::fs::write(directory.join("manifest"), manifest).unwrap();
+        assert_eq!(shell(directory, verify).is_some(), is_valid);
+    }
+    let printed = shell(directory, "openssl cms -cmsout -print -inform DER -in signature").unwrap();
+    for part in ["signingTime", "eContent: <ABSENT>", "subject: CN=Authority"] {
+        assert!(printed.contains(part), "{printed}");
+    }
+}
