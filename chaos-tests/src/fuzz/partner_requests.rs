@@ -98,6 +98,8 @@ messages! {
     54 EraseSubjectRequest => query::<pb::EraseSubjectRequest>;
     55 GetErasureRequest => query::<pb::GetErasureRequest>;
     56 GetFlagsRequest => query::<pb::GetFlagsRequest>;
+    57 GetProfileRequest => query::<pb::GetProfileRequest>;
+    58 GetUploadRequest => query::<pb::GetUploadRequest>;
 }
 
 /// What is decoded is written so that it decodes to the same.

@@ -92,11 +92,9 @@ impl MapChanger {
                 Err(_) => Changed::Unknown,
             },
             Ok(Proposed::NotLeader { leader }) => Changed::NotLeader { leader },
-            // The root group's changes are small and not refused for want of room; it would be
-            // certain all the same.
-            Ok(Proposed::DiskFull | Proposed::TooLarge { .. }) => {
-                Changed::NotLeader { leader: None }
-            }
+            // The root group's changes are not refused for want of room; it would be certain all the same.
+            Ok(Proposed::DiskFull) => Changed::NotLeader { leader: None },
+            Ok(Proposed::TooLarge { .. }) => Changed::Rejected(MapRejection::TooLarge),
             Ok(Proposed::Unknown) | Err(_) => Changed::Unknown,
         }
     }

@@ -155,7 +155,7 @@ impl Machine for RootMachine {
     }
 
     async fn digest(&self) -> Result<BoxFuture<'static, Result<u64, MachineFault>>, MachineFault> {
-        let digest = xxhash_rust::xxh3::xxh3_64(&self.published.map().encode());
+        let digest = self.published.map().digest();
         let digest = self.published.trail().digest(digest);
         Ok(Box::pin(std::future::ready(Ok(digest))))
     }

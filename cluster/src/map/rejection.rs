@@ -36,6 +36,18 @@ pub enum MapRejection {
     TooManyInvitations,
     #[error("no such invitation: it has been used or has expired")]
     UnknownInvitation,
+    #[error("no such upload: see `onsale ctl uploads list`")]
+    UnknownUpload,
+    #[error("the upload is the organiser's logo: change the profile first")]
+    UploadInUse,
+    #[error(
+        "uploads are limited to 32 MiB for an organiser and 128 MiB for the cluster: delete some first"
+    )]
+    UploadQuotaExceeded,
+    #[error(
+        "the change does not fit into a log entry: increase log.segment_mib to 4 or more on every node"
+    )]
+    TooLarge,
 }
 
 impl From<MapRejection> for pb::MapRejection {
@@ -57,6 +69,10 @@ impl From<MapRejection> for pb::MapRejection {
             MapRejection::TooManyStrays => pb::MapRejection::TooManyStrays,
             MapRejection::TooManyInvitations => pb::MapRejection::TooManyInvitations,
             MapRejection::UnknownInvitation => pb::MapRejection::UnknownInvitation,
+            MapRejection::UnknownUpload => pb::MapRejection::UnknownUpload,
+            MapRejection::UploadInUse => pb::MapRejection::UploadInUse,
+            MapRejection::UploadQuotaExceeded => pb::MapRejection::UploadQuotaExceeded,
+            MapRejection::TooLarge => pb::MapRejection::TooLarge,
         }
     }
 }
@@ -81,6 +97,10 @@ impl From<pb::MapRejection> for MapRejection {
             pb::MapRejection::TooManyStrays => MapRejection::TooManyStrays,
             pb::MapRejection::TooManyInvitations => MapRejection::TooManyInvitations,
             pb::MapRejection::UnknownInvitation => MapRejection::UnknownInvitation,
+            pb::MapRejection::UnknownUpload => MapRejection::UnknownUpload,
+            pb::MapRejection::UploadInUse => MapRejection::UploadInUse,
+            pb::MapRejection::UploadQuotaExceeded => MapRejection::UploadQuotaExceeded,
+            pb::MapRejection::TooLarge => MapRejection::TooLarge,
         }
     }
 }

@@ -14,6 +14,14 @@ pub struct BadMapSnapshot(String);
 
 impl Map {
     pub fn encode(&self) -> Bytes {
+        self.encode_with(self.uploads.iter().cloned().collect())
+    }
+
+    pub(super) fn encode_without_uploads(&self) -> Bytes {
+        self.encode_with(Vec::new())
+    }
+
+    fn encode_with(&self, uploads: Vec<pb::PutUpload>) -> Bytes {
         let Map {
             nodes,
             descriptions,
@@ -32,6 +40,9 @@ impl Map {
             listings,
             version,
             raised_to,
+            uploads: _,
+            profiles,
+            series,
         } = self;
         let snapshot = pb::MapSnapshot {
             nodes: nodes.values().map(NodeEntry::put).collect(),
@@ -76,8 +87,14 @@ impl Map {
                 .iter()
                 .map(|(id, invitation)| invitation.put(id))
                 .collect(),
+            series: series.values().cloned().collect(),
             brakes: brakes.values().cloned().collect(),
             releases: releases.values().cloned().collect(),
+            uploads,
+            profiles: profiles
+                .values()
+                .map(|profile| pb::PutProfile::clone(&profile.0))
+                .collect(),
             listings: listings
                 .values()
                 .map(|listing| pb::PutListing::clone(&listing.0))
@@ -108,6 +125,9 @@ impl Map {
             brakes,
             releases,
             listings,
+            uploads,
+            profiles,
+            series,
         } = snapshot;
         let raised = level::read(log_level.as_ref());
         let raised_to = match raised.map_err(|later| BadMapSnapshot(later.to_string()))? {
@@ -121,6 +141,7 @@ impl Map {
             seizure: (seizure.filter(|seizure| seizure.term > 0).as_ref())
                 .map(Seizure::read)
                 .unwrap_or_default(),
+            series: series.into_iter().map(|put| (put.sale_id, put)).collect(),
             ..Map::default()
         };
         for put in &nodes {
@@ -176,6 +197,12 @@ impl Map {
         }
         for put in &listings {
             map.put_listing(put).map_err(rejected)?;
+        }
+        for put in &uploads {
+            map.uploads.insert(put);
+        }
+        for put in &profiles {
+            map.put_profile(put).map_err(rejected)?;
         }
         Ok(map)
     }

@@ -152,8 +152,14 @@ pub(crate) fn draft(change: &Change, reached: Level) -> Option<AuditRecord> {
         Change::PutTrust(put) => (format!("partner {}", put.partner_id), put.sale_id),
         Change::ReserveSale(reserve) => (String::new(), reserve.sale_id),
         Change::SetSaleState(set) => (String::new(), set.sale_id),
+        Change::DescribeSale(describe) => (String::new(), describe.sale_id),
+        Change::PutListing(put) => (String::new(), put.sale_id),
+        Change::PutSeriesMember(put) => (format!("series {}", put.series_id), put.sale_id),
         Change::PutBrake(put) => (super::brake::subject(put), 0),
         Change::PutRelease(put) => (super::release::subject(put), 0),
+        Change::PutUpload(put) => (format!("upload {}", put.id), 0),
+        Change::RemoveUpload(remove) => (format!("upload {}", remove.id), 0),
+        Change::PutProfile(put) => (format!("profile {:?}", put.organiser), 0),
         // The path of the call names it.
         _ => (String::new(), 0),
     };
@@ -161,6 +167,8 @@ pub(crate) fn draft(change: &Change, reached: Level) -> Option<AuditRecord> {
         byline: author::byline(reached)?,
         change: match change {
             Change::ExtendTrail(_) => String::new(),
+            // `name` would format the whole file.
+            Change::PutUpload(_) => "put_upload".to_owned(),
             _ => name(change),
         },
         subject,

@@ -12,6 +12,7 @@ use domain::rules::SaleRules;
 use domain::waiting_room::RoomPhase;
 use onsale_api::operation::{Answer, NewRoom, Refusal};
 use onsale_api::problem::{Problem, Reason};
+use onsale_api::time_zone::Zone;
 use onsale_api::{rejection, responses, timestamp};
 
 use crate::Admin;
@@ -124,7 +125,7 @@ pub(crate) fn floors_beyond(rules: &SaleRules, seats: u64) -> Option<Problem> {
 }
 
 /// The refusal to open a sale that its waiting room is to open.
-pub(crate) fn armed(room: &RoomView) -> Option<Problem> {
+pub(crate) fn armed(room: &RoomView, zone: &Zone) -> Option<Problem> {
     let opens_at = timestamp::show(room.open_at_ms as i64);
     let why = match room.phase {
         RoomPhase::Open => return None,
@@ -134,8 +135,9 @@ pub(crate) fn armed(room: &RoomView) -> Option<Problem> {
                 .into()
         }
         RoomPhase::Gathering => format!(
-            "the waiting room opens the event at {opens_at}. To change that time, use \
-             `onsale ctl queue move`"
+            "the waiting room opens the event at {}. To change that time, use \
+             `onsale ctl queue move`",
+            zone.local(room.open_at_ms as i64)
         ),
     };
     let phase = room.sale_phase;
@@ -158,14 +160,19 @@ pub(crate) fn named(
 }
 
 /// Finds what no waiting room can have.
-pub(crate) fn room_fault(room: &NewRoom, now_ms: u64) -> Option<String> {
-    times_fault(room.lobby_at_ms, room.open_at_ms, now_ms).or_else(|| room.fault())
+pub(crate) fn room_fault(room: &NewRoom, now_ms: u64, zone: &Zone) -> Option<String> {
+    times_fault(room.lobby_at_ms, room.open_at_ms, now_ms, zone).or_else(|| room.fault())
 }
 
-pub(crate) fn times_fault(lobby_at_ms: u64, open_at_ms: u64, now_ms: u64) -> Option<String> {
-    let show = |at_ms: u64| timestamp::show(at_ms as i64);
+pub(crate) fn times_fault(
+    lobby_at_ms: u64,
+    open_at_ms: u64,
+    now_ms: u64,
+    zone: &Zone,
+) -> Option<String> {
+    let show = |at_ms: u64| zone.local(at_ms as i64);
     if open_at_ms <= now_ms {
-        let (opens_at, now) = (show(open_at_ms), show(now_ms / 1000 * 1000));
+        let (opens_at, now) = (show(open_at_ms), show(now_ms));
         return Some(format!(
             "opens_at: {opens_at} is in the past (the time is now {now})"
         ));
@@ -188,7 +195,7 @@ pub(crate) fn map_failed(failure: MapFailure) -> Refusal {
     }
 }
 
-fn rejected(rejection: MapRejection) -> Problem {
+pub(crate) fn rejected(rejection: MapRejection) -> Problem {
     let reason = match rejection {
         MapRejection::Empty | MapRejection::BadValue => Reason::BadRequest,
         MapRejection::UnknownNode => {
@@ -202,6 +209,9 @@ fn rejected(rejection: MapRejection) -> Problem {
         MapRejection::SaleExists | MapRejection::KeyExists => Reason::AlreadyExists,
         MapRejection::TooManyStrays | MapRejection::TooManyInvitations => Reason::Busy,
         MapRejection::UnknownInvitation => Reason::UnknownInvitation,
+        MapRejection::UnknownUpload => Reason::UnknownUpload,
+        MapRejection::UploadInUse | MapRejection::UploadQuotaExceeded => Reason::Conflict,
+        MapRejection::TooLarge => Reason::TooLarge,
         MapRejection::NodeInUse
         | MapRejection::EpochMoved
         | MapRejection::BadPlacement
@@ -240,20 +250,21 @@ mod tests {
 
     #[test]
     fn a_room_that_cannot_be_says_which_field_is_wrong() {
-        assert_eq!(room_fault(&plan(), NOW_MS), None);
+        assert_eq!(room_fault(&plan(), NOW_MS, &Zone::default()), None);
         let says = |change: fn(&mut NewRoom), said: &str| {
             let mut plan = plan();
             change(&mut plan);
-            let fault = room_fault(&plan, NOW_MS).unwrap_or_default();
+            let fault =
+                room_fault(&plan, NOW_MS, &Zone::find("Europe/Rome").unwrap()).unwrap_or_default();
             assert!(fault.starts_with(said), "{fault}, not {said}");
         };
         says(
             |plan| plan.open_at_ms = NOW_MS - MINUTE_MS,
-            "opens_at: 2027-01-15T07:59:00Z is in the past",
+            "opens_at: 2027-01-15T08:59:00+01:00 is in the past",
         );
         says(
             |plan| plan.lobby_at_ms += 2 * MINUTE_MS,
-            "lobby_at: 2027-01-15T08:02:00Z is after opens_at",
+            "lobby_at: 2027-01-15T09:02:00+01:00 is after opens_at",
         );
         says(|plan| plan.pass_tickets = 0, "pass_tickets");
         says(
@@ -273,7 +284,7 @@ mod tests {
                 phase,
                 ..open_room()
             };
-            armed(&room)
+            armed(&room, &Zone::default())
                 .map(|problem| problem.detail)
                 .unwrap_or_default()
         };

@@ -5,6 +5,7 @@ mod after_sale;
 mod box_office;
 mod catalogue;
 mod check_in;
+mod emails;
 mod events;
 mod feature_flags;
 mod ledger;
@@ -27,12 +28,13 @@ use crate::problem::Problem;
 use crate::timestamp;
 
 pub use self::after_sale::{
-    CancelEvent, EndLease, Goodwill, OnePlace, Postpone, Receipt, ReportLease, TakeBack, TakeLease,
-    Through, places,
+    CancelEvent, EndLease, Goodwill, OnePlace, Postpone, Receipt, ReportLease, SelectMessages,
+    TakeBack, TakeLease, Through, places,
 };
 pub use self::box_office::{CounterHold, CounterOrder, Holder, Rehearsal};
-pub use self::catalogue::{CatalogueQuery, listing};
+pub use self::catalogue::{CatalogueQuery, language, listing};
 pub use self::check_in::{Redeem, UPLOAD_MAX, Upload};
+pub use self::emails::{EmailPart, EmailQuery, TestMessage};
 pub use self::events::{ChangeEvent, CreateEvent, CreateEventQuery};
 pub use self::feature_flags::SetRelease;
 pub use self::ledger::{BookTransfer, Collected, DebtPaid, DebtQuery, Period, RefundPaid};

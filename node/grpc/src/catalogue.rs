@@ -11,9 +11,9 @@ use onsale_engine::summary::SaleSummary;
 use proto::channel::v1::catalogue_service_client::CatalogueServiceClient;
 use proto::channel::v1::catalogue_service_server::CatalogueService;
 use proto::channel::v1::{
-    Event, GetEventRequest, GetEventResponse, GetFlagsRequest, GetFlagsResponse, GetSeatMapRequest,
-    GetSeatMapResponse, ListEventsRequest, ListEventsResponse, SearchEventsRequest,
-    SearchEventsResponse,
+    Event, GetEventRequest, GetEventResponse, GetFlagsRequest, GetFlagsResponse, GetProfileRequest,
+    GetProfileResponse, GetSeatMapRequest, GetSeatMapResponse, GetUploadRequest, GetUploadResponse,
+    ListEventsRequest, ListEventsResponse, SearchEventsRequest, SearchEventsResponse,
 };
 use tonic::{Request, Response, Status};
 use tonic_types::FieldViolation;
@@ -55,6 +55,20 @@ impl CatalogueService for Catalogue {
         request: Request<GetFlagsRequest>,
     ) -> Result<Response<GetFlagsResponse>, Status> {
         crate::feature_flags::get(&self.entrance, &request).map(Response::new)
+    }
+
+    async fn get_profile(
+        &self,
+        request: Request<GetProfileRequest>,
+    ) -> Result<Response<GetProfileResponse>, Status> {
+        crate::profile::get(&self.entrance, &request).map(Response::new)
+    }
+
+    async fn get_upload(
+        &self,
+        request: Request<GetUploadRequest>,
+    ) -> Result<Response<GetUploadResponse>, Status> {
+        crate::profile::upload(&self.entrance, &request).map(Response::new)
     }
 
     async fn list_events(

@@ -23,6 +23,7 @@ mod payments;
 pub mod policy;
 mod prices;
 mod privacy;
+mod profile;
 mod reads;
 mod reasons;
 mod sales;

@@ -48,6 +48,7 @@ const fn row(method: usize) -> Policy {
         rpc::GET_EVENT => (Right::Sell, Scope::Event, Some(Browsing)),
         rpc::GET_SEAT_MAP => (Right::Sell, Scope::Event, Some(Browsing)),
         rpc::GET_FLAGS => (Right::Sell, Scope::Event, CORE),
+        rpc::GET_PROFILE | rpc::GET_UPLOAD => (Right::Sell, Scope::Event, Some(Browsing)),
         rpc::START_PAYMENT => (Right::Sell, Scope::Event, Some(Payments)),
         rpc::GET_PAYMENT => (Right::Sell, Scope::Event, CORE),
         rpc::GET_PRICE_LIST => (Right::Sell, Scope::Event, Some(Browsing)),

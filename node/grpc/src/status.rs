@@ -368,6 +368,11 @@ pub fn internal(fault: &str) -> Status {
     status(Code::Internal, "INTERNAL", fault, None)
 }
 
+pub fn unknown_upload() -> Status {
+    let message = "the event's organiser has no upload with this ID";
+    status(Code::NotFound, "UNKNOWN_UPLOAD", message, None)
+}
+
 pub fn shutting_down() -> Status {
     status(
         Code::Unavailable,

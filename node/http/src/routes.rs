@@ -30,9 +30,12 @@ pub(crate) fn rows() -> RouteTable {
     let mut rows = RouteTable::default();
     rows.part("Events", events::rows);
     rows.part("Events", crate::seats::rows);
+    rows.part("Events", crate::series::rows);
     rows.part("Events", crate::moves::rows);
     rows.part("Events", live::rows);
     rows.part("Catalogue", catalogue::rows);
+    rows.part("Catalogue", crate::profile::rows);
+    rows.part("Catalogue", crate::uploads::rows);
     rows.part("Waiting rooms", waiting_room::rows);
     rows.part("Prices", prices::rows);
     rows.part("Prices", crate::promo_codes::rows);
@@ -41,7 +44,9 @@ pub(crate) fn rows() -> RouteTable {
     rows.part("Orders", search::rows);
     rows.part("Orders", crate::reinstate::rows);
     rows.part("After the purchase", after_sale::rows);
+    rows.part("After the purchase", crate::undelivered::rows);
     rows.part("After the purchase", crate::leases::rows);
+    rows.part("After the purchase", crate::emails::rows);
     rows.part("Personal data", crate::privacy::rows);
     rows.part("Gates", tickets::rows);
     rows.part("Gates", check_in::rows);

@@ -92,8 +92,12 @@ impl Asked {
         self
     }
 
-    pub fn body(mut self, body: &str) -> Asked {
-        self.body = body.as_bytes().to_vec();
+    pub fn body(self, body: &str) -> Asked {
+        self.bytes(body.as_bytes())
+    }
+
+    pub fn bytes(mut self, body: &[u8]) -> Asked {
+        self.body = body.to_vec();
         self
     }
 

@@ -10,6 +10,7 @@ mod million;
 mod money;
 mod outage;
 mod reapply;
+mod uploads;
 
 use std::path::{Path, PathBuf};
 use std::process::Command;

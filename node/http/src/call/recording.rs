@@ -63,12 +63,14 @@ const QUIET_READS: [Right; 10] = [
 ];
 
 /// Routes whose bodies are hashed. Any other may hold a password or a buyer's name, which a hash would let people guess.
-const HASHED: [&str; 11] = [
+const HASHED: [&str; 13] = [
     "PATCH /v1/events/{event_id}",
+    "PATCH /v1/events/{event_id}/series",
     "POST /v1/events",
     "POST /v1/events/{event_id}/books/close",
     "POST /v1/events/{event_id}/postpone",
     "POST /v1/events/{event_id}/queue",
+    "POST /v1/events/{event_id}/series",
     "PUT /v1/events/{event_id}/listing",
     "PUT /v1/events/{event_id}/policy",
     "PUT /v1/events/{event_id}/prices",
@@ -144,7 +146,7 @@ fn id_in<'a>(call: &'a Call, name: &str) -> Option<&'a str> {
     let (text, admin) = (call.text(name), &call.app.admin);
     let is_id = match name {
         "event_id" | "group_id" | "node_id" | "place" => text.parse::<u64>().is_ok(),
-        "hold_id" | "order_id" | "debt_id" => requests::id("id", text).is_ok(),
+        "hold_id" | "order_id" | "debt_id" | "upload_id" => requests::id("id", text).is_ok(),
         // A secret has the shape of a name.
         "key_id" => admin.has_key(text),
         "destination" => admin.has_destination(text),

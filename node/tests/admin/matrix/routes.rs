@@ -81,6 +81,8 @@ impl Row for Route {
             (_, "/v1/orders/{order_id}") => Some("404 UNKNOWN_ORDER"),
             (_, "/v1/holds/{hold_id}") => Some("404 UNKNOWN_HOLD"),
             (_, "/v1/keys/{key_id}") => Some("404 UNKNOWN_KEY"),
+            (_, "/v1/profile" | "/v1/uploads") => Some("403 FORBIDDEN"),
+            (_, "/v1/uploads/{upload_id}") => Some("404 UNKNOWN_UPLOAD"),
             // Lists: `organisers.rs` looks into them.
             _ => None,
         }
@@ -95,6 +97,9 @@ impl Row for Route {
         let body = self.body(house, &path);
         Box::new(move |credential| {
             let mut asked = Asked::nobody(method, &path).body(&body);
+            if (method, row) == ("POST", "/v1/uploads") {
+                asked = asked.bytes(&crate::admin::profile::picture());
+            }
             if let Some(shown) = &credential.shows {
                 asked = asked.header("authorization", shown);
                 // Only who placed a hold can sell it.
@@ -133,6 +138,19 @@ impl Row for Route {
             )
         })
     }
+}
+
+/// Sells a ticket to an email address, and returns the email's sequence number.
+fn email(house: &House, event: u64) -> String {
+    let path = format!("/v1/events/{event}");
+    let hold = house.done("POST", &format!("{path}/counter/holds"), CART);
+    let order = json!({ "hold_id": hold["hold_id"], "payment_reference": "cash", "email": "ada@buyer.example" });
+    house.done(
+        "POST",
+        &format!("{path}/counter/orders"),
+        &order.to_string(),
+    );
+    house.done("GET", &format!("{path}/emails"), "")["emails"][0]["sequence"].to_string()
 }
 
 /// Describes a node that never starts.
@@ -205,7 +223,9 @@ impl Route {
             }
             "{node_id}" if self.path.ends_with("/standby") => "2".into(),
             "{node_id}" | "{group_id}" | "{place}" => "1".into(),
+            "{sequence}" => email(house, *event),
             "{report}" => "sections".into(),
+            "{upload_id}" => crate::admin::profile::upload(house),
             word => word.into(),
         });
         let query = match (self.method, self.tail()) {
@@ -213,6 +233,7 @@ impl Route {
             ("POST", "/v1/prices/explain" | "/prices/explain") => "?ticket=Front",
             ("POST", "/codes/import") => "?rule=guests",
             ("GET", "/changes") => "?from=0",
+            (_, "/v1/profile" | "/v1/uploads") => "?organiser=Opera",
             _ => "",
         };
         parts.collect::<Vec<_>>().join("/") + query
@@ -233,7 +254,7 @@ impl Route {
             _ => house.put_on_sale(event),
         }
         match self.tail() {
-            tail if ["/leases", "/rewind", "/receipts"]
+            tail if ["/leases", "/{destination}/", "/receipts"]
                 .iter()
                 .any(|word| tail.contains(word)) =>
             {
@@ -247,6 +268,16 @@ impl Route {
                     &format!("/v1/events/{event}/prices"),
                     &format!("{PRICES}{rule}"),
                 );
+            }
+            "/series" => {
+                house.done(
+                    "PATCH",
+                    &format!("/v1/events/{event}"),
+                    r#"{"starts_at": "2099-01-01"}"#,
+                );
+                if self.method == "PATCH" {
+                    post("series", r#"{"every": "day", "count": 2}"#);
+                }
             }
             "/resume" => post("pause", ""),
             "/reopen" => post("close", ""),
@@ -302,12 +333,17 @@ impl Route {
             (_, "/debts/{debt_id}/paid") => json!({ "kind": "refund", "amount": "1" }),
             (_, "/orders/{order_id}/receipts") => json!({ "destination": "mail", "text": "sent" }),
             (_, "/post/{destination}/rewind" | "/unusual/review") => json!({ "through": 0 }),
+            (_, "/notifications/{destination}/resend" | "/notifications/{destination}/dismiss") => {
+                json!({ "all": true })
+            }
             (_, "/gate/redeem") => json!({ "gate": "north", "code": "x" }),
             (_, "/gate/scans") => json!({ "scans": [] }),
             (_, "/books/close") => json!({}),
             (_, "/books/transfers") => {
                 json!({ "kind": "organiser_paid", "amount": "1", "reference": "r" })
             }
+            ("POST", "/series") => json!({ "every": "day", "count": 2 }),
+            (_, "/series") => json!({ "state": "open" }),
             (_, "/move") => json!({ "group": 1 }),
             (_, "/note") => json!({ "note": "Doors at seven" }),
             (_, "/rules") => json!({ "buyer_limit": 6 }),
@@ -322,6 +358,9 @@ impl Route {
             (_, "/price-decisions") => json!({ "proposal_id": id_text(&id()), "approve": true }),
             (_, "/payments/{order_id}/refund") => json!({ "charge": "ch_1" }),
             (_, "/v1/partners") => json!({ "name": "Shop" }),
+            (_, "/v1/profile") => {
+                json!({ "name": "City Opera", "texts": { "en": { "message": "Welcome" } } })
+            }
             (_, "/v1/nodes") => absent_node(9),
             (_, "/v1/nodes/{node_id}/replace") => json!({}),
             (_, "/v1/nodes/{node_id}/addresses") => {
@@ -331,6 +370,7 @@ impl Route {
             (_, "/v1/standby/take-over") => json!({ "site": "west" }),
             (_, "/v1/nodes/{node_id}/log-filter") => json!({ "filter": "info,onsale=trace" }),
             (_, "/v1/nodes/{node_id}/sampling") => json!({ "ratio": 1.0 }),
+            (_, "/v1/notifications/test") => json!({ "to": "ada@buyer.example" }),
             (_, "/v1/shedding") => json!({}),
             (_, "/v1/breakers") => json!({ "name": "post:mail" }),
             (_, "/v1/releases") => json!({ "name": "shop-cart", "tolerance": 100 }),

@@ -102,6 +102,10 @@ impl Row for Rpc {
             "get_event" => of_event!(GetEventRequest),
             "get_seat_map" => of_event!(GetSeatMapRequest),
             "get_flags" => of_event!(GetFlagsRequest, buyer: VISITOR),
+            "get_profile" => of_event!(GetProfileRequest),
+            "get_upload" => {
+                of_event!(GetUploadRequest, upload_id: crate::admin::profile::upload(house))
+            }
             "get_seats" => of_event!(GetSeatsRequest),
             "get_inventory" => of_event!(GetInventoryRequest),
             "watch_seats" => of_event!(WatchSeatsRequest),

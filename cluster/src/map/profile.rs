@@ -1,0 +1,39 @@
+//! Organisers' profiles: the name, logo, contact and texts that buyers see. The node that proposes one checks it.
+
+use std::sync::Arc;
+
+use proto::log::v1::PutProfile;
+
+use super::{Map, MapRejection};
+
+/// An organiser's profile. Versions of the map share it.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Profile(pub Arc<PutProfile>);
+
+// The message has no floating-point field.
+impl Eq for Profile {}
+
+impl Map {
+    /// Returns an organiser's profile. The empty name stands for events without an organiser.
+    pub fn profile(&self, organiser: &str) -> Option<&PutProfile> {
+        self.profiles.get(organiser).map(|profile| &*profile.0)
+    }
+
+    pub(super) fn put_profile(&mut self, put: &PutProfile) -> Result<(), MapRejection> {
+        let owner = self.upload(&put.logo_id).map(|logo| &logo.organiser);
+        if !put.logo_id.is_empty() && owner != Some(&put.organiser) {
+            return Err(MapRejection::UnknownUpload);
+        }
+        let empty = PutProfile {
+            organiser: put.organiser.clone(),
+            ..PutProfile::default()
+        };
+        if *put == empty {
+            self.profiles.remove(&put.organiser);
+        } else {
+            let profile = Profile(Arc::new(put.clone()));
+            self.profiles.insert(put.organiser.clone(), profile);
+        }
+        Ok(())
+    }
+}

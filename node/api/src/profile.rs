@@ -1,0 +1,209 @@
+//! An organiser's profile as JSON, and its validation.
+
+use std::collections::BTreeMap;
+
+use prost::Message as _;
+use proto::log::v1 as pb;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::problem::{Problem, Reason};
+use crate::requests::{language, text};
+
+/// Every node keeps all profiles in its cluster map.
+const PROFILE_BYTES_MAX: usize = 16_000;
+
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
+pub struct OrganiserQuery {
+    /// The organiser as events name it. Defaults to the key's organiser. Empty stands for events without one.
+    pub organiser: Option<String>,
+}
+
+/// What buyers see of an organiser. All values are plain text, and may be empty.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
+pub struct Profile {
+    /// The display name. Defaults to the organiser as events name it.
+    pub name: String,
+    /// The ID of one of the organiser's uploads: a PNG or JPEG picture of at most 256 KiB.
+    pub logo_id: String,
+    /// The address to which buyers reply.
+    pub email: String,
+    pub phone: String,
+    pub website: String,
+    /// The postal address, in up to 6 lines and 300 characters.
+    pub address: String,
+    pub vat_number: String,
+    /// The organiser's own words by language tag, such as `en` or `zh`.
+    pub texts: BTreeMap<String, ProfileText>,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
+pub struct ProfileText {
+    /// Accompanies tickets. Up to 15 lines and 1,000 characters.
+    pub message: String,
+    /// Ends every email. Up to 15 lines and 1,000 characters.
+    pub footer: String,
+}
+
+impl Profile {
+    /// Checks everything but the logo, and returns the profile as the cluster map keeps it.
+    pub fn into_stored(self, organiser: String) -> Result<pb::PutProfile, Problem> {
+        let mut texts = BTreeMap::new();
+        for (tag, text) in self.texts {
+            let text = pb::ProfileText {
+                language: language("texts", &tag)?,
+                message: lines("texts.message", &text.message, 15, 1000)?,
+                footer: lines("texts.footer", &text.footer, 15, 1000)?,
+            };
+            if texts.insert(text.language.clone(), text).is_some() {
+                return Err(Problem::bad_request(format!(
+                    "texts: {tag} is listed twice"
+                )));
+            }
+        }
+        texts.retain(|_, text| !(text.message.is_empty() && text.footer.is_empty()));
+        let email = line("email", &self.email)?;
+        if !email.is_empty() {
+            units::email::to_ascii(&email)
+                .map_err(|why| Problem::bad_request(format!("email: {why}")))?;
+        }
+        let stored = pb::PutProfile {
+            organiser,
+            name: line("name", &self.name)?,
+            logo_id: line("logo_id", &self.logo_id)?.to_ascii_lowercase(),
+            email,
+            phone: line("phone", &self.phone)?,
+            website: website(&line("website", &self.website)?)?,
+            address: lines("address", &self.address, 6, 300)?,
+            vat_number: line("vat_number", &self.vat_number)?,
+            texts: texts.into_values().collect(),
+        };
+        if stored.encoded_len() > PROFILE_BYTES_MAX {
+            let why = "a profile must not exceed 16,000 bytes in total: shorten its texts";
+            return Err(Problem::new(Reason::TooLarge, why));
+        }
+        Ok(stored)
+    }
+}
+
+impl From<pb::PutProfile> for Profile {
+    fn from(stored: pb::PutProfile) -> Profile {
+        let pb::PutProfile {
+            organiser: _,
+            name,
+            logo_id,
+            email,
+            phone,
+            website,
+            address,
+            vat_number,
+            texts,
+        } = stored;
+        let texts = texts.into_iter().map(|text| {
+            let (message, footer) = (text.message, text.footer);
+            (text.language, ProfileText { message, footer })
+        });
+        Profile {
+            name,
+            logo_id,
+            email,
+            phone,
+            website,
+            address,
+            vat_number,
+            texts: texts.collect(),
+        }
+    }
+}
+
+fn line(field: &str, value: &str) -> Result<String, Problem> {
+    text(field, value.trim(), false).map(|()| value.trim().to_owned())
+}
+
+fn lines(
+    field: &str,
+    value: &str,
+    lines_max: usize,
+    characters_max: usize,
+) -> Result<String, Problem> {
+    let value = value.trim().replace("\r\n", "\n").replace('\t', " ");
+    let why = if value.lines().count() > lines_max || value.chars().count() > characters_max {
+        format!("must not exceed {lines_max} lines or {characters_max} characters")
+    } else if value
+        .split('\n')
+        .any(|line| line.contains(units::text::is_forbidden))
+    {
+        "must not contain control characters other than line breaks".to_owned()
+    } else {
+        return Ok(value);
+    };
+    Err(Problem::bad_request(format!("{field}: {why}")))
+}
+
+/// Reads a web address, with or without its scheme. It becomes a link, so no other scheme is accepted.
+fn website(typed: &str) -> Result<String, Problem> {
+    if typed.is_empty() {
+        return Ok(String::new());
+    }
+    let (scheme, rest) = typed.split_once("://").unwrap_or(("https", typed));
+    let scheme = scheme.to_ascii_lowercase();
+    let authority = rest.split(['/', '?', '#']).next().unwrap_or_default();
+    let (host, port) = authority.split_once(':').unwrap_or((authority, "443"));
+    let is_valid = matches!(scheme.as_str(), "http" | "https")
+        && !host.is_empty()
+        && !host.contains(|letter: char| letter.is_ascii_punctuation() && !".-_".contains(letter))
+        && port.parse::<u16>().is_ok()
+        && !rest.contains(|letter: char| letter.is_whitespace() || "\"<>".contains(letter));
+    is_valid
+        .then(|| format!("{scheme}://{rest}"))
+        .ok_or_else(|| {
+            Problem::bad_request(format!(
+                "website: {typed:?} is not a valid URL, such as https://example.org"
+            ))
+        })
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{Value, json};
+
+    use super::*;
+
+    fn read(body: Value) -> Result<Profile, String> {
+        let profile: Profile = serde_json::from_value(body).unwrap();
+        profile
+            .into_stored(String::new())
+            .map(Profile::from)
+            .map_err(|problem| problem.detail)
+    }
+
+    #[test]
+    fn ordinary_spellings_are_accepted() {
+        let texts = json!({ "zh_CN": { "message": "欢迎\r\n光临\n" }, "de": {} });
+        let profile = read(json!({ "website": "opera.example/tickets ", "texts": texts })).unwrap();
+        assert_eq!(profile.website, "https://opera.example/tickets");
+        assert_eq!(profile.texts["zh-cn"].message, "欢迎\n光临");
+        assert_eq!(profile.texts.len(), 1);
+    }
+
+    #[test]
+    fn errors_name_the_field() {
+        for (field, value) in [
+            ("name", json!("Opera\r\nBcc: a@example.org")),
+            ("email", json!("box office")),
+            ("website", json!("javascript:alert(1)")),
+            ("website", json!("ftp://example.org")),
+            ("website", json!("example.org/\"x")),
+            ("address", json!("line\n".repeat(7))),
+            ("texts", json!({ "English": {} })),
+            ("texts", json!({ "en": {}, "EN": {} })),
+            ("texts", json!({ "en": { "footer": "x".repeat(1001) } })),
+        ] {
+            let error = read(json!({ field: value })).unwrap_err();
+            assert!(error.starts_with(field), "{error}");
+        }
+    }
+}

@@ -1,0 +1,174 @@
+//! `onsale ctl profile`: the name, logo, contact and texts that buyers see of an organiser.
+
+use std::path::PathBuf;
+
+use anyhow::Context as _;
+use clap::{Args, Subcommand};
+use onsale_api::profile::{OrganiserQuery, Profile};
+use onsale_api::requests;
+use onsale_api::responses::EventList;
+use serde_json::Value;
+use tickets::pdf::Logo;
+
+use crate::client::Client;
+use crate::{Shown, tables, uploads};
+
+#[derive(Subcommand, Debug)]
+pub enum Verb {
+    /// Show an organiser's profile.
+    Show(Owner),
+    /// Change a profile. Omitted values are kept, and an empty value clears one.
+    Set(Box<Changes>),
+    /// Delete a profile. Its logo remains an upload.
+    Remove(Owner),
+}
+
+#[derive(Args, Debug)]
+pub struct Owner {
+    /// The organiser as events name it. Defaults to the key's organiser, or to the events without one.
+    #[arg(long)]
+    organiser: Option<String>,
+}
+
+#[derive(Args, Debug)]
+pub struct Changes {
+    #[command(flatten)]
+    owner: Owner,
+    /// The name that buyers see.
+    #[arg(long)]
+    name: Option<String>,
+    /// Upload this PNG or JPEG file of at most 256 KiB, and use it as the logo.
+    #[arg(long, value_name = "FILE")]
+    logo: Option<PathBuf>,
+    /// Stop using a logo.
+    #[arg(long, conflicts_with = "logo")]
+    no_logo: bool,
+    /// The email address to which buyers reply.
+    #[arg(long)]
+    email: Option<String>,
+    /// The phone number for buyers.
+    #[arg(long)]
+    phone: Option<String>,
+    /// The organiser's website.
+    #[arg(long, value_name = "URL")]
+    website: Option<String>,
+    /// The postal address.
+    #[arg(long)]
+    address: Option<String>,
+    /// The VAT number for invoices.
+    #[arg(long)]
+    vat_number: Option<String>,
+    /// The language of --message and --footer.
+    #[arg(long, default_value = "en")]
+    language: String,
+    /// Your own words that accompany tickets.
+    #[arg(long, value_name = "TEXT")]
+    message: Option<String>,
+    /// Your own words at the end of every email.
+    #[arg(long, value_name = "TEXT")]
+    footer: Option<String>,
+}
+
+impl Owner {
+    fn path(&self) -> anyhow::Result<String> {
+        let query = OrganiserQuery {
+            organiser: self.organiser.clone(),
+        };
+        Ok(format!(
+            "/v1/profile?{}",
+            serde_urlencoded::to_string(query)?
+        ))
+    }
+
+    /// Warns of a profile that no event uses, as happens when `--organiser` is misspelt or forgotten.
+    fn warn_if_unused(&self, client: &Client) -> anyhow::Result<()> {
+        let session: Value = client.get("/v1/session")?;
+        let own = self
+            .organiser
+            .as_deref()
+            .or(session["organiser"].as_str())
+            .unwrap_or_default();
+        let events = client.get::<EventList>("/v1/events")?.events;
+        if !events.is_empty() && events.iter().all(|event| event.organiser != own) {
+            eprintln!(
+                "warning: no event uses this profile yet, because none has the organiser {own:?}. \
+                 Pass --organiser as the events spell it, such as {:?}",
+                events[0].organiser
+            );
+        }
+        Ok(())
+    }
+}
+
+pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Shown> {
+    match verb {
+        Verb::Show(owner) => shown(&client.get(&owner.path()?)?),
+        Verb::Set(changes) => set(client, *changes),
+        Verb::Remove(owner) => {
+            let (path, empty) = (owner.path()?, Profile::default());
+            let was_empty = client.get::<Profile>(&path)? == empty;
+            client.order("PUT", &path, &empty)?;
+            Ok(Shown::done("profile deleted").unchanged_if(was_empty, "there is no profile"))
+        }
+    }
+}
+
+fn set(client: &Client, changes: Changes) -> anyhow::Result<Shown> {
+    let path = changes.owner.path()?;
+    let before: Profile = client.get(&path)?;
+    let mut profile = before.clone();
+    let language = requests::language("--language", &changes.language)?;
+    let text = profile.texts.entry(language).or_default();
+    for (field, value) in [
+        (&mut profile.name, changes.name),
+        (&mut profile.logo_id, changes.no_logo.then(String::new)),
+        (&mut profile.email, changes.email),
+        (&mut profile.phone, changes.phone),
+        (&mut profile.website, changes.website),
+        (&mut profile.address, changes.address),
+        (&mut profile.vat_number, changes.vat_number),
+        (&mut text.message, changes.message),
+        (&mut text.footer, changes.footer),
+    ] {
+        if let Some(value) = value {
+            *field = value;
+        }
+    }
+    if let Some(file) = &changes.logo {
+        // A refused profile should leave no upload behind.
+        profile.clone().into_stored(String::new())?;
+        let content = uploads::read(file)?;
+        Logo::decode(&content).with_context(|| file.display().to_string())?;
+        profile.logo_id =
+            uploads::add(client, file, content, changes.owner.organiser.clone())?.upload_id;
+    }
+    let after: Profile = client.put(&path, &profile)?;
+    // The change has succeeded, whatever becomes of the advice.
+    _ = changes.owner.warn_if_unused(client);
+    Ok(shown(&after)?.unchanged_if(before == after, "the profile already has these values"))
+}
+
+fn shown(profile: &Profile) -> anyhow::Result<Shown> {
+    if *profile == Profile::default() {
+        return Shown::new(profile, "no profile".into());
+    }
+    let mut table = tables::with(&["field", "value"]);
+    let mut row = |field: &str, value: &str| {
+        for (index, line) in value.lines().enumerate() {
+            let field = if index == 0 { field } else { "" };
+            table.add_row([field.to_owned(), line.to_owned()]);
+        }
+    };
+    row("name", &profile.name);
+    row("logo", &profile.logo_id);
+    row("email", &profile.email);
+    row("phone", &profile.phone);
+    row("website", &profile.website);
+    row("address", &profile.address);
+    row("VAT number", &profile.vat_number);
+    for (language, text) in &profile.texts {
+        row(&format!("message ({language})"), &text.message);
+        row(&format!("footer ({language})"), &text.footer);
+    }
+    Shown::new(profile, table.trim_fmt())
+}

@@ -1,0 +1,116 @@
+//! `onsale ctl uploads`: logos and pictures that the cluster stores.
+
+use std::path::{Path, PathBuf};
+
+use anyhow::Context as _;
+use clap::Subcommand;
+use onsale_api::profile::OrganiserQuery;
+use onsale_api::uploads::{UploadList, UploadQuery, UploadedPicture};
+use tickets::picture::Picture;
+
+use crate::client::Client;
+use crate::{Shown, files, tables};
+
+#[derive(Subcommand, Debug)]
+pub enum Verb {
+    /// Upload a picture and print its ID.
+    Add {
+        /// A PNG, JPEG or WebP file of at most 1 MiB.
+        file: PathBuf,
+        /// The organiser that owns it. Defaults to the key's organiser, or to none.
+        #[arg(long)]
+        organiser: Option<String>,
+    },
+    /// List uploads, and how much of the quota they use.
+    List {
+        /// Show only this organiser's uploads.
+        #[arg(long)]
+        organiser: Option<String>,
+    },
+    /// Save an upload to a file.
+    Download {
+        /// Upload ID, from `uploads list`.
+        #[arg(value_parser = upload_id)]
+        id: String,
+        /// The file to write.
+        file: PathBuf,
+    },
+    /// Delete an upload.
+    Remove {
+        /// Upload ID, from `uploads list`.
+        #[arg(value_parser = upload_id)]
+        id: String,
+    },
+}
+
+fn upload_id(text: &str) -> Result<String, &'static str> {
+    let is_id = text.len() == 32 && text.bytes().all(|byte| byte.is_ascii_hexdigit());
+    is_id
+        .then(|| text.to_owned())
+        .ok_or("an upload ID has 32 hexadecimal digits. See `onsale ctl uploads list`")
+}
+
+pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Shown> {
+    match verb {
+        Verb::Add { file, organiser } => {
+            let uploaded = add(client, &file, read(&file)?, organiser)?;
+            Shown::new(&uploaded, uploaded.upload_id.clone())
+        }
+        Verb::List { organiser } => {
+            let query = serde_urlencoded::to_string(OrganiserQuery { organiser })?;
+            let list: UploadList = client.get(&format!("/v1/uploads?{query}"))?;
+            Shown::new(&list, table(&list))
+        }
+        Verb::Download { id, file } => {
+            let content = client.get_bytes(&format!("/v1/uploads/{id}"))?;
+            std::fs::write(&file, content)
+                .with_context(|| format!("cannot write {}", file.display()))?;
+            Ok(Shown::done(&format!("saved {}", file.display())))
+        }
+        Verb::Remove { id } => {
+            client.order("DELETE", &format!("/v1/uploads/{id}"), &())?;
+            Ok(Shown::done("upload deleted"))
+        }
+    }
+}
+
+/// Reads a file that must be a picture.
+pub fn read(file: &Path) -> anyhow::Result<Vec<u8>> {
+    let content = files::bytes(file, cluster::map::Uploads::FILE_BYTES_MAX)?;
+    Picture::identify(&content).with_context(|| file.display().to_string())?;
+    Ok(content)
+}
+
+pub fn add(
+    client: &Client,
+    file: &Path,
+    content: Vec<u8>,
+    organiser: Option<String>,
+) -> anyhow::Result<UploadedPicture> {
+    let name = file
+        .file_name()
+        .unwrap_or_default()
+        .to_string_lossy()
+        .into_owned();
+    let query = serde_urlencoded::to_string(UploadQuery { organiser, name })?;
+    client.post_text(&format!("/v1/uploads?{query}"), content)
+}
+
+fn table(list: &UploadList) -> String {
+    if list.uploads.is_empty() {
+        return "no uploads".into();
+    }
+    let mut table = tables::with(&["upload", "organiser", "name", "type", "pixels", "KiB"]);
+    for upload in &list.uploads {
+        table.add_row([
+            upload.upload_id.clone(),
+            upload.organiser.clone(),
+            upload.name.clone(),
+            upload.media_type.clone(),
+            format!("{} x {}", upload.width, upload.height),
+            upload.bytes.div_ceil(1024).to_string(),
+        ]);
+    }
+    let (used, quota) = (list.used_bytes as f64 / 1_048_576.0, list.quota_bytes >> 20);
+    format!("{}\n{used:.2} of {quota} MiB used", table.trim_fmt())
+}

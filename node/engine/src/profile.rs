@@ -1,0 +1,95 @@
+//! An organiser as buyers see it, read from the cluster map.
+
+use cluster::map::Map;
+use proto::log::v1::{ProfileText, PutUpload};
+
+/// Any field may be empty.
+#[derive(Clone, Debug, Default)]
+pub struct Profile {
+    pub name: String,
+    pub email: String,
+    pub phone: String,
+    pub website: String,
+    pub address: String,
+    pub vat_number: String,
+    pub logo: Option<PutUpload>,
+    texts: Vec<ProfileText>,
+}
+
+impl Profile {
+    /// Returns the profile of an event's organiser. An organiser that has none is shown by its name alone.
+    pub fn of(map: &Map, organiser: &str) -> Profile {
+        let stored = map.profile(organiser).cloned().unwrap_or_default();
+        Profile {
+            name: if stored.name.is_empty() {
+                organiser.to_owned()
+            } else {
+                stored.name
+            },
+            email: stored.email,
+            phone: stored.phone,
+            website: stored.website,
+            address: stored.address,
+            vat_number: stored.vat_number,
+            logo: map.upload(&stored.logo_id).cloned(),
+            texts: stored.texts,
+        }
+    }
+
+    /// Returns the words that accompany tickets.
+    pub fn message(&self, language: &str) -> &str {
+        self.text(language, |text| &text.message)
+    }
+
+    /// Returns the words at the end of every email.
+    pub fn footer(&self, language: &str) -> &str {
+        self.text(language, |text| &text.footer)
+    }
+
+    /// Prefers the tag that starts with the most parts of the buyer's, then English, then any language.
+    fn text(&self, language: &str, field: fn(&ProfileText) -> &str) -> &str {
+        let shared = |wanted: &str, tag: &str| {
+            let parts = wanted.trim().split(['-', '_']).zip(tag.split('-'));
+            parts.take_while(|(a, b)| a.eq_ignore_ascii_case(b)).count()
+        };
+        // The last of equals wins, so reversing prefers `zh` to `zh-hant`.
+        let written = self
+            .texts
+            .iter()
+            .rev()
+            .filter(|text| !field(text).is_empty());
+        written
+            .max_by_key(|text| {
+                (
+                    shared(language, &text.language),
+                    shared("en", &text.language),
+                )
+            })
+            .map_or("", field)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn texts_fall_back_to_the_nearest_language() {
+        let mut profile = Profile::of(&Map::default(), "Opera");
+        assert_eq!(
+            (profile.name.as_str(), profile.message("en")),
+            ("Opera", "")
+        );
+        let text = |language: &str| ProfileText {
+            language: language.into(),
+            message: language.into(),
+            footer: String::new(),
+        };
+        profile.texts = ["de", "en-gb", "zh", "zh-hant"].map(text).into();
+        profile.texts[0].footer = "Danke".into();
+        let found =
+            ["zh_CN", "zh-Hant-TW", "DE", "fr", ""].map(|language| profile.message(language));
+        assert_eq!(found, ["zh", "zh-hant", "de", "en-gb", "en-gb"]);
+        assert_eq!(profile.footer("zh"), "Danke");
+    }
+}
