@@ -198,8 +198,6 @@ impl CheckInPolicy {
             ..
         } = *way;
         let day = self.day(scan.at_ms);
-        // 1 January 1970 was a Thursday.
-        let weekday = day.saturating_add(3).rem_euclid(7) as u32;
         let entries = || before.iter().filter(|scan| scan.is_entry());
         let today = || {
             entries()
@@ -214,7 +212,7 @@ impl CheckInPolicy {
             Obstacle::Late { until_ms }
         } else if way.entries_max > 0 && entries().count() >= way.entries_max as usize {
             Obstacle::Used
-        } else if weekdays != 0 && weekdays.wrapping_shr(weekday) & 1 == 0 {
+        } else if !way.is_on_day(day) {
             Obstacle::Weekday { weekdays }
         } else if way.per_day_max > 0 && today().count() >= way.per_day_max as usize {
             Obstacle::UsedToday
@@ -228,6 +226,15 @@ impl CheckInPolicy {
             Obstacle::Door { way: number }
         } else {
             return None;
+        })
+    }
+
+    /// Returns whether a rule admits an unused ticket at a time, or at any later one.
+    pub(crate) fn admits_from(&self, rule: &EntryRule, now_ms: u64) -> bool {
+        let from_ms = now_ms.max(rule.from_ms);
+        rule.until_ms.checked_sub(1).is_none_or(|last_ms| {
+            let mut days = (self.day(from_ms)..=self.day(last_ms)).take(7);
+            from_ms <= last_ms && (rule.weekdays == 0 || days.any(|day| rule.is_on_day(day)))
         })
     }
 
@@ -264,9 +271,22 @@ impl CheckInPolicy {
 
 impl EntryRule {
     fn is_for(&self, Bearer { kind, section }: Bearer<'_>) -> bool {
-        let is_kind = |known: &String| known.eq_ignore_ascii_case(kind);
-        (self.types.is_empty() || self.types.iter().any(is_kind))
+        self.is_for_type(kind)
             && (self.sections.is_empty() || section.is_none_or(|one| self.sections.contains(&one)))
+    }
+
+    pub(crate) fn is_for_type(&self, kind: &str) -> bool {
+        self.types.is_empty()
+            || self
+                .types
+                .iter()
+                .any(|known| known.eq_ignore_ascii_case(kind))
+    }
+
+    fn is_on_day(&self, day: i64) -> bool {
+        // 1 January 1970 was a Thursday.
+        let weekday = day.saturating_add(3).rem_euclid(7) as u32;
+        self.weekdays == 0 || self.weekdays.wrapping_shr(weekday) & 1 == 1
     }
 
     /// Returns whether the rule applies at a gate.

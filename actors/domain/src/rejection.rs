@@ -318,6 +318,9 @@ rejections! {
         Conflict WithOtherSeats "the event is over, or entry for these tickets has ended";
     118 CodeUsedUp { at: u16 => a }
         Conflict Never "the promo code for this ticket type is used up, or is in use by another hold";
+    119 NoEntry
+        Conflict WithOtherSeats "no gate would admit these tickets: the event's policy needs an entry rule \
+             for their type and section";
 }
 
 impl Rejection {

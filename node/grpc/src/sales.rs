@@ -385,6 +385,7 @@ fn hold_message(
     } = hold;
     GetHoldResponse {
         is_event_cancelled: obstacle == Some(Rejection::EventCancelled),
+        has_no_entry: obstacle == Some(Rejection::NoEntry),
         entry_ended_ms: match obstacle {
             Some(Rejection::EntryEnded { until_ms }) => Some(until_ms),
             _ => None,

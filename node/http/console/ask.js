@@ -118,3 +118,10 @@ export function action(label, write, look) {
   }
   return element;
 }
+
+/** Shows the warnings about a saved file once the page has reloaded.
+ * @param {Api["Applied"]} applied */
+export function showWarnings({ warnings }) {
+  if (!warnings?.length) return;
+  addEventListener("opened", () => tell(t("saved.warnings"), warnings.map((warning) => h("p", {}, warning))), { once: true });
+}

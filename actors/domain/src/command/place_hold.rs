@@ -32,7 +32,7 @@ impl Sale {
         ask: &PlaceHold<'_>,
         changes: &mut Vec<Change>,
     ) -> Result<Done, Rejection> {
-        if self.has_ended_entry(self.now_ms) {
+        if self.may_lack_entry(self.now_ms) {
             return self.with_open_entry(ask, self.now_ms, |sale, ask| {
                 sale.pick_and_hold(request, ask, changes)
             });

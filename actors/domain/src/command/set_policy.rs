@@ -32,25 +32,36 @@ impl Sale {
     }
 
     pub(super) fn put_policy(&mut self, policy: Arc<Policy>) {
-        let (from, next) = (self.orders_placed(), self.news_len());
+        let from = self.orders_placed();
         self.after_sale.timetable = Timetable::of(&policy);
         let desk = &mut self.after_sale.desk;
-        desk.positions
-            .retain(|known| policy.destinations.contains(&known.destination));
-        for name in &policy.destinations {
-            if desk
-                .positions
-                .iter()
-                .all(|known| known.destination != *name)
-            {
-                desk.positions.push(Position {
+        desk.policies.retain(|(first, _)| *first < from);
+        desk.policies.push((from, policy));
+        self.index_entry();
+        self.sync_positions();
+    }
+
+    /// Gives each of the event's destinations a position, and drops the others.
+    pub(super) fn sync_positions(&mut self) {
+        let (mut names, next) = (self.policy().destinations.clone(), self.news_len());
+        let desk = &mut self.after_sale.desk;
+        if desk.uses_default_email() {
+            names.push(desk.default_email.clone());
+        }
+        let positions = &mut desk.positions;
+        positions.retain(|known| names.contains(&known.destination));
+        for name in &names {
+            if positions.iter().all(|known| known.destination != *name) {
+                positions.push(Position {
                     destination: name.clone(),
                     next,
                     ..Position::default()
                 });
             }
         }
-        desk.policies.retain(|(first, _)| *first < from);
-        desk.policies.push((from, policy));
+        // The default was there first, but reports list destinations in the policy's order.
+        if !desk.default_email.is_empty() {
+            positions.sort_by_key(|known| names.iter().position(|name| *name == known.destination));
+        }
     }
 }

@@ -50,6 +50,7 @@ impl Sale {
             }
         }
         self.orders.put_prices(list, self.hash_seed, &self.seating);
+        self.index_entry();
         Ok(self.done(0, SeatRuns::default()))
     }
 }

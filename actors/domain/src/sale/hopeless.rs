@@ -14,7 +14,7 @@ use crate::sale::Sale;
 
 impl Sale {
     /// The rejection of a `PlaceHold` at `now_ms` if that is sure: `SoldOut`, `NoSuchSeats`, `SeatTaken`,
-    /// `SeatBlocked`, `NotEnoughAdjacent`, `EntryEnded` or `NotOnSale`. `None` if the hold may succeed, if a
+    /// `SeatBlocked`, `NotEnoughAdjacent`, `EntryEnded`, `NoEntry` or `NotOnSale`. `None` if the hold may succeed, if a
     /// hold is due, if the key is known or in question, or for any other command.
     pub fn hopeless(&mut self, request: &Request<'_>, now_ms: u64) -> Option<Rejection> {
         let Command::PlaceHold(ask) = &request.command else {
@@ -35,7 +35,7 @@ impl Sale {
         {
             return None;
         }
-        if self.has_ended_entry(now_ms) {
+        if self.may_lack_entry(now_ms) {
             let found = self.with_open_entry(ask, now_ms, |sale, ask| {
                 Ok(sale.hopeless_hold(request, ask, now_ms))
             });

@@ -39,7 +39,7 @@ impl Sale {
         let mut sections = self
             .seating
             .availability(trip, Occasion { channel, now_ms });
-        if self.has_ended_entry(now_ms) {
+        if self.may_lack_entry(now_ms) {
             for one in sections
                 .iter_mut()
                 .filter(|one| !self.admits_to(one.section, now_ms))
@@ -50,13 +50,10 @@ impl Sale {
         sections
     }
 
-    /// Returns whether entry to a section has yet to end for some ticket type.
+    /// Returns whether some ticket type still has entry to a section.
     fn admits_to(&self, section: u16, now_ms: u64) -> bool {
         let section = Some(section);
-        let admits = |kind: &str| {
-            self.entry_ends_ms(Bearer { kind, section })
-                .is_none_or(|end_ms| now_ms < end_ms)
-        };
+        let admits = |kind: &str| self.has_entry(Bearer { kind, section }, now_ms);
         match self.price_list() {
             Some((_, known)) => known.list.types.iter().any(|kind| admits(&kind.id)),
             None => admits(""),

@@ -129,12 +129,12 @@ impl Sale {
             }
         }
         let is_on_sale = |at: &u16| {
-            self.check_on_sale(
-                Way::Quote,
-                self.bearers([Some(*at)].into_iter(), None),
-                now_ms,
+            let ticket = self.bearers([Some(*at)].into_iter(), None);
+            // The ticket has no type yet, which an entry rule may need.
+            matches!(
+                self.check_on_sale(Way::Quote, ticket, now_ms),
+                Ok(()) | Err(Rejection::NoEntry)
             )
-            .is_ok()
         };
         let traits = |at: u16| {
             let lists = list.terms.rules().iter().flat_map(|rule| {
@@ -221,6 +221,7 @@ impl Sale {
         }
         let add_ons = self.add_ons();
         let known = prices.list(prices.version()).ok_or(Rejection::NoPrices)?;
+        let asked = spots;
         let spots = &self.locate(&known.list, spots, &add_ons, self.now_ms.max(now_ms));
         let fares = self.fares(spots, self.trip(wishes)?);
         let wanted = Wanted {
@@ -233,8 +234,15 @@ impl Sale {
             add_ons: &add_ons,
         };
         let price = prices.quote(&wanted, tell)?;
-        let tickets = self.bearers(spots.iter().map(|spot| spot.section), Some(&price));
-        self.check_on_sale(Way::Quote, tickets, wanted.now_ms)?;
+        let check = |spots: &[Spot]| {
+            let tickets = self.bearers(spots.iter().map(|spot| spot.section), Some(&price));
+            self.check_on_sale(Way::Quote, tickets, wanted.now_ms)
+        };
+        match check(spots) {
+            // A hold would skip the section that was assumed.
+            Err(Rejection::NoEntry) => check(asked)?,
+            checked => checked?,
+        }
         let price = Arc::new(price);
         self.priced(&price).ok_or(Rejection::NoPrices)
     }

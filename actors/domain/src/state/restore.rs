@@ -218,6 +218,7 @@ impl Sale {
             return Err(StateFault::Seasons);
         }
         *sale.vault = Vault::restore(vault.unwrap_or_default()).ok_or(StateFault::Vault)?;
+        sale.index_entry();
         sale.due_ms = sale.next_due_ms();
         Ok(sale)
     }

@@ -105,6 +105,9 @@ impl Seasons {
             if hold.is_event_cancelled {
                 return refuse(Rejection::EventCancelled);
             }
+            if hold.has_no_entry {
+                return refuse(Rejection::NoEntry);
+            }
             if let Some(until_ms) = hold.entry_ended_ms {
                 return refuse(Rejection::EntryEnded { until_ms });
             }

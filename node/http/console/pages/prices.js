@@ -1,7 +1,7 @@
 // Prices: the list in force, its versions, an editor, and a cart that explains what the text in the editor would charge.
 
 import { get, getUnless, send, withQuery } from "../api.js";
-import { form, notify, problemBox, submit } from "../ask.js";
+import { form, notify, problemBox, showWarnings, submit } from "../ask.js";
 import { onePrice } from "../create.js";
 import { card, field, fill, h, input, quiet, select, values } from "../dom.js";
 import { table } from "../table.js";
@@ -61,7 +61,7 @@ export async function open(page) {
   }
   const file = h("input", { type: "file", accept: ".toml,.txt", onchange: load });
   const editing = form([field(t("prices.file"), editor), manages && field(t("prices.import"), file)], manages && submit(t("prices.activate")), async (given, key) => {
-    await send("PUT", `${path}/prices`, given.file, key);
+    showWarnings(await send("PUT", `${path}/prices`, given.file, key));
     notify(t("prices.active"));
     history.replaceState(null, "", `${page.href}/prices`);
     page.reload();

@@ -1,4 +1,4 @@
-//! Passes a hold request through the guard once an entry rule has ended, before any seats are picked.
+//! Passes a hold request through the guard if an entry rule has ended or is missing, before any seats are picked.
 
 use super::Way;
 use crate::check_in::Bearer;
@@ -17,7 +17,7 @@ fn tickets_in(line: &HoldLine) -> usize {
 }
 
 impl Sale {
-    /// Refuses named places whose entry has ended. Otherwise calls `decide` with a request whose best-available lines
+    /// Refuses named places that have no entry. Otherwise calls `decide` with a request whose best-available lines
     /// leave such sections out.
     #[inline(never)]
     pub(crate) fn with_open_entry<T>(

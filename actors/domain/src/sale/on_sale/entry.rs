@@ -1,0 +1,100 @@
+//! Finds the tickets that no entry rule admits.
+
+use std::collections::BTreeSet;
+
+use crate::check_in::{Bearer, EntryRule};
+use crate::hold::Hold;
+use crate::sale::Sale;
+use crate::venue::SectionPlan;
+
+impl Sale {
+    /// Returns whether a gate would admit a new ticket at a time, or at any later one.
+    pub(crate) fn has_entry(&self, ticket: Bearer<'_>, now_ms: u64) -> bool {
+        self.has_rule(ticket, |rule| self.policy().entry.admits_from(rule, now_ms))
+    }
+
+    fn has_rule(&self, ticket: Bearer<'_>, is_meant: impl Fn(&EntryRule) -> bool) -> bool {
+        let (policy, timetable) = (self.policy(), &self.after_sale.timetable);
+        let is_for = |rule: &EntryRule| rule.is_for_type(ticket.kind) && is_meant(rule);
+        policy.entry.ways.is_empty()
+            || match ticket.section {
+                // The seating has a more exact refusal for an unknown section.
+                Some(section) if usize::from(section) >= self.venue.sections.len() => true,
+                Some(section) => timetable.rules_in(policy, section).any(is_for),
+                None => policy.entry.ways.iter().any(is_for),
+            }
+    }
+
+    /// Returns each ticket type that has a price in sections for which it has no entry rule, with those sections. The
+    /// type of an event without prices is empty.
+    pub fn tickets_without_entry(&self) -> Vec<(String, Vec<u16>)> {
+        self.tickets_without_rule(|rule| self.policy().entry.admits_from(rule, 0))
+    }
+
+    fn tickets_without_rule(
+        &self,
+        is_meant: impl Fn(&EntryRule) -> bool,
+    ) -> Vec<(String, Vec<u16>)> {
+        let known = self.price_list();
+        let list = known.as_ref().map(|(_, known)| &known.list);
+        let mut types: Vec<(String, Vec<u16>)> = match list {
+            Some(list) => list
+                .types
+                .iter()
+                .map(|it| (it.id.clone(), Vec::new()))
+                .collect(),
+            None => vec![Default::default()],
+        };
+        let price = |category: u16, at: usize| *list?.prices.get(usize::from(category))?.get(at)?;
+        for (section, plan) in (0..=u16::MAX).zip(&self.venue.sections) {
+            let mut categories = None;
+            for (at, (kind, sections)) in types.iter_mut().enumerate() {
+                if self.has_rule(
+                    Bearer {
+                        kind,
+                        section: Some(section),
+                    },
+                    &is_meant,
+                ) {
+                    continue;
+                }
+                let categories = categories.get_or_insert_with(|| categories_of(plan));
+                if list.is_none() || categories.iter().any(|it| price(*it, at).is_some()) {
+                    sections.push(section);
+                }
+            }
+        }
+        types.retain(|(_, sections)| !sections.is_empty());
+        types
+    }
+
+    /// Notes whether holds have to be checked ticket by ticket. Call it when the prices or the policy have changed.
+    pub(crate) fn index_entry(&mut self) {
+        // The last weekday of a rule can pass before the rule ends.
+        let lasts = |rule: &EntryRule| rule.weekdays == 0 || rule.until_ms == 0;
+        let is_usable = |rule: &EntryRule| lasts(rule) && self.policy().entry.admits_from(rule, 0);
+        let has_gaps = !self.tickets_without_rule(is_usable).is_empty();
+        self.after_sale.timetable.has_gaps = has_gaps;
+    }
+
+    /// Returns whether a hold may have tickets that `index_entry` has not seen, because the prices have changed since.
+    #[inline]
+    pub(super) fn has_unindexed_tickets(&self, hold: &Hold) -> bool {
+        self.after_sale.timetable.is_selective
+            && self.orders.prices().is_some_and(|prices| {
+                prices
+                    .of_hold(hold.id)
+                    .is_none_or(|price| price.version != prices.version())
+            })
+    }
+}
+
+fn categories_of(plan: &SectionPlan) -> BTreeSet<u16> {
+    match plan {
+        SectionPlan::General { category, .. } => BTreeSet::from([*category]),
+        SectionPlan::Seated { rows, .. } => {
+            let seats = rows.iter().flat_map(|row| &row.seats);
+            seats.map(|seat| seat.category).collect()
+        }
+    }
+}
