@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
+use std::path::PathBuf;
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
@@ -10,7 +11,7 @@ use crate::folder::Folder;
 use crate::guard::Inside;
 use crate::route::Route;
 use crate::sms::{Occasion, Sms, SmsService, Template};
-use crate::smtp::Smtp;
+use crate::smtp::{OAuthConfig, Smtp};
 use crate::webhook::Webhook;
 use crate::{Adapter, text};
 
@@ -20,6 +21,12 @@ use crate::{Adapter, text};
 pub struct Config {
     /// Hosts, addresses or CIDR ranges inside the network that may be called.
     pub inside: Vec<String>,
+    /// A directory of language files, such as `de.toml`, for emails and SMS.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub languages_dir: String,
+    /// Font files for PDF tickets, in order of preference.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub fonts: Vec<PathBuf>,
     pub destinations: Vec<DestinationConfig>,
 }
 
@@ -90,6 +97,9 @@ pub struct DestinationConfig {
     pub secret: String,
     /// The login at a mail server or an SMS service.
     pub user: String,
+    /// Logs in to an SMTP server with XOAUTH2 instead of a password.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub oauth: Option<OAuthConfig>,
     /// The sender of mails: `address` or `Name <address>`. For an SMS service, its name for the sender.
     pub from: String,
     /// The calling code, such as `49`, of phone numbers that are written without one.
@@ -106,17 +116,34 @@ pub struct DestinationConfig {
     pub organiser: String,
     /// The most letters per second.
     pub per_s: u32,
-    /// The time for one whole attempt over the network.
+    /// The number of messages that a node sends at once. The method of the same name supplies the default.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub connections: Option<usize>,
+    /// The time for one whole attempt over the network. SMTP has it once to connect and once to send.
     pub timeout_ms: u64,
 }
 
 impl DestinationConfig {
+    /// Returns the number of messages that a node sends at once.
+    pub fn connections(&self) -> usize {
+        match self.connections {
+            Some(connections) => connections,
+            None if self.to.starts_with("smtp") => 16,
+            None if self.service.is_some() => 4,
+            // Receivers of webhooks and files may rely on the order of all messages of an event.
+            None => 1,
+        }
+    }
+
     fn route(&self, inside: &Inside) -> Result<Route, String> {
         if !text::is_name(&self.name, 24) {
             return Err("name: must be 1 to 24 characters from a-z, 0-9, - and _".into());
         }
         if self.per_s == 0 {
             return Err("per_s: must be at least 1".into());
+        }
+        if !(1..=64).contains(&self.connections()) {
+            return Err("connections: must be 1 to 64".into());
         }
         if !(1..=600_000).contains(&self.timeout_ms) {
             return Err("timeout_ms: must be 1 to 600000".into());
@@ -128,9 +155,7 @@ impl DestinationConfig {
         Ok(match route {
             Route::Webhook(uri, guard) => Arc::new(Webhook::open(self, uri, guard)?),
             Route::Sms(service, uri, guard) => Arc::new(Sms::open(self, service, uri, guard)?),
-            Route::Smtp(security, from, guard) => {
-                Arc::new(Smtp::open(self, security, from, guard)?)
-            }
+            Route::Smtp(server) => Arc::new(Smtp::open(self, *server)?),
             Route::Folder(path) => Arc::new(Folder::open(path, self.carries)?),
         })
     }
@@ -158,6 +183,8 @@ impl Default for DestinationConfig {
             authority: String::new(),
             partner: String::new(),
             organiser: String::new(),
+            oauth: None,
+            connections: None,
             per_s: 100,
             timeout_ms: 10_000,
         }

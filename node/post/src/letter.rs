@@ -42,6 +42,12 @@ pub enum Undelivered {
     /// This letter will never be accepted. Other letters can go on.
     #[error("refused: {0}")]
     Refused(String),
+    /// This message may be accepted later. Other messages can go on. `after` is the pause that the receiver asked for.
+    #[error("deferred: {why}")]
+    Deferred {
+        why: String,
+        after: Option<Duration>,
+    },
     /// The destination takes no letters now. `after` is the pause that it asked for.
     #[error("postponed: {why}")]
     Later {
@@ -55,6 +61,23 @@ impl Undelivered {
         Self::Later {
             why: text::excerpt(&why.to_string()),
             after: None,
+        }
+    }
+
+    pub(crate) fn deferred(why: &str) -> Self {
+        Self::Deferred {
+            why: text::excerpt(why),
+            after: None,
+        }
+    }
+
+    /// Turns a failure into a temporary one that concerns only this message.
+    pub(crate) fn into_deferred(self) -> Self {
+        match self {
+            Self::Refused(why) => Self::Deferred { why, after: None },
+            Self::Later { why, after } | Self::Deferred { why, after } => {
+                Self::Deferred { why, after }
+            }
         }
     }
 

@@ -25,5 +25,9 @@ mod webhook;
 
 pub use config::{Carries, Config, Destination, DestinationConfig};
 pub use letter::{Adapter, Letter, Receipt, Undelivered};
-pub use notice::{About, Notice, NoticeTicket, RefundMethod, TicketOutcome};
+pub use notice::{
+    About, Attachment, Calendar, CalendarEntry, Details, Email, EventChange, IssueReason, Language,
+    Languages, Notice, NoticeTicket, Organiser, PriceLine, RefundMethod, TicketOutcome,
+};
 pub use sms::{Occasion, SmsService, Template, Variable};
+pub use smtp::OAuthConfig;

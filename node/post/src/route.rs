@@ -7,7 +7,7 @@ use ureq::http::Uri;
 
 use crate::guard::{Guard, Inside};
 use crate::sms::{self, SmsService};
-use crate::smtp::{Mailbox, Security};
+use crate::smtp::{Mailbox, Security, Server};
 use crate::{Carries, DestinationConfig};
 
 const FORMS: &str =
@@ -17,13 +17,16 @@ const FORMS: &str =
 pub enum Route {
     Webhook(Uri, Guard),
     Sms(SmsService, Uri, Guard),
-    Smtp(Security, Mailbox, Guard),
+    Smtp(Box<Server>),
     Folder(PathBuf),
 }
 
 impl Route {
     pub fn read(config: &DestinationConfig, inside: &Inside) -> Result<Route, String> {
         sms::check(config)?;
+        if config.oauth.is_some() && !config.to.starts_with("smtp") {
+            return Err("oauth: applies only to an SMTP server".into());
+        }
         if let Some(path) = config.to.strip_prefix("file:") {
             return folder(config, path);
         }
@@ -31,8 +34,8 @@ impl Route {
         match uri.scheme_str() {
             Some("https") => webhook(config, guard(&uri, 443, inside)?, uri),
             Some("http") => webhook(config, guard(&uri, 80, inside)?, uri),
-            Some("smtps") => smtp(config, guard(&uri, 465, inside)?, &uri),
-            Some("smtp") => smtp(config, guard(&uri, 587, inside)?, &uri),
+            Some("smtps") => smtp(config, guard(&uri, 465, inside)?, &uri, inside),
+            Some("smtp") => smtp(config, guard(&uri, 587, inside)?, &uri, inside),
             _ => Err(FORMS.into()),
         }
     }
@@ -80,17 +83,36 @@ fn webhook(config: &DestinationConfig, guard: Guard, uri: Uri) -> Result<Route, 
     Ok(Route::Webhook(uri, guard))
 }
 
-fn smtp(config: &DestinationConfig, guard: Guard, uri: &Uri) -> Result<Route, String> {
+fn smtp(
+    config: &DestinationConfig,
+    guard: Guard,
+    uri: &Uri,
+    inside: &Inside,
+) -> Result<Route, String> {
     if config.carries != Carries::Mail {
         return Err("carries: must be \"email\" for an SMTP server".into());
     }
     if uri.path().len() > 1 || uri.query().is_some() {
         return Err("to: an SMTP URL must contain only a host and a port".into());
     }
-    if config.user.is_empty() != config.secret.is_empty() {
-        return Err("user: must be set together with secret".into());
+    let mut token_guard = None;
+    if let Some(oauth) = &config.oauth {
+        oauth.check()?;
+        unused("OAuth", &[("secret", &config.secret)])?;
+        if config.user.is_empty() {
+            return Err(
+                "user: must be the address of the mailbox that OAuth gives access to".into(),
+            );
+        }
+        if !oauth.token_url.is_empty() {
+            token_guard = Some(token_endpoint(&oauth.token_url, inside)?);
+        }
+    } else if config.user.is_empty() != config.secret.is_empty() {
+        return Err("user: must be set together with secret or oauth".into());
     }
-    let from = Mailbox::read(&config.from).ok_or("from: must be `address` or `Name <address>`")?;
+    let from = Mailbox::read(&config.from)
+        .filter(|from| !from.needs_utf8())
+        .ok_or("from: must be `address` or `Name <address>`, with only ASCII before the @")?;
     let security = if uri.scheme_str() == Some("smtps") {
         Security::Tls
     } else if guard.is_named() && config.authority.is_empty() {
@@ -98,7 +120,30 @@ fn smtp(config: &DestinationConfig, guard: Guard, uri: &Uri) -> Result<Route, St
     } else {
         Security::StartTls
     };
-    Ok(Route::Smtp(security, from, guard))
+    Ok(Route::Smtp(Box::new(Server {
+        security,
+        from,
+        guard,
+        token_guard,
+    })))
+}
+
+fn token_endpoint(url: &str, inside: &Inside) -> Result<Guard, String> {
+    const FORM: &str = "oauth.token_url: must begin with https://, or with http:// for a host listed in \
+         notifications.allow_private";
+    let uri: Uri = url.parse().map_err(|_| FORM)?;
+    let (usual_port, is_encrypted) = match uri.scheme_str() {
+        Some("https") => (443, true),
+        Some("http") => (80, false),
+        _ => return Err(FORM.into()),
+    };
+    let guard = guard(&uri, usual_port, inside)
+        .map_err(|why| why.replacen("to:", "oauth.token_url:", 1))?;
+    if is_encrypted || guard.is_named() {
+        Ok(guard)
+    } else {
+        Err(FORM.into())
+    }
 }
 
 fn folder(config: &DestinationConfig, path: &str) -> Result<Route, String> {
@@ -137,6 +182,6 @@ mod tests {
             ..Default::default()
         };
         let route = Route::read(&config, &Inside::default());
-        assert!(matches!(route, Ok(Route::Smtp(Security::StartTls, ..))));
+        assert!(matches!(route, Ok(Route::Smtp(server)) if server.security == Security::StartTls));
     }
 }

@@ -67,7 +67,12 @@ fn judge(answer: Answer) -> Result<Receipt, Undelivered> {
         answer.status.as_u16(),
         String::from_utf8_lossy(&answer.body)
     ));
-    Err(answer.failure(answer.blames_the_letter(), why))
+    let failure = answer.failure(answer.blames_the_letter(), why);
+    // The receiver has locked the record that this message is about.
+    if answer.status == 423 {
+        return Err(failure.into_deferred());
+    }
+    Err(failure)
 }
 
 fn reference(body: &[u8]) -> Option<String> {

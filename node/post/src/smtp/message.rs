@@ -2,14 +2,17 @@
 
 use mail_builder::MessageBuilder;
 use mail_builder::headers::address::Address;
-use rustls::pki_types::DnsName;
+use mail_builder::headers::content_type::ContentType;
+use mail_builder::headers::raw::Raw;
+use mail_builder::mime::MimePart;
 
-use crate::{Letter, Undelivered, text};
+use crate::{Attachment, Email, Letter, Undelivered, text};
 
-/// A name and an ASCII address that are safe in headers and commands.
+/// A name and an address that are safe in headers and commands.
+#[derive(Clone)]
 pub struct Mailbox {
     name: String,
-    address: String,
+    pub address: lettre::Address,
 }
 
 impl Mailbox {
@@ -22,66 +25,89 @@ impl Mailbox {
     }
 
     fn new(name: &str, address: &str) -> Option<Self> {
-        let (local, domain) = address.split_once('@')?;
-        let is_allowed = |c: char| c.is_ascii_alphanumeric() || "!#$%&'*+-/=?^_`{|}~".contains(c);
-        let is_valid = address.len() <= 254
-            && local
-                .split('.')
-                .all(|atom| !atom.is_empty() && atom.chars().all(is_allowed))
-            && !domain.ends_with('.')
-            && DnsName::try_from(domain).is_ok();
-        is_valid.then(|| Self {
+        // A private SMTP server may know domains without a dot, which are otherwise rejected as typing errors.
+        let is_local = address.rsplit_once('@').is_some_and(|(_, domain)| !domain.contains('.'));
+        let suffix = if is_local { ".example" } else { "" };
+        let address = units::email::to_ascii(&format!("{}{suffix}", address.trim())).ok()?;
+        let (local, domain) = address.strip_suffix(suffix)?.rsplit_once('@')?;
+        Some(Self {
             name: header_text(name),
-            address: address.into(),
+            address: lettre::Address::new_dangerous(local, domain),
         })
     }
 
-    pub fn address(&self) -> &str {
-        &self.address
-    }
-
-    pub fn domain(&self) -> &str {
-        self.address.rsplit('@').next().unwrap_or_default()
+    /// Checks whether only servers with SMTPUTF8 (RFC 6531) accept the address. Its domain is always ASCII.
+    pub fn needs_utf8(&self) -> bool {
+        !self.address.user().is_ascii()
     }
 
     fn header(&self) -> Address<'_> {
         let name = Some(self.name.as_str()).filter(|name| !name.is_empty());
-        Address::new_address(name, self.address())
+        Address::new_address(name, self.address.to_string())
     }
 }
 
 /// Returns the recipient and the message.
-pub fn compose(from: &Mailbox, letter: &Letter) -> Result<(Mailbox, String), Undelivered> {
+pub fn compose(from: &Mailbox, letter: &Letter) -> Result<(Mailbox, Vec<u8>), Undelivered> {
     let notice = letter
         .notice
         .as_ref()
         .ok_or_else(|| Undelivered::refused("the notification has no text to send as an email"))?;
-    let to = Mailbox::new(&notice.name, notice.to.trim())
-        .ok_or_else(|| Undelivered::refused("the recipient is not a valid ASCII email address"))?;
-    let words = notice.words();
+    let to = Mailbox::new(&notice.name, &notice.to)
+        .ok_or_else(|| Undelivered::refused("the recipient is not a valid email address"))?;
+    let email = notice.email();
+    let mut from = from.clone();
+    if from.name.is_empty() {
+        from.name = header_text(&email.from_name);
+    }
+    let reply_to = Mailbox::new(&email.from_name, &email.reply_to).filter(|mailbox| !mailbox.needs_utf8());
     let mut builder = MessageBuilder::new()
         .from(from.header())
         .to(to.header())
-        .message_id(format!("{}@{}", text::token(&letter.id), from.domain()))
-        .subject(header_text(&words.subject))
-        .header(
-            "Auto-Submitted",
-            mail_builder::headers::raw::Raw::new("auto-generated"),
-        )
-        .text_body(words.text);
-    for (number, ticket) in (1..).zip(notice.tickets()) {
-        if !ticket.svg.is_empty() {
-            builder = builder.attachment(
-                "image/svg+xml",
-                format!("ticket-{number}.svg"),
-                ticket.svg.as_bytes(),
-            );
-        }
+        .message_id(format!("{}@{}", text::token(&letter.id), from.address.domain()))
+        .subject(header_text(&email.subject))
+        .header("Auto-Submitted", Raw::new("auto-generated"))
+        .body(body(&email));
+    if let Some(reply_to) = &reply_to {
+        builder = builder.reply_to(reply_to.header());
     }
-    let mail = builder
-        .write_to_string()
+    let content = builder
+        .write_to_vec()
         .map_err(|error| Undelivered::refused(&error.to_string()))?;
-    Ok((to, mail))
+    Ok((to, content))
+}
+
+/// Nests the parts as `mixed(alternative(text, related(HTML, images)), attachments)`.
+fn body(email: &Email) -> MimePart<'_> {
+    let images = email.inline.iter().map(|image| {
+        let disposition = ContentType::new("inline").attribute("filename", image.name.as_str());
+        part(image).header("Content-Disposition", disposition).cid(image.name.as_str())
+    });
+    let html = multipart(
+        ContentType::new("multipart/related").attribute("type", "text/html"),
+        MimePart::new("text/html", &email.html),
+        images.collect(),
+    );
+    let text = MimePart::new("text/plain", &email.text);
+    let files = email.attachments.iter().map(|file| part(file).attachment(file.name.as_str()));
+    multipart(
+        ContentType::new("multipart/mixed"),
+        MimePart::new("multipart/alternative", vec![text, html]),
+        files.collect(),
+    )
+}
+
+fn part(file: &Attachment) -> MimePart<'_> {
+    MimePart::new(&file.content_type, &file.bytes[..])
+}
+
+/// Returns `first` alone if there are no others.
+fn multipart<'a>(kind: ContentType<'a>, first: MimePart<'a>, mut others: Vec<MimePart<'a>>) -> MimePart<'a> {
+    if others.is_empty() {
+        return first;
+    }
+    others.insert(0, first);
+    MimePart::new(kind, others)
 }
 
 /// Returns one short line. It breaks up `=?`, which a mail program would decode (RFC 2047).

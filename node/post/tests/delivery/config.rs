@@ -14,6 +14,9 @@ fn a_fault_names_its_key_and_no_secret() {
     for (key, value) in [
         ("name", json!("A")),
         ("per_s", json!(0)),
+        ("connections", json!(0)),
+        ("connections", json!(65)),
+        ("oauth", json!({ "client_secret": "hush" })),
         ("timeout_ms", json!(0)),
         ("secret", json!("")),
         ("secret", json!("whsec_hush!")),

@@ -22,6 +22,7 @@ fn open_with(inside: &[&str], mut destination: DestinationConfig) -> Arc<dyn Ada
     let config = Config {
         inside: inside.iter().map(ToString::to_string).collect(),
         destinations: vec![destination],
+        ..Default::default()
     };
     config.open().unwrap().remove(0).1
 }
@@ -30,7 +31,8 @@ fn letter() -> Letter {
     let ticket = NoticeTicket {
         place: "Row 3".into(),
         code: "CODE".into(),
-        svg: "<svg/>".into(),
+        png: b"PNG".to_vec(),
+        ..NoticeTicket::default()
     };
     Letter {
         id: "order-7".into(),
@@ -47,6 +49,7 @@ fn letter() -> Letter {
             language: "fr".into(),
             event: "Aida".into(),
             order: "7".into(),
+            details: post::Details::default(),
             about: About::Tickets {
                 tickets: vec![ticket],
             },

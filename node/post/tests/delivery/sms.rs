@@ -145,6 +145,7 @@ fn a_fault_of_one_recipient_is_final_and_any_other_is_tried_later() {
         ("twilio", 400, twilio(21660), "postponed", "code 21660"),
         ("twilio", 400, twilio(21701), "postponed", "code 21701"),
         ("twilio", 400, twilio(21705), "postponed", "code 21705"),
+        ("twilio", 400, twilio(21606), "deferred", "code 21606"),
         ("twilio", 401, twilio(20003), "postponed", "code 20003"),
         ("twilio", 429, twilio(20429), "postponed", "code 20429"),
         ("vonage", 200, vonage("7"), "refused", "code 7"),
@@ -169,7 +170,7 @@ fn a_fault_of_one_recipient_is_final_and_any_other_is_tried_later() {
             "aliyun",
             200,
             aliyun("isv.BUSINESS_LIMIT_CONTROL"),
-            "refused",
+            "deferred",
             "LIMIT_CONTROL",
         ),
         (
@@ -264,6 +265,7 @@ fn a_fault_of_the_settings_names_its_key() {
         let config = Config {
             inside: vec!["127.0.0.1".into()],
             destinations: vec![destination],
+            ..Default::default()
         };
         let fault = config.check().unwrap_err();
         assert!(fault.contains(&format!("].{key}: ")), "{fault}");

@@ -1,9 +1,12 @@
 //! Mails against servers that follow a script.
 
 use std::io::{self, Read, Write};
+use std::net::TcpListener;
 use std::sync::mpsc;
 
-use post::{About, Carries, DestinationConfig};
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use post::{About, Carries, Config, DestinationConfig, OAuthConfig};
 
 use crate::server::{Identity, endless, read_until, serve};
 use crate::{assert_fails, letter, open};
@@ -47,19 +50,32 @@ fn play(stream: &mut (impl Read + Write), replies: &[&str]) -> io::Result<String
 }
 
 fn scripted(replies: Vec<&'static str>) -> (DestinationConfig, mpsc::Receiver<String>) {
+    scripted_connections(vec![replies])
+}
+
+/// Accepts one connection for each script, and closes it at the script's end.
+fn scripted_connections(
+    scripts: Vec<Vec<&'static str>>,
+) -> (DestinationConfig, mpsc::Receiver<String>) {
     let (sender, heard) = mpsc::channel();
-    let port = serve(move |mut stream| {
-        stream.set_nodelay(true)?;
-        sender
-            .send(play(&mut stream, &replies)?)
-            .map_err(io::Error::other)
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let config = relay(listener.local_addr().unwrap().port());
+    std::thread::spawn(move || -> io::Result<()> {
+        for replies in scripts {
+            let mut stream = listener.accept()?.0;
+            stream.set_nodelay(true)?;
+            sender
+                .send(play(&mut stream, &replies)?)
+                .map_err(io::Error::other)?;
+        }
+        Ok(())
     });
-    (relay(port), heard)
+    (config, heard)
 }
 
 #[test]
 fn attempts_share_a_session_and_a_message_id() {
-    let (config, heard) = scripted([&SCRIPT[..], &["250 reset"], &SCRIPT[3..]].concat());
+    let (config, heard) = scripted([&SCRIPT[..], &SCRIPT[3..]].concat());
     let adapter = open(config);
     adapter.deliver(&letter()).unwrap();
     adapter.deliver(&letter()).unwrap();
@@ -67,7 +83,7 @@ fn attempts_share_a_session_and_a_message_id() {
     for part in [
         "Message-ID: <order-7@shop.example>",
         "Subject: Your tickets: Aida",
-        "ticket-1.svg",
+        "multipart/alternative",
     ] {
         assert_eq!(heard.matches(part).count(), 2, "{heard}");
     }
@@ -103,7 +119,9 @@ fn only_a_final_no_to_recipient_or_message_refuses_the_letter() {
         (0, "554 no", "postponed"),
         (2, "535 no", "postponed"),
         (3, "550 no", "postponed"),
-        (4, "451 no", "postponed"),
+        (4, "451 no", "deferred"),
+        (6, "451 no", "deferred"),
+        (6, "550 5.4.5 no", "postponed"),
         (4, "530 no", "postponed"),
         (4, "550 no", "refused"),
         (6, "552 no", "refused"),
@@ -121,7 +139,7 @@ fn a_slow_or_endless_server_gets_the_letter_later() {
     });
     assert_fails(slow.deliver(&letter()), "postponed", "timed out");
     let wordy = open(relay(endless("", "220-x\r\n".repeat(1000))));
-    assert_fails(wordy.deliver(&letter()), "postponed", "too long");
+    assert_fails(wordy.deliver(&letter()), "postponed", "too large");
 }
 
 #[test]
@@ -159,4 +177,196 @@ fn required_starttls_has_no_fallback() {
     let (mut config, _) = scripted(vec![SCRIPT[0], SCRIPT[1], "502 no"]);
     config.to = config.to.replace("127.0.0.1", "localhost");
     assert_fails(open(config).deliver(&letter()), "postponed", "STARTTLS");
+}
+
+#[test]
+fn closed_or_exhausted_connection_is_replaced() {
+    let exhausted = [&SCRIPT[..], &["421 too many messages"]].concat();
+    let (config, _heard) = scripted_connections(vec![SCRIPT.into(), exhausted, SCRIPT.into()]);
+    let adapter = open(config);
+    for _ in 0..3 {
+        adapter.deliver(&letter()).unwrap();
+    }
+}
+
+#[test]
+fn international_email_is_ascii_with_nested_parts() {
+    let (mut config, heard) = scripted(SCRIPT.into());
+    config.from = "Bühne <karten@bücher.example>".into();
+    let mut letter = letter();
+    let notice = letter.notice.as_mut().unwrap();
+    (notice.name, notice.to) = ("王小明".into(), "anna@Müller.example".into());
+    notice.details.pdf = b"%PDF-\xff".to_vec();
+    let ticket = post::NoticeTicket {
+        code: "CODE".into(),
+        png: b"\x89PNG".to_vec(),
+        ..Default::default()
+    };
+    notice.about = About::Tickets {
+        tickets: vec![ticket],
+    };
+    open(config).deliver(&letter).unwrap();
+    let heard = heard.recv().unwrap();
+    assert!(heard.is_ascii() && heard.lines().all(|line| line.len() <= 998));
+    let mut rest = heard.as_str();
+    for part in [
+        "MAIL FROM:<karten@xn--bcher-kva.example>",
+        "RCPT TO:<anna@xn--mller-kva.example>",
+        "multipart/mixed",
+        "multipart/alternative",
+        "text/plain",
+        "multipart/related",
+        "Content-Type: text/html",
+        "image/png",
+        "Content-ID: <",
+        "application/pdf",
+    ] {
+        rest = rest
+            .split_once(part)
+            .unwrap_or_else(|| panic!("{part}: {heard}"))
+            .1;
+    }
+}
+
+#[test]
+fn non_ascii_local_part_needs_smtputf8() {
+    let mut letter = letter();
+    letter.notice.as_mut().unwrap().to = "小明@buyer.example".into();
+    let (config, _heard) = scripted(SCRIPT.into());
+    assert_fails(open(config).deliver(&letter), "refused", "SMTPUTF8");
+    let mut script = SCRIPT;
+    script[1] = "250-hi\r\n250-SMTPUTF8\r\n250 AUTH PLAIN";
+    let (config, heard) = scripted(script.into());
+    open(config).deliver(&letter).unwrap();
+    assert!(
+        heard
+            .recv()
+            .unwrap()
+            .contains(" SMTPUTF8 BODY=8BITMIME\r\nRCPT TO:<小明@buyer.example>")
+    );
+}
+
+/// Answers token requests with the given bodies, and reports their forms.
+fn token_endpoint(bodies: &'static [&str]) -> (OAuthConfig, mpsc::Receiver<String>) {
+    let (sender, forms) = mpsc::channel();
+    let port = serve(move |mut stream| {
+        for body in bodies {
+            read_until(&mut stream, "\r\n\r\n")?;
+            sender
+                .send(read_until(&mut stream, "client_secret=hush")?)
+                .map_err(io::Error::other)?;
+            write!(
+                stream,
+                "HTTP/1.1 200 OK\r\ncontent-length: {}\r\n\r\n{body}",
+                body.len()
+            )?;
+        }
+        Ok(())
+    });
+    let config = OAuthConfig {
+        token_url: format!("http://127.0.0.1:{port}/token"),
+        client_id: "onsale".into(),
+        client_secret: "hush".into(),
+        ..Default::default()
+    };
+    (config, forms)
+}
+
+fn with_oauth(config: DestinationConfig, oauth: OAuthConfig) -> DestinationConfig {
+    DestinationConfig {
+        secret: String::new(),
+        oauth: Some(oauth),
+        ..config
+    }
+}
+
+fn oauth_script(rest: &[&'static str]) -> Vec<&'static str> {
+    [&["220 hi", "250-hi\r\n250 AUTH PLAIN XOAUTH2"][..], rest].concat()
+}
+
+#[track_caller]
+fn assert_logged_in(heard: &mpsc::Receiver<String>, token: &str) {
+    let login = STANDARD.encode(format!("user=shop\x01auth=Bearer {token}\x01\x01"));
+    assert!(
+        heard
+            .recv()
+            .unwrap()
+            .contains(&format!("AUTH XOAUTH2 {login}\r\n")),
+        "{token}"
+    );
+}
+
+#[test]
+fn access_token_is_reused_until_it_expires_or_is_rejected() {
+    let (mut oauth, forms) = token_endpoint(&[
+        r#"{"access_token": "a", "expires_in": 0, "refresh_token": "second"}"#,
+        r#"{"access_token": "b", "expires_in": "3599"}"#,
+        r#"{"access_token": "c"}"#,
+    ]);
+    oauth.refresh_token = "first".into();
+    let mut scripts = vec![oauth_script(&SCRIPT[2..]); 4];
+    scripts[2] = oauth_script(&["334 e30=", "535 revoked"]);
+    let (config, heard) = scripted_connections(scripts);
+    let adapter = open(with_oauth(config, oauth));
+    adapter.deliver(&letter()).unwrap();
+    adapter.deliver(&letter()).unwrap();
+    assert_fails(adapter.deliver(&letter()), "postponed", "535 revoked");
+    adapter.deliver(&letter()).unwrap();
+    for token in ["a", "b", "b", "c"] {
+        assert_logged_in(&heard, token);
+    }
+    for token in ["first", "second", "second"] {
+        let start = format!("grant_type=refresh_token&refresh_token={token}&");
+        assert!(forms.recv().unwrap().starts_with(&start));
+    }
+}
+
+#[test]
+fn rejected_client_credentials_postpone_the_message() {
+    let (oauth, forms) = token_endpoint(&[r#"{"error": "invalid_client"}"#]);
+    let (config, _heard) = scripted(oauth_script(&[]));
+    assert_fails(
+        open(with_oauth(config, oauth)).deliver(&letter()),
+        "postponed",
+        "invalid_client",
+    );
+    assert!(
+        forms
+            .recv()
+            .unwrap()
+            .starts_with("grant_type=client_credentials&client_id=onsale")
+    );
+}
+
+#[test]
+fn token_file_is_read_at_each_login() {
+    let file = tempfile::NamedTempFile::new().unwrap();
+    let oauth = OAuthConfig {
+        token_file: file.path().display().to_string(),
+        ..Default::default()
+    };
+    let (config, heard) = scripted_connections(vec![oauth_script(&SCRIPT[2..]); 2]);
+    let adapter = open(with_oauth(config, oauth));
+    for token in ["a", "b"] {
+        std::fs::write(&file, format!("{token}\n")).unwrap();
+        adapter.deliver(&letter()).unwrap();
+        assert_logged_in(&heard, token);
+    }
+}
+
+#[test]
+fn private_token_endpoint_must_be_allowed() {
+    let (oauth, _) = token_endpoint(&[]);
+    let mut destination = with_oauth(scripted(SCRIPT.into()).0, oauth);
+    destination.name = "email".into();
+    destination.to = destination.to.replace("127.0.0.1", "localhost");
+    let config = Config {
+        destinations: vec![destination],
+        ..Default::default()
+    };
+    let error = config.check().unwrap_err();
+    assert!(
+        error.contains("oauth.token_url: 127.0.0.1 is not a public address"),
+        "{error}"
+    );
 }

@@ -53,10 +53,12 @@ fn signed_letters_share_a_connection() {
 
 #[test]
 fn the_status_decides_between_refused_and_later() {
-    for status in [302, 307, 400, 401, 403, 404, 408, 410, 422, 429, 500] {
+    for status in [302, 307, 400, 401, 403, 404, 408, 410, 422, 423, 429, 500] {
         let port = serve(move |stream| receive(stream, &format!("{status} No\r\nlocation: /b")));
         let kind = if matches!(status, 400 | 422) {
             "refused"
+        } else if status == 423 {
+            "deferred"
         } else {
             "postponed"
         };

@@ -1,0 +1,203 @@
+//! One SMTP connection on `lettre`: TLS, login and the transfer of a message.
+//!
+//! `lettre` gets only addresses that the guard has allowed, and the host name only to check the certificate. Its
+//! blocking client cannot limit the time of a whole exchange, so the calling thread drives the asynchronous one.
+
+use std::io;
+use std::sync::LazyLock;
+use std::time::{Duration, Instant};
+
+use lettre::transport::smtp::Error;
+use lettre::transport::smtp::authentication::{Credentials, DEFAULT_MECHANISMS, Mechanism};
+use lettre::transport::smtp::client::{
+    AsyncSmtpConnection, Certificate, CertificateStore, TlsParameters,
+};
+use lettre::transport::smtp::commands::{Auth, Data, Mail, Rcpt};
+use lettre::transport::smtp::extension::{ClientId, Extension, MailBodyParameter, MailParameter};
+use lettre::transport::smtp::response::Response;
+use rustls::RootCertStore;
+use tokio::runtime::{Builder, Runtime};
+
+use super::oauth::Tokens;
+use super::reply::{Failure, Step};
+use super::{Mailbox, Server};
+use crate::guard::Guard;
+use crate::{DestinationConfig, Undelivered, trust};
+
+const QUIT_LIMIT: Duration = Duration::from_millis(500);
+
+/// Has no threads of its own. It is static because a runtime must not be dropped inside another.
+static RUNTIME: LazyLock<io::Result<Runtime>> =
+    LazyLock::new(|| Builder::new_current_thread().enable_all().build());
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Security {
+    Tls,
+    StartTls,
+    Plain,
+}
+
+pub struct Connector {
+    guard: Guard,
+    security: Security,
+    tls: TlsParameters,
+    hello: ClientId,
+    user: String,
+    password: String,
+    tokens: Option<Tokens>,
+}
+
+pub struct Connection {
+    client: AsyncSmtpConnection,
+    /// The number of messages that the server has accepted.
+    pub accepted: u32,
+}
+
+impl Connector {
+    pub fn new(config: &DestinationConfig, server: Server) -> Result<Self, String> {
+        if let Err(error) = &*RUNTIME {
+            return Err(format!("to: cannot start the SMTP client: {error}"));
+        }
+        let invalid = |error: Error| format!("ca_cert: {error}");
+        let mut tls = TlsParameters::builder(server.guard.host.to_str().into_owned())
+            .certificate_store(CertificateStore::None);
+        for root in trust::authorities(&config.authority)? {
+            // One unreadable certificate must not make a whole trust store unusable.
+            if RootCertStore::empty().add(root.clone()).is_ok() {
+                tls = tls.add_root_certificate(Certificate::from_der(root.to_vec()).map_err(invalid)?);
+            }
+        }
+        Ok(Self {
+            guard: server.guard,
+            security: server.security,
+            tls: tls.build_rustls().map_err(invalid)?,
+            hello: ClientId::Domain(server.from.address.domain().into()),
+            user: config.user.clone(),
+            password: config.secret.clone(),
+            tokens: Tokens::open(config, server.token_guard)?,
+        })
+    }
+
+    /// Opens a connection and logs in.
+    pub fn connect(&self, deadline: Instant) -> Result<Connection, Undelivered> {
+        let mut client = self.greet(deadline)?;
+        if let Some(tokens) = &self.tokens {
+            offered(&client, &[Mechanism::Xoauth2], "XOAUTH2")?;
+            let token = tokens.get(deadline)?;
+            let credentials = Credentials::new(self.user.clone(), token.clone());
+            let login = present_token(&mut client, credentials);
+            // A token can be revoked before it expires.
+            expect(Step::Login, &[235], deadline, login).inspect_err(|_| tokens.forget(&token))?;
+        } else if !self.user.is_empty() {
+            offered(&client, DEFAULT_MECHANISMS, "PLAIN or LOGIN")?;
+            let credentials = Credentials::new(self.user.clone(), self.password.clone());
+            let login = client.auth(DEFAULT_MECHANISMS, &credentials);
+            expect(Step::Login, &[235], deadline, login)?;
+        }
+        Ok(Connection {
+            client,
+            accepted: 0,
+        })
+    }
+
+    fn greet(&self, deadline: Instant) -> Result<AsyncSmtpConnection, Undelivered> {
+        let left = || deadline.saturating_duration_since(Instant::now());
+        let addresses = self.guard.addresses(left()).map_err(Undelivered::later)?;
+        // A silent address must leave time for the others.
+        let share = left() / addresses.len() as u32;
+        let tls = (self.security == Security::Tls).then(|| self.tls.clone());
+        let opening =
+            AsyncSmtpConnection::connect_tokio1(&addresses[..], Some(share), &self.hello, tls, None);
+        let mut client = run(Step::Connection, deadline, opening)?;
+        // A login is encrypted whenever the server can do so, even inside the network.
+        if self.security == Security::StartTls || (!self.user.is_empty() && client.can_starttls()) {
+            let upgrade = client.starttls(self.tls.clone(), &self.hello);
+            run(Step::StartTls, deadline, upgrade)?;
+        }
+        Ok(client)
+    }
+}
+
+impl Connection {
+    pub fn supports_utf8(&self) -> bool {
+        self.client.server_info().supports_feature(Extension::SmtpUtfEight)
+    }
+
+    /// Sends the commands one by one, because the meaning of an error depends on which one it answers.
+    pub fn send(
+        &mut self,
+        from: &Mailbox,
+        to: &Mailbox,
+        content: &[u8],
+        deadline: Instant,
+    ) -> Result<(), Failure> {
+        let client = &mut self.client;
+        let mut parameters = Vec::new();
+        if to.needs_utf8() {
+            parameters.push(MailParameter::SmtpUtfEight);
+            parameters.push(MailParameter::Body(MailBodyParameter::EightBitMime));
+        }
+        let sender = Mail::new(Some(from.address.clone()), parameters);
+        let recipient = Rcpt::new(to.address.clone(), Vec::new());
+        let accepted = [250, 251, 252];
+        expect(Step::Sender, &accepted, deadline, client.command(sender))?;
+        expect(Step::Recipient, &accepted, deadline, client.command(recipient))?;
+        expect(Step::Data, &[354], deadline, client.command(Data))?;
+        expect(Step::Message, &accepted, deadline, client.message(content))?;
+        self.accepted += 1;
+        Ok(())
+    }
+
+    pub fn close(mut self) {
+        // The outcome of every message is known, so a failure here changes nothing.
+        let _ = run(Step::Connection, Instant::now() + QUIT_LIMIT, self.client.quit());
+    }
+}
+
+fn offered(client: &AsyncSmtpConnection, any: &[Mechanism], names: &str) -> Result<(), Undelivered> {
+    let found = client.server_info().get_auth_mechanism(any);
+    found.map(drop).ok_or_else(|| {
+        Undelivered::later(format!(
+            "SMTP login: the server does not offer AUTH {names}. Check the port, and whether it needs a password or OAuth"
+        ))
+    })
+}
+
+async fn present_token(
+    client: &mut AsyncSmtpConnection,
+    credentials: Credentials,
+) -> Result<Response, Error> {
+    let command = Auth::new(Mechanism::Xoauth2, credentials, None)?;
+    let reply = client.command(command).await?;
+    // Gmail rejects a token with a challenge, and gives the reason after an empty response.
+    if reply.has_code(334) {
+        return client.command("\r\n").await;
+    }
+    Ok(reply)
+}
+
+fn expect(
+    step: Step,
+    codes: &[u16],
+    deadline: Instant,
+    exchange: impl Future<Output = Result<Response, Error>>,
+) -> Result<(), Failure> {
+    let code = u16::from(run(step, deadline, exchange)?.code());
+    if codes.contains(&code) {
+        Ok(())
+    } else {
+        Err(Failure::new(step, format!("unexpected reply {code}")))
+    }
+}
+
+fn run<T>(
+    step: Step,
+    deadline: Instant,
+    exchange: impl Future<Output = Result<T, Error>>,
+) -> Result<T, Failure> {
+    let runtime = RUNTIME.as_ref().map_err(|error| Failure::new(step, error))?;
+    runtime
+        .block_on(async { tokio::time::timeout_at(deadline.into(), exchange).await })
+        .map_err(|_| Failure::new(step, "timed out"))?
+        .map_err(|error| Failure::of(step, &error))
+}
