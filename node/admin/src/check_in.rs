@@ -76,11 +76,12 @@ impl Admin {
     pub async fn redeem(&self, event_id: u64, key: IdempotencyKey, ask: Redeem) -> Answer<Verdict> {
         let mut replica = self.replica(event_id)?;
         let venue = self.venue(&replica, key).await?;
-        let claim =
-            match ask.claim(|code| venue.codes.read(code, self.now_ms(), 0).map(Claim::Code)) {
-                Ok(claim) => claim,
-                Err(fault) => return Ok(fault.into()),
-            };
+        let claim = match ask.claim_at(event_id, |code| {
+            venue.codes.read(code, self.now_ms(), 0).map(Claim::Code)
+        }) {
+            Ok(claim) => claim,
+            Err(fault) => return Ok(fault.into()),
+        };
         // The log checks generations, but not to which ticket a medium or a name leads.
         if matches!(claim, Claim::Medium(_) | Claim::Name(_)) || ask.document.is_some() {
             replica = self.proved(event_id).await?;

@@ -56,9 +56,10 @@ impl Admin {
             (until_ms, sale.sale_ends_ms(order, until_ms))
         });
         let (until_ms, sale_ends_ms) = ends.await.map_err(unknown)?;
-        let mut told = whole.json(&venue.map, Some(&venue.key));
+        let mut told = whole.json(event_id, &venue.map, Some(&venue.key));
         Ok(json!({
             "event_id": event_id,
+            "event": self.performance(event_id)?.label(),
             "lease_id": told["order_id"].take(),
             "made_at_ms": self.now_ms(),
             "until_ms": until_ms,

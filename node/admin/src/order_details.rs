@@ -90,7 +90,7 @@ impl WholeOrder {
     }
 
     /// Writes the order without the buyer's addresses. With a key it has the codes that are the buyer's.
-    pub fn json(&self, map: &SeatMap, key: Option<&EventKey>) -> Value {
+    pub fn json(&self, event_id: u64, map: &SeatMap, key: Option<&EventKey>) -> Value {
         let WholeOrder { order, case, .. } = self;
         let price = self
             .priced
@@ -104,6 +104,7 @@ impl WholeOrder {
                 .and_then(|priced| priced.by.list.types.get(usize::from(whole.ticket.kind?)));
             let mut ticket = json!({
                 "number": TicketId::short(whole.ticket.number),
+                "typed_number": TicketId::typed(event_id, whole.ticket.number),
                 "ticket_type": whole.listed.kind,
                 "place": ticket_place(map, whole.ticket.place, whole.ticket.last_section),
                 "price": price.tickets.get(at).map(|ticket| ticket.price),

@@ -144,6 +144,10 @@ impl Admin {
             zone: event
                 .map(|event| event.zone.name().into())
                 .unwrap_or_default(),
+            starts_at: event
+                .and_then(EventFacts::start)
+                .map(|start| start.to_string())
+                .unwrap_or_default(),
             revision: event.map(|event| event.revision),
             made_at: moment_text(self.now_ms()),
             ..About::default()

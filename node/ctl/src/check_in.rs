@@ -81,7 +81,7 @@ fn input_kinds() -> [PossibleValue; 4] {
     [
         PossibleValue::new("code").help("The text of the ticket's QR code"),
         PossibleValue::new("medium").help("The ID of a card or wristband linked to the ticket"),
-        PossibleValue::new("number").help("The ticket number, such as 12-1"),
+        PossibleValue::new("number").help("The ticket number, such as 12-1-KQFMB"),
         PossibleValue::new("name").help("The ticket holder's name"),
     ]
 }

@@ -74,6 +74,9 @@ pub enum Leases {
 #[derive(Serialize, Deserialize)]
 struct Lease {
     event_id: u64,
+    /// The event's name and date.
+    #[serde(default)]
+    event: String,
     lease_id: String,
     /// The latest time that the box office has seen, so that setting its clock back does not prolong the lease.
     #[serde(rename = "made_at_ms")]
@@ -231,9 +234,12 @@ impl Lease {
             "this computer's clock is behind. Correct it before selling"
         );
         let named = numbers.iter().map(|number| {
+            let short =
+                tickets::TicketId::read_typed(self.event_id, number).map(tickets::TicketId::short);
+            let short = short.with_context(|| format!("ticket {number}"))?;
             let found = self
                 .left()
-                .find(|place| self.tickets[place - 1]["number"] == number.trim());
+                .find(|place| self.tickets[place - 1]["number"] == short.as_str());
             found.with_context(|| {
                 format!("ticket {number} is already sold, no longer on sale, or not in this lease")
             })
@@ -254,17 +260,19 @@ impl Lease {
         let shown = |place: usize| {
             columns
                 .split(' ')
+                .chain(["typed_number"])
                 .map(|field| (field, self.tickets[place - 1][field].clone()))
                 .collect::<Value>()
         };
         let json = json!({
+            "event": self.event,
             "lease_id": self.lease_id,
             "currency": self.currency,
             "tax_is_added": self.tax_is_added,
             "left": self.left().count(),
             "tickets": places.map(shown).collect::<Value>(),
         });
-        report(json, "left tax_is_added", &[("tickets", columns)])
+        report(json, "event left tax_is_added", &[("tickets", columns)])
     }
 }
 

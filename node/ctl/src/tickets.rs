@@ -26,6 +26,7 @@ fn told(check: &TicketCheck) -> String {
         is_good,
         why,
         number,
+        typed_number,
         ticket_type,
         place,
         is_rotating: _,
@@ -34,6 +35,12 @@ fn told(check: &TicketCheck) -> String {
         return format!("invalid: {why}");
     }
     let place = place.as_deref().unwrap_or_default();
+    // A node of an earlier release sends only the short number.
+    let number = if typed_number.is_empty() {
+        number
+    } else {
+        typed_number
+    };
     let parts = [number.as_str(), ticket_type, place];
     let known: Vec<&str> = parts.into_iter().filter(|part| !part.is_empty()).collect();
     format!("valid: {}", known.join(", "))

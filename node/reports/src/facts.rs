@@ -78,6 +78,10 @@ pub struct TicketFacts {
 }
 
 impl EventFacts {
+    pub fn start(&self) -> Option<onsale_api::time_zone::Local> {
+        (self.starts_at_ms != 0).then(|| self.zone.local(self.starts_at_ms))
+    }
+
     /// Fills in what the sale knows.
     pub fn with_sale(self, sale: &Sale) -> EventFacts {
         let (counts, orders) = (sale.counts(), sale.orders_placed());

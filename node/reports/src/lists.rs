@@ -15,7 +15,7 @@ pub enum List {
 }
 
 /// Ids are texts: a spreadsheet keeps 15 digits of a number.
-const OF_ANY_ROW: [Column; 7] = [
+const OF_ANY_ROW: [Column; 8] = [
     Column::new("placed_at", Moment),
     Column::new("zone", Text),
     Column::new("partner", Text),
@@ -23,6 +23,7 @@ const OF_ANY_ROW: [Column; 7] = [
     Column::new("event_id", Text),
     Column::new("order_id", Text),
     Column::new("currency", Text),
+    Column::new("starts_at", Moment),
 ];
 
 const OF_ORDERS: [Column; 10] = [
@@ -77,6 +78,9 @@ impl List {
                 Cell::text(event.event_id),
                 Cell::Text(id_text(order.id.0)),
                 event.currency(),
+                event
+                    .start()
+                    .map_or(Cell::Empty, |start| event.moment(start.unix_ms)),
             ]);
             row
         };
@@ -86,7 +90,7 @@ impl List {
         rows.extend(facts.tickets.iter().map(|ticket| {
             let entry = facts.first_entry(ticket);
             ended(vec![
-                Cell::Text(TicketId::short(ticket.number)),
+                Cell::Text(TicketId::typed(event.event_id, ticket.number)),
                 Cell::Text(ticket_place(&event.map, ticket.place, ticket.last_section)),
                 Cell::text(facts.type_of(ticket)),
                 Cell::text(&ticket.holder),

@@ -47,6 +47,8 @@ pub struct About {
     pub report: String,
     /// The event's name; empty for a table over all events.
     pub event: String,
+    /// The event's start, with the venue's UTC offset. Empty if it has none, and for a table over all events.
+    pub starts_at: String,
     /// The query string of the request.
     pub filter: String,
     /// The time zone. Empty if each row uses its own event's time zone.

@@ -107,6 +107,7 @@ impl Workbook {
         let lines = [
             ("Report", report),
             ("Event", event),
+            ("Starts at", self.about.starts_at.clone()),
             ("Filter", filter),
             ("Time zone", zone),
             ("Revision", revision),

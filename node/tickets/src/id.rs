@@ -45,7 +45,7 @@ impl TicketId {
             .then_some(TicketNumber { order, place })
     }
 
-    /// Returns the number as people read it, counted from 1.
+    /// Returns the number within its event, counted from 1. People are shown [`TicketId::typed`].
     pub fn short(number: TicketNumber) -> String {
         let TicketNumber { order, place } = number;
         format!("{}-{}", u64::from(order) + 1, u32::from(place) + 1)

@@ -62,6 +62,10 @@ impl Scanner {
         Some(scanner)
     }
 
+    pub fn event_id(&self) -> u64 {
+        self.keys.event_id
+    }
+
     pub fn read(&self, code: &str, now_ms: u64) -> Result<Claim, Fault> {
         self.keys.read(code, now_ms, CLOCK_SLACK_S).map(Claim::Code)
     }

@@ -18,6 +18,7 @@ const GATE_BYTES_MAX: usize = 64;
 pub struct Redeem {
     pub gate: String,
     pub code: Option<String>,
+    /// Such as 1042-3-KQFMB. Without its letters, a number is taken to be of this event.
     pub number: Option<String>,
     pub medium: Option<String>,
     pub name: Option<String>,
@@ -69,6 +70,18 @@ impl Redeem {
     /// Returns the gate's name as doors are compared with it.
     pub fn gate_name(&self) -> String {
         prices::lower(self.gate.trim())
+    }
+
+    /// Like `claim`, and also reads a number with the check letters of this event.
+    pub fn claim_at(
+        &self,
+        event_id: u64,
+        read_code: impl FnOnce(&str) -> Result<Claim, Fault>,
+    ) -> Result<Claim, Fault> {
+        match &self.number {
+            Some(number) => TicketId::read_typed(event_id, number).map(Claim::Number),
+            None => self.claim(read_code),
+        }
     }
 
     pub fn claim(

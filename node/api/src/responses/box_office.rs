@@ -83,6 +83,8 @@ pub struct PrintedOrder {
 pub struct PrintedTicket {
     /// The ticket number, such as 1042-3.
     pub number: String,
+    /// The number to print and to type, such as 1042-3-KQFMB. Other events refuse it.
+    pub typed_number: String,
     pub ticket_type: String,
     pub place: String,
     pub holder: String,

@@ -7,6 +7,8 @@ use super::after_sale::CaseTicket;
 #[derive(JsonSchema)]
 pub struct Leased {
     pub event_id: u64,
+    /// The event's name and its start in the venue's time.
+    pub event: String,
     pub lease_id: String,
     pub made_at_ms: u64,
     pub until_ms: u64,

@@ -13,6 +13,9 @@ pub struct TicketCheck {
     /// The ticket number, such as 1042-3.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub number: String,
+    /// The number to print and to type, such as 1042-3-KQFMB. Other events refuse it.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub typed_number: String,
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub ticket_type: String,
     #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -134,7 +134,7 @@ impl Booth {
             .as_ref()
             .context("the gate has no offline bundle")?;
         let passage = passage(ask, *shift_ms);
-        let claim = ask.claim(|code| scanner.read(code, passage.at_ms));
+        let claim = ask.claim_at(scanner.event_id(), |code| scanner.read(code, passage.at_ms));
         Ok(claim.map_or_else(Verdict::from, |claim| scanner.judge(&claim, &passage)))
     }
 

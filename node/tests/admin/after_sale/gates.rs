@@ -133,6 +133,23 @@ fn a_gate_and_a_box_office_work_while_they_are_cut_off() {
         [(false, true); 3],
         "after a restart"
     );
+    let number = tickets::TicketId::read_short(&early[0].number).unwrap();
+    let typed = format!(
+        "{}\n{}",
+        tickets::TicketId::typed(night.event + 1, number),
+        early[0].typed_number
+    );
+    let lines = String::from_utf8(
+        night
+            .run(2, "gate EVENT --name south --by number", &typed)
+            .stdout,
+    )
+    .unwrap();
+    let (other, own) = lines.split_once('\n').unwrap();
+    assert!(
+        other.contains("wrong performance") && own.contains("already_redeemed"),
+        "{lines}"
+    );
     night.revive(2);
     until("the scans are uploaded", || {
         gate(&night, &codes[1..]).filter(|lines| *lines == [(false, false); 2])
