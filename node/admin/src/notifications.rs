@@ -2,5 +2,11 @@
 
 pub mod dispatcher;
 pub use self::dispatcher::Dispatcher;
+mod invoices;
+mod letterhead;
 mod messages;
+mod notices;
+mod preview;
 mod reversals;
+mod test_message;
+mod undelivered;

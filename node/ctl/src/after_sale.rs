@@ -9,6 +9,7 @@ use serde_json::{Value, json};
 use crate::client::Client;
 use crate::operations::escape;
 use crate::reports::report;
+use crate::undelivered::{self, Messages};
 use crate::{Shown, tables, unchanged};
 
 #[derive(Subcommand, Debug)]
@@ -125,11 +126,29 @@ pub enum Returns {
 
 #[derive(Subcommand, Debug)]
 pub enum Post {
-    /// Show the delivery progress of each destination.
+    /// Show the delivery progress of each destination, and the undelivered messages.
     Show {
         /// Event ID or unique name.
         event: u64,
     },
+    /// Send a test email or SMS from the node, and report any error.
+    Test {
+        /// Email address, or phone number for an SMS destination.
+        to: String,
+        /// Destination name. Defaults to the first email destination.
+        #[arg(long)]
+        destination: Option<String>,
+    },
+    /// Resend one undelivered message, or all failed ones.
+    Resend {
+        #[command(flatten)]
+        messages: Messages,
+        /// First replace the recipient's email address or phone number.
+        #[arg(long, value_name = "ADDRESS", conflicts_with = "all")]
+        to: Option<String>,
+    },
+    /// Give up on one undelivered message, or on all failed ones.
+    Dismiss(Messages),
     /// Redeliver notifications with their original IDs.
     #[command(name = "redeliver", alias = "rewind")]
     Rewind {
@@ -176,13 +195,22 @@ pub fn run(client: &Client, noun: AfterSaleCommand) -> anyhow::Result<Shown> {
                 &[conflicts],
             )
         }
-        AfterSaleCommand::Post(Post::Show { event }) => {
-            let columns = "destination through waiting waiting_since set_aside last_trouble";
-            report(
-                client.get(&format!("/v1/events/{event}/post"))?,
-                "",
-                &[("destinations", columns)],
-            )
+        AfterSaleCommand::Post(Post::Show { event }) => undelivered::show(client, event)?,
+        AfterSaleCommand::Post(Post::Resend { messages, to }) => {
+            undelivered::resolve(client, ("resend", "queued for delivery"), messages, to)?
+        }
+        AfterSaleCommand::Post(Post::Dismiss(messages)) => {
+            undelivered::resolve(client, ("dismiss", "dismissed"), messages, None)?
+        }
+        AfterSaleCommand::Post(Post::Test { to, destination }) => {
+            let body = json!({ "to": to, "destination": destination });
+            let sent: onsale_api::responses::TestMessageSent =
+                client.post("/v1/notifications/test", &body)?;
+            let text = format!(
+                "destination {:?} accepted a test message to {to} from node {}",
+                sent.destination, sent.node_id
+            );
+            Shown::new(&sent, text)?
         }
         AfterSaleCommand::Post(Post::Rewind {
             event,

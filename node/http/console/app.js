@@ -6,7 +6,7 @@ import { button, fill, h, link, refill, select, values } from "./dom.js";
 import { follow, staleNotice } from "./live.js";
 import { signIn } from "./pages/sign-in.js";
 import { table } from "./table.js";
-import { language, moment, t, word } from "./text.js";
+import { dated, language, moment, t, word } from "./text.js";
 
 /** Each page: its part of the address, its module, the right that it needs, and the key that follows `g`. */
 const PAGES = [
@@ -25,6 +25,7 @@ const EVENT_PAGES = [
   ["prices", "prices", "events:read", "p"],
   ["gate", "gate", "tickets:check", "t"],
   ["reports", "reports", "money:read", "r"],
+  ["emails", "emails", "personal:read", "m"],
   ["details", "details", "events:read", "d"],
 ];
 
@@ -103,7 +104,8 @@ async function ofEvent(id, part, signal) {
   showPhase(event);
   const heading = h("div", { class: "heading" },
     h("div", { class: "bar" }, h("h1", {}, event.name), badges),
-    h("p", { class: "quiet" }, moment(event.starts_at, zone), event.starts_at && event.venue && " · ", event.venue),
+    h("p", { class: "quiet" }, moment(event.starts_at, zone), event.starts_at && event.venue && " · ", event.venue,
+      event.series_id ? [" · ", link(t("series.all"), `#/events?series=${event.series_id}`)] : null),
     h("nav", { class: "tabs", "aria-label": t("nav.event") }, links(EVENT_PAGES, `#/events/${id}`, part)));
   return { heading, event, listing, zone, path, showPhase, href: `#/events/${id}` };
 }
@@ -141,7 +143,7 @@ async function open() {
   const [[topics, readers], showPhase] = [followed, about?.showPhase];
   const event = (/** @type {Api["EventSummary"]} */ now) => (showPhase?.(now), readers.event?.(now));
   follow(signal, (about ? ["event", ...topics] : topics).map((topic) => (about ? `${topic}:${id}` : topic)), { ...readers, event });
-  document.title = [name && t(`page.${name}`), about?.event.name, "Onsale"].filter(Boolean).join(" · ");
+  document.title = [name && t(`page.${name}`), about && dated(about.event.name, about.event.starts_at_local), "Onsale"].filter(Boolean).join(" · ");
   fill(main, heading, content).ariaBusy = null;
   // On a phone the navigations scroll sideways.
   for (const row of document.querySelectorAll("nav")) {

@@ -21,7 +21,8 @@ const FILES: &[(&str, &[u8])] = files!(
     "painter.js" "seat-map.js" "table.js" "text.js" "tickets.js" "pages/access.js" "pages/api.js" "pages/catalogue.js"
     "pages/cluster.js" "pages/details.js" "pages/gate.js" "pages/home.js" "pages/now.js" "pages/order.js"
     "pages/orders.js" "pages/prices.js" "pages/queue.js" "pages/reports.js" "pages/sell.js" "pages/sign-in.js"
-    "sample/prices.toml" "text/en.json" "text/zh.json"
+    "pages/undelivered.js"
+    "pages/emails.js" "sample/prices.toml" "text/en.json" "text/zh.json"
 );
 
 pub async fn page(request: HttpRequest) -> Result<HttpResponse, Problem> {

@@ -149,7 +149,7 @@ fn parameters(row: &Row, inputs: &mut SchemaGenerator) -> Vec<Value> {
         .filter_map(|part| part.strip_prefix('{')?.strip_suffix('}'));
     let in_path = in_path.map(|name| {
         let schema = match name {
-            "event_id" | "node_id" | "group_id" | "place" => {
+            "event_id" | "node_id" | "group_id" | "place" | "sequence" => {
                 json!({ "type": "integer", "minimum": 0 })
             }
             "order_id" | "hold_id" | "debt_id" => json!({ "type": "string", "format": "uuid" }),

@@ -169,7 +169,8 @@ impl Running {
         .await?;
         export(&config, &tracer)?;
         let shipping = Shipping::start(&config.backup, store, &cluster, &registry)?;
-        let courier = Arc::new(Dispatcher::new(&config.post, &place, &breakers)?);
+        let courier = Dispatcher::new(&config.post, &place, &breakers)?;
+        let courier = Arc::new(courier.on_node(&registry, config.node.background_niceness)?);
         let shedding = shedding::Watch {
             config: config.shedding.clone(),
             shedder: Arc::clone(&shedder),
@@ -242,6 +243,7 @@ impl Running {
             registry,
         )?;
         say_where(&config);
+        warn_without_email(&config.post);
         let net = hops(&components, tls.as_ref());
         Ok(Running {
             beginning: tokio::spawn(begin(config, net, cluster.clone(), admin)),
@@ -253,6 +255,20 @@ impl Running {
             tracer,
             shipping,
         })
+    }
+}
+
+fn warn_without_email(config: &post::Config) {
+    if !config
+        .destinations
+        .iter()
+        .any(|one| one.carries == post::Carries::Mail)
+    {
+        tracing::warn!(
+            target: LOG_TARGET,
+            "no email is being sent, because no email server is configured. The console shows each event's emails. \
+             To send emails, add a server to notifications.destinations"
+        );
     }
 }
 

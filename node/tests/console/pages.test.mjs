@@ -42,6 +42,7 @@ async function furnish() {
     queue: [`#/events/${queued}/queue`, `/v1/events/${queued}/queue`],
     prices: [`${at}/prices`, `${of}/prices`],
     gate: [`${at}/gate`, `${of}/gate`],
+    emails: [`${at}/emails`, `${of}/emails`],
     details: [`${at}/details`, `${of}/listing`],
     ...Object.fromEntries(reports.map((name) => [`report-${name}`, [`${at}/reports?report=${name}`, `${of}/reports/${name}`]])),
   };

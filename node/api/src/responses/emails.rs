@@ -1,0 +1,37 @@
+//! Previews of an event's emails, and the result of a test message.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+#[derive(Serialize, Deserialize, JsonSchema)]
+pub struct EmailList {
+    /// Whether an email destination is configured for the event's organiser.
+    pub has_server: bool,
+    /// Whether the event uses an email destination. If not, none of its emails are being sent.
+    pub is_sending: bool,
+    /// At most 20 emails, newest first.
+    pub emails: Vec<EmailSummary>,
+    /// The `before` of the next page, if there may be older emails.
+    pub before: Option<u32>,
+}
+
+#[derive(Serialize, Deserialize, JsonSchema)]
+pub struct EmailSummary {
+    pub sequence: u32,
+    pub at: String,
+    pub order_id: Option<String>,
+    pub to: String,
+    pub subject: String,
+    /// The plain-text part.
+    pub text: String,
+    /// The names of the attached files.
+    pub attachments: Vec<String>,
+}
+
+#[derive(Serialize, Deserialize, JsonSchema)]
+pub struct TestMessageSent {
+    /// The destination that accepted the message.
+    pub destination: String,
+    /// The node that sent it.
+    pub node_id: u64,
+}

@@ -1,0 +1,107 @@
+//! Emails of a cluster without an email server, and the test message.
+
+use super::*;
+use crate::admin::ask::Asked;
+
+#[test]
+fn unsent_emails_are_readable_on_every_node_until_erased() {
+    let night = Night::open(Config::default(), "");
+    let ask = |node: usize, method, path: &str, body: &str| {
+        until(path, || {
+            let asked = Asked::by(&night.local, method, path).body(body);
+            Some(asked.send_to(&night.local.nodes()[node].http_address))
+                .filter(|reply| reply.status < 500)
+        })
+    };
+    let log = std::fs::read_to_string(&night.local.nodes()[0].log).unwrap();
+    assert!(log.contains("no email is being sent"));
+    let test = night.run(0, "ctl notifications test ada@buyer.example", "");
+    assert!(!test.status.success());
+    assert!(String::from_utf8_lossy(&test.stderr).contains("email server is configured"));
+
+    for number in 0..21 {
+        let describe = pb::DescribeOrderRequest {
+            event_id: night.event,
+            idempotency_key: night.shop.key(),
+            order_id: night.wait(night.shop.buy(1)).order_id,
+            contact: Some(pb::Contact {
+                name: "<b>Ada".into(),
+                mail: format!("ada{number}@buyer.example"),
+                ..Default::default()
+            }),
+            ..Default::default()
+        };
+        rpc!(
+            night,
+            after_sale_service_client::AfterSaleServiceClient.describe_order,
+            describe
+        );
+    }
+    let list = format!("/v1/events/{}/emails", night.event);
+    let newest = ask(0, "GET", &list, "").json();
+    assert!(newest["has_server"] == false && newest["is_sending"] == false);
+    assert_eq!(newest["emails"][0]["to"], "ada20@buyer.example");
+    let older = format!("{list}?before={}", newest["before"]);
+    let oldest = ask(0, "GET", &older, "").json();
+    assert_eq!(oldest["emails"][0]["to"], "ada0@buyer.example");
+    assert!(oldest["before"].is_null());
+
+    let email = format!("{list}/{}", oldest["emails"][0]["sequence"]);
+    for node in 0..3 {
+        let html = ask(node, "GET", &email, "");
+        assert!(html.header("content-type").starts_with("text/html"));
+        assert!(
+            html.header("content-security-policy")
+                .starts_with("sandbox")
+        );
+        assert!(html.text().contains("data:image/png") && !html.text().contains("<b>Ada"));
+        let pdf = ask(node, "GET", &format!("{email}?attachment=tickets.pdf"), "");
+        assert!(pdf.body.starts_with(b"%PDF-"));
+    }
+
+    let erased = ask(
+        0,
+        "POST",
+        "/v1/subjects/erase",
+        r#"{"email": "ada0@buyer.example"}"#,
+    );
+    assert_eq!(erased.status, 200, "{}", erased.text());
+    assert_eq!(ask(0, "GET", &email, "").status, 404);
+    assert!(!ask(0, "GET", &older, "").text().contains("ada0"));
+}
+
+#[test]
+fn test_message_goes_to_the_email_destination() {
+    let directory = tempfile::tempdir().unwrap();
+    let config = format!(
+        "post.destinations = [{{ name = 'out', carries = 'mail', to = 'file:{}' }}]",
+        directory.path().display()
+    );
+    let local = crate::nodes::start(1, toml::from_str(&config).unwrap());
+    let send = |body: &str| {
+        Asked::by(&local, "POST", "/v1/notifications/test")
+            .body(body)
+            .send_to(&local.nodes()[0].http_address)
+    };
+    assert_eq!(send(r#"{"to": "ada@buyer,example"}"#).status, 400);
+    assert_eq!(
+        send(r#"{"to": "ada@buyer.example", "destination": "other"}"#).status,
+        400
+    );
+    let valid = r#"{"to": "ada@buyer.example"}"#;
+    assert_eq!(send(valid).json()["destination"], "out");
+    let file = directory
+        .path()
+        .read_dir()
+        .unwrap()
+        .next()
+        .unwrap()
+        .unwrap();
+    assert!(
+        std::fs::read_to_string(file.path())
+            .unwrap()
+            .contains("ada@buyer.example")
+    );
+    directory.close().unwrap();
+    assert!(send(valid).text().contains("cannot send through"));
+}
