@@ -1,0 +1,205 @@
+//! `onsale ctl series …`: creates the performances of a series, and changes them together.
+
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+
+use anyhow::bail;
+use clap::Subcommand;
+use onsale_api::responses::{EventEntry, EventList};
+use onsale_api::series::PerformanceOutcome::{Changed, Created, Failed, Pending, Unchanged};
+use onsale_api::series::{
+    self, ChangeSeries, PerformanceFilter, Repetition, SeriesResult, SeriesState,
+};
+use serde_json::json;
+
+use crate::catalogue::{Catalogue, date, start_ms};
+use crate::client::Client;
+use crate::{Shown, event_names, files, tables, terminal};
+
+#[derive(Subcommand, Debug)]
+pub enum Series {
+    /// Copy an event to further dates. Dates that its series already has are left alone.
+    Create {
+        /// ID or name of the event to copy. The name of a series means its original event.
+        performance: String,
+        #[command(flatten)]
+        rule: Box<Repetition>,
+    },
+    /// Set prices, policy or state for all or some performances. Safe to repeat.
+    Set(Box<SetSeries>),
+    /// List all series.
+    List,
+    /// List the performances of a series.
+    Show {
+        /// ID or name of any performance.
+        performance: String,
+    },
+}
+
+#[derive(clap::Args, Debug)]
+pub struct SetSeries {
+    /// ID or name of the performance for which the files are written. The name of a series means its original event.
+    performance: String,
+    /// Price list. Its timestamps move with each performance's start.
+    #[arg(long, value_name = "FILE")]
+    prices: Option<PathBuf>,
+    /// Policy. Its timestamps move with each performance's start.
+    #[arg(long, value_name = "FILE")]
+    policy: Option<PathBuf>,
+    /// Move only the entry rules, and keep all other timestamps as written.
+    #[arg(long)]
+    fixed_sale_dates: bool,
+    /// Open or resume, pause, or close the sales. Closing cannot be undone.
+    #[arg(long, ignore_case = true)]
+    state: Option<SeriesState>,
+    /// Show the performances in partners' searches.
+    #[arg(long, conflicts_with = "unpublish")]
+    publish: bool,
+    /// Hide the performances from partners' searches.
+    #[arg(long)]
+    unpublish: bool,
+    #[command(flatten)]
+    only: PerformanceFilter,
+}
+
+pub fn run(client: &Client, verb: Series, json: bool) -> anyhow::Result<Shown> {
+    let path = |text: &str| {
+        let id = event_names::find_in_series(&event_names::list(client, text)?, text)?;
+        anyhow::Ok(format!("/v1/events/{id}/series"))
+    };
+    match verb {
+        Series::List => list(client),
+        Series::Show { performance } => {
+            let series: series::Series = client.get(&path(&performance)?)?;
+            if series.series_id.is_none() {
+                eprintln!("note: this event is not part of a series");
+            }
+            for id in &series.unfinished {
+                eprintln!(
+                    "warning: event {id} is not fully set up. Repeat `onsale ctl series create`"
+                );
+            }
+            let list = EventList {
+                events: series.events.clone(),
+            };
+            Shown::new(
+                &series,
+                tables::events(&list, &Catalogue::read_if(client, !json)),
+            )
+        }
+        Series::Create { performance, rule } => {
+            let path = path(&performance)?;
+            if rule.dry_run {
+                return Ok(
+                    show(&client.post(&path, &rule)?)?.unchanged_if(true, "this was a dry run")
+                );
+            }
+            finish(|| client.post(&path, &rule), json)
+        }
+        Series::Set(set) => {
+            let change = ChangeSeries {
+                prices: set
+                    .prices
+                    .as_deref()
+                    .map(|file| files::text(file, 2 * prices::BYTES_MAX))
+                    .transpose()?,
+                policy: set.policy.as_deref().map(files::policy).transpose()?,
+                fixed_sale_dates: set.fixed_sale_dates,
+                published: (set.publish || set.unpublish).then_some(set.publish),
+                state: set.state,
+                only: set.only,
+            };
+            let path = path(&set.performance)?;
+            finish(|| client.patch(&path, &change), json)
+        }
+    }
+}
+
+/// Repeats a request for as long as it makes progress. Fails unless every performance is done in the end.
+fn finish(send: impl Fn() -> anyhow::Result<SeriesResult>, json: bool) -> anyhow::Result<Shown> {
+    let left = |result: &SeriesResult| {
+        result
+            .performances
+            .iter()
+            .filter(|row| matches!(row.outcome, Failed | Pending))
+            .count()
+    };
+    let (mut result, mut left_before) = (send()?, usize::MAX);
+    while !result.complete && left(&result) < left_before {
+        left_before = left(&result);
+        let earlier = std::mem::replace(&mut result, send()?);
+        for (row, earlier) in result.performances.iter_mut().zip(earlier.performances) {
+            if row.outcome == Unchanged
+                && row.event_id == earlier.event_id
+                && earlier.outcome.is_done()
+            {
+                *row = earlier;
+            }
+        }
+    }
+    let shown = show(&result)?;
+    if !result.complete {
+        crate::print(shown, json)?;
+        bail!(
+            "{} of {} could not be finished. Fix the cause and repeat the command: it skips what is done",
+            left(&result),
+            tables::counted(result.performances.len(), "performance")
+        );
+    }
+    let is_changed = result
+        .performances
+        .iter()
+        .any(|row| matches!(row.outcome, Created | Changed));
+    Ok(shown.unchanged_if(
+        !is_changed,
+        "there is nothing left to do for these performances",
+    ))
+}
+
+fn show(result: &SeriesResult) -> anyhow::Result<Shown> {
+    terminal::warn(&result.warnings);
+    let mut table = tables::with(&["event", "starts at", "outcome", "notes"]);
+    for row in &result.performances {
+        table.add_row([
+            tables::number(row.event_id),
+            row.starts_at.as_deref().and_then(date).unwrap_or_default(),
+            format!("{:?}", row.outcome).to_lowercase(),
+            row.error
+                .as_ref()
+                .map_or_else(|| row.notes.join("; "), |error| error.detail.clone()),
+        ]);
+    }
+    Shown::new(
+        result,
+        format!("series {}\n{}", result.series_id, table.trim_fmt()),
+    )
+}
+
+fn list(client: &Client) -> anyhow::Result<Shown> {
+    let mut events = client.get::<EventList>("/v1/events")?.events;
+    events.sort_by_key(start_ms);
+    let mut all = BTreeMap::<u64, Vec<EventEntry>>::new();
+    for event in events {
+        if let Some(series_id) = event.series_id {
+            all.entry(series_id).or_default().push(event);
+        }
+    }
+    let mut table = tables::with(&["series", "name", "performances", "first", "last"]);
+    let mut rows = Vec::new();
+    for (series_id, events) in all {
+        let [first, last] = [events.first(), events.last()].map(|event| {
+            event
+                .and_then(|event| date(event.starts_at_local.as_deref()?))
+                .unwrap_or_default()
+        });
+        table.add_row([
+            series_id.to_string(),
+            events[0].name.clone(),
+            events.len().to_string(),
+            first,
+            last,
+        ]);
+        rows.push(json!({ "series_id": series_id, "events": events }));
+    }
+    Shown::new(&json!({ "series": rows }), table.trim_fmt())
+}

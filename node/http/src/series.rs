@@ -1,0 +1,382 @@
+//! Handlers of series. A request works through the performances in order, and sends each step that needs another
+//! node to that node, as the caller.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use actix_web::HttpResponse;
+use bytes::Bytes;
+use domain::ids::IdempotencyKey;
+use futures::{FutureExt as _, TryStreamExt as _};
+use onsale_admin::Original;
+use onsale_api::operation::{Answer, Operator, Refusal};
+use onsale_api::problem::{Problem, Reason};
+use onsale_api::requests::{ChangeEvent, CreateEvent};
+use onsale_api::responses::PlanFile;
+use onsale_api::series::PerformanceOutcome::{self, Created, Failed, Skipped, Unchanged};
+use onsale_api::series::{
+    ChangeSeries, PerformanceFilter, PerformanceResult, Repetition, Series, SeriesResult,
+};
+use onsale_api::text::id_text;
+use onsale_api::timestamp;
+use onsale_auth::role::Right::*;
+use onsale_engine::forward::{Hop, HopFailure};
+use serde::Serialize;
+use serde_json::{Value, json};
+use tokio::time::Instant;
+
+use crate::call::Call;
+use crate::policy::needs;
+use crate::route_table::RouteTable;
+use crate::state::AppState;
+
+type Response = Result<HttpResponse, Problem>;
+
+/// No further performance is started after this, so that the response arrives before the request times out.
+const WORK_LIMIT: Duration = Duration::from_secs(15);
+
+#[rustfmt::skip] // A table.
+pub fn rows(rows: &mut RouteTable) {
+    rows.get("/v1/events/{event_id}/series", needs(ReadEvents), show)
+        .answers::<Series>()
+        .says("Lists the performances of the event's series.");
+    rows.post("/v1/events/{event_id}/series", needs(ManageEvents), create)
+        .takes::<Repetition>().answers::<SeriesResult>()
+        .says("Copies the event to each date of a repetition rule that its series lacks. Repeat it until `complete`.");
+    rows.patch("/v1/events/{event_id}/series", needs(ManageEvents), change)
+        .takes::<ChangeSeries>().answers::<SeriesResult>()
+        .says("Sets prices, policy or state for all or some performances. Repeat it until `complete`.");
+}
+
+async fn show(call: Call) -> Response {
+    let (event_id, by) = (call.number("event_id")?, call.operator()?);
+    call.answer(move |admin| async move { admin.series(&by, event_id) })
+        .await
+}
+
+async fn create(call: Call) -> Response {
+    let (job, rule) = (Job::new(&call, true)?, call.json()?);
+    call.answer(|_| job.create(rule)).await
+}
+
+async fn change(call: Call) -> Response {
+    // A forwarded change is one step of another node's job.
+    let (job, change) = (Job::new(&call, !call.came_over_a_hop())?, call.json()?);
+    call.answer(|_| job.change(change)).await
+}
+
+/// One request. Its steps get new idempotency keys, so that a retry is not answered with an earlier rejection.
+struct Job {
+    app: Arc<AppState>,
+    by: Operator,
+    credentials: (String, String),
+    /// The event in the path.
+    event_id: u64,
+    may_forward: bool,
+    deadline: Instant,
+}
+
+impl Job {
+    fn new(call: &Call, may_forward: bool) -> Result<Job, Problem> {
+        Ok(Job {
+            app: Arc::clone(&call.app),
+            by: call.operator()?,
+            credentials: call.credentials(),
+            event_id: call.number("event_id")?,
+            may_forward,
+            deadline: Instant::now() + WORK_LIMIT,
+        })
+    }
+
+    async fn create(self, rule: Repetition) -> Answer<SeriesResult> {
+        let admin = &self.app.admin;
+        let original = admin.original(&self.by, self.event_id).await?;
+        let (mut rows, mut has_failed) = (Vec::new(), false);
+        for start_ms in rule.starts(original.starts_at_ms, &original.zone)? {
+            let mut row = PerformanceResult {
+                starts_at: Some(original.zone.local(start_ms).to_string()),
+                ..Default::default()
+            };
+            match admin.find_performance(&self.by, original.series_id, start_ms) {
+                _ if start_ms == original.starts_at_ms => {
+                    (row.event_id, row.outcome) = (Some(self.event_id), Unchanged)
+                }
+                Ok(Some(member)) if member.creation_key.is_empty() => {
+                    (row.event_id, row.outcome) = (Some(member.sale_id), Unchanged);
+                    let moved = admin
+                        .start_if_created(member.sale_id)
+                        .filter(|at_ms| ![0, start_ms].contains(at_ms));
+                    row.notes.extend(
+                        moved.map(|at_ms| format!("it has moved to {}", original.zone.show(at_ms))),
+                    );
+                }
+                Ok(None) if start_ms < admin.now_ms() as i64 => {
+                    (row.outcome, row.notes) = (Skipped, vec!["the date is in the past".into()]);
+                }
+                // The next copy would probably fail too, and leave another unfinished event.
+                _ if rule.dry_run || has_failed || Instant::now() >= self.deadline => {}
+                _ => {
+                    let copied = self
+                        .copy(
+                            &original,
+                            start_ms,
+                            rule.fixed_sale_dates,
+                            &mut row.event_id,
+                        )
+                        .boxed()
+                        .await;
+                    has_failed = copied.is_err();
+                    record(&mut row, copied);
+                }
+            }
+            rows.push(row);
+        }
+        Ok(result(original.series_id, rows, original.warnings))
+    }
+
+    /// Creates one performance, or finishes it. Sets `created` once its event exists.
+    async fn copy(
+        &self,
+        original: &Original,
+        start_ms: i64,
+        fixed_sale_dates: bool,
+        created: &mut Option<u64>,
+    ) -> Answer<(PerformanceOutcome, Vec<String>)> {
+        let (admin, entry) = (&self.app.admin, &original.summary.entry);
+        let member = admin
+            .plan_performance(&self.by, original, start_ms, self.app.make_key())
+            .await?;
+        let event_id = member.sale_id;
+        let Ok(key) = <[u8; 16]>::try_from(&member.creation_key[..]) else {
+            *created = Some(event_id);
+            return Ok((Unchanged, Vec::new()));
+        };
+        if admin.start_if_created(event_id).is_none() {
+            let (key, body) = (
+                IdempotencyKey(u128::from_be_bytes(key)),
+                new_event(original, start_ms)?,
+            );
+            let event = serde_json::from_slice::<CreateEvent<'_>>(&body)
+                .map_err(internal)?
+                .into_event(key, &body, false)?;
+            if let Err(refusal) = admin.create(event).boxed().await {
+                self.forward(refusal, "POST", String::new(), key, body)
+                    .await?;
+            }
+        }
+        *created = Some(event_id);
+        admin
+            .copy_settings(original, event_id, || self.app.make_key())
+            .await?;
+        let mut notes = Vec::new();
+        if original.prices.is_some() || original.policy.is_some() {
+            let (prices, policy) = (original.prices.clone(), original.policy.clone());
+            let files = ChangeSeries {
+                prices,
+                policy,
+                fixed_sale_dates,
+                ..Default::default()
+            };
+            notes = self.change_one(event_id, &files).await?.1;
+        }
+        // This comes last, because the sale may open at once.
+        if let Some(opens_at) = entry.sale_opens_at.as_deref() {
+            let to_ms = if fixed_sale_dates {
+                original.starts_at_ms
+            } else {
+                start_ms
+            };
+            let change = ChangeEvent {
+                sale_opens_at: shifted(original, Some(opens_at), to_ms),
+                ..Default::default()
+            };
+            let (key, body) = (self.app.make_key(), encode(&change)?);
+            if let Err(refusal) = admin
+                .change(&self.by, event_id, key, change.into_change()?)
+                .boxed()
+                .await
+            {
+                self.forward(refusal, "PATCH", format!("/{event_id}"), key, body)
+                    .await?;
+            }
+        }
+        admin.finish_performance(member).await?;
+        Ok((Created, notes))
+    }
+
+    async fn change(self, change: ChangeSeries) -> Answer<SeriesResult> {
+        let (series_id, events) =
+            self.app
+                .admin
+                .select_performances(&self.by, self.event_id, &change)?;
+        let mut rows = Vec::new();
+        for event in events {
+            let mut row = PerformanceResult {
+                event_id: Some(event.event_id),
+                starts_at: event.starts_at_local,
+                ..Default::default()
+            };
+            if Instant::now() < self.deadline {
+                record(&mut row, self.change_one(event.event_id, &change).await);
+            }
+            rows.push(row);
+        }
+        // A mistake in a file fails everywhere, and is reported once.
+        if rows
+            .iter()
+            .all(|row| matches!(row.outcome, Failed | Skipped))
+            && let Some(problem) = rows.iter().find_map(|row| row.error.clone())
+        {
+            return Err(problem.into());
+        }
+        Ok(result(series_id, rows, Vec::new()))
+    }
+
+    async fn change_one(
+        &self,
+        event_id: u64,
+        change: &ChangeSeries,
+    ) -> Answer<(PerformanceOutcome, Vec<String>)> {
+        let key = self.app.make_key();
+        let refusal = match self
+            .app
+            .admin
+            .change_performance(&self.by, event_id, key, self.event_id, change)
+            .boxed()
+            .await
+        {
+            Ok(done) => return Ok(done),
+            Err(refusal) => refusal,
+        };
+        let only = PerformanceFilter {
+            events: Some(vec![event_id]),
+            ..Default::default()
+        };
+        let body = encode(&ChangeSeries {
+            only,
+            ..change.clone()
+        })?;
+        let response = self
+            .forward(
+                refusal,
+                "PATCH",
+                format!("/{}/series", self.event_id),
+                key,
+                body,
+            )
+            .await?;
+        let mut result: SeriesResult = serde_json::from_slice(&response).map_err(internal)?;
+        let row = result.performances.pop().unwrap_or_default();
+        Ok((row.outcome, row.notes))
+    }
+
+    /// Sends a step to the node that a refusal names, and returns the response's body. `path` follows `/v1/events`.
+    async fn forward(
+        &self,
+        refusal: Refusal,
+        method: &str,
+        path: String,
+        key: IdempotencyKey,
+        body: Bytes,
+    ) -> Answer<Vec<u8>> {
+        let (node, address) = match refusal {
+            Refusal::Elsewhere { node, address } if self.may_forward && !address.is_empty() => {
+                (node, address)
+            }
+            refusal => return Err(refusal),
+        };
+        let hop = Hop {
+            method: method.into(),
+            path_and_query: format!("/v1/events{path}"),
+            headers: vec![
+                self.credentials.clone(),
+                ("idempotency-key".into(), id_text(key.0)),
+            ],
+            body,
+        };
+        let failed = |failure: HopFailure| {
+            Problem::new(Reason::NodeUnreachable, format!("node {node} {failure}"))
+        };
+        let response = self.app.forward.send(&address, hop).await.map_err(failed)?;
+        let is_success = response.status < 300;
+        let parts: Vec<Bytes> = response.into_stream().try_collect().await.map_err(failed)?;
+        if is_success {
+            return Ok(parts.concat());
+        }
+        Err(serde_json::from_slice::<Problem>(&parts.concat())
+            .unwrap_or_else(internal)
+            .into())
+    }
+}
+
+/// Returns the body of `POST /v1/events` for a copy.
+fn new_event(original: &Original, start_ms: i64) -> Result<Bytes, Problem> {
+    #[derive(Serialize)]
+    struct Body<'a> {
+        #[serde(flatten)]
+        details: Value,
+        #[serde(flatten)]
+        plan: &'a PlanFile,
+    }
+    let entry = &original.summary.entry;
+    let details = json!({
+        "name": entry.name,
+        "venue": entry.venue,
+        "address": entry.address,
+        "organiser": entry.organiser,
+        "time_zone": entry.time_zone,
+        "starts_at": timestamp::show(start_ms),
+        "ends_at": shifted(original, entry.ends_at.as_deref(), start_ms),
+        "sale_closes_at": shifted(original, entry.sale_closes_at.as_deref(), start_ms),
+        "test_mode": entry.test_mode,
+        "rules": original.summary.rules,
+    });
+    encode(&Body {
+        details,
+        plan: &original.plan,
+    })
+}
+
+/// Moves one of the original's timestamps to the performance that starts at `start_ms`.
+fn shifted(original: &Original, at: Option<&str>, start_ms: i64) -> Option<String> {
+    let at_ms = original
+        .zone
+        .shift(timestamp::read(at?)?, original.starts_at_ms, start_ms);
+    Some(timestamp::show(at_ms))
+}
+
+fn record(row: &mut PerformanceResult, answer: Answer<(PerformanceOutcome, Vec<String>)>) {
+    row.outcome = Failed;
+    match answer {
+        Ok(done) => (row.outcome, row.notes) = done,
+        Err(Refusal::Problem(problem)) => row.error = Some(problem),
+        Err(Refusal::Elsewhere { .. }) => {
+            row.error = Some(Problem::new(
+                Reason::NoLeader,
+                "the event's leader is changing: try again shortly",
+            ));
+        }
+    }
+}
+
+fn result(
+    series_id: u64,
+    performances: Vec<PerformanceResult>,
+    warnings: Vec<String>,
+) -> SeriesResult {
+    let complete = performances.iter().all(|row| row.outcome.is_done());
+    SeriesResult {
+        series_id,
+        complete,
+        performances,
+        warnings,
+    }
+}
+
+fn encode(body: &impl Serialize) -> Result<Bytes, Problem> {
+    serde_json::to_vec(body).map(Bytes::from).map_err(internal)
+}
+
+fn internal(error: serde_json::Error) -> Problem {
+    Problem::new(Reason::Internal, error.to_string())
+}

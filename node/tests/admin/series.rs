@@ -1,0 +1,232 @@
+//! Series whose performances are spread over the nodes of a cluster.
+
+use std::process::Command;
+
+use onsale::config::Config;
+use proto::channel::v1 as pb;
+use serde_json::{Value, json};
+use tools::local::Local;
+
+use super::ask::{Asked, until};
+use super::matrix::house::{House, OURS, PRICES};
+use super::{CLUSTER, HALL, start};
+
+/// London's clocks go forward on Sunday, 28 March 2083.
+const FIRST: &str = "2083-03-26T19:30";
+const POLICY: &str = "entry = { from = 2083-03-26T18:30:00Z, until = 2083-03-26T21:00:00Z }";
+
+/// Sends a request to a node until it succeeds. `path` follows `/v1/events`.
+#[track_caller]
+fn done(local: &Local, node: usize, method: &'static str, path: &str, body: &str) -> Value {
+    until(path, || {
+        let asked = Asked::by(local, method, &format!("/v1/events{path}")).body(body);
+        let response = asked.send_to(&local.nodes()[node].http_address);
+        assert!(
+            matches!(response.status, ..300 | 404 | 502..),
+            "{}",
+            response.text()
+        );
+        (response.status < 300).then(|| response.json())
+    })
+}
+
+fn opening_night(local: &Local, name: &str) -> u64 {
+    let query = format!(
+        "?name={name}&dedupe=true&time_zone=Europe/London&starts_at={FIRST}&ends_at=2083-03-26T22:00"
+    );
+    let event = done(local, 0, "POST", &query, HALL)["event_id"]
+        .as_u64()
+        .unwrap();
+    for (method, path, body) in [
+        ("PUT", "prices", PRICES),
+        ("PUT", "policy", POLICY),
+        ("PUT", "listing", r#"{"kind": "play", "draft": true}"#),
+        ("POST", "block", r#"{"seats": [{"section": 0, "seat": 0}]}"#),
+        (
+            "POST",
+            "block",
+            r#"{"seats": [{"section": 0, "seat": 3, "count": 2}], "purpose": "press"}"#,
+        ),
+    ] {
+        done(local, 0, method, &format!("/{event}/{path}"), body);
+    }
+    event
+}
+
+#[track_caller]
+fn ctl(words: &str) -> String {
+    let url = format!("http://{}", CLUSTER.nodes()[0].http_address);
+    let mut program = Command::new(env!("CARGO_BIN_EXE_onsale"));
+    program.args(["ctl", "--url", &url, "--key", CLUSTER.operator_key()]);
+    let output = program.args(words.split(' ')).output().unwrap();
+    assert!(output.status.success(), "{output:?}");
+    String::from_utf8(output.stdout).unwrap()
+}
+
+fn count(result: &Value, outcome: &str) -> usize {
+    let rows = result["performances"].as_array().unwrap().iter();
+    rows.filter(|row| row["outcome"] == outcome).count()
+}
+
+#[test]
+fn twelve_performances_are_created_and_changed_together() {
+    let first = opening_night(&CLUSTER, "Cymbeline");
+    let call = |method, path: String, body: &str| done(&CLUSTER, 0, method, &path, body);
+    let create = "series create Cymbeline --on tue-sat --count 12 --except 2083-04-02";
+    assert_eq!(
+        ctl(&format!("{create} --dry-run"))
+            .matches("pending")
+            .count(),
+        11
+    );
+    assert_eq!(ctl(create).matches("created").count(), 11);
+    let series = until("this node knows the whole series", || {
+        Some(call("GET", format!("/{first}/series"), ""))
+            .filter(|it| it["events"][11].is_object() && it["unfinished"] == json!([]))
+    });
+    let last = &series["events"][11];
+    assert_eq!(last["starts_at_local"], "2083-04-13T19:30:00+01:00");
+    assert_eq!(last["ends_at"], "2083-04-13T22:00:00+01:00");
+    assert_eq!(last["series_id"], first);
+    let read = |path: &str| call("GET", format!("/{}{path}", last["event_id"]), "");
+    assert_eq!(
+        read("/policy")["source"],
+        POLICY.replace("03-26", "04-13").replace('Z', "+01:00")
+    );
+    assert_eq!(read("/blocked")["purposes"][0]["seats"], 2);
+    assert_eq!(
+        read("")["seats"],
+        call("GET", format!("/{first}"), "")["seats"]
+    );
+    assert_eq!(read("/listing")["draft"], true);
+    assert!(ctl("events show cymbeline,2083-04-13").contains("2083-04-13 19:30 +01:00"));
+
+    let cheaper = PRICES.replace("30", "28");
+    let tuesdays =
+        json!({ "prices": cheaper, "only": { "weekdays": ["tue"], "from": "2083-04-01" } })
+            .to_string();
+    for outcome in ["changed", "unchanged"] {
+        assert_eq!(
+            count(
+                &call("PATCH", format!("/{first}/series"), &tuesdays),
+                outcome
+            ),
+            2
+        );
+    }
+    assert_eq!(ctl(create).matches("unchanged").count(), 12);
+    assert_eq!(read("/prices")["file"], cheaper);
+    assert_eq!(call("GET", format!("/{first}/prices"), "")["file"], PRICES);
+
+    ctl("series set Cymbeline --state closed --until 2083-03-26");
+    let opened = ctl("series set Cymbeline --state open --publish");
+    assert_eq!(opened.matches("the sale is closed").count(), 1, "{opened}");
+    assert_eq!(read("")["phase"], "open");
+    for mistake in [
+        json!({ "policy": "transfr = 1" }),
+        json!({ "state": "closed", "only": { "events": [] } }),
+    ] {
+        let refused =
+            super::ask::patch(&format!("/v1/events/{first}/series"), &mistake.to_string());
+        assert_eq!(refused.send(0).problem(), "BAD_REQUEST");
+    }
+}
+
+#[test]
+fn series_is_finished_by_repeating_the_request_after_an_outage() {
+    let mut base = Config::default();
+    base.cluster.replicas = 1;
+    let mut local = start(3, base);
+    let first = opening_night(&local, "Pericles");
+    let leader = done(&local, 0, "GET", &format!("/{first}"), "")["leader"]
+        .as_u64()
+        .unwrap();
+    let here = local.index_of(leader).unwrap();
+    let (away, path) = (if here == 2 { 1 } else { 2 }, format!("/{first}/series"));
+    for (method, body) in [
+        ("POST", r#"{"every": "day", "count": 12}"#),
+        ("PATCH", r#"{"state": "open"}"#),
+    ] {
+        local.kill(away);
+        let partial = done(&local, here, method, &path, body);
+        assert!(
+            partial["complete"] == false && count(&partial, "failed") > 0,
+            "{partial}"
+        );
+        local.restart(away).unwrap();
+        until("the request is complete", || {
+            (done(&local, here, method, &path, body)["complete"] == true).then_some(())
+        });
+    }
+    let events = done(&local, here, "GET", "", "")["events"].take();
+    assert_eq!(events.as_array().unwrap().len(), 12);
+    for event in events.as_array().unwrap() {
+        let read = |path: &str| {
+            done(
+                &local,
+                here,
+                "GET",
+                &format!("/{}{path}", event["event_id"]),
+                "",
+            )
+        };
+        assert_eq!(read("")["phase"], "open");
+        assert_eq!(read("/prices")["version"], 1);
+    }
+}
+
+#[test]
+fn ticket_number_belongs_to_one_performance() {
+    let mut house = House::start();
+    let (_, key) = house.key(json!({ "partner_id": 1 }));
+    let [tonight, _unrelated] = [OURS; 2].map(|organiser| house.event(organiser));
+    let path = format!("/v1/events/{tonight}");
+    house.done(
+        "PATCH",
+        &path,
+        &json!({ "starts_at": FIRST, "time_zone": "Asia/Tokyo" }).to_string(),
+    );
+    house.done(
+        "POST",
+        &format!("{path}/series"),
+        r#"{"every": "day", "count": 2}"#,
+    );
+    house.done(
+        "PATCH",
+        &format!("{path}/series"),
+        &json!({ "prices": PRICES, "state": "open" }).to_string(),
+    );
+    let search = pb::SearchEventsRequest {
+        series_id: tonight,
+        ..Default::default()
+    };
+    let found: pb::SearchEventsResponse = house
+        .rpc(Some(&format!("Bearer {key}")), "search_events", search)
+        .unwrap();
+    assert!(
+        found
+            .events
+            .iter()
+            .map(|event| event.series_id)
+            .eq([tonight; 2])
+    );
+
+    let [own, other] = [tonight, found.events[1].event_id].map(|event| {
+        house.order(super::matrix::house::best(event, 1));
+        let tickets = house.done("GET", &format!("/v1/reports/tickets?event={event}"), "");
+        tickets["rows"][0][0].as_str().unwrap().to_lowercase()
+    });
+    let redeem = |number: &str| {
+        let scan = json!({ "gate": "front", "number": number }).to_string();
+        house.done("POST", &format!("{path}/gate/redeem"), &scan)["reason"].take()
+    };
+    assert_eq!(
+        [other.as_str(), own.as_str(), "1-1"].map(redeem),
+        ["invalid", "", "already_redeemed"]
+    );
+    let orders = house.done("GET", &format!("/v1/reports/orders?q={other}"), "")["rows"].take();
+    assert!(
+        orders[0].to_string().contains("2083-03-27T19:30:00+09:00") && orders[1].is_null(),
+        "{orders}"
+    );
+}
