@@ -39,6 +39,7 @@ impl Admin {
                             count,
                             event_id: event.sale_id,
                             name: event.name.clone(),
+                            starts_at: self.view(&event).starts_at_local,
                         },
                     ));
                 }

@@ -191,6 +191,7 @@ impl Admin {
             by.knows(&event.organiser).then(|| responses::Recommended {
                 event_id: of.event.0,
                 name: event.name.clone(),
+                starts_at: self.view(event).starts_at_local,
                 likeness: of.likeness,
             })
         });

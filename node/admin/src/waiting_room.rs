@@ -48,7 +48,7 @@ impl Admin {
         room: NewRoom,
     ) -> Answer<responses::Applied> {
         self.entry(event_id)?;
-        let fault = room_fault(&room, self.now_ms());
+        let fault = room_fault(&room, self.now_ms(), &self.zone(event_id));
         let NewRoom {
             lobby_at_ms,
             open_at_ms,
@@ -79,7 +79,7 @@ impl Admin {
         lobby_at_ms: u64,
         open_at_ms: u64,
     ) -> Answer<responses::Applied> {
-        let fault = times_fault(lobby_at_ms, open_at_ms, self.now_ms());
+        let fault = times_fault(lobby_at_ms, open_at_ms, self.now_ms(), &self.zone(event_id));
         let moved = Command::MoveRoom {
             lobby_at_ms,
             open_at_ms,
@@ -93,7 +93,7 @@ impl Admin {
             return Ok(());
         };
         match handle.room().await {
-            Ok(Some(report)) => match armed(&report.room) {
+            Ok(Some(report)) => match armed(&report.room, &self.zone(event_id)) {
                 Some(problem) => Err(problem.into()),
                 None => Ok(()),
             },

@@ -23,6 +23,8 @@ pub struct Listed {
     /// Orders of the last 24 hours, plus waiting visitors.
     pub popularity: u64,
     pub sold_out: bool,
+    #[serde(default)]
+    pub time_zone: String,
 }
 
 #[derive(Deserialize)]
@@ -73,9 +75,15 @@ impl Catalogue {
             .get(&entry.event_id)
             .and_then(|it| it.starts_at.as_deref());
         local
-            .or(entry.starts_at.as_deref())
             .and_then(date)
+            .or_else(|| local_start(entry))
             .unwrap_or_default()
+    }
+
+    /// Returns a timestamp in the time zone of an event.
+    pub fn local(&self, event: u64, at: &str) -> String {
+        let zone = self.0.get(&event).map(|it| it.time_zone.as_str());
+        crate::venue_time::in_zone(at, zone.unwrap_or_default())
     }
 
     /// Returns the name with the start time, which tells performances apart.
@@ -90,6 +98,16 @@ impl Catalogue {
     }
 }
 
+/// Returns the start in the venue's time, or in UTC from a node of an earlier release.
+pub fn local_start(entry: &EventEntry) -> Option<String> {
+    date(
+        entry
+            .starts_at_local
+            .as_deref()
+            .or(entry.starts_at.as_deref())?,
+    )
+}
+
 /// Sorts events by their start, and those without one last.
 pub fn start_ms(entry: &EventEntry) -> i64 {
     entry
@@ -100,7 +118,7 @@ pub fn start_ms(entry: &EventEntry) -> i64 {
 }
 
 /// Turns `2027-06-01T19:30:00+02:00` into `2027-06-01 19:30 +02:00`.
-fn date(text: &str) -> Option<String> {
+pub fn date(text: &str) -> Option<String> {
     let (day, time) = text.split_once('T')?;
     let offset = match &time[time.find(['Z', '+', '-'])?..] {
         "Z" | "+00:00" => "UTC",

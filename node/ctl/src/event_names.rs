@@ -12,12 +12,13 @@ use onsale_api::responses::{EventEntry, EventList};
 use unicode_normalization::UnicodeNormalization as _;
 use units::text::{Search, same_in_order};
 
+use crate::catalogue::{local_start, start_ms};
 use crate::client::Client;
 
 /// The events that one error lists.
 const LISTED_MAX: usize = 12;
 
-/// The event names on a command line, each with its ID once that has been looked up.
+/// The events on a command line as they were typed, each with its ID once that is known.
 #[derive(Clone, Debug, Default)]
 pub struct EventNames(Arc<Mutex<BTreeMap<String, u64>>>);
 
@@ -40,7 +41,7 @@ impl EventNames {
         client: impl FnOnce() -> anyhow::Result<Client>,
     ) -> anyhow::Result<()> {
         let mut ids = self.ids();
-        let Some(first) = ids.keys().next() else {
+        let Some(first) = ids.keys().find(|text| matches!(id(text), Ok(None))) else {
             return Ok(());
         };
         let events = list(&client()?, first)?;
@@ -50,9 +51,18 @@ impl EventNames {
         Ok(())
     }
 
+    /// Returns the event's ID if the command line has exactly one.
+    pub(crate) fn only_event(&self) -> Option<u64> {
+        let ids = self.ids();
+        ids.values().next().copied().filter(|_| ids.len() == 1)
+    }
+
     fn parse(&self, text: &str) -> Result<u64, String> {
         let given = id(text).map_err(|error| error.to_string())?;
-        Ok(given.unwrap_or_else(|| *self.ids().entry(text.to_owned()).or_default()))
+        Ok(*self
+            .ids()
+            .entry(text.to_owned())
+            .or_insert(given.unwrap_or_default()))
     }
 
     fn ids(&self) -> MutexGuard<'_, BTreeMap<String, u64>> {
@@ -91,15 +101,12 @@ pub fn find(events: &[EventEntry], text: &str) -> anyhow::Result<u64> {
     if let Some(id) = id(text)? {
         return Ok(id);
     }
-    let (exact, words) = (folded(text), Search::new(text));
-    let named = |matches: &dyn Fn(&str) -> bool| {
-        Vec::from_iter(events.iter().filter(|event| matches(&event.name)))
-    };
-    let mut same = named(&|name| folded(name) == exact);
-    if same.is_empty() {
-        same = named(&|name| same_in_order(name, text));
-    }
-    let similar = named(&|name| words.matches([name]));
+    let (same, words) = (named(events, text), Search::new(text));
+    let similar = Vec::from_iter(
+        events
+            .iter()
+            .filter(|event| words.matches([event.name.as_str()])),
+    );
     match same.len() {
         1 => Ok(same[0].event_id),
         0 if similar.is_empty() => {
@@ -110,16 +117,58 @@ pub fn find(events: &[EventEntry], text: &str) -> anyhow::Result<u64> {
             listed(similar)
         ),
         count => bail!(
-            "{count} events are named {text:?}. Use an ID instead: {}",
+            "{count} events are named {text:?}. Add the date to the name, or use an ID: {}",
             listed(same)
         ),
     }
 }
 
+/// Like `find`, but a name that only the performances of one series share means its original, or else its first.
+pub fn find_in_series(events: &[EventEntry], text: &str) -> anyhow::Result<u64> {
+    let mut same = named(events, text);
+    same.sort_by_key(|event| (event.series_id != Some(event.event_id), start_ms(event)));
+    let is_one_series = same.iter().all(|event| {
+        event.series_id.is_some()
+            && event.series_id == same[0].series_id
+            && same_in_order(&event.name, text)
+    });
+    match same.first() {
+        Some(first) if is_one_series && id(text)?.is_none() => Ok(first.event_id),
+        _ => find(events, text),
+    }
+}
+
+/// Returns the events with this name, which may be followed by the local date, or by the date and time.
+fn named<'a>(events: &'a [EventEntry], text: &str) -> Vec<&'a EventEntry> {
+    let exact = folded(text);
+    let has_date = |event: &EventEntry| {
+        let start = event.starts_at_local.as_deref().unwrap_or_default();
+        let spaced = start.replace('T', " ");
+        [start.get(..10), start.get(..16), spaced.get(..16)]
+            .into_iter()
+            .flatten()
+            .any(|date| {
+                let name = text.trim().strip_suffix(date);
+                name.is_some_and(|name| {
+                    same_in_order(&event.name, name.trim_end_matches([' ', ',']))
+                })
+            })
+    };
+    let tests: [&dyn Fn(&EventEntry) -> bool; 3] = [
+        &|event| folded(&event.name) == exact,
+        &|event| same_in_order(&event.name, text),
+        &has_date,
+    ];
+    let mut found = tests
+        .into_iter()
+        .map(|test| Vec::from_iter(events.iter().filter(|event| test(event))));
+    found.find(|found| !found.is_empty()).unwrap_or_default()
+}
+
 fn listed(mut events: Vec<&EventEntry>) -> String {
     events.sort_by_key(|event| event.starts_at.clone());
     let shown = events.iter().take(LISTED_MAX).map(|event| {
-        let starts_at = event.starts_at.as_deref().unwrap_or("no start time");
+        let starts_at = local_start(event).unwrap_or_else(|| "no start time".into());
         format!("{} ({:?}, {starts_at})", event.event_id, event.name)
     });
     let mut text = shown.collect::<Vec<_>>().join(", ");

@@ -181,7 +181,10 @@ fn settle(client: &Client, events: &[u64], period: &Period) -> anyhow::Result<Sh
     let query = format!("/settlement?{}", serde_urlencoded::to_string(period)?);
     let told = events.iter().map(|event| client.get(&path(*event, &query)));
     let told: Vec<Value> = told.collect::<Result<_, _>>()?;
-    Ok(settlement::combine(&told))
+    Ok(settlement::combine(
+        &told,
+        &crate::catalogue::Catalogue::read(client),
+    ))
 }
 
 /// Prints each difference as it is found: there may be millions.

@@ -26,6 +26,15 @@ const AMOUNTS: &[&str] = &[
     "resale_profit",
 ];
 
+const TIMES: &[&str] = &[
+    "at",
+    "earlier_at",
+    "answer_until",
+    "until",
+    "waiting_since",
+    "counted_from",
+];
+
 /// Shows the fields named in `lines`, and for each of `tables` a list with its columns. Names are separated by blanks.
 pub fn report(json: Value, lines: &str, tables: &[(&str, &str)]) -> Shown {
     let cell = |row: &Value, field: &str| {
@@ -33,6 +42,12 @@ pub fn report(json: Value, lines: &str, tables: &[(&str, &str)]) -> Shown {
         match (row[field].as_i64(), currency) {
             (Some(amount), Some(currency)) if AMOUNTS.contains(&field) => {
                 ledger::shown(amount, currency)
+            }
+            _ if TIMES.contains(&field) && row[field].is_string() => {
+                crate::venue_time::show(&plain(&row[field]))
+            }
+            _ if field == "number" && row["typed_number"].is_string() => {
+                plain(&row["typed_number"])
             }
             _ => plain(&row[field]),
         }
@@ -77,7 +92,6 @@ fn title(field: &str) -> String {
         "readings" => "reads",
         "refund_owed" => "refund to be paid by the seller",
         "refunds_under_way" => "pending refunds",
-        "set_aside" => "undeliverable",
         "texts" => "data",
         other => other,
     };

@@ -1,7 +1,6 @@
 //! `onsale ctl queue …`.
 
 use anyhow::{Context as _, bail};
-use onsale_api::local_time;
 use onsale_api::requests::{
     ArmQueue, Beacon, MoveQueue, QueueSettings, RemoveVisitor, Trust, TrustPurpose,
 };
@@ -134,8 +133,8 @@ fn armed(client: &Client, arm: Arm) -> anyhow::Result<Shown> {
 fn opens(lobby_at: &str, opens_at: &str) -> String {
     format!(
         "\nlobby opens at {}\nsale starts at {}",
-        local_time::repeated(lobby_at),
-        local_time::repeated(opens_at)
+        crate::venue_time::show(lobby_at),
+        crate::venue_time::show(opens_at)
     )
 }
 

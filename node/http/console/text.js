@@ -71,14 +71,18 @@ export const ownZone = Intl.DateTimeFormat().resolvedOptions().timeZone;
 
 /** @type {Record<string, Intl.DateTimeFormatOptions>} */
 const TIMES = {
-  whole: { year: "numeric", month: "short", day: "numeric", hour: "numeric", minute: "2-digit", timeZoneName: "short" },
+  whole: { weekday: "short", year: "numeric", month: "short", day: "numeric", hour: "numeric", minute: "2-digit", timeZoneName: "short" },
+  start: { weekday: "short", year: "numeric", month: "short", day: "numeric", hour: "numeric", minute: "2-digit" },
   day: { month: "short", day: "numeric", hour: "numeric", minute: "2-digit" },
   clock: { hour: "numeric", minute: "2-digit", second: "2-digit" },
 };
 
-/** @param {string | number} at @param {string} zone @param {"whole" | "day" | "clock"} kind */
+/** @param {string | number} at @param {string} zone @param {"whole" | "start" | "day" | "clock"} kind */
 export const time = (at, zone, kind = "whole") =>
   format(kind + zone, () => new Intl.DateTimeFormat(locale, { ...TIMES[kind], timeZone: zone || "UTC" })).format(new Date(at));
+
+/** Names an event with its date. @param {string} name @param {string | null} [local] The start, with the venue's offset. */
+export const dated = (name, local) => (local ? `${name}, ${time(`${local.slice(0, 19)}Z`, "UTC", "start")}` : name);
 
 /** Shows a moment at the venue, and the reader's own time on hover. @param {string | null | undefined} at @param {string} zone */
 export const moment = (at, zone) => (at ? h("time", { datetime: at, title: time(at, ownZone) }, time(at, zone)) : "");

@@ -10,12 +10,12 @@ export const typeName = ({ types }, id) => inLanguage(types.find((type) => type.
 export const tickets = ({ event, zone }, tariff, order, actions = () => null) =>
   h("div", { class: "tickets" }, order.tickets.map((ticket) =>
     h("article", { class: "ticket", "data-code": ticket.code },
-      ticket.drawn && h("img", { src: `data:image/svg+xml,${encodeURIComponent(ticket.drawn)}`, alt: t("ticket.code", { number: ticket.number }) }),
+      ticket.drawn && h("img", { src: `data:image/svg+xml,${encodeURIComponent(ticket.drawn)}`, alt: t("ticket.code", { number: ticket.typed_number }) }),
       h("div", {},
         h("strong", {}, event.name),
         h("p", {}, moment(event.starts_at, zone), event.starts_at && event.venue && " · ", event.venue),
         h("p", { class: "place" }, seatName(ticket.place)),
-        h("p", {}, [ticket.number, typeName(tariff, ticket.ticket_type), ticket.holder].filter(Boolean).join(" · ")),
+        h("p", {}, [ticket.typed_number, typeName(tariff, ticket.ticket_type), ticket.holder].filter(Boolean).join(" · ")),
         event.test_mode && h("p", {}, t("ticket.test"))),
       h("div", { class: "bar unprinted" }, actions(ticket)))));
 

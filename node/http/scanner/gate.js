@@ -66,7 +66,8 @@ async function redeem(by, text, shown) {
     } else if (shown) element("text").focus();
     if (verdict.reason === "document_needed") return show("unknown", "Check ID", verdict.advice, ticket);
     counts[verdict.passes ? "passed" : "refused"] += 1;
-    if (verdict.passes) show("yes", exit ? "✓ Goodbye" : "✓ Enter", "", ticket);
+    const caution = by === "number" && !/\p{L}/u.test(text) ? "This number has no letters. Check the date on the ticket." : "";
+    if (verdict.passes) show("yes", exit ? "✓ Goodbye" : "✓ Enter", caution, ticket);
     else show("no", "✕ Stop", [REASONS[verdict.reason], verdict.advice].filter(Boolean).join(": "), ticket);
     navigator.vibrate?.(verdict.passes ? 60 : [200, 100, 200]);
   } catch (error) {
@@ -97,6 +98,13 @@ async function watchCamera() {
   }
 }
 
+/** Names an event with its start in the venue's time. @param {{name: string, starts_at_local?: string}} event */
+function dated({ name, starts_at_local }) {
+  if (!starts_at_local) return name;
+  const clock = new Date(`${starts_at_local.slice(0, 19)}Z`);
+  return `${name}, ${clock.toLocaleString([], { dateStyle: "medium", timeStyle: "short", timeZone: "UTC" })}`;
+}
+
 /** Offers the key's events, the one nearest in time first. */
 async function listEvents() {
   try {
@@ -105,10 +113,9 @@ async function listEvents() {
     const start = (/** @type {{starts_at?: string}} */ event) => new Date(event.starts_at ?? 0);
     events.sort((a, b) => Math.abs(+start(a) - Date.now()) - Math.abs(+start(b) - Date.now()));
     const options = events.map((event) => {
-      const when = start(event).toLocaleString([], { dateStyle: "medium", timeStyle: "short" });
       const id = String(event.event_id);
       const wasChosen = id === sessionStorage.getItem("gate-event");
-      return new Option(event.starts_at ? `${event.name}, ${when}` : event.name, id, false, wasChosen);
+      return new Option(dated(event), id, false, wasChosen);
     });
     element("event").replaceChildren(...options);
     element("problem").textContent = options.length ? "" : "This API key does not have access to any events.";
@@ -124,7 +131,7 @@ if (setting("key")) listEvents();
 element("setup").addEventListener("submit", async (submitted) => {
   submitted.preventDefault();
   try {
-    element("title").textContent = `${(await call(`/${setting("event")}`)).name} · ${setting("gate")}`;
+    element("title").textContent = `${dated(await call(`/${setting("event")}`))} · ${setting("gate")}`;
   } catch (error) {
     element("problem").textContent = /** @type {Error} */ (error).message;
     return;

@@ -6,11 +6,12 @@ use serde_json::{Value, json};
 
 use super::rows;
 use crate::Shown;
+use crate::catalogue::Catalogue;
 use crate::reports::report;
 
 const SUMS: &str = "before sold returned transferred owed";
 
-pub fn combine(events: &[Value]) -> Shown {
+pub fn combine(events: &[Value], catalogue: &Catalogue) -> Shown {
     let total = |list, keys, sums| add_up(events, list, keys, sums);
     let accounts = total("accounts", "currency account name", SUMS);
     let json = json!({
@@ -24,11 +25,22 @@ pub fn combine(events: &[Value]) -> Shown {
     for row in &mut totals {
         row["account"] = "total".into();
     }
+    let mut events = events.to_vec();
+    for event in &mut events {
+        let id = event["event_id"].as_u64().unwrap_or(0);
+        event["performance"] = catalogue.title(id).into();
+        for field in ["from", "until"] {
+            event[field] = event[field]
+                .as_str()
+                .map(|at| catalogue.local(id, at))
+                .into();
+        }
+    }
     let mut table = report(
         json!({ "events": events, "accounts": ([accounts, totals].concat()) }),
         "",
         &[
-            ("events", "event_id from until is_closed"),
+            ("events", "event_id from until is_closed performance"),
             ("accounts", &format!("account name {SUMS}")),
         ],
     )
@@ -97,7 +109,11 @@ mod tests {
                 |account, owed| json!({ "account": account, "currency": "EUR", "owed": owed });
             json!({ "organiser": organiser, "parties": [row("partner:0", -cash), row("tax:7", 1)] })
         };
-        let all = combine(&[event("Opera", 10), event("Zoo", 20), event("Opera", 40)]).json;
+        let all = combine(
+            &[event("Opera", 10), event("Zoo", 20), event("Opera", 40)],
+            &Catalogue::default(),
+        )
+        .json;
         let owed: Value = rows(&all["parties"])
             .map(|row| json!([row["account"], row["owed"]]))
             .collect();

@@ -72,14 +72,24 @@ fn duration(seconds: Option<u64>) -> String {
 }
 
 pub fn recommendations(list: &RecommendationList) -> String {
-    let mut table = with(&["event", "name", "similarity"]);
+    let mut table = with(&["event", "name", "similarity", "starts at"]);
     for Recommended {
         event_id,
         name,
+        starts_at,
         likeness,
     } in &list.recommendations
     {
-        table.add_row([event_id.to_string(), name.clone(), format!("{likeness:.2}")]);
+        let starts_at = starts_at
+            .as_deref()
+            .and_then(crate::catalogue::date)
+            .unwrap_or_default();
+        table.add_row([
+            event_id.to_string(),
+            name.clone(),
+            format!("{likeness:.2}"),
+            starts_at,
+        ]);
     }
     numbers(&mut table, &[0, 2]);
     let mut text = format!(

@@ -34,7 +34,7 @@ pub fn orders(
             buyer(row.buyer_key.as_deref(), &row.buyer),
             details.map_or(&row.state, |it| &it.state).clone(),
             row.seats.to_string(),
-            row.placed_at.clone(),
+            catalogue.local(row.event_id, &row.placed_at),
             details.map_or_else(|| "?".to_owned(), |it| it.total.clone()),
             details.map_or_else(|| "?".to_owned(), |it| it.name.clone()),
             catalogue.title(row.event_id),
@@ -69,8 +69,8 @@ pub fn holds(page: &HoldPage, catalogue: &Catalogue) -> String {
             buyer(row.buyer_key.as_deref(), &row.buyer),
             row.state.clone(),
             row.seats.to_string(),
-            row.placed_at.clone(),
-            row.deadline.clone(),
+            catalogue.local(row.event_id, &row.placed_at),
+            catalogue.local(row.event_id, &row.deadline),
             catalogue.title(row.event_id),
         ]);
     }

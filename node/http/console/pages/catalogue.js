@@ -12,14 +12,14 @@ const FILTERS = ["kind", "place", "from", "until", "price_most"];
 /** @param {Api["CatalogueEvent"][]} events @param {string} caption */
 export function eventTable(events, caption) {
   const headings = [t("column.event"), t("event.start"), t("column.state"), `#${t("places.sold")}`, `#${t("column.price")}`, `#${t("catalogue.popularity")}`];
-  return table(caption, headings, events.map(({ event_id, name, venue, listing, starts_at, phase, seats, prices, popularity, sale_opens_at, test_mode, sold_out }) => [
+  return table(caption, headings, events.map(({ event_id, name, venue, listing, starts_at, phase, seats, prices, popularity, sale_opens_at, test_mode, sold_out, series_id, time_zone }) => [
     h("span", {}, link(inLanguage(listing.texts)?.title || name, `#/events/${event_id}`), h("small", {}, [listing.kind, venue, listing.city].filter(Boolean).join(" · "))),
-    moment(starts_at, listing.zone),
+    h("span", {}, moment(starts_at, time_zone), series_id ? h("small", {}, link(t("series.all"), `#/events?series=${series_id}`)) : null),
     h("span", {},
       h("span", { class: "badges" }, h("span", { class: `badge ${phase}` }, word("phase", phase)),
         sold_out && phase === "open" && h("span", { class: "badge" }, t("problem.SOLD_OUT")),
         test_mode && h("span", { class: "badge" }, t("event.test")), listing.draft && h("span", { class: "badge" }, t("event.draft"))),
-      phase === "announced" && sale_opens_at && h("small", {}, moment(sale_opens_at, listing.zone))),
+      phase === "announced" && sale_opens_at && h("small", {}, moment(sale_opens_at, time_zone))),
     seats && h("span", {}, `${number(seats.sold)} / ${number(seats.total - seats.blocked)}`, meter(seats.sold / (seats.total - seats.blocked || 1))),
     prices && [...new Set([prices.least, prices.most])].map((price) => money(price, prices)).join(" – "),
     number(popularity),

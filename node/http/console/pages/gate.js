@@ -7,8 +7,8 @@ import { repeat } from "../live.js";
 import { exportLinks, reportTable, table } from "../table.js";
 import { moment, number, percent, seatName, t, word } from "../text.js";
 
-/** Tells what was typed: a number like 12-3, a code, which is long and has no blanks, or else a name. @param {string} text */
-const claim = (text) => ({ [/^\d+\s*[-–/. ]\s*\d+$/.test(text) ? "number" : /^\S{40,}$/.test(text) ? "code" : "name"]: text });
+/** Tells what was typed: a number like 12-3-KQFMB, a code, which is long and has no blanks, or else a name. @param {string} text */
+const claim = (text) => ({ [/^#?\d+[\s\p{Pd}/.]+\d+[\s\p{Pd}/.a-z]{0,10}$/iu.test(text.normalize("NFKC")) ? "number" : /^\S{40,}$/.test(text) ? "code" : "name"]: text });
 
 /** @param {Page} page */
 export async function open({ path, signal, zone }) {
@@ -42,7 +42,8 @@ export async function open({ path, signal, zone }) {
     /** @type {Api["Verdict"]} */
     const { passes, reason, advice, place, holder } = await send("POST", `${path}/gate/redeem`, { gate: given.gate, exit: given.way === "out", document: shown.value.trim() || undefined, ...claim(given.ticket.trim()) }, key);
     fill(verdict, h("div", { class: `verdict ${passes ? "open" : "bad"}` }, h("strong", {}, passes ? `✓ ${t("gate.passes")}` : `✕ ${word("gate", reason)}`),
-      h("p", {}, [place && seatName(place), holder].filter(Boolean).join(" · ")), advice && h("p", { lang: "en" }, advice)));
+      h("p", {}, [place && seatName(place), holder].filter(Boolean).join(" · ")), advice && h("p", { lang: "en" }, advice),
+      passes && !/\p{L}/u.test(given.ticket) && h("p", {}, t("gate.date"))));
     shown.value = "";
     if (reason === "document_needed") return shown.focus();
     ticket.value = "";

@@ -4,20 +4,20 @@ import { get } from "../api.js";
 import { starts } from "../create.js";
 import { card, h, link, quiet, refill } from "../dom.js";
 import { repeat } from "../live.js";
-import { t } from "../text.js";
+import { dated, t } from "../text.js";
 import { eventTable } from "./catalogue.js";
 
 /** @type {Record<string, string>} The page on which each kind of matter is dealt with. */
 const DEALT_WITH = { unmatched_money: "/reports?report=settlement", refunds_owed: "/reports?report=settlement", unpaid_debts: "/reports?report=settlement",
-  unusual_orders: "/orders", room_shut: "/queue" };
+  unusual_orders: "/orders", post_set_aside: "/orders", room_shut: "/queue" };
 
 /** @param {Api["Attention"]} attention @param {Api["NodeView"][]} nodes */
 function matters({ matters, matters_in_all, events_elsewhere }, nodes) {
   const lost = nodes.filter((node) => node.lost_folder || !node.knows_log_level);
   const items = [
     ...lost.map((node) => link(t("matter.node", { node: String(node.node_id) }), "#/cluster")),
-    ...matters.map(({ what, count, event_id, name }) =>
-      link(`${name}: ${t(`matter.${what}`, { count })}`, `#/events/${event_id}${DEALT_WITH[what] ?? ""}`)),
+    ...matters.map(({ what, count, event_id, name, starts_at }) =>
+      link(`${dated(name, starts_at)}: ${t(`matter.${what}`, { count })}`, `#/events/${event_id}${DEALT_WITH[what] ?? ""}`)),
   ];
   return card(t("home.attention"),
     items.length ? h("ul", { class: "matters" }, items.map((item) => h("li", {}, item))) : quiet(t("home.calm")),

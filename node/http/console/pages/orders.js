@@ -6,6 +6,7 @@ import { bar, card, check, field, fill, h, input, link, quiet, select } from "..
 import { exportLinks, records, reportTable, table } from "../table.js";
 import { moment, money, ownZone, t, word } from "../text.js";
 import { filterForm, withDays } from "./catalogue.js";
+import { undelivered } from "./undelivered.js";
 
 const USUAL = ["state", "name", "places", "tickets", "total", "placed_at", "partner"];
 /** One page of the API. To refund everybody, the event is cancelled. */
@@ -60,7 +61,7 @@ export async function open(page) {
   function show() {
     /** @param {Record<string, any>} order */
     const first = (order) => link(`#${order.number}`, `#/events/${order.event_id}/orders/${order.order_id}`);
-    fill(list, reportTable(found, t("page.orders"), { names: ["number", ...names, ...(event ? [] : ["event"])], first }));
+    fill(list, reportTable(found, t("page.orders"), { names: ["number", ...names, ...(event ? [] : ["event", "starts_at"])], first }));
     list.querySelector("a")?.toggleAttribute("data-focus", Boolean(params.q));
   }
   function choose() {
@@ -68,7 +69,7 @@ export async function open(page) {
     localStorage.setItem("onsale-columns", JSON.stringify(names));
     show();
   }
-  const choices = found.columns.slice(1).filter(({ name }) => name !== "event").map(({ name }) => check(word("column", name), name, names.includes(name)));
+  const choices = found.columns.slice(1).filter(({ name }) => name !== "event" && name !== "starts_at").map(({ name }) => check(word("column", name), name, names.includes(name)));
   const columns = h("details", { onchange: choose }, h("summary", {}, t("orders.columns")), bar(choices));
   const states = [["", t("orders.any")], ...["paid", "cancelled"].map((state) => [state, word("state", state)])];
   show();
@@ -78,7 +79,7 @@ export async function open(page) {
       h("details", { open: Boolean(params.state || params.from || params.until) }, h("summary", {}, t("filters")),
         h("div", { class: "fields" }, field(t("column.state"), select({ name: "state" }, states, params.state)),
           input(t("from"), "from", { type: "date", value: params.from }), input(t("until"), "until", { type: "date", value: params.until })))),
-    event && await unusual(page),
+    event && await Promise.all([unusual(page), undelivered(page)]),
     card(null,
       found.rows.length
         ? [h("div", { class: "bar spread" }, columns, bar(exportLinks("/v1/reports/orders", filter, t("column.orders")), exportLinks("/v1/reports/tickets", filter, t("column.tickets")))), list]

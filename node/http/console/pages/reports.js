@@ -5,7 +5,7 @@ import { ask, notify, problemBox, submit } from "../ask.js";
 import { curve } from "../curve.js";
 import { bar, button, card, h, link, quiet, select } from "../dom.js";
 import { exportLinks, records, reportTable, table } from "../table.js";
-import { money, percent, plainAmount, t, time } from "../text.js";
+import { dated, money, percent, plainAmount, t, time } from "../text.js";
 
 const REPORTS = ["sales", "channels", "sections", "prices", "pace", "funnel", "heat", "refunds", "settlement", "entries", "returning-buyers"];
 /** More rows make the page slow, and nobody reads them there. */
@@ -21,7 +21,7 @@ function picture(name, report) {
   }
   if (name !== "pace") return null;
   const drawn = curve(t("report.pace"), { x: (weeks) => t("report.weeks", { count: Math.abs(weeks) }), y: percent, least: 0.02 });
-  const label = (/** @type {Record<string, any>} */ row) => `${row.event}, ${time(row.starts_at, report.about.zone)}`;
+  const label = (/** @type {Record<string, any>} */ row) => dated(row.event, row.starts_at);
   drawn.show([...new Set(rows.map(label))].map((name) => ({ name, points: rows.filter((row) => label(row) === name).map((row) => [-row.weeks_before, row.share_sold ?? 0]) })));
   return drawn.element;
 }
@@ -76,7 +76,7 @@ async function shown(page, name) {
   return [
     h("div", { class: "bar spread" },
       bar(name === "sales" && choice("step", ["minute", "hour", "day", "week"].map((step) => [step, t(`report.step.${step}`)])),
-        name === "pace" && choice("compare", comparable.map(({ event_id, name, starts_at }) => [event_id, `${name}, ${starts_at?.slice(0, 10)}`])),
+        name === "pace" && choice("compare", comparable.map(({ event_id, name, starts_at }) => [event_id, dated(name, starts_at)])),
         name === "heat" && link(t("report.heat.map"), `${href}?by=time`)),
       exportLinks(path, { step, compare })),
     report.rows.length ? [picture(name, report), reportTable({ ...report, rows: report.rows.slice(0, ROWS_SHOWN) }, t(`report.${name}`))] : quiet(t("report.empty")),
