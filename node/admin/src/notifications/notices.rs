@@ -145,12 +145,12 @@ impl Writer<'_> {
 
     fn change(&self) -> EventChange {
         let last = self.head.performance.last_move.as_ref();
-        match last.map_or((true, false), |last| {
-            (
-                last.previous_starts_at_ms.is_some(),
-                last.previous_venue.is_some(),
-            )
-        }) {
+        let has_new_date =
+            last.is_none_or(|last| last.previous_starts_at_ms.is_some()) && !self.facts.has_slots;
+        match (
+            has_new_date,
+            last.is_some_and(|last| last.previous_venue.is_some()),
+        ) {
             (true, _) if self.starts().is_empty() => EventChange::DateRemoved,
             (true, true) => EventChange::DateAndVenue,
             (true, false) => EventChange::Date,
@@ -172,7 +172,7 @@ impl Writer<'_> {
             .and_then(|purchase| purchase.refund_until_ms);
         About::Moved {
             to: match self.change() {
-                EventChange::Venue => venue.clone(),
+                EventChange::Venue => self.language.list(&[venue, &self.head.performance.address]),
                 EventChange::DateAndVenue => self.language.list(&[&date, venue]),
                 _ => date,
             },

@@ -22,6 +22,8 @@ pub struct Facts {
     pub starts_at_ms: Option<u64>,
     /// Sections with the times that apply to them in place of the event's start.
     pub own_starts_ms: BTreeSet<(u16, u64)>,
+    /// Those times are slots, which stay when the event's start changes.
+    pub has_slots: bool,
     /// `None` unless the recipient is the buyer.
     pub purchase: Option<Purchase>,
     pub tickets: Vec<TicketFacts>,
@@ -181,6 +183,8 @@ impl Facts {
             let start = |section| Some((section, own_start_ms(sale, section, &entry_periods(sale, section, None))?));
             self.own_starts_ms = BTreeSet::from_iter(sections).into_iter().filter_map(start).collect();
         }
+        let slots = &sale.policy().inventory.slots;
+        self.has_slots = self.own_starts_ms.iter().any(|(section, _)| slots.iter().any(|slot| slot.section == *section));
         let count = tickets.len();
         if self.occasion.has_codes() {
             tickets.retain(|one| {

@@ -237,6 +237,10 @@ fn slot_ticket_has_its_own_time() {
     assert_eq!(email.subject, "Your order: Twelfth Night, 9 Jun 2031 20:30");
     assert!(email.text.contains("Entry: 9 Jun 2031 20:30 – 21:30") && !email.text.contains("March"));
     assert!(calendar(&email).contains("DTSTART:20310609T183000Z"));
+
+    (facts.occasion, facts.has_slots) = (Occasion::Moved, true);
+    let sms = write(&facts, &head(), &ada(""), Format::Sms).sms();
+    assert!(sms.contains("9 Jun") && !sms.contains("has moved"), "{sms}");
 }
 
 #[test]
