@@ -4,7 +4,6 @@ use proto::log::v1::SaleDetails;
 use serde::Serialize;
 
 use crate::problem::Problem;
-use crate::requests;
 use crate::time_zone::Zone;
 
 // Clap would show a doc comment as the description of the command.
@@ -56,7 +55,12 @@ impl Details {
         }
         if let Some(address) = &self.address {
             new.address = one_line(address);
-            requests::text("address", &new.address, false)?;
+            if new.address.chars().count() > 200 || new.address.contains(units::text::is_forbidden)
+            {
+                return Err(Problem::bad_request(
+                    "address: must be 200 characters or fewer, without control characters",
+                ));
+            }
         }
         let zone = zone_of(&new, listed_zone).unwrap_or_default();
         let time = |field: &str, text: Option<&str>, otherwise: i64| match text.map(str::trim) {
@@ -137,8 +141,11 @@ pub fn named_zone(name: &str) -> Result<Zone, Problem> {
 
 /// Reads a time. Without an offset, it is the venue's.
 pub fn read(zone: &Zone, field: &str, text: &str) -> Result<i64, Problem> {
-    zone.read(text)
-        .map_or_else(|| requests::moment(field, text), Ok)
+    zone.read(text).ok_or_else(|| {
+        Problem::bad_request(format!(
+            "{field}: {text:?} is not a valid timestamp, such as 2026-09-01T19:30:00+02:00"
+        ))
+    })
 }
 
 /// Joins the lines of an address.
