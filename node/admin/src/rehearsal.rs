@@ -78,9 +78,9 @@ impl Admin {
                 Some(room) => {
                     room.plan().lobby_at_ms <= now_ms
                         && !room.is_closed()
-                        && sale.phase() != Phase::Closed
+                        && sale.phase_at(now_ms) != Phase::Closed
                 }
-                None => sale.phase() == Phase::Open,
+                None => sale.phase_at(now_ms) == Phase::Open,
             };
             takes_visitors.then_some(stage)
         });

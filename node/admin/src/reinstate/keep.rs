@@ -232,7 +232,7 @@ impl Survey {
         // Only a hold keeps standing places, takes a provider's money, and can be confirmed in a closed sale.
         let is_needed = !standing.is_empty()
             || sale.payment(lost.order).is_some()
-            || sale.phase() == Phase::Closed;
+            || sale.phase_at(now_ms) == Phase::Closed;
         Survey {
             seats: seats.collect(),
             standing,
