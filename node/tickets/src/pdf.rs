@@ -65,12 +65,14 @@ impl Printer {
         }
     }
 
-    /// Returns whether the fonts have every character of a text.
+    /// Returns whether the fonts have every character of a text, and its script is legible without shaping.
     pub fn can_print(&self, text: &str) -> bool {
         let glyphs = Glyphs::new(&self.fonts);
+        // From Arabic to Sinhala; Tibetan and Myanmar; Khmer and Mongolian.
+        let needs_shaping = |character: char| matches!(character, '\u{600}'..='\u{dff}' | '\u{f00}'..='\u{109f}' | '\u{1780}'..='\u{18af}');
         text::clean(text)
             .chars()
-            .all(|character| glyphs.has(character))
+            .all(|character| glyphs.has(character) && !needs_shaping(character))
     }
 
     /// Returns the PDF. The same document and fonts always give the same bytes.

@@ -95,7 +95,9 @@ fn read_back(pdf: &[u8]) -> String {
 fn pdf_has_chinese_names_as_text_and_codes_that_scan() {
     let fonts = Fonts::load(&[]).unwrap();
     assert_eq!(fonts.warning(), None);
-    let pdf = Printer::new(fonts).print(&document(None));
+    let printer = Printer::new(fonts);
+    assert!(printer.can_print("门票 🎭") && !printer.can_print("تذكرة"));
+    let pdf = printer.print(&document(None));
     let text = read_back(&pdf);
     assert!(
         text.contains("李雷") && text.contains("Zoë Dvořák"),

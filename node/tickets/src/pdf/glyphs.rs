@@ -62,7 +62,8 @@ impl<'a> Glyphs<'a> {
     }
 
     pub fn has(&self, character: char) -> bool {
-        helvetica(character).is_some()
+        is_emoji(character)
+            || helvetica(character).is_some()
             || self
                 .subsets
                 .iter()
@@ -74,12 +75,10 @@ impl<'a> Glyphs<'a> {
         if let Some(glyph) = self.selected.get(&(character, bold)) {
             return *glyph;
         }
-        // Emoji are decoration, which a question mark would turn into a question.
-        let is_emoji = matches!(character, '\u{2600}'..='\u{2bff}' | '\u{1f000}'..='\u{1faff}');
         let glyph = [
             character,
             base_letter(character),
-            if is_emoji { ' ' } else { '?' },
+            if is_emoji(character) { ' ' } else { '?' },
         ]
         .into_iter()
         .find_map(|character| {
@@ -230,6 +229,11 @@ impl Subset<'_> {
         pdf.stream(to_unicode, map.finish().as_slice());
         Ok(id)
     }
+}
+
+/// Emoji are decoration, so a missing one leaves a space instead of a question mark.
+fn is_emoji(character: char) -> bool {
+    matches!(character, '\u{2600}'..='\u{2bff}' | '\u{1f000}'..='\u{1faff}')
 }
 
 fn base_letter(character: char) -> char {
