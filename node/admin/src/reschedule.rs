@@ -118,6 +118,26 @@ impl Admin {
         });
         let notifies =
             moved.is_some() && before.has_buyers && before.status != EventStatus::Cancelled;
+        let mut warnings = Vec::new();
+        if new.starts_at_ms == old.starts_at_ms {
+            let [was, is] = [&self.zone(event_id), &zone].map(|zone| zone.show(new.starts_at_ms));
+            if was != is && starts_at_ms > 0 {
+                warnings.push(format!(
+                    "the event has not moved, but its start now reads {is} instead of {was}"
+                ));
+            }
+        } else if policy.entry == before.policy.entry
+            && policy
+                .entry
+                .ways
+                .iter()
+                .any(|rule| rule.from_ms > 0 || rule.until_ms > 0)
+        {
+            warnings.push(
+                "the entry rules and time slots have not moved: check that they suit the new date"
+                    .into(),
+            );
+        }
         let keeps_details = self.must_have_reached(schedule::LEVEL).is_ok();
         if !keeps_details {
             new.details = SaleDetails::default();
@@ -142,11 +162,13 @@ impl Admin {
             };
             self.serve(event_id, step(key, 3), postpone).await?;
         }
-        Ok(ChangedEvent {
-            warnings: self
-                .change_warnings(event_id, notifies)
+        warnings.extend(
+            self.change_warnings(event_id, notifies)
                 .await
                 .unwrap_or_default(),
+        );
+        Ok(ChangedEvent {
+            warnings,
             entry: self.view(&self.entry(event_id)?),
             refund_until: notifies.then(|| zone.local(until_ms as i64).to_string()),
             entry_rules_moved: policy.entry != before.policy.entry,

@@ -82,8 +82,9 @@ pub fn reschedule(
     };
     let (old_ms, new_ms) = (policy.starts_at_ms as i64, starts_ms as i64);
     let times = entry_times(&policy.source, moment);
-    // The organiser may have set the rules for the new date first, or only a last day that is still ahead.
-    let has_last_day = new_ms - old_ms >= DAY_MS && times.iter().all(|time| time.is_end);
+    // The organiser may have set the rules for the new date first, or only a last day that is still ahead. After a
+    // short move, that is more likely the old end of a festival.
+    let has_last_day = new_ms - old_ms >= 7 * DAY_MS && times.iter().all(|time| time.is_end);
     let is_prepared = fit(&times, new_ms, 0) && (!fit(&times, old_ms, 0) || has_last_day);
     if old_ms == 0 || old_ms == new_ms || is_prepared || !policy.inventory.slots.is_empty() {
         return moved;
