@@ -33,6 +33,7 @@ pub struct SaleFacts {
 pub struct Letterhead {
     pub event_id: u64,
     pub trials: u32,
+    pub test_mode: bool,
     pub map: Arc<SeatMap>,
     /// The sections whose rows are tables.
     pub tables: Vec<u16>,
@@ -80,6 +81,7 @@ impl Letterhead {
         Letterhead {
             event_id,
             trials: facts.trials,
+            test_mode: event.test_mode,
             map,
             tables: facts.tables,
             key: facts.secret.map(|secret| EventKey::new(event_id, secret)),

@@ -237,6 +237,7 @@ impl Writer<'_> {
         }
         let purchase = facts.purchase.as_ref();
         let conditional = [
+            ("remark.test_mode", self.head.test_mode),
             (
                 "remark.group_waiting",
                 facts.occasion.has_codes() && facts.group == Some(GroupStage::Waiting),

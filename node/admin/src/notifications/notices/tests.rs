@@ -34,7 +34,7 @@ fn head() -> Letterhead {
     profile.email = "tickets@riverside.example".into();
     Letterhead {
         event_id: 7,
-        trials: 0,
+        trials: 0, test_mode: false,
         map: Arc::new(SeatMap { sections, ..SeatMap::default() }),
         tables: Vec::new(),
         key: Some(EventKey::new(7, [7; 32])),

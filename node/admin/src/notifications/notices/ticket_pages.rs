@@ -1,5 +1,6 @@
 //! The tickets of a notice, for its body and as the pages of its PDF.
 
+use domain::after_sale::GroupStage;
 use post::NoticeTicket;
 use tickets::{TicketId, pdf};
 
@@ -78,8 +79,12 @@ impl Writer<'_> {
                 caption: language.fill("ticket.caption", &[("number", &(index + 1).to_string()), ("count", &count)]),
             }
         });
+        let only_if = |applies: bool, text: &str| if applies { text.to_owned() } else { String::new() };
+        let message = profile.message(self.tag);
         let mut notes = vec![
-            profile.message(self.tag).to_owned(),
+            only_if(self.head.test_mode, language.text("remark.test_mode")),
+            only_if(self.facts.group == Some(GroupStage::Waiting), language.text("remark.group_waiting")),
+            only_if(message.lines().all(|line| self.head.stationery.printer.can_print(line)), message),
             language.paragraph(&self.refund_terms()),
             language.list(&[&profile.name, &profile.email, &profile.phone, &profile.website]),
         ];
