@@ -10,18 +10,18 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use domain::after_sale::Position;
-use domain::command::Service;
+use domain::command::{Command, Service};
 use tokio::task::JoinHandle;
 use tokio::time::sleep;
 
 use crate::leader_task::LeaderTask;
-use crate::payment_worker::record;
 use crate::sale::SaleHandle;
 
 /// The destinations that a node is configured with.
 #[async_trait]
 pub trait Destinations: Send + Sync {
-    /// Delivers some of the letters that follow a position, in sequence.
+    /// Delivers the messages that are due at a position. A long delivery stores its progress with `record`, and is
+    /// dropped when this replica stops leading.
     async fn deliver(&self, sale: &SaleHandle, from: Position) -> Round;
 }
 
@@ -38,6 +38,11 @@ pub(crate) type Known = Arc<OnceLock<Arc<dyn Destinations>>>;
 
 const LOOK_EVERY: Duration = Duration::from_millis(500);
 const BACK_OFF_MAX: Duration = Duration::from_secs(300);
+
+/// Proposes a command as the sale's leader, and returns whether it was decided.
+pub async fn record(sale: &SaleHandle, command: Command<'static>) -> bool {
+    crate::payment_worker::record(sale, command).await
+}
 
 /// Runs until the sale has no errands, or this replica does not lead it.
 pub(crate) async fn run(sale: SaleHandle, post: Known) {
@@ -95,6 +100,8 @@ async fn follow(sale: SaleHandle, post: Arc<dyn Destinations>, name: String) {
         if let Some(asked) = failed {
             sleep(back_off.max(asked)).await;
             back_off = BACK_OFF_MAX.min(2 * back_off);
+        } else {
+            back_off = LOOK_EVERY;
         }
     }
 }

@@ -141,3 +141,13 @@ groups:
         annotations:
           summary: "A webhook or notification has been undelivered for {{ $value }} seconds"
           runbook_url: "{{ $externalURL }}/user/office-waits.md"
+      - alert: EmailNotSent
+        expr: >-
+          sum by (instance) (rate(onsale_notification_attempts_total{kind="email",outcome="unavailable"}[10m])) > 0
+          and sum by (instance) (rate(onsale_notification_attempts_total{kind="email",outcome="delivered"}[10m])) == 0
+        for: 15m
+        labels:
+          severity: page
+        annotations:
+          summary: "{{ $labels.instance }} cannot send email, so buyers do not get their tickets"
+          runbook_url: "{{ $externalURL }}/user/email-not-sent.md"

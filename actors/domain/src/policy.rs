@@ -36,6 +36,8 @@ pub struct Policy {
     pub platform_pays: Vec<String>,
     /// Names of the nodes' destinations that get this event's post.
     pub destinations: Vec<String>,
+    /// The file has an empty list of destinations, which turns the default email off.
+    pub is_silent: bool,
     /// The time at which reminders go out; 0: the event takes none.
     pub remind_at_ms: u64,
     /// The opening that reminders announce.
@@ -142,7 +144,7 @@ pub struct Watch {
 }
 
 stored!(Policy: source starts_at_ms entry returns handover sellers referrals suppliers platform_pays destinations
-    remind_at_ms opens_at_ms watch inventory groups);
+    remind_at_ms opens_at_ms watch inventory groups; added 21: is_silent);
 stored!(Groups: types buyers within_ms);
 stored!(Returns: ladder with_fees never exchange);
 stored!(RefundTier: before_ms share_ppm fee);

@@ -410,3 +410,23 @@ tests:
       - eval_time: 15m
         alertname: PostBehind
         exp_alerts: []
+  - name: "EmailNotSent: fires until an email is accepted"
+    interval: 15s
+    input_series:
+      - series: 'onsale_notification_attempts_total{instance="n1",job="onsale",kind="email",outcome="unavailable"}'
+        values: '0+1x100'
+      - series: 'onsale_notification_attempts_total{instance="n1",job="onsale",kind="email",outcome="delivered"}'
+        values: '0x80 1x20'
+    alert_rule_test:
+      - eval_time: 18m
+        alertname: EmailNotSent
+        exp_alerts:
+          - exp_labels:
+              severity: page
+              instance: n1
+            exp_annotations:
+              summary: "n1 cannot send email, so buyers do not get their tickets"
+              runbook_url: /user/email-not-sent.md
+      - eval_time: 23m
+        alertname: EmailNotSent
+        exp_alerts: []

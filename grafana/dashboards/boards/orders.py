@@ -79,4 +79,8 @@ BOARD = board("onsale-orders", "Orders and payments", "Orders, payments, refunds
     panel("Is the ledger unbalanced?", "Always 0.",
           [("sum(onsale_office_ledger_imbalance)", "minor units")],
           steps=above(red=1), runbook="books-uneven", kind="stat", width=4),
+    panel("Are emails, SMS messages and webhooks delivered?", "Almost all attempts are delivered.",
+          [("sum by (kind, outcome) (rate(onsale_notification_attempts_total{%s}[$__rate_interval]))" % HERE,
+            "{{kind}} {{outcome}}")],
+          unit="ops", steps=Why("it depends on the number of orders"), runbook="email-not-sent", width=24),
 ])

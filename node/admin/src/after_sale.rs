@@ -1,4 +1,4 @@
-//! The ways to a sale's office, and its reports about single orders, unusual ones and the post.
+//! The ways to a sale's office, and its reports about single orders and unusual ones.
 
 use std::sync::Arc;
 
@@ -92,7 +92,7 @@ impl Admin {
             self.note_reading(event_id, Reading::Order).await?;
         }
         let map = self.seat_names(&self.replica(event_id)?).await?;
-        Ok(whole.json(&map, None))
+        Ok(whole.json(event_id, &map, None))
     }
 
     pub async fn unusual(&self, event_id: u64) -> Answer<Value> {
@@ -108,26 +108,6 @@ impl Admin {
                 Some(json!({ "number": number + 1, "order_id": order, "at": at, "reason": reason, "detail": detail }))
             });
             json!({ "waiting": sale.office_counts(now_ms).unusual, "orders": rows.collect::<Value>() })
-        });
-        report.await
-    }
-
-    pub async fn post_report(&self, event_id: u64) -> Answer<Value> {
-        let courier = Arc::clone(&self.parts.courier);
-        let report = self.report(event_id, move |sale, _| {
-            let rows = sale.desk().positions.iter().map(|position| {
-                let oldest = sale.news(position.next);
-                let is_troubled = oldest.is_some() || !position.set_aside.is_empty();
-                json!({
-                    "destination": position.destination,
-                    "through": position.next,
-                    "waiting": sale.news_len().saturating_sub(position.next),
-                    "waiting_since": oldest.map(|news| timestamp::show(news.at_ms as i64)),
-                    "set_aside": position.set_aside,
-                    "last_trouble": is_troubled.then(|| courier.trouble(&position.destination)),
-                })
-            });
-            json!({ "destinations": rows.collect::<Value>() })
         });
         report.await
     }

@@ -73,11 +73,15 @@ fn settings_of(last: SaleState) -> anyhow::Result<SaleState> {
     state.prices.codes = last.prices.codes;
     state.office = last.office.map(|AfterSaleState { mut desk, .. }| {
         for position in &mut desk.positions {
-            (position.next, position.previous, position.set_aside) = Default::default();
+            *position = domain::after_sale::Position {
+                destination: std::mem::take(&mut position.destination),
+                ..Default::default()
+            };
         }
         let desk = AfterSaleHeader {
             policies: Vec::from_iter(desk.policies.pop().map(|(_, policy)| (0, policy))),
             positions: desk.positions,
+            default_email: desk.default_email,
             schedule: desk.schedule,
             ..AfterSaleHeader::default()
         };

@@ -1,6 +1,7 @@
 //! Policies as organisers write them, and what a sale does by them.
 
 mod contacts;
+mod delivery;
 mod entry;
 mod exchanges;
 mod festival;

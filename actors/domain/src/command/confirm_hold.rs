@@ -40,7 +40,9 @@ impl Sale {
         let partner = held.hold().partner;
         let seats = self.place_order(held, (order, new), payment, changes);
         // A schedule alone gives nothing to post and nobody to notify.
-        if self.is_served && (self.orders.prices().is_some() || !self.desk().positions.is_empty()) {
+        if self.is_served
+            && (self.orders.prices().is_some() || self.desk().has_chosen_destinations())
+        {
             self.post_sale(order, partner);
         }
         self.done(0, seats)

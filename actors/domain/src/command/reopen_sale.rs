@@ -47,6 +47,7 @@ impl Sale {
     fn reopen_after_sale(&mut self) {
         let policy = self.after_sale.desk.policies.pop();
         let schedule = self.desk().schedule;
+        let default_email = self.desk().default_email.clone();
         // Providers keep their numbers, so the sequence of the payments does not matter.
         let providers = self.books().providers().to_vec();
         *self.after_sale = AfterSale::new(
@@ -57,6 +58,8 @@ impl Sale {
             },
         );
         self.after_sale.desk.schedule = schedule;
+        self.after_sale.desk.default_email = default_email;
+        self.sync_positions();
         if let Some((_, policy)) = policy {
             self.put_policy(policy);
         }

@@ -12,8 +12,14 @@ impl Sale {
         if next < position.next {
             (position.next, position.previous) = (next, 0);
             position.set_aside.retain(|sequence| *sequence <= next);
+            position.retrying.retain(|message| message.sequence <= next);
+            let listed = position.failed.len();
+            position.failed.retain(|message| message.sequence <= next);
+            if position.failed.len() < listed || next == 0 {
+                position.failed_unlisted = 0;
+            }
         } else {
-            position.set_aside.clear();
+            position.forget_failed();
         }
         served()
     }

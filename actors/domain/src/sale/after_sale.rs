@@ -99,7 +99,7 @@ impl Sale {
         self.desk()
             .positions
             .iter()
-            .filter(|position| position.next < self.news_len())
+            .filter(|position| position.oldest_waiting() < self.news_len())
     }
 
     /// Returns the number of orders that the event's fate has not reached yet.
@@ -145,7 +145,7 @@ impl Sale {
             leases.filter(|lease| lease.stage == LeaseStage::Open && lease.until_ms < now_ms);
         let waiting = self
             .post_due()
-            .filter_map(|position| self.news(position.next));
+            .filter_map(|position| self.news(position.oldest_waiting()));
         AfterSaleCounts {
             tally: desk.tally,
             imbalance: self.books().imbalance(),
@@ -154,8 +154,8 @@ impl Sale {
             set_aside: desk
                 .positions
                 .iter()
-                .map(|position| position.set_aside.len() as u32)
-                .sum(),
+                .map(Position::failed_count)
+                .fold(0, u32::saturating_add),
             post_behind_ms: waiting
                 .map(|news| now_ms.saturating_sub(news.at_ms))
                 .max()

@@ -226,6 +226,10 @@ impl Sale {
 
     /// Adds news about an order.
     pub(crate) fn tell(&mut self, order: OrderId, what: OutboxTopic) {
+        // Without personal data there is nobody to email.
+        if self.vault.taken() == 0 && !self.desk().has_chosen_destinations() {
+            return;
+        }
         if let Some(bill) = self.orders.bill(order) {
             self.after_sale.tell(self.now_ms, bill.sold.count(), what);
         }

@@ -78,6 +78,17 @@ pub struct EndLease {
     pub accept_unreported: u32,
 }
 
+/// Selects one undelivered message, or all failed ones.
+#[derive(Debug, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct SelectMessages {
+    pub sequence: Option<u32>,
+    #[serde(default)]
+    pub all: bool,
+    /// The recipient's corrected email address or phone number. Only for resending one message.
+    pub to: Option<String>,
+}
+
 /// A sequence number, starting at 1. Items up to and including it count as handled.
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]

@@ -92,6 +92,8 @@ pub struct NamedAmount {
 #[derive(JsonSchema)]
 pub struct CaseTicket {
     pub number: String,
+    /// The number to print and to type, such as 1042-3-KQFMB. Other events refuse it.
+    pub typed_number: String,
     pub ticket_type: String,
     pub place: String,
     pub price: Option<i64>,
@@ -113,6 +115,23 @@ pub struct CaseReceipt {
 #[derive(JsonSchema)]
 pub struct PostReport {
     pub destinations: Vec<Destination>,
+    pub undelivered: Vec<UndeliveredMessage>,
+}
+
+#[derive(JsonSchema)]
+pub struct UndeliveredMessage {
+    pub destination: String,
+    pub sequence: u32,
+    /// Null if the message is not about an order, for a box office, and without `orders:read`.
+    pub order_id: Option<String>,
+    /// retrying or failed.
+    pub state: String,
+    pub attempts: u32,
+    pub next_attempt: Option<String>,
+    /// The last error, without personal data.
+    pub cause: String,
+    /// Whether it is an email or an SMS.
+    pub has_address: bool,
 }
 
 #[derive(JsonSchema)]
@@ -121,6 +140,10 @@ pub struct Destination {
     pub through: u32,
     pub waiting: u32,
     pub waiting_since: Option<String>,
+    /// Whether this is the default email, because the policy lists no destinations.
+    pub is_default: bool,
+    /// The number of failed messages. At most 10,000 are listed.
+    pub failed: u32,
     pub set_aside: Vec<u32>,
     pub last_trouble: Option<String>,
 }

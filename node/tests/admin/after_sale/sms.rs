@@ -46,7 +46,7 @@ fn a_throttled_sms_is_sent_again_and_a_refused_one_holds_up_nobody() {
         );
     }
     let mut numbers = std::collections::BTreeSet::new();
-    while !numbers.contains("+447700900002") {
+    while numbers.len() < 2 {
         let (path, form) = until("an SMS arrives", || arrived.try_recv().ok());
         assert_eq!((&*path, &*form["From"]), ("/Messages.json", "Hall"));
         assert!(

@@ -1,0 +1,56 @@
+//! `RecordAttempts`: a leader reports what became of a destination's messages. It replaces `RecordDelivery` from log
+//! level 3 on, and likewise counts only if the destination still stands where the leader began.
+
+use super::service::{Served, at_most, served};
+use crate::after_sale::{CAUSE_MAX, UndeliveredMessage};
+use crate::sale::Sale;
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Attempts {
+    pub destination: String,
+    pub trials: u32,
+    pub from: u32,
+    /// The new values of the destination's `Position`. The messages that it passes are delivered unless listed here.
+    pub next: u32,
+    pub previous: u32,
+    /// The sequence numbers of listed messages that were delivered or are no longer needed.
+    pub finished: Vec<u32>,
+    pub retrying: Vec<UndeliveredMessage>,
+    pub failed: Vec<UndeliveredMessage>,
+}
+
+stored!(Attempts: destination trials from next previous finished retrying failed);
+
+impl Sale {
+    pub(super) fn record_attempts(&mut self, attempts: &Attempts) -> Served {
+        let retrying = attempts.retrying.iter().map(|message| (message, false));
+        let messages = retrying.chain(attempts.failed.iter().map(|message| (message, true)));
+        for (message, _) in messages.clone() {
+            at_most(message.cause.len(), CAUSE_MAX)?;
+        }
+        let is_possible = attempts.trials == self.trials()
+            && (attempts.from..=self.news_len()).contains(&attempts.next);
+        let position = self.position_mut(&attempts.destination)?;
+        if !is_possible || position.next != attempts.from {
+            return served();
+        }
+
+        (position.next, position.previous) = (attempts.next, attempts.previous);
+        for (message, has_failed) in messages {
+            let is_new = attempts.from < message.sequence && message.sequence <= attempts.next;
+            // Staff may have dismissed the message during the attempt.
+            if !position.end_retries(message.sequence) && !is_new {
+                continue;
+            }
+            if has_failed {
+                position.fail(message.clone());
+            } else {
+                position.retry(message.clone());
+            }
+        }
+        for sequence in &attempts.finished {
+            position.forget(*sequence);
+        }
+        served()
+    }
+}

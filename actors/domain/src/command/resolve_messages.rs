@@ -1,0 +1,82 @@
+//! `ResolveMessages`: staff resend or dismiss one undelivered message, or all that have failed.
+
+use std::sync::Arc;
+
+use super::service::{Served, served};
+use crate::after_sale::{RETRYING_MAX, UndeliveredMessage};
+use crate::ids::OrderId;
+use crate::rejection::Rejection;
+use crate::sale::Sale;
+use crate::vault::{Envelope, Origin};
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Resolution {
+    pub destination: String,
+    /// `None` selects every failed message.
+    pub sequence: Option<u32>,
+    pub is_dismissal: bool,
+    /// The corrected contact of the message's recipient.
+    pub contact: Option<Arc<Envelope>>,
+}
+
+stored!(Resolution: destination sequence is_dismissal contact);
+
+impl Sale {
+    pub(super) fn resolve_messages(&mut self, resolution: &Resolution) -> Served {
+        let position = self.position(&resolution.destination);
+        let position = position.ok_or(Rejection::UnknownDestination)?;
+        let messages = match resolution.sequence {
+            Some(sequence) => Vec::from_iter(self.undelivered(position, sequence)),
+            None => {
+                let mut failed = self.failed_messages(position);
+                failed.truncate(RETRYING_MAX.saturating_sub(position.retrying.len()));
+                failed
+            }
+        };
+        if let Some(contact) = &resolution.contact {
+            let message = resolution.sequence.and(messages.first());
+            let message = message.ok_or(Rejection::UnknownOrder)?;
+            match self.news(message.sequence.saturating_sub(1)) {
+                Some(entry) if entry.what.is_for_guest() => self.correct_guest(entry, contact)?,
+                _ => {
+                    self.correct_contact(message.order.ok_or(Rejection::UnknownOrder)?, contact)?
+                }
+            }
+        }
+
+        let position = self.position_mut(&resolution.destination)?;
+        if resolution.is_dismissal && resolution.sequence.is_none() {
+            position.forget_failed();
+            return served();
+        }
+        for message in messages {
+            position.forget(message.sequence);
+            if !resolution.is_dismissal {
+                position.retry(UndeliveredMessage {
+                    attempts: 0,
+                    due_ms: 0,
+                    ..message
+                });
+            }
+        }
+        served()
+    }
+
+    /// Replaces an order's contact without adding a message. An erased contact is not brought back.
+    fn correct_contact(
+        &mut self,
+        order: OrderId,
+        contact: &Arc<Envelope>,
+    ) -> Result<(), Rejection> {
+        self.vault.check_new(contact)?;
+        let old = self.case(order).and_then(|case| case.contact);
+        let kept = old.and_then(|number| self.vault.get(number));
+        let kept = kept.ok_or(Rejection::UnknownOrder)?;
+        let owner = (kept.partner, kept.by_staff);
+
+        self.changing = true;
+        let number = self.keep(owner, Origin::Order { order }, contact, old, Vec::new());
+        self.change_case(order, |case| case.contact = Some(number));
+        Ok(())
+    }
+}

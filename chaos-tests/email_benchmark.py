@@ -1,0 +1,224 @@
+"""Measures how fast one node sends order confirmations, and what that costs the sale.
+
+It places the orders while the destination's circuit breaker is open, then closes the breaker and times the backlog. The
+SMTP server runs on loopback and delays every reply. A shop holds and releases seats before, during and after delivery.
+Needs Linux and `pip install grpcio grpcio-tools`.
+"""
+
+import argparse
+import asyncio
+import importlib
+import json
+import multiprocessing
+import os
+import re
+import socket
+import subprocess
+import sys
+import tempfile
+import time
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+from typing import Any
+
+import grpc
+from grpc_tools import protoc
+from peers.processes import LOOPBACK, RunError, free_ports, started, when_ready
+
+PROTO = Path(__file__).resolve().parent.parent / "proto"
+OPERATOR_KEY = os.urandom(16).hex()
+TICKETS = 2
+CLIENTS = 8
+
+
+def serve_smtp(listener: socket.socket, delay_s: float, counts: Any) -> None:
+    """Counts distinct recipients, messages with a PDF, and bytes."""
+    recipients: set[bytes] = set()
+
+    async def session(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+        async def reply(text: bytes) -> None:
+            await asyncio.sleep(delay_s)
+            writer.write(text + b"\r\n")
+
+        recipient = b""
+        await reply(b"220 ready")
+        while (line := await reader.readline()) and not line.startswith(b"QUIT"):
+            if line.startswith(b"RCPT"):
+                recipient = line
+            elif line.startswith(b"DATA"):
+                await reply(b"354 continue")
+                message = await reader.readuntil(b"\r\n.\r\n")
+                recipients.add(recipient)
+                counts[:] = [len(recipients), counts[1] + (b"application/pdf" in message), counts[2] + len(message)]
+            await reply(b"250 ok")
+        await reply(b"221 closing")
+        writer.close()
+
+    async def serve() -> None:
+        await (await asyncio.start_server(session, sock=listener, limit=1 << 24)).serve_forever()
+
+    asyncio.run(serve())
+
+
+def seating_plan(seats: int) -> str:
+    def row(section: int, number: int) -> dict[str, Any]:
+        places = [
+            {
+                "seat_guid": f"{section}-{number}-{n}",
+                "seat_number": str(n),
+                "position": {"x": 20 * n, "y": 0},
+                "category": "Any",
+            }
+            for n in range(1, 51)
+        ]
+        return {"row_number": str(number), "position": {"x": 0, "y": 20 * number}, "seats": places}
+
+    zones = [
+        {"name": f"Block {n}", "position": {"x": 1100 * n, "y": 0}, "rows": [row(n, r) for r in range(1, 41)]}
+        for n in range(seats // 1800 + 2)
+    ]
+    size = {"width": 1100 * len(zones), "height": 900}
+    return json.dumps({"name": "Stadium", "categories": [{"name": "Any"}], "size": size, "zones": zones})
+
+
+def new_key() -> bytes:
+    """Returns a UUIDv7."""
+    key = bytearray(int(time.time() * 1000).to_bytes(6, "big") + os.urandom(10))
+    key[6], key[8] = 0x70 | key[6] & 0xF, 0x80 | key[8] & 0x3F
+    return bytes(key)
+
+
+class Shop:
+    def __init__(self, port: int, api_key: str, event: int) -> None:
+        self.channel = grpc.insecure_channel(f"{LOOPBACK}:{port}", [("grpc.enable_http_proxy", 0)])
+        self.metadata, self.event = [("authorization", f"Bearer {api_key}")], event
+
+    def call(self, file: str, rpc: str, **fields: Any) -> bytes:
+        """Makes a call, and returns its idempotency key, which is the ID of a new hold or order."""
+        key, messages = new_key(), importlib.import_module(f"onsale.channel.v1.{file}_pb2")
+        request = getattr(messages, f"{rpc}Request")(event_id=self.event, idempotency_key=key, **fields)
+        method = self.channel.unary_unary(f"/onsale.channel.v1.{file.title().replace('_', '')}Service/{rpc}")
+        method(request.SerializeToString(), metadata=self.metadata, timeout=30)
+        return key
+
+    def hold(self) -> bytes:
+        return self.call("sales", "PlaceHold", buyer=os.urandom(16), lines=[{"best_available": {"quantity": TICKETS}}])
+
+    def buy(self, number: int) -> None:
+        order = self.call("sales", "ConfirmHold", hold_id=self.hold(), payment_reference=str(number))
+        name, language = ("王芳", "zh") if number % 2 else ("Ada Buyer", "en")
+        contact = {"name": name, "language": language, "mail": f"buyer{number}@example.org"}
+        self.call("after_sale", "DescribeOrder", order_id=order, contact=contact)
+
+    def speed(self, seconds: float) -> str:
+        until, times = time.monotonic() + seconds, list[float]()
+
+        def client(_: int) -> None:
+            while (begun := time.monotonic()) < until:
+                self.call("sales", "ReleaseHold", hold_id=self.hold())
+                times.append(1000 * (time.monotonic() - begun))
+
+        with ThreadPoolExecutor(CLIENTS) as pool:
+            list(pool.map(client, range(CLIENTS)))
+        times.sort()
+        median, p99 = times[len(times) // 2], times[len(times) * 99 // 100]
+        return f"{len(times) / seconds:.0f} holds and releases a second, median {median:.1f} ms, p99 {p99:.1f} ms"
+
+
+def memory_mib(pid: int) -> int:
+    return int(Path(f"/proc/{pid}/statm").read_text().split()[1]) * os.sysconf("SC_PAGESIZE") >> 20
+
+
+def cpu_s(pid: int) -> float:
+    return sum(map(int, Path(f"/proc/{pid}/stat").read_text().split()[13:15])) / os.sysconf("SC_CLK_TCK")
+
+
+def run(options: argparse.Namespace, directory: Path, smtp_port: int, counts: Any) -> None:
+    peer, partner, http = free_ports(3)
+    files = {
+        "plan.json": seating_plan(TICKETS * options.orders),
+        "prices.toml": "currency = 'EUR'\ntype = { id = 'adult' }\nprices = { Any = 50 }",
+        "onsale.toml": f"""
+            node.data_dir = "{directory}/data"
+            node.peer_address = "{LOOPBACK}:{peer}"
+            node.partner_address = "{LOOPBACK}:{partner}"
+            node.http_address = "{LOOPBACK}:{http}"
+            http.operator_key = "{OPERATOR_KEY}"
+            [notifications]
+            allow_private = ["{LOOPBACK}"]
+            [[notifications.destinations]]
+            name = "email"
+            carries = "email"
+            to = "smtp://{LOOPBACK}:{smtp_port}"
+            from = "tickets@example.org"
+        """,
+    }
+    for name, text in files.items():
+        (directory / name).write_text(text)
+
+    def ctl(words: str) -> str:
+        variables = {"ONSALE_URL": f"http://{LOOPBACK}:{http}", "ONSALE_KEY": OPERATOR_KEY}
+        command = [options.program, "ctl", "--json", *words.split()]
+        done = subprocess.run(command, cwd=directory, env=variables, capture_output=True, text=True, check=False)
+        if done.returncode:
+            raise RunError(f"ctl {words} failed: {done.stderr}")
+        return done.stdout
+
+    with started([options.program, "serve", "--config", "onsale.toml"], directory) as node:
+        when_ready(lambda: ctl("breakers open post:email --for 1h"), [node])
+        shop_id = json.loads(ctl("partners add Shop"))["partner_id"]
+        start = f"{time.gmtime().tm_year + 1}-06-01T19:30Z"
+        created = ctl(f"events create --name Final --venue Stadium --plan plan.json --starts-at {start}")
+        event = json.loads(created)["event_id"]
+        ctl(f"prices set {event} prices.toml")
+        ctl(f"events open {event}")
+        shop = Shop(partner, re.findall(r"onsale_\w{8}_\w{32}", ctl(f"keys add --partner {shop_id}"))[0], event)
+        time.sleep(2)  # The breaker takes effect.
+        with ThreadPoolExecutor(32) as pool:
+            list(pool.map(shop.buy, range(options.orders)))
+        print("sale before:", shop.speed(options.sale_seconds), flush=True)
+
+        pid, begun = node.process.pid, time.monotonic()
+        memory, cpu_before_s = [memory_mib(pid)], cpu_s(pid)
+        ctl("breakers close post:email")
+        with ThreadPoolExecutor(1) as pool:
+            during = pool.submit(shop.speed, options.sale_seconds)
+            while counts[0] < options.orders and time.monotonic() < begun + options.limit_s:
+                node.check_running()
+                memory.append(memory_mib(pid))
+                time.sleep(0.1)
+            seconds, (buyers, pdfs, size) = time.monotonic() - begun, counts[:]
+        used_s = cpu_s(pid) - cpu_before_s
+        print("sale during:", during.result())
+        print("sale after: ", shop.speed(options.sale_seconds))
+        print(f"email: {buyers} buyers, {pdfs} PDFs and {size >> 20} MiB in {seconds:.0f} s")
+        print(
+            f"node: {memory[0]} MiB before, at most {max(memory)} MiB and {used_s:.0f} s of CPU during, with the sale"
+        )
+        if not buyers == pdfs == options.orders:
+            raise RunError(f"not every buyer got exactly one PDF within {options.limit_s} s")
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("program", type=os.path.abspath, help="the onsale program, preferably a release build")
+    parser.add_argument("--orders", type=int, default=20_000, help="orders of two tickets each")
+    parser.add_argument("--delay-ms", type=float, default=30, help="delay of each SMTP reply")
+    parser.add_argument("--sale-seconds", type=float, default=20, help="duration of each measurement of the sale")
+    parser.add_argument("--limit-s", type=float, default=300, help="fail if delivery takes longer")
+    options = parser.parse_args()
+    counts = multiprocessing.Array("q", 3)
+    with socket.create_server((LOOPBACK, 0)) as listener, tempfile.TemporaryDirectory() as directory:
+        multiprocessing.Process(
+            target=serve_smtp, args=(listener, options.delay_ms / 1000, counts), daemon=True
+        ).start()
+        protoc.main(["", f"-I{PROTO}", f"--python_out={directory}", *map(str, PROTO.glob("onsale/channel/v1/*.proto"))])
+        sys.path.insert(0, directory)
+        try:
+            run(options, Path(directory), listener.getsockname()[1], counts)
+        except RunError as error:
+            sys.exit(str(error))
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,41 @@
+//! Counts the attempts to deliver notifications.
+
+use post::{Carries, Undelivered};
+use prometheus::{IntCounterVec, Opts, Registry};
+
+#[derive(Clone)]
+pub struct DeliveryMetrics(IntCounterVec);
+
+impl DeliveryMetrics {
+    pub fn new() -> prometheus::Result<DeliveryMetrics> {
+        let help = "Attempts to deliver a notification. `deferred` and `refused` concern one message, and \
+             `unavailable` the destination.";
+        let options = Opts::new("onsale_notification_attempts_total", help);
+        let attempts = IntCounterVec::new(options, &["kind", "outcome"])?;
+        for kind in ["email", "sms", "webhook"] {
+            for outcome in ["delivered", "deferred", "refused", "unavailable"] {
+                attempts.with_label_values(&[kind, outcome]);
+            }
+        }
+        Ok(DeliveryMetrics(attempts))
+    }
+
+    pub fn register(&self, registry: &Registry) -> prometheus::Result<()> {
+        registry.register(Box::new(self.0.clone()))
+    }
+
+    pub fn count_attempt(&self, carries: Carries, error: Option<&Undelivered>) {
+        let kind = match carries {
+            Carries::Mail => "email",
+            Carries::Sms => "sms",
+            _ => "webhook",
+        };
+        let outcome = match error {
+            None => "delivered",
+            Some(Undelivered::Deferred { .. }) => "deferred",
+            Some(Undelivered::Refused(_)) => "refused",
+            Some(Undelivered::Later { .. }) => "unavailable",
+        };
+        self.0.with_label_values(&[kind, outcome]).inc();
+    }
+}

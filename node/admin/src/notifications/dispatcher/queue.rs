@@ -1,0 +1,414 @@
+//! Decides which of an event's messages a destination gets next, and what a failure means. It does no I/O.
+//!
+//! An error often does not say whether the message or the destination is at fault. The queue then pauses, and *probes*
+//! with messages of other orders. If a probe is accepted, the message was at fault and gets its own backoff.
+
+use std::collections::{BTreeMap, HashSet};
+use std::sync::Arc;
+
+use domain::after_sale::{Position, RETRYING_MAX, UndeliveredMessage};
+use domain::command::Attempts;
+use domain::ids::OrderId;
+use post::Undelivered;
+
+/// The most new messages in the queue, and the most listed ones in a record. Together they fit a record of 64 KiB.
+pub const BATCH_MAX: usize = 128;
+const PAUSE_MS_MIN: u64 = 500;
+const RETRY_MS_MIN: u64 = 2_000;
+const BACKOFF_MS_MAX: u64 = 300_000;
+/// A recipient that is deferred this often, which takes about a day, has failed.
+const ATTEMPTS_MAX: u32 = 300;
+const PROBES_MAX: u32 = 4;
+
+/// How readily a message may overtake an earlier one of another order.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Overtaking {
+    /// Log level 2 cannot store a retry list.
+    Never,
+    /// Only after repeated failures, because the receiver may follow `previous`.
+    LastResort,
+    Free,
+}
+
+pub enum Outcome {
+    Delivered,
+    /// There is nothing to send any more, for example after an erasure.
+    Obsolete,
+    Undelivered(Undelivered),
+}
+
+#[derive(Clone, Copy, Debug)]
+pub struct Turn {
+    pub sequence: u32,
+    pub previous: u32,
+    pub is_probe: bool,
+    /// The value of `Queue::answers` when the attempt began.
+    answers: u64,
+}
+
+pub struct Queue {
+    overtaking: Overtaking,
+    connections: usize,
+    items: BTreeMap<u32, Item>,
+    /// The destination's position as the sale has it.
+    recorded: u32,
+    /// The number of outbox entries that have been examined, and the last message among them.
+    scanned: u32,
+    previous: u32,
+    sending: usize,
+    /// The number of attempts that have shown the destination to work.
+    answers: u64,
+    /// The end of a pause that the destination asked for.
+    quiet_until_ms: u64,
+    outage: Option<Outage>,
+}
+
+#[derive(Default)]
+struct Item {
+    message: UndeliveredMessage,
+    state: State,
+    is_changed: bool,
+    is_superseded: bool,
+    /// The failures since the destination last worked, and the cause of the last.
+    failures: u32,
+    error: String,
+}
+
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+enum State {
+    #[default]
+    Waiting,
+    Sending,
+    Finished,
+    Failed,
+}
+
+#[derive(Default)]
+struct Outage {
+    pauses: u32,
+    until_ms: u64,
+    /// The probes that this pause allows, and the messages that have failed in it.
+    probes: u32,
+    tried: Vec<u32>,
+}
+
+impl Queue {
+    pub fn new(position: &Position, overtaking: Overtaking, connections: usize) -> Queue {
+        Queue {
+            overtaking,
+            connections: if overtaking == Overtaking::Never {
+                1
+            } else {
+                connections
+            },
+            items: BTreeMap::new(),
+            recorded: position.next,
+            scanned: position.next,
+            previous: position.previous,
+            sending: 0,
+            answers: 0,
+            quiet_until_ms: 0,
+            outage: None,
+        }
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.items.is_empty()
+    }
+
+    pub fn recorded(&self) -> u32 {
+        self.recorded
+    }
+
+    pub fn scanned(&self) -> u32 {
+        self.scanned
+    }
+
+    /// Returns the number of new messages that `extend` takes.
+    pub fn room(&self) -> usize {
+        let new = self.items.range(self.recorded + 1..).count();
+        (BATCH_MAX.saturating_sub(new)).min(RETRYING_MAX.saturating_sub(self.items.len()))
+    }
+
+    /// Returns whether a connection is idle for want of a message.
+    pub fn is_starved(&self, now_ms: u64) -> bool {
+        self.outage.is_none()
+            && self.sending < self.connections
+            && self.ready(now_ms).next().is_none()
+    }
+
+    /// Adopts the sale's retry list, which staff may have edited. An edit ends a pause.
+    pub fn follow(&mut self, retrying: Vec<UndeliveredMessage>) {
+        let is_busy = |item: &Item| item.is_changed || item.state == State::Sending;
+        let before = self.items.len();
+        self.items.retain(|sequence, item| {
+            *sequence > self.recorded
+                || is_busy(item)
+                || retrying
+                    .binary_search_by_key(sequence, |it| it.sequence)
+                    .is_ok()
+        });
+        let mut is_edited = self.items.len() < before;
+        for message in retrying {
+            let item = self.items.entry(message.sequence).or_default();
+            if !is_busy(item) {
+                is_edited |= item.message.due_ms != message.due_ms || item.message.sequence == 0;
+                item.message = message;
+            }
+        }
+        if is_edited && let Some(outage) = &mut self.outage {
+            outage.until_ms = 0;
+        }
+    }
+
+    /// Adds the messages among the outbox entries up to `scanned`.
+    pub fn extend(&mut self, messages: &[(u32, Option<OrderId>)], scanned: u32, now_ms: u64) {
+        // The pause may be due to the only messages there were. Those go first, in case the destination has recovered.
+        if !messages.is_empty()
+            && self.ready(now_ms).all(|item| item.failures > 0)
+            && let Some(outage) = self.outage.as_mut().filter(|outage| outage.probes > 0)
+        {
+            outage.until_ms = 0;
+        }
+        for &(sequence, order) in messages {
+            self.items.entry(sequence).or_default().message = UndeliveredMessage {
+                sequence,
+                order,
+                previous: std::mem::replace(&mut self.previous, sequence),
+                ..UndeliveredMessage::default()
+            };
+        }
+        self.scanned = scanned;
+    }
+
+    /// Drops a listed message that a newer one replaces.
+    pub fn supersede(&mut self, sequence: u32) {
+        let item = self.items.entry(sequence).or_default();
+        item.is_superseded = true;
+        if item.state != State::Sending {
+            item.end(State::Finished);
+        }
+    }
+
+    /// Returns the message to attempt now, if any.
+    pub fn next(&self, now_ms: u64) -> Option<Turn> {
+        let limit = if self.outage.is_some() {
+            1
+        } else {
+            self.connections
+        };
+        if self.sending >= limit || now_ms < self.quiet_until_ms {
+            return None;
+        }
+        let pause = self.outage.as_ref().filter(|it| now_ms < it.until_ms);
+        let item = match pause {
+            None => self.ready(now_ms).next()?,
+            Some(pause) if pause.tried.len() > pause.probes as usize => return None,
+            Some(pause) => (self.ready(now_ms))
+                .filter(|item| !pause.tried.contains(&item.message.sequence))
+                .min_by_key(|item| item.failures)?,
+        };
+        Some(Turn {
+            sequence: item.message.sequence,
+            previous: item.message.previous,
+            is_probe: pause.is_some(),
+            answers: self.answers,
+        })
+    }
+
+    pub fn begin(&mut self, turn: Turn) {
+        self.sending += 1;
+        self.item(turn).state = State::Sending;
+    }
+
+    /// Ends an attempt. Returns whether the destination works, if the attempt shows that.
+    pub fn settle(&mut self, turn: Turn, outcome: Outcome, now_ms: u64) -> Option<bool> {
+        self.sending -= 1;
+        let is_free = self.overtaking == Overtaking::Free;
+        let item = self.item(turn);
+        item.state = State::Waiting;
+        match outcome {
+            Outcome::Delivered => item.end(State::Finished),
+            Outcome::Obsolete => {
+                item.end(State::Finished);
+                self.unlink(turn);
+                return None;
+            }
+            Outcome::Undelivered(_) if item.is_superseded => {
+                item.end(State::Finished);
+                return None;
+            }
+            // A receiver may refuse a probe only because it is out of order.
+            Outcome::Undelivered(Undelivered::Refused(why)) if is_free || !turn.is_probe => {
+                item.defer(why, now_ms);
+                item.end(State::Failed);
+            }
+            Outcome::Undelivered(Undelivered::Deferred { why, after }) if is_free => {
+                item.defer(why, now_ms + after.unwrap_or_default().as_millis() as u64);
+                if item.message.attempts >= ATTEMPTS_MAX {
+                    item.end(State::Failed);
+                }
+            }
+            Outcome::Undelivered(error) => return self.settle_unclear(turn, error, now_ms),
+        }
+        self.answers += 1;
+        if self.outage.take().is_some() {
+            for (sequence, item) in &mut self.items {
+                let has_failed = std::mem::take(&mut item.failures) > 0;
+                if has_failed && item.state == State::Waiting && *sequence < turn.sequence {
+                    item.defer(item.error.clone(), now_ms);
+                }
+            }
+        }
+        Some(true)
+    }
+
+    /// Handles a failure that may be the message's or the destination's.
+    fn settle_unclear(&mut self, turn: Turn, error: Undelivered, now_ms: u64) -> Option<bool> {
+        let (why, after, suggests_message) = match error {
+            Undelivered::Refused(why) => (why, None, true),
+            Undelivered::Deferred { why, after } => (why, after, true),
+            Undelivered::Later { why, after } => (why.clone(), after, why.starts_with("HTTP 500")),
+        };
+        let asked_ms = after.map_or(0, |after| now_ms + after.as_millis() as u64);
+        self.quiet_until_ms = self.quiet_until_ms.max(asked_ms);
+        if let Some(pause) = self.outage.as_mut().filter(|it| now_ms < it.until_ms) {
+            pause.tried.push(turn.sequence);
+        }
+        let others_pass = self.answers > turn.answers;
+        let is_out_of_order = self
+            .items
+            .values()
+            .any(|item| item.message.attempts > 0 && item.is_open());
+        let item = self.item(turn);
+        if others_pass || item.message.attempts > 0 {
+            item.defer(why, now_ms);
+            return None;
+        }
+        (item.failures, item.error) = (item.failures + 1, why);
+        let failures = item.failures;
+        let outage = self.outage.get_or_insert_default();
+        if turn.is_probe || now_ms < outage.until_ms {
+            return None;
+        }
+        outage.probes = match self.overtaking {
+            Overtaking::Free => PROBES_MAX,
+            Overtaking::Never => 0,
+            Overtaking::LastResort if after.is_some() => 0,
+            Overtaking::LastResort if is_out_of_order || suggests_message && failures >= 3 => {
+                PROBES_MAX
+            }
+            Overtaking::LastResort => u32::from(failures >= 6),
+        };
+        outage.until_ms = now_ms + backoff_ms(PAUSE_MS_MIN, outage.pauses);
+        (outage.pauses, outage.tried) = (outage.pauses + 1, vec![turn.sequence]);
+        if outage.probes > 0 {
+            // Listing the message shows it to staff, and keeps the rest of its order from filling the queue.
+            let item = self.item(turn);
+            (item.message.cause, item.is_changed) = (Arc::new(item.error.clone()), true);
+            item.message.due_ms = now_ms;
+        }
+        Some(false)
+    }
+
+    /// Returns the progress since the last call, without its destination and trial, and treats it as recorded.
+    pub fn take_progress(&mut self) -> Option<Attempts> {
+        let (next, previous) = self.frontier();
+        let from = std::mem::replace(&mut self.recorded, next);
+        let mut progress = Attempts {
+            from,
+            next,
+            previous,
+            ..Attempts::default()
+        };
+        let mut listed = 0;
+        self.items.retain(|&sequence, item| {
+            let is_listed = sequence <= from;
+            if sequence > next || is_listed && (!item.is_changed || listed == BATCH_MAX) {
+                return true;
+            }
+            listed += usize::from(is_listed);
+            item.is_changed = false;
+            match item.state {
+                State::Waiting | State::Sending => progress.retrying.push(item.message.clone()),
+                State::Failed => progress.failed.push(item.message.clone()),
+                State::Finished => progress.finished.extend(is_listed.then_some(sequence)),
+            }
+            item.is_open()
+        });
+        (next > from || listed > 0).then_some(progress)
+    }
+
+    /// Returns the position after the last attempted message, and after the following ones that wait for their order.
+    fn frontier(&self) -> (u32, u32) {
+        let changed = self.items.iter().rfind(|(_, item)| item.is_changed);
+        let passed = changed
+            .map_or(0, |(sequence, _)| *sequence)
+            .max(self.recorded);
+        let open = self
+            .items
+            .range(..=passed)
+            .filter(|(_, item)| item.is_open());
+        let held: HashSet<OrderId> = open.filter_map(|(_, item)| item.message.order).collect();
+        let mut rest = self
+            .items
+            .range(passed + 1..)
+            .map(|(_, item)| &item.message);
+        let first = rest.find(|message| message.order.is_none_or(|order| !held.contains(&order)));
+        first.map_or((self.scanned, self.previous), |first| {
+            (first.sequence - 1, first.previous)
+        })
+    }
+
+    /// Returns the messages that are due and the oldest of their order.
+    fn ready(&self, now_ms: u64) -> impl Iterator<Item = &Item> {
+        let mut orders = HashSet::new();
+        self.items.values().filter(move |item| {
+            item.is_open()
+                && item.message.order.is_none_or(|order| orders.insert(order))
+                && item.state == State::Waiting
+                && item.message.due_ms <= now_ms
+        })
+    }
+
+    /// Keeps a message that is never sent out of the chain of `previous`.
+    fn unlink(&mut self, turn: Turn) {
+        let links = self
+            .items
+            .values_mut()
+            .map(|item| &mut item.message.previous);
+        for link in links
+            .chain([&mut self.previous])
+            .filter(|link| **link == turn.sequence)
+        {
+            *link = turn.previous;
+        }
+    }
+
+    fn item(&mut self, turn: Turn) -> &mut Item {
+        self.items.entry(turn.sequence).or_default()
+    }
+}
+
+impl Item {
+    fn is_open(&self) -> bool {
+        matches!(self.state, State::Waiting | State::Sending)
+    }
+
+    fn end(&mut self, state: State) {
+        (self.state, self.is_changed) = (state, true);
+    }
+
+    fn defer(&mut self, cause: String, from_ms: u64) {
+        self.message.due_ms = from_ms + backoff_ms(RETRY_MS_MIN, self.message.attempts);
+        self.message.attempts += 1;
+        (self.message.cause, self.is_changed) = (Arc::new(cause), true);
+    }
+}
+
+fn backoff_ms(first_ms: u64, doublings: u32) -> u64 {
+    BACKOFF_MS_MAX.min(first_ms << doublings.min(16))
+}
+
+#[cfg(test)]
+mod tests;

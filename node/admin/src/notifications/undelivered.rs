@@ -1,0 +1,257 @@
+//! What staff see of delivery, and how they correct, resend or dismiss messages. It also turns on the default email.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use cluster::level::{FIRST, Level};
+use domain::after_sale::{RETRYING_MAX, UndeliveredMessage};
+use domain::command::{Resolution, Service};
+use domain::ids::IdempotencyKey;
+use domain::rejection::Rejection;
+use domain::vault::Envelope;
+use onsale_api::operation::Answer;
+use onsale_api::privacy::Person;
+use onsale_api::problem::{Problem, Reason};
+use onsale_api::responses::Applied;
+use onsale_api::text::id_text;
+use onsale_api::timestamp;
+use post::Carries;
+use serde_json::{Value, json};
+
+use super::dispatcher::NO_SERVER;
+use crate::Admin;
+
+const LEVEL: Level = 3;
+/// A new cluster takes requests for up to this long before it has raised its log level.
+const FOUNDING_MAX: Duration = Duration::from_secs(2);
+
+impl Admin {
+    /// Has a new event email its buyers unless its policy says otherwise.
+    pub(crate) async fn start_default_email(&self, event_id: u64) -> Answer<()> {
+        let cluster = &self.parts.cluster;
+        let is_founding = || cluster.map().log_level() == FIRST && cluster.map().sales.len() == 1;
+        let mut version = cluster.map_version();
+        let founded = async { while is_founding() && version.changed().await.is_ok() {} };
+        let _is_older_cluster = tokio::time::timeout(FOUNDING_MAX, founded).await;
+        if self.must_have_reached(LEVEL).is_ok() {
+            self.set_default_email(event_id, self.default_email(event_id, NO_SERVER)?)
+                .await?;
+        }
+        Ok(())
+    }
+
+    async fn set_default_email(&self, event_id: u64, destination: String) -> Answer<Applied> {
+        self.serve(
+            event_id,
+            IdempotencyKey(0),
+            Service::SetDefaultEmail { destination },
+        )
+        .await
+    }
+
+    fn default_email(&self, event_id: u64, current: &str) -> Answer<String> {
+        let organiser = self.entry(event_id)?.organiser;
+        Ok(self
+            .parts
+            .courier
+            .default_email(&organiser, current)
+            .to_owned())
+    }
+
+    /// Returns the server that has been configured for an event since its last message, if any.
+    async fn new_default_email(&self, event_id: u64) -> Answer<Option<String>> {
+        let read = self.report(event_id, |sale, _| {
+            (sale.desk().uses_default_email()).then(|| sale.desk().default_email.clone())
+        });
+        let Some(current) = read.await? else {
+            return Ok(None);
+        };
+        Ok(Some(self.default_email(event_id, &current)?).filter(|new| *new != current))
+    }
+
+    /// Makes the name that the report shows usable in a command.
+    async fn sync_default_email(&self, event_id: u64) -> Answer<()> {
+        if let Some(destination) = self.new_default_email(event_id).await? {
+            self.set_default_email(event_id, destination).await?;
+        }
+        Ok(())
+    }
+
+    /// Returns a warning if a list of destinations leaves out the email that the event would send without it.
+    pub(crate) fn default_email_warning(
+        &self,
+        organiser: &str,
+        listed: &[String],
+    ) -> Option<String> {
+        let dispatcher = &self.parts.courier;
+        let default = dispatcher.default_email(organiser, NO_SERVER);
+        let has_email = listed
+            .iter()
+            .any(|name| dispatcher.carries(name) == Some(Carries::Mail));
+        (default != NO_SERVER && !listed.is_empty() && !has_email).then(|| {
+            format!("`notifications` lists no email destination, so buyers get no email. To send it, add {default:?}")
+        })
+    }
+
+    pub async fn post_report(&self, event_id: u64) -> Answer<Value> {
+        let new_default = self.new_default_email(event_id).await?;
+        let read = self.report(event_id, |sale, _| {
+            let positions = sale.desk().positions.iter().map(|position| {
+                (
+                    position.clone(),
+                    sale.failed_messages(position),
+                    sale.news(position.oldest_waiting()),
+                )
+            });
+            (
+                Vec::from_iter(positions),
+                sale.news_len(),
+                sale.desk().uses_default_email(),
+            )
+        });
+        let (positions, entries, is_default) = read.await?;
+        let (mut destinations, mut messages) = (Vec::new(), Vec::new());
+        for (position, failed, oldest) in positions {
+            let name = new_default.as_ref().unwrap_or(&position.destination);
+            let has_error = oldest.is_some() || !failed.is_empty();
+            destinations.push(json!({
+                "destination": name,
+                "is_default": is_default,
+                "through": position.next,
+                "waiting": entries.saturating_sub(position.next) as usize + position.retrying.len(),
+                "waiting_since": oldest.map(|entry| timestamp::show(entry.at_ms as i64)),
+                "failed": position.failed_count(),
+                "set_aside": Vec::from_iter(failed.iter().map(|message| message.sequence)),
+                "last_trouble": has_error.then(|| self.parts.courier.last_error(name)),
+            }));
+            let has_address = matches!(
+                self.parts.courier.carries(name),
+                Some(Carries::Mail | Carries::Sms)
+            );
+            let row = |message: &UndeliveredMessage, is_retried: bool| {
+                let due_ms = Some(message.due_ms).filter(|due_ms| is_retried && *due_ms > 0);
+                json!({
+                    "destination": name,
+                    "sequence": message.sequence,
+                    "order_id": message.order.map(|order| id_text(order.0)),
+                    "state": if is_retried { "retrying" } else { "failed" },
+                    "attempts": message.attempts.max(1),
+                    "next_attempt": due_ms.map(|due_ms| timestamp::show(due_ms as i64)),
+                    "cause": message.cause.as_str(),
+                    "has_address": has_address,
+                })
+            };
+            messages.extend(failed.iter().map(|message| row(message, false)));
+            // The others are in flight, or wait for an earlier message of their order.
+            let retried = position
+                .retrying
+                .iter()
+                .filter(|message| !message.cause.is_empty());
+            messages.extend(retried.map(|message| row(message, true)));
+        }
+        Ok(json!({ "destinations": destinations, "undelivered": messages }))
+    }
+
+    /// Sends everything after a sequence number again.
+    pub async fn redeliver(
+        &self,
+        event_id: u64,
+        key: IdempotencyKey,
+        destination: String,
+        next: u32,
+    ) -> Answer<Applied> {
+        self.sync_default_email(event_id).await?;
+        self.serve(event_id, key, Service::RewindPost { destination, next })
+            .await
+    }
+
+    /// Resends or dismisses messages. `to` first replaces the recipient's email address or phone number.
+    pub async fn resolve_messages(
+        &self,
+        event_id: u64,
+        key: IdempotencyKey,
+        mut resolution: Resolution,
+        to: Option<String>,
+    ) -> Answer<Applied> {
+        self.must_have_reached(LEVEL)?;
+        self.sync_default_email(event_id).await?;
+        let (name, sequence) = (resolution.destination.clone(), resolution.sequence);
+        let read = self.report(event_id, move |sale, _| {
+            let position = sale.position(&name)?;
+            let message = sequence.and_then(|sequence| sale.undelivered(position, sequence));
+            Some((
+                message,
+                position.retrying.len() + position.failed_count() as usize,
+            ))
+        });
+        let (message, count) = read
+            .await?
+            .ok_or_else(|| Problem::rejected(Rejection::UnknownDestination))?;
+        if let (Some(sequence), None) = (sequence, &message) {
+            let why = format!(
+                "message {sequence} is not on the list of undelivered messages. It may have been delivered or \
+                 dismissed; `onsale ctl notifications show {event_id}` shows the list"
+            );
+            return Err(Problem::new(Reason::Conflict, why).into());
+        }
+        if let Some((message, to)) = message.zip(to) {
+            resolution.contact = Some(
+                self.corrected_contact(event_id, &resolution.destination, message, to.trim())
+                    .await?,
+            );
+        }
+        let is_partial = sequence.is_none() && !resolution.is_dismissal && count > RETRYING_MAX;
+        let mut applied = self
+            .serve(event_id, key, Service::ResolveMessages { resolution })
+            .await?;
+        applied.warnings.extend(is_partial.then(|| {
+            format!("at most {RETRYING_MAX} messages are retried at a time. Repeat this when they have been sent")
+        }));
+        Ok(applied)
+    }
+
+    async fn corrected_contact(
+        &self,
+        event_id: u64,
+        destination: &str,
+        message: UndeliveredMessage,
+        to: &str,
+    ) -> Answer<Arc<Envelope>> {
+        let address: fn(&mut Person) -> &mut String = match self.parts.courier.carries(destination)
+        {
+            Some(Carries::Mail) => |person| &mut person.mail,
+            Some(Carries::Sms) => |person| &mut person.phone,
+            _ => {
+                return Err(Problem::bad_request(
+                    "to: only an email or an SMS has an address to correct",
+                )
+                .into());
+            }
+        };
+        let mut given = Person::default();
+        *address(&mut given) = to.to_owned();
+        if let Some((_, why)) = given.faults().first() {
+            return Err(Problem::bad_request(format!("to: {why}")).into());
+        }
+        let replica = self.proved(event_id).await?;
+        let read = self.look(&replica, move |sale, _| {
+            let entry = sale.news(message.sequence - 1)?;
+            if entry.what.is_for_guest() {
+                return sale.guest(entry).cloned();
+            }
+            sale.vault()
+                .get(sale.case(message.order?)?.contact?)
+                .cloned()
+        });
+        let Some((kept, master)) = read.await?.zip(self.master_of(&replica).await?) else {
+            let why = "the address cannot be corrected, because the message is a reminder, is out of date, or its \
+                 contact details were erased. Resend it unchanged, or dismiss it";
+            return Err(Problem::new(Reason::Conflict, why).into());
+        };
+        let mut person = master
+            .open(event_id, &kept.envelope)
+            .map_err(Problem::rejected)?;
+        *address(&mut person) = to.to_owned();
+        self.seal(event_id, kept.partner, &person).await
+    }
+}

@@ -1,0 +1,91 @@
+//! Handlers for the delivery of notifications: its progress, and the messages that were not delivered.
+
+use actix_web::HttpResponse;
+use domain::command::Resolution;
+use onsale_api::problem::Problem;
+use onsale_api::requests::{self, SelectMessages, Through};
+use onsale_api::responses::{self, Applied};
+use onsale_auth::role::Right::*;
+use onsale_auth::role::Role;
+use serde_json::Value;
+
+use crate::call::Call;
+use crate::policy::needs;
+use crate::route_table::RouteTable;
+
+type Response = Result<HttpResponse, Problem>;
+
+#[rustfmt::skip] // A table.
+pub fn rows(rows: &mut RouteTable) {
+    rows.get("/v1/events/{event_id}/post", needs(ReadEvents), report)
+        .answers::<responses::PostReport>()
+        .says("Returns the delivery progress of each notification destination, and the undelivered messages.");
+    rows.post("/v1/events/{event_id}/post/{destination}/rewind", needs(ManageEvents), redeliver)
+        .takes::<Through>().answers::<Applied>()
+        .says("Redelivers notifications to a destination, starting after a sequence number.");
+    rows.post("/v1/events/{event_id}/notifications/{destination}/resend", needs(ManageEvents), resend)
+        .takes::<SelectMessages>().answers::<Applied>()
+        .says("Resends one undelivered message, optionally to a corrected address, or all failed ones.");
+    rows.post("/v1/events/{event_id}/notifications/{destination}/dismiss", needs(ManageEvents), dismiss)
+        .takes::<SelectMessages>().answers::<Applied>()
+        .says("Gives up on one undelivered message, or on all failed ones.");
+}
+
+async fn report(call: Call) -> Response {
+    let (event_id, role) = (call.number("event_id")?, call.operator()?.role);
+    // A box office may be confined to its partner's orders.
+    let hides_orders = !role.may(ReadOrders) || role == Role::BoxOffice;
+    call.answer(move |admin| async move {
+        let mut report = admin.post_report(event_id).await?;
+        if hides_orders && let Some(messages) = report["undelivered"].as_array_mut() {
+            for message in messages {
+                message["order_id"] = Value::Null;
+            }
+        }
+        Ok(report)
+    })
+    .await
+}
+
+async fn redeliver(call: Call) -> Response {
+    let (event_id, key, Through { through }) = (call.number("event_id")?, call.key, call.json()?);
+    let destination = call.text("destination").to_owned();
+    call.answer(
+        move |admin| async move { admin.redeliver(event_id, key, destination, through).await },
+    )
+    .await
+}
+
+async fn resend(call: Call) -> Response {
+    resolve(call, false).await
+}
+
+async fn dismiss(call: Call) -> Response {
+    resolve(call, true).await
+}
+
+async fn resolve(call: Call, is_dismissal: bool) -> Response {
+    let (event_id, key) = (call.number("event_id")?, call.key);
+    let SelectMessages { sequence, all, to } = call.json()?;
+    if all == sequence.is_some() {
+        return Err(Problem::bad_request("give either `sequence` or `all`"));
+    }
+    if let Some(to) = &to {
+        requests::text("to", to, true)?;
+        if all || is_dismissal {
+            return Err(Problem::bad_request(
+                "to: can be given only when one message is resent",
+            ));
+        }
+    }
+    let resolution = Resolution {
+        destination: call.text("destination").to_owned(),
+        sequence,
+        is_dismissal,
+        contact: None,
+    };
+    call.answer(
+        move |admin| async move { admin.resolve_messages(event_id, key, resolution, to).await },
+    )
+    .await
+}

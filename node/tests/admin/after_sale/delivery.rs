@@ -1,0 +1,153 @@
+//! The default email of a new event, and messages that an SMTP server defers or refuses.
+
+use std::io::{BufRead as _, BufReader};
+use std::net::{TcpListener, TcpStream};
+use std::sync::{Arc, Mutex};
+
+use super::*;
+
+/// Speaks SMTP. It defers `typo`, refuses `gone`, and notes the other recipients.
+fn serve(mut stream: &TcpStream, received: &Mutex<Vec<String>>) -> Option<()> {
+    let mut lines = BufReader::new(stream).lines().map_while(Result::ok);
+    let (mut reply, mut recipient) = ("220 ready", String::new());
+    loop {
+        stream.write_all(format!("{reply}\r\n").as_bytes()).ok()?;
+        if reply.starts_with("354") {
+            lines.find(|line| line == ".")?;
+            received.lock().unwrap().push(recipient.clone());
+            reply = "250 queued";
+            continue;
+        }
+        let line = lines.next()?;
+        reply = match line
+            .strip_prefix("RCPT TO:<")
+            .and_then(|to| to.split('@').next())
+        {
+            Some("typo") => "450 4.1.2 <typo@buyer.example>: Domain not found",
+            Some("gone") => "550 5.1.1 <gone@buyer.example>: User unknown",
+            Some(other) => {
+                recipient = other.to_owned();
+                "250 ok"
+            }
+            None if line == "DATA" => "354 continue",
+            None => "250 ok",
+        };
+    }
+}
+
+fn set_address(night: &Night, order_id: &bytes::Bytes, name: &str) {
+    let describe = pb::DescribeOrderRequest {
+        event_id: night.event,
+        idempotency_key: night.shop.key(),
+        order_id: order_id.clone(),
+        contact: Some(pb::Contact {
+            mail: format!("{name}@buyer.example"),
+            ..Default::default()
+        }),
+        referral: String::new(),
+    };
+    rpc!(
+        night,
+        after_sale_service_client::AfterSaleServiceClient.describe_order,
+        describe
+    );
+}
+
+fn buy(night: &Night, name: &str) -> bytes::Bytes {
+    let order_id = night.wait(night.shop.buy(1)).order_id;
+    set_address(night, &order_id, name);
+    order_id
+}
+
+/// Waits for so many waiting and undelivered messages, and returns the latter.
+fn settled(night: &Night, waiting: u32, undelivered: usize) -> Vec<Value> {
+    until("delivery has settled", || {
+        let report = night.ctl("notifications show EVENT");
+        let listed = report["undelivered"].as_array()?;
+        (report["destinations"][0]["waiting"] == waiting && listed.len() == undelivered)
+            .then(|| listed.clone())
+    })
+}
+
+#[test]
+fn default_email_starts_with_the_server_and_bad_addresses_can_be_corrected() {
+    let mut night = Night::open(Config::default(), "transfer = 'gift'");
+    buy(&night, "early");
+    settled(&night, 0, 0);
+
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let settings = format!(
+        "inside = ['127.0.0.1']\n\
+         destinations = [{{ name = 'relay', carries = 'mail', to = 'smtp://{}', from = 'a@hall.example' }}]",
+        listener.local_addr().unwrap()
+    );
+    let received = Arc::new(Mutex::new(Vec::new()));
+    let shared = Arc::clone(&received);
+    std::thread::spawn(move || {
+        for stream in listener.incoming().flatten() {
+            let received = Arc::clone(&shared);
+            std::thread::spawn(move || serve(&stream, &received));
+        }
+    });
+    // A change of leader may repeat a message.
+    let take = || {
+        Vec::from_iter(std::collections::BTreeSet::from_iter(
+            received.lock().unwrap().drain(..),
+        ))
+    };
+    for node in 0..3 {
+        let change = |config: &mut Config| config.post = toml::from_str(&settings).unwrap();
+        night.local.reconfigure(node, change).unwrap();
+        night.local.kill(node);
+        night.revive(node);
+    }
+
+    let [typo, gone, ..] = ["typo", "gone", "gone", "ada"].map(|name| buy(&night, name));
+    settled(&night, 1, 3);
+    assert_eq!(take(), ["ada"]);
+    night.kill_leader();
+    let listed = settled(&night, 1, 3);
+    for (message, order, state, cause) in [
+        (&listed[0], &gone, "failed", "User unknown"),
+        (&listed[2], &typo, "retrying", "Domain not found"),
+    ] {
+        assert_eq!(
+            message["order_id"],
+            uuid::Uuid::from_slice(order).unwrap().to_string()
+        );
+        assert_eq!(message["state"], state);
+        let stored = message["cause"].as_str().unwrap();
+        assert!(
+            stored.contains(cause) && !stored.contains("buyer"),
+            "{stored}"
+        );
+    }
+
+    let resend = format!(
+        "notifications resend EVENT relay {} --to",
+        listed[0]["sequence"]
+    );
+    until("a bad address is refused", || {
+        let error = night
+            .run(0, &format!("ctl {resend} bob@buyer,example"), "")
+            .stderr;
+        String::from_utf8_lossy(&error)
+            .contains("must be an email address")
+            .then_some(())
+    });
+    night.ctl(&format!("{resend} bob@buyer.example"));
+    set_address(&night, &typo, "cy");
+    night.ctl("notifications dismiss EVENT relay --all");
+    settled(&night, 0, 0);
+    assert_eq!(take(), ["bob", "cy"]);
+
+    night
+        .local
+        .api()
+        .set_policy(night.event, "notifications = []")
+        .unwrap();
+    assert_eq!(
+        night.ctl("notifications show EVENT")["destinations"],
+        serde_json::json!([])
+    );
+}
