@@ -47,9 +47,9 @@ impl Admin {
         );
         Ok(EmailList {
             has_server: !servers.is_empty(),
-            is_sending: servers
-                .iter()
-                .any(|server| uses_default || chosen.contains(&server.name)),
+            is_sending: servers.iter().any(|server| {
+                (uses_default && server.partner.is_empty()) || chosen.contains(&server.name)
+            }),
             emails,
             before: (unread > 0).then_some(unread + 1),
         })

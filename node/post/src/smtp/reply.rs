@@ -10,11 +10,13 @@ use lettre::transport::smtp::Error;
 use crate::Undelivered;
 
 /// Enhanced status codes, without their class, about the recipient's address or mailbox, or the message's size.
-const MESSAGE_STATUSES: &[&str] = &["1.1", "1.2", "1.3", "1.6", "1.10", "2.1", "2.2", "2.3", "3.4"];
+const MESSAGE_STATUSES: &[&str] = &[
+    "1.1", "1.2", "1.3", "1.6", "1.10", "2.1", "2.2", "2.3", "3.4",
+];
 /// Those about the sender's address, login or quota, or the whole server. The long ones are Exchange Online's.
 const SENDER_STATUSES: &[&str] = &[
-    "1.7", "1.8", "3.1", "3.2", "3.5", "4.5", "7.8", "7.9", "7.13", "1.90", "2.252", "7.57", "7.60", "7.232", "7.233",
-    "7.705", "7.708",
+    "1.7", "1.8", "3.1", "3.2", "3.5", "4.5", "7.8", "7.9", "7.13", "1.90", "2.252", "7.57",
+    "7.60", "7.232", "7.233", "7.705", "7.708",
 ];
 const SENDER_PHRASES: &[&str] = &[
     "authentication required",
@@ -39,11 +41,14 @@ const SENDER_PHRASES: &[&str] = &[
     "sending rate",
     "sending suspended",
     "submissionquota",
+    "too much mail",
     "unable to relay",
     "your account",
 ];
 /// A limit whose owner is unclear. Retrying only this message neither loses it nor delays others.
-const LIMIT_PHRASES: &[&str] = &["quota", "limit", "throttl", "too many", "per hour", "per day", "credits"];
+const LIMIT_PHRASES: &[&str] = &[
+    "quota", "limit", "throttl", "too many", "per hour", "per day", "credits",
+];
 const MESSAGE_LIMIT_PHRASES: &[&str] = &["mailbox", "size", "length", "too large", "too big"];
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -107,7 +112,10 @@ impl From<Failure> for Undelivered {
         let words = text.split([' ', '\n', ':']).filter(is_prose);
         let prose = Vec::from_iter(words).join(" ").to_lowercase();
         let says = |phrases: &[&str]| phrases.iter().any(|phrase| prose.contains(phrase));
-        let status = text.split_whitespace().next().and_then(|word| word.split_once('.'));
+        let status = text
+            .split_whitespace()
+            .next()
+            .and_then(|word| word.split_once('.'));
         let status = status.map_or("", |(_class, rest)| rest);
         let is_about_message = MESSAGE_STATUSES.contains(&status);
         if !is_about_message && (SENDER_STATUSES.contains(&status) || says(SENDER_PHRASES)) {
