@@ -24,6 +24,9 @@ use crate::after_sale::step;
 
 pub use self::copy::Original;
 
+/// How long before the start an entry rule may end and still belong to the same performance.
+const EARLY_ENTRY_MS: i64 = 12 * 3_600_000;
+
 impl Admin {
     /// Leaves out performances that were handed to another organiser than the caller's.
     pub fn series(&self, by: &Operator, event_id: u64) -> Answer<Series> {
@@ -107,6 +110,14 @@ impl Admin {
                 vec!["the performance is cancelled".into()],
             ));
         }
+        // A new performance takes the original's policy, whatever it says.
+        if let Some(policy) = change
+            .policy
+            .clone()
+            .filter(|_| self.must_be_set_up(event_id).is_ok())
+        {
+            self.must_be_written_for(written_for, policy).await?;
+        }
         let (prices, policy) = self.shifted_files(event_id, written_for, change).await?;
         let has_prices = |text: &String| {
             known_prices
@@ -164,6 +175,28 @@ impl Admin {
             },
             notes,
         ))
+    }
+
+    /// Refuses a policy with another night's entry times, which would put every performance's on the wrong day.
+    async fn must_be_written_for(&self, event_id: u64, policy: String) -> Answer<()> {
+        let event = self.performance(event_id)?;
+        let Some(start_ms) = event.starts_at_ms else {
+            return Ok(());
+        };
+        let suits = move || {
+            let text = policy.trim_start_matches('\u{feff}');
+            [start_ms, start_ms - EARLY_ENTRY_MS]
+                .into_iter()
+                .any(|at_ms| prices::policy::suits_start(text, timestamp::read, at_ms))
+        };
+        if self.parse(event_id, suits).await? {
+            return Ok(());
+        }
+        let why = format!(
+            "policy: its entry times do not fit {}. Write them for that date, or name the performance that they are for",
+            event.label()
+        );
+        Err(Problem::bad_request(why).into())
     }
 
     /// Returns the price list and the policy with their timestamps moved to a performance.
@@ -251,6 +284,11 @@ fn transition(
         (SeriesState::Closed, phase) => Ok((phase != Phase::Closed).then_some(Command::CloseSale)),
         _ if sale.phase_at(now_ms) == Phase::Closed => Err("the sale is closed"),
         (SeriesState::Paused, Phase::Open) => Ok(Some(Command::PauseSale)),
+        (SeriesState::Paused, Phase::Announced)
+            if sale.sale_opens_ms().is_some() || sale.room().is_some() =>
+        {
+            Err("the sale will still open by itself: change its sale_opens_at or its waiting room")
+        }
         (SeriesState::Paused, Phase::Announced) => Err("the sale has not opened yet"),
         (SeriesState::Open, Phase::Paused) => Ok(Some(Command::ResumeSale)),
         (SeriesState::Open, _) if sale.sale_opens_ms() > Some(now_ms) => {

@@ -124,6 +124,7 @@ fn twelve_performances_are_created_and_changed_together() {
     assert_eq!(read("")["phase"], "open");
     for mistake in [
         json!({ "policy": "transfr = 1" }),
+        json!({ "policy": POLICY.replace("03-26", "04-13") }),
         json!({ "state": "closed", "only": { "events": [] } }),
     ] {
         let refused =
