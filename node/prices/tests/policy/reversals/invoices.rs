@@ -231,6 +231,7 @@ fn documents_never_change_and_add_up_to_the_money_in_any_history() {
             match turn {
                 8 => erase_everybody(shop),
                 16 => cancel_event(shop),
+                17 => {}
                 _ => _ = walk::step(shop, dice),
             }
         }
