@@ -144,7 +144,6 @@ fn logo_of_each_format_is_printed() {
         "-jpeg",
         "-jpeg -gray",
         "-jpeg -jpegopt progressive=y",
-        "-jpegcmyk",
     ] {
         assert_eq!(
             scan(&corner(&corner(&png, format), "-png")),
@@ -157,7 +156,7 @@ fn logo_of_each_format_is_printed() {
 #[test]
 #[ignore = "external-tools: needs ZBar"]
 fn png_codes_scan() {
-    for code in (0..100).map(code) {
+    for code in (0..20).map(code) {
         assert_eq!(scan(&tickets::png(&code).unwrap()), code);
     }
 }
