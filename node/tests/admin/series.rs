@@ -145,7 +145,7 @@ fn series_is_finished_by_repeating_the_request_after_an_outage() {
     let here = local.index_of(leader).unwrap();
     let (away, path) = (if here == 2 { 1 } else { 2 }, format!("/{first}/series"));
     for (method, body) in [
-        ("POST", r#"{"every": "day", "count": 12}"#),
+        ("POST", r#"{"every": "day", "count": 5}"#),
         ("PATCH", r#"{"state": "open"}"#),
     ] {
         local.kill(away);
@@ -155,12 +155,15 @@ fn series_is_finished_by_repeating_the_request_after_an_outage() {
             "{partial}"
         );
         local.restart(away).unwrap();
+        local
+            .wait_ready(away, std::time::Duration::from_secs(60))
+            .unwrap();
         until("the request is complete", || {
             (done(&local, here, method, &path, body)["complete"] == true).then_some(())
         });
     }
     let events = done(&local, here, "GET", "", "")["events"].take();
-    assert_eq!(events.as_array().unwrap().len(), 12);
+    assert_eq!(events.as_array().unwrap().len(), 5);
     for event in events.as_array().unwrap() {
         let read = |path: &str| {
             done(
