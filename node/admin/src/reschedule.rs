@@ -119,6 +119,16 @@ impl Admin {
         let notifies =
             moved.is_some() && before.has_buyers && before.status != EventStatus::Cancelled;
         let mut warnings = Vec::new();
+        let is_elsewhere = !change.is_correction
+            && !old.venue.is_empty()
+            && !same_in_order(&old.venue, &new.venue);
+        if is_elsewhere && change.details.address.is_none() && !old.details.address.is_empty() {
+            new.details.address.clear();
+            warnings.push(format!(
+                "the old venue's address, {:?}, was removed. Set the new one",
+                old.details.address
+            ));
+        }
         if new.starts_at_ms == old.starts_at_ms {
             let [was, is] = [&self.zone(event_id), &zone].map(|zone| zone.show(new.starts_at_ms));
             if was != is && starts_at_ms > 0 {

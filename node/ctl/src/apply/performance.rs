@@ -37,9 +37,12 @@ pub fn difference(wanted: &EventFile, known: &EventEntry) -> ChangeEvent {
             .as_deref()
             .and_then(Zone::of_timestamp)
             .is_some_and(|zone| zone.name() != "UTC");
+    let venue = text(&wanted.venue, &known.venue);
+    // The node removes the address if a new venue comes without one.
+    let kept_address = known.address.as_deref().filter(|_| venue.is_none());
     ChangeEvent {
         name: (wanted.name.trim() != known.name.trim()).then(|| wanted.name.clone()),
-        venue: text(&wanted.venue, &known.venue),
+        venue,
         organiser: text(&wanted.organiser, &known.organiser),
         starts_at: wanted
             .starts_at
@@ -51,7 +54,7 @@ pub fn difference(wanted: &EventFile, known: &EventEntry) -> ChangeEvent {
         ),
         address: text(
             &wanted.address.as_deref().map(one_line),
-            known.address.as_deref().unwrap_or_default(),
+            kept_address.unwrap_or_default(),
         ),
         ends_at: time(&wanted.ends_at, &known.ends_at),
         sale_opens_at: time(&wanted.sale_opens_at, &known.sale_opens_at),

@@ -157,7 +157,7 @@ fn each_move_notifies_once_and_offers_a_refund() {
         };
         shop.serve(Service::SetSchedule { schedule }).unwrap();
         assert_eq!(shop.sale.unswept(), notices);
-        assert_eq!(shop.clone().give_back(order, &[1]).is_ok(), moves > 0);
+        assert_eq!(shop.clone().give_back(order, &[0]).is_ok(), moves > 0);
         shop.serve(Service::SweepOrders).unwrap();
     }
 }

@@ -120,6 +120,7 @@ fn move_is_announced_once(house: &House) {
             format!("{new}T10:00:00Z")
         );
     }
+    assert_eq!(shown(house, event).address, "");
     let postpone =
         json!({ "starts_at": format!("{last} 19:00"), "answer_until": format!("{old} 09:00") });
     assert_eq!(
