@@ -5,7 +5,7 @@ use crate::admin::ask::Asked;
 
 #[test]
 fn unsent_emails_are_readable_on_every_node_until_erased() {
-    let night = Night::open(Config::default(), "");
+    let night = Night::open(Config::default(), "handover = 'free'");
     let ask = |node: usize, method, path: &str, body: &str| {
         until(path, || {
             let asked = Asked::by(&night.local, method, path).body(body);
