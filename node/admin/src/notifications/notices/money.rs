@@ -82,11 +82,13 @@ impl Writer<'_> {
         lines
     }
 
-    /// Describes the refund tiers that have not ended.
+    /// Describes the refund tiers that have not ended, and that outlast the full refund after a move.
     fn tiers(&self, terms: &Terms, bill: &Bill) -> Vec<String> {
         let (language, mut lines) = (self.language, Vec::new());
+        let purchase = self.facts.purchase.as_ref();
+        let from_ms = purchase.and_then(|purchase| purchase.refund_until_ms).unwrap_or(self.facts.at_ms);
         let mut closing = Vec::new();
-        for (end_ms, tier) in terms.refunds.iter().filter(|(end_ms, _)| *end_ms > self.facts.at_ms) {
+        for (end_ms, tier) in terms.refunds.iter().filter(|(end_ms, _)| *end_ms > from_ms) {
             if *end_ms == u64::MAX {
                 lines.push(language.text("terms.any_time").to_owned());
                 break;

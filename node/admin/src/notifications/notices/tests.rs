@@ -228,6 +228,14 @@ fn calendar_entry_keeps_its_id_through_a_move_and_a_cancellation() {
 }
 
 #[test]
+fn full_refund_after_a_move_hides_the_tiers_that_end_before_it() {
+    let mut facts = facts(Occasion::Confirmation, 1);
+    facts.purchase.as_mut().unwrap().refund_until_ms = Some(START_MS - 2 * DAY_MS);
+    let text = write(&facts, &head(), &ada(""), Format::Text).email().text;
+    assert!(text.contains("50%") && !text.contains("80%"), "{text}");
+}
+
+#[test]
 fn slot_ticket_has_its_own_time() {
     let (mut facts, slot_ms) = (facts(Occasion::Confirmation, 1), START_MS + 100 * DAY_MS);
     facts.own_starts_ms.insert((0, slot_ms));
