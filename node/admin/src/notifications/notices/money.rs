@@ -1,5 +1,6 @@
 //! The price and the refund terms of a notice.
 
+use domain::policy::RefundTier;
 use domain::price::WHOLE_PPM;
 use onsale_api::ledger::shown;
 use post::PriceLine;
@@ -74,7 +75,7 @@ impl Writer<'_> {
             let date = terms.own_start_ms.map(|at_ms| self.date("date.short", at_ms)).unwrap_or_default();
             let label = language.list(&[self.type_name(&terms.names), &date]);
             let line = language.labelled(&label, &language.paragraph(&tiers));
-            if !lines.contains(&line) {
+            if !tiers.is_empty() && !lines.contains(&line) {
                 lines.push(line);
             }
         }
@@ -91,6 +92,16 @@ impl Writer<'_> {
         for (end_ms, tier) in terms.refunds.iter().filter(|(end_ms, _)| *end_ms > from_ms) {
             if *end_ms == u64::MAX {
                 lines.push(language.text("terms.any_time").to_owned());
+                break;
+            }
+            if *tier == RefundTier::UNTIL_END {
+                // The organiser has set no terms, so the message does not advertise refunds after the start.
+                let start_ms = terms.own_start_ms.or_else(|| self.first_start_ms());
+                let until_ms = start_ms.unwrap_or(*end_ms).min(*end_ms);
+                if until_ms <= from_ms {
+                    return Vec::new();
+                }
+                lines.push(language.fill("terms.full", &[("time", &self.date("date.short", until_ms))]));
                 break;
             }
             let key = if tier.share_ppm == WHOLE_PPM && tier.fee == 0 { "terms.full" } else { "terms.share" };

@@ -236,6 +236,14 @@ fn full_refund_after_a_move_hides_the_tiers_that_end_before_it() {
 }
 
 #[test]
+fn default_terms_promise_a_refund_only_until_the_start() {
+    let mut facts = facts(Occasion::Confirmation, 1);
+    Arc::make_mut(&mut facts.tickets[0].terms).refunds = vec![(START_MS + DAY_MS, RefundTier::UNTIL_END)];
+    let text = write(&facts, &head(), &ada(""), Format::Text).email().text;
+    assert!(text.contains("Until 1 Mar 2031 19:30: full") && !text.contains("No refund"), "{text}");
+}
+
+#[test]
 fn slot_ticket_has_its_own_time() {
     let (mut facts, slot_ms) = (facts(Occasion::Confirmation, 1), START_MS + 100 * DAY_MS);
     facts.own_starts_ms.insert((0, slot_ms));
