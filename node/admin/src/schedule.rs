@@ -139,10 +139,17 @@ impl Admin {
             zones.collect::<Vec<_>>()
         });
         let (named, mut entry) = (named.await?, self.entry(event_id)?);
-        if let Some((_, zone)) = named
-            .first()
-            .filter(|(_, zone)| zone.name() != entry.details.file_zone)
-        {
+        // Price lists are shared between venues, so one must not change the start that the organiser wrote.
+        let start_in = |zone: &Zone| zone.local(entry.starts_at_ms);
+        let written =
+            Zone::find(&entry.details.offset).filter(|_| !entry.details.offset.is_empty());
+        let usable = named.iter().find(|(file, zone)| {
+            *file == "policy"
+                || written
+                    .as_ref()
+                    .is_none_or(|written| start_in(written) == start_in(zone))
+        });
+        if let Some((_, zone)) = usable.filter(|(_, zone)| zone.name() != entry.details.file_zone) {
             entry.details.file_zone = zone.name().to_owned();
             self.describe(entry.clone(), false).await?;
         }

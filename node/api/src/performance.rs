@@ -69,6 +69,9 @@ impl Details {
             Some(text) => read(&zone, field, text),
         };
         let start_ms = time("starts_at", starts_at, old_start_ms)?;
+        if old_start_ms == 0 && start_ms != 0 && zone_of(&new, listed_zone).is_none() {
+            new.offset = "UTC".into();
+        }
         let moved = |at_ms: i64| match (at_ms, old_start_ms, start_ms) {
             (0, ..) | (_, 0, _) => at_ms,
             (.., 0) => 0,

@@ -44,6 +44,7 @@ fn ctl(house: &House, words: &str) -> String {
 fn dates_and_venues_are_set_and_changed_by_each_route() {
     let house = House::start();
     window_opens_and_closes(&house);
+    price_list_keeps_the_written_start(&house);
     move_is_announced_once(&house);
     file_sets_and_moves_an_event(&house);
 }
@@ -72,6 +73,23 @@ fn window_opens_and_closes(house: &House) {
     reaches(pb::EventPhase::Closed);
     assert!(house.as_shop("place_hold", best(event, 1)).is_err());
     house.done("POST", &format!("/v1/events/{event}/close"), "");
+}
+
+fn price_list_keeps_the_written_start(house: &House) {
+    for (offset, zone) in [("+09:00", "Asia/Tokyo"), ("+02:00", "+02:00"), ("Z", "UTC")] {
+        let event = house.event("Opera");
+        change(
+            house,
+            event,
+            json!({ "starts_at": format!("{}T19:30{offset}", day(9)) }),
+        );
+        house.done(
+            "PUT",
+            &format!("/v1/events/{event}/prices"),
+            &format!("{PRICES}zone = 'Asia/Tokyo'"),
+        );
+        assert_eq!(shown(house, event).time_zone, zone);
+    }
 }
 
 fn move_is_announced_once(house: &House) {
