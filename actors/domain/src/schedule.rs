@@ -7,7 +7,7 @@ use crate::inventory::Slot;
 use crate::policy::Policy;
 
 /// How long an event lasts if nothing sets its end.
-const DEFAULT_DURATION_MS: u64 = 86_400_000;
+pub(crate) const DEFAULT_DURATION_MS: u64 = 86_400_000;
 
 /// The times of an event that do not depend on its policy, in Unix milliseconds.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

@@ -21,13 +21,21 @@ impl Admin {
     /// Names the tickets that cannot be sold because no gate would admit them.
     async fn entry_warnings(&self, event_id: u64) -> Answer<Vec<String>> {
         const NAMED_MAX: usize = 5;
-        let gaps = self
+        let (gaps, is_late) = self
             .look(&self.replica(event_id)?, |sale, _| {
-                sale.tickets_without_entry()
+                (
+                    sale.tickets_without_entry(),
+                    sale.has_entry_only_after_event(),
+                )
             })
             .await?;
+        let late = is_late.then(|| {
+            "gates admit some tickets only after the event. Check `from` and `weekdays` in the policy's entry rules, \
+             or set a later end for the event"
+                .to_owned()
+        });
         if gaps.is_empty() {
-            return Ok(Vec::new());
+            return Ok(Vec::from_iter(late));
         }
         let map = self.read_layout(event_id).await?.map;
         let warning = |(kind, sections): (String, Vec<u16>)| {
@@ -51,7 +59,7 @@ impl Admin {
                  were. Add them to an [[entry]] rule in the policy"
             )
         };
-        Ok(gaps.into_iter().map(warning).collect())
+        Ok(gaps.into_iter().map(warning).chain(late).collect())
     }
 
     /// Also gives the event the time zone of its files, so the caller holds the event's lock.

@@ -441,3 +441,24 @@ fn every_way_respects_the_sales_window() {
         );
     }
 }
+
+#[test]
+fn an_entry_rule_that_misses_the_event_is_noticed() {
+    let is_late = |rule: &str| {
+        let policy = format!("time_zone = 'Europe/Berlin'\n[[entry]]\n{rule}");
+        Shop::at_level(3, PRICES, &policy)
+            .sale
+            .has_entry_only_after_event()
+    };
+    assert!(is_late("from = 2028-01-01T00:00:00Z"));
+    assert!(!is_late(
+        "from = 2028-01-01T00:00:00Z\nuntil = 2028-01-02T00:00:00Z"
+    ));
+    assert!(!is_late("types = 'adult'"));
+    // An event without an end lasts 24 hours, here from Friday to Saturday.
+    let days = ["mon", "tue", "wed", "thu", "fri", "sat", "sun"];
+    let missed = days
+        .iter()
+        .filter(|day| is_late(&format!("weekdays = ['{day}']")));
+    assert_eq!(missed.count(), 5);
+}

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use crate::check_in::{Bearer, EntryRule};
 use crate::hold::Hold;
 use crate::sale::Sale;
+use crate::schedule::DEFAULT_DURATION_MS;
 use crate::venue::SectionPlan;
 
 impl Sale {
@@ -29,6 +30,35 @@ impl Sale {
     /// type of an event without prices is empty.
     pub fn tickets_without_entry(&self) -> Vec<(String, Vec<u16>)> {
         self.tickets_without_rule(|rule| self.policy().entry.admits_from(rule, 0))
+    }
+
+    /// Returns whether some tickets are admitted only after the event, because of a rule's start or weekdays. A rule with
+    /// an end of its own does not count, because it prolongs the event.
+    pub fn has_entry_only_after_event(&self) -> bool {
+        let Some(starts_ms) = self.event_starts_ms() else {
+            return false;
+        };
+        let entry = &self.policy().entry;
+        let ends_ms = self.desk().schedule.and_then(|it| it.ends_at_ms);
+        let ends_ms = ends_ms.unwrap_or(starts_ms.saturating_add(DEFAULT_DURATION_MS));
+        let until_ms = entry
+            .ways
+            .iter()
+            .map(|rule| rule.until_ms)
+            .fold(ends_ms, u64::max);
+        let is_in_time = |rule: &EntryRule| match rule.until_ms {
+            0 => entry.admits_from(
+                &EntryRule {
+                    until_ms,
+                    from_ms: rule.from_ms,
+                    weekdays: rule.weekdays,
+                    ..EntryRule::default()
+                },
+                starts_ms,
+            ),
+            _ => entry.admits_from(rule, 0),
+        };
+        self.tickets_without_rule(is_in_time) != self.tickets_without_entry()
     }
 
     fn tickets_without_rule(
