@@ -129,8 +129,9 @@ impl InvoiceDraft {
         let taxes = amounts.by_rate().into_iter().map(|(rate_ppm, it)| {
             json!({ "tax_ppm": rate_ppm, "net": it.gross - it.tax, "tax": it.tax, "total": it.gross })
         });
+        let is_refund = matches!(document.kind, InvoiceKind::Credit { .. });
         let lines = amounts.lines.iter().filter_map(|line| {
-            let (kind, description) = self.describe(line.item, event.map)?;
+            let (kind, description) = self.describe(line, is_refund, event.map)?;
             Some(json!({
                 "kind": kind,
                 "description": description,
@@ -167,7 +168,7 @@ impl InvoiceDraft {
         for line in &balance.lines {
             if let Some(ticket) = self.ticket_json(line, map) {
                 tickets.push(ticket);
-            } else if let Some((_, name)) = self.describe(line.item, map) {
+            } else if let Some((_, name)) = self.describe(line, false, map) {
                 fees.push(json!({ "name": name, "amount": line.amount }));
             }
         }
@@ -225,8 +226,13 @@ impl InvoiceDraft {
     }
 
     /// Returns the kind and the description of an item. Tax has no line in a payload.
-    fn describe(&self, item: InvoiceItem, map: &SeatMap) -> Option<(&'static str, String)> {
-        Some(match item {
+    fn describe(
+        &self,
+        line: &InvoiceLine,
+        is_refund: bool,
+        map: &SeatMap,
+    ) -> Option<(&'static str, String)> {
+        Some(match line.item {
             InvoiceItem::Ticket {
                 kind,
                 section,
@@ -246,6 +252,10 @@ impl InvoiceDraft {
                     .list()
                     .and_then(|list| list.fees.get(usize::from(index)));
                 ("fee", fee.map_or("Fee", |fee| &fee.name).to_owned())
+            }
+            InvoiceItem::Retained if is_refund && line.amount > 0 => ("retained", "Refund".into()),
+            InvoiceItem::Retained if !is_refund && line.amount < 0 => {
+                ("retained", "Earlier refund".into())
             }
             InvoiceItem::Retained => ("retained", "Amount not refunded".into()),
             InvoiceItem::ResalePremium => ("resale_premium", "Resale premium".into()),

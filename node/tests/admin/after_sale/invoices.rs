@@ -91,6 +91,7 @@ fn a_late_invoice_less_its_credit_notes_is_what_was_paid() {
         [0, 9_000, "goodwill", "DE2", second],
     ]);
     assert_eq!(sent.iter().map(summary).collect::<Value>(), expected);
+    assert_eq!(sent[3]["document"]["lines"][0]["description"], "Refund");
 
     for payload in [&sent[0], &payloads(&directory.path().join("paper"), 1)[0]] {
         assert_eq!(
