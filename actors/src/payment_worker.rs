@@ -259,10 +259,19 @@ async fn settle(sale: SaleHandle, providers: Known, due: Vec<(Terms, Due)>) -> b
 
 /// Returns whether the sale has decided it. What is not recorded is asked for again.
 pub(crate) async fn record(sale: &SaleHandle, command: Command<'static>) -> bool {
+    record_with_key(sale, IdempotencyKey(0), command).await
+}
+
+/// Like `record`, for a command whose outcome is remembered. The sale refuses those without a key.
+pub async fn record_with_key(
+    sale: &SaleHandle,
+    key: IdempotencyKey,
+    command: Command<'static>,
+) -> bool {
     let request = Request {
         partner: PartnerId(0),
         channel: ChannelId(0),
-        key: IdempotencyKey(0),
+        key,
         hash: 0,
         command,
     };
