@@ -2,6 +2,7 @@
 
 use anyhow::anyhow;
 use onsale_api::problem::Problem;
+use onsale_api::responses::EventSummary;
 
 use crate::client::Client;
 use crate::events;
@@ -57,7 +58,13 @@ pub fn wrong_state(client: &Client, event: u64, verb: &str, error: anyhow::Error
 
 /// Names the state of a sale and the command that applies in it.
 pub fn state_advice(client: &Client, event: u64, phase: &str) -> String {
+    // A refusal names the stored phase, which stays open after the sales window.
+    let has_closed = || {
+        let summary = client.get::<EventSummary>(&format!("/v1/events/{event}"));
+        summary.is_ok_and(|it| it.phase == "closed")
+    };
     let (state, verb) = match phase {
+        "open" if has_closed() => return state_advice(client, event, "closed"),
         "announced" => ("has not opened yet", "open"),
         "open" => ("is already open", "pause"),
         "paused" => ("is paused", "resume"),

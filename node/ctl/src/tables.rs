@@ -140,23 +140,9 @@ pub fn event(event: &EventSummary) -> String {
         ("applied index", applied_index.to_string()),
         ("digest", digest.clone()),
     ];
-    rows.splice(5..5, crate::performance::rows(entry));
-    let at = |text: &Option<String>| text.as_deref().and_then(crate::catalogue::date);
-    let details = [
-        ("ends at", at(&entry.ends_at)),
-        ("time zone", entry.time_zone.clone()),
-        ("address", entry.address.clone()),
-        ("sale opens at", at(&entry.sale_opens_at)),
-        ("sale closes at", at(&entry.sale_closes_at)),
-        ("series", entry.series_id.map(|id| id.to_string())),
-    ];
+    let series = entry.series_id.map(|id| ("series", id.to_string()));
     // They follow the start.
-    rows.splice(
-        5..5,
-        details
-            .into_iter()
-            .filter_map(|(name, value)| Some((name, value?))),
-    );
+    rows.splice(5..5, crate::performance::rows(entry).chain(series));
     rows.extend(entry.moving.iter().map(|it| {
         (
             "move",
