@@ -94,6 +94,12 @@ impl Admin {
         let asked_ms = self.asked_deadline(&change, &new, &before, &zone)?;
         let policy = self.policy_for(&new, &before.policy).await?;
         if new.starts_at_ms != old.starts_at_ms {
+            let now_ms = self.now_ms() as i64;
+            let is_past = new.starts_at_ms != 0 && new.starts_at_ms < now_ms - 86_400_000;
+            if is_past && old.starts_at_ms > now_ms && before.has_buyers && !change.is_correction {
+                return Err(Problem::bad_request(format!("starts_at: {} is in the past, and the event has buyers. Check the year. If the event took place \
+                     then, use `onsale ctl events change --correction`", zone.show(new.starts_at_ms))).into());
+            }
             self.check_funded_start(by, event_id, new.starts_at_ms)
                 .await?;
             if before.has_buyers || asked_ms.is_some() {

@@ -72,6 +72,13 @@ fn window_opens_and_closes(house: &House) {
     );
     reaches(pb::EventPhase::Closed);
     assert!(house.as_shop("place_hold", best(event, 1)).is_err());
+    assert!(ctl(house, &format!("events open {event}")).contains("--sale-closes-at"));
+    assert_eq!(
+        ctl(house, &format!("events show {event}"))
+            .matches("sale closes at")
+            .count(),
+        1
+    );
     house.done("POST", &format!("/v1/events/{event}/close"), "");
 }
 
@@ -110,6 +117,13 @@ fn move_is_announced_once(house: &House) {
     assert_eq!(first["starts_at"], format!("{old}T10:00:00Z"));
     house.order(best(event, 1));
 
+    assert!(
+        ctl(
+            house,
+            &format!("events change {event} --starts-at 2020-06-01T19:00")
+        )
+        .contains("Check the year")
+    );
     let start = json!(format!("{new}T19:00:00+09:00"));
     for (body, refund_until) in [
         (json!({ "starts_at": start }), &start),
