@@ -15,6 +15,7 @@ use tokio::task::JoinHandle;
 use tokio::time::sleep;
 
 use crate::leader_task::LeaderTask;
+pub use crate::payment_worker::record_with_key;
 use crate::sale::SaleHandle;
 
 /// The destinations that a node is configured with.

@@ -75,9 +75,11 @@ impl Night {
         let event = api.open_event(&event).unwrap().event_id;
         let key = api.partner("Shop").unwrap().key;
         api.set_prices(event, PRICES).unwrap();
-        until("the leader knows the partner", || {
-            api.set_policy(event, policy).ok()
-        });
+        if !policy.is_empty() {
+            until("the leader knows the partner", || {
+                api.set_policy(event, policy).ok()
+            });
+        }
         let shop = runtime
             .block_on(async { Counter::new(&local.partner_addresses(), &key, event, 1) })
             .unwrap();

@@ -6,15 +6,17 @@ use std::sync::{Arc, Mutex};
 
 use super::*;
 
-/// Speaks SMTP. It defers `typo`, refuses `gone`, and notes the other recipients.
+/// Speaks SMTP. It defers `typo`, refuses `gone`, and notes the recipients of tickets.
 fn serve(mut stream: &TcpStream, received: &Mutex<Vec<String>>) -> Option<()> {
     let mut lines = BufReader::new(stream).lines().map_while(Result::ok);
     let (mut reply, mut recipient) = ("220 ready", String::new());
     loop {
         stream.write_all(format!("{reply}\r\n").as_bytes()).ok()?;
         if reply.starts_with("354") {
-            lines.find(|line| line == ".")?;
-            received.lock().unwrap().push(recipient.clone());
+            let message: String = lines.by_ref().take_while(|line| line != ".").collect();
+            if message.contains("application/pdf") {
+                received.lock().unwrap().push(recipient.clone());
+            }
             reply = "250 queued";
             continue;
         }
@@ -53,8 +55,27 @@ fn set_address(night: &Night, order_id: &bytes::Bytes, name: &str) {
     );
 }
 
+/// Buys without fetching the tickets, so that the email is the first to need their codes.
 fn buy(night: &Night, name: &str) -> bytes::Bytes {
-    let order_id = night.wait(night.shop.buy(1)).order_id;
+    let hold = crate::admin::matrix::house::best(night.event, 1);
+    let held = rpc!(
+        night,
+        sales_service_client::SalesServiceClient.place_hold,
+        hold
+    );
+    let confirm = pb::ConfirmHoldRequest {
+        event_id: night.event,
+        idempotency_key: night.shop.key(),
+        hold_id: held.hold_id,
+        order_id: night.shop.key(),
+        payment_reference: "cash".into(),
+    };
+    let order_id = rpc!(
+        night,
+        sales_service_client::SalesServiceClient.confirm_hold,
+        confirm
+    )
+    .order_id;
     set_address(night, &order_id, name);
     order_id
 }
@@ -71,7 +92,7 @@ fn settled(night: &Night, waiting: u32, undelivered: usize) -> Vec<Value> {
 
 #[test]
 fn default_email_starts_with_the_server_and_bad_addresses_can_be_corrected() {
-    let mut night = Night::open(Config::default(), "transfer = 'gift'");
+    let mut night = Night::open(Config::default(), "");
     buy(&night, "early");
     settled(&night, 0, 0);
 
@@ -141,6 +162,15 @@ fn default_email_starts_with_the_server_and_bad_addresses_can_be_corrected() {
     settled(&night, 0, 0);
     assert_eq!(take(), ["bob", "cy"]);
 
+    night
+        .local
+        .api()
+        .set_policy(night.event, "transfer = 'gift'")
+        .unwrap();
+    assert_eq!(
+        night.ctl("notifications show EVENT")["destinations"][0]["destination"],
+        "relay"
+    );
     night
         .local
         .api()

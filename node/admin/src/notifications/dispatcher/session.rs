@@ -4,12 +4,12 @@ use std::collections::HashSet;
 use std::sync::{Arc, LazyLock};
 
 use actors::SaleHandle;
-use actors::outbox_worker::record;
+use actors::outbox_worker::{record, record_with_key};
 use anyhow::{Context as _, ensure};
 use domain::Sale;
 use domain::after_sale::{OutboxTopic, Position, UndeliveredMessage};
 use domain::command::{Attempts, Command, Delivery, Service};
-use domain::ids::{OrderId, PartnerId};
+use domain::ids::{IdempotencyKey, OrderId, PartnerId};
 use onsale_auth::breaker::{Permit, Standing};
 use onsale_engine::privacy::Decryptor;
 use onsale_engine::routing::Router as _;
@@ -62,9 +62,7 @@ impl<'a> Session<'a> {
         let read = sale.read(|sale| (sale.trials(), sale.level(), sale.ticket_secret().is_some()));
         let (trials, level, has_secret) = read.await?;
         if !has_secret {
-            // An email can be the first thing that needs a ticket's code.
-            let secret = onsale_auth::secret::random()?;
-            must_record(sale, Command::SetTicketSecret { secret }).await?;
+            make_ticket_secret(sale).await?;
         }
         let connections = destination.config.connections();
         let overtaking = if level < LEVEL {
@@ -241,6 +239,21 @@ impl<'a> Session<'a> {
     fn now_ms(&self) -> u64 {
         self.read_at.1 + self.read_at.0.elapsed().as_millis() as u64
     }
+}
+
+/// Gives the event its secret. An email can be the first thing that needs a ticket's code.
+async fn make_ticket_secret(sale: &SaleHandle) -> anyhow::Result<()> {
+    let now_ms = sale.read_now(|_, now_ms| now_ms).await?;
+    let unique = u64::from_le_bytes(onsale_auth::secret::random()?);
+    let key = IdempotencyKey(u128::from(now_ms) << 80 | 7 << 76 | u128::from(unique));
+    let secret = onsale_auth::secret::random()?;
+    record_with_key(sale, key, Command::SetTicketSecret { secret }).await;
+    let is_set = sale.read(|sale| sale.ticket_secret().is_some()).await?;
+    ensure!(
+        is_set,
+        "the sale did not record the secret of its ticket codes"
+    );
+    Ok(())
 }
 
 /// Records a command that may be repeated. It waits for a busy sale, because giving up would send messages twice.
