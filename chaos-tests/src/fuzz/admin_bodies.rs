@@ -82,6 +82,9 @@ pub const BODIES: &[&str] = &[
     "RemoveCodes",
     "RevokeKeyQuery",
     "SelectMessages",
+    "EmailPart",
+    "EmailQuery",
+    "TestMessage",
 ];
 
 /// The first byte says which body the rest is; one stands for texts that are no bodies.
@@ -299,6 +302,9 @@ pub fn run(data: &[u8]) {
         }),
         66 => told(read::<requests::RevokeKeyQuery>(&body), |_| Ok(())),
         67 => told(read::<requests::SelectMessages>(&body), |_| Ok(())),
+        68 => told(read::<requests::EmailPart>(&body), |_| Ok(())),
+        69 => told(read::<requests::EmailQuery>(&body), |_| Ok(())),
+        70 => told(read::<requests::TestMessage>(&body), |_| Ok(())),
         _ => text(&body),
     }
 }
