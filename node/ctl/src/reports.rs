@@ -32,6 +32,7 @@ const TIMES: &[&str] = &[
     "answer_until",
     "until",
     "waiting_since",
+    "next_attempt",
     "counted_from",
 ];
 
