@@ -179,12 +179,15 @@ impl Admin {
         let read = self.report(event_id, move |sale, _| {
             let position = sale.position(&name)?;
             let message = sequence.and_then(|sequence| sale.undelivered(position, sequence));
+            let has_others =
+                (message.as_ref()).is_some_and(|it| has_other_failures(&position.failed, it));
             Some((
                 message,
+                has_others,
                 position.retrying.len() + position.failed_count() as usize,
             ))
         });
-        let (message, count) = read
+        let (message, has_others, count) = read
             .await?
             .ok_or_else(|| Problem::rejected(Rejection::UnknownDestination))?;
         if let (Some(sequence), None) = (sequence, &message) {
@@ -206,6 +209,9 @@ impl Admin {
             .await?;
         applied.warnings.extend(is_partial.then(|| {
             format!("at most {RETRYING_MAX} messages are retried at a time. Repeat this when they have been sent")
+        }));
+        applied.warnings.extend(has_others.then(|| {
+            format!("the order has other failed messages. `onsale ctl notifications show {event_id}` lists them")
         }));
         Ok(applied)
     }
@@ -253,5 +259,37 @@ impl Admin {
             .map_err(Problem::rejected)?;
         *address(&mut person) = to.to_owned();
         self.seal(event_id, kept.partner, &person).await
+    }
+}
+
+fn has_other_failures(failed: &[UndeliveredMessage], message: &UndeliveredMessage) -> bool {
+    message.order.is_some()
+        && failed
+            .iter()
+            .any(|it| it.order == message.order && it.sequence != message.sequence)
+}
+
+#[cfg(test)]
+mod tests {
+    use domain::ids::OrderId;
+
+    use super::*;
+
+    #[test]
+    fn only_failures_of_the_same_order_are_pointed_out() {
+        let orders = [
+            (1, Some(7)),
+            (2, Some(8)),
+            (3, Some(7)),
+            (4, None),
+            (5, None),
+        ];
+        let failed = orders.map(|(sequence, order)| UndeliveredMessage {
+            sequence,
+            order: order.map(OrderId),
+            ..UndeliveredMessage::default()
+        });
+        let found = failed.each_ref().map(|it| has_other_failures(&failed, it));
+        assert_eq!(found, [true, false, true, false, false]);
     }
 }
