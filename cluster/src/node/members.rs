@@ -10,7 +10,9 @@ use tokio::time::{MissedTickBehavior, interval, timeout};
 use super::Inner;
 use crate::map::{Map, NodeState};
 use crate::network::peers::NotMet;
-use crate::placement::{MemberStep, Members, member_step, sale_members, spread_root_members};
+use crate::placement::{
+    MemberStep, Members, lacks_founders, member_step, sale_members, spread_root_members,
+};
 use crate::replica::{GroupStatus, HandOverRefused, Replica, ReplicaState};
 use crate::types::{GroupId, NodeId, Peer, ROOT_GROUP};
 
@@ -230,6 +232,9 @@ fn next_step(
     alive: &BTreeSet<NodeId>,
 ) -> Option<MemberStep> {
     let mut wanted = if status.group == ROOT_GROUP {
+        if lacks_founders(map, &status.voters) {
+            return None;
+        }
         spread_root_members(map, &status.voters, alive)?
     } else {
         sale_members(map, status.group)?

@@ -56,6 +56,12 @@ pub(super) fn draining(map: &Map, voters: &BTreeSet<NodeId>) -> Vec<NodeId> {
     voters.iter().copied().filter(is_draining).collect()
 }
 
+/// Returns whether a new cluster is still writing its founders into the map, one entry each. Until it has finished, a
+/// voter that the map lacks has not been removed.
+pub(crate) fn lacks_founders(map: &Map, root_voters: &BTreeSet<NodeId>) -> bool {
+    map.groups.is_empty() && root_voters.iter().any(|node| !map.nodes.contains_key(node))
+}
+
 /// Every node holds the root group, and up to five vote. Active voters stay, and a silent node gets no vote. A draining
 /// node keeps its vote while the group would tolerate fewer failures without it.
 pub(crate) fn root_members(

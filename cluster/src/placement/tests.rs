@@ -329,6 +329,14 @@ fn the_root_group_has_up_to_five_voters_and_keeps_those_it_has() {
     assert_eq!(root_members(&Map::default(), &[1].into(), &alive), None);
 }
 
+#[test]
+fn a_founder_that_is_not_in_the_map_yet_has_not_been_removed() {
+    let voters = [1, 2].into();
+    assert!(lacks_founders(&map(&[(1, A)], &[]), &voters));
+    assert!(!lacks_founders(&map(&[(1, A), (2, A)], &[]), &voters));
+    assert!(!lacks_founders(&map(&[(1, A)], &[(1, &[1])]), &voters));
+}
+
 /// Follows plans at once, the way the cluster would in time.
 fn settle(map: &mut Map, leaders: &mut BTreeMap<GroupId, NodeId>, groups: u32) -> usize {
     for taken in 0..500 {
