@@ -13,7 +13,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use crate::map::{Map, NodeState};
 use crate::types::{GroupId, NodeId};
 
-pub(crate) use members::{MemberStep, Members, sale_members, step as member_step, tolerated};
+pub(crate) use members::{
+    MemberStep, Members, lacks_founders, sale_members, step as member_step, tolerated,
+};
 pub(crate) use repair::may_give_up;
 pub(crate) use replicas::place_on;
 pub(crate) use zones::{exposed_by, spread_root_members};
