@@ -75,6 +75,7 @@ mod resume_sale;
 mod return_tickets;
 mod review_unusual;
 mod rewind_post;
+mod send_ticket;
 mod service;
 mod set_beacon;
 mod set_default_email;

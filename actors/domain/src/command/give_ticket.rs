@@ -1,6 +1,4 @@
 //! `GiveTicket`: the ticket gets another holder and another code. The old code and its medium are dead at once.
-//!
-//! `SendTicket` also stores the contact of the recipient, who is sent this code and every later one.
 
 use std::sync::Arc;
 
@@ -20,9 +18,7 @@ impl Sale {
         partner: PartnerId,
         (order, place): (OrderId, u16),
         holder: Option<&Arc<Envelope>>,
-        recipient: Option<&Arc<Envelope>>,
     ) -> Served {
-        self.vault.check_all(holder.into_iter().chain(recipient))?;
         holder.map_or(Ok(()), |holder| self.check_holder(holder))?;
         let (ticket, _) = self.check_handover(partner, (order, place), TransferPolicy::Gift)?;
 
@@ -30,13 +26,10 @@ impl Sale {
         let origin = Origin::Ticket { order, place };
         let holder =
             holder.map(|holder| self.keep((partner, false), origin, holder, None, Vec::new()));
-        let origin = Origin::Recipient { order, place };
-        let recipient =
-            recipient.map(|contact| self.keep((partner, false), origin, contact, None, Vec::new()));
         self.after_sale
             .ticket_records
             .change(ticket.number, |stub| {
-                (stub.holder, stub.recipient) = (holder, recipient);
+                (stub.holder, stub.recipient) = (holder, None);
                 (stub.medium, stub.offer, stub.is_given) = (String::new(), None, true);
             });
         if !planted(Bug::OldCodeLives) {

@@ -417,13 +417,13 @@ impl Sale {
                 order,
                 place,
                 holder,
-            } => self.give_ticket(partner, (*order, *place), holder.as_ref(), None),
+            } => self.give_ticket(partner, (*order, *place), holder.as_ref()),
             SendTicket {
                 order,
                 place,
                 holder,
                 recipient,
-            } => self.give_ticket(partner, (*order, *place), holder.as_ref(), Some(recipient)),
+            } => self.send_ticket(partner, (*order, *place), holder.as_ref(), recipient),
             DescribeCheckout {
                 order,
                 hold,

@@ -1,0 +1,32 @@
+//! `SendTicket`: gives a ticket away, and stores the contact of its recipient, who is sent this code and every later one.
+
+use std::sync::Arc;
+
+use super::service::{Served, served};
+use crate::ids::{OrderId, PartnerId};
+use crate::sale::Sale;
+use crate::vault::{Envelope, Origin};
+
+impl Sale {
+    pub(super) fn send_ticket(
+        &mut self,
+        partner: PartnerId,
+        (order, place): (OrderId, u16),
+        holder: Option<&Arc<Envelope>>,
+        recipient: &Arc<Envelope>,
+    ) -> Served {
+        self.vault
+            .check_all(holder.into_iter().chain([recipient]))?;
+        self.orders.check_paid(order, partner)?;
+        let number = self.ticket_of(order, place)?.number;
+        self.give_ticket(partner, (order, place), holder)?;
+
+        let origin = Origin::Recipient { order, place };
+        let recipient = self.keep((partner, false), origin, recipient, None, Vec::new());
+        self.after_sale
+            .ticket_records
+            .change(number, |stub| stub.recipient = Some(recipient));
+        self.send_gift(number);
+        served()
+    }
+}
