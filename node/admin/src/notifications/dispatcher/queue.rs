@@ -19,6 +19,8 @@ const BACKOFF_MS_MAX: u64 = 300_000;
 /// A recipient that is deferred this often, which takes about a day, has failed.
 const ATTEMPTS_MAX: u32 = 300;
 const PROBES_MAX: u32 = 4;
+/// So many recipients in a row may fail in an unclear way before the destination is suspected.
+const SUSPECTS_MAX: u32 = 3;
 
 /// How readily a message may overtake an earlier one of another order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -58,6 +60,8 @@ pub struct Queue {
     sending: usize,
     /// The number of attempts that have shown the destination to work.
     answers: u64,
+    /// The recipients that have failed in an unclear way since the last such attempt.
+    suspects: u32,
     /// The end of a pause that the destination asked for.
     quiet_until_ms: u64,
     outage: Option<Outage>,
@@ -107,6 +111,7 @@ impl Queue {
             previous: position.previous,
             sending: 0,
             answers: 0,
+            suspects: 0,
             quiet_until_ms: 0,
             outage: None,
         }
@@ -252,6 +257,7 @@ impl Queue {
             Outcome::Undelivered(error) => return self.settle_unclear(turn, error, now_ms),
         }
         self.answers += 1;
+        self.suspects = 0;
         if self.outage.take().is_some() {
             for (sequence, item) in &mut self.items {
                 let has_failed = std::mem::take(&mut item.failures) > 0;
@@ -280,9 +286,17 @@ impl Queue {
             .items
             .values()
             .any(|item| item.message.attempts > 0 && item.is_open());
+        let suspects_recipient = self.overtaking == Overtaking::Free
+            && self.suspects < SUSPECTS_MAX
+            && why.starts_with("SMTP recipient");
         let item = self.item(turn);
         if others_pass || item.message.attempts > 0 {
             item.defer(why, now_ms);
+            return None;
+        }
+        if suspects_recipient {
+            item.defer(why, now_ms);
+            self.suspects += 1;
             return None;
         }
         (item.failures, item.error) = (item.failures + 1, why);

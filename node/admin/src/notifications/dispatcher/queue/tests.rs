@@ -218,3 +218,18 @@ fn a_message_that_is_superseded_in_flight_is_not_retried() {
     run.run(MINUTE_MS, |_| None);
     assert_eq!(run.sequences(), [2]);
 }
+
+#[test]
+fn only_a_run_of_unclear_recipient_errors_pauses_the_destination() {
+    let denied = || Undelivered::Later {
+        why: "SMTP recipient: 554 Relay access denied".into(),
+        after: None,
+    };
+    for (recipients, is_paused) in [(SUSPECTS_MAX, false), (SUSPECTS_MAX + 1, true)] {
+        let mut run = Run::new(Overtaking::Free, 4, 1..=u128::from(recipients));
+        run.run(MINUTE_MS, |_| Some(denied()));
+        assert_eq!(run.queue.outage.is_some(), is_paused);
+        run.run(5 * MINUTE_MS, |_| None);
+        assert_eq!(run.received.len(), recipients as usize);
+    }
+}
