@@ -92,7 +92,7 @@ impl Job {
         let admin = &self.app.admin;
         let original = admin.original(&self.by, self.event_id).await?;
         let (mut rows, mut has_failed) = (Vec::new(), false);
-        for start_ms in rule.starts(original.starts_at_ms, &original.zone)? {
+        for start_ms in rule.starts(admin.rule_start_ms(&original), &original.zone)? {
             let mut row = PerformanceResult {
                 starts_at: Some(original.zone.local(start_ms).to_string()),
                 ..Default::default()

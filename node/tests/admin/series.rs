@@ -131,6 +131,13 @@ fn twelve_performances_are_created_and_changed_together() {
             super::ask::patch(&format!("/v1/events/{first}/series"), &mistake.to_string());
         assert_eq!(refused.send(0).problem(), "BAD_REQUEST");
     }
+
+    call(
+        "PATCH",
+        format!("/{first}"),
+        r#"{"starts_at": "2083-06-01T20:00"}"#,
+    );
+    assert_eq!(ctl(create).matches("unchanged").count(), 12);
 }
 
 #[test]

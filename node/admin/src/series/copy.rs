@@ -113,6 +113,17 @@ impl Admin {
         })
     }
 
+    /// Returns the start from which a rule counts. Moving one performance must not move the rule's other dates.
+    pub fn rule_start_ms(&self, original: &Original) -> i64 {
+        let (map, event_id) = (self.parts.cluster.map(), original.summary.entry.event_id);
+        let has_others = map.series_members(original.series_id).count() > 1;
+        let own = map
+            .series_members(original.series_id)
+            .find(|member| member.sale_id == event_id);
+        own.filter(|_| has_others)
+            .map_or(original.starts_at_ms, |member| member.planned_start_ms)
+    }
+
     /// Returns the performance that starts at this time, or else the one that was planned for it and has moved.
     pub fn find_performance(
         &self,
