@@ -21,14 +21,21 @@ impl Admin {
     /// Names the tickets that cannot be sold because no gate would admit them.
     async fn entry_warnings(&self, event_id: u64) -> Answer<Vec<String>> {
         const NAMED_MAX: usize = 5;
-        let (gaps, is_late) = self
-            .look(&self.replica(event_id)?, |sale, _| {
+        let now_ms = self.now_ms();
+        let (gaps, is_late, is_missed) = self
+            .look(&self.replica(event_id)?, move |sale, _| {
                 (
                     sale.tickets_without_entry(),
                     sale.has_entry_only_after_event(),
+                    sale.entry_misses_event(now_ms),
                 )
             })
             .await?;
+        if is_missed {
+            let warning = "no entry rule applies during the event, so no ticket can be sold. Correct `from`, `until` and \
+                           `weekdays` in the policy, or the event's dates";
+            return Ok(vec![warning.to_owned()]);
+        }
         let late = is_late.then(|| {
             "gates admit some tickets only after the event. Check `from` and `weekdays` in the policy's entry rules, \
              or set a later end for the event"

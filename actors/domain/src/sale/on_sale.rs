@@ -40,6 +40,10 @@ impl Sale {
         if phase != Phase::Open {
             self.check_while_not_open(way, phase)?;
         }
+        // A checkout goes on, because the date and the rules may be changed one after the other.
+        if way != Way::Checkout && self.entry_misses_event(now_ms) {
+            return Err(Rejection::NoEntry);
+        }
         tickets
             .into_iter()
             .try_for_each(|ticket| self.check_in_time(way, ticket, now_ms))

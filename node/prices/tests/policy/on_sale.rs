@@ -462,3 +462,32 @@ fn an_entry_rule_that_misses_the_event_is_noticed() {
         .filter(|day| is_late(&format!("weekdays = ['{day}']")));
     assert_eq!(missed.count(), 5);
 }
+
+#[test]
+fn nothing_is_sold_if_all_entry_rules_miss_the_event() {
+    // The event is on Friday, 4 September 2026.
+    for (rules, expected) in [
+        ("{ until = 2026-08-01T00:00:00Z }", "GG."),
+        ("{ from = 2026-09-05T00:00:00Z }", "GG."),
+        ("{ weekdays = 'sat' }", "GG."),
+        ("{ weekdays = 'fri' }", "..."),
+        (
+            "{ sections = 'A', until = 2026-08-01T00:00:00Z }, { sections = 'B' }",
+            "...",
+        ),
+    ] {
+        let mut scene = Scene::new(3, "open");
+        let starts_at_ms = scene.shop.sale.event_starts_ms();
+        let schedule = domain::schedule::Schedule {
+            starts_at_ms,
+            ends_at_ms: starts_at_ms.map(|at_ms| at_ms + DAY_MS / 12),
+            ..Default::default()
+        };
+        scene.shop.serve(Service::SetSchedule { schedule }).unwrap();
+        scene.shop.set_policy(&format!(
+            "{POLICY}time_zone = 'Europe/Berlin'\nentry = [{rules}]"
+        ));
+        let found = ["hold", "lease", "confirm"].map(|way| letter(scene.clone().attempt(way)));
+        assert_eq!(String::from_iter(found), expected, "{rules}");
+    }
+}

@@ -32,6 +32,46 @@ impl Sale {
         self.tickets_without_rule(|rule| self.policy().entry.admits_from(rule, 0))
     }
 
+    /// Returns whether the entry rules all end over a day before the event, or all admit only after its given end. A single
+    /// rule may do so, as for a warm-up party, and time slots have dates of their own.
+    #[inline]
+    pub fn entry_misses_event(&self, now_ms: u64) -> bool {
+        let policy = self.policy();
+        if policy.entry.ways.is_empty() || !policy.inventory.slots.is_empty() || self.level < 3 {
+            return false;
+        }
+        let Some(starts_ms) = self.event_starts_ms() else {
+            return false;
+        };
+        match self.after_sale.timetable.gates_close_ms() {
+            // `EntryEnded` is the more exact refusal.
+            Some(close_ms) if close_ms <= now_ms => return false,
+            Some(close_ms) if close_ms.saturating_add(DEFAULT_DURATION_MS) < starts_ms => {
+                return true;
+            }
+            _ => {}
+        }
+        let ends_ms = self.desk().schedule.and_then(|it| it.ends_at_ms);
+        ends_ms.is_some_and(|ends_ms| {
+            !policy
+                .entry
+                .ways
+                .iter()
+                .any(|rule| self.admits_between(rule, starts_ms, ends_ms))
+        })
+    }
+
+    /// Returns whether a rule's start and weekdays allow entry in a period.
+    fn admits_between(&self, rule: &EntryRule, starts_ms: u64, until_ms: u64) -> bool {
+        let rule = EntryRule {
+            until_ms,
+            from_ms: rule.from_ms,
+            weekdays: rule.weekdays,
+            ..EntryRule::default()
+        };
+        self.policy().entry.admits_from(&rule, starts_ms)
+    }
+
     /// Returns whether some tickets are admitted only after the event, because of a rule's start or weekdays. A rule with
     /// an end of its own does not count, because it prolongs the event.
     pub fn has_entry_only_after_event(&self) -> bool {
@@ -47,15 +87,7 @@ impl Sale {
             .map(|rule| rule.until_ms)
             .fold(ends_ms, u64::max);
         let is_in_time = |rule: &EntryRule| match rule.until_ms {
-            0 => entry.admits_from(
-                &EntryRule {
-                    until_ms,
-                    from_ms: rule.from_ms,
-                    weekdays: rule.weekdays,
-                    ..EntryRule::default()
-                },
-                starts_ms,
-            ),
+            0 => self.admits_between(rule, starts_ms, until_ms),
             _ => entry.admits_from(rule, 0),
         };
         self.tickets_without_rule(is_in_time) != self.tickets_without_entry()
