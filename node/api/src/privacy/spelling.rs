@@ -20,6 +20,16 @@ pub fn bare(text: &str) -> String {
     folded(&narrow(text))
 }
 
+/// Returns where a dash or slash divides digits, which [`bare`] drops: house `1-2` is not house `12`.
+pub fn number_breaks(text: &str) -> String {
+    let letters = Vec::from_iter(narrow(text).chars().filter(|letter| *letter != ' '));
+    let from_digits = letters.windows(3).filter(|it| it[0].is_ascii_digit());
+    let breaks = from_digits
+        .enumerate()
+        .filter(|(_, it)| "-–/".contains(it[1]) && it[2].is_ascii_digit());
+    Vec::from_iter(breaks.map(|(at, _)| at.to_string())).join("x")
+}
+
 /// Keeps the punctuation: with another dot it may be another person's address.
 pub fn mail(text: &str) -> String {
     narrow(text).trim().to_ascii_lowercase()

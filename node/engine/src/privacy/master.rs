@@ -180,7 +180,15 @@ impl Master {
             // A new VAT number corrects the invoice, as a new address does.
             invoice_to: match tag(Field::Address, &person.invoice_to) {
                 0 => 0,
-                address => address ^ tag(Field::Document, &person.vat_number),
+                address => {
+                    address
+                        ^ tag(Field::Document, &person.vat_number)
+                        ^ self.tag(
+                            event_id,
+                            Field::Word,
+                            &spelling::number_breaks(&person.invoice_to),
+                        )
+                }
             },
             document: tag(Field::Document, &person.document),
             words: self.with_folded(event_id, person, words),
@@ -208,6 +216,22 @@ impl fmt::Debug for Master {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_punctuation_within_a_number_changes_an_invoice_address() {
+        let [plain, respelled, range] =
+            ["Weg 12, 10115", "WEG 12 10115.", "Weg 1-2, 10115"].map(|address| {
+                let person = Person {
+                    invoice_to: address.into(),
+                    ..Person::default()
+                };
+                Master::new(&[1; 32])
+                    .tags(5, PartnerId(1), &person)
+                    .invoice_to
+            });
+        assert_eq!(plain, respelled);
+        assert_ne!(plain, range);
+    }
 
     #[test]
     fn an_envelope_opens_only_unchanged_in_its_event_under_its_master_key() {
