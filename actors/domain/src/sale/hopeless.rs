@@ -35,7 +35,7 @@ impl Sale {
         {
             return None;
         }
-        if self.may_lack_entry(now_ms) {
+        if self.may_lack_entry(now_ms) || self.entry_misses_event(now_ms) {
             let found = self.with_open_entry(ask, now_ms, |sale, ask| {
                 Ok(sale.hopeless_hold(request, ask, now_ms))
             });
