@@ -81,6 +81,8 @@ pub enum About {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum IssueReason {
+    /// The ticket got its holder's name.
+    Named,
     Season,
     Exchange,
     Resale,

@@ -56,6 +56,15 @@ pub enum OutboxTopic {
     GiftCancelled {
         place: u16,
     },
+    /// A gift went to somebody else. The number is that of the previous recipient's contact in the vault.
+    GiftPassedOn {
+        place: u16,
+        contact: u32,
+    },
+    /// A ticket got its holder's name after the buyer had been sent it. Only email carries this.
+    HolderNamed {
+        place: u16,
+    },
     /// A visitor of the waiting room has a pass until this time.
     Admitted {
         until_ms: u64,
@@ -120,7 +129,8 @@ stored!(OutboxTopic: 1 Placed, 2 Addressed { paper invoice }, 3 Reissued, 20 Cod
     4 Returned { amount credit }, 5 PaymentChanged, 6 EventMoved,
     7 EventCancelled, 8 Reminder, 9 Posting, 10 Reversed { number },
     12 Given { place generation }, 13 GiftMoved { place }, 14 GiftCancelled { place }, 15 Admitted { until_ms },
-    16 AvailableAgain { until_ms }, 18 Invoiced { number });
+    16 AvailableAgain { until_ms }, 18 Invoiced { number }, 22 GiftPassedOn { place contact },
+    23 HolderNamed { place });
 stored!(Position: destination next previous set_aside; added 20: retrying failed failed_unlisted);
 stored!(CodeChange: 1 Replaced, 2 Given, 3 Offered { price }, 4 Withdrawn);
 stored!(Unusual: order at_ms why);

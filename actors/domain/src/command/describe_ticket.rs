@@ -6,7 +6,7 @@
 use std::sync::Arc;
 
 use super::service::{Served, served, short};
-use crate::after_sale::Mark;
+use crate::after_sale::{Mark, OutboxTopic};
 use crate::ids::{OrderId, PartnerId};
 use crate::rejection::Rejection;
 use crate::sale::Sale;
@@ -14,6 +14,30 @@ use crate::ticket::TicketNumber;
 use crate::vault::{Envelope, Origin, Tags};
 
 impl Sale {
+    /// Describes a ticket, and sends it again if that gives it a name.
+    pub(super) fn describe_sent_ticket(
+        &mut self,
+        by: (PartnerId, bool),
+        (order, place): (OrderId, u16),
+        holder: Option<&Arc<Envelope>>,
+        medium: Option<&String>,
+    ) -> Served {
+        let number = self
+            .ticket_of(order, place)
+            .ok()
+            .map(|ticket| ticket.number);
+        let unnamed = number.filter(|number| self.holder(*number).is_none());
+        let done = self.describe_ticket(by, (order, place), holder, medium)?;
+        if let Some(number) = unnamed.filter(|_| self.level >= 3 && holder.is_some()) {
+            if self.recipient(number).is_some() {
+                self.send_gift(number);
+            } else if self.contact(order).is_some() {
+                self.tell(order, OutboxTopic::HolderNamed { place });
+            }
+        }
+        Ok(done)
+    }
+
     pub(super) fn describe_ticket(
         &mut self,
         (partner, by_staff): (PartnerId, bool),

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use super::service::{Served, served};
-use crate::after_sale::{CodeChange, EventStatus};
+use crate::after_sale::{CodeChange, EventStatus, OutboxTopic};
 use crate::bugs::{Bug, planted};
 use crate::ids::{OrderId, PartnerId};
 use crate::policy::TransferPolicy;
@@ -23,6 +23,9 @@ impl Sale {
         let (ticket, _) = self.check_handover(partner, (order, place), TransferPolicy::Gift)?;
 
         self.changing = true;
+        if let Some(contact) = self.stub(ticket.number).and_then(|stub| stub.recipient) {
+            self.tell(order, OutboxTopic::GiftPassedOn { place, contact });
+        }
         let origin = Origin::Ticket { order, place };
         let holder =
             holder.map(|holder| self.keep((partner, false), origin, holder, None, Vec::new()));

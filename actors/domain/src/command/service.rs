@@ -445,7 +445,7 @@ impl Sale {
                 holder,
                 medium,
                 by_staff,
-            } => self.describe_ticket(
+            } => self.describe_sent_ticket(
                 (partner, *by_staff),
                 (*order, *place),
                 holder.as_ref(),

@@ -12,9 +12,12 @@ use crate::vault::{Envelope, Kept, Origin};
 impl OutboxTopic {
     /// Returns whether the message goes to `Sale::guest`. Only email and SMS carry these.
     pub fn is_for_guest(self) -> bool {
-        use OutboxTopic::{GiftCancelled, GiftMoved, Given};
+        use OutboxTopic::{GiftCancelled, GiftMoved, GiftPassedOn, Given};
         self.is_for_visitor()
-            || matches!(self, Given { .. } | GiftMoved { .. } | GiftCancelled { .. })
+            || matches!(
+                self,
+                Given { .. } | GiftMoved { .. } | GiftCancelled { .. } | GiftPassedOn { .. }
+            )
     }
 
     /// Returns whether the entry's subject is the number of a visitor.
@@ -43,6 +46,7 @@ impl Sale {
             }
             OutboxTopic::GiftMoved { place } if ticket(place).is_some() => place,
             OutboxTopic::GiftCancelled { place } => place,
+            OutboxTopic::GiftPassedOn { contact, .. } => return self.vault.get(contact),
             _ => return None,
         };
         self.recipient(TicketNumber { order, place })
@@ -55,6 +59,9 @@ impl Sale {
         contact: &Arc<Envelope>,
     ) -> Result<(), Rejection> {
         use OutboxTopic::{GiftCancelled, GiftMoved, Given};
+        if matches!(entry.what, OutboxTopic::GiftPassedOn { .. }) {
+            return Err(Rejection::TicketGivenAway);
+        }
         self.vault.check_new(contact)?;
         let known = self.guest(entry).ok_or(Rejection::UnknownOrder)?;
         let (owner, origin) = ((known.partner, known.by_staff), known.origin);

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use domain::Sale;
-use domain::after_sale::{OutboxEntry, OutboxTopic, Reversal};
+use domain::after_sale::{EventStatus, OutboxEntry, OutboxTopic, Reversal};
 use domain::ids::{OrderId, PartnerId};
 use domain::rejection::Rejection;
 use domain::vault::Envelope;
@@ -88,12 +88,21 @@ impl Draft {
                 })?)
             }
             (Carries::Accounting | Carries::Paper, _)
+            | (Carries::Orders | Carries::Sms, OutboxTopic::HolderNamed { .. })
             | (Carries::Orders, OutboxTopic::Addressed { .. } | OutboxTopic::Invoiced { .. }) => {
                 return None;
             }
             (Carries::Orders, _) if topic.is_for_guest() => return None,
             (Carries::Orders, _) => Subject::Order(whole()?),
             (Carries::Mail | Carries::Sms, _) => {
+                // A cancelled event has its own message, and another event may refund a season ticket.
+                if reversal
+                    .as_ref()
+                    .is_some_and(reversals::is_imposed_without_money)
+                    && (sale.desk().fate == EventStatus::Cancelled || sale.season(order?).is_some())
+                {
+                    return None;
+                }
                 let (partner, contact) = recipient(sale, entry, order)?;
                 let address = if carries == Carries::Sms {
                     contact.tags.phone
@@ -190,6 +199,8 @@ impl Draft {
             (_, OutboxTopic::Returned { .. } | OutboxTopic::Reversed { .. }) => "order.returned",
             (_, OutboxTopic::PaymentChanged) => "order.payment_changed",
             (_, OutboxTopic::Given { .. }) => "ticket.given",
+            (_, OutboxTopic::GiftPassedOn { .. }) => "ticket.passed_on",
+            (_, OutboxTopic::HolderNamed { .. }) => "ticket.named",
             (_, OutboxTopic::EventMoved | OutboxTopic::GiftMoved { .. }) => "event.moved",
             (_, OutboxTopic::EventCancelled | OutboxTopic::GiftCancelled { .. }) => {
                 "event.cancelled"

@@ -12,6 +12,7 @@ pub fn is_for(carries: Carries, reversal: &Reversal) -> bool {
         Carries::Mail | Carries::Sms => {
             reversal.amount() > 0
                 || reversal.resale_profit.is_some()
+                || is_imposed_without_money(reversal)
                 || reversal.tickets > 0
                     && matches!(
                         reversal.reason,
@@ -20,6 +21,14 @@ pub fn is_for(carries: Carries, reversal: &Reversal) -> bool {
         }
         Carries::Paper | Carries::Invoices | Carries::Accounting => false,
     }
+}
+
+/// Returns whether tickets were taken from a buyer with nothing to refund, as free tickets are.
+pub fn is_imposed_without_money(reversal: &Reversal) -> bool {
+    reversal.reason == ReversalReason::Imposed
+        && reversal.tickets > 0
+        && [reversal.amount(), reversal.credit, reversal.disputed] == [0; 3]
+        && reversal.resale_profit.is_none()
 }
 
 /// Adds a reversal to a message's payload.
@@ -69,6 +78,7 @@ pub fn notice(reversal: &Reversal, currency: &str, status: EventStatus) -> About
         tickets: match reversal.reason {
             ReversalReason::Goodwill => TicketOutcome::Unchanged,
             ReversalReason::Voided => TicketOutcome::Voided(reversal.tickets),
+            _ if is_imposed_without_money(reversal) => TicketOutcome::Voided(reversal.tickets),
             ReversalReason::Dispute if reversal.tickets > 0 => TicketOutcome::ChargedBack,
             ReversalReason::Requested if reversal.credit > 0 => TicketOutcome::Exchanged,
             ReversalReason::Dispute
@@ -82,6 +92,23 @@ pub fn notice(reversal: &Reversal, currency: &str, status: EventStatus) -> About
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn buyer_is_told_when_staff_take_back_free_tickets() {
+        let reversal = Reversal {
+            tickets: 2,
+            ..Reversal::default()
+        };
+        assert!(is_for(Carries::Mail, &reversal));
+        let about = notice(&reversal, "EUR", EventStatus::AsPlanned);
+        assert!(matches!(
+            about,
+            About::Reversal {
+                tickets: TicketOutcome::Voided(2),
+                ..
+            }
+        ));
+    }
 
     #[test]
     fn a_chargeback_of_kept_money_sends_no_second_email() {

@@ -23,7 +23,10 @@ impl Wording {
         let (language, details) = (notice.phrases(), &notice.details);
         let occasion = occasion(notice);
         let title = language.text(&format!("{occasion}.title")).to_owned();
-        let subject = match language.list(&[&notice.event, &details.short_date]).as_str() {
+        let subject = match language
+            .list(&[&notice.event, &details.short_date])
+            .as_str()
+        {
             "" => title.clone(),
             event => language.fill("layout.subject", &[("title", &title), ("event", event)]),
         };
@@ -47,7 +50,8 @@ impl Wording {
             greeting: line(&greeting),
             text: line(&text(notice, occasion)),
             more: line(&language.paragraph(&more)),
-            link: is_web_address(&details.link).then(|| (language.text(button).to_owned(), details.link.clone())),
+            link: is_web_address(&details.link)
+                .then(|| (language.text(button).to_owned(), details.link.clone())),
             instructions: instructions(notice),
             small_print: small_print(notice),
         }
@@ -55,8 +59,11 @@ impl Wording {
 }
 
 pub fn is_web_address(text: &str) -> bool {
-    let scheme = text.split_once("://").map(|(scheme, _)| scheme.to_ascii_lowercase());
-    matches!(scheme.as_deref(), Some("http" | "https")) && !text.contains(|c: char| c.is_whitespace() || c.is_control())
+    let scheme = text
+        .split_once("://")
+        .map(|(scheme, _)| scheme.to_ascii_lowercase());
+    matches!(scheme.as_deref(), Some("http" | "https"))
+        && !text.contains(|c: char| c.is_whitespace() || c.is_control())
 }
 
 /// Returns the occasion's table in the language files.
@@ -68,6 +75,7 @@ fn occasion(notice: &Notice) -> &'static str {
             IssueReason::Season => "season",
             IssueReason::Exchange => "exchange",
             IssueReason::Resale => "resale_bought",
+            IssueReason::Named => "named",
             IssueReason::Replaced => "replaced",
             IssueReason::Withdrawn => "resale_withdrawn",
             IssueReason::Gift => "gift_received",
@@ -76,7 +84,9 @@ fn occasion(notice: &Notice) -> &'static str {
         About::Offered { .. } => "resale_offered",
         About::Refund { .. } => "refund",
         About::Reversal { tickets, .. } => match tickets {
-            TicketOutcome::Returned | TicketOutcome::Unchanged | TicketOutcome::Exchanged => "refund",
+            TicketOutcome::Returned | TicketOutcome::Unchanged | TicketOutcome::Exchanged => {
+                "refund"
+            }
             TicketOutcome::Voided(1) => "voided_one",
             TicketOutcome::Voided(_) => "voided",
             TicketOutcome::ChargedBack => "chargeback",
@@ -103,31 +113,44 @@ fn text(notice: &Notice, occasion: &str) -> String {
     let with = |key: &str, name: &str, value: &str| language.fill(key, &[event, (name, value)]);
     let plain = |key: &str| language.fill(key, &[event]);
     match &notice.about {
-        About::Order { total: amount, .. } | About::Issued { total: amount, .. } | About::Refund { amount } => {
-            with(&key, "amount", amount)
-        }
+        About::Order { total: amount, .. }
+        | About::Issued { total: amount, .. }
+        | About::Refund { amount } => with(&key, "amount", amount),
         About::Tickets { .. } | About::Cancelled | About::Test => plain(&key),
         About::Given { ticket } => with(&key, "ticket", ticket),
-        About::Offered { ticket, price } => language.fill(&key, &[event, ("ticket", ticket), ("amount", price)]),
-        About::OpeningSoon { at: time } | About::YourTurn { until: time } | About::WaitingList { until: time } => {
-            with(&key, "time", time)
+        About::Offered { ticket, price } => {
+            language.fill(&key, &[event, ("ticket", ticket), ("amount", price)])
         }
+        About::OpeningSoon { at: time }
+        | About::YourTurn { until: time }
+        | About::WaitingList { until: time } => with(&key, "time", time),
         About::Moved { to, answer_until } if answer_until.is_empty() => with(&key, "to", to),
-        About::Moved { to, answer_until } => {
-            language.paragraph(&[with(&key, "to", to), with("update.refund", "time", answer_until)])
-        }
-        About::Reversal { refunds, tickets, .. } => {
-            let refunds = refunds.iter().map(|(method, amount)| with(refund_phrase(*method), "amount", amount));
+        About::Moved { to, answer_until } => language.paragraph(&[
+            with(&key, "to", to),
+            with("update.refund", "time", answer_until),
+        ]),
+        About::Reversal {
+            refunds, tickets, ..
+        } => {
+            let refunds = refunds
+                .iter()
+                .map(|(method, amount)| with(refund_phrase(*method), "amount", amount));
             let mut sentences = Vec::from_iter(refunds);
             match tickets {
                 TicketOutcome::Returned => {}
                 TicketOutcome::Unchanged => sentences.push(plain("refund.goodwill")),
                 TicketOutcome::Exchanged => sentences.push(plain("refund.exchange")),
-                TicketOutcome::Voided(count) => sentences.insert(0, with(&key, "count", &count.to_string())),
+                TicketOutcome::Voided(count) => {
+                    sentences.insert(0, with(&key, "count", &count.to_string()))
+                }
                 TicketOutcome::ChargedBack => sentences.insert(0, plain(&key)),
                 TicketOutcome::Resold { profit } => {
                     sentences.insert(0, plain(&key));
-                    sentences.extend(profit.iter().map(|profit| with("resale_sold.profit", "amount", profit)));
+                    sentences.extend(
+                        profit
+                            .iter()
+                            .map(|profit| with("resale_sold.profit", "amount", profit)),
+                    );
                 }
             }
             language.paragraph(&sentences)
@@ -160,7 +183,10 @@ fn instructions(notice: &Notice) -> String {
 fn small_print(notice: &Notice) -> Vec<String> {
     let (language, details) = (notice.phrases(), &notice.details);
     let mut lines = Vec::new();
-    for (label, value) in [("label.order", &details.order_number), ("label.order_id", &notice.order)] {
+    for (label, value) in [
+        ("label.order", &details.order_number),
+        ("label.order_id", &notice.order),
+    ] {
         if !value.is_empty() {
             lines.push(language.labelled(language.text(label), value));
         }

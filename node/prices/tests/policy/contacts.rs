@@ -183,6 +183,31 @@ fn exchange_takes_a_new_contact_but_no_new_holder() {
 }
 
 #[test]
+fn ticket_is_sent_again_once_when_it_gets_a_name() {
+    let mut shop = Shop::new(POLICY);
+    let (order, place) = (shop.buy(1, ""), 0);
+    shop.serve(Service::DescribeOrder {
+        order,
+        contact: Some(email("Ada")),
+        referral: String::new(),
+    })
+    .unwrap();
+    let before = shop.sale.news_len();
+    for _ in 0..2 {
+        shop.serve(Service::DescribeTicket {
+            order,
+            place,
+            holder: Some(named("Bob")),
+            medium: None,
+            by_staff: false,
+        })
+        .unwrap();
+    }
+    let topics = (before..shop.sale.news_len()).map(|number| shop.sale.news(number).unwrap().what);
+    assert_eq!(Vec::from_iter(topics), [OutboxTopic::HolderNamed { place }]);
+}
+
+#[test]
 fn latest_recipient_gets_each_code_and_each_change_of_the_event() {
     let mut shop = Shop::new(POLICY);
     let (order, place) = (shop.buy(2, ""), 1);
@@ -196,7 +221,13 @@ fn latest_recipient_gets_each_code_and_each_change_of_the_event() {
         .unwrap();
     }
     let given = |generation| (OutboxTopic::Given { place, generation }, email("Eve"));
-    assert_eq!(to_guests(&shop.sale), [given(2)]);
+    let passed_on = || {
+        (
+            OutboxTopic::GiftPassedOn { place, contact: 0 },
+            email("Bob"),
+        )
+    };
+    assert_eq!(to_guests(&shop.sale), [passed_on(), given(2)]);
     shop.ask(Command::ReissueTicket { order, place }).unwrap();
     shop.serve(Service::PostponeEvent {
         starts_at_ms: START_MS + DAY_MS,
@@ -206,13 +237,20 @@ fn latest_recipient_gets_each_code_and_each_change_of_the_event() {
     shop.serve(Service::SweepOrders).unwrap();
     assert_eq!(
         to_guests(&shop.sale),
-        [given(3), (OutboxTopic::GiftMoved { place }, email("Eve"))]
+        [
+            passed_on(),
+            given(3),
+            (OutboxTopic::GiftMoved { place }, email("Eve"))
+        ]
     );
     shop.serve(Service::CancelEvent).unwrap();
     shop.serve(Service::SweepOrders).unwrap();
     assert_eq!(
         to_guests(&shop.sale),
-        [(OutboxTopic::GiftCancelled { place }, email("Eve"))]
+        [
+            passed_on(),
+            (OutboxTopic::GiftCancelled { place }, email("Eve"))
+        ]
     );
 }
 

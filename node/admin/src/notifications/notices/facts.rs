@@ -3,7 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use domain::after_sale::{CodeChange, EventStatus, GroupStage, OutboxEntry, OutboxTopic, Reversal, Source};
+use domain::after_sale::{
+    CodeChange, EventStatus, GroupStage, OutboxEntry, OutboxTopic, Reversal, Source,
+};
 use domain::ids::OrderId;
 use domain::order::Order;
 use domain::policy::RefundTier;
@@ -44,9 +46,15 @@ pub enum Occasion {
     Reversal(Reversal, EventStatus),
     Moved,
     Cancelled,
-    Reminder { opens_at_ms: u64 },
-    YourTurn { until_ms: u64 },
-    WaitingList { until_ms: u64 },
+    Reminder {
+        opens_at_ms: u64,
+    },
+    YourTurn {
+        until_ms: u64,
+    },
+    WaitingList {
+        until_ms: u64,
+    },
 }
 
 /// What only the buyer may know.
@@ -75,6 +83,8 @@ pub struct Bill {
     pub is_tax_added: bool,
     pub total: i64,
     pub by_voucher: i64,
+    /// What the buyer paid on top of the old tickets, including the exchange fee.
+    pub for_exchange: i64,
 }
 
 /// A ticket type's names by language, followed by its ID.
@@ -105,19 +115,27 @@ pub struct Terms {
 
 impl Terms {
     pub fn has_entry_times(&self) -> bool {
-        self.entry_ms.first().is_some_and(|period| *period != (0, 0))
+        self.entry_ms
+            .first()
+            .is_some_and(|period| *period != (0, 0))
     }
 }
 
 impl Occasion {
     /// Returns whether the message has the codes of its tickets.
     pub fn has_codes(&self) -> bool {
-        matches!(self, Occasion::Confirmation | Occasion::Reissued | Occasion::Issued(_) | Occasion::Moved)
+        matches!(
+            self,
+            Occasion::Confirmation | Occasion::Reissued | Occasion::Issued(_) | Occasion::Moved
+        )
     }
 
     pub fn is_purchase(&self) -> bool {
         use IssueReason::{Exchange, Resale, Season};
-        matches!(self, Occasion::Confirmation | Occasion::Issued(Season | Exchange | Resale))
+        matches!(
+            self,
+            Occasion::Confirmation | Occasion::Issued(Season | Exchange | Resale)
+        )
     }
 }
 
@@ -130,7 +148,10 @@ impl Facts {
             OutboxTopic::Addressed { .. } => (purchase_occasion(sale, &order()?), None),
             OutboxTopic::Reissued => (Occasion::Reissued, None),
             OutboxTopic::CodeChanged { place, cause } => {
-                let ticket = TicketNumber { order: entry.subject, place };
+                let ticket = TicketNumber {
+                    order: entry.subject,
+                    place,
+                };
                 let occasion = match cause {
                     CodeChange::Replaced => Occasion::Issued(IssueReason::Replaced),
                     CodeChange::Withdrawn => Occasion::Issued(IssueReason::Withdrawn),
@@ -141,12 +162,29 @@ impl Facts {
             }
             OutboxTopic::Returned { amount, .. } if amount > 0 => (Occasion::Refund(amount), None),
             OutboxTopic::Reversed { .. } => (Occasion::Reversal(reversal?, status), None),
-            OutboxTopic::EventCancelled | OutboxTopic::GiftCancelled { .. } => (Occasion::Cancelled, None),
+            OutboxTopic::EventCancelled | OutboxTopic::GiftCancelled { .. } => {
+                (Occasion::Cancelled, None)
+            }
             _ if status == EventStatus::Cancelled => return None,
+            OutboxTopic::HolderNamed { place } => {
+                (Occasion::Issued(IssueReason::Named), Some(place))
+            }
+            OutboxTopic::GiftPassedOn { place, .. } => (
+                Occasion::Given(TicketNumber {
+                    order: entry.subject,
+                    place,
+                }),
+                Some(place),
+            ),
             OutboxTopic::EventMoved => (Occasion::Moved, None),
             OutboxTopic::GiftMoved { place } => (Occasion::Moved, Some(place)),
             OutboxTopic::Given { place, .. } => (Occasion::Issued(IssueReason::Gift), Some(place)),
-            OutboxTopic::Reminder => (Occasion::Reminder { opens_at_ms: sale.policy().opens_at_ms }, None),
+            OutboxTopic::Reminder => (
+                Occasion::Reminder {
+                    opens_at_ms: sale.policy().opens_at_ms,
+                },
+                None,
+            ),
             OutboxTopic::Admitted { until_ms } => (Occasion::YourTurn { until_ms }, None),
             OutboxTopic::AvailableAgain { until_ms } => (Occasion::WaitingList { until_ms }, None),
             _ => return None,
@@ -154,7 +192,11 @@ impl Facts {
         let mut facts = Facts {
             occasion,
             at_ms: entry.at_ms,
-            starts_at_ms: sale.desk().schedule.as_ref().and_then(|schedule| schedule.starts_at_ms),
+            starts_at_ms: sale
+                .desk()
+                .schedule
+                .as_ref()
+                .and_then(|schedule| schedule.starts_at_ms),
             ..Facts::default()
         };
         if entry.what != OutboxTopic::Reminder && !entry.what.is_for_visitor() {
@@ -171,20 +213,39 @@ impl Facts {
     }
 
     /// Adds the order, with all its tickets or the one at `place`.
-    fn add_order(&mut self, sale: &Sale, entry: OutboxEntry, order: &Order, place: Option<u16>) -> Option<()> {
+    fn add_order(
+        &mut self,
+        sale: &Sale,
+        entry: OutboxEntry,
+        order: &Order,
+        place: Option<u16>,
+    ) -> Option<()> {
         let is_buyer = !entry.what.is_for_guest();
         let mut tickets = tickets_of(sale, order.id);
         let bill = is_buyer.then(|| bill(sale, order, &tickets)).flatten();
         tickets.retain(|one| place.is_none_or(|place| place == one.ticket.number.place));
-        let starts = tickets.iter().filter_map(|one| Some((one.ticket.place.section, one.terms.own_start_ms?)));
+        let starts = tickets
+            .iter()
+            .filter_map(|one| Some((one.ticket.place.section, one.terms.own_start_ms?)));
         self.own_starts_ms = starts.collect();
         if tickets.is_empty() {
             let sections = order.seats.as_slice().iter().map(|run| run.section);
-            let start = |section| Some((section, own_start_ms(sale, section, &entry_periods(sale, section, None))?));
-            self.own_starts_ms = BTreeSet::from_iter(sections).into_iter().filter_map(start).collect();
+            let start = |section| {
+                Some((
+                    section,
+                    own_start_ms(sale, section, &entry_periods(sale, section, None))?,
+                ))
+            };
+            self.own_starts_ms = BTreeSet::from_iter(sections)
+                .into_iter()
+                .filter_map(start)
+                .collect();
         }
         let slots = &sale.policy().inventory.slots;
-        self.has_slots = self.own_starts_ms.iter().any(|(section, _)| slots.iter().any(|slot| slot.section == *section));
+        self.has_slots = self
+            .own_starts_ms
+            .iter()
+            .any(|(section, _)| slots.iter().any(|slot| slot.section == *section));
         let count = tickets.len();
         if self.occasion.has_codes() {
             tickets.retain(|one| {
@@ -192,7 +253,9 @@ impl Facts {
                 record.is_none_or(|record| record.offer.is_none() && !(is_buyer && record.is_given))
             });
             // The buyer hears of a move even if others have all the tickets, because the refund is the buyer's.
-            if count == 0 || tickets.is_empty() && !(is_buyer && matches!(self.occasion, Occasion::Moved)) {
+            if count == 0
+                || tickets.is_empty() && !(is_buyer && matches!(self.occasion, Occasion::Moved))
+            {
                 return None;
             }
         }
@@ -204,7 +267,9 @@ impl Facts {
             is_refunded: sale.case(order.id).is_some_and(|case| case.returned > 0),
             has_hidden_tickets: tickets.len() < count,
             refund_until_ms: match sale.desk().fate {
-                EventStatus::Postponed { answer_until_ms, .. } if sale.is_excused(order.id, entry.at_ms) => Some(answer_until_ms),
+                EventStatus::Postponed {
+                    answer_until_ms, ..
+                } if sale.is_excused(order.id, entry.at_ms) => Some(answer_until_ms),
                 _ => None,
             },
         });
@@ -227,19 +292,33 @@ fn purchase_occasion(sale: &Sale, order: &Order) -> Occasion {
 fn tickets_of(sale: &Sale, order: OrderId) -> Vec<TicketFacts> {
     let priced = sale.price_of_order(order);
     let (priced, mut known) = (priced.as_ref(), BTreeMap::new());
-    let tickets = sale.tickets(order).unwrap_or_default().into_iter().enumerate();
+    let tickets = sale
+        .tickets(order)
+        .unwrap_or_default()
+        .into_iter()
+        .enumerate();
     Vec::from_iter(tickets.map(|(index, ticket)| {
         let (refunds, refunds_fees) = sale.refund_terms(&ticket);
         // An exchange can have ended some tiers for single tickets.
         let ends_ms = Vec::from_iter(refunds.iter().map(|(end_ms, _)| *end_ms));
-        let terms = known.entry((ticket.place.section, ticket.kind, ends_ms)).or_insert_with(|| {
-            let kind = priced.and_then(|priced| priced.by.list.types.get(usize::from(ticket.kind?)));
-            let mut names = kind.map(|kind| kind.names.clone()).unwrap_or_default();
-            names.extend(kind.map(|kind| (String::new(), kind.id.clone())));
-            let entry_ms = entry_periods(sale, ticket.place.section, Some(sale.bearer(&ticket).kind));
-            let own_start_ms = own_start_ms(sale, ticket.place.section, &entry_ms);
-            Arc::new(Terms { names, own_start_ms, entry_ms, refunds, refunds_fees })
-        });
+        let terms = known
+            .entry((ticket.place.section, ticket.kind, ends_ms))
+            .or_insert_with(|| {
+                let kind =
+                    priced.and_then(|priced| priced.by.list.types.get(usize::from(ticket.kind?)));
+                let mut names = kind.map(|kind| kind.names.clone()).unwrap_or_default();
+                names.extend(kind.map(|kind| (String::new(), kind.id.clone())));
+                let entry_ms =
+                    entry_periods(sale, ticket.place.section, Some(sale.bearer(&ticket).kind));
+                let own_start_ms = own_start_ms(sale, ticket.place.section, &entry_ms);
+                Arc::new(Terms {
+                    names,
+                    own_start_ms,
+                    entry_ms,
+                    refunds,
+                    refunds_fees,
+                })
+            });
         TicketFacts {
             ticket,
             terms: Arc::clone(terms),
@@ -261,7 +340,12 @@ fn entry_periods(sale: &Sale, section: u16, kind: Option<&str>) -> BTreeSet<(u64
 }
 
 fn own_start_ms(sale: &Sale, section: u16, entry_ms: &BTreeSet<(u64, u64)>) -> Option<u64> {
-    let slot = sale.policy().inventory.slots.iter().find(|slot| slot.section == section);
+    let slot = sale
+        .policy()
+        .inventory
+        .slots
+        .iter()
+        .find(|slot| slot.section == section);
     let first_ms = entry_ms.first().map(|(from_ms, _)| *from_ms);
     let later_ms = first_ms.filter(|from_ms| *from_ms > sale.section_starts_ms(section));
     slot.map(|slot| slot.starts_ms).or(later_ms)
@@ -269,16 +353,40 @@ fn own_start_ms(sale: &Sale, section: u16, entry_ms: &BTreeSet<(u64, u64)>) -> O
 
 fn bill(sale: &Sale, order: &Order, tickets: &[TicketFacts]) -> Option<Bill> {
     let priced = sale.price_of_order(order.id)?;
-    let (price, premium) = (price_message(&priced, order.channel), sale.premium(order.id));
+    let (price, premium) = (
+        price_message(&priced, order.channel),
+        sale.premium(order.id),
+    );
     let mut lines = BTreeMap::new();
     for one in tickets {
-        *lines.entry((one.terms.names.clone(), one.price.unwrap_or(0))).or_default() += 1;
+        *lines
+            .entry((one.terms.names.clone(), one.price.unwrap_or(0)))
+            .or_default() += 1;
     }
-    let vouchers = sale.funds(order.id).into_iter().filter(|fund| matches!(fund.source, Source::Voucher { .. }));
+    let vouchers = sale
+        .funds(order.id)
+        .into_iter()
+        .filter(|fund| matches!(fund.source, Source::Voucher { .. }));
+    let is_exchange = matches!(
+        purchase_occasion(sale, order),
+        Occasion::Issued(IssueReason::Exchange)
+    );
+    let charged = match sale.payment(order.id) {
+        Some(payment) => Some(payment.money.amount),
+        // A seller's refunds are negative, and follow what it collected.
+        None => sale
+            .case(order.id)
+            .and_then(|case| Some(case.at_partner.first()?.1.max(0))),
+    };
     Some(Bill {
+        for_exchange: charged.filter(|_| is_exchange).unwrap_or(0),
         currency: price.currency,
         tickets: lines,
-        fees: price.fees.into_iter().map(|fee| (fee.name, fee.amount)).collect(),
+        fees: price
+            .fees
+            .into_iter()
+            .map(|fee| (fee.name, fee.amount))
+            .collect(),
         premium,
         tax: price.tax,
         is_tax_added: !priced.by.list.taxes.included,

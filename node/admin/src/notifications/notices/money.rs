@@ -24,8 +24,13 @@ impl Writer<'_> {
     /// Writes a price in the terms of the price list, which may add tax to it.
     pub(super) fn ticket_price(&self, price: i64) -> String {
         let amount = self.amount(price);
-        if self.bill().is_some_and(|bill| bill.is_tax_added && bill.tax > 0) {
-            return self.language.fill("price.before_tax", &[("amount", &amount)]);
+        if self
+            .bill()
+            .is_some_and(|bill| bill.is_tax_added && bill.tax > 0)
+        {
+            return self
+                .language
+                .fill("price.before_tax", &[("amount", &amount)]);
         }
         amount
     }
@@ -40,46 +45,69 @@ impl Writer<'_> {
             amount: self.amount(amount),
             is_total: false,
         };
-        let optional = |key: &str, amount: i64| (amount != 0).then(|| line(self.language.text(key), amount));
+        let optional =
+            |key: &str, amount: i64| (amount != 0).then(|| line(self.language.text(key), amount));
         let tickets = bill.tickets.iter();
-        let mut lines = Vec::from_iter(
-            tickets.map(|((names, price), count)| line(&format!("{count} × {}", self.type_name(names)), price * count)),
-        );
+        let mut lines = Vec::from_iter(tickets.map(|((names, price), count)| {
+            line(
+                &format!("{count} × {}", self.type_name(names)),
+                price * count,
+            )
+        }));
         let fees = bill.fees.iter().filter(|(_, amount)| *amount != 0);
         lines.extend(fees.map(|(name, amount)| line(name, *amount)));
         lines.extend(optional("price.premium", bill.premium));
         lines.extend(optional("price.tax", bill.tax).filter(|_| bill.is_tax_added));
-        lines.push(PriceLine { is_total: true, ..line(self.language.text("price.total"), bill.total) });
+        lines.push(PriceLine {
+            is_total: true,
+            ..line(self.language.text("price.total"), bill.total)
+        });
         lines.extend(optional("price.tax_included", bill.tax).filter(|_| !bill.is_tax_added));
         lines.extend(optional("price.voucher", bill.by_voucher));
+        lines.extend(optional("price.exchange", bill.for_exchange));
         lines
     }
 
     pub(super) fn refund_terms(&self) -> Vec<String> {
-        let (Some(purchase), Some(bill)) = (&self.facts.purchase, self.bill().filter(|bill| bill.total > 0)) else {
+        let (Some(purchase), Some(bill)) = (
+            &self.facts.purchase,
+            self.bill().filter(|bill| bill.total > 0),
+        ) else {
             return Vec::new();
         };
         let (language, mut lines) = (self.language, Vec::new());
         if let Some(until_ms) = purchase.refund_until_ms {
-            lines.push(language.fill("terms.moved", &[("time", &self.date("date.short", until_ms))]));
+            lines.push(language.fill(
+                "terms.moved",
+                &[("time", &self.date("date.short", until_ms))],
+            ));
         }
         let mut distinct = Vec::from_iter(self.facts.tickets.iter().map(|one| &*one.terms));
         distinct.dedup();
-        let is_uniform = distinct.windows(2).all(|pair| pair[0].refunds == pair[1].refunds);
+        let is_uniform = distinct
+            .windows(2)
+            .all(|pair| pair[0].refunds == pair[1].refunds);
         for terms in distinct {
             let tiers = self.tiers(terms, bill);
             if is_uniform {
                 lines.extend(tiers);
                 break;
             }
-            let date = terms.own_start_ms.map(|at_ms| self.date("date.short", at_ms)).unwrap_or_default();
+            let date = terms
+                .own_start_ms
+                .map(|at_ms| self.date("date.short", at_ms))
+                .unwrap_or_default();
             let label = language.list(&[self.type_name(&terms.names), &date]);
             let line = language.labelled(&label, &language.paragraph(&tiers));
             if !tiers.is_empty() && !lines.contains(&line) {
                 lines.push(line);
             }
         }
-        lines.extend(purchase.is_season.then(|| language.text("terms.season").to_owned()));
+        lines.extend(
+            purchase
+                .is_season
+                .then(|| language.text("terms.season").to_owned()),
+        );
         lines
     }
 
@@ -87,7 +115,9 @@ impl Writer<'_> {
     fn tiers(&self, terms: &Terms, bill: &Bill) -> Vec<String> {
         let (language, mut lines) = (self.language, Vec::new());
         let purchase = self.facts.purchase.as_ref();
-        let from_ms = purchase.and_then(|purchase| purchase.refund_until_ms).unwrap_or(self.facts.at_ms);
+        let from_ms = purchase
+            .and_then(|purchase| purchase.refund_until_ms)
+            .unwrap_or(self.facts.at_ms);
         let mut closing = Vec::new();
         for (end_ms, tier) in terms.refunds.iter().filter(|(end_ms, _)| *end_ms > from_ms) {
             if *end_ms == u64::MAX {
@@ -101,10 +131,17 @@ impl Writer<'_> {
                 if until_ms <= from_ms {
                     return Vec::new();
                 }
-                lines.push(language.fill("terms.full", &[("time", &self.date("date.short", until_ms))]));
+                lines.push(language.fill(
+                    "terms.full",
+                    &[("time", &self.date("date.short", until_ms))],
+                ));
                 break;
             }
-            let key = if tier.share_ppm == WHOLE_PPM && tier.fee == 0 { "terms.full" } else { "terms.share" };
+            let key = if tier.share_ppm == WHOLE_PPM && tier.fee == 0 {
+                "terms.full"
+            } else {
+                "terms.share"
+            };
             let percent = (f64::from(tier.share_ppm) / 10_000.0).to_string();
             let time = self.date("date.short", *end_ms);
             let mut sentences = vec![language.fill(key, &[("time", &time), ("percent", &percent)])];

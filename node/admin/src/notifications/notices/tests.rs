@@ -26,16 +26,30 @@ const NOW_MS: u64 = START_MS - 30 * DAY_MS;
 const ORDER: OrderId = OrderId(0x01a2_b710_7ad6_7e8e_b64b_5400_ee5c_be77);
 
 fn head() -> Letterhead {
-    let seats = (18..50).map(|number| Seat { number: format!("{number}"), ..Seat::default() });
-    let rows = vec![Row { label: "6".into(), seats: seats.collect() }];
-    let sections = vec![Section { name: "Stalls".into(), rows, ..Section::default() }];
+    let seats = (18..50).map(|number| Seat {
+        number: format!("{number}"),
+        ..Seat::default()
+    });
+    let rows = vec![Row {
+        label: "6".into(),
+        seats: seats.collect(),
+    }];
+    let sections = vec![Section {
+        name: "Stalls".into(),
+        rows,
+        ..Section::default()
+    }];
     let mut profile = Profile::default();
     profile.name = "Riverside Company".into();
     profile.email = "tickets@riverside.example".into();
     Letterhead {
         event_id: 7,
-        trials: 0, test_mode: false,
-        map: Arc::new(SeatMap { sections, ..SeatMap::default() }),
+        trials: 0,
+        test_mode: false,
+        map: Arc::new(SeatMap {
+            sections,
+            ..SeatMap::default()
+        }),
         tables: Vec::new(),
         key: Some(EventKey::new(7, [7; 32])),
         calendar_id: 7,
@@ -54,11 +68,26 @@ fn head() -> Letterhead {
 
 fn facts(occasion: Occasion, count: u16) -> Facts {
     let names = [("en", "Adult"), ("zh", "成人票"), ("", "adult")];
-    let names = names.map(|(tag, name)| (tag.to_owned(), name.to_owned())).to_vec();
-    let tier = |before_ms: u64, share_ppm, fee| (START_MS - before_ms, RefundTier { before_ms, share_ppm, fee });
+    let names = names
+        .map(|(tag, name)| (tag.to_owned(), name.to_owned()))
+        .to_vec();
+    let tier = |before_ms: u64, share_ppm, fee| {
+        (
+            START_MS - before_ms,
+            RefundTier {
+                before_ms,
+                share_ppm,
+                fee,
+            },
+        )
+    };
     let terms = Arc::new(Terms {
         names: names.clone(),
-        refunds: vec![tier(60 * DAY_MS, 1_000_000, 0), tier(7 * DAY_MS, 800_000, 0), tier(DAY_MS, 500_000, 100)],
+        refunds: vec![
+            tier(60 * DAY_MS, 1_000_000, 0),
+            tier(7 * DAY_MS, 800_000, 0),
+            tier(DAY_MS, 500_000, 100),
+        ],
         ..Terms::default()
     });
     let tickets = (0..count).map(|place| TicketFacts {
@@ -67,7 +96,10 @@ fn facts(occasion: Occasion, count: u16) -> Facts {
             order: ORDER,
             generation: 0,
             kind: Some(0),
-            place: SeatRef { section: 0, seat: place.into() },
+            place: SeatRef {
+                section: 0,
+                seat: place.into(),
+            },
             trip: None,
             last_section: 0,
         },
@@ -94,7 +126,13 @@ fn facts(occasion: Occasion, count: u16) -> Facts {
         has_hidden_tickets: false,
         refund_until_ms: matches!(occasion, Occasion::Moved).then_some(NOW_MS + 14 * DAY_MS),
     };
-    Facts { occasion, at_ms: NOW_MS, purchase: Some(purchase), tickets: tickets.collect(), ..Facts::default() }
+    Facts {
+        occasion,
+        at_ms: NOW_MS,
+        purchase: Some(purchase),
+        tickets: tickets.collect(),
+        ..Facts::default()
+    }
 }
 
 fn ada(language: &str) -> Person {
@@ -109,40 +147,154 @@ fn ada(language: &str) -> Person {
 /// Returns each sample's name, its facts, and words that its English email and SMS must have.
 fn samples() -> Vec<(&'static str, Facts, &'static str)> {
     let issued = |reason| facts(Occasion::Issued(reason), 1);
-    let guest = |occasion, count| Facts { purchase: None, ..facts(occasion, count) };
+    let guest = |occasion, count| Facts {
+        purchase: None,
+        ..facts(occasion, count)
+    };
     let reversal = |left, change: fn(&mut Reversal)| {
-        let mut reversal = Reversal { reason: ReversalReason::Requested, tickets: 1, ..Reversal::default() };
+        let mut reversal = Reversal {
+            reason: ReversalReason::Requested,
+            tickets: 1,
+            ..Reversal::default()
+        };
         change(&mut reversal);
         facts(Occasion::Reversal(reversal, EventStatus::AsPlanned), left)
     };
-    let stranded = Reversal { to_voucher: 4_500, ..Reversal::default() };
-    let (ticket, until_ms) = (TicketNumber { order: 41, place: 0 }, NOW_MS + HOUR_MS / 4);
+    let stranded = Reversal {
+        to_voucher: 4_500,
+        ..Reversal::default()
+    };
+    let (ticket, until_ms) = (
+        TicketNumber {
+            order: 41,
+            place: 0,
+        },
+        NOW_MS + HOUR_MS / 4,
+    );
     vec![
-        ("confirmation", facts(Occasion::Confirmation, 2), "The total is 94.00 EUR"),
+        (
+            "confirmation",
+            facts(Occasion::Confirmation, 2),
+            "The total is 94.00 EUR",
+        ),
+        ("named", issued(IssueReason::Named), "now has a name"),
         ("season", issued(IssueReason::Season), "season ticket"),
         ("exchange", issued(IssueReason::Exchange), "Your exchange"),
-        ("reissue", issued(IssueReason::Replaced), "old code no longer works"),
-        ("gift-given", facts(Occasion::Given(ticket), 1), "(Stalls, Row 6, Seat 18)"),
-        ("gift-received", guest(Occasion::Issued(IssueReason::Gift), 1), "been given a ticket"),
-        ("resale-offered", facts(Occasion::Offered(ticket, 4_000), 1), "at 40.00 EUR"),
-        ("resale-withdrawn", issued(IssueReason::Withdrawn), "no longer for sale"),
-        ("resale-bought", issued(IssueReason::Resale), "bought a resale ticket"),
-        ("resale-sold", reversal(0, |it| (it.by_partner, it.resale_profit) = (4_500, Some(500))), "profit of 5.00"),
-        ("refund-provider", reversal(1, |it| it.to_provider = 4_500), "on its way"),
-        ("refund-disputed", reversal(0, |it| (it.to_provider, it.on_hold) = (4_500, 4_500)), "on hold"),
-        ("refund-cash", reversal(0, |it| it.by_partner = 4_500), "where you paid"),
-        ("refund-voucher", reversal(0, |it| it.to_voucher = 4_500), "credited to your voucher"),
-        ("refund-payout", facts(Occasion::Reversal(stranded, EventStatus::Cancelled), 0), "balance paid out"),
-        ("refund-exchange", reversal(0, |it| (it.by_partner, it.credit) = (500, 4_000)), "difference"),
-        ("refund-goodwill", reversal(1, |it| (it.reason, it.tickets, it.by_partner) = (ReversalReason::Goodwill, 0, 500)), "does not cancel"),
-        ("voided", reversal(1, |it| it.reason = ReversalReason::Voided), "without a refund"),
-        ("chargeback", reversal(0, |it| it.reason = ReversalReason::Dispute), "after a chargeback"),
-        ("reminder", guest(Occasion::Reminder { opens_at_ms: until_ms }, 0), "19:45"),
-        ("your-turn", guest(Occasion::YourTurn { until_ms }, 0), "until 19:45 (Europe/Berlin)"),
-        ("waiting-list", guest(Occasion::WaitingList { until_ms }, 0), "available again"),
+        (
+            "reissue",
+            issued(IssueReason::Replaced),
+            "old code no longer works",
+        ),
+        (
+            "gift-given",
+            facts(Occasion::Given(ticket), 1),
+            "(Stalls, Row 6, Seat 18)",
+        ),
+        (
+            "gift-received",
+            guest(Occasion::Issued(IssueReason::Gift), 1),
+            "been given a ticket",
+        ),
+        (
+            "resale-offered",
+            facts(Occasion::Offered(ticket, 4_000), 1),
+            "at 40.00 EUR",
+        ),
+        (
+            "resale-withdrawn",
+            issued(IssueReason::Withdrawn),
+            "no longer for sale",
+        ),
+        (
+            "resale-bought",
+            issued(IssueReason::Resale),
+            "bought a resale ticket",
+        ),
+        (
+            "resale-sold",
+            reversal(0, |it| {
+                (it.by_partner, it.resale_profit) = (4_500, Some(500))
+            }),
+            "profit of 5.00",
+        ),
+        (
+            "refund-provider",
+            reversal(1, |it| it.to_provider = 4_500),
+            "on its way",
+        ),
+        (
+            "refund-disputed",
+            reversal(0, |it| (it.to_provider, it.on_hold) = (4_500, 4_500)),
+            "on hold",
+        ),
+        (
+            "refund-cash",
+            reversal(0, |it| it.by_partner = 4_500),
+            "where you paid",
+        ),
+        (
+            "refund-voucher",
+            reversal(0, |it| it.to_voucher = 4_500),
+            "credited to your voucher",
+        ),
+        (
+            "refund-payout",
+            facts(Occasion::Reversal(stranded, EventStatus::Cancelled), 0),
+            "balance paid out",
+        ),
+        (
+            "refund-exchange",
+            reversal(0, |it| (it.by_partner, it.credit) = (500, 4_000)),
+            "difference",
+        ),
+        (
+            "refund-goodwill",
+            reversal(1, |it| {
+                (it.reason, it.tickets, it.by_partner) = (ReversalReason::Goodwill, 0, 500)
+            }),
+            "does not cancel",
+        ),
+        (
+            "voided",
+            reversal(1, |it| it.reason = ReversalReason::Voided),
+            "without a refund",
+        ),
+        (
+            "chargeback",
+            reversal(0, |it| it.reason = ReversalReason::Dispute),
+            "after a chargeback",
+        ),
+        (
+            "reminder",
+            guest(
+                Occasion::Reminder {
+                    opens_at_ms: until_ms,
+                },
+                0,
+            ),
+            "19:45",
+        ),
+        (
+            "your-turn",
+            guest(Occasion::YourTurn { until_ms }, 0),
+            "until 19:45 (Europe/Berlin)",
+        ),
+        (
+            "waiting-list",
+            guest(Occasion::WaitingList { until_ms }, 0),
+            "available again",
+        ),
         ("new-date", facts(Occasion::Moved, 1), "ask for a refund by"),
-        ("new-venue", facts(Occasion::Moved, 1), "moved to The Playhouse"),
-        ("cancellation", facts(Occasion::Cancelled, 0), "has been cancelled"),
+        (
+            "new-venue",
+            facts(Occasion::Moved, 1),
+            "moved to The Playhouse",
+        ),
+        (
+            "cancellation",
+            facts(Occasion::Cancelled, 0),
+            "has been cancelled",
+        ),
     ]
 }
 
@@ -150,7 +302,10 @@ fn save(directory: &Path, email: &Email, sms: &str) {
     std::fs::create_dir_all(directory).unwrap();
     let save = |name: &str, bytes: &[u8]| std::fs::write(directory.join(name), bytes).unwrap();
     save("email.html", email.standalone_html().as_bytes());
-    save("email.txt", format!("{}\n\n{}", email.subject, email.text).as_bytes());
+    save(
+        "email.txt",
+        format!("{}\n\n{}", email.subject, email.text).as_bytes(),
+    );
     save("sms.txt", sms.as_bytes());
     for file in &email.attachments {
         save(&file.name, &file.bytes);
@@ -180,15 +335,29 @@ fn email_samples_say_what_happened_and_when() {
             if let Some(directory) = std::env::var_os("EMAIL_SAMPLES") {
                 save(&Path::new(&directory).join(tag).join(name), &email, &sms);
             }
-            assert!(email.subject.contains(date) && sms.contains(date), "{name}: {sms}");
+            assert!(
+                email.subject.contains(date) && sms.contains(date),
+                "{name}: {sms}"
+            );
             for text in [&email.text, &email.html, &sms] {
                 assert!(tag != "en" || text.contains(words), "{name}: {text}");
-                assert_eq!(text.contains(under_way), name == "refund-provider", "{text}");
+                assert_eq!(
+                    text.contains(under_way),
+                    name == "refund-provider",
+                    "{text}"
+                );
                 assert!(name != "chargeback" || !text.contains(refund), "{text}");
                 assert!(facts.purchase.is_some() || !text.contains("EUR"), "{text}");
             }
-            let has_pdf = email.attachments.iter().any(|file| file.bytes.starts_with(b"%PDF"));
-            assert_eq!([has_pdf, !email.inline.is_empty()], [facts.occasion.has_codes(); 2], "{name}");
+            let has_pdf = email
+                .attachments
+                .iter()
+                .any(|file| file.bytes.starts_with(b"%PDF"));
+            assert_eq!(
+                [has_pdf, !email.inline.is_empty()],
+                [facts.occasion.has_codes(); 2],
+                "{name}"
+            );
         }
     }
 }
@@ -214,16 +383,25 @@ fn confirmation_has_seats_price_and_open_refund_tiers() {
 fn calendar_entry_keeps_its_id_through_a_move_and_a_cancellation() {
     let mut head = head();
     for (occasion, expected) in [
-        (Occasion::Confirmation, ["SEQUENCE:0", "DTSTART:20310301T183000Z"]),
+        (
+            Occasion::Confirmation,
+            ["SEQUENCE:0", "DTSTART:20310301T183000Z"],
+        ),
         (Occasion::Moved, ["SEQUENCE:1", "DTSTART:20310302T183000Z"]),
         (Occasion::Cancelled, ["SEQUENCE:2", "STATUS:CANCELLED"]),
     ] {
         let email = write(&facts(occasion, 1), &head, &ada(""), Format::Email).email();
         let file = calendar(&email);
         assert!(expected.iter().all(|line| file.contains(line)), "{file}");
-        assert!(file.contains("07-0-1\r\n") && !file.contains("shop.example"), "{file}");
+        assert!(
+            file.contains("07-0-1\r\n") && !file.contains("shop.example"),
+            "{file}"
+        );
         head.performance.starts_at_ms = Some((START_MS + DAY_MS) as i64);
-        head.performance.last_move = Some(Move { number: 1, ..Move::default() });
+        head.performance.last_move = Some(Move {
+            number: 1,
+            ..Move::default()
+        });
     }
 }
 
@@ -238,9 +416,28 @@ fn full_refund_after_a_move_hides_the_tiers_that_end_before_it() {
 #[test]
 fn default_terms_promise_a_refund_only_until_the_start() {
     let mut facts = facts(Occasion::Confirmation, 1);
-    Arc::make_mut(&mut facts.tickets[0].terms).refunds = vec![(START_MS + DAY_MS, RefundTier::UNTIL_END)];
+    Arc::make_mut(&mut facts.tickets[0].terms).refunds =
+        vec![(START_MS + DAY_MS, RefundTier::UNTIL_END)];
     let text = write(&facts, &head(), &ada(""), Format::Text).email().text;
-    assert!(text.contains("Until 1 Mar 2031 19:30: full") && !text.contains("No refund"), "{text}");
+    assert!(
+        text.contains("Until 1 Mar 2031 19:30: full") && !text.contains("No refund"),
+        "{text}"
+    );
+}
+
+#[test]
+fn exchange_names_what_was_charged() {
+    let mut facts = facts(Occasion::Issued(IssueReason::Exchange), 1);
+    facts
+        .purchase
+        .as_mut()
+        .unwrap()
+        .bill
+        .as_mut()
+        .unwrap()
+        .for_exchange = 200;
+    let text = write(&facts, &head(), &ada(""), Format::Text).email().text;
+    assert!(text.contains("including any fee: 2.00 EUR"), "{text}");
 }
 
 #[test]
@@ -251,7 +448,9 @@ fn slot_ticket_has_its_own_time() {
     (terms.own_start_ms, terms.entry_ms) = (Some(slot_ms), [(slot_ms, slot_ms + HOUR_MS)].into());
     let email = write(&facts, &head(), &ada(""), Format::Email).email();
     assert_eq!(email.subject, "Your order: Twelfth Night, 9 Jun 2031 20:30");
-    assert!(email.text.contains("Entry: 9 Jun 2031 20:30 – 21:30") && !email.text.contains("March"));
+    assert!(
+        email.text.contains("Entry: 9 Jun 2031 20:30 – 21:30") && !email.text.contains("March")
+    );
     assert!(calendar(&email).contains("DTSTART:20310609T183000Z"));
 
     (facts.occasion, facts.has_slots) = (Occasion::Moved, true);
@@ -264,19 +463,36 @@ fn typed_text_stays_text() {
     let (mut head, mut to, mut facts) = (head(), ada(""), facts(Occasion::Confirmation, 1));
     let (performance, profile) = (&mut head.performance, &mut head.profile);
     let holder = &mut facts.tickets[0].holder;
-    for field in [&mut performance.name, &mut performance.venue, &mut profile.name, &mut profile.address, &mut to.name, holder] {
+    for field in [
+        &mut performance.name,
+        &mut performance.venue,
+        &mut profile.name,
+        &mut profile.address,
+        &mut to.name,
+        holder,
+    ] {
         *field = "\"><script>{amount}\r\nBcc: x".into();
     }
     to.order_url = "javascript://%0Aalert(1)".into();
     let email = write(&facts, &head, &to, Format::Email).email();
     assert!(!email.html.contains("<script") && !email.html.contains("javascript"));
-    assert!(email.html.contains("order for &quot;&gt;&lt;script&gt;{amount}"));
+    assert!(
+        email
+            .html
+            .contains("order for &quot;&gt;&lt;script&gt;{amount}")
+    );
     assert!(!email.subject.contains('\n') && !email.from_name.contains('\n'));
 }
 
 #[test]
 fn large_order_leaves_further_tickets_to_the_pdf() {
-    let email = write(&facts(Occasion::Confirmation, 23), &head(), &ada(""), Format::Email).email();
+    let email = write(
+        &facts(Occasion::Confirmation, 23),
+        &head(),
+        &ada(""),
+        Format::Email,
+    )
+    .email();
     assert_eq!(email.inline.len(), NoticeTicket::SHOWN_MAX);
     assert!(email.html.contains("attached PDF: 3.") && email.html.len() < 50_000);
 }
