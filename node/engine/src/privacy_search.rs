@@ -341,10 +341,15 @@ pub async fn seal(
 ) -> Result<Arc<Envelope>, Rejection> {
     let file = router.master_file();
     let mut may_make = false;
-    if !file.is_agreed.load(Ordering::Relaxed) {
+    'compare: while !file.is_agreed.load(Ordering::Relaxed) {
         // Until then the list of events may be an old one.
         may_make = router.is_ready();
-        let search = Search::new(router, |_| true, None, Instant::now() + AGREE_LIMIT);
+        let search = Search::new(
+            Arc::clone(&router),
+            |_| true,
+            None,
+            Instant::now() + AGREE_LIMIT,
+        );
         let (master, nobody) = (file.read().ok(), Wanted::Entry(0, u32::MAX));
         let asked = stream::iter(search.events_of(None))
             .map(|event_id| search.in_event(event_id, master.as_deref(), &nobody));
@@ -352,6 +357,10 @@ pub async fn seal(
         while let Some(answer) = answers.next().await {
             match answer {
                 Ok(found) => has_seen |= found.events.values().any(|has_taken_any| *has_taken_any),
+                // A concurrent call has just created the key and used it.
+                Err(SearchFailure::Rejected(_)) if master.is_none() && file.read().is_ok() => {
+                    continue 'compare;
+                }
                 Err(SearchFailure::Rejected(why)) => return Err(why),
                 // Each sale still refuses a second key by itself.
                 Err(SearchFailure::Unread(_) | SearchFailure::NotReady) => may_make = false,
@@ -359,6 +368,7 @@ pub async fn seal(
         }
         file.is_agreed
             .store(has_seen && master.is_some(), Ordering::Relaxed);
+        break;
     }
     let master = if may_make {
         file.open_or_make()
