@@ -34,8 +34,11 @@ pub struct ChangeSeries {
 )]
 #[serde(rename_all = "snake_case")]
 pub enum SeriesState {
+    /// Tickets are on sale.
     Open,
+    /// The sale is stopped until it is opened again.
     Paused,
+    /// The sale has ended.
     Closed,
 }
 

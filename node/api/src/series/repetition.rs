@@ -55,8 +55,11 @@ pub struct Repetition {
 )]
 #[serde(rename_all = "snake_case")]
 pub enum Frequency {
+    /// Repeats daily.
     Day,
+    /// Repeats weekly.
     Week,
+    /// Repeats monthly.
     Month,
 }
 
