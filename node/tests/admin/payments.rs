@@ -20,7 +20,7 @@ use tools::local::api::NewEvent;
 use tools::local::{Local, ports};
 use tools::sandbox;
 
-use crate::admin::ask::Asked;
+use crate::admin::ask::{Asked, until};
 use crate::admin::{HALL, start};
 
 const SECRET: &str = "a secret of some length";
@@ -139,9 +139,10 @@ impl Shop {
     /// Kills the node that leads the event, and waits until it is back.
     fn kill_leader(&mut self) {
         tokio::task::block_in_place(|| {
-            let event = self.cluster.api().event(self.event).expect("is known");
-            let leader = event.leader.and_then(|id| self.cluster.index_of(id));
-            let leader = leader.expect("somebody leads");
+            let leader = until("somebody leads", || {
+                let event = self.cluster.api().event(self.event).ok()?;
+                self.cluster.index_of(event.leader?)
+            });
             self.cluster.kill(leader);
             self.cluster.restart(leader).expect("starts again");
             let ready = self.cluster.wait_ready(leader, PATIENCE);
