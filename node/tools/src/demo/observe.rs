@@ -50,6 +50,7 @@ const PAGES: &[(&str, &str)] = pages![
     "certificate-ends.md",
     "disk-filling.md",
     "disk-full.md",
+    "email-not-sent.md",
     "figures-stand-still.md",
     "files-running-out.md",
     "folder-lost.md",
