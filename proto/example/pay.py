@@ -51,7 +51,7 @@ def main(address: str, api_key: str, event: int) -> None:
 
     order = tickets.GetTicketsRequest(event_id=event, order_id=payment.order_id)
     for ticket in tickets_pb2_grpc.TicketsServiceStub(channel).GetTickets(order, metadata=me).tickets:
-        print(ticket.number, ticket.ticket_type, ticket.code)
+        print(ticket.typed_number, ticket.ticket_type, ticket.code)
 
 
 if __name__ == "__main__":

@@ -223,6 +223,7 @@ impl Admin {
                 let code = one.is_buyers.then(|| one.code(&venue.key));
                 PrintedTicket {
                     number: TicketId::short(one.ticket.number),
+                    typed_number: TicketId::typed(event_id, one.ticket.number),
                     ticket_type: one.listed.kind.clone(),
                     place: ticket_place(&venue.map, one.ticket.place, one.ticket.last_section),
                     holder: one.listed.holder.clone(),

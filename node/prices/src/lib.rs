@@ -7,6 +7,7 @@
 mod amount;
 mod change;
 mod currency;
+pub mod dates;
 mod describe;
 mod fee;
 mod fields;

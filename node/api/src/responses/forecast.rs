@@ -81,6 +81,8 @@ pub struct RecommendationList {
 pub struct Recommended {
     pub event_id: u64,
     pub name: String,
+    /// The start time, with the venue's UTC offset.
+    pub starts_at: Option<String>,
     /// The similarity, from 0 to 1.
     pub likeness: f64,
 }

@@ -44,6 +44,16 @@ impl Violations {
         from_zero.unwrap_or_default()
     }
 
+    fn typed_ticket(&mut self, field: &str, event_id: u64, text: &str) -> TicketNumber {
+        TicketId::read_typed(event_id, text).unwrap_or_else(|_| {
+            self.add(
+                field,
+                "must be a ticket number of this event, such as 1042-3",
+            );
+            TicketNumber::default()
+        })
+    }
+
     pub fn ticket(&mut self, field: &str, text: &str) -> TicketNumber {
         TicketId::read_short(text).unwrap_or_else(|| {
             self.add(field, "must be a ticket number, such as 1042-3");
@@ -209,7 +219,7 @@ impl ToRecord for MakeDealRequest {
         let deal = match &self.deal {
             Some(Asked::Exchange(asked)) => check.exchange(asked),
             Some(Asked::Resale(resale)) => Deal::Resale {
-                ticket: check.ticket("resale.ticket", &resale.ticket),
+                ticket: check.typed_ticket("resale.ticket", new.event_id, &resale.ticket),
                 price: resale.price,
             },
             Some(Asked::Voucher(code)) => Deal::Voucher {

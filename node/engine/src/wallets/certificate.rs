@@ -21,7 +21,9 @@ pub(super) fn open(config: &WalletConfig) -> anyhow::Result<Identity> {
         ("apple_intermediate", &config.apple_intermediate),
     ] {
         if is_set(file) {
-            chain.extend(certificates(file).with_context(|| format!("wallet.{key} {}", file.display()))?);
+            chain.extend(
+                certificates(file).with_context(|| format!("wallet.{key} {}", file.display()))?,
+            );
         }
     }
     let key_file = if is_set(&config.apple_key) {
@@ -29,7 +31,8 @@ pub(super) fn open(config: &WalletConfig) -> anyhow::Result<Identity> {
     } else {
         &config.apple_certificate
     };
-    let bytes = read(key_file).with_context(|| format!("wallet.apple_key {}", key_file.display()))?;
+    let bytes =
+        read(key_file).with_context(|| format!("wallet.apple_key {}", key_file.display()))?;
     let key = PrivateKeyDer::from_pem_slice(&bytes).map_or(bytes, |key| key.secret_der().to_vec());
     let identity = Identity::new(&key, &chain).map_err(|error| match error {
         IdentityError::Key => anyhow!("wallet.apple_key {}: {error}", key_file.display()),
@@ -59,7 +62,9 @@ fn certificates(file: &Path) -> anyhow::Result<Vec<Certificate>> {
     if let Some(certificate) = Certificate::read(&bytes) {
         return Ok(vec![certificate]);
     }
-    let all: Option<Vec<_>> = CertificateDer::pem_slice_iter(&bytes).map(|der| Certificate::read(&der.ok()?)).collect();
+    let all: Option<Vec<_>> = CertificateDer::pem_slice_iter(&bytes)
+        .map(|der| Certificate::read(&der.ok()?))
+        .collect();
     all.filter(|all| !all.is_empty()).context(
         "is not a certificate in PEM or DER format. Convert a .p12 file with `openssl pkcs12 -legacy -nodes`",
     )

@@ -81,10 +81,16 @@ impl Signer {
         let _call = self.calls.try_acquire().map_err(|_| Unsigned::Busy)?;
         let _running = self.running.acquire().await.map_err(|_| Unsigned::Busy)?;
         let (key, signed) = match &self.method {
-            Method::InProcess(identity) => ("apple_certificate", sign(Arc::clone(identity), manifest.to_vec()).await),
+            Method::InProcess(identity) => (
+                "apple_certificate",
+                sign(Arc::clone(identity), manifest.to_vec()).await,
+            ),
             Method::Program(program) => {
                 let signed = tokio::time::timeout(program.timeout, program.run(manifest)).await;
-                ("apple_signer", signed.unwrap_or_else(|_| Err(anyhow!("the signer timed out"))))
+                (
+                    "apple_signer",
+                    signed.unwrap_or_else(|_| Err(anyhow!("the signer timed out"))),
+                )
             }
         };
         signed.map_err(|why| {
@@ -100,8 +106,10 @@ async fn sign(identity: Arc<Identity>, manifest: Vec<u8>) -> anyhow::Result<Vec<
 }
 
 fn is_installed(program: &str) -> bool {
-    let is_executable =
-        |path: &Path| path.metadata().is_ok_and(|file| file.is_file() && file.permissions().mode() & 0o111 != 0);
+    let is_executable = |path: &Path| {
+        path.metadata()
+            .is_ok_and(|file| file.is_file() && file.permissions().mode() & 0o111 != 0)
+    };
     if program.contains('/') {
         return is_executable(Path::new(program));
     }

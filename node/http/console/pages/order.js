@@ -64,7 +64,7 @@ export async function open(page) {
     ...(order.refund_due ? [[t("order.due", { amount: amount(order.refund_due) })]] : []),
     ...(order.is_disputed ? [[t("order.disputed")]] : []),
   ];
-  const plain = order.tickets.map((ticket) => [ticket.number, seatName(ticket.place), typeName(tariff, ticket.ticket_type), ticket.holder]);
+  const plain = order.tickets.map((ticket) => [ticket.typed_number, seatName(ticket.place), typeName(tariff, ticket.ticket_type), ticket.holder]);
   return h("div", { class: "split reversed" },
     h("div", { class: "unprinted" }, card(`${t("order.title", { number: row.number ?? "" })} · ${word("state", order.state)}`,
       (row.name || row.mail) && h("p", {}, [row.name, row.mail].filter(Boolean).join(" · ")),

@@ -31,7 +31,11 @@ pub(super) fn file(notice: &Notice) -> String {
         return file;
     }
     let location = notice.phrases().list(&[&details.venue, &details.address]);
-    let status = if notice.about == About::Cancelled { "CANCELLED" } else { "CONFIRMED" };
+    let status = if notice.about == About::Cancelled {
+        "CANCELLED"
+    } else {
+        "CONFIRMED"
+    };
     let mut put = |name: &str, value: &str| property(&mut file, name, value);
     put("BEGIN", "VCALENDAR");
     put("VERSION", "2.0");
@@ -62,7 +66,10 @@ fn property(file: &mut String, name: &str, value: &str) {
     if value.is_empty() {
         return;
     }
-    let value = line(value).replace('\\', "\\\\").replace(';', "\\;").replace(',', "\\,");
+    let value = line(value)
+        .replace('\\', "\\\\")
+        .replace(';', "\\;")
+        .replace(',', "\\,");
     let mut length = 0;
     for character in format!("{name}:{value}").chars() {
         if length + character.len_utf8() > LINE_BYTES_MAX {
@@ -84,6 +91,9 @@ mod tests {
         let (mut file, title) = (String::new(), "茶花女".repeat(30));
         property(&mut file, "SUMMARY", &format!("a,b;c\\\nEND:{title}"));
         assert!(file.lines().all(|line| line.len() <= LINE_BYTES_MAX));
-        assert_eq!(file.replace("\r\n ", ""), format!("SUMMARY:a\\,b\\;c\\\\ END:{title}\r\n"));
+        assert_eq!(
+            file.replace("\r\n ", ""),
+            format!("SUMMARY:a\\,b\\;c\\\\ END:{title}\r\n")
+        );
     }
 }

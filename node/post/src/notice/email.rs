@@ -43,10 +43,16 @@ impl Notice {
         let logo = organiser.logo.iter().map(|(logo, ..)| logo.clone());
         let codes = (1..)
             .zip(self.shown_tickets())
-            .filter_map(|(number, ticket)| file(&html::code_name(number, ticket), "image/png", &ticket.png));
+            .filter_map(|(number, ticket)| {
+                file(&html::code_name(number, ticket), "image/png", &ticket.png)
+            });
         let attachments = [
             file("tickets.pdf", "application/pdf", &self.details.pdf),
-            file("event.ics", calendar::CONTENT_TYPE, calendar::file(self).as_bytes()),
+            file(
+                "event.ics",
+                calendar::CONTENT_TYPE,
+                calendar::file(self).as_bytes(),
+            ),
         ];
         Email {
             text: plain::body(self, &wording),

@@ -5,7 +5,8 @@ use super::wording::{Wording, is_web_address};
 use super::{Notice, NoticeTicket, Organiser};
 use crate::text::line;
 
-const TABLE: &str = r#"table role="presentation" width="100%" cellpadding="0" cellspacing="0" border="0""#;
+const TABLE: &str =
+    r#"table role="presentation" width="100%" cellpadding="0" cellspacing="0" border="0""#;
 /// Outlook does not pass fonts on to nested tables, so each cell has this.
 const FONT: &str = "font-family:'Segoe UI',Roboto,Helvetica,Arial,'PingFang SC','Microsoft YaHei',sans-serif;\
     line-height:1.5;word-break:break-word;color:#1c2230;";
@@ -17,28 +18,55 @@ const LOGO_HEIGHT_MAX: f64 = 64.0;
 
 pub(super) fn page(notice: &Notice, wording: &Wording) -> String {
     let (language, details) = (notice.phrases(), &notice.details);
-    let mut body = element("h1", "margin:0 0 16px;font-size:26px;line-height:1.25", &wording.title);
+    let mut body = element(
+        "h1",
+        "margin:0 0 16px;font-size:26px;line-height:1.25",
+        &wording.title,
+    );
     for text in [&wording.greeting, &wording.text, &wording.more] {
         body += &element("p", "margin:0 0 12px", text);
     }
     let mut rows = vec![row("", &body), section(&event(notice))];
-    rows.extend(wording.link.iter().map(|(label, address)| section(&button(label, address))));
+    rows.extend(
+        wording
+            .link
+            .iter()
+            .map(|(label, address)| section(&button(label, address))),
+    );
     rows.push(section(&lines(&details.organiser.message)));
     for (number, shown) in (1..).zip(notice.shown_tickets()) {
         rows.push(section(&ticket(notice, number, shown)));
     }
     rows.push(section(&element("div", MUTED, &wording.instructions)));
-    let terms = details.refund_terms.iter().map(|term| element("p", "margin:0 0 4px;font-size:14px", term));
-    for (label, content) in [("label.price", price(notice)), ("label.refunds", terms.collect())] {
+    let terms = details
+        .refund_terms
+        .iter()
+        .map(|term| element("p", "margin:0 0 4px;font-size:14px", term));
+    for (label, content) in [
+        ("label.price", price(notice)),
+        ("label.refunds", terms.collect()),
+    ] {
         if !content.is_empty() {
-            let heading = element("h2", "margin:8px 0 6px;font-size:17px", language.text(label));
+            let heading = element(
+                "h2",
+                "margin:8px 0 6px;font-size:17px",
+                language.text(label),
+            );
             rows.push(section(&(heading + &content)));
         }
     }
-    let card = format!("padding:24px 20px;background-color:#ffffff;border-radius:10px;border-top:4px solid {ACCENT}");
+    let card = format!(
+        "padding:24px 20px;background-color:#ffffff;border-radius:10px;border-top:4px solid {ACCENT}"
+    );
     let content = [
-        row(&card, &(masthead(&details.organiser) + &table(&rows.concat()))),
-        row(&format!("padding:16px 20px;{MUTED}font-size:13px"), &footer(&details.organiser, wording)),
+        row(
+            &card,
+            &(masthead(&details.organiser) + &table(&rows.concat())),
+        ),
+        row(
+            &format!("padding:16px 20px;{MUTED}font-size:13px"),
+            &footer(&details.organiser, wording),
+        ),
     ];
     format!(
         r#"<!DOCTYPE html>
@@ -82,7 +110,9 @@ fn masthead(organiser: &Organiser) -> String {
     let mut content = String::new();
     if let Some((logo, width, height)) = &organiser.logo {
         let (width, height) = (f64::from(*width), f64::from(*height));
-        let scale = (LOGO_WIDTH_MAX / width).min(LOGO_HEIGHT_MAX / height).min(1.0);
+        let scale = (LOGO_WIDTH_MAX / width)
+            .min(LOGO_HEIGHT_MAX / height)
+            .min(1.0);
         content = format!(
             r#"<img src="cid:{}" width="{}" height="{}" alt="" style="display:block;border:0;margin-bottom:8px">"#,
             escape(&logo.name),
@@ -90,31 +120,56 @@ fn masthead(organiser: &Organiser) -> String {
             (height * scale).ceil(),
         );
     }
-    content += &element("div", &format!("font-weight:bold;color:{ACCENT}"), &organiser.name);
+    content += &element(
+        "div",
+        &format!("font-weight:bold;color:{ACCENT}"),
+        &organiser.name,
+    );
     table(&row("padding-bottom:16px", &content))
 }
 
 fn event(notice: &Notice) -> String {
     let details = &notice.details;
-    let mut content = element("h2", "margin:0 0 4px;font-size:20px;line-height:1.3", &notice.event);
-    content.extend(details.dates.iter().map(|date| element("div", "font-weight:bold", date)));
+    let mut content = element(
+        "h2",
+        "margin:0 0 4px;font-size:20px;line-height:1.3",
+        &notice.event,
+    );
+    content.extend(
+        details
+            .dates
+            .iter()
+            .map(|date| element("div", "font-weight:bold", date)),
+    );
     content += &element("div", "margin-top:4px", &details.venue);
     content += &element("div", MUTED, &details.address);
-    table(&row("padding:16px;background-color:#f2f5fc;border-radius:8px", &content))
+    table(&row(
+        "padding:16px;background-color:#f2f5fc;border-radius:8px",
+        &content,
+    ))
 }
 
 fn button(label: &str, address: &str) -> String {
     let style = "display:block;padding:13px;color:#ffffff;font-weight:bold;text-decoration:none";
-    let cell = format!("background-color:{ACCENT};border-radius:8px;text-align:center;mso-padding-alt:13px");
+    let cell = format!(
+        "background-color:{ACCENT};border-radius:8px;text-align:center;mso-padding-alt:13px"
+    );
     table(&row(&cell, &link(address, style, label)))
 }
 
 fn ticket(notice: &Notice, number: usize, ticket: &NoticeTicket) -> String {
     let language = notice.phrases();
     let (position, count) = (number.to_string(), notice.tickets().len().to_string());
-    let caption = language.fill("ticket.caption", &[("number", &position), ("count", &count)]);
+    let caption = language.fill(
+        "ticket.caption",
+        &[("number", &position), ("count", &count)],
+    );
     let mut content = element("div", MUTED, &caption);
-    content += &element("h3", "margin:0 0 4px;font-size:19px;line-height:1.3", &ticket.place);
+    content += &element(
+        "h3",
+        "margin:0 0 4px;font-size:19px;line-height:1.3",
+        &ticket.place,
+    );
     for (label, value) in &ticket.details {
         content += &element("div", "font-size:14px", &language.labelled(label, value));
     }
@@ -127,9 +182,16 @@ fn ticket(notice: &Notice, number: usize, ticket: &NoticeTicket) -> String {
     }
     if !ticket.number.is_empty() {
         content += &element("div", MUTED, language.text("label.number"));
-        content += &element("div", "font:bold 18px Consolas,Menlo,monospace;direction:ltr", &ticket.number);
+        content += &element(
+            "div",
+            "font:bold 18px Consolas,Menlo,monospace;direction:ltr",
+            &ticket.number,
+        );
     }
-    table(&row(&format!("padding:16px 8px;border:{RULE};border-radius:8px;text-align:center"), &content))
+    table(&row(
+        &format!("padding:16px 8px;border:{RULE};border-radius:8px;text-align:center"),
+        &content,
+    ))
 }
 
 fn price(notice: &Notice) -> String {
@@ -156,16 +218,28 @@ fn price(notice: &Notice) -> String {
 
 fn footer(organiser: &Organiser, wording: &Wording) -> String {
     let style = format!("color:{ACCENT}");
-    let mut contact = vec![element("b", "", &organiser.name), lines(&organiser.address), escape(&organiser.phone)];
+    let mut contact = vec![
+        element("b", "", &organiser.name),
+        lines(&organiser.address),
+        escape(&organiser.phone),
+    ];
     if !organiser.email.is_empty() {
-        let address = organiser.email.replace('%', "%25").replace('?', "%3F").replace('#', "%23");
+        let address = organiser
+            .email
+            .replace('%', "%25")
+            .replace('?', "%3F")
+            .replace('#', "%23");
         contact.push(link(&format!("mailto:{address}"), &style, &organiser.email));
     }
     if is_web_address(&organiser.website) {
         contact.push(link(&organiser.website, &style, &organiser.website));
     }
     contact.retain(|part| !part.is_empty());
-    let parts = [contact.join("<br>\n"), lines(&organiser.footer), lines(&wording.small_print.join("\n"))];
+    let parts = [
+        contact.join("<br>\n"),
+        lines(&organiser.footer),
+        lines(&wording.small_print.join("\n")),
+    ];
     Vec::from_iter(parts.into_iter().filter(|part| !part.is_empty())).join("<br><br>\n")
 }
 
@@ -199,7 +273,11 @@ fn element(name: &str, style: &str, text: &str) -> String {
 }
 
 fn link(address: &str, style: &str, label: &str) -> String {
-    format!(r#"<a href="{}" style="{style}">{}</a>"#, escape(address), escape(label))
+    format!(
+        r#"<a href="{}" style="{style}">{}</a>"#,
+        escape(address),
+        escape(label)
+    )
 }
 
 fn lines(text: &str) -> String {
@@ -207,5 +285,9 @@ fn lines(text: &str) -> String {
 }
 
 fn escape(text: &str) -> String {
-    line(text).replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;").replace('"', "&quot;")
+    line(text)
+        .replace('&', "&amp;")
+        .replace('<', "&lt;")
+        .replace('>', "&gt;")
+        .replace('"', "&quot;")
 }

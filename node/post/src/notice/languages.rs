@@ -10,7 +10,16 @@ const ENGLISH: &str = include_str!("../../languages/en.toml");
 const CHINESE: &str = include_str!("../../languages/zh.toml");
 const FILE_BYTES_MAX: u64 = 256 << 10;
 const DATE_PARTS: [&str; 10] = [
-    "weekday", "day", "month", "month_short", "month_number", "year", "hour", "hour_12", "minute", "am_pm",
+    "weekday",
+    "day",
+    "month",
+    "month_short",
+    "month_number",
+    "year",
+    "hour",
+    "hour_12",
+    "minute",
+    "am_pm",
 ];
 
 /// Phrases by `table.key`.
@@ -19,7 +28,13 @@ type Phrases = BTreeMap<String, String>;
 static BUILT_IN: LazyLock<Languages> = LazyLock::new(|| {
     let all = [("en", ENGLISH), ("zh", CHINESE)].map(|(tag, source)| {
         let phrases = parse(source).expect("the built-in files are valid");
-        (tag.to_owned(), Language { tag: tag.to_owned(), phrases })
+        (
+            tag.to_owned(),
+            Language {
+                tag: tag.to_owned(),
+                phrases,
+            },
+        )
     });
     Languages(Arc::new(all.into()))
 });
@@ -54,13 +69,18 @@ impl Languages {
             return Ok(all);
         }
         let unreadable = |error: std::io::Error| {
-            format!("cannot read the language files in {directory}: {error}. Check `notifications.languages_dir`")
+            format!(
+                "cannot read the language files in {directory}: {error}. Check `notifications.languages_dir`"
+            )
         };
         let mut files = Vec::new();
         for entry in fs::read_dir(directory).map_err(unreadable)? {
             let entry = entry.map_err(unreadable)?;
             let name = normalise(&entry.file_name().to_string_lossy());
-            if let Some(tag) = name.strip_suffix(".toml").filter(|_| !name.starts_with('.')) {
+            if let Some(tag) = name
+                .strip_suffix(".toml")
+                .filter(|_| !name.starts_with('.'))
+            {
                 files.push((tag.to_owned(), entry.path()));
             }
         }
@@ -92,9 +112,12 @@ impl Languages {
     }
 
     fn insert(&mut self, tag: String, source: &str) -> Result<(), String> {
-        let is_tag = matches!(tag.find('-').unwrap_or(tag.len()), 2 | 3) && crate::text::is_name(&tag, 35);
+        let is_tag =
+            matches!(tag.find('-').unwrap_or(tag.len()), 2 | 3) && crate::text::is_name(&tag, 35);
         if !is_tag {
-            return Err("its name is not a language tag. Name it like de.toml or pt-BR.toml".into());
+            return Err(
+                "its name is not a language tag. Name it like de.toml or pt-BR.toml".into(),
+            );
         }
         let mut phrases = self.find(&tag).phrases.clone();
         for (key, phrase) in parse(source)? {
@@ -171,7 +194,9 @@ impl Language {
             format!("{:02}", at.minute()),
             name("names.am_pm", at.hour() / 12),
         ];
-        let values = DATE_PARTS.into_iter().zip(values.iter().map(String::as_str));
+        let values = DATE_PARTS
+            .into_iter()
+            .zip(values.iter().map(String::as_str));
         self.fill(pattern, &Vec::from_iter(values))
     }
 
@@ -200,24 +225,33 @@ fn parse(source: &str) -> Result<Phrases, String> {
     let tables: BTreeMap<String, Phrases> =
         toml::from_str(source.trim_start_matches('\u{feff}')).map_err(|error| error.to_string())?;
     let phrases = tables.into_iter().flat_map(|(table, phrases)| {
-        phrases.into_iter().map(move |(key, phrase)| (format!("{table}.{key}"), phrase))
+        phrases
+            .into_iter()
+            .map(move |(key, phrase)| (format!("{table}.{key}"), phrase))
     });
     Ok(phrases.collect())
 }
 
 /// Returns the name after each opening brace, or `None` if the brace is not closed.
 fn placeholders(phrase: &str) -> impl Iterator<Item = Option<&str>> {
-    phrase.split('{').skip(1).map(|part| Some(part.split_once('}')?.0))
+    phrase
+        .split('{')
+        .skip(1)
+        .map(|part| Some(part.split_once('}')?.0))
 }
 
 /// Checks a translation against the English phrase.
 fn check(key: &str, phrase: &str) -> Result<(), String> {
     let Some(english) = BUILT_IN.find("en").phrases.get(key) else {
-        return Err(format!("`{key}` is not a known phrase. Use the keys of the built-in en.toml"));
+        return Err(format!(
+            "`{key}` is not a known phrase. Use the keys of the built-in en.toml"
+        ));
     };
     let count = english.split(',').count();
     if key.starts_with("names.") && phrase.split(',').count() != count {
-        return Err(format!("`{key}` must have {count} names, separated by commas"));
+        return Err(format!(
+            "`{key}` must have {count} names, separated by commas"
+        ));
     }
     let allowed = if key.starts_with("date.") {
         DATE_PARTS.to_vec()
@@ -227,7 +261,9 @@ fn check(key: &str, phrase: &str) -> Result<(), String> {
     for name in placeholders(phrase) {
         let name = name.ok_or_else(|| format!("`{key}` has a {{ without a }}"))?;
         if !allowed.contains(&name) {
-            return Err(format!("`{key}` has the unknown placeholder {{{name}}}. It can use {allowed:?}"));
+            return Err(format!(
+                "`{key}` has the unknown placeholder {{{name}}}. It can use {allowed:?}"
+            ));
         }
     }
     Ok(())
@@ -253,7 +289,8 @@ mod tests {
         assert!(english.keys().eq(chinese.keys()));
         for (key, phrase) in &chinese {
             check(key, phrase).unwrap();
-            let [ours, theirs] = [phrase, &english[key]].map(|text| BTreeSet::from_iter(placeholders(text)));
+            let [ours, theirs] =
+                [phrase, &english[key]].map(|text| BTreeSet::from_iter(placeholders(text)));
             assert!(ours == theirs || key.starts_with("date."), "{key}");
         }
     }
@@ -274,7 +311,10 @@ mod tests {
         assert_eq!(seat("fr"), "Stalls, Row 6, Seat 18");
         let at = jiff::civil::date(2031, 3, 1).at(0, 5, 0, 0);
         assert_eq!(all.find("de").date("date.time", at), "12:05 am");
-        assert_eq!(all.find("").date("date.long", at), "Saturday, 1 March 2031, 00:05");
+        assert_eq!(
+            all.find("").date("date.long", at),
+            "Saturday, 1 March 2031, 00:05"
+        );
     }
 
     #[test]
@@ -295,8 +335,17 @@ mod tests {
     fn seat_labels_are_not_named_twice() {
         let english = BUILT_IN.find("en");
         assert_eq!(english.seat("Floor", "", "", false), "Floor");
-        assert_eq!(english.seat("Hall", "4", "2", true), "Hall, Table 4, Seat 2");
-        assert_eq!(english.seat("Hall", "Row 4", "2号", false), "Hall, Row 4, 2号");
-        assert_eq!(english.seat("Hall", "VIII", "2a", false), "Hall, Row VIII, Seat 2a");
+        assert_eq!(
+            english.seat("Hall", "4", "2", true),
+            "Hall, Table 4, Seat 2"
+        );
+        assert_eq!(
+            english.seat("Hall", "Row 4", "2号", false),
+            "Hall, Row 4, 2号"
+        );
+        assert_eq!(
+            english.seat("Hall", "VIII", "2a", false),
+            "Hall, Row VIII, Seat 2a"
+        );
     }
 }

@@ -17,7 +17,11 @@ pub(crate) struct Words {
 impl Notice {
     pub(crate) fn words(&self) -> Words {
         let wording = Wording::of(self);
-        Words { text: body(self, &wording), short: sms(self, &wording), subject: wording.subject }
+        Words {
+            text: body(self, &wording),
+            short: sms(self, &wording),
+            subject: wording.subject,
+        }
     }
 }
 
@@ -30,12 +34,22 @@ pub(super) fn body(notice: &Notice, wording: &Wording) -> String {
         block([&wording.text]),
         block([&wording.more]),
         block(event.chain([&details.venue, &details.address])),
-        block(wording.link.iter().flat_map(|(label, address)| [label, address])),
+        block(
+            wording
+                .link
+                .iter()
+                .flat_map(|(label, address)| [label, address]),
+        ),
         paragraphs(&organiser.message),
     ];
     for (number, ticket) in (1..).zip(notice.shown_tickets()) {
         let mut lines = vec![format!("{number}. {}", ticket.place)];
-        lines.extend(ticket.details.iter().map(|(label, value)| language.labelled(label, value)));
+        lines.extend(
+            ticket
+                .details
+                .iter()
+                .map(|(label, value)| language.labelled(label, value)),
+        );
         if !ticket.number.is_empty() {
             lines.push(language.labelled(language.text("label.number"), &ticket.number));
         }
@@ -45,13 +59,28 @@ pub(super) fn body(notice: &Notice, wording: &Wording) -> String {
         blocks.push(block(lines).replace('\n', "\n   "));
     }
     blocks.push(block([&wording.instructions]));
-    blocks.push(block(details.price.iter().map(|one| language.labelled(&one.label, &one.amount))));
+    blocks.push(block(
+        details
+            .price
+            .iter()
+            .map(|one| language.labelled(&one.label, &one.amount)),
+    ));
     if !details.refund_terms.is_empty() {
-        blocks.push(format!("{}\n{}", language.text("label.refunds"), block(&details.refund_terms)));
+        blocks.push(format!(
+            "{}\n{}",
+            language.text("label.refunds"),
+            block(&details.refund_terms)
+        ));
     }
-    let postal = [organiser.name.as_str()].into_iter().chain(organiser.address.lines());
+    let postal = [organiser.name.as_str()]
+        .into_iter()
+        .chain(organiser.address.lines());
     let contact = [&organiser.email, &organiser.phone, &organiser.website].map(String::as_str);
-    blocks.extend([block(&wording.small_print), block(postal.chain(contact)), paragraphs(&organiser.footer)]);
+    blocks.extend([
+        block(&wording.small_print),
+        block(postal.chain(contact)),
+        paragraphs(&organiser.footer),
+    ]);
     blocks.retain(|block| !block.is_empty());
     blocks.join("\n\n") + "\n"
 }
@@ -80,7 +109,13 @@ fn sms(notice: &Notice, wording: &Wording) -> String {
         sentences.push(language.fill("layout.sms_event", &[("details", &event)]));
     }
     let (label, reference) = match (&notice.about, notice.tickets()) {
-        (About::Issued { reason: IssueReason::Gift, .. }, [ticket]) => ("label.number", &ticket.number),
+        (
+            About::Issued {
+                reason: IssueReason::Gift,
+                ..
+            },
+            [ticket],
+        ) => ("label.number", &ticket.number),
         _ if details.order_number.is_empty() => ("label.order", &notice.order),
         _ => ("label.order", &details.order_number),
     };

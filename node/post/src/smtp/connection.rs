@@ -64,7 +64,8 @@ impl Connector {
         for root in trust::authorities(&config.authority)? {
             // One unreadable certificate must not make a whole trust store unusable.
             if RootCertStore::empty().add(root.clone()).is_ok() {
-                tls = tls.add_root_certificate(Certificate::from_der(root.to_vec()).map_err(invalid)?);
+                tls = tls
+                    .add_root_certificate(Certificate::from_der(root.to_vec()).map_err(invalid)?);
             }
         }
         Ok(Self {
@@ -106,8 +107,13 @@ impl Connector {
         // A silent address must leave time for the others.
         let share = left() / addresses.len() as u32;
         let tls = (self.security == Security::Tls).then(|| self.tls.clone());
-        let opening =
-            AsyncSmtpConnection::connect_tokio1(&addresses[..], Some(share), &self.hello, tls, None);
+        let opening = AsyncSmtpConnection::connect_tokio1(
+            &addresses[..],
+            Some(share),
+            &self.hello,
+            tls,
+            None,
+        );
         let mut client = run(Step::Connection, deadline, opening)?;
         // A login is encrypted whenever the server can do so, even inside the network.
         if self.security == Security::StartTls || (!self.user.is_empty() && client.can_starttls()) {
@@ -120,7 +126,9 @@ impl Connector {
 
 impl Connection {
     pub fn supports_utf8(&self) -> bool {
-        self.client.server_info().supports_feature(Extension::SmtpUtfEight)
+        self.client
+            .server_info()
+            .supports_feature(Extension::SmtpUtfEight)
     }
 
     /// Sends the commands one by one, because the meaning of an error depends on which one it answers.
@@ -141,7 +149,12 @@ impl Connection {
         let recipient = Rcpt::new(to.address.clone(), Vec::new());
         let accepted = [250, 251, 252];
         expect(Step::Sender, &accepted, deadline, client.command(sender))?;
-        expect(Step::Recipient, &accepted, deadline, client.command(recipient))?;
+        expect(
+            Step::Recipient,
+            &accepted,
+            deadline,
+            client.command(recipient),
+        )?;
         expect(Step::Data, &[354], deadline, client.command(Data))?;
         expect(Step::Message, &accepted, deadline, client.message(content))?;
         self.accepted += 1;
@@ -150,11 +163,19 @@ impl Connection {
 
     pub fn close(mut self) {
         // The outcome of every message is known, so a failure here changes nothing.
-        let _ = run(Step::Connection, Instant::now() + QUIT_LIMIT, self.client.quit());
+        let _ = run(
+            Step::Connection,
+            Instant::now() + QUIT_LIMIT,
+            self.client.quit(),
+        );
     }
 }
 
-fn offered(client: &AsyncSmtpConnection, any: &[Mechanism], names: &str) -> Result<(), Undelivered> {
+fn offered(
+    client: &AsyncSmtpConnection,
+    any: &[Mechanism],
+    names: &str,
+) -> Result<(), Undelivered> {
     let found = client.server_info().get_auth_mechanism(any);
     found.map(drop).ok_or_else(|| {
         Undelivered::later(format!(
@@ -195,7 +216,9 @@ fn run<T>(
     deadline: Instant,
     exchange: impl Future<Output = Result<T, Error>>,
 ) -> Result<T, Failure> {
-    let runtime = RUNTIME.as_ref().map_err(|error| Failure::new(step, error))?;
+    let runtime = RUNTIME
+        .as_ref()
+        .map_err(|error| Failure::new(step, error))?;
     runtime
         .block_on(async { tokio::time::timeout_at(deadline.into(), exchange).await })
         .map_err(|_| Failure::new(step, "timed out"))?

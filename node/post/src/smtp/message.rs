@@ -26,7 +26,9 @@ impl Mailbox {
 
     fn new(name: &str, address: &str) -> Option<Self> {
         // A private SMTP server may know domains without a dot, which are otherwise rejected as typing errors.
-        let is_local = address.rsplit_once('@').is_some_and(|(_, domain)| !domain.contains('.'));
+        let is_local = address
+            .rsplit_once('@')
+            .is_some_and(|(_, domain)| !domain.contains('.'));
         let suffix = if is_local { ".example" } else { "" };
         let address = units::email::to_ascii(&format!("{}{suffix}", address.trim())).ok()?;
         let (local, domain) = address.strip_suffix(suffix)?.rsplit_once('@')?;
@@ -60,11 +62,16 @@ pub fn compose(from: &Mailbox, letter: &Letter) -> Result<(Mailbox, Vec<u8>), Un
     if from.name.is_empty() {
         from.name = header_text(&email.from_name);
     }
-    let reply_to = Mailbox::new(&email.from_name, &email.reply_to).filter(|mailbox| !mailbox.needs_utf8());
+    let reply_to =
+        Mailbox::new(&email.from_name, &email.reply_to).filter(|mailbox| !mailbox.needs_utf8());
     let mut builder = MessageBuilder::new()
         .from(from.header())
         .to(to.header())
-        .message_id(format!("{}@{}", text::token(&letter.id), from.address.domain()))
+        .message_id(format!(
+            "{}@{}",
+            text::token(&letter.id),
+            from.address.domain()
+        ))
         .subject(header_text(&email.subject))
         .header("Auto-Submitted", Raw::new("auto-generated"))
         .body(body(&email));
@@ -81,7 +88,9 @@ pub fn compose(from: &Mailbox, letter: &Letter) -> Result<(Mailbox, Vec<u8>), Un
 fn body(email: &Email) -> MimePart<'_> {
     let images = email.inline.iter().map(|image| {
         let disposition = ContentType::new("inline").attribute("filename", image.name.as_str());
-        part(image).header("Content-Disposition", disposition).cid(image.name.as_str())
+        part(image)
+            .header("Content-Disposition", disposition)
+            .cid(image.name.as_str())
     });
     let html = multipart(
         ContentType::new("multipart/related").attribute("type", "text/html"),
@@ -89,7 +98,10 @@ fn body(email: &Email) -> MimePart<'_> {
         images.collect(),
     );
     let text = MimePart::new("text/plain", &email.text);
-    let files = email.attachments.iter().map(|file| part(file).attachment(file.name.as_str()));
+    let files = email
+        .attachments
+        .iter()
+        .map(|file| part(file).attachment(file.name.as_str()));
     multipart(
         ContentType::new("multipart/mixed"),
         MimePart::new("multipart/alternative", vec![text, html]),
@@ -102,7 +114,11 @@ fn part(file: &Attachment) -> MimePart<'_> {
 }
 
 /// Returns `first` alone if there are no others.
-fn multipart<'a>(kind: ContentType<'a>, first: MimePart<'a>, mut others: Vec<MimePart<'a>>) -> MimePart<'a> {
+fn multipart<'a>(
+    kind: ContentType<'a>,
+    first: MimePart<'a>,
+    mut others: Vec<MimePart<'a>>,
+) -> MimePart<'a> {
     if others.is_empty() {
         return first;
     }

@@ -67,8 +67,13 @@ struct Grant {
 
 impl Tokens {
     /// Returns `None` if the destination does not use OAuth.
-    pub fn open(destination: &DestinationConfig, guard: Option<Guard>) -> Result<Option<Self>, String> {
-        let agent = guard.map(|guard| http::agent(destination, guard)).transpose()?;
+    pub fn open(
+        destination: &DestinationConfig,
+        guard: Option<Guard>,
+    ) -> Result<Option<Self>, String> {
+        let agent = guard
+            .map(|guard| http::agent(destination, guard))
+            .transpose()?;
         Ok(destination.oauth.clone().map(|config| Self {
             grant: Mutex::new(Grant {
                 refresh_token: config.refresh_token.clone(),
@@ -84,7 +89,11 @@ impl Tokens {
             Some(agent) => ("token_url", self.fetch(agent, deadline)),
             None => ("token_file", self.read()),
         };
-        token.map_err(|why| Undelivered::later(format!("cannot get an access token from oauth.{key}: {why}")))
+        token.map_err(|why| {
+            Undelivered::later(format!(
+                "cannot get an access token from oauth.{key}: {why}"
+            ))
+        })
     }
 
     /// Makes the next login fetch another token.
@@ -95,7 +104,8 @@ impl Tokens {
     fn read(&self) -> Result<String, String> {
         let bytes = units::file::read(&self.config.token_file, units::file::SETTINGS_BYTES_MAX)
             .map_err(|error| error.to_string())?;
-        token(&String::from_utf8_lossy(&bytes)).ok_or_else(|| "the file must contain only the token".into())
+        token(&String::from_utf8_lossy(&bytes))
+            .ok_or_else(|| "the file must contain only the token".into())
     }
 
     fn fetch(&self, agent: &Agent, deadline: Instant) -> Result<String, String> {
@@ -117,7 +127,11 @@ impl Tokens {
             ("scope", self.config.scope.as_str()),
         ];
         let left = deadline.checked_duration_since(now).ok_or("timed out")?;
-        let request = agent.post(&self.config.token_url).config().timeout_global(Some(left)).build();
+        let request = agent
+            .post(&self.config.token_url)
+            .config()
+            .timeout_global(Some(left))
+            .build();
         let response = request.send_form(form.into_iter().filter(|(_, value)| !value.is_empty()));
         let response = Answer::from(response.map_err(|error| error.to_string())?);
         let body: Value = serde_json::from_slice(&response.body).unwrap_or_default();
@@ -125,7 +139,10 @@ impl Tokens {
         let Some(access) = access.filter(|_| response.status.is_success()) else {
             // The error's description is left out, because it may quote a secret.
             let error = body["error"].as_str().unwrap_or("without a token");
-            return Err(format!("HTTP {} {error}. Check the oauth settings", response.status.as_u16()));
+            return Err(format!(
+                "HTTP {} {error}. Check the oauth settings",
+                response.status.as_u16()
+            ));
         };
         if let Some(rotated) = body["refresh_token"].as_str().and_then(token)
             && !grant.refresh_token.is_empty()
@@ -133,7 +150,9 @@ impl Tokens {
             grant.refresh_token = rotated;
         }
         let lifetime = &body["expires_in"];
-        let lifetime_s = lifetime.as_u64().or_else(|| lifetime.as_str()?.parse().ok());
+        let lifetime_s = lifetime
+            .as_u64()
+            .or_else(|| lifetime.as_str()?.parse().ok());
         let lifetime_s = lifetime_s.unwrap_or(LIFETIME_S_MAX).min(LIFETIME_S_MAX);
         let usable = Duration::from_secs(lifetime_s.saturating_sub(MARGIN_S).max(lifetime_s / 2));
         grant.access = Some((access.clone(), now + usable));

@@ -73,7 +73,9 @@ impl<C> Pool<C> {
             let left = deadline.saturating_duration_since(Instant::now());
             if state.busy == 0 || left.is_zero() {
                 return Err(failure.unwrap_or_else(|| {
-                    Undelivered::later("SMTP connection: timed out because all connections are busy")
+                    Undelivered::later(
+                        "SMTP connection: timed out because all connections are busy",
+                    )
                 }));
             }
             let woken = self.changed.wait_timeout(state, left);

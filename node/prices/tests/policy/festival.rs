@@ -407,7 +407,16 @@ fn what_makes_a_ticket_stays_once_something_is_sold_but_batches_may_change() {
 #[test]
 fn an_inventory_is_stored_as_ever() {
     let sums = ["festival", "museum", "railway"].map(|name| {
-        let house = House::example(name, SaleRules::default(), SPRING);
+        // The sums are of the examples as they were released, with their dates in 2027.
+        let released = |text: &str| text.replace("2083-", "2027-").replace("2084-", "2028-");
+        let [plan, policy] = ["plans", "policies"].map(|part| released(&file(part, name)));
+        let house = House::new(
+            name,
+            &plan,
+            &policy,
+            SaleRules::default(),
+            &released(SPRING),
+        );
         domain::after_sale::key_of(house.sale.inventory().to_bytes()) as u32
     });
     assert_eq!(sums, [2_190_311_844, 960_516_036, 2_781_292_123]);

@@ -108,10 +108,10 @@ fn every_letter_arrives_whatever_its_receiver_does() {
         (
             "mail",
             &[
-                "2099-01-01 10:00 UTC",
+                "1 January 2099, 10:00 UTC",
                 &bought.tickets[1].code,
                 "order.returned",
-                "2099-06-01 19:30 UTC",
+                "1 June 2099, 19:30 UTC",
             ][..],
         ),
         ("invoices", &["invoice.requested", "invoice.credited"]),

@@ -102,7 +102,11 @@ fn contents(face: &Face) -> Value {
     let mut back = fields(&[
         ("number", "Ticket", &face.number),
         ("places", "Places", &places),
-        if face.address.is_empty() { ("city", "City", face.city.as_str()) } else { ("address", "Address", location.as_str()) },
+        if face.address.is_empty() {
+            ("city", "City", face.city.as_str())
+        } else {
+            ("address", "Address", location.as_str())
+        },
     ]);
     for field in &mut back {
         // Wallet would turn whatever looks like an address into a link.

@@ -50,11 +50,16 @@ impl Identity {
         let key = RsaKeyPair::from_pkcs8(key).or_else(|_| RsaKeyPair::from_der(key));
         let key = key.map_err(|_| IdentityError::Key)?;
         let newest = |fits: &dyn Fn(&Certificate) -> bool| {
-            certificates.iter().filter(|one| fits(one)).max_by_key(|one| one.expires).cloned()
+            certificates
+                .iter()
+                .filter(|one| fits(one))
+                .max_by_key(|one| one.expires)
+                .cloned()
         };
-        let certificate =
-            newest(&|one| one.public_key.ends_with(key.public().as_ref())).ok_or(IdentityError::Certificate)?;
-        let intermediate = newest(&|one| one.subject == certificate.issuer).ok_or(IdentityError::Intermediate)?;
+        let certificate = newest(&|one| one.public_key.ends_with(key.public().as_ref()))
+            .ok_or(IdentityError::Certificate)?;
+        let intermediate =
+            newest(&|one| one.subject == certificate.issuer).ok_or(IdentityError::Intermediate)?;
         Ok(Identity {
             key,
             certificate,
@@ -76,7 +81,9 @@ impl Identity {
     pub fn sign(&self, manifest: &[u8], now_s: i64) -> Result<Vec<u8>, &'static str> {
         let now = Timestamp::from_second(now_s).map_err(|_| "the clock is out of range")?;
         if now > self.expires() {
-            return Err("the pass certificate or its issuer's has expired. Renew it and restart the node");
+            return Err(
+                "the pass certificate or its issuer's has expired. Renew it and restart the node",
+            );
         }
         let attributes = [
             (CONTENT_TYPE, oid(DATA)),
@@ -86,12 +93,20 @@ impl Identity {
         .map(|(kind, value)| sequence(&[oid(kind), set(&[value])]));
         let mut signature = vec![0; self.key.public().modulus_len()];
         self.key
-            .sign(&RSA_PKCS1_SHA256, &SystemRandom::new(), &set(&attributes), &mut signature)
+            .sign(
+                &RSA_PKCS1_SHA256,
+                &SystemRandom::new(),
+                &set(&attributes),
+                &mut signature,
+            )
             .map_err(|_| "cannot sign with the certificate's key")?;
         let version = construct_der(|writer| writer.write_u8(1));
         let signer = sequence(&[
             version.clone(),
-            sequence(&[self.certificate.issuer.clone(), self.certificate.serial.clone()]),
+            sequence(&[
+                self.certificate.issuer.clone(),
+                self.certificate.serial.clone(),
+            ]),
             sequence(&[oid(SHA256)]),
             tagged(&attributes),
             sequence(&[oid(RSA), construct_der(|writer| writer.write_null())]),
@@ -116,7 +131,9 @@ impl Certificate {
         let fields = elements(elements(der).ok()?.first()?).ok()?;
         // The version, with the tag [0], is optional.
         let has_version = fields.first()?.starts_with(&[0xa0]);
-        let [serial, _, issuer, validity, subject, public_key, ..] = &fields[usize::from(has_version)..] else {
+        let [serial, _, issuer, validity, subject, public_key, ..] =
+            &fields[usize::from(has_version)..]
+        else {
             return None;
         };
         let end = elements(validity).ok()?.pop()?;
@@ -136,17 +153,25 @@ impl Certificate {
             subject: subject.clone(),
             public_key: public_key.clone(),
             // The date that stands for "never" is just outside the range of a timestamp.
-            expires: if date == "99991231" { Timestamp::MAX } else { format!("{date}T{clock}").parse().ok()? },
+            expires: if date == "99991231" {
+                Timestamp::MAX
+            } else {
+                format!("{date}T{clock}").parse().ok()?
+            },
         })
     }
 }
 
 fn elements(sequence: &[u8]) -> ASN1Result<Vec<Vec<u8>>> {
-    yasna::parse_der(sequence, |reader| reader.collect_sequence_of(|element| element.read_der()))
+    yasna::parse_der(sequence, |reader| {
+        reader.collect_sequence_of(|element| element.read_der())
+    })
 }
 
 fn sequence(elements: &[Vec<u8>]) -> Vec<u8> {
-    construct_der(|writer| writer.write_sequence(|writer| writer.next().write_der(&elements.concat())))
+    construct_der(|writer| {
+        writer.write_sequence(|writer| writer.next().write_der(&elements.concat()))
+    })
 }
 
 fn set(elements: &[Vec<u8>]) -> Vec<u8> {
@@ -155,11 +180,17 @@ fn set(elements: &[Vec<u8>]) -> Vec<u8> {
 
 /// Returns a set with the implicit tag [0]. For one element, that is the same as an explicit tag.
 fn tagged(elements: &[Vec<u8>]) -> Vec<u8> {
-    construct_der(|writer| writer.write_tagged_implicit(Tag::context(0), |writer| write_set(writer, elements)))
+    construct_der(|writer| {
+        writer.write_tagged_implicit(Tag::context(0), |writer| write_set(writer, elements))
+    })
 }
 
 fn write_set(writer: yasna::DERWriter<'_>, elements: &[Vec<u8>]) {
-    writer.write_set_of(|writer| elements.iter().for_each(|element| writer.next().write_der(element)));
+    writer.write_set_of(|writer| {
+        elements
+            .iter()
+            .for_each(|element| writer.next().write_der(element))
+    });
 }
 
 fn oid(arcs: &[u64]) -> Vec<u8> {
@@ -177,5 +208,7 @@ fn time(at: Timestamp) -> Vec<u8> {
     } else {
         (TAG_GENERALIZEDTIME, digits.as_str())
     };
-    construct_der(|writer| writer.write_tagged_implicit(tag, |writer| writer.write_bytes(digits.as_bytes())))
+    construct_der(|writer| {
+        writer.write_tagged_implicit(tag, |writer| writer.write_bytes(digits.as_bytes()))
+    })
 }

@@ -79,7 +79,9 @@ fn class(face: &Face, issuer_id: &str) -> Value {
     });
     // Google demands both a name and an address, so each stands in for the other.
     let location = face.location();
-    let known = [&face.venue, &location].into_iter().filter(|text| !text.is_empty());
+    let known = [&face.venue, &location]
+        .into_iter()
+        .filter(|text| !text.is_empty());
     if let Some((name, address)) = known.clone().next().zip(known.clone().next_back()) {
         class["venue"] = json!({ "name": localized(name), "address": localized(address) });
     }
@@ -116,15 +118,15 @@ impl Account {
             .lines()
             .filter(|line| !line.starts_with("-----"))
             .collect();
-        let key = STANDARD
-            .decode(body)
-            .ok()
-            .and_then(|der| RsaKeyPair::from_pkcs8(&der).or_else(|_| RsaKeyPair::from_der(&der)).ok());
+        let key = STANDARD.decode(body).ok().and_then(|der| {
+            RsaKeyPair::from_pkcs8(&der)
+                .or_else(|_| RsaKeyPair::from_der(&der))
+                .ok()
+        });
         Ok(Account {
             email: email.into(),
             token_url: file["token_uri"].as_str().unwrap_or_default().into(),
-            key: key
-                .ok_or("private_key is not an RSA key of 2048 to 4096 bits")?,
+            key: key.ok_or("private_key is not an RSA key of 2048 to 4096 bits")?,
         })
     }
 
@@ -135,12 +137,18 @@ impl Account {
         origins: &[String],
         now_s: u64,
     ) -> Result<String, &'static str> {
-        let payload = json!({ "eventTicketClasses": [pass.class], "eventTicketObjects": [pass.object] });
+        let payload =
+            json!({ "eventTicketClasses": [pass.class], "eventTicketObjects": [pass.object] });
         self.save_token(&payload, origins, now_s)
     }
 
     /// Returns the much shorter token for a pass that Google already has.
-    pub fn sign_stored(&self, pass: &Pass, origins: &[String], now_s: u64) -> Result<String, &'static str> {
+    pub fn sign_stored(
+        &self,
+        pass: &Pass,
+        origins: &[String],
+        now_s: u64,
+    ) -> Result<String, &'static str> {
         let object = json!({ "id": pass.object["id"], "classId": pass.class["id"] });
         self.save_token(&json!({ "eventTicketObjects": [object] }), origins, now_s)
     }
@@ -161,7 +169,12 @@ impl Account {
         }))
     }
 
-    fn save_token(&self, payload: &Value, origins: &[String], now_s: u64) -> Result<String, &'static str> {
+    fn save_token(
+        &self,
+        payload: &Value,
+        origins: &[String],
+        now_s: u64,
+    ) -> Result<String, &'static str> {
         self.token(&json!({
             "iss": self.email,
             "aud": "google",

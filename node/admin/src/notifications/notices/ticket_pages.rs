@@ -13,9 +13,14 @@ impl Writer<'_> {
         Vec::from_iter(self.facts.tickets.iter().enumerate().map(|(index, one)| {
             let mut ticket = self.ticket(one);
             if let Some(at_ms) = one.terms.own_start_ms.filter(|_| has_several_dates) {
-                ticket.details.insert(0, self.detail("label.date", self.date("date.short", at_ms)));
+                ticket
+                    .details
+                    .insert(0, self.detail("label.date", self.date("date.short", at_ms)));
             }
-            if self.format == Format::Email && index < NoticeTicket::SHOWN_MAX && !ticket.code.is_empty() {
+            if self.format == Format::Email
+                && index < NoticeTicket::SHOWN_MAX
+                && !ticket.code.is_empty()
+            {
                 ticket.png = tickets::png(&ticket.code).unwrap_or_default();
             }
             ticket
@@ -24,7 +29,10 @@ impl Writer<'_> {
 
     fn ticket(&self, one: &TicketFacts) -> NoticeTicket {
         let (head, ticket) = (self.head, &one.ticket);
-        let code = head.key.as_ref().map(|key| key.code(TicketId::from(ticket), ticket.kind.unwrap_or(0)));
+        let code = head
+            .key
+            .as_ref()
+            .map(|key| key.code(TicketId::from(ticket), ticket.kind.unwrap_or(0)));
         let mut details = vec![
             self.detail("label.type", self.type_name(&one.terms.names).to_owned()),
             self.detail("label.holder", one.holder.clone()),
@@ -46,47 +54,96 @@ impl Writer<'_> {
 
     /// Returns an empty file for a notice without tickets. The PDF is in English if no font has the recipient's script.
     pub(super) fn pdf(&self) -> Vec<u8> {
-        if !self.facts.occasion.has_codes() || self.facts.tickets.is_empty() || self.head.key.is_none() {
+        if !self.facts.occasion.has_codes()
+            || self.facts.tickets.is_empty()
+            || self.head.key.is_none()
+        {
             return Vec::new();
         }
         let stationery = &self.head.stationery;
-        let samples = ["label.type", "seat.row", "names.weekdays", "names.months", "terms.later"];
-        if samples.iter().all(|key| stationery.printer.can_print(self.language.text(key))) {
+        let samples = [
+            "label.type",
+            "seat.row",
+            "names.weekdays",
+            "names.months",
+            "terms.later",
+        ];
+        if samples
+            .iter()
+            .all(|key| stationery.printer.can_print(self.language.text(key)))
+        {
             return self.print();
         }
-        Writer { language: stationery.languages.find("en"), tag: "en", ..*self }.print()
+        Writer {
+            language: stationery.languages.find("en"),
+            tag: "en",
+            ..*self
+        }
+        .print()
     }
 
     fn print(&self) -> Vec<u8> {
-        let (language, profile, performance) = (self.language, &self.head.profile, &self.head.performance);
+        let (language, profile, performance) =
+            (self.language, &self.head.profile, &self.head.performance);
         let count = self.facts.tickets.len().to_string();
         let first_date = self.dates().into_iter().next().unwrap_or_default();
         let pages = self.facts.tickets.iter().enumerate().map(|(index, one)| {
-            let NoticeTicket { place, code, number, mut details, .. } = self.ticket(one);
+            let NoticeTicket {
+                place,
+                code,
+                number,
+                mut details,
+                ..
+            } = self.ticket(one);
             if let Some(price) = one.price.filter(|_| self.bill().is_some()) {
                 details.push(self.detail("label.price", self.ticket_price(price)));
             }
             details.push(self.detail("label.order", self.order_number()));
             pdf::Ticket {
                 title: performance.title(self.tag).to_owned(),
-                when: one.terms.own_start_ms.map_or_else(|| first_date.clone(), |at_ms| self.time(at_ms)),
+                when: one
+                    .terms
+                    .own_start_ms
+                    .map_or_else(|| first_date.clone(), |at_ms| self.time(at_ms)),
                 venue: performance.venue.clone(),
                 address: performance.address.clone(),
                 seat: place,
                 details,
                 code,
                 number,
-                caption: language.fill("ticket.caption", &[("number", &(index + 1).to_string()), ("count", &count)]),
+                caption: language.fill(
+                    "ticket.caption",
+                    &[("number", &(index + 1).to_string()), ("count", &count)],
+                ),
             }
         });
-        let only_if = |applies: bool, text: &str| if applies { text.to_owned() } else { String::new() };
+        let only_if = |applies: bool, text: &str| {
+            if applies {
+                text.to_owned()
+            } else {
+                String::new()
+            }
+        };
         let message = profile.message(self.tag);
         let mut notes = vec![
             only_if(self.head.test_mode, language.text("remark.test_mode")),
-            only_if(self.facts.group == Some(GroupStage::Waiting), language.text("remark.group_waiting")),
-            only_if(message.lines().all(|line| self.head.stationery.printer.can_print(line)), message),
+            only_if(
+                self.facts.group == Some(GroupStage::Waiting),
+                language.text("remark.group_waiting"),
+            ),
+            only_if(
+                message
+                    .lines()
+                    .all(|line| self.head.stationery.printer.can_print(line)),
+                message,
+            ),
             language.paragraph(&self.refund_terms()),
-            language.list(&[&profile.name, &profile.email, &profile.phone, &profile.website]),
+            language.list(&[
+                &profile.name,
+                &profile.email,
+                &profile.phone,
+                &profile.website,
+            ]),
         ];
         notes.retain(|note| !note.is_empty());
         self.head.stationery.printer.print(&pdf::Document {

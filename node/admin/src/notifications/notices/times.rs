@@ -17,13 +17,26 @@ impl Writer<'_> {
     }
 
     pub(super) fn date(&self, pattern: &str, at_ms: u64) -> String {
-        let text = self.language.date(pattern, self.head.performance.zone.civil(at_ms as i64));
-        if self.zone_name().is_some() { text } else { text + " UTC" }
+        let text = self
+            .language
+            .date(pattern, self.head.performance.zone.civil(at_ms as i64));
+        if self.zone_name().is_some() {
+            text
+        } else {
+            text + " UTC"
+        }
     }
 
     /// Writes a time for use in a sentence.
     pub(super) fn time(&self, at_ms: u64) -> String {
-        self.date(if self.format == Format::Sms { "date.short" } else { "date.long" }, at_ms)
+        self.date(
+            if self.format == Format::Sms {
+                "date.short"
+            } else {
+                "date.long"
+            },
+            at_ms,
+        )
     }
 
     /// Writes a time that is often minutes away. It names the zone, because the visitor may be in another.
@@ -38,7 +51,14 @@ impl Writer<'_> {
     /// Writes the end of a period, without the date if the period began on that day.
     fn end_after(&self, from_ms: u64, until_ms: u64) -> String {
         let day = |at_ms: u64| self.head.performance.zone.civil(at_ms as i64).date();
-        self.date(if day(from_ms) == day(until_ms) { "date.time" } else { "date.short" }, until_ms)
+        self.date(
+            if day(from_ms) == day(until_ms) {
+                "date.time"
+            } else {
+                "date.short"
+            },
+            until_ms,
+        )
     }
 
     fn period(&self, pattern: &str, from_ms: u64, until_ms: Option<u64>) -> String {
@@ -52,12 +72,21 @@ impl Writer<'_> {
     /// Returns each time at which the recipient is expected, with its section unless it is the event's start.
     pub(super) fn starts(&self) -> BTreeMap<u64, Option<u16>> {
         let facts = self.facts;
-        let own = facts.own_starts_ms.iter().map(|(section, at_ms)| (*at_ms, Some(*section)));
+        let own = facts
+            .own_starts_ms
+            .iter()
+            .map(|(section, at_ms)| (*at_ms, Some(*section)));
         let mut starts = BTreeMap::from_iter(own);
         // A ticket with no times at all, such as an add-on, goes with the others.
         let mut terms = facts.tickets.iter().map(|one| &one.terms);
-        if starts.is_empty() || terms.any(|terms| terms.own_start_ms.is_none() && terms.has_entry_times()) {
-            let listed_ms = self.head.performance.starts_at_ms.and_then(|at_ms| u64::try_from(at_ms).ok());
+        if starts.is_empty()
+            || terms.any(|terms| terms.own_start_ms.is_none() && terms.has_entry_times())
+        {
+            let listed_ms = self
+                .head
+                .performance
+                .starts_at_ms
+                .and_then(|at_ms| u64::try_from(at_ms).ok());
             starts.extend(facts.starts_at_ms.or(listed_ms).map(|at_ms| (at_ms, None)));
         }
         starts
@@ -74,18 +103,27 @@ impl Writer<'_> {
 
     pub(super) fn dates(&self) -> Vec<String> {
         let starts = self.starts().into_iter();
-        Vec::from_iter(starts.map(|(at_ms, section)| self.period("date.long", at_ms, self.end_ms(at_ms, section))))
+        Vec::from_iter(
+            starts.map(|(at_ms, section)| {
+                self.period("date.long", at_ms, self.end_ms(at_ms, section))
+            }),
+        )
     }
 
     pub(super) fn short_date(&self) -> String {
-        self.first_start_ms().map(|at_ms| self.date("date.short", at_ms)).unwrap_or_default()
+        self.first_start_ms()
+            .map(|at_ms| self.date("date.short", at_ms))
+            .unwrap_or_default()
     }
 
     pub(super) fn entry(&self, terms: &Terms) -> String {
         if !terms.has_entry_times() || terms.entry_ms.len() > PERIODS_MAX {
             return String::new();
         }
-        let open = |key: &str, at_ms: u64| self.language.fill(key, &[("time", &self.date("date.short", at_ms))]);
+        let open = |key: &str, at_ms: u64| {
+            self.language
+                .fill(key, &[("time", &self.date("date.short", at_ms))])
+        };
         let periods = terms.entry_ms.iter().map(|period| match *period {
             (0, until_ms) => open("ticket.until", until_ms),
             (from_ms, 0) => open("ticket.from", from_ms),
@@ -107,12 +145,20 @@ impl Writer<'_> {
             *count += 1;
             format!("{:032x}-{section}-{count}", self.head.calendar_id)
         };
-        let entries = self.starts().into_iter().map(|(at_ms, section)| CalendarEntry {
-            id: id(section),
-            starts_at_ms: at_ms as i64,
-            ends_at_ms: self.end_ms(at_ms, section).map(|end_ms| end_ms as i64),
-        });
-        let moves = self.head.performance.last_move.as_ref().map_or(0, |last| last.number);
+        let entries = self
+            .starts()
+            .into_iter()
+            .map(|(at_ms, section)| CalendarEntry {
+                id: id(section),
+                starts_at_ms: at_ms as i64,
+                ends_at_ms: self.end_ms(at_ms, section).map(|end_ms| end_ms as i64),
+            });
+        let moves = self
+            .head
+            .performance
+            .last_move
+            .as_ref()
+            .map_or(0, |last| last.number);
         Calendar {
             entries: entries.collect(),
             revision: moves + u32::from(is_cancelled),

@@ -20,7 +20,10 @@ async fn certificate_signs_only_with_its_key_and_issuer_until_it_expires() {
         };
         Wallets::open(&config).map(|wallets| wallets.signer.unwrap())
     };
-    let (key, issuer) = (MERCHANT.private_pem(), AUTHORITY.certificate("authority", 49, &AUTHORITY));
+    let (key, issuer) = (
+        MERCHANT.private_pem(),
+        AUTHORITY.certificate("authority", 49, &AUTHORITY),
+    );
     let [valid, expired] = [49, 20].map(|year| MERCHANT.certificate("pass", year, &AUTHORITY));
     let signer = open(&[&issuer, &key, &valid]).unwrap();
     assert!(apple::is_signature(&signer.sign(b"{}").await.unwrap()));
@@ -30,7 +33,10 @@ async fn certificate_signs_only_with_its_key_and_issuer_until_it_expires() {
         (open(&["text"]), "apple_certificate"),
         (open(&[&valid, &issuer]), "apple_key"),
         (open(&[&valid, &key]), "apple_intermediate"),
-        (open(&[&valid, &issuer, &PROVIDER.private_pem()]), "apple_certificate"),
+        (
+            open(&[&valid, &issuer, &PROVIDER.private_pem()]),
+            "apple_certificate",
+        ),
     ] {
         let error = opened.err().unwrap().to_string();
         assert!(error.starts_with(&format!("wallet.{setting}")), "{error}");
@@ -43,9 +49,17 @@ fn google_mock(listener: &TcpListener, statuses: &[u16]) -> Vec<String> {
         let mut stream = BufReader::new(listener.accept().unwrap().0);
         let mut request = String::new();
         while stream.read_line(&mut request).unwrap() > 2 {}
-        let length = request.lines().find_map(|line| line.strip_prefix("content-length: ")?.parse().ok());
-        stream.by_ref().take(length.unwrap()).read_to_string(&mut request).unwrap();
-        let response = format!("HTTP/1.1 {status} -\r\nconnection: close\r\n\r\n{{\"access_token\": \"granted\"}}");
+        let length = request
+            .lines()
+            .find_map(|line| line.strip_prefix("content-length: ")?.parse().ok());
+        stream
+            .by_ref()
+            .take(length.unwrap())
+            .read_to_string(&mut request)
+            .unwrap();
+        let response = format!(
+            "HTTP/1.1 {status} -\r\nconnection: close\r\n\r\n{{\"access_token\": \"granted\"}}"
+        );
         stream.get_mut().write_all(response.as_bytes()).unwrap();
         request
     };
@@ -56,7 +70,8 @@ fn google_mock(listener: &TcpListener, statuses: &[u16]) -> Vec<String> {
 fn stored_google_pass_has_a_short_link() {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let url = format!("http://{}", listener.local_addr().unwrap());
-    let mock = std::thread::spawn(move || google_mock(&listener, &[200, 200, 200, 409, 409, 200, 403]));
+    let mock =
+        std::thread::spawn(move || google_mock(&listener, &[200, 200, 200, 409, 409, 200, 403]));
     let file = tempfile::NamedTempFile::new().unwrap();
     let account = json!({ "client_email": "a@shop.example", "private_key": MERCHANT.private_pem(), "token_uri": url });
     std::fs::write(&file, account.to_string()).unwrap();
@@ -78,9 +93,16 @@ fn stored_google_pass_has_a_short_link() {
     let requests = mock.join().unwrap();
     let assertion = requests[0].split_once("assertion=").unwrap().1;
     assert_eq!(assertion, account.assertion(0).unwrap());
-    assert!(requests[1].starts_with("POST /walletobjects/v1/eventTicketClass ") && requests[1].contains("Aida"));
+    assert!(
+        requests[1].starts_with("POST /walletobjects/v1/eventTicketClass ")
+            && requests[1].contains("Aida")
+    );
     assert!(requests[5].starts_with("PUT /walletobjects/v1/eventTicketObject/33.0-1-2 "));
-    assert!(requests[1..].iter().all(|request| request.contains("Bearer granted")));
+    assert!(
+        requests[1..]
+            .iter()
+            .all(|request| request.contains("Bearer granted"))
+    );
     assert!(google::save_url(&account.sign_stored(&pass, &[], 0).unwrap()).len() < 1800);
 }
 
@@ -97,15 +119,27 @@ async fn openssl_verifies_a_signature_made_in_the_process() {
         ..accounts(directory)
     };
     config.check().unwrap();
-    shell(directory, "openssl x509 -in pass.pem -outform DER -out pass.cer").unwrap();
+    shell(
+        directory,
+        "openssl x509 -in pass.pem -outform DER -out pass.cer",
+    )
+    .unwrap();
     let signer = Wallets::open(&config).unwrap().signer.unwrap();
-    std::fs::write(directory.join("signature"), signer.sign(b"{}").await.unwrap()).unwrap();
+    std::fs::write(
+        directory.join("signature"),
+        signer.sign(b"{}").await.unwrap(),
+    )
+    .unwrap();
     let verify = "openssl cms -verify -binary -inform DER -in signature -content manifest -CAfile wwdr.pem -purpose any";
     for (manifest, is_valid) in [("{}", true), ("{ }", false)] {
         std::fs::write(directory.join("manifest"), manifest).unwrap();
         assert_eq!(shell(directory, verify).is_some(), is_valid);
     }
-    let printed = shell(directory, "openssl cms -cmsout -print -inform DER -in signature").unwrap();
+    let printed = shell(
+        directory,
+        "openssl cms -cmsout -print -inform DER -in signature",
+    )
+    .unwrap();
     for part in ["signingTime", "eContent: <ABSENT>", "subject: CN=Authority"] {
         assert!(printed.contains(part), "{printed}");
     }
