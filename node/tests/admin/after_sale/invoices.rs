@@ -91,7 +91,11 @@ fn a_late_invoice_less_its_credit_notes_is_what_was_paid() {
         [0, 9_000, "goodwill", "DE2", second],
     ]);
     assert_eq!(sent.iter().map(summary).collect::<Value>(), expected);
-    assert_eq!(sent[3]["document"]["lines"][0]["description"], "Refund");
+    let lines = sent[3]["document"]["lines"].as_array().unwrap().iter();
+    assert_eq!(
+        Value::from_iter(lines.map(|it| json!([it["description"], it["amount"]]))),
+        json!([["Ticket (adult), Section 0/0/1", 5_000], ["Refund", 4_000]])
+    );
 
     for payload in [&sent[0], &payloads(&directory.path().join("paper"), 1)[0]] {
         assert_eq!(
