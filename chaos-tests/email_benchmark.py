@@ -33,6 +33,7 @@ CLIENTS = 8
 
 def serve_smtp(listener: socket.socket, delay_s: float, counts: Any) -> None:
     """Counts distinct recipients, messages with a PDF, and bytes."""
+    os.sched_setscheduler(0, os.SCHED_IDLE, os.sched_param(0))  # A real server would not use this machine's cores.
     recipients: set[bytes] = set()
 
     async def session(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:

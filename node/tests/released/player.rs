@@ -145,6 +145,8 @@ impl Player {
         // Else the second node could not be drained again.
         base.cluster.replicas = 1;
         base.node.site = "west".into();
+        // Other tests leave no idle CPU time for emails.
+        base.node.background_niceness = 0;
         base.sale.move_pause_max_ms = 20_000;
         base.sale.move_keep_s = 1;
         let local = Local::start(Settings {

@@ -7,6 +7,7 @@
 
 mod destination;
 mod metrics;
+mod priority;
 mod queue;
 mod session;
 
@@ -36,8 +37,6 @@ use super::messages::Stationery;
 pub(crate) const NO_SERVER: &str = "(no email server)";
 /// The time between two records of progress. A new leader repeats what was sent after the last one.
 const RECORD_EVERY: Duration = Duration::from_millis(250);
-/// At a lower priority than this, a busy node would send almost no email.
-const NICENESS_MAX: i32 = 10;
 
 pub struct Dispatcher {
     /// Weak, because the sales keep the dispatcher.
@@ -84,7 +83,7 @@ impl Dispatcher {
             stationery: Arc::new(Stationery::new(config)?),
             rendering: Rendering {
                 threads: Arc::new(Semaphore::new((cores / 2).max(2))),
-                niceness: NICENESS_MAX,
+                niceness: priority::IDLE,
             },
             metrics,
         })
@@ -93,7 +92,7 @@ impl Dispatcher {
     /// Publishes the metrics, and applies the node's priority for background work.
     pub fn on_node(mut self, registry: &Registry, niceness: i32) -> anyhow::Result<Dispatcher> {
         self.metrics.register(registry)?;
-        self.rendering.niceness = niceness.min(NICENESS_MAX);
+        self.rendering.niceness = niceness;
         Ok(self)
     }
 

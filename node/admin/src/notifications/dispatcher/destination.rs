@@ -14,6 +14,7 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore, oneshot};
 use tokio::time::{Instant, sleep_until};
 
 use super::metrics::DeliveryMetrics;
+use super::priority;
 use super::queue::{Outcome, Turn};
 use crate::notifications::messages::{Draft, Letterhead};
 
@@ -137,14 +138,21 @@ impl Destination {
         previous: u32,
         renderer: Option<OwnedSemaphorePermit>,
     ) -> Result<Attempted, Undelivered> {
-        // Only Linux gives each thread its own priority.
-        if renderer.is_some() && cfg!(target_os = "linux") {
-            let _refused = rustix::process::setpriority_process(None, source.rendering.niceness);
+        let niceness = source.rendering.niceness;
+        if renderer.is_some() {
+            priority::lower(niceness);
         }
         let head = source.head.as_ref().map_err(unavailable)?;
         let opened = draft.open(&source.decryptor);
         opened.map_err(|why| unavailable(onsale_api::rejection::sentence(why)))?;
-        let message = draft.write(head, &self.config, previous);
+        let write = || draft.write(head, &self.config, previous);
+        // Emails without an order, such as "your turn", are cheap and urgent.
+        let message = if renderer.is_some() && niceness == priority::IDLE && draft.order().is_some()
+        {
+            priority::when_idle(write).map_err(unavailable)?
+        } else {
+            write()
+        };
         drop(renderer);
         let receipt = self.adapter.deliver(&message).map_err(|mut error| {
             let cause = cause_of(&mut error);
