@@ -23,6 +23,9 @@ report_time() {
   printf '%-20s %-6s %5d s wall %5d s CPU\n' "$step" "$result" "$SECONDS" "$cpu" | tee -a "${CI_TIMES:-/dev/null}"
 }
 trap 'report_time $?' EXIT
+# Without these, a step that a signal ends would report the status of its last finished command.
+trap 'exit 130' INT
+trap 'exit 143' TERM
 printf '\n== %s\n' "$step"
 
 # debian PACKAGE...
