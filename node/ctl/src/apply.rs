@@ -44,6 +44,7 @@ pub fn run(client: &Client, apply: Apply) -> anyhow::Result<Shown> {
              the command is safe to repeat"
         );
     }
+    let client = &client.waiting_for_leader();
     let wanted = file::read(&file)?;
     if !wanted.said.season.is_empty() {
         return season::run(client, &file, &wanted.said, yes);

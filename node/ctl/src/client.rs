@@ -2,10 +2,10 @@
 //! as the cluster put it.
 
 use std::path::{Path, PathBuf};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use anyhow::{anyhow, bail};
-use onsale_api::problem::Problem;
+use onsale_api::problem::{Problem, Reason};
 use onsale_auth::trust::Trust;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -17,6 +17,8 @@ use crate::{errors, files};
 /// Above the server's own limit, so that its answer is heard.
 const CALL_LIMIT: Duration = Duration::from_secs(40);
 const CONNECT_LIMIT: Duration = Duration::from_secs(3);
+const ELECTION_LIMIT: Duration = Duration::from_secs(15);
+const RETRY_EVERY: Duration = Duration::from_millis(200);
 
 #[derive(Clone)]
 pub struct Client {
@@ -27,6 +29,7 @@ pub struct Client {
     /// A certificate says who calls: a key is not needed.
     shows_certificate: bool,
     idempotency_key: Option<String>,
+    waits_for_leader: bool,
 }
 
 impl Client {
@@ -57,6 +60,7 @@ impl Client {
             key: key.to_owned(),
             shows_certificate: is_sealed && trust.shows.is_some(),
             idempotency_key: idempotency_key.map(str::to_owned),
+            waits_for_leader: false,
         })
     }
 
@@ -64,6 +68,14 @@ impl Client {
     pub fn within(&self, limit: Duration) -> Client {
         Client {
             limit,
+            ..self.clone()
+        }
+    }
+
+    /// Returns a client that retries a call that an election interrupted. All its calls must be safe to repeat.
+    pub fn waiting_for_leader(&self) -> Client {
+        Client {
+            waits_for_leader: true,
             ..self.clone()
         }
     }
@@ -167,6 +179,42 @@ impl Client {
     }
 
     fn send(&self, method: &str, path: &str, body: Vec<u8>) -> anyhow::Result<Response<Body>> {
+        let deadline = Instant::now() + ELECTION_LIMIT;
+        let mut key = self.idempotency_key.clone();
+        loop {
+            let mut response = self.send_once(method, path, &body, key.as_deref())?;
+            if !self.waits_for_leader
+                || !response.status().is_server_error()
+                || Instant::now() > deadline
+            {
+                return Ok(response);
+            }
+            let text = response.body_mut().read_to_vec()?;
+            let interrupted = serde_json::from_slice::<Problem>(&text)
+                .ok()
+                .filter(|it| it.is(Reason::NoLeader) || it.is(Reason::UnknownOutcome));
+            key = key.or_else(|| {
+                interrupted
+                    .as_ref()?
+                    .in_the_way
+                    .get("idempotency_key")
+                    .cloned()
+            });
+            // Under another key, a change could be made twice.
+            if interrupted.is_none() || (key.is_none() && method != "GET") {
+                return Ok(response.map(|_| Body::builder().data(text)));
+            }
+            std::thread::sleep(RETRY_EVERY);
+        }
+    }
+
+    fn send_once(
+        &self,
+        method: &str,
+        path: &str,
+        body: &[u8],
+        idempotency_key: Option<&str>,
+    ) -> anyhow::Result<Response<Body>> {
         if self.key.is_empty() && !self.shows_certificate {
             bail!("an API key is required. Pass --key or set ONSALE_KEY");
         }
@@ -179,7 +227,7 @@ impl Client {
         if !body.is_empty() {
             request = request.header("content-type", "application/json");
         }
-        if let Some(key) = &self.idempotency_key {
+        if let Some(key) = idempotency_key {
             request = request.header("idempotency-key", key);
         }
         let sent = if body.is_empty() || method == "GET" {
@@ -250,5 +298,57 @@ fn hint(error: &str) -> &'static str {
         ". Renew it with `onsale certs node ID`"
     } else {
         ""
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::io::{BufRead, BufReader, Write};
+    use std::net::TcpListener;
+
+    use super::*;
+
+    #[test]
+    fn an_interrupted_change_is_retried_only_under_its_first_key() {
+        let no_leader = Problem::new(Reason::NoLeader, "an election is running");
+        let json = |problem: &Problem| serde_json::to_string(problem).unwrap();
+        let answers = [
+            (
+                503,
+                json(&no_leader.clone().with("idempotency_key", "first")),
+            ),
+            (504, json(&Problem::unknown_outcome())),
+            (200, "7".to_owned()),
+            (503, json(&no_leader)),
+        ];
+        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+        let url = format!("http://{}", listener.local_addr().unwrap());
+        let node = std::thread::spawn(move || {
+            answers.map(|(status, body)| {
+                let (mut stream, _) = listener.accept().unwrap();
+                let lines = BufReader::new(&stream).lines().map(Result::unwrap);
+                let mut request = lines.take_while(|line| line != "end");
+                let has_key = request.any(|line| line == "idempotency-key: first");
+                request.for_each(drop);
+                write!(
+                    stream,
+                    "HTTP/1.1 {status} X\r\nconnection: close\r\n\r\n{body}"
+                )
+                .unwrap();
+                has_key
+            })
+        });
+        let client = Client::new(&url, "key", Trust::default(), None)
+            .unwrap()
+            .waiting_for_leader();
+        let post = || client.post_text::<u32>("/v1/events", b"end\n".to_vec());
+        assert_eq!(post().unwrap(), 7);
+        assert!(
+            post()
+                .unwrap_err()
+                .to_string()
+                .contains("an election is running")
+        );
+        assert_eq!(node.join().unwrap(), [false, true, true, false]);
     }
 }

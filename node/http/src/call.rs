@@ -378,9 +378,12 @@ impl Call {
         }
         match ended {
             Ok(Ok(Ok(value))) => Ok(Reached::Here(value)),
-            Ok(Ok(Err(Refusal::Problem(problem)))) => Err(problem),
+            Ok(Ok(Err(Refusal::Problem(problem)))) => Err(self.with_key(problem)),
             Ok(Ok(Err(Refusal::Elsewhere { node, address }))) => {
-                self.pass(node, address).await.map(Reached::There)
+                let passed = self.pass(node, address).await;
+                passed
+                    .map(Reached::There)
+                    .map_err(|problem| self.with_key(problem))
             }
             Ok(Err(_panicked)) if self.changes_something() => Err(Problem::unknown_outcome()),
             Ok(Err(_panicked)) => Err(Problem::new(
@@ -404,6 +407,16 @@ impl Call {
     /// The span of this call, where it is traced.
     fn traced(&self) -> Option<Arc<CallSpan>> {
         self.request.extensions().get().cloned()
+    }
+
+    /// A change that an election interrupted continues only under the same key, which this node may have made.
+    fn with_key(&self, problem: Problem) -> Problem {
+        let is_interrupted = problem.is(Reason::NoLeader) || problem.is(Reason::UnknownOutcome);
+        if is_interrupted && self.changes_something() {
+            problem.with("idempotency_key", id_text(self.key.0))
+        } else {
+            problem
+        }
     }
 
     fn unknown(&self) -> Problem {

@@ -11,7 +11,6 @@ use onsale_api::operation::{Answer, NewEvent, Operator};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::requests::{ChangeEvent, CreateEvent, CreateEventQuery, Note, Rules};
 use onsale_api::responses::{self, Applied};
-use onsale_api::text::id_text;
 use onsale_auth::role::Right::*;
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -303,10 +302,5 @@ where
     F: Future<Output = Answer<T>> + Send + 'static,
 {
     let (event_id, key) = (call.number("event_id")?, call.key);
-    let answer = call.answer(|admin| ask(admin, event_id, key)).await;
-    // Whoever may have to repeat it must know under which key it ran.
-    answer.map_err(|problem| match problem.reason.as_str() {
-        "UNKNOWN_OUTCOME" => problem.with("idempotency_key", id_text(key.0)),
-        _ => problem,
-    })
+    call.answer(|admin| ask(admin, event_id, key)).await
 }

@@ -34,6 +34,11 @@ fn a_call_only_another_node_can_answer_is_passed_on_once() {
     let second = get(&path).header("x-onsale-hop", "1").send(another);
     assert_eq!(second.problem(), "NO_LEADER");
     assert_eq!(second.json()["retry"], "later");
+    let change = post(&format!("{path}/release"), "")
+        .header("x-onsale-hop", "1")
+        .send(another);
+    assert_eq!(change.problem(), "NO_LEADER");
+    assert!(change.json()["in_the_way"]["idempotency_key"].is_string());
 }
 
 #[test]
