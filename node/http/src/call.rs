@@ -385,7 +385,7 @@ impl Call {
                     .map(Reached::There)
                     .map_err(|problem| self.with_key(problem))
             }
-            Ok(Err(_panicked)) if self.changes_something() => Err(Problem::unknown_outcome()),
+            Ok(Err(_panicked)) if self.changes_something() => Err(self.unknown()),
             Ok(Err(_panicked)) => Err(Problem::new(
                 Reason::Internal,
                 "the request failed unexpectedly: check the node's log",
