@@ -8,6 +8,8 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
         "onsale/channel/v1/after_sale.proto",
         "onsale/channel/v1/catalogue.proto",
         "onsale/channel/v1/inventory.proto",
+        "onsale/channel/v1/offer.proto",
+        "onsale/channel/v1/orders.proto",
         "onsale/channel/v1/payments.proto",
         "onsale/channel/v1/prices.proto",
         "onsale/channel/v1/privacy.proto",
@@ -48,29 +50,37 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     Ok(())
 }
 
-/// Writes down which rpcs partners may call: an array of `Method`, and the place of each in it.
+/// Writes down which rpcs partners may call: an array of `Method`, the place of each in it, and its `Rpc`.
 fn partner_methods(descriptors: &prost_types::FileDescriptorSet) -> String {
     let files = descriptors.file.iter();
     let partners = files.filter(|file| file.package() == "onsale.channel.v1");
     let services = partners.flat_map(|file| &file.service);
     let methods = services.flat_map(|service| {
         let methods = service.method.iter();
-        methods.map(|method| (service.name(), method.name(), method.server_streaming()))
+        methods.map(|method| (service.name(), method))
     });
     let (mut rows, mut places, mut count) = (String::new(), String::new(), 0);
-    for (service, name, is_stream) in methods {
+    let mut requests = String::new();
+    for (service, method) in methods {
+        let (name, is_stream) = (method.name(), method.server_streaming());
         let path = format!("/onsale.channel.v1.{service}/{name}");
         let label = snake_case(name);
         let place = label.to_uppercase();
         rows += &format!("Method {{ path: {path:?}, label: {label:?}, is_stream: {is_stream} }},");
         places += &format!("pub const {place}: usize = {count};");
+        let [request, response] = [method.input_type(), method.output_type()]
+            .map(|message| message.replace(".onsale.channel.v1.", "channel::v1::"));
+        requests += &format!(
+            "impl Rpc for {request} {{ type Response = {response}; const METHOD: usize = {count}; }}"
+        );
         count += 1;
     }
     format!(
         "/// What partners may call.
         pub const PARTNER_METHODS: [Method; {count}] = [{rows}];
         /// Places in `PARTNER_METHODS`.
-        pub mod partner_method {{ {places} }}"
+        pub mod partner_method {{ {places} }}
+        {requests}"
     )
 }
 

@@ -47,4 +47,12 @@ pub struct Method {
     pub is_stream: bool,
 }
 
+/// The request of an rpc that partners may call.
+pub trait Rpc: prost::Message + 'static {
+    /// The message that the rpc returns or streams.
+    type Response: prost::Message + Default + 'static;
+    /// The rpc's index in [`PARTNER_METHODS`].
+    const METHOD: usize;
+}
+
 include!(concat!(env!("OUT_DIR"), "/methods.rs"));

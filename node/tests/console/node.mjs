@@ -24,7 +24,7 @@ export async function until(what, look) {
   throw new Error(`not reached: ${what}`);
 }
 
-async function freeAddresses(count) {
+export async function freeAddresses(count) {
   const servers = Array.from({ length: count }, () => createServer().listen(0, "127.0.0.1"));
   await Promise.all(servers.map((server) => once(server, "listening")));
   const addresses = servers.map((server) => `127.0.0.1:${server.address().port}`);

@@ -22,6 +22,7 @@ mod queue;
 mod report;
 mod setup;
 mod shedding;
+mod shop;
 mod stock;
 mod stream;
 mod tally;
@@ -53,6 +54,9 @@ before it.
 The queue workload fills a waiting room over packed streams and opens it. It then looks up positions on all \
 nodes over --sessions streams for --seconds, and watches positions on one node.
 
+The shop workload starts `onsale shop`, and has --visitors join a queue over HTTP. It reports the calls to the \
+engine, memory and page sizes, and compares the rate of cached pages with nginx if that is installed.
+
 In the checkout workload the shop collects the payment and reports it. In the page workload each buyer pays at \
 `onsale sandbox-pay`, which sends signed webhooks; CPU time is reported separately for the nodes, the provider \
 and the load generator.")]
@@ -67,7 +71,7 @@ pub struct Args {
     #[arg(long, default_value_t = 100, value_parser = clap::value_parser!(u32).range(1..=1000))]
     pack: u32,
     /// Number of requests in flight across all connections [default: 4096 in stream mode, 1024 with --pack 1, 64 in
-    /// unary mode]
+    /// unary mode and in the shop workload]
     #[arg(long, value_parser = clap::value_parser!(u32).range(1..=65_536))]
     concurrency: Option<u32>,
     /// Measurement time in seconds.
@@ -104,7 +108,7 @@ pub struct Args {
     /// queues reject requests.
     #[arg(long, requires = "overload", conflicts_with = "repeat")]
     shed: bool,
-    /// Number of visitors in the queue workload.
+    /// Number of visitors in the queue and shop workloads.
     #[arg(long, default_value_t = 1_000_000, value_parser = clap::value_parser!(u64).range(1_000..=10_000_000))]
     visitors: u64,
     /// Number of queue positions to watch in the queue workload.
@@ -165,6 +169,7 @@ impl Args {
     fn concurrency(&self) -> u32 {
         self.concurrency.unwrap_or(match self.mode {
             Mode::Unary => 64,
+            Mode::Stream if self.workload == Workload::Shop => 64,
             Mode::Stream if self.workload == Workload::Page => 256,
             Mode::Stream if self.pack == 1 => 1024,
             Mode::Stream => 4096,
@@ -206,7 +211,7 @@ impl Args {
         if self.tls
             && matches!(
                 self.workload,
-                Workload::Queue | Workload::Page | Workload::Gate
+                Workload::Queue | Workload::Page | Workload::Gate | Workload::Shop
             )
         {
             bail!(
@@ -217,7 +222,7 @@ impl Args {
         if self.shed
             && matches!(
                 self.workload,
-                Workload::Queue | Workload::Page | Workload::Gate
+                Workload::Queue | Workload::Page | Workload::Gate | Workload::Shop
             )
         {
             bail!(
@@ -308,6 +313,9 @@ async fn told(args: &Args) -> anyhow::Result<(String, String)> {
     if args.workload == Workload::Page {
         let report = page::measured(args).await?;
         return Ok((report.text(), report.json()));
+    }
+    if args.workload == Workload::Shop {
+        return shop::measured(args).await;
     }
     if args.workload == Workload::Gate {
         let report = gate::measured(args).await?;

@@ -139,6 +139,7 @@ async fn measurement(local: &Local, args: &Args, scene: &Scene) -> anyhow::Resul
             | Workload::Checkout
             | Workload::Page
             | Workload::Gate
+            | Workload::Shop
             | Workload::Group4
             | Workload::Queue => {
                 let reopening = reopen_when_low(scene, &shared, &stocks);
@@ -226,6 +227,7 @@ fn stock_of(workload: Workload, connection: &Connection) -> Stock {
         | Workload::Checkout
         | Workload::Page
         | Workload::Gate
+        | Workload::Shop
         | Workload::Group4
         | Workload::Queue => Stock::new(per_event),
     }

@@ -90,10 +90,10 @@ impl QueueReport {
     }
 }
 
-struct Room {
+pub struct Room {
     net: Arc<dyn Net>,
     key: Bearer,
-    event: u64,
+    pub event: u64,
     visitors: u64,
     /// The leader's address first.
     addresses: Vec<String>,
@@ -142,7 +142,8 @@ pub async fn measured(args: &Args) -> anyhow::Result<QueueReport> {
     })
 }
 
-async fn open(local: &Local, visitors: u64) -> anyhow::Result<Room> {
+/// Creates an event with a paused waiting room, whose lobby is open.
+pub async fn open(local: &Local, visitors: u64) -> anyhow::Result<Room> {
     let api = local.api();
     let (key, event) = api::off(move || {
         let key = api.partner("bench")?.key;
@@ -164,6 +165,7 @@ async fn open(local: &Local, visitors: u64) -> anyhow::Result<Room> {
             at_the_desk: None,
             hold_ms: 250,
             lanes: Vec::new(),
+            high_demand: false,
         };
         api.arm_queue(event.event_id, &queue)?;
         // Nobody is admitted, because the benchmark measures waiting visitors.

@@ -20,6 +20,8 @@ pub enum Workload {
     Many,
     /// A waiting room: joins, the draw, position lookups and position streams.
     Queue,
+    /// The storefront: cached pages compared with nginx, and a queue of visitors.
+    Shop,
 }
 
 /// What one hold asks for.
@@ -77,6 +79,7 @@ impl Workload {
             Workload::Soldout => "soldout",
             Workload::Many => "many",
             Workload::Queue => "queue",
+            Workload::Shop => "shop",
         }
     }
 
@@ -94,6 +97,7 @@ impl Workload {
             | Workload::Checkout
             | Workload::Page
             | Workload::Gate
+            | Workload::Shop
             | Workload::Soldout
             | Workload::Queue => (1, 20_000),
             Workload::Group4 => (5, 20_000),
@@ -126,6 +130,7 @@ impl Workload {
             | Workload::Checkout
             | Workload::Page
             | Workload::Gate
+            | Workload::Shop
             | Workload::Soldout
             | Workload::Many
             | Workload::Queue => Ask::Best,

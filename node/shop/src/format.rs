@@ -1,0 +1,206 @@
+//! Writes money, dates, seats and an event's texts in the buyer's language. Times are always the venue's.
+
+use jiff::fmt::temporal::DateTimeParser;
+use jiff::tz::TimeZone;
+use jiff::{Timestamp, Zoned};
+use proto::channel::v1 as api;
+
+use crate::context::Context;
+use crate::language::Language;
+
+impl Context {
+    /// Formats minor units, such as `1,136.60 EUR`.
+    pub fn money(&self, minor: i64, currency: &str, decimals: u32) -> String {
+        format!("{} {currency}", grouped(decimal(minor, decimals)))
+    }
+
+    pub fn count(&self, n: u64) -> String {
+        grouped(n.to_string())
+    }
+
+    /// Formats Unix milliseconds, such as `Sat, 1 Feb 2031`.
+    pub fn date(&self, ms: impl TryInto<i64>, zone: &str) -> String {
+        self.day(zoned(ms.try_into().unwrap_or(i64::MAX), zone).date())
+    }
+
+    pub fn time(&self, ms: impl TryInto<i64>, zone: &str) -> String {
+        zoned(ms.try_into().unwrap_or(i64::MAX), zone)
+            .strftime("%H:%M")
+            .to_string()
+    }
+
+    pub fn date_time(&self, ms: impl TryInto<i64>, zone: &str) -> String {
+        let ms: i64 = ms.try_into().unwrap_or(i64::MAX);
+        self.tf(
+            "core.date_time",
+            &[
+                ("date", &self.date(ms, zone)),
+                ("time", &self.time(ms, zone)),
+            ],
+        )
+    }
+
+    pub fn day(&self, date: jiff::civil::Date) -> String {
+        let weekday = self.word("core.weekdays", date.weekday().to_monday_zero_offset());
+        let month = self.month(date.month());
+        self.tf(
+            "core.date",
+            &[
+                ("weekday", &weekday),
+                ("day", &date.day()),
+                ("month", &month),
+                ("year", &date.year()),
+            ],
+        )
+    }
+
+    /// Returns the short name of a month from 1 to 12.
+    pub fn month(&self, month: i8) -> &'static str {
+        self.word("core.months", month - 1)
+    }
+
+    fn word(&self, key: &str, index: i8) -> &'static str {
+        self.t(key)
+            .split(' ')
+            .nth(index as usize)
+            .unwrap_or_default()
+    }
+
+    /// Returns an event's start, or its first and last day. It is empty if the event has no date.
+    pub fn when(&self, event: &api::Event) -> String {
+        let (start, end, zone) = (event.starts_at_ms, event.ends_at_ms, &event.time_zone);
+        if start == 0 {
+            String::new()
+        } else if end.saturating_sub(start) > 24 * 3_600_000 {
+            format!("{} – {}", self.date(start, zone), self.date(end - 1, zone))
+        } else {
+            self.date_time(start, zone)
+        }
+    }
+
+    /// Returns an event's venue and city.
+    pub fn place(&self, event: &api::Event) -> String {
+        let city = event.listing.as_ref().map_or("", |listing| &listing.city);
+        let mut parts = vec![self.name(event, &event.venue), self.name(event, city)];
+        parts.retain(|part| !part.is_empty());
+        parts.dedup();
+        parts.join(self.t("core.comma"))
+    }
+
+    pub fn title<'a>(&self, event: &'a api::Event) -> &'a str {
+        let texts = texts_in(event, self.language()).chain(texts_in(event, Language::default()));
+        texts
+            .map(|text| &text.title)
+            .find(|title| !title.is_empty())
+            .unwrap_or(&event.name)
+    }
+
+    /// Returns the description in the buyer's language, else in English, else in any language.
+    pub fn description<'a>(&self, event: &'a api::Event) -> &'a str {
+        let any = event.listing.iter().flat_map(|listing| &listing.texts);
+        let texts = texts_in(event, self.language())
+            .chain(texts_in(event, Language::default()))
+            .chain(any);
+        texts
+            .map(|text| text.description.as_str())
+            .find(|text| !text.is_empty())
+            .unwrap_or_default()
+    }
+
+    /// Returns what the listing calls a category, section, fee or place.
+    pub fn name<'a>(&self, event: &'a api::Event, raw: &'a str) -> &'a str {
+        let wanted = raw.to_lowercase();
+        let mut names = texts_in(event, self.language()).flat_map(|text| &text.names);
+        names
+            .find(|name| name.name.to_lowercase() == wanted)
+            .map_or(raw, |name| &name.text)
+    }
+
+    /// Formats adjacent seats, such as `Stalls, row C, seats 4–5`.
+    pub fn seats(&self, seats: &api::NamedSeats) -> String {
+        if seats.first.is_empty() && seats.count > 1 {
+            return format!("{} × {}", seats.count, seats.section);
+        }
+        let mut parts = vec![seats.section.clone()];
+        if !seats.row.is_empty() {
+            parts.push(self.tf("core.row", &[("row", &seats.row)]));
+        }
+        if seats.count > 1 {
+            parts.push(self.tf(
+                "core.seat_range",
+                &[("first", &seats.first), ("last", &seats.last)],
+            ));
+        } else if !seats.first.is_empty() {
+            parts.push(self.tf("core.seat", &[("seat", &seats.first)]));
+        }
+        parts.join(self.t("core.comma"))
+    }
+}
+
+/// Returns the texts in exactly this language, then those in its variants.
+fn texts_in(event: &api::Event, language: Language) -> impl Iterator<Item = &api::EventText> {
+    let all = event.listing.iter().flat_map(|listing| &listing.texts);
+    let exact = all
+        .clone()
+        .filter(move |text| text.language == language.code());
+    exact.chain(all.filter(move |text| language.matches(&text.language)))
+}
+
+/// Formats minor units for machines and input fields, such as `1136.60`.
+pub fn decimal(minor: i64, decimals: u32) -> String {
+    let decimals = decimals as usize;
+    let mut digits = format!("{:01$}", minor.unsigned_abs(), decimals + 1);
+    if decimals > 0 {
+        digits.insert(digits.len() - decimals, '.');
+    }
+    if minor < 0 {
+        digits.insert(0, '-');
+    }
+    digits
+}
+
+fn grouped(mut number: String) -> String {
+    let first = usize::from(number.starts_with('-'));
+    let mut at = number.find('.').unwrap_or(number.len());
+    while at > first + 3 {
+        at -= 3;
+        number.insert(at, ',');
+    }
+    number
+}
+
+/// Reads a name such as `Europe/Berlin` or an offset such as `+02:00`. Anything else is UTC.
+pub fn zone(name: &str) -> TimeZone {
+    DateTimeParser::new()
+        .parse_time_zone(name)
+        .unwrap_or(TimeZone::UTC)
+}
+
+pub fn zoned(ms: i64, zone_name: &str) -> Zoned {
+    Timestamp::from_millisecond(ms)
+        .unwrap_or(Timestamp::MAX)
+        .to_zoned(zone(zone_name))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn amounts_keep_their_decimals_and_sign() {
+        let amounts = [(5, 2), (-12_345, 2), (-123_456, 2), (1_234_567, 0), (0, 3)];
+        let written = amounts.map(|(minor, decimals)| grouped(decimal(minor, decimals)));
+        assert_eq!(
+            written,
+            ["0.05", "-123.45", "-1,234.56", "1,234,567", "0.000"]
+        );
+    }
+
+    #[test]
+    fn zones_are_names_or_offsets() {
+        assert_eq!(
+            ["Asia/Shanghai", "+02:00", ""].map(|zone| zoned(0, zone).hour()),
+            [8, 2, 0]
+        );
+    }
+}

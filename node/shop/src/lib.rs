@@ -1,0 +1,68 @@
+//! The storefront: a ticket shop for the public. It calls only the partner API, and keeps nothing but caches.
+//!
+//! ```text
+//! listener ─► server ─► routes ─► browse seats kinds checkout queue orders after_sale legal    the pages
+//!                                    │
+//!                       page, ui, format, form ─► context                                      one request
+//!                                                    │
+//!                                                  shop ─► client, cache, token, limit         one instance
+//! ```
+//!
+//! Texts are in `text/LANGUAGE/`, and scripts and stylesheets in `static/`. `build.rs` embeds both directories.
+
+mod address;
+mod after_sale;
+mod assets;
+mod browse;
+mod cache;
+mod checkout;
+mod client;
+mod color;
+mod config;
+mod context;
+mod error;
+mod error_page;
+mod form;
+mod format;
+mod kinds;
+mod language;
+mod legal;
+mod limit;
+mod listener;
+mod metrics;
+mod offer;
+mod order_link;
+mod orders;
+mod page;
+mod picker;
+mod plan;
+mod prelude;
+mod queue;
+mod response;
+mod routes;
+mod sandbox;
+mod seats;
+mod server;
+mod shop;
+mod sign_in;
+mod token;
+mod ui;
+
+pub use config::Config;
+pub use listener::{Connection, Handshake};
+pub use server::Server;
+
+const LOG_TARGET: &str = "onsale::shop";
+
+/// Adds the routes of every page.
+fn all_routes(routes: &mut routes::Routes) {
+    after_sale::routes(routes);
+    browse::routes(routes);
+    checkout::routes(routes);
+    kinds::routes(routes);
+    legal::routes(routes);
+    orders::routes(routes);
+    queue::routes(routes);
+    sandbox::routes(routes);
+    seats::routes(routes);
+}

@@ -1,0 +1,167 @@
+//! Accepts HTTP/1.1 connections, limits their number and lifetime, and drains them at shutdown.
+
+use std::collections::HashMap;
+use std::convert::Infallible;
+use std::io;
+use std::net::IpAddr;
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+
+use futures::future::BoxFuture;
+use hyper::server::conn::http1;
+use hyper::service::service_fn;
+use hyper_util::rt::{TokioIo, TokioTimer};
+use tokio::io::{AsyncRead, AsyncWrite};
+use tokio::net::{TcpListener, TcpStream};
+use tokio::sync::watch;
+use tokio::task::JoinSet;
+use tokio::time::{sleep, timeout};
+
+use crate::server::Server;
+use crate::shop::Shop;
+use crate::{LOG_TARGET, address};
+
+const CONNECTIONS_PER_CLIENT: u32 = 256;
+const HEAD_BYTES_MAX: usize = 32 << 10;
+const IDLE_TIMEOUT: Duration = Duration::from_secs(15);
+/// Longer than the minute for which most proxies keep an idle connection.
+const PROXY_IDLE_TIMEOUT: Duration = Duration::from_secs(75);
+/// Ends the connection of a client that never reads its response.
+const LIFETIME: Duration = Duration::from_secs(600);
+const LAST_RESPONSE_TIMEOUT: Duration = Duration::from_secs(60);
+const DRAIN_TIMEOUT: Duration = Duration::from_secs(3);
+
+/// A connection to a browser or proxy.
+pub trait Connection: AsyncRead + AsyncWrite + Send + Unpin {}
+
+impl<T: AsyncRead + AsyncWrite + Send + Unpin> Connection for T {}
+
+/// Performs the TLS handshake of a new connection.
+pub type Handshake =
+    Arc<dyn Fn(TcpStream) -> BoxFuture<'static, io::Result<Box<dyn Connection>>> + Send + Sync>;
+
+impl Server {
+    /// Serves until `stop` completes, and then gives open requests a few seconds to finish.
+    pub fn serve(
+        &self,
+        listener: TcpListener,
+        tls: Option<Handshake>,
+        mut stop: BoxFuture<'static, ()>,
+    ) -> BoxFuture<'static, ()> {
+        let server = self.clone();
+        Box::pin(async move {
+            let _tasks = StopOnDrop(server.shop().clone());
+            let (running, stopping) = watch::channel(());
+            let mut connections = JoinSet::new();
+            loop {
+                let has_room = connections.len() < server.shop().config().connections_max;
+                let accepted = tokio::select! {
+                    () = &mut stop => break,
+                    Some(_) = connections.join_next() => continue,
+                    accepted = listener.accept(), if has_room => accepted,
+                };
+                match accepted {
+                    Ok((stream, peer)) => {
+                        connections.spawn(serve_connection(
+                            server.clone(),
+                            stream,
+                            peer.ip(),
+                            tls.clone(),
+                            stopping.clone(),
+                        ));
+                    }
+                    Err(error) => {
+                        tracing::warn!(target: LOG_TARGET, %error, "the shop cannot accept a connection");
+                        sleep(Duration::from_millis(250)).await;
+                    }
+                }
+            }
+            drop((listener, running));
+            let drained = async { while connections.join_next().await.is_some() {} };
+            let _ = timeout(DRAIN_TIMEOUT, drained).await;
+        })
+    }
+}
+
+async fn serve_connection(
+    server: Server,
+    stream: TcpStream,
+    peer: IpAddr,
+    tls: Option<Handshake>,
+    mut stopping: watch::Receiver<()>,
+) {
+    let config = server.shop().config();
+    let is_proxy = address::is_trusted(peer, &config.trusted_proxies);
+    let (_counted, open) = Counted::new(server.shop().state(), address::key(peer));
+    if !is_proxy
+        && config.limit_factor > 0
+        && open > CONNECTIONS_PER_CLIENT.saturating_mul(config.limit_factor)
+    {
+        return;
+    }
+    let _ = stream.set_nodelay(true);
+    let stream: Box<dyn Connection> = match tls {
+        Some(handshake) => match timeout(IDLE_TIMEOUT, handshake(stream)).await {
+            Ok(Ok(stream)) => stream,
+            _ => return,
+        },
+        None => Box::new(stream),
+    };
+    let service = service_fn(move |request| {
+        let server = server.clone();
+        async move { Ok::<_, Infallible>(server.respond(request, peer).await) }
+    });
+    let connection = http1::Builder::new()
+        .timer(TokioTimer::new())
+        .header_read_timeout(if is_proxy {
+            PROXY_IDLE_TIMEOUT
+        } else {
+            IDLE_TIMEOUT
+        })
+        .max_buf_size(HEAD_BYTES_MAX)
+        .serve_connection(TokioIo::new(stream), service);
+    let mut connection = std::pin::pin!(connection);
+    tokio::select! {
+        biased;
+        _ = connection.as_mut() => return,
+        _ = timeout(LIFETIME, stopping.changed()) => {}
+    }
+    connection.as_mut().graceful_shutdown();
+    let _ = timeout(LAST_RESPONSE_TIMEOUT, connection).await;
+}
+
+/// The number of open connections of each client.
+#[derive(Default)]
+struct OpenConnections(Mutex<HashMap<[u8; 16], u32>>);
+
+/// Counts one connection while it lives.
+struct Counted(Arc<OpenConnections>, [u8; 16]);
+
+impl Counted {
+    /// Also returns how many connections the client now has.
+    fn new(all: Arc<OpenConnections>, client: [u8; 16]) -> (Counted, u32) {
+        let mut counts = all.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let count = counts.entry(client).or_default();
+        *count += 1;
+        (Counted(all.clone(), client), *count)
+    }
+}
+
+impl Drop for Counted {
+    fn drop(&mut self) {
+        let Counted(all, client) = &*self;
+        let mut counts = all.0.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(count @ 2..) = counts.remove(client) {
+            counts.insert(*client, count - 1);
+        }
+    }
+}
+
+/// Ends the shop's background tasks, also when serving is cancelled.
+struct StopOnDrop(Shop);
+
+impl Drop for StopOnDrop {
+    fn drop(&mut self) {
+        self.0.stop();
+    }
+}

@@ -1,0 +1,236 @@
+//! The frame of every page: its head, the organiser's header and footer, and its content security policy.
+
+use maud::{DOCTYPE, Markup, html};
+use proto::channel::v1::GetProfileResponse as Profile;
+
+use crate::context::Context;
+use crate::language::Language;
+use crate::response::{Reply, Response};
+use crate::routes::split_language;
+use crate::{assets, color, ui};
+
+/// The names of the legal pages.
+pub const LEGAL_PAGES: [&str; 4] = ["imprint", "terms", "privacy", "accessibility"];
+
+pub struct Page {
+    cx: Context,
+    title: String,
+    event_id: u64,
+    head: Markup,
+    status: u16,
+    step: u8,
+    is_narrow: bool,
+    is_embedded: bool,
+    refresh_s: Option<u64>,
+    /// Other origins from which the page may load, each after a space.
+    origins: String,
+}
+
+impl Page {
+    pub fn new(cx: &Context, title: impl Into<String>) -> Page {
+        Page {
+            cx: cx.clone(),
+            title: title.into(),
+            event_id: 0,
+            head: Markup::default(),
+            status: 200,
+            step: 0,
+            is_narrow: false,
+            is_embedded: false,
+            refresh_s: None,
+            origins: String::new(),
+        }
+    }
+
+    /// Uses the name, logo, colour and legal texts of this event's organiser.
+    pub fn event(self, event_id: u64) -> Page {
+        Page { event_id, ..self }
+    }
+
+    pub fn head(mut self, markup: Markup) -> Page {
+        self.head.0 += &markup.0;
+        self
+    }
+
+    pub fn script(self, name: &str) -> Page {
+        self.head(html! { script type="module" src=(assets::url(name)) {} })
+    }
+
+    /// Fetches a module together with the script that imports it.
+    pub fn preload(self, name: &str) -> Page {
+        self.head(html! { link rel="modulepreload" href=(assets::url(name)); })
+    }
+
+    pub fn style(self, name: &str) -> Page {
+        self.head(html! { link rel="stylesheet" href=(assets::url(name)); })
+    }
+
+    pub fn description(self, text: &str) -> Page {
+        let text: String = text.chars().take(200).collect();
+        self.head(html! { meta name="description" content=(text); })
+    }
+
+    pub fn status(self, status: u16) -> Page {
+        Page { status, ..self }
+    }
+
+    /// Shows the progress of a purchase: 1 is the tickets, 2 the checkout, and 3 the order.
+    pub fn step(self, step: u8) -> Page {
+        Page { step, ..self }
+    }
+
+    pub fn narrow(self) -> Page {
+        Page {
+            is_narrow: true,
+            ..self
+        }
+    }
+
+    /// Omits the header and footer, and lets any site frame the page.
+    pub fn embedded(self) -> Page {
+        Page {
+            is_embedded: true,
+            ..self
+        }
+    }
+
+    /// Reloads the page after this time, also without scripts.
+    pub fn refresh(self, seconds: u64) -> Page {
+        Page {
+            refresh_s: Some(seconds),
+            ..self
+        }
+    }
+
+    /// Lets the page load from another origin.
+    pub fn allow(mut self, origin: &str) -> Page {
+        if origin
+            .bytes()
+            .all(|byte| byte.is_ascii_alphanumeric() || b":/.-_*".contains(&byte))
+        {
+            self.origins += &format!(" {origin}");
+        }
+        self
+    }
+
+    /// Renders the page around `body`, which contains its one `h1`.
+    pub async fn show(self, body: Markup) -> Reply {
+        let profile = Box::pin(self.cx.profile(self.event_id, self.cx.language())).await;
+        Ok(self.render(&profile, body))
+    }
+
+    pub fn render(&self, profile: &Profile, body: Markup) -> Response {
+        let cx = &self.cx;
+        let name = if profile.name.is_empty() {
+            cx.t("core.shop")
+        } else {
+            profile.name.as_str()
+        };
+        let document = html! {
+            (DOCTYPE)
+            html.embedded[self.is_embedded] lang=(cx.language().code()) style=[color::variables(&profile.color)] {
+                head {
+                    meta charset="utf-8";
+                    meta name="viewport" content="width=device-width, initial-scale=1";
+                    title { (self.title) @if self.title != name { " · " (name) } }
+                    @if self.is_embedded { base target="_top"; }
+                    link rel="stylesheet" href=(assets::url("shop.css"));
+                    link rel="icon" href=(assets::url("icon.svg"));
+                    script type="module" src=(assets::url("shop.js")) {}
+                    (self.head)
+                }
+                body {
+                    @if !self.is_embedded { (self.header(profile, name)) }
+                    main.narrow[self.is_narrow] id="main" {
+                        @if self.step > 0 { (self.steps()) }
+                        (body)
+                    }
+                    @if !self.is_embedded { (self.footer(profile, name)) }
+                }
+            }
+        };
+        let response = Response::new("text/html; charset=utf-8", document.into_string())
+            .status(self.status)
+            .header("content-security-policy", &self.policy());
+        match self.refresh_s {
+            Some(seconds) => response.header("refresh", &seconds.to_string()),
+            None => response,
+        }
+    }
+
+    /// `form-action` is left open, because browsers also apply it to the redirect to a payment provider.
+    fn policy(&self) -> String {
+        let origins = &self.origins;
+        let framing = if self.is_embedded {
+            ""
+        } else {
+            "; frame-ancestors 'none'"
+        };
+        format!(
+            "default-src 'self'{origins}; img-src 'self' data:{origins}; style-src-attr 'unsafe-inline'; \
+             object-src 'none'; base-uri 'none'{framing}"
+        )
+    }
+
+    fn header(&self, profile: &Profile, name: &str) -> Markup {
+        let cx = &self.cx;
+        let (_, target) = split_language(cx.target());
+        html! {
+            header.site-header {
+                a.skip href="#main" { (cx.t("core.skip")) }
+                a.brand href=(cx.url("/")) {
+                    @if profile.logo_id.is_empty() {
+                        span.brand-mark { (ui::icon("ticket")) }
+                    } @else {
+                        img src={ "/pictures/" (self.event_id) "/" (profile.logo_id) } alt="" height="36";
+                    }
+                    b { (name) }
+                }
+                nav aria-label=(cx.t("core.menu")) {
+                    a href=(cx.url("/search")) { (ui::icon("search")) span { (cx.t("core.search")) } }
+                    a href=(cx.url("/orders")) { (ui::icon("user")) span { (cx.t("core.my_tickets")) } }
+                    @for other in Language::all().filter(|other| *other != cx.language()) {
+                        a href={ "/" (other.code()) (target) } lang=(other.code()) hreflang=(other.code()) {
+                            (other.text("core.language").unwrap_or_default())
+                        }
+                    }
+                }
+            }
+        }
+    }
+
+    fn steps(&self) -> Markup {
+        let cx = &self.cx;
+        let names = [
+            cx.t("core.steps.tickets"),
+            cx.t("core.steps.checkout"),
+            cx.t("core.steps.done"),
+        ];
+        html! {
+            ol.steps aria-label=(cx.t("core.steps.label")) {
+                @for (step, name) in (1_u8..).zip(names) {
+                    li.reached[step <= self.step] aria-current=[(step == self.step).then_some("step")] { (name) }
+                }
+            }
+        }
+    }
+
+    fn footer(&self, profile: &Profile, name: &str) -> Markup {
+        let cx = &self.cx;
+        html! {
+            footer.site-footer {
+                p {
+                    b { (name) }
+                    @if !profile.email.is_empty() { a href={ "mailto:" (profile.email) } { (profile.email) } }
+                }
+                nav aria-label=(cx.t("core.legal.label")) {
+                    @for page in LEGAL_PAGES {
+                        a href={ (cx.url("/legal/")) (page) @if self.event_id > 0 { "?event=" (self.event_id) } } {
+                            (cx.t(&format!("core.legal.{page}")))
+                        }
+                    }
+                }
+            }
+        }
+    }
+}

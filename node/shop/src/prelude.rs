@@ -1,0 +1,19 @@
+//! The names that nearly every page needs.
+
+pub use std::sync::Arc;
+pub use std::time::Duration;
+
+pub use bytes::Bytes;
+pub use maud::{Markup, PreEscaped, html};
+pub use proto::channel::v1 as api;
+
+pub use crate::context::Context;
+pub use crate::error::{Error, Refusal};
+pub use crate::language::Language;
+pub use crate::limit::Limit;
+pub use crate::page::Page;
+pub use crate::response::{Reply, Response};
+pub use crate::routes::Routes;
+pub use crate::shop::{Shop, now_ms};
+pub(crate) use crate::ui;
+pub use crate::ui::{Field, Tone};

@@ -1,0 +1,112 @@
+//! The route table. A pattern is below each language, unless it begins with `^`. `{name}` matches one segment.
+
+use futures::FutureExt as _;
+use futures::future::BoxFuture;
+
+use crate::context::Context;
+use crate::language::Language;
+use crate::response::Reply;
+
+#[derive(Default)]
+pub struct Routes(Vec<Route>);
+
+pub struct Route {
+    /// Stands for the path in logs, because a path may contain a token.
+    pub pattern: &'static str,
+    pub kind: Kind,
+    pub handler: Box<dyn Fn(Context) -> BoxFuture<'static, Reply> + Send + Sync>,
+    segments: Vec<&'static str>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Kind {
+    Public { ttl_s: u64 },
+    Private,
+    Post,
+}
+
+impl Routes {
+    /// Adds a page that is cached by its path and query. Its handler sees no headers, and sets no cookies.
+    pub fn public<F>(&mut self, pattern: &'static str, ttl_s: u64, handler: fn(Context) -> F)
+    where
+        F: Future<Output = Reply> + Send + 'static,
+    {
+        self.add(pattern, Kind::Public { ttl_s }, handler);
+    }
+
+    /// Adds a page that no cache may store.
+    pub fn get<F>(&mut self, pattern: &'static str, handler: fn(Context) -> F)
+    where
+        F: Future<Output = Reply> + Send + 'static,
+    {
+        self.add(pattern, Kind::Private, handler);
+    }
+
+    /// Adds the target of a form. Its handler runs to the end even if the browser disconnects.
+    pub fn post<F>(&mut self, pattern: &'static str, handler: fn(Context) -> F)
+    where
+        F: Future<Output = Reply> + Send + 'static,
+    {
+        self.add(pattern, Kind::Post, handler);
+    }
+
+    fn add<F>(&mut self, pattern: &'static str, kind: Kind, handler: fn(Context) -> F)
+    where
+        F: Future<Output = Reply> + Send + 'static,
+    {
+        self.0.push(Route {
+            pattern,
+            kind,
+            handler: Box::new(move |cx| handler(cx).boxed()),
+            segments: segments(pattern.trim_start_matches('^')),
+        });
+    }
+
+    /// Returns the matching route with the fewest parameters.
+    pub fn find(&self, path: &str, is_post: bool) -> Option<&Route> {
+        let (language, path) = split_language(path);
+        let given = segments(path);
+        let matching = self.0.iter().filter(|route| {
+            route.segments.len() == given.len()
+                && (route.kind == Kind::Post) == is_post
+                && route.pattern.starts_with('^') == language.is_none()
+                && route
+                    .segments
+                    .iter()
+                    .zip(&given)
+                    .all(|(expected, given)| expected.starts_with('{') || expected == given)
+        });
+        matching.min_by_key(|route| route.pattern.matches('{').count())
+    }
+}
+
+impl Route {
+    /// Returns the parameters in a path that matches this route.
+    pub fn params(&self, path: &str) -> Vec<(&'static str, String)> {
+        let pairs = self
+            .segments
+            .iter()
+            .copied()
+            .zip(segments(split_language(path).1));
+        pairs
+            .filter_map(|(name, value)| {
+                Some((name.strip_prefix('{')?.strip_suffix('}')?, value.to_owned()))
+            })
+            .collect()
+    }
+}
+
+/// Splits `/en/search` into English and `/search`.
+pub fn split_language(path: &str) -> (Option<Language>, &str) {
+    let code = path
+        .strip_prefix('/')
+        .and_then(|rest| rest.split(['/', '?']).next());
+    match code.and_then(Language::from_code) {
+        Some(language) => (Some(language), &path[1 + language.code().len()..]),
+        None => (None, path),
+    }
+}
+
+fn segments(path: &str) -> Vec<&str> {
+    path.trim_end_matches('/').split('/').skip(1).collect()
+}

@@ -1,0 +1,292 @@
+//! Answers one HTTP request: from the cache of public pages, or by checking it and running its route's handler.
+
+use std::net::IpAddr;
+use std::panic::AssertUnwindSafe;
+use std::sync::{Arc, LazyLock};
+use std::time::Duration;
+
+use bytes::Bytes;
+use futures::FutureExt as _;
+use http_body_util::BodyExt as _;
+use hyper::Method;
+use hyper::body::Incoming;
+use hyper::http::request::Parts;
+use tokio::sync::Semaphore;
+
+use crate::cache::{Cache, Value};
+use crate::config::Config;
+use crate::context::{Context, Request};
+use crate::error::{Error, Refusal};
+use crate::language::Language;
+use crate::limit::Limit;
+use crate::metrics::Metrics;
+use crate::response::{HttpResponse, Public, Reply, Response};
+use crate::routes::{Kind, Route, Routes, split_language};
+use crate::shop::Shop;
+use crate::{LOG_TARGET, address, assets, error_page};
+
+const CACHE_BYTES: usize = 32 << 20;
+const BODY_BYTES_MAX: usize = 64 << 10;
+const FIELDS_MAX: usize = 2000;
+const BODY_TIMEOUT: Duration = Duration::from_secs(20);
+
+/// Limits for each client address, which many buyers may share. Cached pages are not counted.
+const PAGES: Limit = Limit::new("pages", 3000, Duration::from_secs(60));
+const FORMS: Limit = Limit::new("forms", 600, Duration::from_secs(60));
+
+static ROUTES: LazyLock<Routes> = LazyLock::new(|| {
+    let mut routes = Routes::default();
+    routes.public("^/a/{version}/{name}", 3600, assets::serve);
+    routes.public("^/healthz", 3600, health);
+    crate::all_routes(&mut routes);
+    routes
+});
+
+/// One instance of the shop. It is cheap to create and to clone.
+#[derive(Clone)]
+pub struct Server(Arc<Shared>);
+
+struct Shared {
+    shop: Shop,
+    routes: &'static LazyLock<Routes>,
+    pages: Cache,
+    /// Bounds the handlers of forms, which outlive their connections.
+    posts: Arc<Semaphore>,
+    metrics: Arc<Metrics>,
+}
+
+impl Server {
+    /// Creates an instance without contacting a node. The error says which setting is unusable.
+    pub fn new(config: Config, registry: &prometheus::Registry) -> Result<Server, String> {
+        Server::with_routes(config, registry, &ROUTES)
+    }
+
+    fn with_routes(
+        config: Config,
+        registry: &prometheus::Registry,
+        routes: &'static LazyLock<Routes>,
+    ) -> Result<Server, String> {
+        let metrics = Metrics::new(registry)
+            .map_err(|error| format!("cannot register the shop's metrics: {error}"))?;
+        let metrics = Arc::new(metrics);
+        Ok(Server(Arc::new(Shared {
+            posts: Arc::new(Semaphore::new(
+                config.connections_max.min(Semaphore::MAX_PERMITS),
+            )),
+            shop: Shop::new(config, metrics.clone())?,
+            pages: Cache::new(CACHE_BYTES),
+            routes,
+            metrics,
+        })))
+    }
+
+    pub(crate) fn shop(&self) -> &Shop {
+        &self.0.shop
+    }
+
+    pub(crate) async fn respond(
+        &self,
+        request: hyper::Request<Incoming>,
+        peer: IpAddr,
+    ) -> HttpResponse {
+        let (head, body) = request.into_parts();
+        let response = match is_read(&head)
+            .then(|| self.0.pages.fresh(target(&head)))
+            .flatten()
+        {
+            Some(Ok(page)) => send(&page, &head),
+            _ => self.dispatch(head, body, peer).boxed().await,
+        };
+        self.0.metrics.count_response(response.status().as_u16());
+        response
+    }
+
+    async fn dispatch(&self, head: Parts, body: Incoming, peer: IpAddr) -> HttpResponse {
+        let is_post = head.method == Method::POST;
+        if !is_post && !is_read(&head) {
+            let response = Response::default()
+                .status(405)
+                .header("allow", "GET, HEAD, POST");
+            return response.send_private(&head.headers, &[]);
+        }
+        let routes: &'static Routes = self.0.routes;
+        let route = routes.find(head.uri.path(), is_post);
+        let body = if is_post {
+            read_body(body).await
+        } else {
+            Ok(Bytes::new())
+        };
+        let cx = self.context(
+            &head,
+            route,
+            body.as_deref().unwrap_or_default(),
+            Some(peer),
+        );
+        let reply = match (route, body) {
+            (_, Err(status)) => Ok(error_page::unreadable(&cx, status).await),
+            (None, _) => nearest_page(&cx, routes),
+            (Some(route), _) => match route.kind {
+                Kind::Public { ttl_s } => match self.public(&cx, &head, route, ttl_s).await {
+                    Ok(page) => return send(&page, &head),
+                    Err(error) => Err(error),
+                },
+                Kind::Private => private(&cx, route).await,
+                Kind::Post => self.post(&cx, route).await,
+            },
+        };
+        let response = match reply {
+            Ok(response) => response,
+            Err(error) => error_page::show(&cx, error).await,
+        };
+        response.send_private(&head.headers, &cx.new_cookies())
+    }
+
+    /// Without a peer, the context is that of a public page, and knows nothing about the visitor.
+    fn context(
+        &self,
+        head: &Parts,
+        route: Option<&Route>,
+        body: &[u8],
+        peer: Option<IpAddr>,
+    ) -> Context {
+        let mut request = Request {
+            uri: head.uri.clone(),
+            is_post: head.method == Method::POST,
+            is_public: peer.is_none(),
+            params: route
+                .map(|route| route.params(head.uri.path()))
+                .unwrap_or_default(),
+            ..Request::default()
+        };
+        if let Some(peer) = peer {
+            request.headers = head.headers.clone();
+            request.client = address::key(address::client(
+                peer,
+                &head.headers,
+                &self.shop().config().trusted_proxies,
+            ));
+        }
+        let accepted = request
+            .headers
+            .get("accept-language")
+            .and_then(|header| header.to_str().ok());
+        let (language, _) = split_language(head.uri.path());
+        request.language =
+            language.unwrap_or_else(|| Language::preferred(accepted.unwrap_or_default()));
+        request.read_fields(body);
+        Context::new(self.shop().clone(), request)
+    }
+
+    async fn public(
+        &self,
+        visitor: &Context,
+        head: &Parts,
+        route: &Route,
+        ttl_s: u64,
+    ) -> Result<Value, Error> {
+        if !self.0.pages.contains(target(head)) {
+            visitor.limit(&PAGES, &visitor.client(), 1)?;
+        }
+        let load = Box::pin(async move {
+            let page = run(route, self.context(head, Some(route), &[], None))
+                .await?
+                .into_public(ttl_s);
+            let bytes = page.bytes();
+            Ok::<_, Error>((Arc::new(page) as Value, bytes))
+        });
+        self.0
+            .pages
+            .get(target(head), Duration::from_secs(ttl_s), load)
+            .await
+    }
+
+    async fn post(&self, cx: &Context, route: &'static Route) -> Reply {
+        cx.check_form()?;
+        cx.limit(&FORMS, &cx.client(), 1)?;
+        let permit = self
+            .0
+            .posts
+            .clone()
+            .try_acquire_owned()
+            .map_err(|_| Refusal::new("BUSY"))?;
+        let handler = run(route, cx.clone());
+        let task = tokio::spawn(async move {
+            let _permit = permit;
+            handler.await
+        });
+        task.await.map_err(|_| Refusal::new("SHUTTING_DOWN"))?
+    }
+}
+
+async fn private(cx: &Context, route: &Route) -> Reply {
+    cx.limit(&PAGES, &cx.client(), 1)?;
+    run(route, cx.clone()).await
+}
+
+async fn run(route: &Route, cx: Context) -> Reply {
+    let reply = AssertUnwindSafe((route.handler)(cx)).catch_unwind().await;
+    let reply = reply.unwrap_or_else(|_| Err(Error::Internal("the handler panicked".into())));
+    if let Err(Error::Internal(cause)) = &reply {
+        tracing::error!(target: LOG_TARGET, route = route.pattern, %cause, "cannot serve a page of the shop");
+    }
+    reply
+}
+
+/// Redirects a path that lacks its language, and the address of a form to the page above it.
+fn nearest_page(cx: &Context, routes: &Routes) -> Reply {
+    if !cx.is_post() && routes.find(&cx.url(cx.path()), false).is_some() {
+        return cx.redirect(cx.target());
+    }
+    if routes.find(cx.path(), true).is_some() {
+        let mut path = cx.path();
+        while let Some((parent, _)) = path.rsplit_once('/') {
+            if routes.find(parent, false).is_some() {
+                return Ok(Response::redirect(parent));
+            }
+            path = parent;
+        }
+    }
+    Err(Error::NotFound)
+}
+
+/// Reads a form, or returns the status with which to refuse it.
+async fn read_body(mut body: Incoming) -> Result<Bytes, u16> {
+    let deadline = tokio::time::Instant::now() + BODY_TIMEOUT;
+    let mut bytes: Vec<u8> = Vec::new();
+    while let Some(frame) = tokio::time::timeout_at(deadline, body.frame())
+        .await
+        .map_err(|_| 408_u16)?
+    {
+        bytes.extend_from_slice(&frame.map_err(|_| 400_u16)?.into_data().unwrap_or_default());
+        if bytes.len() > BODY_BYTES_MAX {
+            return Err(413);
+        }
+    }
+    if bytes.split(|byte| *byte == b'&').count() > FIELDS_MAX {
+        return Err(413);
+    }
+    Ok(bytes.into())
+}
+
+/// Succeeds even without the engine, because an instance then still serves its cached pages.
+async fn health(_: Context) -> Reply {
+    Ok(Response::new("text/plain", "ok\n").header("cache-control", "no-store"))
+}
+
+fn is_read(head: &Parts) -> bool {
+    head.method == Method::GET || head.method == Method::HEAD
+}
+
+fn target(head: &Parts) -> &str {
+    head.uri
+        .path_and_query()
+        .map_or("/", |target| target.as_str())
+}
+
+fn send(page: &Value, head: &Parts) -> HttpResponse {
+    let page: &Public = page.downcast_ref().expect("this cache holds only pages");
+    page.send(&head.headers)
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,186 @@
+//! The server's own rules, over HTTP, with a few small routes and no engine.
+
+use maud::html;
+use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+use tokio::net::{TcpListener, TcpStream};
+
+use super::*;
+
+static SAMPLES: LazyLock<Routes> = LazyLock::new(|| {
+    let mut routes = Routes::default();
+    routes.public("/", 600, form);
+    routes.get("/form", form);
+    routes.post("/form/send", submit);
+    routes
+});
+
+async fn form(cx: Context) -> Reply {
+    let body = html! { (cx.form_key()) (hex::encode(cx.buyer()).repeat(20)) (cx.cookie("secret").unwrap_or_default()) };
+    Ok(Response::new("text/html", body.0))
+}
+
+async fn submit(cx: Context) -> Reply {
+    if cx.header("x-fail").is_some() {
+        return Err(Refusal::new("UNKNOWN_OUTCOME").into());
+    }
+    cx.redirect(format!(
+        "/{}/{}/{}",
+        hex::encode(cx.key("test")),
+        hex::encode(cx.buyer()),
+        cx.value("name")
+    ))
+}
+
+struct Rig {
+    address: std::net::SocketAddr,
+    _silent_node: TcpListener,
+}
+
+impl Rig {
+    async fn start() -> Rig {
+        let node = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let endpoint = tonic::transport::Endpoint::from_shared(format!(
+            "http://{}",
+            node.local_addr().unwrap()
+        ));
+        let config = Config {
+            public_url: "https://shop.example".into(),
+            nodes: vec![endpoint.unwrap().connect_lazy()],
+            secrets: vec![vec![7; 32]],
+            ..Config::default()
+        };
+        let server = Server::with_routes(config, &prometheus::Registry::new(), &SAMPLES).unwrap();
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let address = listener.local_addr().unwrap();
+        tokio::spawn(server.serve(listener, None, std::future::pending().boxed()));
+        Rig {
+            address,
+            _silent_node: node,
+        }
+    }
+
+    async fn send(&self, line: &str, header: &str, body: &str) -> String {
+        let head = format!(
+            "{line} HTTP/1.1\r\nhost: inner\r\nconnection: close\r\ncontent-length: {}\r\n{header}",
+            body.len()
+        );
+        let mut stream = TcpStream::connect(self.address).await.unwrap();
+        stream
+            .write_all(format!("{}\r\n\r\n{body}", head.trim_end()).as_bytes())
+            .await
+            .unwrap();
+        let mut response = Vec::new();
+        stream.read_to_end(&mut response).await.unwrap();
+        String::from_utf8_lossy(&response).into_owned()
+    }
+
+    async fn post(&self, header: &str, body: &str) -> String {
+        self.send("POST /en/form/send", header, body).await
+    }
+}
+
+/// Returns the word that follows `start`.
+fn after<'a>(response: &'a str, start: &str) -> &'a str {
+    let (_, rest) = response
+        .split_once(start)
+        .unwrap_or_else(|| panic!("no {start} in {response}"));
+    rest.split([' ', '"', '\r']).next().unwrap()
+}
+
+#[tokio::test]
+async fn public_page_is_shared_and_knows_no_visitor() {
+    let rig = Rig::start().await;
+    let first = rig.send("GET /en", "cookie: __Host-secret=mine", "").await;
+    for private in ["mine", "set-cookie", "_key", "gzip"] {
+        assert!(!first.contains(private), "{first}");
+    }
+    let validator = format!("if-none-match: W/\"{}\"", after(&first, "etag: W/\""));
+    assert_eq!(
+        after(&rig.send("GET /en", &validator, "").await, " "),
+        "304"
+    );
+    assert_eq!(
+        after(
+            &rig.send("GET /en", "accept-encoding: br, gzip", "").await,
+            "content-encoding: "
+        ),
+        "gzip"
+    );
+    let private = rig
+        .send("GET /en/form", "cookie: a=é; __Host-secret=mine", "")
+        .await;
+    for expected in [
+        "mine",
+        "set-cookie: __Host-buyer=",
+        "; Secure",
+        "no-store",
+        "referrer-policy: same-origin",
+    ] {
+        assert!(private.contains(expected), "{private}");
+    }
+}
+
+#[tokio::test]
+async fn form_keeps_its_key_through_an_unknown_outcome() {
+    let rig = Rig::start().await;
+    let filled = |page: &str| format!("_key={}&name=Ada", after(page, "name=\"_key\" value=\""));
+    let body = filled(&rig.send("GET /en/form", "", "").await);
+    let first = rig.post("", &body).await;
+    let retry = rig.post("x-fail: 1", &body).await;
+    assert_eq!(after(&retry, " "), "503");
+    assert_eq!(after(&retry, "name=\"name\" value=\""), "Ada");
+    assert_eq!(
+        after(&rig.post("", &filled(&retry)).await, "location: "),
+        after(&first, "location: ")
+    );
+    assert_ne!(
+        after(&rig.post("", &(body + "&more=1")).await, "location: "),
+        after(&first, "location: ")
+    );
+}
+
+#[tokio::test]
+async fn forged_and_oversized_forms_are_refused() {
+    let rig = Rig::start().await;
+    let large = "a".repeat(BODY_BYTES_MAX + 1);
+    for (header, body, status) in [
+        ("sec-fetch-site: same-origin", "", "303"),
+        ("origin: https://shop.example", "", "303"),
+        ("origin: http://inner", "", "303"),
+        ("sec-fetch-site: same-site", "", "403"),
+        ("origin: https://shop.example.test", "", "403"),
+        ("origin: null", "", "403"),
+        ("", "_key=altered1", "403"),
+        ("", large.as_str(), "413"),
+    ] {
+        assert_eq!(
+            after(&rig.post(header, body).await, " "),
+            status,
+            "{header}"
+        );
+    }
+    assert!(after(&rig.post("", "name=a%0D%0Ax:y").await, "location: ").ends_with("/a%0Ax:y"));
+}
+
+#[tokio::test]
+async fn incomplete_paths_lead_to_a_page() {
+    let rig = Rig::start().await;
+    for (line, location) in [
+        ("GET /", "/zh"),
+        ("GET /form?a=1", "/zh/form?a=1"),
+        ("GET /en/form/send", "/en/form"),
+    ] {
+        assert_eq!(
+            after(
+                &rig.send(line, "accept-language: zh-CN", "").await,
+                "location: "
+            ),
+            location
+        );
+    }
+    assert_eq!(
+        after(&rig.send("GET //elsewhere.example/form", "", "").await, " "),
+        "404"
+    );
+    assert_eq!(after(&rig.send("DELETE /en", "", "").await, " "), "405");
+}

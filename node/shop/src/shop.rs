@@ -1,0 +1,254 @@
+//! What all requests of one instance share: the engine's client, cached reads, token keys and rate limits.
+
+use std::any::{Any, TypeId, type_name};
+use std::collections::HashMap;
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::{Duration, SystemTime};
+
+use bytes::Bytes;
+use futures::StreamExt as _;
+use proto::Rpc;
+use proto::channel::v1 as api;
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use tokio::sync::{mpsc, watch};
+use tokio_stream::wrappers::ReceiverStream;
+
+use crate::cache::{Cache, Value};
+use crate::client::{Client, Requests, Stream, decode};
+use crate::config::Config;
+use crate::error::{Error, Refusal};
+use crate::language::Language;
+use crate::limit::{Limit, Limiter};
+use crate::metrics::Metrics;
+use crate::token::{Keys, random};
+
+const CACHE_BYTES: usize = 48 << 20;
+
+/// A handle to the instance, which is cheap to clone.
+#[derive(Clone)]
+pub struct Shop(Arc<Shared>);
+
+struct Shared {
+    config: Config,
+    client: Client,
+    cache: Cache,
+    keys: Keys,
+    limiter: Limiter,
+    states: Mutex<HashMap<TypeId, Value>>,
+    is_stopped: watch::Sender<bool>,
+}
+
+impl Shop {
+    pub fn new(config: Config, metrics: Arc<Metrics>) -> Result<Shop, String> {
+        Ok(Shop(Arc::new(Shared {
+            client: Client::new(&config, metrics)?,
+            cache: Cache::new(CACHE_BYTES),
+            keys: Keys::new(&config.secrets).ok_or("the shop needs at least one secret")?,
+            limiter: Limiter::new(config.limit_factor),
+            states: Mutex::default(),
+            is_stopped: watch::Sender::new(false),
+            config,
+        })))
+    }
+
+    pub fn config(&self) -> &Config {
+        &self.0.config
+    }
+
+    /// Returns the public URL without a trailing slash.
+    pub fn origin(&self) -> &str {
+        self.0.config.public_url.trim_end_matches('/')
+    }
+
+    /// Calls the engine, with retries.
+    pub async fn call<R: Rpc>(&self, request: R) -> Result<R::Response, Refusal> {
+        decode(
+            self.0
+                .client
+                .call(R::METHOD, request.encode_to_vec().into())
+                .await?,
+        )
+    }
+
+    /// Reads from the engine through the cache.
+    pub async fn cached<R: Rpc>(
+        &self,
+        request: R,
+        ttl_s: u64,
+    ) -> Result<Arc<R::Response>, Refusal> {
+        let request = request.encode_to_vec();
+        let key = format!("{ttl_s} {}", hex::encode(&request));
+        let load = async {
+            let response = self.0.client.call(R::METHOD, request.into()).await?;
+            // A decoded message takes several times the memory.
+            let bytes = 4 * response.len();
+            Ok((decode::<R::Response>(response)?, bytes))
+        };
+        self.memo(key, Duration::from_secs(ttl_s), load)
+            .await
+            .map_err(|error| match error {
+                Error::Refused(refusal) => refusal,
+                _ => Refusal::new("INTERNAL"),
+            })
+    }
+
+    /// Caches any value. `load` returns it with its size in bytes. Each type has its own keys.
+    pub async fn memo<T: Any + Send + Sync>(
+        &self,
+        key: String,
+        ttl: Duration,
+        load: impl Future<Output = Result<(T, usize), Error>> + Send,
+    ) -> Result<Arc<T>, Error> {
+        let key = key + " " + type_name::<T>();
+        let load = Box::pin(async move {
+            let (value, bytes) = load.await?;
+            Ok::<_, Error>((Arc::new(value) as Value, bytes))
+        });
+        let value = self.0.cache.get(&key, ttl, load).await?;
+        Ok(value.downcast().expect("the key names the type"))
+    }
+
+    /// Returns an event. It uses `GetOffer`, which the engine sheds much later than `GetEvent`.
+    pub async fn event(&self, event_id: u64) -> Result<Arc<api::Event>, Error> {
+        let load = async {
+            let request = api::GetOfferRequest {
+                event_id,
+                ..Default::default()
+            };
+            let event = self.call(request).await?.event.ok_or(Error::NotFound)?;
+            let bytes = 2 * prost::Message::encoded_len(&event);
+            Ok((event, bytes))
+        };
+        self.memo(event_id.to_string(), Duration::from_secs(2), load)
+            .await
+    }
+
+    /// Returns the profile of an event's organiser, or the shop's own for event 0. It is empty if it cannot be read.
+    pub async fn profile(&self, event_id: u64, language: Language) -> Arc<api::GetProfileResponse> {
+        let request = api::GetProfileRequest {
+            event_id,
+            language: language.code().into(),
+        };
+        let profile =
+            tokio::time::timeout(Duration::from_millis(2500), self.cached(request, 5)).await;
+        profile.ok().and_then(Result::ok).unwrap_or_default()
+    }
+
+    /// Opens a stream of responses. After a failure, the next call goes to another node.
+    pub async fn watch<R: Rpc>(&self, request: R) -> Result<Stream<R::Response>, Refusal> {
+        let requests = Requests::one(request.encode_to_vec().into());
+        self.0
+            .client
+            .open(R::METHOD, requests)
+            .await
+            .map(Stream::new)
+    }
+
+    /// Opens a stream in both directions.
+    pub async fn stream<R: Rpc>(
+        &self,
+        requests: mpsc::Receiver<R>,
+    ) -> Result<Stream<R::Response>, Refusal> {
+        let requests = Requests(
+            ReceiverStream::new(requests)
+                .map(|request| Bytes::from(request.encode_to_vec()))
+                .boxed(),
+        );
+        self.0
+            .client
+            .open(R::METHOD, requests)
+            .await
+            .map(Stream::new)
+    }
+
+    /// Seals a value into a URL-safe token. Equal arguments give equal tokens.
+    pub fn seal<T: Serialize + ?Sized>(
+        &self,
+        purpose: &str,
+        value: &T,
+        expires_at_ms: u64,
+    ) -> String {
+        let value: Vec<u8> =
+            postcard::to_extend(value, Vec::new()).expect("tokens hold plain data");
+        self.0.keys.seal(purpose, &value, expires_at_ms)
+    }
+
+    pub fn open<T: DeserializeOwned>(&self, purpose: &str, token: &str) -> Result<T, Error> {
+        let value = self.0.keys.open(purpose, token, now_ms())?;
+        postcard::from_bytes(&value).map_err(|_| Error::BadLink)
+    }
+
+    /// Hashes with the first secret, so the result changes when the secrets are rotated.
+    pub fn keyed_hash(&self, purpose: &str, parts: &[&[u8]]) -> [u8; 32] {
+        self.0.keys.hash(purpose, parts)
+    }
+
+    /// Returns a new idempotency key.
+    pub fn new_key(&self) -> Bytes {
+        uuid_v7(&now_ms().to_be_bytes()[2..], &random::<16>())
+    }
+
+    /// Returns an idempotency key that depends only on the arguments, and has the timestamp of `base`.
+    pub fn derive_key(&self, base: &[u8], label: &str) -> Bytes {
+        let hash = ring::digest::digest(&ring::digest::SHA256, &[base, label.as_bytes()].concat());
+        uuid_v7(base, hash.as_ref())
+    }
+
+    /// Takes `cost` from the allowance of `key`.
+    pub fn limit(&self, limit: &Limit, key: &[u8], cost: u32) -> Result<(), Error> {
+        self.0
+            .limiter
+            .charge(limit, key, cost.into())
+            .map_err(Error::TooMany)
+    }
+
+    pub fn refund_limit(&self, limit: &Limit, key: &[u8], cost: u32) {
+        // A refund never exceeds the limit.
+        let _ = self.0.limiter.charge(limit, key, -i64::from(cost));
+    }
+
+    /// Returns this instance's one value of a type.
+    pub fn state<T: Any + Default + Send + Sync>(&self) -> Arc<T> {
+        let mut states = self.0.states.lock().unwrap_or_else(PoisonError::into_inner);
+        let state = states
+            .entry(TypeId::of::<T>())
+            .or_insert_with(|| Arc::new(T::default()));
+        state.clone().downcast().expect("the key is the type")
+    }
+
+    /// Runs a task until it ends or the shop stops.
+    pub fn spawn(&self, task: impl Future<Output = ()> + Send + 'static) {
+        let mut is_stopped = self.0.is_stopped.subscribe();
+        tokio::spawn(async move {
+            tokio::select! {
+                () = task => {}
+                _ = is_stopped.wait_for(|is_stopped| *is_stopped) => {}
+            }
+        });
+    }
+
+    /// Ends the tasks of [`Shop::spawn`].
+    pub fn stop(&self) {
+        self.0.is_stopped.send_replace(true);
+    }
+}
+
+/// Takes the first six bytes from `timestamp`, and the rest from the 16 or more of `random`.
+fn uuid_v7(timestamp: &[u8], random: &[u8]) -> Bytes {
+    let mut key = random[..16].to_vec();
+    for (byte, time) in key.iter_mut().zip(timestamp).take(6) {
+        *byte = *time;
+    }
+    key[6] = 0x70 | (key[6] & 0x0f);
+    key[8] = 0x80 | (key[8] & 0x3f);
+    key.into()
+}
+
+/// Returns the time in Unix milliseconds.
+pub fn now_ms() -> u64 {
+    SystemTime::UNIX_EPOCH
+        .elapsed()
+        .unwrap_or_default()
+        .as_millis() as u64
+}

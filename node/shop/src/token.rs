@@ -1,0 +1,140 @@
+//! Seals state into tokens that a buyer can carry, but neither read nor alter.
+//!
+//! A token is AES-256-GCM over its expiry and value, with its purpose as associated data. The nonce is an HMAC of all
+//! three, so a retry on any instance produces the same token.
+
+use base64::Engine as _;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use ring::aead::{AES_256_GCM, Aad, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
+use ring::hmac;
+use ring::rand::{SecureRandom as _, SystemRandom};
+
+use crate::error::Error;
+
+/// The format's version. It comes last, because email programs drop a trailing `-` or `_` from a link.
+const VERSION: &str = "1";
+
+pub struct Keys {
+    hashing: hmac::Key,
+    /// One for each secret. The first one seals.
+    ciphers: Vec<LessSafeKey>,
+}
+
+impl Keys {
+    /// Returns `None` without a secret.
+    pub fn new(secrets: &[Vec<u8>]) -> Option<Keys> {
+        let derive = |secret: &[u8], name: &str| {
+            hmac::sign(&hmac::Key::new(hmac::HMAC_SHA256, secret), name.as_bytes())
+        };
+        let ciphers = secrets.iter().map(|secret| {
+            let key = UnboundKey::new(&AES_256_GCM, derive(secret, "shop tokens").as_ref());
+            LessSafeKey::new(key.expect("a SHA-256 hash is as long as the key"))
+        });
+        Some(Keys {
+            hashing: hmac::Key::new(
+                hmac::HMAC_SHA256,
+                derive(secrets.first()?, "shop hashes").as_ref(),
+            ),
+            ciphers: ciphers.collect(),
+        })
+    }
+
+    pub fn hash(&self, purpose: &str, parts: &[&[u8]]) -> [u8; 32] {
+        let mut hash = hmac::Context::with_key(&self.hashing);
+        for part in [purpose.as_bytes()].iter().chain(parts) {
+            hash.update(&(part.len() as u64).to_be_bytes());
+            hash.update(part);
+        }
+        hash.sign()
+            .as_ref()
+            .try_into()
+            .expect("a SHA-256 hash has 32 bytes")
+    }
+
+    pub fn seal(&self, purpose: &str, value: &[u8], expires_at_ms: u64) -> String {
+        let mut content = [&expires_at_ms.to_be_bytes()[..], value].concat();
+        let hash = self.hash("token nonce", &[purpose.as_bytes(), &content]);
+        let nonce: [u8; NONCE_LEN] = std::array::from_fn(|at| hash[at]);
+        self.ciphers[0]
+            .seal_in_place_append_tag(
+                Nonce::assume_unique_for_key(nonce),
+                Aad::from(purpose),
+                &mut content,
+            )
+            .expect("a token is far below the cipher's size limit");
+        URL_SAFE_NO_PAD.encode([&nonce[..], &content[..]].concat()) + VERSION
+    }
+
+    pub fn open(&self, purpose: &str, token: &str, now_ms: u64) -> Result<Vec<u8>, Error> {
+        let content = self.decrypt(purpose, token).ok_or(Error::BadLink)?;
+        let (expiry, value) = content.split_first_chunk::<8>().ok_or(Error::BadLink)?;
+        if u64::from_be_bytes(*expiry) <= now_ms {
+            return Err(Error::ExpiredLink);
+        }
+        Ok(value.to_vec())
+    }
+
+    fn decrypt(&self, purpose: &str, token: &str) -> Option<Vec<u8>> {
+        let bytes = URL_SAFE_NO_PAD.decode(token.strip_suffix(VERSION)?).ok()?;
+        let (nonce, sealed) = bytes.split_first_chunk::<NONCE_LEN>()?;
+        self.ciphers.iter().find_map(|cipher| {
+            let mut sealed = sealed.to_vec();
+            let opened = cipher.open_in_place(
+                Nonce::assume_unique_for_key(*nonce),
+                Aad::from(purpose),
+                &mut sealed,
+            );
+            Some(opened.ok()?.to_vec())
+        })
+    }
+}
+
+/// Returns bytes that nobody can guess.
+pub fn random<const N: usize>() -> [u8; N] {
+    let mut bytes = [0; N];
+    SystemRandom::new()
+        .fill(&mut bytes)
+        .expect("the operating system provides randomness");
+    bytes
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn keys(secrets: &[u8]) -> Keys {
+        let secrets: Vec<Vec<u8>> = secrets.iter().map(|byte| vec![*byte; 32]).collect();
+        Keys::new(&secrets).unwrap()
+    }
+
+    #[test]
+    fn token_needs_its_purpose_time_and_secret() {
+        let token = keys(&[1]).seal("order", b"value", 100);
+        assert_eq!(token, keys(&[1, 2]).seal("order", b"value", 100));
+        assert_eq!(keys(&[2, 1]).open("order", &token, 99).unwrap(), b"value");
+        assert!(matches!(
+            keys(&[1]).open("order", &token, 100),
+            Err(Error::ExpiredLink)
+        ));
+        assert!(matches!(
+            keys(&[1]).open("ticket", &token, 0),
+            Err(Error::BadLink)
+        ));
+        assert!(matches!(
+            keys(&[2]).open("order", &token, 0),
+            Err(Error::BadLink)
+        ));
+    }
+
+    #[test]
+    fn altered_or_shortened_token_is_refused() {
+        let keys = keys(&[1]);
+        let token = keys.seal("order", b"value", u64::MAX);
+        for (at, character) in token.char_indices() {
+            let mut altered = token.clone();
+            altered.replace_range(at..=at, if character == 'A' { "B" } else { "A" });
+            assert!(keys.open("order", &altered, 0).is_err());
+            assert!(keys.open("order", &token[..at], 0).is_err());
+        }
+    }
+}

@@ -1,0 +1,122 @@
+//! The components that pages share. `static/shop.css` styles them.
+
+mod field;
+mod icons;
+
+use maud::{Markup, PreEscaped, Render, html};
+use proto::channel::v1 as api;
+use xxhash_rust::xxh3::xxh3_64;
+
+pub use self::field::{Field, checkbox, choice, select, stepper};
+pub use self::icons::icon;
+use crate::context::Context;
+use crate::format::zoned;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Tone {
+    Info,
+    Success,
+    Warning,
+    Danger,
+}
+
+impl Tone {
+    fn class(self) -> &'static str {
+        match self {
+            Tone::Info => "info",
+            Tone::Success => "success",
+            Tone::Warning => "warning",
+            Tone::Danger => "danger",
+        }
+    }
+}
+
+pub fn notice(tone: Tone, text: impl Render) -> Markup {
+    let (symbol, role) = match tone {
+        Tone::Info => ("info", None),
+        Tone::Success => ("check", Some("status")),
+        Tone::Warning => ("alert", Some("status")),
+        Tone::Danger => ("alert", Some("alert")),
+    };
+    html! { div class={ "notice " (tone.class()) } role=[role] { (icon(symbol)) div { (text) } } }
+}
+
+pub fn badge(tone: Tone, text: impl Render) -> Markup {
+    html! { span class={ "badge " (tone.class()) } { (text) } }
+}
+
+/// Renders plain text, in which an empty line begins a paragraph.
+pub fn paragraphs(text: &str) -> Markup {
+    let lines: Vec<&str> = text.lines().map(str::trim_end).collect();
+    let paragraphs = lines
+        .split(|line| line.is_empty())
+        .filter(|lines| !lines.is_empty());
+    html! { div.prose { @for lines in paragraphs { p dir="auto" { (lines.join("\n")) } } } }
+}
+
+/// Stands in for a list that has nothing to show.
+pub fn empty(symbol: &str, title: &str, body: Markup) -> Markup {
+    html! { div.empty { span.status-mark { (icon(symbol)) } h2 { (title) } (body) } }
+}
+
+/// Embeds data. No string in it can end the element.
+pub fn json_script(kind: &str, id: &str, value: &serde_json::Value) -> Markup {
+    let json = value.to_string().replace('<', "\\u003c");
+    html! { script type=(kind) id=(id) { (PreEscaped(json)) } }
+}
+
+/// Renders a picture, or else a pattern that the event's name determines.
+pub fn poster(event: &api::Event, picture_url: Option<&str>) -> Markup {
+    const HUES: [u64; 8] = [172, 200, 222, 248, 272, 300, 326, 346];
+    let hash = xxh3_64(event.name.as_bytes());
+    let (hue, pattern, x) = (HUES[(hash % 8) as usize], hash / 8 % 4, 50 + hash / 32 % 35);
+    html! {
+        div class={ "poster art" (pattern) } style={ "--h:" (hue) ";--x:" (x) "%" } {
+            @if let Some(url) = picture_url { img src=(url) alt="" loading="lazy"; }
+        }
+    }
+}
+
+/// Renders the month and day as decoration. The full date must be nearby.
+pub fn date_tile(cx: &Context, event: &api::Event) -> Markup {
+    let start = zoned(event.starts_at_ms, &event.time_zone);
+    html! {
+        @if event.starts_at_ms != 0 {
+            span.date-tile aria-hidden="true" { small { (cx.month(start.month())) } b { (start.day()) } }
+        }
+    }
+}
+
+/// Names the event at the top of the pages of a purchase.
+pub fn event_header(cx: &Context, event: &api::Event) -> Markup {
+    let mut media = event.listing.iter().flat_map(|listing| &listing.media);
+    let picture = media.find(|medium| {
+        !medium.upload_id.is_empty()
+            && (medium.language.is_empty() || cx.language().matches(&medium.language))
+    });
+    let picture =
+        picture.map(|medium| format!("/pictures/{}/{}", event.event_id, medium.upload_id));
+    html! {
+        div.event-header {
+            (poster(event, picture.as_deref()))
+            div {
+                a href={ (cx.url("/e/")) (event.event_id) } { (cx.title(event)) }
+                p { span { (cx.when(event)) } " " span { (cx.place(event)) } }
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn text_never_becomes_markup() {
+        let script = json_script("application/json", "data", &"</script><!--".into());
+        assert_eq!(script.0.matches('<').count(), 2);
+        let expected =
+            "<div class=\"prose\"><p dir=\"auto\">&lt;b&gt;\na</p><p dir=\"auto\">b</p></div>";
+        assert_eq!(paragraphs("<b>\r\na\r\n \r\n\nb").0, expected);
+    }
+}

@@ -1,0 +1,176 @@
+//! Form controls. They refill themselves from the request, so a form that is shown again has lost nothing.
+
+use maud::{Markup, Render, html};
+
+use super::icons::icon;
+use crate::context::Context;
+
+/// A text input with its label, hint and error.
+#[derive(Default)]
+pub struct Field {
+    name: String,
+    id: String,
+    label: String,
+    value: Option<String>,
+    kind: Option<String>,
+    autocomplete: Option<String>,
+    inputmode: Option<String>,
+    hint: Option<String>,
+    error: Option<String>,
+    length_max: Option<usize>,
+    is_required: bool,
+    is_multiline: bool,
+}
+
+impl Field {
+    pub fn new(cx: &Context, name: &str, label: &str) -> Field {
+        Field {
+            name: name.into(),
+            id: format!("field-{name}"),
+            label: label.into(),
+            value: cx.has(name).then(|| cx.value(name).into()),
+            ..Field::default()
+        }
+    }
+
+    /// Sets the value to show if the request has none.
+    pub fn value(mut self, default: &str) -> Field {
+        self.value.get_or_insert_with(|| default.into());
+        self
+    }
+
+    /// Distinguishes fields with the same name on one page.
+    pub fn id(self, id: &str) -> Field {
+        Field {
+            id: id.into(),
+            ..self
+        }
+    }
+
+    /// Sets the input's `type`.
+    pub fn kind(self, kind: &str) -> Field {
+        Field {
+            kind: Some(kind.into()),
+            ..self
+        }
+    }
+
+    pub fn autocomplete(self, purpose: &str) -> Field {
+        Field {
+            autocomplete: Some(purpose.into()),
+            ..self
+        }
+    }
+
+    pub fn inputmode(self, mode: &str) -> Field {
+        Field {
+            inputmode: Some(mode.into()),
+            ..self
+        }
+    }
+
+    pub fn hint(self, hint: &str) -> Field {
+        Field {
+            hint: Some(hint.into()),
+            ..self
+        }
+    }
+
+    pub fn error(self, error: Option<&str>) -> Field {
+        Field {
+            error: error.map(Into::into),
+            ..self
+        }
+    }
+
+    /// Limits the number of characters in the browser. The handler must check it too.
+    pub fn max(self, length: usize) -> Field {
+        Field {
+            length_max: Some(length),
+            ..self
+        }
+    }
+
+    pub fn required(self) -> Field {
+        Field {
+            is_required: true,
+            ..self
+        }
+    }
+
+    pub fn multiline(self) -> Field {
+        Field {
+            is_multiline: true,
+            ..self
+        }
+    }
+}
+
+impl Render for Field {
+    fn render(&self) -> Markup {
+        let note = self.error.as_ref().or(self.hint.as_ref());
+        let note_id = note.map(|_| format!("{}-note", self.id));
+        let invalid = self.error.as_ref().map(|_| "true");
+        html! {
+            div.field {
+                label for=(self.id) { (self.label) }
+                @if self.is_multiline {
+                    textarea id=(self.id) name=(self.name) rows="3" required[self.is_required] maxlength=[self.length_max]
+                        autocomplete=[&self.autocomplete] aria-invalid=[invalid] aria-describedby=[&note_id] {
+                        (self.value.as_deref().unwrap_or_default())
+                    }
+                } @else {
+                    input id=(self.id) name=(self.name) type=[&self.kind] value=[&self.value] required[self.is_required]
+                        maxlength=[self.length_max] autocomplete=[&self.autocomplete] inputmode=[&self.inputmode]
+                        aria-invalid=[invalid] aria-describedby=[&note_id];
+                }
+                @if let Some(note) = note { small.error[self.error.is_some()] id=[&note_id] { (note) } }
+            }
+        }
+    }
+}
+
+/// Renders a menu of values and their labels.
+pub fn select(
+    cx: &Context,
+    name: &str,
+    label: &str,
+    options: &[(String, String)],
+    default: &str,
+) -> Markup {
+    let chosen = if cx.has(name) {
+        cx.value(name)
+    } else {
+        default
+    };
+    html! {
+        div.field {
+            label for={ "field-" (name) } { (label) }
+            select id={ "field-" (name) } name=(name) {
+                @for (value, text) in options { option value=(value) selected[value == chosen] { (text) } }
+            }
+        }
+    }
+}
+
+/// Renders a number between a minus and a plus button. Only screen readers get the label.
+pub fn stepper(cx: &Context, name: &str, label: &str, default: u32, min: u32, max: u32) -> Markup {
+    let value = cx.number(name).unwrap_or(default);
+    html! {
+        span.stepper {
+            button.js-only type="button" data-step="-1" tabindex="-1" aria-label=(cx.t("core.fewer")) { (icon("minus")) }
+            input type="number" inputmode="numeric" name=(name) value=(value) min=(min) max=(max) aria-label=(label);
+            button.js-only type="button" data-step="1" tabindex="-1" aria-label=(cx.t("core.more")) { (icon("plus")) }
+        }
+    }
+}
+
+/// Renders a checkbox that posts `1`.
+pub fn checkbox(cx: &Context, name: &str, label: &str) -> Markup {
+    html! { label.check { input type="checkbox" name=(name) value="1" checked[cx.value(name) == "1"]; span { (label) } } }
+}
+
+/// Renders a card with a `radio` or `checkbox` input.
+pub fn choice(kind: &str, name: &str, value: &str, is_checked: bool, body: Markup) -> Markup {
+    html! { label.choice { input type=(kind) name=(name) value=(value) checked[is_checked]; (body) } }
+}

@@ -1,0 +1,63 @@
+// Small conveniences on every page. Everything works without them.
+
+/** @param {HTMLButtonElement} button */
+function step(button) {
+  const input = button.parentElement?.querySelector("input");
+  if (!input || input.disabled) return;
+  if (button.dataset.step === "1") input.stepUp();
+  else input.stepDown();
+  for (const type of ["input", "change"]) input.dispatchEvent(new Event(type, { bubbles: true }));
+}
+
+/** @param {HTMLButtonElement} button */
+async function copy(button) {
+  const { copy: text = "", done } = button.dataset;
+  try {
+    await navigator.clipboard.writeText(text);
+    button.ariaLive = "polite";
+    if (done) button.textContent = done;
+  } catch {
+    // In-app browsers and pages without HTTPS have no clipboard.
+    prompt(button.innerText, text);
+  }
+}
+
+function clearBusy() {
+  for (const button of document.querySelectorAll(".button.busy")) button.classList.remove("busy");
+}
+
+addEventListener("click", ({ target }) => {
+  const button = target instanceof Element && target.closest("button");
+  if (!button) return;
+  if ("step" in button.dataset) step(button);
+  if ("copy" in button.dataset) copy(button);
+  if ("print" in button.dataset) print();
+  if ("back" in button.dataset) history.back();
+});
+
+addEventListener("change", ({ target }) => {
+  const form = target instanceof Element && target.closest("form[data-auto-submit]");
+  if (form instanceof HTMLFormElement) form.requestSubmit();
+});
+
+addEventListener("submit", (event) => {
+  if (event.defaultPrevented) return;
+  event.submitter?.classList.add("busy");
+  // A form that downloads a file never leaves the page.
+  setTimeout(clearBusy, 10_000);
+});
+addEventListener("pageshow", clearBusy);
+
+const problem = document.querySelector("[aria-invalid=true]") ?? document.querySelector(".notice.danger");
+if (problem instanceof HTMLElement) {
+  problem.closest("details")?.setAttribute("open", "");
+  if (problem.matches(".notice")) problem.tabIndex = -1;
+  problem.focus();
+}
+
+// The random delay keeps waiting buyers from returning all at once.
+const retry = document.querySelector("[data-retry-after]");
+if (retry instanceof HTMLElement) {
+  const delayMs = Number(retry.dataset.retryAfter) * 1000 * (1 + 2 * Math.random());
+  setTimeout(() => (retry instanceof HTMLFormElement ? retry.requestSubmit() : location.reload()), delayMs);
+}

@@ -1,0 +1,93 @@
+//! A minimal HTTP/1.1 client. A general one needs more CPU time than the servers, and would hide their difference.
+
+use anyhow::{Context as _, ensure};
+use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+use tokio::net::TcpStream;
+
+pub const GZIP: &str = "accept-encoding: gzip\r\n";
+
+pub struct Connection {
+    stream: TcpStream,
+    buffer: Vec<u8>,
+}
+
+pub struct Response<'a> {
+    head: &'a str,
+    pub body: &'a [u8],
+}
+
+/// Returns a request. Each of the headers ends with a line break.
+pub fn get(path: &str, headers: &str) -> String {
+    format!("GET {path} HTTP/1.1\r\nhost: shop\r\n{headers}\r\n")
+}
+
+impl Connection {
+    pub async fn open(address: &str) -> anyhow::Result<Connection> {
+        let stream = TcpStream::connect(address)
+            .await
+            .with_context(|| format!("cannot connect to {address}"))?;
+        stream.set_nodelay(true)?;
+        Ok(Connection {
+            stream,
+            buffer: Vec::with_capacity(16 << 10),
+        })
+    }
+
+    /// Sends a request, and fails unless the response has this status.
+    pub async fn send(&mut self, request: &str, status: &str) -> anyhow::Result<Response<'_>> {
+        self.stream.write_all(request.as_bytes()).await?;
+        self.buffer.clear();
+        let start = loop {
+            self.read().await?;
+            if let Some(at) = self
+                .buffer
+                .windows(4)
+                .position(|bytes| bytes == b"\r\n\r\n")
+            {
+                break at + 4;
+            }
+        };
+        let length: usize = self
+            .response(start)?
+            .header("content-length")
+            .parse()
+            .context("the response has no length")?;
+        while self.buffer.len() < start + length {
+            self.read().await?;
+        }
+        let response = self.response(start)?;
+        ensure!(
+            response.head.get(9..12) == Some(status),
+            "expected the status {status} for\n{request}\nbut got\n{}",
+            response.head
+        );
+        Ok(response)
+    }
+
+    async fn read(&mut self) -> anyhow::Result<()> {
+        let bytes = self.stream.read_buf(&mut self.buffer).await?;
+        ensure!(bytes > 0, "the server closed the connection");
+        Ok(())
+    }
+
+    fn response(&self, body_start: usize) -> anyhow::Result<Response<'_>> {
+        let (head, body) = self.buffer.split_at(body_start);
+        Ok(Response {
+            head: std::str::from_utf8(head)?,
+            body,
+        })
+    }
+}
+
+impl Response<'_> {
+    pub fn headers(&self) -> impl Iterator<Item = (&str, &str)> {
+        self.head.lines().filter_map(|line| line.split_once(':'))
+    }
+
+    /// Returns a header's value, or an empty string.
+    pub fn header(&self, name: &str) -> &str {
+        self.headers()
+            .find(|(known, _)| known.eq_ignore_ascii_case(name))
+            .map_or("", |(_, value)| value.trim())
+    }
+}
