@@ -38,7 +38,7 @@ COPY --from=data --chown=65532:65532 /empty/onsale /var/lib/onsale
 USER 65532:65532
 WORKDIR /var/lib/onsale
 VOLUME /var/lib/onsale
-EXPOSE 7100 7200 7300
+EXPOSE 7100 7200 7300 7600
 STOPSIGNAL SIGTERM
 ENTRYPOINT ["/usr/bin/onsale"]
 CMD ["serve", "--config", "/etc/onsale/onsale.toml"]

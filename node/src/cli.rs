@@ -21,6 +21,8 @@ pub struct Cli {
 pub enum Command {
     /// Run a node.
     Serve(onsale::commands::serve::Args),
+    /// Run the ticket shop without a node, for example behind a CDN.
+    Shop(onsale::commands::shop::Args),
     /// Manage events, orders and the cluster.
     Ctl(Box<ctl::Args>),
     /// Check tickets in at a gate, online or offline. Reads one code per line.
@@ -150,6 +152,7 @@ impl Command {
     fn run(self) -> anyhow::Result<()> {
         match self {
             Command::Serve(args) => onsale::commands::serve::run(args),
+            Command::Shop(args) => onsale::commands::shop::run(args),
             Command::Ctl(args) => ctl::run(*args),
             Command::Gate(args) => ctl::check_in::run(args),
             Command::Demo(args) => tools::demo::run(args),

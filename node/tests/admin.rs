@@ -15,6 +15,7 @@ mod hop;
 mod kinds;
 mod matrix;
 mod moves;
+mod offer;
 mod payments;
 mod prices;
 mod profile;
@@ -26,6 +27,7 @@ mod rollout;
 mod series;
 mod session;
 mod settlement;
+mod shop_hosting;
 mod sites;
 mod top;
 

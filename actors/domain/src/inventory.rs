@@ -54,6 +54,8 @@ pub struct Line {
     pub coaches: Vec<Vec<u16>>,
     /// The multiple of the list price that a trip costs, by its first stop and then by its legs less one.
     pub fares: Vec<Vec<u16>>,
+    /// For each stop, the minutes after the event's start. Empty without a timetable.
+    pub minutes: Vec<u32>,
 }
 
 /// A part of a line, by the numbers of its stops. `from` is before `to`.
@@ -95,7 +97,7 @@ pub struct Corporate {
 stored!(Inventory: passes additions tables line slots batches corporate);
 stored!(Pass: section includes);
 stored!(Addition: section with);
-stored!(Line: stops coaches fares);
+stored!(Line: stops coaches fares; added 41: minutes);
 stored!(Slot: section starts_ms sold_until_ms);
 stored!(Batch: sections channels from_ms until_ms up_to);
 stored!(Corporate: channel hold_ms tickets_max);
@@ -140,6 +142,7 @@ impl Line {
             && !self.coaches.is_empty()
             && self.coaches.iter().all(|coach| coach.len() == legs)
             && self.fares.iter().map(Vec::len).eq((1..=legs).rev())
+            && (self.minutes.is_empty() || self.minutes.len() == self.stops.len())
     }
 
     /// Finds a trip by the names of its stops, in any case and with any punctuation.

@@ -58,6 +58,7 @@ pub fn policy(plan: &Plan) -> Policy {
         stops: STOPS.map(String::from).into(),
         coaches: vec![sections(LEGS)],
         fares: (1..=LEGS.len()).rev().map(|legs| vec![1; legs]).collect(),
+        minutes: Vec::new(),
     };
     Policy {
         inventory: Inventory {

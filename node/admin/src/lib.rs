@@ -53,6 +53,7 @@ mod seats;
 mod series;
 mod session;
 mod shedding;
+pub mod shop;
 mod standby;
 mod tickets;
 mod unmatched_payments;
@@ -77,7 +78,7 @@ use onsale_engine::forecast::price::Proposals;
 use onsale_engine::forward::Forward;
 use onsale_engine::gateway::Gateway;
 use onsale_engine::providers::{ProviderClient, Providers};
-use onsale_engine::recommend::Recommendations;
+use onsale_engine::recommend::{AlsoBought, Recommendations};
 use onsale_engine::routing::ClusterRouter;
 use onsale_engine::trace::Tracer;
 use subtle::ConstantTimeEq as _;
@@ -137,6 +138,8 @@ pub struct Admin {
     /// Price proposals that wait for a decision.
     desk: Proposals,
     recommendations: Recommendations,
+    /// Partners get recommendations for as long as this exists.
+    _also_bought: Option<Arc<AlsoBought>>,
     outside: ProviderClient,
     trees: audit::TreesByGroup,
     passwords: Passwords,
@@ -176,6 +179,10 @@ impl Admin {
                 providers: Providers::behind(&parts.settings.payment, &parts.breakers),
                 forward: Forward::new(Arc::clone(&parts.components.net)),
             },
+            _also_bought: parts
+                .index
+                .clone()
+                .map(|index| parts.place.recommend_from(index)),
             parts,
             importing: Semaphore::new(1),
             numbering: Mutex::new(()),

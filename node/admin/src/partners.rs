@@ -25,7 +25,7 @@ use crate::ledger::apart;
 use crate::login::not_looked;
 use crate::refusals::map_failed;
 use crate::usernames::{self, organiser_of};
-use crate::{Admin, order_scope};
+use crate::{Admin, order_scope, shop};
 
 /// Older versions know partners and operators only.
 const LEVEL: Level = 2;
@@ -70,7 +70,14 @@ impl Admin {
                 Err(Problem::rejected(Rejection::KeyReused).into())
             };
         }
-        let last = map.partners.keys().next_back().copied().unwrap_or(0);
+        // The shop's ID is neither counted nor assigned.
+        let reserved = shop::partner();
+        let last = map
+            .partners
+            .values()
+            .rfind(|known| **known != reserved)
+            .map_or(0, |known| known.id);
+        let last = last + u32::from(last == reserved.id - 1);
         let id = match partner_id {
             Some(id) => id,
             None => last.checked_add(1).ok_or_else(|| {
@@ -201,6 +208,9 @@ impl Admin {
                 (put, made.text)
             }
         };
+        if partner_id == Some(u32::from(shop::ID)) {
+            self.add_shop_partner().await.map_err(map_failed)?;
+        }
         let key_id = put.key_id.clone();
         let put = self.parts.cluster.change_map(Change::PutKey(put));
         let map = author::concerning(&organiser, put)

@@ -102,11 +102,22 @@ impl Admin {
         let read = self.parse(event_id, read).await?;
         let mut policy =
             read.map_err(|faults| Problem::bad_request(faults.to_string().replace('\n', "; ")))?;
+        if policy.is_rotating_only {
+            self.must_have_reached(3)?;
+        }
         // Only an event from log level 3 has a default email to turn off.
         let has_default = self
             .look(&replica, |sale, _| !sale.desk().default_email.is_empty())
             .await?;
         policy.is_silent &= has_default;
+        if policy
+            .inventory
+            .line
+            .as_ref()
+            .is_some_and(|line| line.has_added_fields())
+        {
+            self.must_have_reached(3)?;
+        }
         let no_email = self.default_email_warning(&event.organiser, &policy.destinations);
         let policy = Arc::new(policy);
         if let Some(funding) = self.funding(by, event_id).await? {

@@ -87,6 +87,7 @@ impl Admin {
             starts_at_local: local(sale.starts_at_ms),
             time_zone: has_zone.then(|| zone.name().to_owned()),
             address: Some(details.address.clone()).filter(|address| !address.is_empty()),
+            season: Some(details.season.clone()).filter(|season| !season.is_empty()),
             ends_at: local(details.ends_at_ms),
             sale_opens_at: local(details.sale_opens_at_ms),
             sale_closes_at: local(details.sale_closes_at_ms),

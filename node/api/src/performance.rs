@@ -29,6 +29,10 @@ pub struct Details {
     #[arg(long)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub sale_closes_at: Option<String>,
+    /// The name of a season. The shop sells season tickets for the events that share it. An empty string removes it.
+    #[arg(long)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub season: Option<String>,
 }
 
 impl Details {
@@ -59,6 +63,14 @@ impl Details {
             {
                 return Err(Problem::bad_request(
                     "address: must be 200 characters or fewer, without control characters",
+                ));
+            }
+        }
+        if let Some(season) = &self.season {
+            new.season = season.trim().to_owned();
+            if new.season.chars().count() > 200 || new.season.contains(units::text::is_forbidden) {
+                return Err(Problem::bad_request(
+                    "season: must be 200 characters or fewer, without control characters",
                 ));
             }
         }
@@ -170,6 +182,7 @@ mod tests {
             ends_at: Some("2027-03-20 22:00".into()),
             sale_opens_at: Some("2027-01-01".into()),
             sale_closes_at: Some("2027-03-19 12:00".into()),
+            season: None,
         }
     }
 

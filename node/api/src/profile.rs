@@ -11,7 +11,7 @@ use crate::problem::{Problem, Reason};
 use crate::requests::{language, text};
 
 /// Every node keeps all profiles in its cluster map.
-const PROFILE_BYTES_MAX: usize = 16_000;
+const PROFILE_BYTES_MAX: usize = 200_000;
 
 #[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
@@ -28,6 +28,9 @@ pub struct Profile {
     pub name: String,
     /// The ID of one of the organiser's uploads: a PNG or JPEG picture of at most 256 KiB.
     pub logo_id: String,
+    /// The colour of the shop, such as `#b3123f`.
+    #[serde(alias = "colour")]
+    pub color: String,
     /// The address to which buyers reply.
     pub email: String,
     pub phone: String,
@@ -46,6 +49,12 @@ pub struct ProfileText {
     pub message: String,
     /// Ends every email. Up to 15 lines and 1,000 characters.
     pub footer: String,
+    /// The shop's terms of sale. Each legal text can have 1,000 lines and 40,000 characters.
+    pub terms: String,
+    /// The shop's privacy statement.
+    pub privacy: String,
+    /// The shop's accessibility statement.
+    pub accessibility: String,
 }
 
 impl Profile {
@@ -57,6 +66,9 @@ impl Profile {
                 language: language("texts", &tag)?,
                 message: lines("texts.message", &text.message, 15, 1000)?,
                 footer: lines("texts.footer", &text.footer, 15, 1000)?,
+                terms: lines("texts.terms", &text.terms, 1000, 40_000)?,
+                privacy: lines("texts.privacy", &text.privacy, 1000, 40_000)?,
+                accessibility: lines("texts.accessibility", &text.accessibility, 1000, 40_000)?,
             };
             if texts.insert(text.language.clone(), text).is_some() {
                 return Err(Problem::bad_request(format!(
@@ -64,7 +76,13 @@ impl Profile {
                 )));
             }
         }
-        texts.retain(|_, text| !(text.message.is_empty() && text.footer.is_empty()));
+        texts.retain(|_, text| {
+            *text
+                != pb::ProfileText {
+                    language: text.language.clone(),
+                    ..Default::default()
+                }
+        });
         let email = line("email", &self.email)?;
         if !email.is_empty() {
             units::email::to_ascii(&email)
@@ -75,6 +93,7 @@ impl Profile {
             name: line("name", &self.name)?,
             logo_id: line("logo_id", &self.logo_id)?.to_ascii_lowercase(),
             email,
+            color: color(&line("color", &self.color)?)?,
             phone: line("phone", &self.phone)?,
             website: website(&line("website", &self.website)?)?,
             address: lines("address", &self.address, 6, 300)?,
@@ -82,7 +101,7 @@ impl Profile {
             texts: texts.into_values().collect(),
         };
         if stored.encoded_len() > PROFILE_BYTES_MAX {
-            let why = "a profile must not exceed 16,000 bytes in total: shorten its texts";
+            let why = "a profile must not exceed 200,000 bytes in total: shorten its texts";
             return Err(Problem::new(Reason::TooLarge, why));
         }
         Ok(stored)
@@ -95,6 +114,7 @@ impl From<pb::PutProfile> for Profile {
             organiser: _,
             name,
             logo_id,
+            color,
             email,
             phone,
             website,
@@ -103,12 +123,29 @@ impl From<pb::PutProfile> for Profile {
             texts,
         } = stored;
         let texts = texts.into_iter().map(|text| {
-            let (message, footer) = (text.message, text.footer);
-            (text.language, ProfileText { message, footer })
+            let pb::ProfileText {
+                language,
+                message,
+                footer,
+                terms,
+                privacy,
+                accessibility,
+            } = text;
+            (
+                language,
+                ProfileText {
+                    message,
+                    footer,
+                    terms,
+                    privacy,
+                    accessibility,
+                },
+            )
         });
         Profile {
             name,
             logo_id,
+            color,
             email,
             phone,
             website,
@@ -141,6 +178,26 @@ fn lines(
         return Ok(value);
     };
     Err(Problem::bad_request(format!("{field}: {why}")))
+}
+
+/// Reads three or six hexadecimal digits, with or without `#`.
+fn color(typed: &str) -> Result<String, Problem> {
+    let digits = typed
+        .strip_prefix('#')
+        .unwrap_or(typed)
+        .to_ascii_lowercase();
+    let is_hex = digits.bytes().all(|digit| digit.is_ascii_hexdigit());
+    match digits.len() {
+        0 if typed.is_empty() => Ok(digits),
+        3 if is_hex => Ok(format!(
+            "#{}",
+            String::from_iter(digits.chars().flat_map(|digit| [digit; 2]))
+        )),
+        6 if is_hex => Ok(format!("#{digits}")),
+        _ => Err(Problem::bad_request(format!(
+            "color: {typed:?} is not a valid hexadecimal colour, such as #b3123f"
+        ))),
+    }
 }
 
 /// Reads a web address, with or without its scheme. It becomes a link, so no other scheme is accepted.
@@ -187,12 +244,17 @@ mod tests {
         assert_eq!(profile.website, "https://opera.example/tickets");
         assert_eq!(profile.texts["zh-cn"].message, "欢迎\n光临");
         assert_eq!(profile.texts.len(), 1);
+        let profile =
+            read(json!({ "colour": " F0a", "texts": { "en": { "terms": "No dogs." } } })).unwrap();
+        assert_eq!(profile.color, "#ff00aa");
+        assert_eq!(profile.texts["en"].terms, "No dogs.");
     }
 
     #[test]
     fn errors_name_the_field() {
         for (field, value) in [
             ("name", json!("Opera\r\nBcc: a@example.org")),
+            ("color", json!("#fff;}")),
             ("email", json!("box office")),
             ("website", json!("javascript:alert(1)")),
             ("website", json!("ftp://example.org")),

@@ -26,6 +26,7 @@ pub fn change(client: &Client, change: Change) -> anyhow::Result<Shown> {
         ends_at,
         sale_opens_at,
         sale_closes_at,
+        season,
     } = details;
     let body = ChangeEvent {
         name,
@@ -37,6 +38,7 @@ pub fn change(client: &Client, change: Change) -> anyhow::Result<Shown> {
         ends_at,
         sale_opens_at,
         sale_closes_at,
+        season,
         refund_until,
         correction,
     };
@@ -73,6 +75,7 @@ pub fn rows(entry: &EventEntry) -> impl Iterator<Item = (&'static str, String)> 
             "time zone",
             entry.time_zone.clone().filter(|zone| zone != "UTC"),
         ),
+        ("season", entry.season.clone()),
         ("address", entry.address.clone()),
         ("sale opens at", time(&entry.sale_opens_at)),
         ("sale closes at", time(&entry.sale_closes_at)),

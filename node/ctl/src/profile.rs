@@ -43,6 +43,9 @@ pub struct Changes {
     /// Stop using a logo.
     #[arg(long, conflicts_with = "logo")]
     no_logo: bool,
+    /// The colour of the shop, such as "#b3123f".
+    #[arg(long, visible_alias = "colour")]
+    color: Option<String>,
     /// The email address to which buyers reply.
     #[arg(long)]
     email: Option<String>,
@@ -58,7 +61,7 @@ pub struct Changes {
     /// The VAT number for invoices.
     #[arg(long)]
     vat_number: Option<String>,
-    /// The language of --message and --footer.
+    /// The language of --message, --footer and the legal texts.
     #[arg(long, default_value = "en")]
     language: String,
     /// Your own words that accompany tickets.
@@ -67,6 +70,15 @@ pub struct Changes {
     /// Your own words at the end of every email.
     #[arg(long, value_name = "TEXT")]
     footer: Option<String>,
+    /// A text file with the shop's terms of sale.
+    #[arg(long, value_name = "FILE")]
+    terms: Option<String>,
+    /// A text file with the shop's privacy statement.
+    #[arg(long, value_name = "FILE")]
+    privacy: Option<String>,
+    /// A text file with the shop's accessibility statement.
+    #[arg(long, value_name = "FILE")]
+    accessibility: Option<String>,
 }
 
 impl Owner {
@@ -129,6 +141,23 @@ fn set(client: &Client, changes: Changes) -> anyhow::Result<Shown> {
         (&mut profile.vat_number, changes.vat_number),
         (&mut text.message, changes.message),
         (&mut text.footer, changes.footer),
+        (&mut profile.color, changes.color),
+        (
+            &mut text.terms,
+            changes.terms.as_deref().map(legal_text).transpose()?,
+        ),
+        (
+            &mut text.privacy,
+            changes.privacy.as_deref().map(legal_text).transpose()?,
+        ),
+        (
+            &mut text.accessibility,
+            changes
+                .accessibility
+                .as_deref()
+                .map(legal_text)
+                .transpose()?,
+        ),
     ] {
         if let Some(value) = value {
             *field = value;
@@ -148,6 +177,19 @@ fn set(client: &Client, changes: Changes) -> anyhow::Result<Shown> {
     Ok(shown(&after)?.unchanged_if(before == after, "the profile already has these values"))
 }
 
+/// Reads a text file. An empty name clears the text.
+fn legal_text(file: &str) -> anyhow::Result<String> {
+    if file.is_empty() {
+        return Ok(String::new());
+    }
+    let unreadable = || format!("cannot read the file {file}");
+    let bytes = units::file::read(std::path::Path::new(file), units::file::SETTINGS_BYTES_MAX)
+        .with_context(unreadable)?;
+    plan::encoding::text(&bytes)
+        .map_err(anyhow::Error::msg)
+        .with_context(unreadable)
+}
+
 fn shown(profile: &Profile) -> anyhow::Result<Shown> {
     if *profile == Profile::default() {
         return Shown::new(profile, "no profile".into());
@@ -161,6 +203,7 @@ fn shown(profile: &Profile) -> anyhow::Result<Shown> {
     };
     row("name", &profile.name);
     row("logo", &profile.logo_id);
+    row("colour", &profile.color);
     row("email", &profile.email);
     row("phone", &profile.phone);
     row("website", &profile.website);
@@ -169,6 +212,18 @@ fn shown(profile: &Profile) -> anyhow::Result<Shown> {
     for (language, text) in &profile.texts {
         row(&format!("message ({language})"), &text.message);
         row(&format!("footer ({language})"), &text.footer);
+        for (name, legal) in [
+            ("terms", &text.terms),
+            ("privacy", &text.privacy),
+            ("accessibility", &text.accessibility),
+        ] {
+            if !legal.is_empty() {
+                row(
+                    &format!("{name} ({language})"),
+                    &format!("{} characters", legal.chars().count()),
+                );
+            }
+        }
     }
     Shown::new(profile, table.trim_fmt())
 }

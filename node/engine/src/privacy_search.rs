@@ -123,6 +123,16 @@ impl Search {
 
     /// Returns the entries that match, all others of their subjects, and the earlier ones that any of these replaced.
     pub async fn find(&self, wanted: &Wanted) -> Result<Findings, SearchFailure> {
+        let mut findings = self.matching(wanted).await?;
+        if !matches!(wanted, Wanted::Text(Field::Subject(_), _)) {
+            self.add_subjects(&mut findings).await?;
+        }
+        self.add_replaced(&mut findings).await?;
+        Ok(findings)
+    }
+
+    /// Returns only the entries that match by themselves.
+    pub async fn matching(&self, wanted: &Wanted) -> Result<Findings, SearchFailure> {
         // Until then the list of events may be an old one.
         if !self.router.is_ready() {
             return Err(SearchFailure::NotReady);
@@ -136,10 +146,7 @@ impl Search {
         if matches!(wanted, Wanted::Text(Field::Subject(_), _)) {
             let scopes: BTreeSet<_> = findings.entries().map(|entry| self.scope(entry)).collect();
             findings.is_ambiguous = scopes.len() > 1;
-        } else {
-            self.add_subjects(&mut findings).await?;
         }
-        self.add_replaced(&mut findings).await?;
         Ok(findings)
     }
 
@@ -339,6 +346,14 @@ pub async fn seal(
     (event_id, partner): (u64, PartnerId),
     person: &Person,
 ) -> Result<Arc<Envelope>, Rejection> {
+    agreed_master(router)
+        .await?
+        .seal(event_id, partner, person)
+        .map(Arc::new)
+}
+
+/// Returns the master key under the conditions of [`seal`].
+pub async fn agreed_master(router: Arc<dyn Router>) -> Result<Arc<Master>, Rejection> {
     let file = router.master_file();
     let mut may_make = false;
     'compare: while !file.is_agreed.load(Ordering::Relaxed) {
@@ -370,12 +385,11 @@ pub async fn seal(
             .store(has_seen && master.is_some(), Ordering::Relaxed);
         break;
     }
-    let master = if may_make {
+    if may_make {
         file.open_or_make()
     } else {
         file.open()
-    };
-    master?.seal(event_id, partner, person).map(Arc::new)
+    }
 }
 
 impl Entry {
@@ -393,7 +407,10 @@ impl Entry {
             Origin::Ticket { order, place } | Origin::Recipient { order, place } => {
                 (Some(order), Some(u32::from(place) + 1))
             }
-            Origin::Reminder { .. } | Origin::Visitor { .. } => (None, None),
+            Origin::Reminder { .. }
+            | Origin::Visitor { .. }
+            | Origin::Entrant { .. }
+            | Origin::Waitlist { .. } => (None, None),
         }
     }
 }

@@ -7,6 +7,7 @@ use proto::log::v1::{ProfileText, PutUpload};
 #[derive(Clone, Debug, Default)]
 pub struct Profile {
     pub name: String,
+    pub color: String,
     pub email: String,
     pub phone: String,
     pub website: String,
@@ -26,6 +27,7 @@ impl Profile {
             } else {
                 stored.name
             },
+            color: stored.color,
             email: stored.email,
             phone: stored.phone,
             website: stored.website,
@@ -47,7 +49,7 @@ impl Profile {
     }
 
     /// Prefers the tag that starts with the most parts of the buyer's, then English, then any language.
-    fn text(&self, language: &str, field: fn(&ProfileText) -> &str) -> &str {
+    pub fn text(&self, language: &str, field: fn(&ProfileText) -> &str) -> &str {
         let shared = |wanted: &str, tag: &str| {
             let parts = wanted.trim().split(['-', '_']).zip(tag.split('-'));
             parts.take_while(|(a, b)| a.eq_ignore_ascii_case(b)).count()
@@ -83,7 +85,7 @@ mod tests {
         let text = |language: &str| ProfileText {
             language: language.into(),
             message: language.into(),
-            footer: String::new(),
+            ..ProfileText::default()
         };
         profile.texts = ["de", "en-gb", "zh", "zh-hant"].map(text).into();
         profile.texts[0].footer = "Danke".into();

@@ -1,6 +1,7 @@
 //! Payment providers as the nodes are configured with them: where buyers pay, what their news say, and what a sale's
 //! cashier does there. The sandbox is called from here, and real providers through [`Real`].
 
+pub mod built_in;
 mod config;
 pub mod page;
 mod real;
@@ -118,6 +119,11 @@ impl Providers {
     /// Reads the keys of all accounts, so that a node with a wrong file does not start.
     pub fn open(&self) -> anyhow::Result<()> {
         self.0.iter().try_for_each(|provider| provider.open())
+    }
+
+    /// Returns whether buyers of an event are offered the built-in sandbox. A configured sandbox replaces it.
+    pub fn offers_built_in(&self, test_mode: bool) -> bool {
+        test_mode && self.0.iter().all(|provider| provider.real.is_some())
     }
 
     pub fn names(&self) -> Vec<&str> {
@@ -337,6 +343,9 @@ impl payment_worker::Providers for ProviderClient {
         due: &Due,
         told: payment_worker::Terms,
     ) -> Option<Vec<Command<'static>>> {
+        if due.provider().is(built_in::NAME) {
+            return Some(built_in::settle(due));
+        }
         let provider = self.providers.find(due.provider().as_str())?;
         let order = due.order().0;
         let payment = PaymentId {

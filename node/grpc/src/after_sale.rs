@@ -1,5 +1,8 @@
 //! `AfterSaleService`: returns, exchanges, gifts and resale.
 
+mod quotes;
+mod terms;
+
 use actors::codec::answer::AnswerDetail;
 use domain::after_sale::Mark;
 use domain::ids::{OrderId, SaleId};
@@ -115,6 +118,7 @@ fn offers(
     let offers = numbers.by_ref().take(OFFERS_MAX).filter_map(|number| {
         let ticket = sale.ticket(number).ok()?;
         sale.check_resellable(&ticket, Some(channel), now_ms).ok()?;
+        let price = sale.stub(number)?.offer?.price;
         Some(pb::Offer {
             ticket: TicketId::short(number),
             ticket_type: sale.bearer(&ticket).kind.to_owned(),
@@ -124,7 +128,8 @@ fn offers(
                 count: 1,
             }),
             trip: (ticket.trip).and_then(|trip| crate::inventory::trip_message(sale, trip)),
-            price: sale.stub(number)?.offer?.price,
+            price,
+            total: sale.resale_total(&ticket, price).unwrap_or(price),
             is_taken: sale.is_taken(number, now_ms),
         })
     });
@@ -172,6 +177,45 @@ impl AfterSaleService for AfterSale {
             request,
             quote,
             |mut leader, ask| async move { leader.quote_return(ask).await },
+        )
+        .await
+    }
+
+    async fn get_terms(
+        &self,
+        request: Request<pb::GetTermsRequest>,
+    ) -> Answer<pb::GetTermsResponse> {
+        self.read(
+            request.get_ref().event_id,
+            request,
+            terms::get,
+            |mut leader, ask| async move { leader.get_terms(ask).await },
+        )
+        .await
+    }
+
+    async fn quote_deal(
+        &self,
+        request: Request<pb::QuoteDealRequest>,
+    ) -> Answer<pb::QuoteDealResponse> {
+        self.read(
+            request.get_ref().event_id,
+            request,
+            quotes::deal,
+            |mut leader, ask| async move { leader.quote_deal(ask).await },
+        )
+        .await
+    }
+
+    async fn quote_resale(
+        &self,
+        request: Request<pb::QuoteResaleRequest>,
+    ) -> Answer<pb::QuoteResaleResponse> {
+        self.read(
+            request.get_ref().event_id,
+            request,
+            quotes::resale,
+            |mut leader, ask| async move { leader.quote_resale(ask).await },
         )
         .await
     }
@@ -246,8 +290,8 @@ impl AfterSaleService for AfterSale {
         let at_provider = asked
             .order
             .as_mut()
-            .filter(|_| asked.payment_reference.is_empty());
-        let page = at_provider.map(|order| Page::of(order, &partners.config.providers));
+            .filter(|_| asked.payment_reference.is_empty() && asked.total_max != Some(0));
+        let page = at_provider.map(|order| Page::of(order, partners));
         let page = page.transpose().map_err(status::bad_request)?;
         if let Some(order) = &request.get_ref().order {
             contacts::before_payment(&self.entrance, &request, "order.", order).await?;
@@ -338,6 +382,32 @@ impl AfterSaleService for AfterSale {
         privacy::erase(&self.entrance, request)
             .await
             .map(Response::new)
+    }
+
+    async fn list_orders(
+        &self,
+        request: Request<pb::ListOrdersRequest>,
+    ) -> Answer<pb::ListOrdersResponse> {
+        crate::order_list::list(&self.entrance, request)
+            .await
+            .map(Response::new)
+    }
+
+    async fn get_order_details(
+        &self,
+        request: Request<pb::GetOrderDetailsRequest>,
+    ) -> Answer<pb::GetOrderDetailsResponse> {
+        let reader = reads::read(&self.entrance, Lane::Selling, &request)?;
+        crate::order_details::get(&self.entrance, request.into_inner(), reader)
+            .await
+            .map(Response::new)
+    }
+
+    async fn send_link(
+        &self,
+        request: Request<pb::SendLinkRequest>,
+    ) -> Answer<pb::SendLinkResponse> {
+        crate::sign_in::send_link(&self.entrance, &request).map(Response::new)
     }
 
     async fn get_erasure(

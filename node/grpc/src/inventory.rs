@@ -67,6 +67,7 @@ fn offers(
     Ok(pb::GetInventoryResponse {
         sections,
         stops: line.map(|line| line.stops.clone()).unwrap_or_default(),
+        stop_minutes: line.map(|line| line.minutes.clone()).unwrap_or_default(),
         fare: line
             .zip(trip)
             .map_or(0, |(line, trip)| line.fare(trip).into()),

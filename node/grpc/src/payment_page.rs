@@ -4,14 +4,15 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use domain::Money;
+use domain::ids::SaleId;
 use onsale_engine::input::Violations;
-use onsale_engine::providers::{self, PageOptions, Provider, Providers};
+use onsale_engine::providers::{self, PageOptions, Provider, built_in};
 use payments::PaymentId;
 use proto::channel::v1::{Payment, PaymentState, StartPaymentRequest};
 use tonic::Status;
 use tonic_types::FieldViolation;
 
-use crate::status;
+use crate::{Partners, status};
 
 const LOG_TARGET: &str = "onsale::grpc::payment_page";
 
@@ -21,7 +22,8 @@ const OPTION_BYTES_MAX: usize = 200;
 
 /// What the page of one payment is to be like.
 pub struct Page {
-    provider: Arc<Provider>,
+    /// `None` for the built-in sandbox, which has no page.
+    provider: Option<Arc<Provider>>,
     event_id: u64,
     wishes: PageOptions,
 }
@@ -30,10 +32,30 @@ impl Page {
     /// Reads it off a request, which is given the full name of the provider that it means.
     pub fn of(
         request: &mut StartPaymentRequest,
-        providers: &Providers,
+        partners: &Partners,
     ) -> Result<Page, Vec<FieldViolation>> {
         let mut violations = Violations::default();
         let wishes = wishes(request, &mut violations);
+        if request.provider.eq_ignore_ascii_case(built_in::NAME) {
+            let event_id = request.event_id;
+            if !partners
+                .router
+                .event(SaleId(event_id))
+                .is_some_and(|event| event.test_mode)
+            {
+                violations.add(
+                    "provider",
+                    "the built-in sandbox is only for events in test mode",
+                );
+            }
+            request.provider = built_in::NAME.into();
+            return violations.none(Page {
+                provider: None,
+                event_id,
+                wishes,
+            });
+        }
+        let providers = &partners.config.providers;
         let provider = providers.find(&request.provider);
         if provider.is_none() {
             let why = match providers.names().as_slice() {
@@ -50,7 +72,7 @@ impl Page {
         let provider = violations.none(provider)?.ok_or_else(Vec::new)?;
         provider.name.as_str().clone_into(&mut request.provider);
         Ok(Page {
-            provider: Arc::clone(provider),
+            provider: Some(Arc::clone(provider)),
             event_id: request.event_id,
             wishes,
         })
@@ -58,8 +80,10 @@ impl Page {
 
     /// Refuses a payment at a provider whose breaker an operator holds open.
     pub fn must_be_offered(&self) -> Result<(), Status> {
-        if self.provider.is_held_off() {
-            return Err(status::provider_held_off(self.provider.name.as_str()));
+        if let Some(provider) = &self.provider
+            && provider.is_held_off()
+        {
+            return Err(status::provider_held_off(provider.name.as_str()));
         }
         Ok(())
     }
@@ -71,7 +95,9 @@ impl Page {
             .as_ref()
             .try_into()
             .map(u128::from_be_bytes);
-        let (PaymentState::Awaiting, Ok(order)) = (payment.state(), order) else {
+        let (PaymentState::Awaiting, Ok(order), Some(provider)) =
+            (payment.state(), order, &self.provider)
+        else {
             return payment;
         };
         let id = PaymentId {
@@ -80,11 +106,9 @@ impl Page {
         };
         let money = Money::new(&payment.currency, payment.amount);
         let terms = providers::terms(id, money, payment.started_at_ms);
-        let page = self
-            .provider
-            .page(terms, payment.pay_until_ms, &self.wishes);
+        let page = provider.page(terms, payment.pay_until_ms, &self.wishes);
         payment.url = page.unwrap_or_else(|| {
-            let provider = self.provider.name.as_str();
+            let provider = provider.name.as_str();
             let (amount, currency) = (payment.amount, &payment.currency);
             tracing::error!(
                 target: LOG_TARGET,

@@ -1,15 +1,18 @@
 //! `PaymentsService`: orders that are paid on a provider's page.
 
+mod sandbox;
+
 use actors::codec::answer::AnswerDetail;
 use actors::codec::payment;
 use domain::ids::{OrderId, SaleId};
 use domain::rejection::Rejection;
 use onsale_engine::routing::peer::Reader;
-use onsale_engine::routing::peer::passed_on;
+use onsale_engine::routing::peer::{is_rejected_with, passed_on};
 use proto::channel::v1::payments_service_client::PaymentsServiceClient;
 use proto::channel::v1::payments_service_server::PaymentsService;
 use proto::channel::v1::{
-    GetPaymentRequest, GetPaymentResponse, Payment, StartPaymentRequest, StartPaymentResponse,
+    FinishTestPaymentRequest, FinishTestPaymentResponse, GetPaymentRequest, GetPaymentResponse,
+    Payment, StartPaymentRequest, StartPaymentResponse,
 };
 use tokio::time::Instant;
 use tonic::{Request, Response, Status};
@@ -74,19 +77,46 @@ impl PaymentsService for Payments {
             ));
         };
         let mut request = request;
-        let page = Page::of(request.get_mut(), &partners.config.providers);
-        let page = page.map_err(status::bad_request)?;
-        page.must_be_offered()?;
+        let may_be_free = request.get_ref().provider.is_empty() && partners.router.log_level() >= 3;
+        let page = match Page::of(request.get_mut(), partners) {
+            Ok(page) => page.must_be_offered().map(|()| Ok(page))?,
+            // Without a provider, the sale accepts only a total of zero.
+            Err(faults) if may_be_free && faults.iter().all(|fault| fault.field == "provider") => {
+                Err(faults)
+            }
+            Err(faults) => return Err(status::bad_request(faults)),
+        };
         contacts::before_payment(&self.entrance, &request, "", request.get_ref()).await?;
-        let decided = self.sales.decide_for(request).await?;
+        let not_free = Rejection::PriceAboveMaximum { total: 0 };
+        let decided = self
+            .sales
+            .decide_for(request)
+            .await
+            .map_err(|refusal| match &page {
+                Err(faults) if is_rejected_with(&refusal, not_free) => {
+                    status::bad_request(faults.clone())
+                }
+                _ => refusal,
+            })?;
         match decided.told {
             Some(AnswerDetail::Payment(payment)) => Ok(Response::new(StartPaymentResponse {
-                payment: Some(page.put_into(*payment)),
+                payment: Some(match page {
+                    Ok(page) => page.put_into(*payment),
+                    Err(_) => *payment,
+                }),
                 log_index: decided.log_index,
             })),
             // It was over so long ago that it is forgotten.
             _ => Err(status::rejected(Rejection::UnknownPayment, 0)),
         }
+    }
+
+    async fn finish_test_payment(
+        &self,
+        request: Request<FinishTestPaymentRequest>,
+    ) -> Result<Response<FinishTestPaymentResponse>, Status> {
+        let payment = Some(self.finish_in_sandbox(request).await?);
+        Ok(Response::new(FinishTestPaymentResponse { payment }))
     }
 
     async fn get_payment(

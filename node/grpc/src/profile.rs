@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use cluster::map::Map;
 use domain::ids::SaleId;
+use onsale_auth::Caller;
 use onsale_engine::profile::Profile;
 use proto::channel::v1::{
     FailureReason, GetProfileRequest, GetProfileResponse, GetUploadRequest, GetUploadResponse,
@@ -22,7 +23,13 @@ pub fn get(
     Ok(GetProfileResponse {
         message: profile.message(language).to_owned(),
         footer: profile.footer(language).to_owned(),
+        terms: profile.text(language, |text| &text.terms).to_owned(),
+        privacy: profile.text(language, |text| &text.privacy).to_owned(),
+        accessibility: profile
+            .text(language, |text| &text.accessibility)
+            .to_owned(),
         name: profile.name,
+        color: profile.color,
         logo_id: profile.logo.map(|logo| logo.id).unwrap_or_default(),
         email: profile.email,
         phone: profile.phone,
@@ -61,13 +68,37 @@ fn organiser<T>(
 ) -> Result<(Arc<Map>, String), Status> {
     let (reader, _) = reads::read(entrance, Lane::Reporting, request)?;
     let router = entrance.router();
-    let event = router
-        .event(SaleId(event_id))
-        .filter(|event| reader.bound.knows(&event.organiser));
-    let event = event.ok_or_else(|| status::failed(FailureReason::UnknownEvent, 0))?;
     let map = router
         .cluster()
         .map(cluster::Cluster::map)
         .unwrap_or_default();
+    if event_id == 0 {
+        let bound = request
+            .extensions()
+            .get::<Caller>()
+            .and_then(|caller| caller.organiser.as_deref());
+        let organiser = bound.unwrap_or_else(|| default_organiser(&map)).to_owned();
+        return Ok((map, organiser));
+    }
+    let event = router
+        .event(SaleId(event_id))
+        .filter(|event| reader.bound.knows(&event.organiser));
+    let event = event.ok_or_else(|| status::failed(FailureReason::UnknownEvent, 0))?;
     Ok((map, event.organiser))
+}
+
+/// Returns the organiser whose profile stands for the whole cluster.
+pub(crate) fn default_organiser(map: &Map) -> &str {
+    let of_events = map
+        .sales
+        .values()
+        .map(|sale| &sale.organiser)
+        .filter(|name| !name.is_empty());
+    let mut names = map.profiles.keys().chain(of_events);
+    let first = names.next().map_or("", String::as_str);
+    if names.all(|name| name == first) {
+        first
+    } else {
+        ""
+    }
 }

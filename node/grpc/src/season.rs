@@ -4,6 +4,7 @@
 //! (`actors::broker`), whatever becomes of this call. Holds and payments are in `season/`.
 
 mod contact;
+pub(crate) mod events;
 mod holds;
 mod payment;
 mod view;

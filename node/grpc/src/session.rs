@@ -202,7 +202,7 @@ impl Session {
                 Some(Call::StartPayment(start)) => {
                     start.contact.is_some() || !start.holders.is_empty()
                 }
-                Some(Call::Join(join)) => join.contact.is_some(),
+                Some(Call::Join(join)) => join.contact.is_some() || !join.holders.is_empty(),
                 _ => false,
             };
             if is_personal && room > 0 {
@@ -212,7 +212,7 @@ impl Session {
                 continue;
             }
             if let Some(Call::StartPayment(start)) = &mut call {
-                match Page::of(start, &self.partners.config.providers) {
+                match Page::of(start, &self.partners) {
                     Ok(page) if page.must_be_offered().is_err() => {
                         let wait_ms = status::HELD_OFF_RETRY_MS;
                         self.splitter.refuse(call_id, FailureReason::Busy, wait_ms);

@@ -33,7 +33,7 @@ async function sample(key) {
   const about = { name: t("sample.name"), venue: t("sample.venue"), starts_at, test_mode: true };
   await setUp(await send("POST", withQuery("/v1/events", about), plan, key), key, "/sell?best=2", async (step) => {
     await step("PUT", "/prices", prices);
-    await step("PUT", "/listing", { kind: "theatre", zone: ownZone, draft: true });
+    await step("PUT", "/listing", { kind: "theatre", zone: ownZone });
     await step("POST", "/open");
   });
 }

@@ -5,4 +5,5 @@ pub mod backup_source;
 pub mod certs;
 pub mod restore;
 pub mod serve;
+pub mod shop;
 pub mod verify_backup;

@@ -5,6 +5,7 @@
 
 mod aliases;
 pub mod check;
+mod shop;
 #[cfg(test)]
 mod tests;
 
@@ -21,6 +22,7 @@ pub use onsale_auth::issuer::IssuerConfig;
 pub use onsale_engine::providers::{PaymentConfig, ProviderConfig};
 pub use onsale_engine::trace::TraceConfig;
 pub use onsale_grpc::PartnerConfig;
+pub use shop::ShopConfig;
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
@@ -34,6 +36,7 @@ pub struct Config {
     pub partner: PartnerConfig,
     pub shedding: SheddingConfig,
     pub http: HttpConfig,
+    pub shop: ShopConfig,
     pub index: IndexConfig,
     pub trace: TraceConfig,
     pub payment: PaymentConfig,

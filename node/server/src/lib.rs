@@ -3,6 +3,7 @@
 //! ```text
 //! commands ── startup ──┬── services   the part that sells, on injected components; the simulation starts it too
 //!     │                 ├── joining    joins a cluster, or makes the first operator's key
+//!     │                 ├── shop       runs the storefront
 //!   config              └── shutdown   signals, and the handover of leadership
 //! ```
 
@@ -11,6 +12,7 @@ mod compat;
 pub mod config;
 mod joining;
 pub mod services;
+mod shop;
 mod shutdown;
 mod startup;
 

@@ -12,8 +12,9 @@ use actors::moves::Mover;
 use actors::{SaleMachines, Sales};
 use anyhow::Context as _;
 use cluster::Cluster;
-use cluster::components::Components;
+use cluster::components::{Accepted, Components};
 use cluster::machine::Machines;
+use futures::{StreamExt as _, stream};
 use onsale_auth::Authenticator;
 use onsale_auth::issuer::Issuers;
 use onsale_auth::risk::RiskScorer;
@@ -31,7 +32,7 @@ use onsale_grpc::{Partners, RpcMetrics};
 use prometheus::Registry;
 use proto::cluster::v1::move_service_server::MoveServiceServer;
 use tls::{Listener, Tls};
-use tokio::sync::watch;
+use tokio::sync::{mpsc, watch};
 use tokio::task::JoinHandle;
 
 /// The values an engine is started with.
@@ -75,6 +76,8 @@ pub struct Engine {
     pub partners: JoinHandle<Result<(), onsale_grpc::ServeFailure>>,
     /// True ends the partners' streams.
     pub going_down: watch::Sender<bool>,
+    /// Gives the partners' listener a connection from this process, which needs no TLS.
+    pub in_process: mpsc::Sender<Accepted>,
 }
 
 impl Engine {
@@ -186,6 +189,9 @@ impl Engine {
             Some(tls) => tls.greet_all(Listener::Partners, incoming),
             None => incoming,
         };
+        let (in_process, mut own) = mpsc::channel(1);
+        let own = stream::poll_fn(move |context| own.poll_recv(context));
+        let incoming = stream::select(incoming, own.map(Ok)).boxed();
         let partners = Partners::new(
             bounds,
             door.clone(),
@@ -215,6 +221,7 @@ impl Engine {
                 onsale_grpc::serve(partners, incoming).await
             }),
             going_down,
+            in_process,
         })
     }
 }

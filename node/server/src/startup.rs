@@ -41,6 +41,7 @@ use tokio::time::{Instant, timeout};
 use crate::config::{Config, Founder, TlsConfig};
 use crate::joining;
 use crate::services::{Engine, Settings};
+use crate::shop::embedded;
 use crate::shutdown::{self, Signals};
 
 const LOG_TARGET: &str = "onsale::serve::node";
@@ -144,6 +145,8 @@ impl Running {
         let issuers = Issuers::new(&config.access.issuers);
         issuers.follow(fetch);
         let breakers = Breakers::default();
+        let settings = engine_settings(&config, components.seed, &breakers)?;
+        let notifier = settings.partners.notifier.clone();
         let Engine {
             sales,
             place,
@@ -157,11 +160,12 @@ impl Running {
             shedder,
             partners,
             going_down,
+            in_process,
         } = Engine::start(
             Settings {
                 tls: tls.clone(),
                 issuers,
-                ..engine_settings(&config, components.seed, &breakers)?
+                ..settings
             },
             &components,
             &registry,
@@ -189,6 +193,7 @@ impl Running {
             )?
             .run(),
         );
+        notifier.connect(Arc::clone(&courier) as _);
         sales.post_through(Arc::clone(&courier) as _);
         let (leaving, leaves) = watch::channel(false);
         let feed = feed(&config, &sales, risk)?;
@@ -240,9 +245,18 @@ impl Running {
             },
             Arc::clone(&admin),
             hops(&components, tls.as_ref()),
-            registry,
+            registry.clone(),
         )?;
         say_where(&config);
+        let host = embedded::Node {
+            admin: Arc::clone(&admin),
+            cluster: cluster.clone(),
+            in_process,
+            tls: tls.clone(),
+            registry,
+            leaving: leaving.subscribe(),
+        };
+        embedded::start(&config.shop, host)?;
         warn_without_email(&config.post);
         let net = hops(&components, tls.as_ref());
         Ok(Running {

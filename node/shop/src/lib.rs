@@ -45,8 +45,10 @@ mod seats;
 mod server;
 mod shop;
 mod sign_in;
+mod terms;
 mod token;
 mod ui;
+mod voucher;
 
 pub use config::Config;
 pub use listener::{Connection, Handshake};

@@ -116,6 +116,7 @@ fn config_text(config: &Config) -> anyhow::Result<String> {
             table.retain(|key, value| defaults.get(key) != Some(&*value));
         }
     }
+    tables.retain(|_, table| table.as_table().is_none_or(|keys| !keys.is_empty()));
     Ok(toml::to_string(&tables)?)
 }
 

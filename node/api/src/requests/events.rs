@@ -33,6 +33,8 @@ pub struct CreateEvent<'a> {
     pub sale_opens_at: Option<String>,
     /// When the sale closes by itself, if not with the event.
     pub sale_closes_at: Option<String>,
+    /// The name that the events of one season share.
+    pub season: Option<String>,
     #[serde(default)]
     pub test_mode: bool,
     #[serde(default)]
@@ -66,6 +68,8 @@ pub struct CreateEventQuery {
     pub sale_opens_at: Option<String>,
     /// When the sale closes by itself, if not with the event.
     pub sale_closes_at: Option<String>,
+    /// The name that the events of one season share.
+    pub season: Option<String>,
     #[serde(default)]
     pub test_mode: bool,
     pub hold_ttl_s: Option<u32>,
@@ -104,6 +108,9 @@ pub struct ChangeEvent {
     /// When the sale closes by itself, if not with the event. An empty string removes it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub sale_closes_at: Option<String>,
+    /// The name that the events of one season share. An empty string removes it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub season: Option<String>,
     /// Until when buyers can get a full refund after a change of date or venue. Defaults to the new start.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub refund_until: Option<String>,
@@ -139,6 +146,7 @@ impl ChangeEvent {
                 ends_at: self.ends_at,
                 sale_opens_at: self.sale_opens_at,
                 sale_closes_at: self.sale_closes_at,
+                season: self.season,
             },
             refund_until: self.refund_until.map(|text| ("refund_until", text)),
             is_correction: self.correction,
@@ -162,6 +170,7 @@ impl CreateEvent<'_> {
             ends_at: self.ends_at,
             sale_opens_at: self.sale_opens_at,
             sale_closes_at: self.sale_closes_at,
+            season: self.season,
         };
         let (starts_at_ms, details) = details.create(self.starts_at.as_deref())?;
         checked(NewEvent {
@@ -196,6 +205,7 @@ impl CreateEventQuery {
             ends_at: self.ends_at,
             sale_opens_at: self.sale_opens_at,
             sale_closes_at: self.sale_closes_at,
+            season: self.season,
         };
         let (starts_at_ms, details) = details.create(self.starts_at.as_deref())?;
         checked(NewEvent {

@@ -39,6 +39,9 @@ pub struct EventEntry {
     /// When the sale closes by itself, if not with the event.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub sale_closes_at: Option<String>,
+    /// The name that the events of one season share.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub season: Option<String>,
     /// The same for all performances of a series.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub series_id: Option<u64>,

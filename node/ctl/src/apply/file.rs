@@ -57,6 +57,9 @@ pub struct EventFile {
     /// Makes several events of the file.
     #[serde(default, deserialize_with = "plan::non_empty")]
     pub season: Vec<super::season::Fixture>,
+    /// The name in a season file, which all its events share.
+    #[serde(skip)]
+    pub season_name: Option<String>,
 }
 
 impl EventFile {
@@ -67,6 +70,7 @@ impl EventFile {
             ends_at: self.ends_at.clone(),
             sale_opens_at: self.sale_opens_at.clone(),
             sale_closes_at: self.sale_closes_at.clone(),
+            season: self.season_name.clone(),
         }
     }
 

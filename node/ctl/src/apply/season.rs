@@ -1,6 +1,6 @@
 //! A file with `[[season]]`: several events that share plan, prices and rules, so that season tickets can be sold over them.
 //!
-//! Each is applied as if it had a file of its own. The cluster knows no season: a partner names the events in its calls.
+//! Each is applied as if it had a file of its own. They share the season's name, by which shops find them.
 
 use std::path::{Path, PathBuf};
 
@@ -105,6 +105,7 @@ fn read(path: &Path, fixture: &Fixture) -> anyhow::Result<Wanted> {
         prices,
     } = fixture.clone();
     file::read_as(path, |said| {
+        said.season_name = Some(said.name.trim().to_owned());
         said.name = format!("{}: {name}", said.name);
         (said.starts_at, said.event) = (Some(starts_at), event);
         said.ends_at = ends_at;

@@ -24,6 +24,7 @@ pub struct Master {
     id: u64,
     wrapping: LessSafeKey,
     hashing: hmac::Key,
+    deriving: hmac::Key,
 }
 
 fn cipher(key: &[u8]) -> Option<LessSafeKey> {
@@ -41,8 +42,15 @@ impl Master {
             // Never 0, which stands for a node without a key.
             id: u64::from_le_bytes(std::array::from_fn(|at| id.as_ref()[at])) | 1,
             wrapping: cipher(derived("onsale wrapping").as_ref()).expect("SHA-256 gives 32 bytes"),
+            deriving: hmac::Key::new(hmac::HMAC_SHA256, derived("onsale deriving").as_ref()),
             hashing: hmac::Key::new(hmac::HMAC_SHA256, derived("onsale hashing").as_ref()),
         }
+    }
+
+    /// Derives a secret that is the same on all nodes, and reveals nothing about the master key.
+    pub fn derive(&self, purpose: &str, salt: &[u8]) -> [u8; 32] {
+        let tag = hmac::sign(&self.deriving, &[purpose.as_bytes(), &[0], salt].concat());
+        std::array::from_fn(|at| tag.as_ref()[at])
     }
 
     pub fn id(&self) -> u64 {

@@ -34,7 +34,7 @@ impl Seasons {
         let parts = check.parts(request.get_ref());
         let parts = check.none(parts).map_err(status::bad_request)?;
         let payment = request.get_mut().payment.get_or_insert_default();
-        let page = Page::of(payment, &partners.config.providers).map_err(status::bad_request)?;
+        let page = Page::of(payment, partners).map_err(status::bad_request)?;
         page.must_be_offered()?;
         let (first, payment) = (payment.event_id, payment.clone());
         let until = self.admit(&request, first, &request.get_ref().other_event_ids)?;

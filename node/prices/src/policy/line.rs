@@ -14,6 +14,7 @@ const FARE_MAX: u32 = u16::MAX as u32;
 impl Reading<'_> {
     pub(super) fn line(&mut self, fields: &mut Fields<'_, '_>) -> Option<Line> {
         let (legs, through) = (fields.get("fares"), fields.get("through"));
+        let times = fields.get("times");
         let value = fields.need("stops", &mut self.reader)?;
         let stops = self.stops(value)?;
         let mut fares = self.fares(legs, stops.len() - 1)?;
@@ -25,9 +26,47 @@ impl Reading<'_> {
         }
         Some(Line {
             coaches: self.coaches(value, &stops)?,
+            minutes: times.map_or(Some(Vec::new()), |times| self.minutes(times, stops.len()))?,
             stops,
             fares,
         })
+    }
+
+    /// Reads the clock time at each stop as minutes after the first. A line may run past midnight.
+    fn minutes(&mut self, value: &Value<'_>, stops: usize) -> Option<Vec<u32>> {
+        const DAY: u32 = 24 * 60;
+        let mut clock = Vec::new();
+        for time in self.list(Some(value)) {
+            let text = self.reader.text(time)?;
+            let read = text
+                .trim()
+                .split_once([':', '.'])
+                .and_then(|(hour, minute)| {
+                    let minute = minute.strip_suffix(":00").unwrap_or(minute);
+                    Some((hour.parse::<u32>().ok()?, minute.parse::<u32>().ok()?))
+                });
+            let Some((hour @ 0..24, minute @ 0..60)) = read else {
+                self.reader.fault(
+                    time.span(),
+                    format!("{text:?} is not a valid time, such as \"06:24\""),
+                );
+                return None;
+            };
+            clock.push(hour * 60 + minute);
+        }
+        if clock.len() != stops {
+            self.reader.fault(
+                value.span(),
+                format!("needs one time for each of the {stops} stops"),
+            );
+            return None;
+        }
+        let (mut minutes, mut total) = (vec![0], 0);
+        for pair in clock.windows(2) {
+            total += (pair[1] + DAY - pair[0]) % DAY;
+            minutes.push(total);
+        }
+        Some(minutes)
     }
 
     fn stops(&mut self, value: &Value<'_>) -> Option<Vec<String>> {
@@ -149,5 +188,37 @@ impl Reading<'_> {
             self.reader.fault(value.span(), what);
         }
         Some(coaches)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::policy::{Known, read};
+
+    #[test]
+    fn timetable_runs_past_midnight_and_covers_every_stop() {
+        let sections = vec!["Deck (A – B)".into(), "Deck (B – C)".into()];
+        let known = Known {
+            sections,
+            seats: vec![None; 2],
+            ..Known::default()
+        };
+        let minutes = |times: &str| {
+            let policy = read(
+                &format!("line = {{ stops = ['A', 'B', 'C'], times = [{times}] }}"),
+                &known,
+                |_| None,
+            );
+            policy
+                .map(|policy| policy.inventory.line.clone().unwrap().minutes)
+                .map_err(|faults| faults.to_string())
+        };
+        assert_eq!(minutes("'23:30', '0:15', '06:00'"), Ok(vec![0, 45, 390]));
+        assert!(minutes("'23:30', '0:15'").unwrap_err().contains("3 stops"));
+        assert!(
+            minutes("'1:00', '2:60', '3:00'")
+                .unwrap_err()
+                .contains("not a valid time")
+        );
     }
 }

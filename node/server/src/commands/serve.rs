@@ -44,7 +44,7 @@ pub fn run(args: Args) -> anyhow::Result<()> {
 }
 
 /// Goes without pages of 2 MiB: a thousand sales' small blocks would fill little of each.
-fn keep_memory_small() {
+pub(super) fn keep_memory_small() {
     // SAFETY: takes integers only. Where it is refused the node merely takes more memory.
     let _refused = unsafe { libc::prctl(libc::PR_SET_THP_DISABLE, 1, 0, 0, 0) };
 }

@@ -53,6 +53,7 @@ impl Config {
         wallet.map_err(|(key, why)| fault(&format!("wallet.{key}"), why))?;
         let privacy = self.privacy.check(&self.node.data_dir);
         privacy.map_err(|(key, why)| fault(key, why))?;
+        self.shop.settings()?;
         self.check_tls()?;
         self.check_access()?;
         self.check_doors()
@@ -125,6 +126,12 @@ impl Config {
             }
             if names.contains(&name) {
                 return Err(fault(&key("name"), format!("{name} is listed twice")));
+            }
+            if name == onsale_engine::providers::built_in::NAME {
+                return Err(fault(
+                    &key("name"),
+                    format!("{name} is the built-in sandbox. Choose another name"),
+                ));
             }
             names.push(name);
             let page = provider.page.to_ascii_lowercase();

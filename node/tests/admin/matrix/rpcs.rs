@@ -62,7 +62,7 @@ impl Row for Rpc {
     #[allow(clippy::needless_update)] // the macro cannot know which messages have further fields
     fn sample<'a>(&self, house: &'a House) -> Sample<'a> {
         let (label, event_id) = (self.method.label, house.event(OURS));
-        if self.method.path.contains("AdmissionService") {
+        if self.method.path.contains("AdmissionService") && label != "join_waitlist" {
             house.fill_lobby(event_id, ROOM);
         } else {
             house.put_on_sale(event_id);
@@ -92,6 +92,14 @@ impl Row for Rpc {
                 sending(house, label, ())
             }
             "join" => of_event!(JoinRequest, visitor: id()),
+            "get_room" => of_event!(GetRoomRequest),
+            "join_waitlist" => {
+                let contact = pb::Contact {
+                    mail: "ada@example.org".into(),
+                    ..Default::default()
+                };
+                of_event!(JoinWaitlistRequest, contact: Some(contact))
+            }
             "join_many" => of_event!(JoinManyRequest, visitors: vec![id()]),
             "status" => of_event!(StatusRequest, visitor: VISITOR),
             "status_many" => of_event!(StatusManyRequest, visitors: vec![VISITOR]),
@@ -102,6 +110,7 @@ impl Row for Rpc {
             "get_event" => of_event!(GetEventRequest),
             "get_seat_map" => of_event!(GetSeatMapRequest),
             "get_flags" => of_event!(GetFlagsRequest, buyer: VISITOR),
+            "get_offer" => of_event!(GetOfferRequest),
             "get_profile" => of_event!(GetProfileRequest),
             "get_upload" => {
                 of_event!(GetUploadRequest, upload_id: crate::admin::profile::upload(house))
@@ -124,6 +133,9 @@ impl Row for Rpc {
                 of_event!(ExtendHoldRequest, idempotency_key: id(), hold_id: hold(), ttl_s: 600)
             }
             "release_hold" => of_event!(ReleaseHoldRequest, idempotency_key: id(), hold_id: hold()),
+            "change_hold" => {
+                of_event!(ChangeHoldRequest, idempotency_key: id(), hold_id: hold(), lines: best(event_id, 1).lines)
+            }
             "release_seats" => {
                 let held = house.hold(best(event_id, 2));
                 let one = pb::SeatRun {
@@ -158,6 +170,16 @@ impl Row for Rpc {
                 sending(house, label, buy)
             }
             "start_payment" => sending(house, label, payment()),
+            "finish_test_payment" => {
+                let payment = pb::StartPaymentRequest {
+                    provider: "onsale-test".into(),
+                    ..payment()
+                };
+                house
+                    .as_shop("start_payment", payment.clone())
+                    .expect("begins");
+                of_event!(FinishTestPaymentRequest, order_id: payment.order_id)
+            }
             "get_payment" => {
                 let payment = payment();
                 house
@@ -166,6 +188,16 @@ impl Row for Rpc {
                 of_event!(GetPaymentRequest, order_id: payment.order_id)
             }
             "quote_return" => of_event!(QuoteReturnRequest, order_id: order()),
+            "get_terms" => of_event!(GetTermsRequest, order_id: order()),
+            "quote_resale" => of_event!(QuoteResaleRequest, order_id: order(), place: 1),
+            "quote_deal" => {
+                let old = pb::Exchange {
+                    order_id: order(),
+                    ..Default::default()
+                };
+                let deal = Some(pb::quote_deal_request::Deal::Exchange(old));
+                of_event!(QuoteDealRequest, hold_id: payment().hold_id, deal: deal)
+            }
             "get_case" => of_event!(GetCaseRequest, order_id: order()),
             "join_group" | "get_group" => {
                 let policy = "groups = { types = 'adult', buyers = 2, within = '1 h' }";
@@ -208,11 +240,15 @@ impl Row for Rpc {
                 };
                 of_event!(AskReminderRequest, contact: Some(contact))
             }
-            "export_subject" | "erase_subject" => {
+            "export_subject" | "erase_subject" | "list_orders" => {
                 let known_by = Some(pb::person::KnownBy::Phone("1".into()));
                 let person = Some(pb::Person { known_by });
-                // Both requests have this one field.
+                // These requests have this one field.
                 sending(house, label, pb::ExportSubjectRequest { person })
+            }
+            "get_order_details" => of_event!(GetOrderDetailsRequest, order_id: order()),
+            "send_link" => {
+                of_event!(SendLinkRequest, idempotency_key: id(), mail: format!("{event_id}@example.org"), url: "https://shop.example".into(), valid_minutes: 15)
             }
             "get_erasure" => {
                 let receipt = "1.1".into();

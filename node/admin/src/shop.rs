@@ -1,0 +1,98 @@
+//! The storefront's partner, API key and secret.
+//!
+//! The key and the secret are derived from the master key. All nodes therefore have the same ones, and neither the log
+//! nor a backup contains them.
+
+use std::sync::Arc;
+
+use anyhow::{Context as _, anyhow, ensure};
+use cluster::map::Partner;
+use cluster::node::MapFailure;
+use onsale_auth::key;
+use onsale_auth::secret::random;
+use onsale_engine::privacy::Master;
+use onsale_engine::privacy_search::agreed_master;
+use proto::log::v1::PutKey;
+use proto::log::v1::map_change::Change;
+
+use crate::Admin;
+
+/// The ID of its partner, and its sales channel.
+pub const ID: u16 = 60_000;
+/// Nodes that start together create the same ID, so only one of them succeeds.
+const KEY_ID: [u8; 4] = [0, 6, 0, 0];
+
+pub(crate) fn partner() -> Partner {
+    Partner {
+        id: ID.into(),
+        name: "Onsale shop".into(),
+        channel: ID,
+    }
+}
+
+/// Returns the secret that seals the shop's links, unless the configuration has one.
+pub fn secret(master: &Master) -> String {
+    hex::encode(master.derive("shop secret", &[]))
+}
+
+/// The salt is random, so the key that replaces a revoked one differs from it.
+fn derived_key(master: &Master, salt: &[u8]) -> Option<key::NewKey> {
+    let secret = master.derive("shop key", salt);
+    let bytes = [&KEY_ID[..], &secret[..16], salt].concat();
+    Some(key::make(bytes.try_into().ok()?))
+}
+
+impl Admin {
+    /// Adds the shop's partner, unless a partner has its ID.
+    pub(crate) async fn add_shop_partner(&self) -> Result<(), MapFailure> {
+        let cluster = &self.parts.cluster;
+        if !cluster.map().partners.contains_key(&u32::from(ID)) {
+            cluster
+                .change_map(Change::PutPartner(partner().put()))
+                .await?;
+        }
+        Ok(())
+    }
+
+    /// Returns the master key from which the shop's credentials are derived.
+    pub async fn shop_master(&self) -> anyhow::Result<Arc<Master>> {
+        let master = agreed_master(Arc::clone(&self.parts.place) as _).await;
+        master.map_err(|_| anyhow!("this node does not have the cluster's master key. Give all nodes the same privacy.master_key file"))
+    }
+
+    /// Returns the shop's API key, and creates it if there is none. After an error, try again.
+    pub async fn shop_key(&self, master: &Master) -> anyhow::Result<String> {
+        let (cluster, key_id) = (&self.parts.cluster, hex::encode(KEY_ID));
+        self.add_shop_partner().await?;
+        let mut map = cluster.map();
+        ensure!(
+            map.partners
+                .get(&u32::from(ID))
+                .is_none_or(|known| *known == partner()),
+            "another partner has the shop's ID {ID}. Add a partner for the shop, and set shop.api_key to its key"
+        );
+        if !map.keys.contains_key(&key_id) {
+            let made = derived_key(master, &random::<16>()?).context("cannot derive a key")?;
+            let put = PutKey {
+                key_id: made.key_id,
+                partner_id: ID.into(),
+                salt: made.salt.into(),
+                hash: made.hash.into(),
+                ..PutKey::default()
+            };
+            map = cluster.change_map(Change::PutKey(put)).await?;
+        }
+        let stored = map
+            .keys
+            .get(&key_id)
+            .context("the shop's key has not reached this node yet")?;
+        let derived =
+            derived_key(master, &stored.salt).filter(|derived| derived.hash == stored.hash);
+        derived.map(|derived| derived.text).with_context(|| {
+            format!(
+                "the shop's key was derived from another master key. Give all nodes the same privacy.master_key \
+                 file. If you replaced that file on purpose, revoke the key {key_id}"
+            )
+        })
+    }
+}

@@ -1,0 +1,34 @@
+//! Finds the events that an organiser sells together as a season.
+
+use cluster::map::{SaleEntry, SaleState};
+use domain::season::EVENTS_MAX;
+use proto::channel::v1::SaleOffer;
+
+use crate::Partners;
+
+/// Names an event's season and lists its remaining events, if a season ticket can cover them.
+pub(crate) fn add_to(offer: &mut SaleOffer, event_id: u64, partners: &Partners) {
+    let Some(map) = partners.router.cluster().map(cluster::Cluster::map) else {
+        return;
+    };
+    let Some(own) = map
+        .sales
+        .get(&event_id)
+        .filter(|own| !own.details.season.is_empty())
+    else {
+        return;
+    };
+    let now_ms = partners.wall.now_ms() as i64;
+    let belongs = |other: &&SaleEntry| {
+        (&other.details.season, &other.organiser, other.test_mode)
+            == (&own.details.season, &own.organiser, own.test_mode)
+            && other.state != SaleState::Reserved
+            && other.starts_at_ms > now_ms
+    };
+    let mut events: Vec<&SaleEntry> = map.sales.values().filter(belongs).collect();
+    events.sort_by_key(|event| event.starts_at_ms);
+    if (2..=EVENTS_MAX).contains(&events.len()) {
+        offer.season.clone_from(&own.details.season);
+        offer.season_event_ids = events.iter().map(|event| event.sale_id).collect();
+    }
+}

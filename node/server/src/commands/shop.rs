@@ -1,0 +1,167 @@
+//! `onsale shop`: runs the storefront without a node.
+
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use anyhow::{Context as _, bail, ensure};
+use cluster::components::Net;
+use cluster::production::Tcp;
+use futures::FutureExt as _;
+use onsale_admin::logging::{self, Logs};
+use onsale_api::setting::check_address;
+use onsale_engine::privacy::MasterFile;
+use prometheus::Registry;
+use tonic::transport::Channel;
+
+use crate::config::Config;
+use crate::shop;
+use crate::shutdown::Signals;
+
+/// Arguments of the subcommand.
+#[derive(clap::Args, Debug)]
+pub struct Args {
+    /// The partner (gRPC) addresses of the nodes, separated by commas.
+    #[arg(
+        long,
+        value_name = "HOST:PORT",
+        value_delimiter = ',',
+        required_unless_present = "print_secret"
+    )]
+    nodes: Vec<String>,
+    /// A TOML configuration file with a [shop] section. The other options override it.
+    #[arg(long, value_name = "FILE")]
+    config: Option<PathBuf>,
+    /// The address to listen on, with plain HTTP. Defaults to 127.0.0.1:7600.
+    #[arg(long, value_name = "HOST:PORT")]
+    listen: Option<String>,
+    /// The URL at which buyers reach the shop.
+    #[arg(long, value_name = "URL")]
+    public_url: Option<String>,
+    /// An API key of the shop's partner, 60000.
+    #[arg(long, env = "ONSALE_SHOP_KEY", hide_env_values = true)]
+    key: Option<String>,
+    /// The secrets that seal links, newest first and separated by commas.
+    #[arg(
+        long,
+        env = "ONSALE_SHOP_SECRETS",
+        hide_env_values = true,
+        value_delimiter = ','
+    )]
+    secrets: Vec<String>,
+    /// The addresses or ranges of the proxies in front of the shop, separated by commas.
+    #[arg(long, value_name = "RANGE", value_delimiter = ',')]
+    trusted_proxies: Vec<String>,
+    /// Call the nodes with TLS, and trust this CA certificate.
+    #[arg(long, value_name = "FILE")]
+    ca_cert: Option<PathBuf>,
+    /// Serve Prometheus metrics on this address. Keep it private.
+    #[arg(long, value_name = "HOST:PORT")]
+    metrics_listen: Option<String>,
+    /// Print the secret that the node of --config derives from its master key, and exit.
+    #[arg(long)]
+    print_secret: bool,
+}
+
+pub fn run(args: Args) -> anyhow::Result<()> {
+    let mut config = args
+        .config
+        .as_deref()
+        .map(Config::read)
+        .transpose()?
+        .unwrap_or_default();
+    if args.print_secret {
+        let file = MasterFile::new(&config.privacy, &config.node.data_dir, false).ok();
+        let master = file.and_then(|file| file.open().ok()).context(
+            "cannot read the master key. Run this command where the node runs, with its --config, after opening its shop once",
+        )?;
+        println!("{}", onsale_admin::shop::secret(&master));
+        return Ok(());
+    }
+    let own = &mut config.shop;
+    for (setting, option) in [
+        (&mut own.address, &args.listen),
+        (&mut own.public_url, &args.public_url),
+        (&mut own.api_key, &args.key),
+    ] {
+        if let Some(value) = option {
+            setting.clone_from(value);
+        }
+    }
+    for (setting, option) in [
+        (&mut own.secrets, &args.secrets),
+        (&mut own.trusted_proxies, &args.trusted_proxies),
+    ] {
+        if !option.is_empty() {
+            setting.clone_from(option);
+        }
+    }
+    let settings = own.settings()?;
+    ensure!(
+        !settings.api_key.is_empty(),
+        "the shop needs an API key. Create one with `onsale ctl keys add --partner 60000`, and set ONSALE_SHOP_KEY"
+    );
+    ensure!(
+        !settings.secrets.is_empty(),
+        "the shop needs a secret that all its instances share. Run `onsale shop --print-secret` on a node, and set \
+         ONSALE_SHOP_SECRETS"
+    );
+    let logs = Logs::start(&logging::Settings {
+        filter: config.node.log_filter,
+        format: config.node.log_format,
+        lines_per_s: config.node.log_lines_per_s,
+    })?;
+    super::serve::keep_memory_small();
+    let runtime = tokio::runtime::Runtime::new().context("cannot start the runtime")?;
+    runtime.spawn(logs.tell_what_was_left_out());
+    runtime.block_on(serve(&args, &config.shop.address, settings))
+}
+
+async fn serve(
+    args: &Args,
+    address: &str,
+    mut settings: onsale_shop::Config,
+) -> anyhow::Result<()> {
+    let mut signals = Signals::listen().context("cannot listen for signals")?;
+    settings.nodes = connect(args)?;
+    let listen = |address: &str| {
+        shop::listen(address)
+            .and_then(tokio::net::TcpListener::from_std)
+            .with_context(|| format!("cannot listen on {address}"))
+    };
+    let (listener, registry) = (listen(address)?, Registry::new());
+    if let Some(address) = &args.metrics_listen {
+        tokio::spawn(shop::metrics::serve(listen(address)?, registry.clone()));
+    }
+    shop::announce(&mut settings, "http", address);
+    let server = onsale_shop::Server::new(settings, &registry).map_err(anyhow::Error::msg)?;
+    server
+        .serve(listener, None, async move { signals.next().await }.boxed())
+        .await;
+    Ok(())
+}
+
+fn connect(args: &Args) -> anyhow::Result<Vec<Channel>> {
+    let mut net: Arc<dyn Net> = Arc::new(Tcp);
+    if let Some(file) = &args.ca_cert {
+        net = Arc::new(
+            tls::Client::new(net, file, None)
+                .with_context(|| format!("--ca-cert {}", file.display()))?,
+        );
+    }
+    let mut channels = Vec::new();
+    for node in &args.nodes {
+        let node = node.trim().trim_end_matches('/');
+        let (scheme, address) = node.split_once("://").unwrap_or(("", node));
+        if scheme.eq_ignore_ascii_case("https") && args.ca_cert.is_none() {
+            bail!("--nodes: {node} uses TLS. Name the certificate of its CA with --ca-cert");
+        }
+        check_address("--nodes", address)?;
+        let target = (Arc::clone(&net), address.to_owned());
+        let dial = move || {
+            let (net, address) = target.clone();
+            async move { net.dial(&address).await }.boxed()
+        };
+        channels.push(shop::channel(address, Arc::new(dial))?);
+    }
+    Ok(channels)
+}

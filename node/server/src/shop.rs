@@ -1,0 +1,54 @@
+//! Connects the storefront to nodes and gives it a port, inside a node or in a process of its own.
+
+pub mod embedded;
+pub mod metrics;
+
+use std::io;
+use std::net::TcpListener;
+use std::sync::Arc;
+use std::time::Duration;
+
+use anyhow::Context as _;
+use cluster::components::Io;
+use futures::TryFutureExt as _;
+use futures::future::BoxFuture;
+use hyper_util::rt::TokioIo;
+use tonic::transport::{Channel, Endpoint, Uri};
+
+/// Opens a connection to a node's partner API.
+pub type Dial = Arc<dyn Fn() -> BoxFuture<'static, io::Result<Box<dyn Io>>> + Send + Sync>;
+
+/// Returns a channel that connects at its first call, and again whenever the connection is lost.
+pub fn channel(address: &str, dial: Dial) -> anyhow::Result<Channel> {
+    let endpoint = Endpoint::from_shared(format!("http://{address}"))
+        .with_context(|| format!("{address:?} is not a valid address"))?;
+    Ok(endpoint
+        .connect_timeout(Duration::from_secs(2))
+        .http2_keep_alive_interval(Duration::from_secs(5))
+        .keep_alive_timeout(Duration::from_secs(10))
+        .connect_with_connector_lazy(tower::service_fn(move |_: Uri| dial().map_ok(TokioIo::new))))
+}
+
+/// Listens with a backlog that suits the first second of an on-sale.
+pub fn listen(address: impl std::net::ToSocketAddrs) -> io::Result<TcpListener> {
+    let address = address
+        .to_socket_addrs()?
+        .next()
+        .ok_or(io::ErrorKind::AddrNotAvailable)?;
+    let socket = if address.is_ipv4() {
+        tokio::net::TcpSocket::new_v4()
+    } else {
+        tokio::net::TcpSocket::new_v6()
+    }?;
+    socket.set_reuseaddr(true)?;
+    socket.bind(address)?;
+    socket.listen(4096)?.into_std()
+}
+
+/// Prints the shop's URL, which defaults to the address on which it listens.
+pub fn announce(settings: &mut onsale_shop::Config, scheme: &str, address: &str) {
+    if settings.public_url.is_empty() {
+        settings.public_url = format!("{scheme}://{address}");
+    }
+    println!("onsale: shop: {}", settings.public_url);
+}

@@ -1,0 +1,213 @@
+//! The storefront inside a node. It calls the partner API like any partner, over connections in memory.
+//!
+//! A shop without settings only holds its port until the first visitor comes. A cluster that does not use it therefore
+//! gets no partner, key or master key.
+
+use std::io;
+use std::net::{SocketAddr, TcpListener};
+use std::sync::Arc;
+use std::time::Duration;
+
+use anyhow::Context as _;
+use cluster::Cluster;
+use cluster::components::{Accepted, Io};
+use futures::FutureExt as _;
+use onsale_admin::Admin;
+use onsale_shop::{Connection, Handshake, Server};
+use prometheus::Registry;
+use tls::{Listener, Tls};
+use tokio::io::unix::AsyncFd;
+use tokio::io::{AsyncWriteExt as _, Interest};
+use tokio::net::TcpStream;
+use tokio::sync::{mpsc, watch};
+use tokio::time::{sleep, timeout};
+
+use super::{Dial, announce, channel, listen};
+use crate::config::ShopConfig;
+
+const LOG_TARGET: &str = "onsale::serve::shop";
+
+/// If the default port is taken, so many ports from it are tried.
+const DEFAULT_PORTS: u16 = 50;
+/// A node limits the concurrent calls on each connection.
+const CONNECTIONS: usize = 4;
+const BUFFER_BYTES: usize = 256 << 10;
+/// Failures that an election or another node's start explains end within these attempts.
+const QUIET_ATTEMPTS: u32 = 8;
+const SHORT_PAUSE: Duration = Duration::from_millis(250);
+const LONG_PAUSE: Duration = Duration::from_secs(10);
+
+const UNAVAILABLE: &[u8] =
+    b"HTTP/1.1 503 Service Unavailable\r\ncontent-type: text/plain\r\nconnection: close\r\n\r\n\
+    The shop is not available yet. If you operate it, see the node's log for the reason.\n";
+
+/// The parts of a node that its shop uses.
+pub struct Node {
+    pub admin: Arc<Admin>,
+    pub cluster: Cluster,
+    pub in_process: mpsc::Sender<Accepted>,
+    pub tls: Option<Arc<Tls>>,
+    pub registry: Registry,
+    pub leaving: watch::Receiver<bool>,
+}
+
+/// Takes the shop's port, prints its URL, and runs it until the node leaves.
+pub fn start(config: &ShopConfig, node: Node) -> anyhow::Result<()> {
+    if !config.enabled {
+        return Ok(());
+    }
+    let mut settings = config.settings()?;
+    let Some((listener, address)) = take_port(config)? else {
+        tracing::warn!(target: LOG_TARGET, "the shop is not running, because its port is in use. Set shop.address");
+        return Ok(());
+    };
+    announce(
+        &mut settings,
+        if node.tls.is_some() { "https" } else { "http" },
+        &address,
+    );
+    let is_lazy = *config == ShopConfig::default();
+    tokio::spawn(async move {
+        if let Err(error) = node.run(settings, listener, is_lazy).await {
+            tracing::error!(target: LOG_TARGET, %error, "the shop has stopped");
+        }
+    });
+    Ok(())
+}
+
+/// Fails only for an address that the operator chose.
+fn take_port(config: &ShopConfig) -> anyhow::Result<Option<(TcpListener, String)>> {
+    let address = &config.address;
+    if *address != ShopConfig::default().address {
+        let listener =
+            listen(address).with_context(|| format!("cannot listen on shop.address {address}"))?;
+        return Ok(Some((listener, address.clone())));
+    }
+    let first: SocketAddr = address.parse()?;
+    // A proxy would not find the shop on another port.
+    let ports = if config.public_url.is_empty() {
+        DEFAULT_PORTS
+    } else {
+        1
+    };
+    let mut addresses = (0..ports).map(|offset| SocketAddr::new(first.ip(), first.port() + offset));
+    Ok(addresses.find_map(|address| Some((listen(address).ok()?, address.to_string()))))
+}
+
+impl Node {
+    async fn run(
+        self,
+        mut settings: onsale_shop::Config,
+        mut listener: TcpListener,
+        is_lazy: bool,
+    ) -> anyhow::Result<()> {
+        if is_lazy {
+            let idle = AsyncFd::with_interest(listener, Interest::READABLE)?;
+            idle.readable().await?.retain_ready();
+            listener = idle.into_inner();
+        }
+        let listener = tokio::net::TcpListener::from_std(listener)?;
+        let mut attempts = 0;
+        while let Err(error) = self.add_credentials(&mut settings).await {
+            attempts += 1;
+            if attempts < QUIET_ATTEMPTS {
+                sleep(SHORT_PAUSE).await;
+            } else {
+                tracing::warn!(target: LOG_TARGET, %error, "cannot start the shop yet; retrying");
+                _ = timeout(LONG_PAUSE, self.refuse_visitors(&listener)).await;
+            }
+        }
+        for _ in 0..CONNECTIONS {
+            settings.nodes.push(channel("localhost", self.dial())?);
+        }
+        let server = Server::new(settings, &self.registry).map_err(anyhow::Error::msg)?;
+        let mut leaving = self.leaving.clone();
+        let stop = async move { _ = leaving.wait_for(|is_leaving| *is_leaving).await };
+        server.serve(listener, self.handshake(), stop.boxed()).await;
+        Ok(())
+    }
+
+    /// Adds the key and the secret, unless they are configured.
+    async fn add_credentials(&self, settings: &mut onsale_shop::Config) -> anyhow::Result<()> {
+        while !self.cluster.ready() {
+            sleep(SHORT_PAUSE).await;
+        }
+        // Even with both configured, buyers' contact details need the master key.
+        let master = self.admin.shop_master().await?;
+        if settings.api_key.is_empty() {
+            settings.api_key = self.admin.shop_key(&master).await?;
+        }
+        if settings.secrets.is_empty() {
+            settings
+                .secrets
+                .push(onsale_admin::shop::secret(&master).into());
+        }
+        Ok(())
+    }
+
+    /// Answers visitors one at a time, so that they do not wait for a shop that cannot start.
+    async fn refuse_visitors(&self, listener: &tokio::net::TcpListener) {
+        loop {
+            let Ok((stream, _)) = listener.accept().await else {
+                sleep(SHORT_PAUSE).await;
+                continue;
+            };
+            let refuse = async {
+                let mut connection = greet(self.tls.clone(), stream).await?;
+                connection.write_all(UNAVAILABLE).await?;
+                connection.shutdown().await?;
+                tokio::io::copy(&mut connection, &mut tokio::io::sink()).await
+            };
+            _ = timeout(SHORT_PAUSE, refuse).await;
+        }
+    }
+
+    fn dial(&self) -> Dial {
+        let in_process = self.in_process.clone();
+        Arc::new(move || connect(in_process.clone()).boxed())
+    }
+
+    fn handshake(&self) -> Option<Handshake> {
+        let tls = self.tls.clone()?;
+        Some(Arc::new(move |stream| {
+            let greeted = greet(Some(Arc::clone(&tls)), stream);
+            greeted
+                .map(|greeted| greeted.map(|it| Box::new(it) as Box<dyn Connection>))
+                .boxed()
+        }))
+    }
+}
+
+async fn connect(in_process: mpsc::Sender<Accepted>) -> io::Result<Box<dyn Io>> {
+    let (client, server) = tokio::io::duplex(BUFFER_BYTES);
+    let sent = in_process.send(Accepted::plain(server)).await;
+    sent.map_err(|_| io::ErrorKind::ConnectionRefused)?;
+    Ok(Box::new(client))
+}
+
+async fn greet(tls: Option<Arc<Tls>>, stream: TcpStream) -> io::Result<Accepted> {
+    match tls {
+        Some(tls) => tls.greet(Listener::Http, Accepted::plain(stream)).await,
+        None => Ok(Accepted::plain(stream)),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn taken_port_is_an_error_only_if_it_was_chosen() {
+        let mut config = ShopConfig::default();
+        let [first, second] = [(); 2].map(|()| take_port(&config).unwrap().unwrap());
+        assert_ne!(first.1, second.1);
+        let taken = listen("127.0.0.1:0").unwrap();
+        config.address = taken.local_addr().unwrap().to_string();
+        assert!(
+            take_port(&config)
+                .unwrap_err()
+                .to_string()
+                .contains("shop.address")
+        );
+    }
+}

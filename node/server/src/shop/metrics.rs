@@ -1,0 +1,37 @@
+//! Serves the metrics of a shop that runs without a node, to one scraper at a time.
+
+use std::time::Duration;
+
+use hyper::server::conn::http1;
+use hyper::service::service_fn;
+use hyper::{Response, header};
+use hyper_util::rt::TokioIo;
+use prometheus::{Registry, TEXT_FORMAT, TextEncoder};
+use tokio::net::TcpListener;
+use tokio::time::{sleep, timeout};
+
+const SCRAPE_LIMIT: Duration = Duration::from_secs(2);
+
+pub async fn serve(listener: TcpListener, registry: Registry) {
+    loop {
+        let Ok((stream, _)) = listener.accept().await else {
+            sleep(SCRAPE_LIMIT).await;
+            continue;
+        };
+        let registry = registry.clone();
+        let service = service_fn(move |_| {
+            let text = TextEncoder::new()
+                .encode_to_string(&registry.gather())
+                .unwrap_or_default();
+            std::future::ready(
+                Response::builder()
+                    .header(header::CONTENT_TYPE, TEXT_FORMAT)
+                    .body(text),
+            )
+        });
+        let connection = http1::Builder::new()
+            .keep_alive(false)
+            .serve_connection(TokioIo::new(stream), service);
+        _ = timeout(SCRAPE_LIMIT, connection).await;
+    }
+}

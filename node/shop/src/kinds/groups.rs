@@ -1,0 +1,62 @@
+//! Explains a group offer, or the state of the group to which the visitor was invited.
+
+use super::visit::Visit;
+use crate::prelude::*;
+
+pub async fn explain(visit: &Visit, inventory: &api::GetInventoryResponse) -> Markup {
+    let Some(terms) = &inventory.groups else {
+        return html! {};
+    };
+    let cx = &visit.cx;
+    let types = Vec::from_iter(terms.ticket_types.iter().map(|name| visit.type_name(name)))
+        .join(cx.t("kinds.comma"));
+    let hours = terms.within_ms / 3_600_000;
+    let within = if terms.within_ms.is_multiple_of(3_600_000) {
+        cx.tn("kinds.hours", hours)
+    } else {
+        cx.tn("kinds.minutes", terms.within_ms / 60_000)
+    };
+    let offer = cx.tf(
+        "kinds.group_offer",
+        &[
+            ("types", &types),
+            ("buyers", &terms.buyers),
+            ("within", &within),
+        ],
+    );
+    if cx.value("group").is_empty() {
+        return ui::notice(Tone::Info, offer);
+    }
+    let request = api::GetGroupRequest {
+        event_id: visit.event_id(),
+        group: cx.value("group").to_owned(),
+    };
+    match cx.cached(request, 1).await {
+        Ok(group) if group.state() == api::GroupState::Waiting => {
+            let (joined, time) = (
+                group.order_ids.len(),
+                cx.date_time(group.until_ms, visit.zone()),
+            );
+            ui::notice(
+                Tone::Success,
+                cx.tf(
+                    "kinds.invited",
+                    &[
+                        ("types", &types),
+                        ("joined", &joined),
+                        ("buyers", &terms.buyers),
+                        ("time", &time),
+                    ],
+                ),
+            )
+        }
+        Err(refusal) if refusal.is_unavailable() => ui::notice(Tone::Info, offer),
+        _ => ui::notice(
+            Tone::Warning,
+            html! {
+                (cx.t("kinds.group_closed")) " "
+                a href=(cx.url(format!("/e/{}/tickets", visit.event_id()))) { (cx.t("kinds.new_group")) }
+            },
+        ),
+    }
+}

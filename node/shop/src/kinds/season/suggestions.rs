@@ -1,0 +1,183 @@
+//! Finds adjacent seats that are available on every date. The engine's best available considers only the first date.
+
+use std::collections::BTreeMap;
+
+use crate::prelude::*;
+
+const PER_CATEGORY: usize = 3;
+
+/// Places for the whole party. Standing places have no row, and `first` is 0.
+#[derive(Debug, PartialEq)]
+pub struct Suggestion {
+    pub section: u32,
+    pub first: u32,
+    pub names: api::NamedSeats,
+}
+
+/// Returns the best places of each category, each in another row, nearest to the stage first.
+pub fn find(
+    map: &api::SeatMap,
+    dates: &[Arc<api::GetSeatsResponse>],
+    party: u32,
+    wheelchair: bool,
+) -> BTreeMap<u32, Vec<Suggestion>> {
+    let (x, y) = map.stage.as_ref().map_or((map.width / 2.0, 0.0), |stage| {
+        (f64::from(stage.x), f64::from(stage.y))
+    });
+    let mut found = Vec::new();
+    for (index, section) in (0_u32..).zip(&map.sections) {
+        let states = dates.iter().map(|date| date.sections.get(index as usize));
+        let Some(states) = states.collect::<Option<Vec<_>>>().filter(|_| party > 0) else {
+            continue;
+        };
+        let names = api::NamedSeats {
+            section: section.name.clone(),
+            count: party,
+            ..Default::default()
+        };
+        let has_room = states.iter().all(|state| {
+            state.held_count + state.sold_count + state.blocked_count + party <= state.capacity
+        });
+        if section.rows.is_empty() && has_room {
+            found.push((
+                0.0,
+                section.category,
+                Suggestion {
+                    section: index,
+                    first: 0,
+                    names: names.clone(),
+                },
+            ));
+        }
+        let taken = taken_on_any(&states);
+        let is_available = |seat: u32| {
+            taken
+                .get(seat as usize / 8)
+                .is_none_or(|byte| byte & (1 << (seat % 8)) == 0)
+        };
+        let mut start = 0_u32;
+        for row in &section.rows {
+            let mut runs: Vec<_> = (start..)
+                .zip(row.seats.windows(party as usize))
+                .filter(|(first, run)| {
+                    suits(run, wheelchair) && (*first..first + party).all(is_available)
+                })
+                .map(|(first, run)| {
+                    (
+                        run.iter()
+                            .map(|seat| (seat.x - x).hypot(seat.y - y))
+                            .sum::<f64>(),
+                        first,
+                        run,
+                    )
+                })
+                .collect();
+            runs.sort_by(|a, b| {
+                a.2[0]
+                    .category
+                    .cmp(&b.2[0].category)
+                    .then(a.0.total_cmp(&b.0))
+            });
+            runs.dedup_by_key(|(.., run)| run[0].category);
+            for (distance, first, run) in runs {
+                let names = api::NamedSeats {
+                    row: row.label.clone(),
+                    first: run[0].number.clone(),
+                    last: run[run.len() - 1].number.clone(),
+                    ..names.clone()
+                };
+                found.push((
+                    distance,
+                    run[0].category,
+                    Suggestion {
+                        section: index,
+                        first,
+                        names,
+                    },
+                ));
+            }
+            start += row.seats.len() as u32;
+        }
+    }
+    found.sort_by(|a, b| a.0.total_cmp(&b.0));
+    let mut best: BTreeMap<u32, Vec<Suggestion>> = BTreeMap::new();
+    for (_, category, suggestion) in found {
+        let listed = best.entry(category).or_default();
+        if listed.len() < PER_CATEGORY {
+            listed.push(suggestion);
+        }
+    }
+    best
+}
+
+fn taken_on_any(states: &[&api::SectionSeats]) -> Vec<u8> {
+    let mut taken = Vec::new();
+    for bitmap in states
+        .iter()
+        .flat_map(|state| [&state.held, &state.sold, &state.blocked])
+    {
+        taken.resize(taken.len().max(bitmap.len()), 0_u8);
+        taken
+            .iter_mut()
+            .zip(bitmap.iter())
+            .for_each(|(all, byte)| *all |= byte);
+    }
+    taken
+}
+
+fn suits(run: &[api::Seat], wheelchair: bool) -> bool {
+    let is_together = run
+        .windows(2)
+        .all(|pair| !pair[0].aisle_after && pair[0].category == pair[1].category);
+    is_together
+        && run.iter().filter(|seat| seat.accessible).count() == usize::from(wheelchair)
+        && run
+            .iter()
+            .all(|seat| !seat.restricted_view && (wheelchair || !seat.companion))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn suggestions_avoid_seats_taken_on_any_date_and_aisles() {
+        let seat = |at: u32| api::Seat {
+            x: at.into(),
+            aisle_after: at == 3,
+            accessible: at == 7,
+            ..Default::default()
+        };
+        let rows = vec![api::Row {
+            seats: (0..8).map(seat).collect(),
+            ..Default::default()
+        }];
+        let map = api::SeatMap {
+            sections: vec![api::Section {
+                rows,
+                ..Default::default()
+            }],
+            ..Default::default()
+        };
+        let dates = [0b001_u8, 0b100].map(|sold| {
+            let sections = vec![api::SectionSeats {
+                sold: vec![sold].into(),
+                ..Default::default()
+            }];
+            Arc::new(api::GetSeatsResponse {
+                sections,
+                ..Default::default()
+            })
+        });
+        let first = |party, wheelchair| {
+            find(&map, &dates, party, wheelchair)
+                .get(&0)
+                .map(|best| best[0].first)
+        };
+        assert_eq!(
+            [0, 1, 2, 4].map(|party| first(party, false)),
+            [None, Some(1), Some(4), None]
+        );
+        assert_eq!(first(2, true), Some(6));
+    }
+}

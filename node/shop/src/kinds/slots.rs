@@ -1,0 +1,113 @@
+//! A calendar of one month, and the time slots of the chosen day.
+
+use std::collections::BTreeMap;
+
+use jiff::civil::Date;
+
+use super::products::FEW;
+use super::visit::Visit;
+use crate::format::zoned;
+use crate::prelude::*;
+
+/// The tickets left, by day at the venue and by start.
+type Days = BTreeMap<Date, BTreeMap<u64, u32>>;
+
+/// Returns the calendar, and the start of the slot that the buyer has chosen.
+pub fn calendar(visit: &Visit, inventory: &api::GetInventoryResponse) -> (Markup, Option<u64>) {
+    let (cx, now_ms) = (&visit.cx, now_ms());
+    let mut days = Days::new();
+    for slot in inventory
+        .sections
+        .iter()
+        .filter(|slot| slot.starts_ms > 0 && slot.sold_until_ms > now_ms)
+    {
+        let day = days
+            .entry(zoned(slot.starts_ms as i64, visit.zone()).date())
+            .or_default();
+        *day.entry(slot.starts_ms).or_default() += slot.tickets;
+    }
+    let asked = cx
+        .value("day")
+        .parse::<Date>()
+        .ok()
+        .and_then(|day| days.get_key_value(&day));
+    let earliest = days
+        .iter()
+        .find(|(_, slots)| has_tickets(slots))
+        .or(days.first_key_value());
+    let Some((day, slots)) = asked.or(earliest) else {
+        let had_slots = inventory.sections.iter().any(|slot| slot.starts_ms > 0);
+        return (
+            html! { @if had_slots { (ui::notice(Tone::Info, cx.t("kinds.no_slots"))) } },
+            None,
+        );
+    };
+    let chosen = cx
+        .value("slot")
+        .parse::<u64>()
+        .ok()
+        .filter(|start_ms| slots.contains_key(start_ms));
+    let first_ms = slots.keys().next().copied().unwrap_or_default();
+    let markup = html! {
+        section.card {
+            (month(visit, &days, *day))
+            h3 id="times" { (cx.tf("kinds.times_on", &[("day", &cx.date(first_ms, visit.zone()))])) }
+            div.chips.times {
+                @for (start_ms, left) in slots {
+                    @let url = visit.url("places", &[("day", &day.to_string()), ("slot", &start_ms.to_string())]);
+                    a.chip href={ (url) "#times" } aria-current=[(chosen == Some(*start_ms)).then_some("true")] {
+                        @if *left == 0 {
+                            s { (cx.time(*start_ms, visit.zone())) }
+                            span.sr-only { (cx.t("kinds.unavailable")) }
+                        } @else {
+                            (cx.time(*start_ms, visit.zone()))
+                            @if *left <= FEW { small { (cx.tf("kinds.left", &[("n", left)])) } }
+                        }
+                    }
+                }
+            }
+        }
+    };
+    (markup, chosen)
+}
+
+fn has_tickets(slots: &BTreeMap<u64, u32>) -> bool {
+    slots.values().any(|left| *left > 0)
+}
+
+fn month(visit: &Visit, days: &Days, chosen: Date) -> Markup {
+    let cx = &visit.cx;
+    let (first, last) = (chosen.first_of_month(), chosen.last_of_month());
+    let url = |day: &Date| visit.url("places", &[("day", &day.to_string())]);
+    let name = cx
+        .t("kinds.months")
+        .split(',')
+        .nth(chosen.month() as usize - 1)
+        .unwrap_or_default();
+    let dates = std::iter::successors(Some(first), |day| day.tomorrow().ok())
+        .take_while(|day| *day <= last);
+    html! {
+        div.row {
+            h2.grow { (cx.tf("kinds.month", &[("month", &name), ("year", &chosen.year())])) }
+            @if let Some((day, _)) = days.range(..first).next_back() {
+                a.button.quiet href=(url(day)) aria-label=(cx.t("kinds.earlier")) { (ui::icon("left")) }
+            }
+            @if let Some(day) = days.keys().find(|day| **day > last) {
+                a.button.quiet href=(url(day)) aria-label=(cx.t("kinds.later")) { (ui::icon("right")) }
+            }
+        }
+        nav.calendar aria-label=(cx.t("kinds.days")) {
+            @for weekday in cx.t("kinds.weekdays").split(',') { small aria-hidden="true" { (weekday) } }
+            @for _ in 0..first.weekday().to_monday_zero_offset() { span {} }
+            @for day in dates {
+                @if let Some(slots) = days.get(&day) {
+                    @let date = cx.date(slots.keys().next().copied().unwrap_or_default(), visit.zone());
+                    @let label = if has_tickets(slots) { date } else { format!("{date}, {}", cx.t("kinds.unavailable")) };
+                    a.full[!has_tickets(slots)] href={ (url(&day)) "#times" } aria-label=(label) aria-current=[(day == chosen).then_some("date")] { (day.day()) }
+                } @else {
+                    span aria-hidden="true" { (day.day()) }
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,136 @@
+//! Two stops of a line, their fares, and the timetable.
+
+use super::products::Product;
+use super::visit::{CARRIED, Visit};
+use crate::prelude::*;
+
+/// Returns the positions of the chosen stops. The default is the whole line.
+fn ends(cx: &Context, line: &api::GetInventoryResponse) -> Option<(usize, usize)> {
+    let find = |field: &str, default: usize| {
+        let typed = cx.value(field).to_lowercase();
+        if typed.is_empty() {
+            Some(default)
+        } else {
+            line.stops
+                .iter()
+                .position(|stop| stop.to_lowercase() == typed)
+        }
+    };
+    find("from", 0)
+        .zip(find("to", line.stops.len().checked_sub(1)?))
+        .filter(|(from, to)| from < to)
+}
+
+pub fn chosen(cx: &Context, line: &api::GetInventoryResponse) -> Option<api::Trip> {
+    ends(cx, line).map(|(from, to)| api::Trip {
+        from_stop: line.stops[from].clone(),
+        to_stop: line.stops[to].clone(),
+    })
+}
+
+/// Replaces the price of the cheapest trip with that of this one. Without a quote, the checkout shows it first.
+pub async fn set_fares(visit: &Visit, trip: &api::Trip, products: &mut [Product]) {
+    for product in products {
+        for (ticket_type, price) in &mut product.prices {
+            let line = api::QuoteLine {
+                category: product.category,
+                tickets: Some(api::TicketCount {
+                    ticket_type: ticket_type.clone(),
+                    count: 1,
+                }),
+                section: product.sections.first().copied(),
+            };
+            let request = api::QuoteTicketsRequest {
+                event_id: visit.event_id(),
+                lines: vec![line],
+                trip: Some(trip.clone()),
+                ..Default::default()
+            };
+            let quote = visit.cx.cached(request, 2).await.ok();
+            *price = quote.and_then(|quote| Some(quote.price.as_ref()?.total));
+        }
+    }
+}
+
+/// Returns the time at a stop, with its date if the train has run past midnight.
+fn time(visit: &Visit, line: &api::GetInventoryResponse, stop: usize) -> Option<String> {
+    let (cx, zone, start_ms) = (&visit.cx, visit.zone(), visit.offered.event.starts_at_ms);
+    let minutes = line
+        .stop_minutes
+        .get(stop)
+        .copied()
+        .or((stop == 0).then_some(0))
+        .filter(|_| start_ms != 0)?;
+    let at_ms = start_ms + i64::from(minutes) * 60_000;
+    Some(if cx.date(at_ms, zone) == cx.date(start_ms, zone) {
+        cx.time(at_ms, zone)
+    } else {
+        cx.date_time(at_ms, zone)
+    })
+}
+
+pub fn chooser(visit: &Visit, line: &api::GetInventoryResponse) -> Markup {
+    let cx = &visit.cx;
+    let option = |(at, stop): (usize, &String)| {
+        let name = visit.name(stop);
+        (
+            stop.clone(),
+            time(visit, line, at).map_or(name.clone(), |time| format!("{name} · {time}")),
+        )
+    };
+    let options: Vec<(String, String)> = line.stops.iter().enumerate().map(option).collect();
+    let (Some((first, later)), Some((last, earlier))) =
+        (options.split_first(), options.split_last())
+    else {
+        return html! {};
+    };
+    let ends = ends(cx, line);
+    let minutes = ends.and_then(|(from, to)| {
+        line.stop_minutes
+            .get(to)?
+            .checked_sub(*line.stop_minutes.get(from)?)
+    });
+    html! {
+        // All tickets of a basket make the same trip.
+        @if cx.value("basket").is_empty() {
+            form.card action=(visit.url("places", &[])) data-auto-submit {
+                (visit.hidden(&CARRIED))
+                div.columns {
+                    (ui::select(cx, "from", cx.t("kinds.from"), earlier, &first.0))
+                    (ui::select(cx, "to", cx.t("kinds.to"), later, &last.0))
+                }
+                button.button.no-js-only { (cx.t("kinds.show_fares")) }
+            }
+        }
+        @if let Some((from, to)) = ends {
+            p.row {
+                (ui::icon("train"))
+                b { (visit.name(&line.stops[from])) " → " (visit.name(&line.stops[to])) }
+                @if let Some(minutes) = minutes {
+                    span.muted { (cx.tf("kinds.duration", &[("hours", &(minutes / 60)), ("minutes", &(minutes % 60))])) }
+                }
+            }
+        } @else {
+            (ui::notice(Tone::Warning, cx.t("kinds.bad_trip")))
+        }
+    }
+}
+
+pub fn timetable(visit: &Visit, line: &api::GetInventoryResponse) -> Markup {
+    let ends = ends(&visit.cx, line);
+    html! {
+        @if !line.stops.is_empty() {
+            section.card {
+                h2 { (visit.cx.t("kinds.timetable")) }
+                ol.stops {
+                    @for (at, stop) in line.stops.iter().enumerate() {
+                        li.aboard[ends.is_some_and(|(from, to)| (from..=to).contains(&at))] {
+                            span.grow { (visit.name(stop)) }
+                            span { (time(visit, line, at).unwrap_or_default()) }
+                        }
+                    }
+                }
+            }
+        }
+    }
+}
