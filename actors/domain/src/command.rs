@@ -15,6 +15,7 @@ mod buy_season;
 mod cancel_event;
 mod cancel_order;
 mod cancel_season;
+mod change_hold;
 mod close_payment;
 mod close_period;
 mod close_sale;
@@ -34,6 +35,8 @@ mod finish_season;
 mod give_ticket;
 mod join_group;
 mod join_room;
+mod join_waitlist;
+mod join_with_names;
 mod lease_seats;
 mod leave_room;
 mod make_deal;
@@ -84,6 +87,7 @@ mod set_policy;
 mod set_prices;
 mod set_privacy;
 mod set_room;
+mod set_room_options;
 mod set_rules;
 mod set_schedule;
 mod set_ticket_secret;
@@ -92,20 +96,23 @@ mod settle_season;
 mod start_payment;
 mod sweep_orders;
 mod take_back;
+mod ticket_actions;
 mod unblock_purpose;
 mod unblock_seats;
 mod void_tickets;
 
 pub use crate::hold_request::{CategoryChoice, HoldLine, PlaceHold};
 pub use crate::payment_reference::PaymentReference;
+pub use change_hold::ChangeHold;
 pub use kind::{About, AskedBy, Load, Retry, Seats};
-pub use make_deal::{MakeDeal, Payer};
+pub use make_deal::{DealQuote, MakeDeal, Payer, ResaleQuote};
 pub use record_attempts::Attempts;
 pub use record_delivery::Delivery;
 pub use record_transfer::Transfer;
 pub use resolve_messages::Resolution;
 pub use service::Service;
 pub use set_room::SetRoom;
+pub use ticket_actions::TicketActions;
 
 use std::sync::Arc;
 
@@ -142,6 +149,7 @@ commands! {
     15 DescribeTicket     "describe_ticket"  Partner  Neither Remembered Other    2;
     16 DescribeOrder      "describe_order"   Partner  Neither Remembered Other    2;
     17 AskReminder        "ask_reminder"     Partner  Neither Repeated   Other    2;
+    18 ChangeHold         "change_hold"      Partner  Frees   Remembered Other    3;
     30 JoinGroup          "join_group"       Partner  Neither Remembered Other    2;
     32 OpenSale           "open_sale"        Operator Frees   Remembered Other    1;
     33 PauseSale          "pause_sale"       Operator Neither Remembered Other    1;
@@ -213,6 +221,9 @@ commands! {
     106 NoteDispute       "note_dispute"     Leader   Neither Repeated   Other    3;
     110 AddCodes          "add_codes"        Operator Neither Remembered Other    3;
     111 RemoveCodes       "remove_codes"     Operator Neither Remembered Other    3;
+    112 SetRoomOptions    "set_room_options" Operator Neither Remembered Other    3;
+    113 JoinWithNames     "join_with_names"  Partner  Neither Repeated   Join     3;
+    114 JoinWaitlist      "join_waitlist"    Partner  Neither Repeated   Other    3;
     117 DescribeCheckout  "describe_checkout" Partner Neither Remembered Other    3;
     118 SendTicket        "send_ticket"      Partner  Neither Remembered Other    3;
     119 DescribeVisitor   "describe_visitor" Partner  Neither Repeated   Other    3;
@@ -286,6 +297,7 @@ pub enum Command<'a> {
     /// Sells by this price list from now on; from log level 2 on.
     SetPrices(Arc<PriceList>),
     PlaceHold(PlaceHold<'a>),
+    ChangeHold(ChangeHold<'a>),
     ExtendHold {
         hold: HoldId,
         ttl_ms: u32,
@@ -387,6 +399,20 @@ pub enum Command<'a> {
 }
 
 impl Command<'_> {
+    /// Returns the visitor and the party size, if the command joins the waiting room.
+    pub fn arrival(&self) -> Option<(VisitorId, u8)> {
+        match self {
+            Command::JoinRoom { visitor, party, .. } => Some((*visitor, *party)),
+            Command::Service(service) => match &**service {
+                Service::JoinWithNames {
+                    visitor, holders, ..
+                } => Some((*visitor, holders.len() as u8)),
+                _ => None,
+            },
+            _ => None,
+        }
+    }
+
     /// Returns the log level from which on a group's log may hold the command as it is: some have learned to say more
     /// than their kind could at first.
     pub fn level(&self) -> u32 {
@@ -394,6 +420,7 @@ impl Command<'_> {
             Command::SetPrices(prices) => return prices.list.level(),
             Command::PlaceHold(ask) => ask.wishes.is_some(),
             Command::ConfirmHold { payment, .. } => payment.is_long(),
+            Command::Service(service) if service.is_quoted_deal() => return 3,
             _ => false,
         };
         self.kind()
@@ -419,6 +446,7 @@ impl Command<'_> {
             Command::SetPrices(_) => CommandKind::SetPrices,
             Command::PlaceHold(PlaceHold { token: Some(_), .. }) => CommandKind::PlaceHoldWithToken,
             Command::PlaceHold(_) => CommandKind::PlaceHold,
+            Command::ChangeHold(_) => CommandKind::ChangeHold,
             Command::ExtendHold { .. } => CommandKind::ExtendHold,
             Command::ReleaseHold { .. } => CommandKind::ReleaseHold,
             Command::ReleaseSeats { .. } => CommandKind::ReleaseSeats,
@@ -471,6 +499,7 @@ impl Sale {
             Command::SetNote { note } => self.set_note(note),
             Command::SetPrices(list) => self.set_prices(list),
             Command::PlaceHold(ask) => self.place_hold(request, ask, changes),
+            Command::ChangeHold(change) => self.change_hold(request, change, changes),
             Command::ExtendHold { hold, ttl_ms } => {
                 self.extend_hold(request, *hold, *ttl_ms, changes)
             }

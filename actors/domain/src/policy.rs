@@ -38,6 +38,8 @@ pub struct Policy {
     pub destinations: Vec<String>,
     /// The file has an empty list of destinations, which turns the default email off.
     pub is_silent: bool,
+    /// Buyers get no static codes. An order keeps the value that held when it was placed.
+    pub is_rotating_only: bool,
     /// The time at which reminders go out; 0: the event takes none.
     pub remind_at_ms: u64,
     /// The opening that reminders announce.
@@ -144,7 +146,7 @@ pub struct Watch {
 }
 
 stored!(Policy: source starts_at_ms entry returns handover sellers referrals suppliers platform_pays destinations
-    remind_at_ms opens_at_ms watch inventory groups; added 21: is_silent);
+    remind_at_ms opens_at_ms watch inventory groups; added 21: is_silent is_rotating_only);
 stored!(Groups: types buyers within_ms);
 stored!(Returns: ladder with_fees never exchange);
 stored!(RefundTier: before_ms share_ppm fee);

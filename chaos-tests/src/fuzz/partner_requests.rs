@@ -100,6 +100,15 @@ messages! {
     56 GetFlagsRequest => query::<pb::GetFlagsRequest>;
     57 GetProfileRequest => query::<pb::GetProfileRequest>;
     58 GetUploadRequest => query::<pb::GetUploadRequest>;
+    59 GetTermsRequest => query::<pb::GetTermsRequest>;
+    60 QuoteDealRequest => query::<pb::QuoteDealRequest>;
+    61 QuoteResaleRequest => query::<pb::QuoteResaleRequest>;
+    62 ChangeHoldRequest => command::<pb::ChangeHoldRequest>;
+    63 ListOrdersRequest => query::<pb::ListOrdersRequest>;
+    64 GetOrderDetailsRequest => query::<pb::GetOrderDetailsRequest>;
+    65 SendLinkRequest => query::<pb::SendLinkRequest>;
+    66 GetRoomRequest => query::<pb::GetRoomRequest>;
+    67 JoinWaitlistRequest => query::<pb::JoinWaitlistRequest>;
 }
 
 /// What is decoded is written so that it decodes to the same.

@@ -60,6 +60,11 @@ impl<K: Clone + Hash + Eq> RateLimit<K> {
         RateLimit::new(calls, Quota::per_minute)
     }
 
+    /// 0 is no limit.
+    pub fn per_hour(calls: u32) -> RateLimit<K> {
+        RateLimit::new(calls, Quota::per_hour)
+    }
+
     fn new(calls: u32, quota: impl FnOnce(NonZeroU32) -> Quota) -> RateLimit<K> {
         let limited = NonZeroU32::new(calls).map(|burst| {
             let clock = TokioClock {

@@ -3,7 +3,7 @@
 //! ```text
 //! a command   input ── gateway ── answers           routing finds the owner; shedding and feature_flags act on the way
 //! reads       catalogue, summary, seat_names, privacy_search, wait_times, forecast, recommend
-//! outside     providers, wallets, forward
+//! outside     providers, wallets, notifier, forward
 //! background  archive, clock_sync, hold_outcomes, moves, season
 //! telemetry   monitoring, trace
 //! ```
@@ -26,6 +26,8 @@ pub mod hold_outcomes;
 pub mod input;
 pub mod monitoring;
 pub mod moves;
+pub mod notifier;
+pub mod offer;
 pub mod performance;
 pub mod privacy;
 pub mod privacy_search;

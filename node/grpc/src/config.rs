@@ -6,6 +6,7 @@ use std::time::Duration;
 use onsale_auth::JoinLimits;
 use onsale_auth::captcha::Captchas;
 use onsale_auth::risk::RiskLimits;
+use onsale_engine::notifier::Notifier;
 use onsale_engine::providers::Providers;
 use onsale_engine::wallets::Wallets;
 use serde::{Deserialize, Serialize};
@@ -101,6 +102,7 @@ pub struct Config {
     pub captchas: Captchas,
     /// The operator's accounts for passes in wallets.
     pub wallets: Arc<Wallets>,
+    pub notifier: Notifier,
 }
 
 impl Default for Config {
@@ -156,6 +158,7 @@ impl From<&crate::PartnerConfig> for Config {
             providers: Providers::default(),
             captchas: Captchas::default(),
             wallets: Arc::default(),
+            notifier: Notifier::default(),
         }
     }
 }

@@ -7,7 +7,7 @@ use domain::OrderMark;
 use domain::ids::OrderId;
 use domain::ids::SaleId;
 use domain::order::Order;
-use domain::sale::{Priced, Sale};
+use domain::sale::{OrderEnding, OrderHistory, Priced, Sale};
 use futures::stream::BoxStream;
 use futures::{StreamExt as _, TryStreamExt as _};
 use onsale_api::prices::price_message;
@@ -89,7 +89,7 @@ fn follow(replica: SaleHandle, reader: Reader, mark: OrderMark) -> Orders {
                     let order = sale
                         .order(*id)
                         .filter(|order| order.partner == reader.partner)?;
-                    Some((order, charged(sale, *id)))
+                    Some((order, particulars(sale, *id)))
                 });
                 (orders.collect::<Vec<_>>(), news.next)
             });
@@ -100,7 +100,7 @@ fn follow(replica: SaleHandle, reader: Reader, mark: OrderMark) -> Orders {
                 let orders = orders.into_iter();
                 let told = WatchOrdersResponse {
                     orders: orders
-                        .map(|(order, priced)| order_message(order, Vec::new(), priced))
+                        .map(|(order, more)| order_message(order, Vec::new(), more))
                         .collect(),
                     position: show(replica.id(), mark),
                 };
@@ -153,7 +153,11 @@ fn read(SaleId(event): SaleId, position: &str) -> Result<OrderMark, Status> {
 pub(crate) fn order_message(
     order: Order,
     names: Vec<NamedSeats>,
-    priced: Option<(Priced, i64)>,
+    Particulars {
+        priced,
+        premium,
+        history,
+    }: Particulars,
 ) -> GetOrderResponse {
     let Order {
         id,
@@ -179,23 +183,56 @@ pub(crate) fn order_message(
         placed_at_ms,
         seats: output::runs(&seats),
         names,
-        price: priced
-            .map(|(priced, premium)| with_premium(price_message(&priced, channel), premium)),
+        price: priced.map(|priced| with_premium(price_message(&priced, channel), premium)),
+        number: history.number,
+        ending: history.ending.map_or(0, |it| ending_message(it).into()),
+        successor_order_ids: history
+            .successors
+            .iter()
+            .map(|it| output::id(it.0))
+            .collect(),
     }
 }
 
-/// Returns an order's price, and what its buyer paid above face value in a resale.
-pub(crate) fn charged(sale: &Sale, order: OrderId) -> Option<(Priced, i64)> {
-    // Until an upgrade is finished, every node must report the same total as version 0.2.
-    let premium = if sale.level() >= 3 {
-        sale.premium(order)
-    } else {
-        0
-    };
-    Some((sale.price_of_order(order)?, premium))
+fn ending_message(ending: OrderEnding) -> proto::channel::v1::OrderEnding {
+    use proto::channel::v1::OrderEnding as Message;
+    match ending {
+        OrderEnding::Refunded => Message::Refunded,
+        OrderEnding::Exchanged => Message::Exchanged,
+        OrderEnding::Resold => Message::Resold,
+        OrderEnding::EventCancelled => Message::EventCancelled,
+        OrderEnding::GroupFailed => Message::GroupFailed,
+        OrderEnding::Voided => Message::Voided,
+        OrderEnding::ChargedBack => Message::ChargedBack,
+    }
 }
 
-fn with_premium(mut price: Price, amount: i64) -> Price {
+/// What an order's message needs from the sale beside the order.
+pub(crate) struct Particulars {
+    priced: Option<Priced>,
+    /// What the buyer paid above face value in a resale.
+    premium: i64,
+    history: OrderHistory,
+}
+
+pub(crate) fn particulars(sale: &Sale, order: OrderId) -> Particulars {
+    // Until an upgrade is finished, every node must report the same as version 0.2.
+    let (premium, history) = if sale.level() >= 3 {
+        (
+            sale.premium(order),
+            sale.order_history(order).unwrap_or_default(),
+        )
+    } else {
+        Default::default()
+    };
+    Particulars {
+        priced: sale.price_of_order(order),
+        premium,
+        history,
+    }
+}
+
+pub(crate) fn with_premium(mut price: Price, amount: i64) -> Price {
     if amount > 0 {
         let name = "Resale premium".to_owned();
         price.fees.push(PricePart { name, amount });

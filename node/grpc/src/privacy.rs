@@ -23,7 +23,7 @@ use crate::{Entrance, Partners, deadline, status, unary};
 /// Older versions know no personal data.
 const LEVEL: cluster::level::Level = 2;
 
-fn partners(entrance: &Entrance) -> Result<&Partners, Status> {
+pub(crate) fn partners(entrance: &Entrance) -> Result<&Partners, Status> {
     let Entrance::Partners(partners) = entrance else {
         return Err(Status::unimplemented(
             "this method is not available on the peer port",
@@ -39,7 +39,7 @@ fn malformed(field: &str, why: &str) -> Status {
     status::bad_request(vec![tonic_types::FieldViolation::new(field, why)])
 }
 
-fn failed(failure: SearchFailure) -> Status {
+pub(crate) fn failed(failure: SearchFailure) -> Status {
     match failure {
         SearchFailure::Rejected(why) => status::rejected(why, 0),
         SearchFailure::Unread(_) | SearchFailure::NotReady => {
@@ -83,7 +83,7 @@ pub(crate) async fn seal_person(
     envelope.map_err(|why| status::rejected(why, 0))
 }
 
-fn wanted(person: Option<&pb::Person>, partner: PartnerId) -> Result<Wanted, Status> {
+pub(crate) fn wanted(person: Option<&pb::Person>, partner: PartnerId) -> Result<Wanted, Status> {
     let (field, text) = match person.and_then(|person| person.known_by.as_ref()) {
         Some(KnownBy::Subject(text)) => (Field::Subject(partner), text),
         Some(KnownBy::Mail(text)) => (Field::Mail, text),
@@ -103,6 +103,16 @@ fn wanted(person: Option<&pb::Person>, partner: PartnerId) -> Result<Wanted, Sta
     check
         .none(Wanted::Text(field, text))
         .map_err(status::bad_request)
+}
+
+pub(crate) fn check_unambiguous(findings: &Findings) -> Result<(), Status> {
+    if findings.is_ambiguous {
+        return Err(malformed(
+            "person.subject",
+            "is used by several organisers. Search by email address or entry ID instead",
+        ));
+    }
+    Ok(())
 }
 
 /// A call about one person, after the search.
@@ -135,12 +145,7 @@ impl<'a> Asked<'a> {
             .find(&wanted)
             .await
             .map_err(failed)?;
-        if findings.is_ambiguous {
-            return Err(malformed(
-                "person.subject",
-                "is used by several organisers. Search by email address or entry ID instead",
-            ));
-        }
+        check_unambiguous(&findings)?;
         Ok(Asked {
             partners,
             caller,

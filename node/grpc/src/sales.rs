@@ -1,14 +1,15 @@
 //! `SalesService`: holds and orders as unary calls.
 
+mod hold;
+
 use actors::SaleHandle;
 use actors::codec::answer::AnswerDetail;
 use actors::codec::record;
 use actors::sale::ReadFailure;
-use domain::hold::Hold;
 use domain::ids::{HoldId, OrderId, PartnerId, SaleId};
 use domain::outcome::{Done, SeatRuns};
 use domain::rejection::Rejection;
-use domain::sale::{HoldNow, Priced};
+use domain::sale::HoldNow;
 use onsale_api::prices::price_message;
 use onsale_auth::bugs::{Bug, planted};
 use onsale_engine::input::{self, Stamp, ToRecord, Violations};
@@ -18,10 +19,11 @@ use onsale_engine::seat_names::SeatNames;
 use proto::channel::v1::sales_service_client::SalesServiceClient;
 use proto::channel::v1::sales_service_server::SalesService;
 use proto::channel::v1::{
-    CancelOrderRequest, CancelOrderResponse, ConfirmHoldRequest, ConfirmHoldResponse,
-    ExtendHoldRequest, ExtendHoldResponse, GetHoldRequest, GetHoldResponse, GetOrderRequest,
-    GetOrderResponse, NamedSeats, PlaceHoldRequest, PlaceHoldResponse, Price, ReleaseHoldRequest,
-    ReleaseHoldResponse, ReleaseSeatsRequest, ReleaseSeatsResponse, WatchOrdersRequest,
+    CancelOrderRequest, CancelOrderResponse, ChangeHoldRequest, ChangeHoldResponse,
+    ConfirmHoldRequest, ConfirmHoldResponse, ExtendHoldRequest, ExtendHoldResponse, GetHoldRequest,
+    GetHoldResponse, GetOrderRequest, GetOrderResponse, NamedSeats, PlaceHoldRequest,
+    PlaceHoldResponse, Price, ReleaseHoldRequest, ReleaseHoldResponse, ReleaseSeatsRequest,
+    ReleaseSeatsResponse, WatchOrdersRequest,
 };
 use tokio::time::Instant;
 use tonic::{Request, Response, Status};
@@ -203,6 +205,19 @@ impl SalesService for Sales {
         }))
     }
 
+    async fn change_hold(
+        &self,
+        request: Request<ChangeHoldRequest>,
+    ) -> Result<Response<ChangeHoldResponse>, Status> {
+        let (_, log_index, done) = self.decide(request).await?;
+        Ok(Response::new(ChangeHoldResponse {
+            deadline_ms: done.deadline_ms,
+            seats: output::runs(&done.seats),
+            revision: done.revision.0,
+            log_index,
+        }))
+    }
+
     async fn extend_hold(
         &self,
         request: Request<ExtendHoldRequest>,
@@ -284,24 +299,26 @@ impl SalesService for Sales {
             };
         let read = replica.read_now(move |sale, now_ms| {
             let hold = sale.hold_now(id);
-            let obstacle = match &hold {
-                HoldNow::Held(hold) => sale.check_checkout_at(hold, now_ms).err(),
+            let details = match &hold {
+                HoldNow::Held(hold) => Some(hold::Unnamed::read(sale, hold, now_ms)),
                 HoldNow::Ordered(_) | HoldNow::Gone(_) => None,
             };
-            (hold, sale.price_of_hold(id), obstacle)
+            (hold, details)
         });
-        let (hold, priced, obstacle) = reads::in_time(until, proved(&replica, read)).await?;
         let ours = |partner: PartnerId| partner == reader.partner;
-        match hold {
-            HoldNow::Held(hold) if ours(hold.partner) => {
-                let names = self.named(name_seats, &replica, &hold.seats, until).await?;
-                Ok(Response::new(hold_message(hold, names, priced, obstacle)))
+        match reads::in_time(until, proved(&replica, read)).await? {
+            (HoldNow::Held(hold), Some(details)) if ours(hold.partner) => {
+                let seats = self.named(name_seats, &replica, &hold.seats, until).await?;
+                let places = self
+                    .named(name_seats, &replica, &details.places, until)
+                    .await?;
+                Ok(Response::new(details.named(seats, &places)))
             }
-            HoldNow::Ordered(order) if ours(order.partner) => Err(status::ordered(order.id)),
-            HoldNow::Held(_) | HoldNow::Ordered(_) => {
+            (HoldNow::Ordered(order), _) if ours(order.partner) => Err(status::ordered(order.id)),
+            (HoldNow::Held(_) | HoldNow::Ordered(_), _) => {
                 Err(status::rejected(Rejection::HoldOfAnotherPartner, 0))
             }
-            HoldNow::Gone(why) => Err(status::rejected(why, 0)),
+            (HoldNow::Gone(why), _) => Err(status::rejected(why, 0)),
         }
     }
 
@@ -323,8 +340,8 @@ impl SalesService for Sales {
                     return reads::told_in_time(until, client.get_order(request)).await;
                 }
             };
-        let read = replica.read(move |sale| (sale.order(id), crate::orders::charged(sale, id)));
-        let (order, priced) = reads::in_time(until, proved(&replica, read)).await?;
+        let read = replica.read(move |sale| (sale.order(id), orders::particulars(sale, id)));
+        let (order, particulars) = reads::in_time(until, proved(&replica, read)).await?;
         let order = order.ok_or_else(|| status::rejected(Rejection::UnknownOrder, 0))?;
         if order.partner != reader.partner {
             return Err(status::rejected(Rejection::OrderOfAnotherPartner, 0));
@@ -332,7 +349,7 @@ impl SalesService for Sales {
         let names = self
             .named(name_seats, &replica, &order.seats, until)
             .await?;
-        Ok(Response::new(order_message(order, names, priced)))
+        Ok(Response::new(order_message(order, names, particulars)))
     }
 }
 
@@ -366,35 +383,4 @@ fn asks_for_price(request: &PlaceHoldRequest) -> bool {
     } = request;
     let names_types = lines.iter().any(|line| !line.tickets.is_empty());
     *tell_price || names_types || !codes.is_empty() || !member.is_empty() || total_max.is_some()
-}
-
-fn hold_message(
-    hold: Hold,
-    names: Vec<NamedSeats>,
-    priced: Option<Priced>,
-    obstacle: Option<Rejection>,
-) -> GetHoldResponse {
-    let Hold {
-        id,
-        buyer,
-        partner: _,
-        channel,
-        placed_at_ms: _,
-        deadline_ms,
-        seats,
-    } = hold;
-    GetHoldResponse {
-        is_event_cancelled: obstacle == Some(Rejection::EventCancelled),
-        has_no_entry: obstacle == Some(Rejection::NoEntry),
-        entry_ended_ms: match obstacle {
-            Some(Rejection::EntryEnded { until_ms }) => Some(until_ms),
-            _ => None,
-        },
-        hold_id: output::id(id.0),
-        buyer: output::id(buyer.0),
-        deadline_ms,
-        seats: output::runs(&seats),
-        names,
-        price: priced.map(|priced| price_message(&priced, channel)),
-    }
 }

@@ -207,6 +207,32 @@ pub fn ticket_on_offer() -> Status {
     status(Code::FailedPrecondition, "TICKET_ON_OFFER", message, None)
 }
 
+pub fn rotating_code_only() -> Status {
+    let message = "the ticket has only a rotating code, which an Apple Wallet pass cannot show";
+    status(
+        Code::FailedPrecondition,
+        "ROTATING_CODE_ONLY",
+        message,
+        None,
+    )
+}
+
+pub fn no_email_server() -> Status {
+    let message =
+        "this node has no email server for the organiser. Ask the operator to configure one";
+    status(Code::FailedPrecondition, "NO_EMAIL_SERVER", message, None)
+}
+
+pub fn too_many_emails(over: OverLimit) -> Status {
+    let message = "this address has had too many sign-in emails. Retry after the delay";
+    status(
+        Code::ResourceExhausted,
+        "TOO_MANY_EMAILS",
+        message,
+        Some(over.retry_after),
+    )
+}
+
 /// Reports that the operator's program gave no signature for a pass.
 pub fn signer_failed() -> Status {
     let message = "cannot sign the wallet pass. See the node's log for the cause";

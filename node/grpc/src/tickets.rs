@@ -85,16 +85,25 @@ impl Tickets {
                         let trip = ticket.trip.and_then(|trip| trip_message(sale, trip));
                         let mut slots = sale.inventory().slots.iter();
                         let slot = slots.find(|slot| slot.section == ticket.place.section);
-                        let when = (trip, slot.map_or(0, |slot| slot.starts_ms));
+                        let when = (
+                            trip,
+                            slot.map_or(0, |slot| slot.starts_ms),
+                            departs_ms(sale, ticket).unwrap_or(0),
+                        );
                         (ticket.number, (sale.places_of_ticket(ticket), when))
                     });
                     let further: std::collections::BTreeMap<_, _> = further.collect();
-                    Ok((kept, (stubs, further), sale.price_of_order(id), secret))
+                    Ok((
+                        kept,
+                        (stubs, further),
+                        sale.price_of_order(id),
+                        (secret, sale.is_rotating_only(id)),
+                    ))
                 }
             }
         });
         let read = reads::in_time(until, proved(&replica, read)).await?;
-        let (mut kept, (stubs, mut further), priced, secret) =
+        let (mut kept, (stubs, mut further), priced, (secret, is_rotating_only)) =
             read.map_err(|why| status::rejected(why, 0))?;
         if !message.places.is_empty() {
             let places: Vec<u32> = kept
@@ -140,17 +149,18 @@ impl Tickets {
         let seats = self.seats(&replica, &places, until).await?;
         let code = move || {
             let tickets = kept.iter().zip(seats).zip(whens).map(
-                |((ticket, seats), (trip, slot_starts_ms))| Ticket {
+                |((ticket, seats), (trip, slot_starts_ms, departs_ms))| Ticket {
                     seat: seats.first().cloned(),
                     also: seats.into_iter().skip(1).collect(),
                     trip,
                     slot_starts_ms,
+                    departs_ms,
                     ..coded(
                         ticket,
                         stubs.remove(&ticket.number).unwrap_or_default(),
                         priced.as_ref(),
                         &key,
-                        draws,
+                        (!is_rotating_only).then_some(draws),
                     )
                 },
             );
@@ -218,17 +228,28 @@ impl Tickets {
     }
 }
 
+fn departs_ms(sale: &domain::Sale, ticket: &Kept) -> Option<u64> {
+    let minutes = sale
+        .inventory()
+        .line
+        .as_ref()?
+        .minutes
+        .get(usize::from(ticket.trip?.from))?;
+    Some(sale.event_starts_ms()? + u64::from(*minutes) * 60_000)
+}
+
+/// `draws` is `None` for a ticket without a static code.
 fn coded(
     ticket: &Kept,
     (stub, holder): (domain::after_sale::TicketRecord, String),
     priced: Option<&Priced>,
     key: &EventKey,
-    draws: bool,
+    draws: Option<bool>,
 ) -> Ticket {
     let id = TicketId::from(ticket);
     let kind = ticket.kind.unwrap_or(0);
     let types = priced.map(|priced| &priced.by.list.types);
-    let code = key.code(id, kind);
+    let code = draws.map(|_| key.code(id, kind)).unwrap_or_default();
     let rotating = key.rotating(id);
     let bare = Ticket {
         number: TicketId::short(ticket.number),
@@ -243,6 +264,12 @@ fn coded(
                 let best = names.min_by_key(|(tag, _)| (!tag.starts_with("en"), !tag.is_empty()));
                 best.map_or(&kind.id, |(_, name)| name).clone()
             }),
+        ticket_type_names: types
+            .and_then(|types| types.get(usize::from(kind)))
+            .map(|kind| kind.names.iter().cloned().collect())
+            .unwrap_or_default(),
+        is_given: stub.is_given,
+        generation: ticket.generation.into(),
         has_entered: stub.has_entered(),
         holder,
         medium: stub.medium,
@@ -255,8 +282,8 @@ fn coded(
     }
     Ticket {
         drawn: match draws {
-            true => svg(&code).unwrap_or_default(),
-            false => String::new(),
+            Some(true) => svg(&code).unwrap_or_default(),
+            Some(false) | None => String::new(),
         },
         code,
         rotating: Some(RotatingCode {

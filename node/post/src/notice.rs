@@ -76,6 +76,10 @@ pub enum About {
     WaitingList {
         until: String,
     },
+    /// A shop's sign-in link, with a code unless that is empty. It is sent only by email.
+    SignIn {
+        code: String,
+    },
     Test,
 }
 

@@ -128,6 +128,7 @@ impl Reading<'_> {
             suppliers: self.rows(fields.get("suppliers"), ROWS_MAX, Self::supplier),
             platform_pays: self.names(fields.get("platform_pays"), &self.known.rules),
             is_silent: destinations.is_some() && names.is_empty(),
+            is_rotating_only: self.flag(fields.get("rotating_code_only")),
             destinations: names,
             remind_at_ms,
             opens_at_ms,

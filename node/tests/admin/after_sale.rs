@@ -1,5 +1,6 @@
 //! Gates, returns, money and post on three real nodes beside the sandbox's provider, through the commands that people use.
 
+mod buyers;
 mod contacts;
 mod delivery;
 mod email_texts;

@@ -33,6 +33,8 @@ pub struct Case {
     pub lineage: Option<Box<Lineage>>,
     /// Invoices and credit notes, oldest first.
     pub invoices: Vec<Invoice>,
+    /// The new order of each exchange, after the index of the reversal that took the old tickets back.
+    pub exchanges: Vec<(u32, OrderId)>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -79,7 +81,7 @@ pub enum LeaseStage {
 }
 
 stored!(Case: gone funds heirs returned profit at_partner chosen_at_ms referral contact receipts lease gathering;
-    added 1: money lineage invoices);
+    added 1: money lineage invoices exchanges);
 stored!(Fund: source amount);
 stored!(Source: 1 Partner, 2 Payment { order }, 3 Voucher { key }, 4 Season { order });
 stored!(Lease: until_ms stage sold lost);

@@ -7,9 +7,11 @@
 mod check;
 mod exchange;
 mod inherit;
+mod quote;
 
 pub(super) use check::Agreed;
 use check::{Given, Taken};
+pub use quote::{DealQuote, ResaleQuote};
 
 use super::service::{Served, served};
 use super::{PaymentReference, Request};
@@ -47,10 +49,16 @@ pub enum Payer {
     Provider {
         provider: Word,
     },
+    /// A provider, if the deal is no worse than the quote that the buyer accepted. Needs log level 3.
+    Quoted {
+        provider: Word,
+        most: i64,
+        refund_least: i64,
+    },
 }
 
 stored!(MakeDeal: order hold buyer deal payer);
-stored!(Payer: 1 Partner { reference most }, 2 Provider { provider });
+stored!(Payer: 1 Partner { reference most }, 2 Provider { provider }, 3 Quoted { provider most refund_least });
 
 impl Sale {
     pub(super) fn make_deal(
@@ -64,7 +72,7 @@ impl Sale {
         self.orders.check_unawaited(ask.hold)?;
         let new = self.orders.check_new(ask.order)?;
         let provider = match &ask.payer {
-            Payer::Partner { most, .. } if agreed.due > *most => {
+            Payer::Partner { most, .. } | Payer::Quoted { most, .. } if agreed.due > *most => {
                 return Err(Rejection::PriceAboveMaximum {
                     total: agreed.due.unsigned_abs(),
                 });
@@ -72,11 +80,16 @@ impl Sale {
             Payer::Partner { reference, .. } => {
                 return Ok(self.close_deal(agreed, (ask.order, new), reference, changes));
             }
-            Payer::Provider { .. } if agreed.due == 0 => {
+            Payer::Quoted { refund_least, .. } if agreed.refund() < *refund_least => {
+                return Err(Rejection::RefundTooSmall {
+                    refund: agreed.refund().unsigned_abs(),
+                });
+            }
+            Payer::Provider { .. } | Payer::Quoted { .. } if agreed.due == 0 => {
                 let reference = PaymentReference::new(b"credit").unwrap_or_default();
                 return Ok(self.close_deal(agreed, (ask.order, new), &reference, changes));
             }
-            Payer::Provider { provider } => *provider,
+            Payer::Provider { provider } | Payer::Quoted { provider, .. } => *provider,
         };
         self.orders.check_payments()?;
 
@@ -100,7 +113,7 @@ impl Sale {
     }
 
     /// Checks a deal again when its money has come, by the deadlines of the time at which it was asked for.
-    pub(super) fn check_paid_deal(&mut self, payment: &Payment, deal: &Deal) -> Option<Agreed> {
+    pub(super) fn check_paid_deal(&self, payment: &Payment, deal: &Deal) -> Option<Agreed> {
         let owner = self.passing_hold(
             payment.hold,
             payment.buyer,
@@ -170,6 +183,7 @@ impl Sale {
                 }));
                 let tickets = old.tickets.len() as u32;
                 let (_, funds) = self.take_back(old, credit, changes);
+                self.note_exchange(id, order);
                 (exchanged, moved_premium) = (Some((id, goodwill)), self.take_premium(id));
                 let tally = &mut self.after_sale.desk.tally;
                 tally.exchanged = tally.exchanged.saturating_add(tickets);

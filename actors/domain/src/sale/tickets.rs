@@ -6,6 +6,7 @@ use crate::check_in::{Bearer, Conflict, Reason};
 use crate::ids::{OrderId, SeatRef};
 use crate::order::OrderState;
 use crate::outcome::SeatRuns;
+use crate::policy::SellerKind;
 use crate::rejection::Rejection;
 use crate::sale::Sale;
 use crate::ticket::{Ticket, TicketNumber};
@@ -14,6 +15,17 @@ impl Sale {
     /// The secret from which codes of tickets are computed; `None`: nobody has asked for one yet.
     pub fn ticket_secret(&self) -> Option<[u8; 32]> {
         self.ticket_codes.secret
+    }
+
+    /// Returns whether an order's buyer gets only rotating codes. Points of sale print, so theirs get static ones too.
+    pub fn is_rotating_only(&self, order: OrderId) -> bool {
+        self.orders.bill(order).is_some_and(|bill| {
+            let policy = self.after_sale.policy_at(bill.sold.count());
+            policy.is_rotating_only
+                && policy
+                    .seller(bill.partner)
+                    .is_none_or(|it| it.kind != SellerKind::PointOfSale)
+        })
     }
 
     /// Returns the places of runs one by one. Standing places have seat 0.

@@ -10,6 +10,7 @@ mod metrics;
 mod priority;
 mod queue;
 mod session;
+mod sign_in;
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Weak};
@@ -47,6 +48,7 @@ pub struct Dispatcher {
     names: SeatNames,
     stationery: Arc<Stationery>,
     rendering: Rendering,
+    sign_ins: sign_in::SignIns,
     metrics: DeliveryMetrics,
 }
 
@@ -81,6 +83,7 @@ impl Dispatcher {
             defaults,
             names: SeatNames::default(),
             stationery: Arc::new(Stationery::new(config)?),
+            sign_ins: Default::default(),
             rendering: Rendering {
                 threads: Arc::new(Semaphore::new((cores / 2).max(2))),
                 niceness: priority::IDLE,

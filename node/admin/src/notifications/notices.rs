@@ -239,6 +239,10 @@ impl Writer<'_> {
         let conditional = [
             ("remark.test_mode", self.head.test_mode),
             (
+                "remark.rotating_only",
+                facts.occasion.has_codes() && facts.is_rotating_only,
+            ),
+            (
                 "remark.group_waiting",
                 facts.occasion.has_codes() && facts.group == Some(GroupStage::Waiting),
             ),

@@ -83,6 +83,7 @@ fn links(record: &Record, base: &Record) -> Vec<Link> {
             .map(Link::Hold),
     );
     for case in record.case.iter().chain(&base.case) {
+        links.extend(case.exchanges.iter().map(|(_, new)| Link::Order(*new)));
         links.extend(case.heirs.iter().copied().map(Link::Order));
         links.extend(
             case.lineage

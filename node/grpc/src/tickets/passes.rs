@@ -100,6 +100,9 @@ impl Tickets {
         let face = self
             .face(request.map(|_| one(asked.event_id, &asked.order_id, asked.place)))
             .await?;
+        if face.code.is_empty() {
+            return Err(status::rotating_code_only());
+        }
         let pass = apple::Pass::new(&face, pass_type_id, team_id, &wallets.images);
         let signature = match wallets
             .signer
@@ -182,7 +185,7 @@ fn face(event: EventEntry, ticket: Ticket) -> Result<Face, Status> {
         row: seat.row,
         number: seat.first,
     });
-    let starts_ms = match ticket.slot_starts_ms {
+    let starts_ms = match ticket.slot_starts_ms.max(ticket.departs_ms) {
         0 => event.starts_at_ms,
         slot_ms => slot_ms as i64,
     };

@@ -37,7 +37,9 @@ impl Wording {
         let key = format!("{occasion}.more");
         let mut more = Vec::from_iter(language.has(&key).then(|| language.text(&key)));
         more.extend(details.remarks.iter().map(String::as_str));
-        let button = if !notice.order.is_empty() {
+        let button = if matches!(notice.about, About::SignIn { .. }) {
+            "button.sign_in"
+        } else if !notice.order.is_empty() {
             "button.order"
         } else if notice.tickets().is_empty() {
             "button.shop"
@@ -103,6 +105,7 @@ fn occasion(notice: &Notice) -> &'static str {
         About::YourTurn { .. } => "your_turn",
         About::WaitingList { .. } => "waiting_list",
         About::Cancelled => "cancelled",
+        About::SignIn { .. } => "sign_in",
         About::Test => "test",
     }
 }
@@ -117,6 +120,8 @@ fn text(notice: &Notice, occasion: &str) -> String {
         | About::Issued { total: amount, .. }
         | About::Refund { amount } => with(&key, "amount", amount),
         About::Tickets { .. } | About::Cancelled | About::Test => plain(&key),
+        About::SignIn { code } if code.is_empty() => plain(&key),
+        About::SignIn { code } => with("sign_in.with_code", "code", code),
         About::Given { ticket } => with(&key, "ticket", ticket),
         About::Offered { ticket, price } => {
             language.fill(&key, &[event, ("ticket", ticket), ("amount", price)])

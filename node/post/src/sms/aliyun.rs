@@ -89,7 +89,7 @@ impl Occasion {
             About::Offered { .. } => Occasion::ResaleOffered,
             About::YourTurn { .. } => Occasion::YourTurn,
             About::WaitingList { .. } => Occasion::WaitingList,
-            About::Test => Occasion::Test,
+            About::Test | About::SignIn { .. } => Occasion::Test,
             About::Moved { .. } if notice.details.change == EventChange::Venue => {
                 Occasion::NewVenue
             }
@@ -142,9 +142,11 @@ impl Variable {
             About::OpeningSoon { at } => ("", &**at, ""),
             About::Moved { to, answer_until } => ("", &**to, &**answer_until),
             About::YourTurn { until } | About::WaitingList { until } => ("", "", &**until),
-            About::Tickets { .. } | About::Given { .. } | About::Cancelled | About::Test => {
-                ("", "", "")
-            }
+            About::Tickets { .. }
+            | About::Given { .. }
+            | About::Cancelled
+            | About::SignIn { .. }
+            | About::Test => ("", "", ""),
         };
         // An order's id fits only without its hyphens.
         let order = notice.order.replace('-', "");

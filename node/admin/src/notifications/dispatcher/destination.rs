@@ -7,9 +7,10 @@ use actors::SaleHandle;
 use domain::after_sale::CAUSE_MAX;
 use domain::command::Service;
 use domain::ids::PartnerId;
+use onsale_api::privacy::Person;
 use onsale_auth::breaker::Breaker;
 use onsale_engine::privacy::Decryptor;
-use post::{Adapter, Carries, DestinationConfig, Undelivered};
+use post::{Adapter, Carries, DestinationConfig, Letter, Undelivered};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, oneshot};
 use tokio::time::{Instant, sleep_until};
 
@@ -171,6 +172,28 @@ impl Destination {
                 text: receipt.reference,
             });
         Ok((Outcome::Delivered, record))
+    }
+
+    /// Makes one attempt at a message that is in no outbox.
+    pub async fn send_directly(&self, message: Letter, to: &Person) -> Result<(), Undelivered> {
+        let _connection = self.connections.acquire().await;
+        self.keep_pace().await;
+        let permit = self
+            .breaker
+            .admit()
+            .map_err(|_| unavailable("the circuit breaker is open"))?;
+        let adapter = Arc::clone(&self.adapter);
+        let sent = tokio::task::spawn_blocking(move || adapter.deliver(&message)).await;
+        let mut sent = sent.map_err(unavailable)?.map(drop);
+        permit.settle(!matches!(sent, Err(Undelivered::Later { .. })));
+        self.metrics
+            .count_attempt(self.config.carries, sent.as_ref().err());
+        if let Err(error) = &mut sent {
+            // A webhook's response could quote the sign-in link.
+            let cause = without_addresses(&to.struck_from(cause_of(error)));
+            self.note(0, storable(&cause, is_webhook(&self.config)));
+        }
+        sent
     }
 
     async fn keep_pace(&self) {

@@ -30,6 +30,7 @@ pub struct Facts {
     pub purchase: Option<Purchase>,
     pub tickets: Vec<TicketFacts>,
     pub group: Option<GroupStage>,
+    pub is_rotating_only: bool,
 }
 
 #[derive(Clone, Default)]
@@ -274,6 +275,7 @@ impl Facts {
             },
         });
         self.group = sale.gathering(order.id).map(|gathering| gathering.stage);
+        self.is_rotating_only = sale.is_rotating_only(order.id);
         self.tickets = tickets;
         Some(())
     }

@@ -32,6 +32,7 @@ impl Writer<'_> {
         let code = head
             .key
             .as_ref()
+            .filter(|_| !self.facts.is_rotating_only)
             .map(|key| key.code(TicketId::from(ticket), ticket.kind.unwrap_or(0)));
         let mut details = vec![
             self.detail("label.type", self.type_name(&one.terms.names).to_owned()),
@@ -57,6 +58,7 @@ impl Writer<'_> {
         if !self.facts.occasion.has_codes()
             || self.facts.tickets.is_empty()
             || self.head.key.is_none()
+            || self.facts.is_rotating_only
         {
             return Vec::new();
         }

@@ -1,0 +1,82 @@
+//! Reads what became of an order: its number, why it ended, and the orders that continue it.
+
+use crate::after_sale::{EventStatus, GroupStage, ReversalReason};
+use crate::ids::OrderId;
+use crate::sale::Sale;
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct OrderHistory {
+    /// Counted from 1.
+    pub number: u32,
+    /// `None` while the order has tickets, or if log level 2 did not record the cause.
+    pub ending: Option<OrderEnding>,
+    /// The new orders of its exchanges.
+    pub successors: Vec<OrderId>,
+}
+
+/// The way in which an order lost its last ticket.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum OrderEnding {
+    Refunded,
+    Exchanged,
+    Resold,
+    EventCancelled,
+    GroupFailed,
+    Voided,
+    ChargedBack,
+}
+
+impl Sale {
+    pub fn order_history(&self, order: OrderId) -> Option<OrderHistory> {
+        let mut successors = Vec::new();
+        if let Some(case) = self.case(order) {
+            successors.extend(case.exchanges.iter().map(|(_, new)| *new));
+            if successors.is_empty() {
+                // Log level 2 recorded only the exchanges that a provider's payment funded.
+                successors.clone_from(&case.heirs);
+            }
+        }
+        Some(OrderHistory {
+            number: self.orders.bill(order)?.sold.count().saturating_add(1),
+            ending: self.order_ending(order),
+            successors,
+        })
+    }
+
+    fn order_ending(&self, order: OrderId) -> Option<OrderEnding> {
+        if self.is_paid(order) {
+            return None;
+        }
+        let Some(case) = self.case(order) else {
+            return Some(OrderEnding::Refunded);
+        };
+        let mut reversals = self.reversals(order).iter().enumerate();
+        let (index, last) = reversals.rfind(|(_, reversal)| reversal.tickets > 0)?;
+        let is_exchange = case
+            .exchanges
+            .last()
+            .is_some_and(|(at, _)| *at as usize >= index);
+        let group = case.gathering.as_ref().map(|gathering| gathering.stage);
+        Some(match last.reason {
+            _ if is_exchange => OrderEnding::Exchanged,
+            _ if last.resale_profit.is_some() => OrderEnding::Resold,
+            ReversalReason::Dispute => OrderEnding::ChargedBack,
+            ReversalReason::Voided | ReversalReason::Unsold => OrderEnding::Voided,
+            ReversalReason::Imposed if group == Some(GroupStage::LetGo) => OrderEnding::GroupFailed,
+            ReversalReason::Imposed if self.desk().fate == EventStatus::Cancelled => {
+                OrderEnding::EventCancelled
+            }
+            ReversalReason::Imposed | ReversalReason::Requested | ReversalReason::Goodwill => {
+                OrderEnding::Refunded
+            }
+        })
+    }
+
+    /// Links an order to the new order of an exchange. Call it just after the old tickets were taken back.
+    pub(crate) fn note_exchange(&mut self, old: OrderId, new: OrderId) {
+        if self.level >= 3 {
+            let reversal = self.reversals(old).len().saturating_sub(1) as u32;
+            self.change_case(old, |case| case.exchanges.push((reversal, new)));
+        }
+    }
+}

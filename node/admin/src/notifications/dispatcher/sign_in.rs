@@ -1,0 +1,161 @@
+//! Sends shops' sign-in emails. They belong to no event and soon expire, so they wait in memory and not in an outbox.
+
+use std::collections::VecDeque;
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+
+use domain::after_sale::key_of;
+use domain::ids::{IdempotencyKey, PartnerId};
+use onsale_api::privacy::spelling;
+use onsale_auth::RateLimit;
+use onsale_auth::breaker::Standing;
+use onsale_engine::notifier::{NotQueued, Notifications, SignInEmail};
+use onsale_engine::profile::Profile;
+use post::{About, Carries, Details, Letter, Notice, Organiser, Undelivered};
+use tokio::sync::Semaphore;
+
+use super::{Dispatcher, NO_SERVER};
+
+/// The most emails that wait on one node, and the number of keys that it remembers.
+const WAITING_MAX: usize = 2_000;
+const PER_MAILBOX_AND_HOUR: u32 = 20;
+/// The pause before each attempt.
+const PAUSES_S: [u64; 4] = [0, 5, 30, 120];
+
+pub(super) struct SignIns {
+    waiting: Arc<Semaphore>,
+    recent: Mutex<VecDeque<(PartnerId, IdempotencyKey)>>,
+    limit: RateLimit<(PartnerId, u128)>,
+}
+
+impl Default for SignIns {
+    fn default() -> Self {
+        SignIns {
+            waiting: Arc::new(Semaphore::new(WAITING_MAX)),
+            recent: Mutex::default(),
+            limit: RateLimit::per_hour(PER_MAILBOX_AND_HOUR),
+        }
+    }
+}
+
+impl Notifications for Dispatcher {
+    fn queue_sign_in(&self, email: SignInEmail) -> Result<(), NotQueued> {
+        let destination = self
+            .destinations
+            .get(self.default_email(&email.organiser, NO_SERVER));
+        let destination = Arc::clone(destination.ok_or(NotQueued::NoServer)?);
+        let map = self
+            .place
+            .upgrade()
+            .and_then(|router| router.map())
+            .ok_or(NotQueued::Busy)?;
+        let SignIns {
+            waiting,
+            recent,
+            limit,
+        } = &self.sign_ins;
+        let mut recent = recent.lock().unwrap_or_else(PoisonError::into_inner);
+        if recent.contains(&(email.partner, email.key)) {
+            return Ok(());
+        }
+        let is_down = matches!(
+            destination.breaker.standing(),
+            Standing::Open | Standing::HeldOpen
+        );
+        let slot = Arc::clone(waiting)
+            .try_acquire_owned()
+            .ok()
+            .filter(|_| !is_down)
+            .ok_or(NotQueued::Busy)?;
+        limit
+            .check((email.partner, mailbox(&email.to.mail)), 1)
+            .map_err(NotQueued::OverLimit)?;
+        recent.push_front((email.partner, email.key));
+        recent.truncate(WAITING_MAX);
+        drop(recent);
+
+        let message = self.sign_in_message(&email, Profile::of(&map, &email.organiser));
+        let attempts = async move {
+            let _slot = slot;
+            for pause_s in PAUSES_S {
+                tokio::time::sleep(Duration::from_secs(pause_s)).await;
+                let sent = destination.send_directly(message.clone(), &email.to).await;
+                if matches!(sent, Ok(()) | Err(Undelivered::Refused(_))) {
+                    break;
+                }
+            }
+        };
+        let lifetime = Duration::from_secs(u64::from(email.valid_minutes) * 60);
+        tokio::spawn(tokio::time::timeout(lifetime, attempts));
+        Ok(())
+    }
+
+    fn carries_paper(&self, destination: &str) -> bool {
+        self.carries(destination) == Some(Carries::Paper)
+    }
+}
+
+impl Dispatcher {
+    fn sign_in_message(&self, email: &SignInEmail, profile: Profile) -> Letter {
+        let (to, languages) = (&email.to, &self.stationery.languages);
+        let minutes = email.valid_minutes.to_string();
+        let details = Details {
+            languages: languages.clone(),
+            link: to.order_url.clone(),
+            remarks: vec![
+                languages
+                    .find(&to.language)
+                    .fill("sign_in.expiry", &[("count", &minutes)]),
+            ],
+            organiser: Organiser {
+                footer: profile.footer(&to.language).to_owned(),
+                name: profile.name,
+                address: profile.address,
+                email: profile.email,
+                ..Organiser::default()
+            },
+            ..Details::default()
+        };
+        Letter {
+            id: format!("sign-in-{}-{:032x}", email.partner.0, email.key.0),
+            kind: "onsale.sign_in.requested".into(),
+            source: format!("/v1/partners/{}", email.partner.0),
+            at_ms: email.at_ms,
+            notice: Some(Notice {
+                to: to.mail.clone(),
+                name: String::new(),
+                language: to.language.clone(),
+                event: String::new(),
+                order: String::new(),
+                about: About::SignIn {
+                    code: email.code.clone(),
+                },
+                details,
+            }),
+            ..Letter::default()
+        }
+    }
+}
+
+/// Returns one key for the spellings that many servers deliver to one inbox.
+fn mailbox(address: &str) -> u128 {
+    let address = units::email::to_ascii(address)
+        .map_or_else(|_| address.to_owned(), |it| spelling::mail(&it));
+    let (name, host) = address.rsplit_once('@').unwrap_or_default();
+    let name = name.split('+').next().unwrap_or_default();
+    key_of(format!("{}@{host}", name.replace('.', "")))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn aliases_count_against_one_mailbox() {
+        assert_eq!(
+            mailbox("A.da+1@München.example"),
+            mailbox("ada@xn--mnchen-3ya.example")
+        );
+        assert_ne!(mailbox("ada@example.org"), mailbox("bob@example.org"));
+    }
+}

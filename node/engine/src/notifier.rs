@@ -1,0 +1,65 @@
+//! The way from the partners' services to this node's notification destinations, which start after them.
+
+use std::fmt;
+use std::sync::{Arc, OnceLock};
+
+use domain::ids::{IdempotencyKey, PartnerId};
+use onsale_api::privacy::Person;
+use onsale_auth::OverLimit;
+
+/// An email with which a buyer signs in to a shop. It is never stored.
+pub struct SignInEmail {
+    pub partner: PartnerId,
+    pub key: IdempotencyKey,
+    pub at_ms: u64,
+    pub organiser: String,
+    /// The link is the `order_url`.
+    pub to: Person,
+    pub code: String,
+    pub valid_minutes: u32,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum NotQueued {
+    NoServer,
+    Busy,
+    /// The address has had too many of these emails.
+    OverLimit(OverLimit),
+}
+
+pub trait Notifications: Send + Sync {
+    fn queue_sign_in(&self, email: SignInEmail) -> Result<(), NotQueued>;
+
+    fn carries_paper(&self, destination: &str) -> bool;
+}
+
+/// Cheap to clone. It has no destinations until it is connected.
+#[derive(Clone, Default)]
+pub struct Notifier(Arc<OnceLock<Arc<dyn Notifications>>>);
+
+impl Notifier {
+    pub fn connect(&self, notifications: Arc<dyn Notifications>) {
+        self.0.get_or_init(|| notifications);
+    }
+
+    pub fn queue_sign_in(&self, email: SignInEmail) -> Result<(), NotQueued> {
+        self.0.get().ok_or(NotQueued::Busy)?.queue_sign_in(email)
+    }
+
+    pub fn carries_paper(&self, destination: &str) -> bool {
+        self.0.get().is_some_and(|it| it.carries_paper(destination))
+    }
+}
+
+impl fmt::Debug for Notifier {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("Notifier")
+    }
+}
+
+/// A notifier is not a setting, so it makes no difference between two configurations.
+impl PartialEq for Notifier {
+    fn eq(&self, _: &Self) -> bool {
+        true
+    }
+}

@@ -1,0 +1,199 @@
+//! `GetOffer`: an event with its all-in prices, the tickets left for the caller, and the conditions of buying.
+
+use domain::Sale;
+use domain::ids::{ChannelId, SaleId};
+use domain::inventory::Inventory;
+use domain::price::TicketType;
+use domain::vault::Term;
+use onsale_engine::catalogue;
+use onsale_engine::offer::Offer;
+use onsale_engine::providers::built_in;
+use onsale_engine::routing::peer::passed_on;
+use onsale_engine::summary::SaleSummary;
+use prost::Message as _;
+use proto::channel::v1 as pb;
+use proto::channel::v1::catalogue_service_client::CatalogueServiceClient;
+use tonic::{Request, Status};
+use xxhash_rust::xxh3::xxh3_128;
+
+use crate::reads::{self, Consistency, Location};
+use crate::seat_maps::SeatMaps;
+use crate::{Entrance, Lane, Partners, status};
+
+/// The names in a `SeatMap`. Decoding it skips the seats.
+#[derive(Clone, PartialEq, prost::Message)]
+struct PlanNames {
+    #[prost(message, repeated, tag = "2")]
+    categories: Vec<pb::Category>,
+    #[prost(message, repeated, tag = "3")]
+    sections: Vec<SectionName>,
+}
+
+#[derive(Clone, PartialEq, prost::Message)]
+struct SectionName {
+    #[prost(string, tag = "1")]
+    name: String,
+}
+
+pub(crate) async fn get(
+    entrance: &Entrance,
+    seat_maps: &SeatMaps,
+    request: Request<pb::GetOfferRequest>,
+) -> Result<pb::GetOfferResponse, Status> {
+    let (reader, until) = reads::read(entrance, Lane::Selling, &request)?;
+    let mut message = request.into_inner();
+    let known_etag = std::mem::take(&mut message.if_none_match);
+    let id = SaleId(message.event_id);
+    let (event, mut offer) = match reads::find(entrance, reader, id, Consistency::Any, until)
+        .await?
+    {
+        Location::There(channel) => {
+            let request = passed_on(message, reader, Some(until));
+            let mut client = CatalogueServiceClient::new(channel);
+            let answer = reads::told_in_time(until, client.get_offer(request))
+                .await?
+                .into_inner();
+            (
+                answer.event.unwrap_or_default(),
+                answer.offer.unwrap_or_default(),
+            )
+        }
+        Location::Here(replica) => {
+            let channel = reader.channel;
+            let read = replica.read_now(move |sale, now_ms| {
+                (
+                    SaleSummary::for_channel(sale, Some(channel), now_ms),
+                    Offer::of(sale, channel, now_ms),
+                    from_sale(sale, channel),
+                )
+            });
+            let (summary, tickets, mut offer) = reads::in_time(until, read).await?;
+            add_tickets(&mut offer, &tickets);
+            let layout = reads::in_time(until, replica.layout()).await?;
+            let plan = seat_maps.unpacked(xxh3_128(&layout), &layout).ok();
+            let names = plan.and_then(|plan| PlanNames::decode(plan).ok());
+            add_names(
+                &mut offer,
+                names.ok_or_else(|| status::internal("cannot read the event's seat map"))?,
+            );
+            let entry = entrance.router().event(id);
+            let entry = entry.ok_or_else(|| status::failed(pb::FailureReason::UnknownEvent, 0))?;
+            (catalogue::whole(entry, Some(summary)), offer)
+        }
+    };
+    if let Entrance::Partners(partners) = entrance {
+        add_node_settings(&mut offer, &event, partners);
+    }
+    let mut response = pb::GetOfferResponse {
+        etag: String::new(),
+        event: Some(event),
+        offer: Some(offer),
+    };
+    response.etag = format!("{:032x}", xxh3_128(&response.encode_to_vec()));
+    if response.etag == known_etag {
+        (response.event, response.offer) = (None, None);
+    }
+    Ok(response)
+}
+
+/// Returns the sale's limits and terms.
+fn from_sale(sale: &Sale, channel: ChannelId) -> pb::SaleOffer {
+    let (limits, privacy) = (sale.channel_limits(channel), sale.vault().terms());
+    let data_use = |term: &Term| {
+        Some(pb::DataUse {
+            statement: term.statement.clone(),
+            keep_days: term.keep_days.into(),
+        })
+    };
+    pb::SaleOffer {
+        buyer_limit: limits.buyer_limit,
+        hold_seats_max: limits.hold_seats_max,
+        hold_ttl_ms: limits.hold_ttl_ms,
+        hold_life_max_ms: limits.hold_life_max_ms,
+        has_inventory: *sale.inventory() != Inventory::default(),
+        has_groups: sale.policy().groups.is_some(),
+        // `add_node_settings` keeps those that carry paper.
+        paper_carriers: sale.policy().destinations.clone(),
+        rotating_code_only: sale.policy().is_rotating_only,
+        real_names: privacy.real_names,
+        contact_use: data_use(&privacy.contact),
+        holder_use: data_use(&privacy.admission),
+        reminder_use: data_use(&privacy.reminder),
+        ..pb::SaleOffer::default()
+    }
+}
+
+fn add_tickets(offer: &mut pb::SaleOffer, tickets: &Offer) {
+    offer.tickets = tickets.tickets;
+    offer.next_batch_ms = tickets.next_batch_ms;
+    offer.categories = tickets.categories();
+    offer.has_seats = offer.categories.iter().any(|category| category.has_seats);
+    offer.ticket_types = tickets.types().map(|(_, kind)| type_offer(kind)).collect();
+    if let Some(list) = tickets.list() {
+        offer.currency.clone_from(&list.currency);
+        offer.decimals = list.decimals.into();
+        offer.takes_codes = list.types.iter().any(|kind| kind.who.needs_code())
+            || list.limits.iter().any(|rule| rule.who.needs_code());
+    }
+}
+
+fn type_offer(kind: &TicketType) -> pb::TypeOffer {
+    let mut names = kind.names.clone();
+    names.sort();
+    pb::TypeOffer {
+        ticket_type: kind.id.clone(),
+        names: names
+            .into_iter()
+            .map(|(language, name)| pb::LocalName { language, name })
+            .collect(),
+        most: kind.most.into(),
+        until_ms: kind.until_ms,
+    }
+}
+
+fn add_names(offer: &mut pb::SaleOffer, names: PlanNames) {
+    let count = offer.categories.len().max(names.categories.len());
+    offer
+        .categories
+        .resize_with(count, pb::CategoryOffer::default);
+    for (category, named) in offer.categories.iter_mut().zip(names.categories) {
+        (category.name, category.color) = (named.name, named.color);
+    }
+    offer.section_names = names
+        .sections
+        .into_iter()
+        .map(|section| section.name)
+        .collect();
+}
+
+/// Adds what the called node's configuration decides.
+fn add_node_settings(offer: &mut pb::SaleOffer, event: &pb::Event, partners: &Partners) {
+    let (providers, wallets) = (&partners.config.providers, &partners.config.wallets);
+    let test = providers
+        .offers_built_in(event.test_mode)
+        .then_some((built_in::NAME, "sandbox"));
+    let configured = providers.names().into_iter().filter_map(|name| {
+        match providers
+            .find(name)
+            .filter(|provider| !provider.is_held_off())?
+            .real()
+        {
+            Some(account) => Some((name, account.kind_for(&offer.currency)?)),
+            None => Some((name, "sandbox")),
+        }
+    });
+    let offered = test
+        .into_iter()
+        .chain(configured)
+        .map(|(name, kind)| pb::ProviderOffer {
+            name: name.to_owned(),
+            kind: kind.to_owned(),
+        });
+    offer.providers = offered.collect();
+    offer
+        .paper_carriers
+        .retain(|name| !offer.rotating_code_only && partners.config.notifier.carries_paper(name));
+    crate::season::events::add_to(offer, event.event_id, partners);
+    offer.apple_wallet = wallets.signer.is_some() && !offer.rotating_code_only;
+    offer.google_wallet = wallets.account.is_some();
+}

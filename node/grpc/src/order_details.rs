@@ -1,0 +1,282 @@
+//! `GetOrderDetails`: everything that a buyer's order page shows beside the tickets, in one read.
+
+use std::sync::Arc;
+
+use domain::after_sale::{EventStatus, GroupStage, InvoiceItem, InvoiceLine};
+use domain::command::TicketActions;
+use domain::ids::{OrderId, PartnerId, SaleId};
+use domain::price::List;
+use domain::rejection::Rejection;
+use domain::season::Standing;
+use domain::vault::Envelope;
+use domain::{Sale, Ticket};
+use onsale_api::privacy::Person;
+use onsale_api::text::id_text;
+use onsale_engine::privacy::Decryptor;
+use onsale_engine::routing::peer::{Reader, passed_on};
+use proto::channel::v1 as pb;
+use proto::channel::v1::after_sale_service_client::AfterSaleServiceClient;
+use tokio::time::Instant;
+use tonic::Status;
+
+use crate::reads::{self, Consistency, Location};
+use crate::sales::{proved, read_id};
+use crate::{Entrance, orders, status};
+
+/// Older leaders do not have this call.
+pub(crate) const LEVEL: cluster::level::Level = 3;
+/// Each ticket's checks look at its whole order.
+const ACTIONS_MAX: usize = 100;
+
+/// A response whose personal data is still encrypted. The lists follow its tickets and its invoices.
+struct Sealed {
+    details: pb::GetOrderDetailsResponse,
+    contact: Option<Arc<Envelope>>,
+    recipients: Vec<Option<Arc<Envelope>>>,
+    customers: Vec<Option<Arc<Envelope>>>,
+}
+
+pub(crate) async fn get(
+    entrance: &Entrance,
+    asked: pb::GetOrderDetailsRequest,
+    (reader, until): (Reader, Instant),
+) -> Result<pb::GetOrderDetailsResponse, Status> {
+    let (event_id, id) = (
+        asked.event_id,
+        OrderId(read_id("order_id", &asked.order_id)?),
+    );
+    if entrance.router().log_level() < LEVEL {
+        return Err(status::upgrade_unfinished(LEVEL));
+    }
+    let mut details = match reads::find(
+        entrance,
+        reader,
+        SaleId(event_id),
+        Consistency::Leaders,
+        until,
+    )
+    .await?
+    {
+        Location::There(channel) => {
+            let (mut leader, request) = (
+                AfterSaleServiceClient::new(channel),
+                passed_on(asked, reader, Some(until)),
+            );
+            reads::told_in_time(until, leader.get_order_details(request))
+                .await?
+                .into_inner()
+        }
+        Location::Here(replica) => {
+            let read = replica.read_now(move |sale, now_ms| {
+                Sealed::of(
+                    sale,
+                    (event_id, id),
+                    reader.partner,
+                    asked.with_actions.then_some(now_ms),
+                )
+            });
+            let sealed = reads::in_time(until, proved(&replica, read)).await?;
+            let decryptor = Decryptor::clear(entrance.router().master_file(), event_id);
+            sealed
+                .and_then(|it| it.open(&decryptor))
+                .map_err(|why| status::rejected(why, 0))?
+        }
+    };
+    if let Entrance::Partners(partners) = entrance {
+        let config = &partners.config;
+        let shipped = details
+            .receipts
+            .iter()
+            .filter(|(name, _)| config.notifier.carries_paper(name));
+        details.tracking_number = shipped
+            .min()
+            .map(|(_, number)| number.clone())
+            .unwrap_or_default();
+        details.has_apple_wallet = config.wallets.signer.is_some() && !details.is_rotating_only;
+        details.has_google_wallet = config.wallets.account.is_some();
+    }
+    Ok(details)
+}
+
+impl Sealed {
+    fn of(
+        sale: &Sale,
+        (event_id, id): (u64, OrderId),
+        partner: PartnerId,
+        actions_at_ms: Option<u64>,
+    ) -> Result<Sealed, Rejection> {
+        let order = sale.order(id).ok_or(Rejection::UnknownOrder)?;
+        if order.partner != partner {
+            return Err(Rejection::OrderOfAnotherPartner);
+        }
+        let (case, tickets) = (
+            sale.case(id).cloned().unwrap_or_default(),
+            sale.tickets(id).unwrap_or_default(),
+        );
+        let envelope = |number: Option<u32>| sale.vault().envelope(number).cloned();
+        let entry = |number: Option<u32>| {
+            number
+                .filter(|_| envelope(number).is_some())
+                .map(|it| format!("{event_id}.{it}"))
+                .unwrap_or_default()
+        };
+        let recipient =
+            |ticket: &Ticket| sale.stub(ticket.number).and_then(|record| record.recipient);
+        let actions = tickets.iter().enumerate().map(|(index, ticket)| {
+            let at_ms = actions_at_ms.filter(|_| index < ACTIONS_MAX);
+            let TicketActions {
+                can_return,
+                can_exchange,
+                can_give,
+                can_resell,
+            } = at_ms
+                .map(|at_ms| sale.ticket_actions(ticket, partner, at_ms))
+                .unwrap_or_default();
+            pb::TicketActions {
+                place: u32::from(ticket.number.place) + 1,
+                can_return,
+                can_exchange,
+                can_give,
+                can_resell,
+                recipient_entry: entry(recipient(ticket)),
+                recipient_url: String::new(),
+            }
+        });
+        let season = sale
+            .season(id)
+            .filter(|season| season.standing != Standing::Unsold);
+        let details = pb::GetOrderDetailsResponse {
+            order: Some(orders::order_message(
+                order,
+                Vec::new(),
+                orders::particulars(sale, id),
+            )),
+            payment: sale
+                .payment(id)
+                .and_then(|_| actors::codec::payment::told(sale, id, partner).ok()),
+            contact_entry: entry(case.contact),
+            tickets: actions.collect(),
+            invoices: invoices(sale, event_id, id),
+            returned: case.returned,
+            resale_profit: case.profit,
+            is_disputed: sale.is_disputed(id),
+            receipts: case.receipts.into_iter().collect(),
+            season_event_id: season.map_or(0, |season| season.terms.first.0),
+            is_waiting_for_group: case
+                .gathering
+                .as_ref()
+                .is_some_and(|it| it.stage == GroupStage::Waiting),
+            group: case.gathering.map(|it| it.group).unwrap_or_default(),
+            is_event_cancelled: sale.desk().fate == EventStatus::Cancelled,
+            is_rotating_only: sale.is_rotating_only(id),
+            ..Default::default()
+        };
+        Ok(Sealed {
+            details,
+            contact: envelope(case.contact),
+            recipients: tickets
+                .iter()
+                .map(|ticket| envelope(recipient(ticket)))
+                .collect(),
+            customers: case
+                .invoices
+                .iter()
+                .map(|it| envelope(Some(it.customer)))
+                .collect(),
+        })
+    }
+
+    fn open(self, decryptor: &Decryptor) -> Result<pb::GetOrderDetailsResponse, Rejection> {
+        let open = |envelope: Option<Arc<Envelope>>| {
+            envelope.map(|it| decryptor.open(Some(&it))).transpose()
+        };
+        let mut details = self.details;
+        details.contact = open(self.contact)?.map(contact);
+        for (ticket, recipient) in details.tickets.iter_mut().zip(self.recipients) {
+            ticket.recipient_url = open(recipient)?.unwrap_or_default().order_url;
+        }
+        for (invoice, customer) in details.invoices.iter_mut().zip(self.customers) {
+            invoice.customer = open(customer)?.map(|person| pb::Contact {
+                name: person.name,
+                invoice_to: person.invoice_to,
+                vat_number: person.vat_number,
+                ..Default::default()
+            });
+        }
+        Ok(details)
+    }
+}
+
+fn contact(person: Person) -> pb::Contact {
+    pb::Contact {
+        name: person.name,
+        language: person.language,
+        mail: person.mail,
+        phone: person.phone,
+        paper_to: person.paper_to,
+        invoice_to: person.invoice_to,
+        subject: person.subject,
+        order_url: person.order_url,
+        vat_number: person.vat_number,
+    }
+}
+
+fn invoices(sale: &Sale, event_id: u64, order: OrderId) -> Vec<pb::Invoice> {
+    let (documents, priced) = (sale.invoices(order), sale.price_of_order(order));
+    let list = priced.as_ref().map(|priced| &priced.by.list);
+    let id = |index: usize| format!("{event_id}-{}-{}", id_text(order.0), index + 1);
+    Vec::from_iter(documents.iter().enumerate().map(|(index, document)| {
+        let amounts = &document.amounts;
+        let taxes = amounts.by_rate().into_iter();
+        pb::Invoice {
+            id: id(index),
+            refers_to: documents[..index]
+                .iter()
+                .rposition(|it| !it.is_credit_note())
+                .map(id)
+                .unwrap_or_default(),
+            is_credit_note: document.is_credit_note(),
+            issued_at_ms: document.at_ms,
+            service_at_ms: document.service_at_ms.unwrap_or(0),
+            customer: None,
+            lines: amounts
+                .lines
+                .iter()
+                .filter_map(|it| invoice_line(it, list))
+                .collect(),
+            lines_include_tax: !amounts.is_net,
+            taxes: taxes
+                .map(|(tax_ppm, it)| pb::InvoiceTax {
+                    tax_ppm,
+                    net: it.gross - it.tax,
+                    tax: it.tax,
+                })
+                .collect(),
+            total: amounts.total(),
+        }
+    }))
+}
+
+fn invoice_line(line: &InvoiceLine, list: Option<&List>) -> Option<pb::InvoiceLine> {
+    let (kind, name) = match line.item {
+        InvoiceItem::Ticket { kind, .. } => (
+            "ticket",
+            list.and_then(|it| Some(&it.types.get(usize::from(kind?))?.id)),
+        ),
+        InvoiceItem::Fee { index } => (
+            "fee",
+            list.and_then(|it| Some(&it.fees.get(usize::from(index))?.name)),
+        ),
+        InvoiceItem::Retained => ("retained", None),
+        InvoiceItem::ResalePremium => ("resale_premium", None),
+        InvoiceItem::Unitemised => ("other", None),
+        InvoiceItem::Tax => return None,
+    };
+    Some(pb::InvoiceLine {
+        kind: kind.into(),
+        name: name.cloned().unwrap_or_default(),
+        quantity: line.quantity,
+        amount: line.amount,
+        tax_ppm: line.rate_ppm,
+    })
+}

@@ -1,0 +1,126 @@
+//! `ListOrders`: the orders and gifts whose current contact is one person.
+//!
+//! The vault leads to the orders for which the person was ever named. Exchanges lead on from those.
+
+use std::cmp::Reverse;
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use bytes::Bytes;
+use domain::rejection::Rejection;
+use domain::vault::Origin;
+use futures::future::join_all;
+use onsale_engine::privacy_search::{Entry, Search, TOGETHER};
+use onsale_engine::routing::peer::{Reader, is_rejected_with};
+use proto::channel::v1 as pb;
+use tonic::{Request, Status};
+
+use crate::{Entrance, deadline, order_details, output, privacy, status};
+
+const EXAMINED_MAX: usize = 500;
+
+pub(crate) async fn list(
+    entrance: &Entrance,
+    request: Request<pb::ListOrdersRequest>,
+) -> Result<pb::ListOrdersResponse, Status> {
+    let partners = privacy::partners(entrance)?;
+    let caller = partners.admitted(&request)?;
+    if partners.router.log_level() < order_details::LEVEL {
+        return Err(status::upgrade_unfinished(order_details::LEVEL));
+    }
+    let until = deadline::of_call(request.metadata(), partners.config.timeout)?;
+    let wanted = privacy::wanted(request.get_ref().person.as_ref(), caller.partner)?;
+    let (router, reader) = (Arc::clone(&partners.router), Reader::of(&caller));
+    let search = Search::new(
+        router,
+        |organiser| reader.bound.knows(organiser),
+        Some(caller.partner),
+        until,
+    );
+    let findings = search.matching(&wanted).await.map_err(privacy::failed)?;
+    privacy::check_unambiguous(&findings)?;
+
+    let entries: BTreeSet<String> = findings.entries().map(Entry::id).collect();
+    let mut pending = first_orders(findings.entries().collect());
+    let (mut examined, mut orders) = (BTreeSet::new(), Vec::new());
+    while !pending.is_empty() && examined.len() < EXAMINED_MAX {
+        let count = TOGETHER.min(EXAMINED_MAX - examined.len());
+        let mut batch = pending.split_off(pending.len().saturating_sub(count));
+        batch.retain(|order| examined.insert(order.clone()));
+        let mut reads = Vec::new();
+        for (event_id, order_id) in batch.clone() {
+            let asked = pb::GetOrderDetailsRequest {
+                event_id,
+                order_id,
+                with_actions: false,
+            };
+            reads.push(order_details::get(entrance, asked, (reader, until)));
+        }
+        let reads = join_all(reads).await;
+        for ((event_id, _), details) in batch.into_iter().zip(reads) {
+            let details = match details {
+                // A test sale was reset, or a restore has lost the order.
+                Err(refused) if is_rejected_with(&refused, Rejection::UnknownOrder) => continue,
+                details => details?,
+            };
+            let successors = details
+                .order
+                .iter()
+                .flat_map(|order| &order.successor_order_ids);
+            pending.extend(successors.map(|order_id| (event_id, order_id.clone())));
+            orders.extend(listed(event_id, &details, &entries));
+        }
+    }
+    orders.sort_by_key(|it| {
+        (
+            Reverse(it.order.as_ref().map(|order| order.placed_at_ms)),
+            it.event_id,
+        )
+    });
+    Ok(pb::ListOrdersResponse {
+        orders,
+        is_truncated: pending.iter().any(|order| !examined.contains(order)),
+    })
+}
+
+/// Returns the orders that the entries are contacts for, newest last.
+fn first_orders(mut entries: Vec<&Entry>) -> Vec<(u64, Bytes)> {
+    entries.sort_by_key(|entry| entry.kept.at_ms);
+    Vec::from_iter(
+        entries
+            .into_iter()
+            .filter_map(|entry| match entry.kept.origin {
+                Origin::Order { order } | Origin::Recipient { order, .. } => {
+                    Some((entry.event_id, output::id(order.0)))
+                }
+                _ => None,
+            }),
+    )
+}
+
+/// Returns the order and those of its gifts that still have one of the entries as their contact.
+fn listed(
+    event_id: u64,
+    details: &pb::GetOrderDetailsResponse,
+    entries: &BTreeSet<String>,
+) -> Vec<pb::ListedOrder> {
+    let own = details
+        .contact
+        .iter()
+        .filter(|_| entries.contains(&details.contact_entry));
+    let own = own.map(|contact| (0, &contact.order_url, details.tickets.len() as u32));
+    let gifts = details
+        .tickets
+        .iter()
+        .filter(|ticket| entries.contains(&ticket.recipient_entry));
+    let all = own.chain(gifts.map(|ticket| (ticket.place, &ticket.recipient_url, 1)));
+    Vec::from_iter(
+        all.map(|(gift_place, order_url, ticket_count)| pb::ListedOrder {
+            event_id,
+            order: details.order.clone(),
+            gift_place,
+            order_url: order_url.clone(),
+            ticket_count,
+        }),
+    )
+}

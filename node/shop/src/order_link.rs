@@ -1,0 +1,251 @@
+//! The links to an order and to one ticket, and what each allows its holder to do.
+
+use serde::{Deserialize, Serialize};
+
+use crate::prelude::*;
+use crate::sign_in;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct OrderLink {
+    pub event_id: u64,
+    pub order_id: [u8; 16],
+    /// The start of the owner's buyer cookie.
+    browser: Option<[u8; 8]>,
+    /// The number of times that the email address was changed. The order's contact has the newest link.
+    revision: u32,
+}
+
+/// It stops working when its ticket gets new codes, unless it is the link of the ticket's recipient.
+#[derive(Clone, Copy, Serialize, Deserialize)]
+pub struct TicketLink {
+    pub event_id: u64,
+    pub order_id: [u8; 16],
+    pub place: u32,
+    pub generation: u32,
+}
+
+/// An order as the holder of its link may see it.
+pub struct Order {
+    pub link: OrderLink,
+    pub order: api::GetOrderResponse,
+    pub details: api::GetOrderDetailsResponse,
+    /// Empty after an erasure.
+    pub contact: api::Contact,
+    /// Those that were given away have no codes.
+    pub tickets: Vec<api::Ticket>,
+    /// The visitor is signed in with the order's address, or uses the browser that bought it.
+    pub is_owner: bool,
+}
+
+impl OrderLink {
+    /// `browser` is the buyer cookie, or zeros if no browser owns the order.
+    pub fn new(event_id: u64, order_id: &[u8], browser: [u8; 16]) -> OrderLink {
+        OrderLink {
+            event_id,
+            order_id: order_id.try_into().unwrap_or_default(),
+            browser: browser
+                .first_chunk()
+                .copied()
+                .filter(|start| *start != [0; 8]),
+            revision: 0,
+        }
+    }
+
+    /// Reads a token, or a URL that ends with one.
+    pub fn read(cx: &Context, url: &str) -> Result<OrderLink, Error> {
+        cx.open("order", last_segment(url))
+    }
+
+    /// Returns the path without a language.
+    pub fn path(&self, cx: &Context) -> String {
+        format!("/o/{}", cx.seal("order", self, u64::MAX))
+    }
+
+    pub fn id(&self) -> Bytes {
+        Bytes::copy_from_slice(&self.order_id)
+    }
+
+    /// Returns the link to another order of the same purchase, with the same rights.
+    pub fn related(&self, event_id: u64, order_id: &[u8]) -> OrderLink {
+        OrderLink {
+            event_id,
+            order_id: order_id.try_into().unwrap_or_default(),
+            ..*self
+        }
+    }
+
+    /// Returns a link that ends all earlier ones once it is in the order's contact.
+    pub fn replacement(&self, browser: [u8; 16]) -> OrderLink {
+        OrderLink {
+            revision: self.revision + 1,
+            ..OrderLink::new(self.event_id, &self.order_id, browser)
+        }
+    }
+
+    pub fn is_of_browser(&self, cx: &Context) -> bool {
+        self.browser
+            .zip(cx.buyer_cookie())
+            .is_some_and(|(start, cookie)| cookie.starts_with(&start))
+    }
+
+    pub fn ticket(&self, ticket: &api::Ticket) -> TicketLink {
+        TicketLink {
+            event_id: self.event_id,
+            order_id: self.order_id,
+            place: place(ticket),
+            generation: ticket.generation,
+        }
+    }
+}
+
+impl TicketLink {
+    pub fn read(cx: &Context) -> Result<TicketLink, Error> {
+        cx.open("ticket", cx.param("token"))
+    }
+
+    /// Returns the path without a language.
+    pub fn path(&self, cx: &Context) -> String {
+        format!("/t/{}", cx.seal("ticket", self, u64::MAX))
+    }
+}
+
+impl Order {
+    /// Reads the order of the request's token.
+    pub async fn open(cx: &Context) -> Result<Order, Error> {
+        let shown = OrderLink::read(cx, cx.param("token"))?;
+        let (event_id, order_id) = (shown.event_id, shown.id());
+        let details = cx
+            .call(api::GetOrderDetailsRequest {
+                event_id,
+                order_id,
+                with_actions: true,
+            })
+            .await?;
+        let contact = details.contact.clone().unwrap_or_default();
+        let newest = OrderLink::read(cx, &contact.order_url)
+            .ok()
+            .filter(|newest| newest.revision > shown.revision);
+        let link = newest.map_or(shown, |newest| newest.related(event_id, &shown.order_id));
+        let is_owner = link.is_of_browser(cx)
+            || sign_in::email(cx)
+                .is_some_and(|email| sign_in::address(&contact.mail) == Some(email));
+        if newest.is_some() && !is_owner {
+            return Err(Error::Invalid(cx.t("orders.replaced_link").into()));
+        }
+        let mut tickets = tickets(cx, event_id, link.id(), Vec::new()).await?;
+        for gift in tickets.iter_mut().filter(|ticket| ticket.is_given) {
+            (gift.code, gift.rotating) = (String::new(), None);
+        }
+        Ok(Order {
+            link,
+            order: details.order.clone().unwrap_or_default(),
+            details,
+            contact,
+            tickets,
+            is_owner,
+        })
+    }
+
+    /// Returns the redirect to the sign-in page, unless the visitor is the owner.
+    pub fn require_owner(&self, cx: &Context) -> Option<Response> {
+        let next = if cx.is_post() {
+            cx.url(self.link.path(cx))
+        } else {
+            format!("{}?{}", cx.path(), cx.query_string())
+        };
+        (!self.is_owner).then(|| {
+            Response::redirect(&sign_in::url(
+                cx,
+                next.trim_end_matches('?'),
+                self.link.event_id,
+            ))
+        })
+    }
+
+    pub fn ticket(&self, wanted: u32) -> Option<&api::Ticket> {
+        self.tickets.iter().find(|ticket| place(ticket) == wanted)
+    }
+
+    pub fn actions(&self, place: u32) -> api::TicketActions {
+        self.details
+            .tickets
+            .iter()
+            .find(|ticket| ticket.place == place)
+            .cloned()
+            .unwrap_or_default()
+    }
+
+    pub fn money(&self, cx: &Context, amount: i64) -> String {
+        let price = self.order.price.as_ref();
+        price
+            .map(|price| cx.money(amount, &price.currency, price.decimals))
+            .unwrap_or_default()
+    }
+
+    /// Returns the path that will open a ticket once it has been given away. The giver must never see it.
+    pub fn gift_path(&self, cx: &Context, ticket: &api::Ticket) -> String {
+        TicketLink {
+            generation: ticket.generation + 1,
+            ..self.link.ticket(ticket)
+        }
+        .path(cx)
+    }
+}
+
+/// Returns the tickets at these places, or all. The list is empty if they have left the order.
+pub async fn tickets(
+    cx: &Context,
+    event_id: u64,
+    order_id: Bytes,
+    places: Vec<u32>,
+) -> Result<Vec<api::Ticket>, Error> {
+    match cx
+        .call(api::GetTicketsRequest {
+            event_id,
+            order_id,
+            places,
+            draw: false,
+        })
+        .await
+    {
+        Err(refusal) if refusal.is("ORDER_CANCELLED") || refusal.is("UNKNOWN_TICKET") => {
+            Ok(Vec::new())
+        }
+        response => Ok(response?.tickets),
+    }
+}
+
+pub fn last_segment(url: &str) -> &str {
+    url.rsplit('/').next().unwrap_or_default()
+}
+
+/// Returns a ticket's position in its order, counted from 1.
+pub fn place(ticket: &api::Ticket) -> u32 {
+    ticket
+        .number
+        .split_once('-')
+        .and_then(|(_, place)| place.parse().ok())
+        .unwrap_or(0)
+}
+
+/// Names a ticket's seat, after its trip if it has one.
+pub fn ticket_name(cx: &Context, ticket: &api::Ticket) -> String {
+    let mut seat = ticket.seat.clone().unwrap_or_default();
+    let Some(trip) = &ticket.trip else {
+        return cx.seats(&seat);
+    };
+    seat.section = coach(&seat.section, &trip.from_stop).to_owned();
+    format!(
+        "{} → {} · {}",
+        trip.from_stop,
+        trip.to_stop,
+        cx.seats(&seat)
+    )
+}
+
+/// Returns the name of a coach's section without its leg.
+pub fn coach<'a>(section: &'a str, from_stop: &str) -> &'a str {
+    section
+        .split_once(&format!(" ({from_stop}"))
+        .map_or(section, |(coach, _)| coach)
+}

@@ -1,0 +1,175 @@
+//! The forms that change an order's contact: its addresses, and the billing details that request an invoice.
+
+use super::{back_to_order, invoice};
+use crate::order_link::{Order, OrderLink, place, tickets};
+use crate::prelude::*;
+use crate::sign_in;
+
+/// Why a form was not saved.
+#[derive(Default)]
+struct Problem {
+    /// The contact's field, or empty for the whole form.
+    field: String,
+    message: String,
+}
+
+impl Problem {
+    fn of(cx: &Context, error: Error) -> Result<Problem, Error> {
+        if let Error::Refused(refusal) = &error
+            && let Some(field) = refusal.fields.first().and_then(|field| field.strip_prefix("contact."))
+            && let Some(message) = cx.text(&format!("orders.invalid.{field}"))
+        {
+            return Ok(Problem { field: field.into(), message: message.into() });
+        }
+        Ok(Problem { field: String::new(), message: cx.recover(error)? })
+    }
+
+    fn at(&self, field: &str) -> Option<&str> {
+        (self.field == field && !self.message.is_empty()).then_some(self.message.as_str())
+    }
+}
+
+/// Refuses a field as the engine would.
+fn invalid(field: &str) -> Error {
+    let mut refusal = Refusal::new("BAD_REQUEST");
+    refusal.fields.push(format!("contact.{field}"));
+    refusal.into()
+}
+
+fn required(cx: &Context, field: &str) -> Result<String, Error> {
+    let lines = cx.value(field).lines().map(str::trim).filter(|line| !line.is_empty());
+    Some(Vec::from_iter(lines).join(", ")).filter(|text| !text.is_empty()).ok_or_else(|| invalid(field))
+}
+
+/// An order without postal delivery has not paid for it.
+fn can_redirect_paper(order: &Order) -> bool {
+    !order.contact.paper_to.is_empty() && order.details.tracking_number.is_empty()
+}
+
+pub async fn address_page(cx: Context) -> Reply {
+    let order = Order::open(&cx).await?;
+    if let Some(redirect) = order.require_owner(&cx) {
+        return Ok(redirect);
+    }
+    let mut problem = Problem::default();
+    if cx.is_post() {
+        match change_address(&cx, &order).await {
+            Ok(link) => return cx.redirect(format!("{}?done=contact", link.path(&cx))),
+            Err(error) => problem = Problem::of(&cx, error)?,
+        }
+    }
+    let fields = html! {
+        (Field::new(&cx, "email", cx.t("sign_in.email")).kind("email").autocomplete("email").required().max(254)
+            .hint(cx.t("orders.contact.email_hint")).value(&order.contact.mail).error(problem.at("mail")))
+        @if can_redirect_paper(&order) {
+            (Field::new(&cx, "paper_to", cx.t("orders.contact.postal_address")).multiline().autocomplete("street-address")
+                .required().max(400).value(&order.contact.paper_to).error(problem.at("paper_to")))
+        }
+        (ui::checkbox(&cx, "reissue", cx.t("orders.contact.reissue")))
+    };
+    show(&cx, &order, cx.t("orders.contact.change"), &problem, fields).await
+}
+
+async fn change_address(cx: &Context, order: &Order) -> Result<OrderLink, Error> {
+    let (mut contact, mut link) = (order.contact.clone(), order.link);
+    let email = sign_in::address(cx.value("email")).ok_or_else(|| invalid("mail"))?;
+    contact.name = required(cx, "name")?;
+    if can_redirect_paper(order) {
+        contact.paper_to = required(cx, "paper_to")?;
+    }
+    if sign_in::address(&contact.mail).as_ref() != Some(&email) {
+        link = link.replacement(cx.buyer());
+        contact.order_url = cx.absolute_url(link.path(cx));
+        // The old subject would let the new address export all data of the old one.
+        contact.subject = sign_in::subject(cx, &email);
+        contact.mail = email;
+    }
+    save(cx, order, contact).await?;
+    if cx.has("reissue") {
+        reissue(cx, order).await?;
+    }
+    Ok(link)
+}
+
+/// Gives the buyer's own tickets new codes, in every event of a season ticket.
+async fn reissue(cx: &Context, order: &Order) -> Result<(), Error> {
+    let (link, first) = (order.link, order.details.season_event_id);
+    let mut event_ids = vec![link.event_id];
+    if first != 0 {
+        let season = cx.call(api::GetSeasonRequest { event_id: first, order_id: link.id(), with_orders: false }).await?;
+        event_ids = season.parts.iter().map(|part| part.event_id).collect();
+    }
+    for event_id in event_ids {
+        let all = tickets(cx, event_id, link.id(), Vec::new()).await?;
+        let places = Vec::from_iter(all.iter().filter(|it| !it.is_given && it.offered_at.is_none()).map(place));
+        for place in places {
+            let idempotency_key = cx.key(&format!("reissue {place}"));
+            cx.call(api::ReissueTicketRequest { event_id, idempotency_key, order_id: link.id(), place }).await?;
+        }
+    }
+    Ok(())
+}
+
+pub async fn billing_page(cx: Context) -> Reply {
+    let order = Order::open(&cx).await?;
+    let mut problem = Problem::default();
+    if cx.is_post() {
+        match request_invoice(&cx, &order).await {
+            Ok(number) => return cx.redirect(format!("{}/invoice/{number}", order.link.path(&cx))),
+            Err(error) => problem = Problem::of(&cx, error)?,
+        }
+    }
+    let fields = html! {
+        (Field::new(&cx, "invoice_to", cx.t("orders.invoice.address")).multiline().autocomplete("street-address").required().max(400)
+            .hint(cx.t("orders.invoice.address_hint")).value(&order.contact.invoice_to).error(problem.at("invoice_to")))
+        (Field::new(&cx, "vat_number", cx.t("orders.invoice.vat_optional")).max(40).value(&order.contact.vat_number).error(problem.at("vat_number")))
+        @if !order.details.invoices.is_empty() { p.muted.small { (cx.t("orders.invoice.correction")) } }
+    };
+    show(&cx, &order, invoice::request_title(&cx, &order), &problem, fields).await
+}
+
+/// Returns the position of the invoice among the order's documents, counted from 1.
+async fn request_invoice(cx: &Context, order: &Order) -> Result<usize, Error> {
+    if order.contact.mail.is_empty() {
+        // Without an address, the buyer could never export or erase these details.
+        return Err(Error::NotFound);
+    }
+    let contact = api::Contact {
+        name: required(cx, "name")?,
+        invoice_to: required(cx, "invoice_to")?,
+        vat_number: cx.value("vat_number").into(),
+        ..order.contact.clone()
+    };
+    save(cx, order, contact).await?;
+    let documents = Order::open(cx).await?.details.invoices;
+    Ok(documents.iter().rposition(|it| !it.is_credit_note).ok_or_else(|| invalid("invoice_to"))? + 1)
+}
+
+/// Each change sends the order's confirmation again.
+async fn save(cx: &Context, order: &Order, contact: api::Contact) -> Result<(), Error> {
+    sign_in::limit_emails(cx, &contact.mail)?;
+    let request = api::DescribeOrderRequest {
+        event_id: order.link.event_id,
+        idempotency_key: cx.key(&order.details.contact_entry),
+        order_id: order.link.id(),
+        contact: Some(contact),
+        referral: String::new(),
+    };
+    cx.call(request).await?;
+    Ok(())
+}
+
+async fn show(cx: &Context, order: &Order, title: &str, problem: &Problem, fields: Markup) -> Reply {
+    let form = cx.form(cx.path(), html! {
+        (Field::new(cx, "name", cx.t("orders.contact.name")).autocomplete("name").required().max(120).value(&order.contact.name).error(problem.at("name")))
+        (fields)
+        button.button.primary.wide { (cx.t("orders.save")) }
+    });
+    let body = html! {
+        (back_to_order(cx, order))
+        h1 { (title) }
+        @if let Some(message) = problem.at("") { (ui::notice(Tone::Danger, message)) }
+        div.card { (form) }
+    };
+    Page::new(cx, title).event(order.link.event_id).narrow().status(if cx.is_post() { 422 } else { 200 }).show(body).await
+}

@@ -1,0 +1,130 @@
+//! `/orders`: a signed-in buyer's orders and gifts, or else the sign-in form.
+
+use futures::future::join_all;
+
+use super::{confirmation, ending, event, recent, sign_in_pages};
+use crate::order_link::{OrderLink, last_segment};
+use crate::prelude::*;
+use crate::sign_in;
+
+/// Each list searches every event.
+const LISTS: Limit = Limit::new("order_lists", 30, Duration::from_secs(60));
+/// How long after its start an event without an end counts as upcoming.
+const ASSUMED_LENGTH_MS: i64 = 12 * 3_600_000;
+
+/// A line of the list.
+struct Entry {
+    event: Arc<api::Event>,
+    path: String,
+    summary: String,
+    ending: Option<&'static str>,
+}
+
+impl Entry {
+    async fn of(cx: &Context, listed: api::ListedOrder) -> Entry {
+        let (event_id, order) = (listed.event_id, listed.order.unwrap_or_default());
+        let (path, mut summary) = if listed.gift_place > 0 {
+            (format!("/t/{}", last_segment(&listed.order_url)), cx.t("orders.gift_for_you").to_owned())
+        } else {
+            let link = OrderLink::read(cx, &listed.order_url).unwrap_or_else(|_| OrderLink::new(0, &[], [0; 16]));
+            (link.related(event_id, &order.order_id).path(cx), cx.tf("orders.number", &[("number", &order.number)]))
+        };
+        if listed.ticket_count > 0 {
+            summary = format!("{summary} · {}", cx.tn("orders.tickets", listed.ticket_count));
+        }
+        Entry { event: event(cx, event_id).await, path, summary, ending: ending(cx, &order).map(|[label, _]| label) }
+    }
+
+    async fn of_link(cx: &Context, link: OrderLink) -> Option<Entry> {
+        let request = api::GetOrderDetailsRequest { event_id: link.event_id, order_id: link.id(), with_actions: false };
+        let details = cx.call(request).await.ok()?;
+        let listed = api::ListedOrder {
+            event_id: link.event_id,
+            order: details.order,
+            gift_place: 0,
+            order_url: link.path(cx),
+            ticket_count: details.tickets.len() as u32,
+        };
+        Some(Entry::of(cx, listed).await)
+    }
+
+    fn is_upcoming(&self) -> bool {
+        let (starts_ms, ends_ms) = (self.event.starts_at_ms, self.event.ends_at_ms);
+        self.ending.is_none() && (starts_ms == 0 || ends_ms.max(starts_ms + ASSUMED_LENGTH_MS) > now_ms() as i64)
+    }
+}
+
+pub async fn page(cx: Context) -> Reply {
+    let body = match sign_in::email(&cx) {
+        Some(email) => of_buyer(&cx, &email).await?,
+        None => of_browser(&cx).await,
+    };
+    let title = cx.t("orders.title");
+    let body = html! { h1 { (title) } (confirmation(&cx)) (body) };
+    Page::new(&cx, title).narrow().style("orders.css").show(body).await
+}
+
+async fn of_browser(cx: &Context) -> Markup {
+    let entries = join_all(recent::all(cx).into_iter().map(|link| Entry::of_link(cx, link))).await;
+    html! {
+        (section(cx, cx.t("orders.on_this_device"), &Vec::from_iter(entries.into_iter().flatten())))
+        section.card {
+            h2 { (cx.t("orders.find")) }
+            p { (cx.t("orders.find_lead")) }
+            (sign_in_pages::address_form(cx, None))
+        }
+    }
+}
+
+async fn of_buyer(cx: &Context, email: &str) -> Result<Markup, Error> {
+    cx.limit(&LISTS, sign_in::mailbox(email).as_bytes(), 1)?;
+    let person = Some(api::Person { known_by: Some(api::person::KnownBy::Mail(email.into())) });
+    let found = cx.call(api::ListOrdersRequest { person }).await?;
+    let entries = join_all(found.orders.into_iter().map(|listed| Entry::of(cx, listed))).await;
+    let (mut upcoming, earlier): (Vec<_>, Vec<_>) = entries.into_iter().partition(Entry::is_upcoming);
+    upcoming.sort_by_key(|entry| entry.event.starts_at_ms);
+    Ok(html! {
+        div.row.between {
+            p.muted { (cx.tf("sign_in.current", &[("email", &email)])) }
+            (cx.form(cx.url("/sign-out"), html! { button.button.small { (cx.t("sign_in.sign_out")) } }))
+        }
+        @if upcoming.is_empty() && earlier.is_empty() {
+            (ui::empty("ticket", cx.t("orders.none"), html! {
+                p { (cx.t("orders.none_hint")) }
+                a.button.primary href=(cx.url("/")) { (cx.t("orders.browse")) }
+            }))
+        }
+        (section(cx, cx.t("orders.upcoming"), &upcoming))
+        (section(cx, cx.t("orders.earlier"), &earlier))
+        @if found.is_truncated { (ui::notice(Tone::Info, cx.t("orders.truncated"))) }
+        section.card {
+            h2 { (cx.t("orders.data.title")) }
+            p.muted { (cx.t("orders.data.lead")) }
+            div.row {
+                a.button href=(cx.url("/orders/export")) { (ui::icon("download")) (cx.t("orders.data.export")) }
+                a.button href=(cx.url("/orders/erase")) { (cx.t("orders.data.erase")) }
+            }
+        }
+    })
+}
+
+fn section(cx: &Context, title: &str, entries: &[Entry]) -> Markup {
+    html! {
+        @if !entries.is_empty() {
+            section.stack.tight {
+                h2 { (title) }
+                @for entry in entries {
+                    a.order-entry href=(cx.url(&entry.path)) {
+                        (ui::date_tile(cx, &entry.event))
+                        span.grow {
+                            b { (cx.title(&entry.event)) }
+                            small { (cx.when(&entry.event)) }
+                            small { (entry.summary) " " @if let Some(label) = entry.ending { (ui::badge(Tone::Info, label)) } }
+                        }
+                        (ui::icon("right"))
+                    }
+                }
+            }
+        }
+    }
+}

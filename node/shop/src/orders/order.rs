@@ -1,0 +1,251 @@
+//! `/o/TOKEN`: an order with its tickets, its money, and what its buyer can do next.
+
+use futures::future::{join_all, join3};
+
+use super::{confirmation, ending, event, invoice, recent, ticket_card};
+use crate::order_link::{Order, OrderLink, place, ticket_name};
+use crate::prelude::*;
+use crate::terms;
+
+/// The page of one order. `path` is its own, with the language.
+struct View<'a> {
+    cx: &'a Context,
+    order: &'a Order,
+    event: &'a api::Event,
+    path: String,
+}
+
+pub async fn page(cx: Context) -> Reply {
+    let link = OrderLink::read(&cx, cx.param("token"))?;
+    let event = event(&cx, link.event_id).await;
+    let order = match Order::open(&cx).await {
+        Err(Error::Refused(refusal)) if refusal.is("UNKNOWN_ORDER") => return unpaid(&cx, link, &event).await,
+        order => order?,
+    };
+    recent::add(&cx, order.link);
+    let terms = terms::of_order(&cx, link.event_id, &link.order_id, &event.time_zone);
+    let (terms, dates, profile) = join3(terms, season_dates(&cx, &order), cx.profile(link.event_id, cx.language())).await;
+    let view = View { cx: &cx, order: &order, event: &event, path: cx.url(order.link.path(&cx)) };
+    let has_tickets = !order.tickets.is_empty();
+    let is_new = has_tickets && cx.value("done") == "paid";
+    let title = match ending(&cx, &order.order) {
+        Some([label, _]) => label,
+        None if is_new => cx.t("orders.thanks"),
+        None => cx.t("orders.your_tickets"),
+    };
+    let body = html! {
+        div.order-head.no-print {
+            @if is_new { span.status-mark.good { (ui::icon("check")) } }
+            div {
+                p.eyebrow { (cx.tf("orders.number", &[("number", &order.order.number)])) }
+                h1 { (title) }
+            }
+        }
+        (confirmation(&cx))
+        (dates)
+        div.split.order {
+            div.stack {
+                (view.status())
+                (view.tickets())
+                @if has_tickets && !profile.message.is_empty() { div.card { (ui::paragraphs(&profile.message)) } }
+            }
+            div.stack.no-print {
+                (view.actions())
+                (view.money())
+                (view.contact())
+                @if has_tickets && !terms.0.is_empty() { section.card { h2 { (cx.t("orders.terms")) } (terms) } }
+            }
+        }
+    };
+    let page = Page::new(&cx, format!("{title} · {}", cx.title(&event))).event(link.event_id).style("orders.css");
+    let page = if is_new { page.step(3) } else { page };
+    page.show(body).await
+}
+
+/// Shows the payment of an order that has not been placed.
+async fn unpaid(cx: &Context, link: OrderLink, event: &api::Event) -> Reply {
+    let response = cx.call(api::GetPaymentRequest { event_id: link.event_id, order_id: link.id() }).await?;
+    let payment = response.payment.unwrap_or_default();
+    let is_over = payment.state() == api::PaymentState::Over;
+    let title = if is_over { cx.t("orders.unpaid.over") } else { cx.t("orders.unpaid.checking") };
+    let body = html! {
+        (ui::event_header(cx, event))
+        h1 { (title) }
+        @if !is_over {
+            p.lead role="status" { (cx.t("orders.unpaid.wait")) }
+        } @else {
+            p.lead {
+                @if payment.refund_due + payment.refunded > 0 { (cx.t("orders.unpaid.refunded")) } @else { (cx.t("orders.unpaid.unchanged")) }
+            }
+            p { a.button.primary href=(cx.url("/orders")) { (cx.t("orders.title")) } }
+        }
+    };
+    let page = Page::new(cx, title).event(link.event_id).narrow();
+    let page = if is_over { page } else { page.refresh(3) };
+    page.show(body).await
+}
+
+/// Links to each date of a season ticket.
+async fn season_dates(cx: &Context, order: &Order) -> Markup {
+    let (link, event_id) = (order.link, order.details.season_event_id);
+    if event_id == 0 {
+        return Markup::default();
+    }
+    let season = cx.call(api::GetSeasonRequest { event_id, order_id: link.id(), with_orders: false }).await;
+    let mut events = join_all(season.unwrap_or_default().parts.into_iter().map(|part| event(cx, part.event_id))).await;
+    events.sort_by_key(|event| event.starts_at_ms);
+    html! {
+        p.no-print { (cx.t("orders.season_hint")) }
+        nav.chips.no-print aria-label=(cx.t("orders.season")) {
+            @for event in &events {
+                a.chip href=(cx.url(link.related(event.event_id, &link.order_id).path(cx)))
+                    aria-current=[(event.event_id == link.event_id).then_some("page")] {
+                    @if event.starts_at_ms == 0 { (cx.title(event)) } @else { (cx.date(event.starts_at_ms, &event.time_zone)) }
+                }
+            }
+        }
+    }
+}
+
+impl View<'_> {
+    fn status(&self) -> Markup {
+        let (cx, Order { link, order, details, .. }) = (self.cx, self.order);
+        let group = serde_urlencoded::to_string([("group", &details.group)]).unwrap_or_default();
+        html! {
+            @if let Some([_, text]) = ending(cx, order) {
+                div.card { (ui::event_header(cx, self.event)) p { (text) } }
+            } @else {
+                (ticket_card::warnings(cx, self.event, details))
+                @if details.is_waiting_for_group && !details.group.is_empty() {
+                    p { (cx.t("orders.group_invite")) " " span.code { (cx.absolute_url(format!("/e/{}/tickets?{group}", link.event_id))) } }
+                }
+            }
+            @for successor in &order.successor_order_ids {
+                a.button.primary.wide.no-print href=(cx.url(link.related(link.event_id, successor).path(cx))) {
+                    (ui::icon("swap")) (cx.t("orders.successor"))
+                }
+            }
+        }
+    }
+
+    fn tickets(&self) -> Markup {
+        let cx = self.cx;
+        let (own, others): (Vec<_>, Vec<_>) = self.order.tickets.iter().partition(|ticket| ticket.rotating.is_some());
+        html! {
+            @if !own.is_empty() { div.tickets { @for ticket in own { (self.ticket(ticket)) } } }
+            @for ticket in others {
+                section.card.no-print {
+                    h2 { (ticket_name(cx, ticket)) }
+                    @if let (false, Some(price)) = (ticket.is_given, ticket.offered_at) {
+                        p { (cx.tf("orders.ticket.offered", &[("price", &self.order.money(cx, price))])) }
+                        p { a.button.small href={ (self.path) "/resell?place=" (place(ticket)) } { (cx.t("orders.manage_offer")) } }
+                    } @else {
+                        p { (ui::badge(Tone::Info, cx.t("orders.ticket.given"))) " " (ticket.holder) }
+                    }
+                }
+            }
+        }
+    }
+
+    fn ticket(&self, ticket: &api::Ticket) -> Markup {
+        let (cx, order) = (self.cx, self.order);
+        let (actions, own_page) = (order.actions(place(ticket)), cx.url(order.link.ticket(ticket).path(cx)));
+        let code = if ticket.code.is_empty() {
+            html! { p.ticket-note { (cx.t("orders.ticket.rotating_only")) } }
+        } else {
+            ticket_card::static_code(cx, ticket)
+        };
+        let buttons = html! {
+            a.button.primary.wide href=(own_page) { (ui::icon("ticket")) (cx.t("orders.ticket.open")) }
+            (ticket_card::wallet_buttons(cx, &order.details, &own_page))
+            @if actions.can_give {
+                a.button.small href={ (self.path) "/give?place=" (actions.place) } { (ui::icon("gift")) (cx.t("orders.give")) }
+            }
+            @if actions.can_resell {
+                a.button.small href={ (self.path) "/resell?place=" (actions.place) } { (ui::icon("tag")) (cx.t("orders.resell")) }
+            }
+        };
+        ticket_card::card(cx, self.event, (ticket, &order.contact.name), code, buttons)
+    }
+
+    fn actions(&self) -> Markup {
+        let (cx, order, details) = (self.cx, self.order, &self.order.details);
+        html! {
+            @if !order.tickets.is_empty() && !details.is_event_cancelled {
+                div.card.order-menu {
+                    @if order.tickets.iter().any(|ticket| !ticket.code.is_empty()) {
+                        button.js-only type="button" data-print { (ui::icon("print")) (cx.t("orders.print")) }
+                        p.no-js-only { (ui::icon("print")) (cx.t("orders.print_hint")) }
+                    }
+                    @if self.event.starts_at_ms != 0 && order.tickets.iter().all(|ticket| ticket.slot_starts_ms == 0 && ticket.trip.is_none()) {
+                        a href=(cx.url(format!("/e/{}/event.ics", self.event.event_id))) { (ui::icon("calendar")) (cx.t("orders.calendar")) }
+                    }
+                    a href=(cx.url(format!("/e/{}", self.event.event_id))) { (ui::icon("info")) (cx.t("orders.event")) }
+                    @if details.tickets.iter().any(|ticket| ticket.can_exchange) {
+                        a href={ (self.path) "/exchange" } { (ui::icon("swap")) (cx.t("orders.exchange")) }
+                    }
+                    @if details.tickets.iter().any(|ticket| ticket.can_return) {
+                        a href={ (self.path) "/return" } { (ui::icon("undo")) (cx.t("orders.return")) }
+                    } @else if details.season_event_id != 0 {
+                        a href={ (self.path) "/return" } { (ui::icon("undo")) (cx.t("after.return.season")) }
+                    }
+                }
+            }
+        }
+    }
+
+    fn money(&self) -> Markup {
+        let (cx, order, details) = (self.cx, self.order, &self.order.details);
+        let Some(price) = &order.order.price else {
+            return Markup::default();
+        };
+        let row = |label: &str, amount: i64| html! { @if amount != 0 { div { dt { (label) } dd { (order.money(cx, amount)) } } } };
+        let tickets: i64 = price.tickets.iter().map(|ticket| ticket.price).sum();
+        let is_tax_added = price.total > tickets + price.fees.iter().map(|fee| fee.amount).sum::<i64>();
+        let pending = details.payment.as_ref().map_or(0, |payment| payment.refund_due).min(details.returned);
+        html! {
+            section.card {
+                h2 { (cx.t("orders.summary")) }
+                p.muted.small { (cx.tf("orders.placed", &[("date", &cx.date_time(order.order.placed_at_ms, &self.event.time_zone))])) }
+                dl.totals {
+                    (row(&cx.tn("orders.tickets", price.tickets.len()), tickets))
+                    @for fee in &price.fees { (row(cx.name(self.event, &fee.name), fee.amount)) }
+                    @if is_tax_added { (row(cx.t("orders.tax"), price.tax)) }
+                    div.total { dt { (cx.t("orders.total")) } dd { (order.money(cx, price.total)) } }
+                    @if !is_tax_added { (row(cx.t("orders.tax_included"), price.tax)) }
+                    (row(cx.t("orders.refund_pending"), pending))
+                    (row(cx.t("orders.refunded"), details.returned - pending))
+                    (row(cx.t("orders.resale_profit"), details.resale_profit))
+                }
+                div.order-menu {
+                    @for (index, document) in details.invoices.iter().enumerate() {
+                        a href={ (self.path) "/invoice/" (index + 1) } {
+                            (ui::icon("download")) (invoice::title(cx, document)) " · " (order.money(cx, document.total))
+                        }
+                    }
+                    @if price.total > 0 && !order.tickets.is_empty() && !order.contact.mail.is_empty() {
+                        a href={ (self.path) "/invoice" } { (ui::icon("plus")) (invoice::request_title(cx, order)) }
+                    }
+                }
+            }
+        }
+    }
+
+    fn contact(&self) -> Markup {
+        let (cx, Order { contact, details, tickets, .. }) = (self.cx, self.order);
+        html! {
+            @if !contact.mail.is_empty() {
+                section.card {
+                    h2 { (cx.t("orders.contact.title")) }
+                    p { (contact.name) br; (contact.mail) }
+                    @if !contact.paper_to.is_empty() { p { (cx.tf("orders.by_post", &[("address", &contact.paper_to)])) } }
+                    @if !details.tracking_number.is_empty() { p { (cx.tf("orders.tracking", &[("number", &details.tracking_number)])) } }
+                    p.muted.small { (cx.t("orders.keep_private")) }
+                    @if !tickets.is_empty() {
+                        div.order-menu { a href={ (self.path) "/contact" } { (ui::icon("mail")) (cx.t("orders.contact.change")) } }
+                    }
+                }
+            }
+        }
+    }
+}

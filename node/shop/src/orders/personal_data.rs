@@ -1,0 +1,94 @@
+//! Exports and erases what the shop has collected under a verified email address.
+
+use serde_json::{Value, json};
+
+use crate::prelude::*;
+use crate::sign_in;
+
+/// Each request searches every event and writes to the log.
+const REQUESTS: Limit = Limit::new("personal_data", 10, Duration::from_secs(3_600));
+
+fn person(cx: &Context, email: &str) -> Result<Option<api::Person>, Error> {
+    cx.limit(&REQUESTS, sign_in::mailbox(email).as_bytes(), 1)?;
+    Ok(Some(api::Person { known_by: Some(api::person::KnownBy::Mail(email.into())) }))
+}
+
+pub async fn export(cx: Context) -> Reply {
+    let Some(email) = sign_in::email(&cx) else {
+        return cx.redirect("/orders");
+    };
+    let person = person(&cx, &email)?;
+    let listed = cx.call(api::ListOrdersRequest { person: person.clone() }).await?;
+    let mut orders = Vec::new();
+    for listed in listed.orders {
+        if let (0, Some(order)) = (listed.gift_place, listed.order) {
+            let event = super::event(&cx, listed.event_id).await;
+            orders.push(json!({
+                "event_id": listed.event_id,
+                "event": cx.title(&event),
+                "order_id": id(&order.order_id),
+                "number": order.number,
+                "placed_at": timestamp(order.placed_at_ms),
+                "tickets": listed.ticket_count,
+                "ending": super::ending(&cx, &order).map(|[label, _]| label),
+                "total": order.price.map(|price| cx.money(price.total, &price.currency, price.decimals)),
+            }));
+        }
+    }
+    let entries = cx.call(api::ExportSubjectRequest { person }).await?.entries;
+    let file = json!({ "email": email, "orders": orders, "personal_data": Vec::from_iter(entries.iter().map(entry)) });
+    Ok(Response::new("application/json", format!("{file:#}\n")).download("my-data.json"))
+}
+
+fn entry(entry: &api::PersonalEntry) -> Value {
+    json!({
+        "event_id": entry.event_id,
+        "order_id": id(&entry.order_id),
+        "purpose": entry.purpose,
+        "statement": entry.statement,
+        "given_at": timestamp(entry.given_at_ms),
+        "kept_until": timestamp(entry.kept_until_ms),
+        "data": entry.texts,
+    })
+}
+
+fn id(bytes: &[u8]) -> Option<String> {
+    Some(uuid::Uuid::from_slice(bytes).ok()?.to_string())
+}
+
+fn timestamp(at_ms: u64) -> Option<String> {
+    Some(jiff::Timestamp::from_millisecond(at_ms.try_into().ok()?).ok()?.to_string())
+}
+
+pub async fn erase(cx: Context) -> Reply {
+    let Some(email) = sign_in::email(&cx) else {
+        return cx.redirect("/orders");
+    };
+    if cx.is_post() && cx.has("confirm") {
+        let person = person(&cx, &email)?;
+        cx.call(api::EraseSubjectRequest { person }).await?;
+        sign_in::end_session(&cx);
+        return cx.redirect("/orders?done=erased");
+    }
+    let title = cx.t("orders.data.erase");
+    let body = html! {
+        h1 { (title) }
+        p.lead { (cx.tf("orders.data.erase_lead", &[("email", &email)])) }
+        @if cx.is_post() { (ui::notice(Tone::Danger, cx.t("orders.data.unconfirmed"))) }
+        div.card {
+            ul.facts {
+                li { (ui::icon("ticket")) span { (cx.t("orders.data.tickets_stay")) } }
+                li { (ui::icon("mail")) span { (cx.t("orders.data.no_emails")) } }
+                li { (ui::icon("alert")) span { (cx.t("orders.data.named_tickets")) } }
+            }
+            (cx.form(cx.path(), html! {
+                (ui::checkbox(&cx, "confirm", cx.t("orders.data.confirm")))
+                div.row {
+                    button.button.danger { (title) }
+                    a.button.quiet href=(cx.url("/orders")) { (cx.t("orders.data.keep")) }
+                }
+            }))
+        }
+    };
+    Page::new(&cx, title).narrow().status(if cx.is_post() { 422 } else { 200 }).show(body).await
+}

@@ -1,0 +1,25 @@
+//! The last orders that this browser bought. They stay in a session cookie, so that `/orders` has them without a sign-in.
+
+use crate::order_link::OrderLink;
+use crate::prelude::*;
+
+const COOKIE: &str = "orders";
+const ORDERS_MAX: usize = 8;
+
+/// Newest first.
+pub fn all(cx: &Context) -> Vec<OrderLink> {
+    cx.cookie(COOKIE).and_then(|token| cx.open(COOKIE, token).ok()).unwrap_or_default()
+}
+
+pub fn add(cx: &Context, link: OrderLink) {
+    let mut links = all(cx);
+    if link.is_of_browser(cx) && links.iter().all(|known| known.order_id != link.order_id) {
+        links.insert(0, link);
+        links.truncate(ORDERS_MAX);
+        cx.set_cookie(COOKIE, &cx.seal(COOKIE, &links, u64::MAX), None);
+    }
+}
+
+pub fn clear(cx: &Context) {
+    cx.set_cookie(COOKIE, "", Some(Duration::ZERO));
+}

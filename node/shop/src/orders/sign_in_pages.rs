@@ -1,0 +1,224 @@
+//! Signing in with a link or a code from an email. Nothing is stored, and no order is looked up before the sign-in.
+
+use serde::{Deserialize, Serialize};
+
+use super::recent;
+use crate::prelude::*;
+use crate::sign_in;
+
+const VALID_MINUTES: u64 = 15;
+const MINUTE_MS: u64 = 60_000;
+const NEXT_BYTES_MAX: usize = 300;
+/// Crockford's base 32, which has no letters that look like digits.
+const ALPHABET: &[u8; 32] = b"0123456789ABCDEFGHJKMNPQRSTVWXYZ";
+const CODE_LENGTH: usize = 10;
+
+/// An address over this limit has a code that still works, so the limit locks nobody out.
+const EMAILS: Limit = Limit::new("sign_in_emails", 3, Duration::from_secs(VALID_MINUTES * 60));
+const GUESSES: Limit = Limit::new("sign_in_guesses", 10, Duration::from_secs(VALID_MINUTES * 60));
+
+/// The browser gets it sealed for the code page. Only the email has it sealed for the link page.
+#[derive(Serialize, Deserialize)]
+struct Attempt {
+    email: String,
+    next: String,
+    event_id: u64,
+    minute: u64,
+}
+
+impl Attempt {
+    fn finish(&self, cx: &Context) -> Reply {
+        sign_in::start_session(cx, &self.email, cx.has("remember"));
+        Ok(Response::redirect(&self.next))
+    }
+
+    fn resend_form(&self, cx: &Context) -> Markup {
+        cx.form(sign_in::url(cx, &self.next, self.event_id), html! {
+            input type="hidden" name="email" value=(self.email);
+            button.button.wide { (cx.t("sign_in.resend")) }
+        })
+    }
+}
+
+fn event_id(cx: &Context) -> u64 {
+    cx.value("event").parse().unwrap_or(0)
+}
+
+fn next(cx: &Context) -> String {
+    Some(cx.value("next")).filter(|path| is_own_page(path)).map_or_else(|| cx.url("/orders"), String::from)
+}
+
+fn is_own_page(path: &str) -> bool {
+    path.len() <= NEXT_BYTES_MAX
+        && path.bytes().all(|byte| byte.is_ascii_graphic() && byte != b'\\')
+        && Language::all().any(|language| path.starts_with(&format!("/{}/", language.code())))
+}
+
+pub fn address_form(cx: &Context, error: Option<&str>) -> Markup {
+    cx.form(sign_in::url(cx, &next(cx), event_id(cx)), html! {
+        (Field::new(cx, "email", cx.t("sign_in.email")).kind("email").autocomplete("email").required().max(254).error(error))
+        button.button.primary.wide { (cx.t("sign_in.send")) }
+        p.muted.small { (cx.t("sign_in.no_password")) }
+    })
+}
+
+pub async fn address_page(cx: Context) -> Reply {
+    show_address_page(&cx, None).await
+}
+
+async fn show_address_page(cx: &Context, error: Option<&str>) -> Reply {
+    let body = html! {
+        p.lead { @if next(cx).contains("/o/") { (cx.t("sign_in.for_order")) } @else { (cx.t("sign_in.lead")) } }
+        @if let Some(email) = sign_in::email(cx) {
+            (ui::notice(Tone::Info, cx.tf("sign_in.current", &[("email", &email)])))
+        }
+        div.card { (address_form(cx, error)) }
+    };
+    show(cx, event_id(cx), cx.t("sign_in.title"), error.is_some(), body).await
+}
+
+pub async fn send(cx: Context) -> Reply {
+    let Some(email) = sign_in::address(cx.value("email")) else {
+        return show_address_page(&cx, Some(cx.t("sign_in.bad_email"))).await;
+    };
+    let attempt = Attempt { email, next: next(&cx), event_id: event_id(&cx), minute: now_ms() / MINUTE_MS };
+    let code_page = format!("/sign-in/code/{}", cx.seal("sign-in code", &attempt, now_ms() + 24 * 60 * MINUTE_MS));
+    if cx.limit(&EMAILS, attempt.email.as_bytes(), 1).is_err() {
+        return cx.redirect(format!("{code_page}?limited=1"));
+    }
+    let Err(error) = send_email(&cx, &attempt).await else {
+        return cx.redirect(&code_page);
+    };
+    cx.refund_limit(&EMAILS, attempt.email.as_bytes(), 1);
+    let message = match error {
+        Error::Refused(refusal) if refusal.fields.iter().any(|field| field == "mail") => cx.t("sign_in.bad_email").into(),
+        error => cx.recover(error)?,
+    };
+    show_address_page(&cx, Some(&message)).await
+}
+
+async fn send_email(cx: &Context, attempt: &Attempt) -> Result<(), Error> {
+    sign_in::limit_emails(cx, &attempt.email)?;
+    let mut code = code(cx, &attempt.email, attempt.minute);
+    code.insert(CODE_LENGTH / 2, '-');
+    let request = api::SendLinkRequest {
+        event_id: attempt.event_id,
+        idempotency_key: cx.key(&attempt.minute.to_string()),
+        mail: attempt.email.clone(),
+        language: cx.language().code().into(),
+        // The page checks the time, so that an old link can offer a new one.
+        url: cx.absolute_url(format!("/sign-in/link/{}", cx.seal("sign-in link", attempt, u64::MAX))),
+        code,
+        valid_minutes: VALID_MINUTES as u32,
+    };
+    cx.call(request).await?;
+    Ok(())
+}
+
+fn code(cx: &Context, email: &str, minute: u64) -> String {
+    let hash = cx.keyed_hash("sign-in code", &[&minute.to_be_bytes(), email.as_bytes()]);
+    hash[..CODE_LENGTH].iter().map(|byte| char::from(ALPHABET[usize::from(byte % 32)])).collect()
+}
+
+fn read_code(typed: &str) -> String {
+    let letters = typed.chars().map(sign_in::narrow).filter(char::is_ascii_alphanumeric);
+    letters.collect::<String>().to_ascii_uppercase().replace('O', "0").replace(['I', 'L'], "1")
+}
+
+/// Returns the minutes whose emails are valid. The clock of the instance that sent one may be slightly ahead.
+fn valid_minutes(now_ms: u64) -> std::ops::RangeInclusive<u64> {
+    (now_ms / MINUTE_MS).saturating_sub(VALID_MINUTES)..=now_ms / MINUTE_MS + 1
+}
+
+fn check_code(cx: &Context, email: &str) -> Result<(), Error> {
+    cx.limit(&GUESSES, &[&cx.client()[..], email.as_bytes()].concat(), 1)?;
+    // Comparing keyed hashes tells nothing through timing.
+    let blind = |code: String| cx.keyed_hash("sign-in guess", &[code.as_bytes()]);
+    let typed = blind(read_code(cx.value("code")));
+    let is_right = valid_minutes(now_ms()).any(|minute| blind(code(cx, email, minute)) == typed);
+    is_right.then_some(()).ok_or_else(|| Error::Invalid(cx.t("sign_in.bad_code").into()))
+}
+
+pub async fn code_page(cx: Context) -> Reply {
+    let attempt: Attempt = cx.open("sign-in code", cx.param("token"))?;
+    let error = match cx.is_post().then(|| check_code(&cx, &attempt.email)) {
+        None => None,
+        Some(Ok(())) => return attempt.finish(&cx),
+        Some(Err(error)) => Some(cx.recover(error)?),
+    };
+    let form = cx.form(cx.path(), html! {
+        (Field::new(&cx, "code", cx.t("sign_in.code")).autocomplete("one-time-code").required().max(40).error(error.as_deref()))
+        (ui::checkbox(&cx, "remember", cx.t("sign_in.remember")))
+        button.button.primary.wide { (cx.t("sign_in.title")) }
+    });
+    let body = html! {
+        p.lead { (cx.tf("sign_in.sent", &[("email", &attempt.email), ("minutes", &VALID_MINUTES)])) }
+        @if cx.has("limited") { (ui::notice(Tone::Warning, cx.t("sign_in.limited"))) }
+        div.card { (form) }
+        p.muted {
+            (cx.t("sign_in.missing")) " "
+            a href=(sign_in::url(&cx, &attempt.next, attempt.event_id)) { (cx.t("sign_in.other_address")) }
+        }
+        (attempt.resend_form(&cx))
+    };
+    show(&cx, attempt.event_id, cx.t("sign_in.check_email"), error.is_some(), body).await
+}
+
+/// Opening the link changes nothing, because email scanners open links too.
+pub async fn link_page(cx: Context) -> Reply {
+    let attempt: Attempt = cx.open("sign-in link", cx.param("token"))?;
+    let is_valid = valid_minutes(now_ms()).contains(&attempt.minute);
+    if is_valid && cx.is_post() {
+        return attempt.finish(&cx);
+    }
+    let body = html! {
+        @if is_valid {
+            p.lead { (cx.tf("sign_in.confirm", &[("email", &attempt.email)])) }
+            div.card {
+                (cx.form(cx.path(), html! {
+                    (ui::checkbox(&cx, "remember", cx.t("sign_in.remember")))
+                    button.button.primary.wide { (cx.t("sign_in.title")) }
+                }))
+            }
+        } @else {
+            (ui::notice(Tone::Warning, cx.t("sign_in.expired")))
+            (attempt.resend_form(&cx))
+        }
+    };
+    show(&cx, attempt.event_id, cx.t("sign_in.title"), !is_valid, body).await
+}
+
+pub async fn sign_out(cx: Context) -> Reply {
+    sign_in::end_session(&cx);
+    recent::clear(&cx);
+    cx.redirect("/orders?done=signed_out")
+}
+
+async fn show(cx: &Context, event_id: u64, title: &str, has_failed: bool, body: Markup) -> Reply {
+    let page = Page::new(cx, title).event(event_id).narrow().status(if has_failed { 422 } else { 200 });
+    page.show(html! { h1 { (title) } (body) }).await
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn code_is_read_in_any_spelling() {
+        assert_eq!(read_code(" abＣde－ oIl23\n"), "ABCDE01123");
+    }
+
+    #[test]
+    fn email_expires_after_a_quarter_of_an_hour() {
+        assert!(valid_minutes(116 * MINUTE_MS - 1).contains(&100));
+        assert!(!valid_minutes(116 * MINUTE_MS).contains(&100));
+    }
+
+    #[test]
+    fn sign_in_leads_only_to_this_shop() {
+        assert!(is_own_page("/zh/o/abc/give?place=1"));
+        for path in ["", "//other.example/en/", "https://other.example", "/en/\\other.example", "/en/\r\nx: y"] {
+            assert!(!is_own_page(path), "{path}");
+        }
+    }
+}

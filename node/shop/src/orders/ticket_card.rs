@@ -1,0 +1,86 @@
+//! The look of one ticket, on screen and on paper.
+
+use super::qr;
+use crate::order_link::ticket_name;
+use crate::prelude::*;
+
+/// A ticket without a holder shows the buyer's name, if that is given. `code` goes in the middle, and `buttons` at the end.
+pub fn card(cx: &Context, event: &api::Event, (ticket, buyer): (&api::Ticket, &str), code: Markup, buttons: Markup) -> Markup {
+    let mut named = ticket.clone();
+    for seat in named.seat.iter_mut().chain(&mut named.also) {
+        seat.section = cx.name(event, &seat.section).to_owned();
+    }
+    let when = match ticket.slot_starts_ms.max(ticket.departs_ms) {
+        0 => cx.when(event),
+        at_ms => cx.date_time(at_ms, &event.time_zone),
+    };
+    let included = Vec::from_iter(named.also.iter().filter(|_| ticket.trip.is_none()).map(|seat| cx.seats(seat)));
+    let facts = [
+        (cx.t("orders.ticket.kind"), type_name(cx, event, ticket)),
+        (cx.t("orders.ticket.holder"), ticket.holder.clone()),
+        (cx.t("orders.ticket.buyer"), if ticket.holder.is_empty() { buyer } else { "" }.to_owned()),
+        (cx.t("orders.ticket.includes"), included.join(" · ")),
+        (cx.t("orders.ticket.number"), ticket.typed_number.clone()),
+    ];
+    html! {
+        article.ticket {
+            header {
+                p { b { (cx.title(event)) } }
+                h2 { (ticket_name(cx, &named)) }
+                p { (when) br; (cx.place(event)) }
+            }
+            (code)
+            footer {
+                @if ticket.has_entered { p { (ui::badge(Tone::Info, cx.t("orders.ticket.used"))) } }
+                dl.ticket-facts {
+                    @for (label, value) in facts {
+                        @if !value.is_empty() { div { dt { (label) } dd { (value) } } }
+                    }
+                }
+                div.ticket-buttons.no-print { (buttons) }
+            }
+        }
+    }
+}
+
+pub fn static_code(cx: &Context, ticket: &api::Ticket) -> Markup {
+    html! { div.qr { (qr::static_code(&ticket.code, cx.t("orders.ticket.code")).unwrap_or_default()) } }
+}
+
+pub fn type_name(cx: &Context, event: &api::Event, ticket: &api::Ticket) -> String {
+    let names = ticket.ticket_type_names.iter();
+    let own = names.filter(|(tag, _)| cx.language().matches(tag)).min().map(|(_, name)| name.as_str());
+    let listed = Some(cx.name(event, &ticket.ticket_type)).filter(|name| *name != ticket.ticket_type);
+    let mut letters = own.or(listed).unwrap_or(&ticket.ticket_type_name).chars();
+    letters.next().into_iter().flat_map(char::to_uppercase).chain(letters).collect()
+}
+
+/// `path` is the ticket's page. The links need no cookie, because phones fetch passes outside the browser.
+pub fn wallet_buttons(cx: &Context, details: &api::GetOrderDetailsResponse, path: &str) -> Markup {
+    html! {
+        @if details.has_apple_wallet {
+            a.button.small href={ (path) "/apple" } { (ui::icon("wallet")) (cx.t("orders.ticket.apple")) }
+        }
+        @if details.has_google_wallet {
+            a.button.small href={ (path) "/google" } { (ui::icon("wallet")) (cx.t("orders.ticket.google")) }
+        }
+    }
+}
+
+/// Returns what keeps an order's tickets from opening a gate, and the advice for browsers inside other apps.
+pub fn warnings(cx: &Context, event: &api::Event, details: &api::GetOrderDetailsResponse) -> Markup {
+    let agent = cx.header("user-agent").unwrap_or_default();
+    let is_in_app = ["MicroMessenger", "AlipayClient", "Instagram", "FBAV", "; wv)"].iter().any(|app| agent.contains(app));
+    html! {
+        @if details.is_event_cancelled {
+            (ui::notice(Tone::Warning, cx.t("orders.event_cancelled")))
+        } @else if details.is_disputed {
+            (ui::notice(Tone::Warning, cx.t("orders.disputed")))
+        } @else if details.is_waiting_for_group {
+            (ui::notice(Tone::Warning, cx.t("orders.group_waiting")))
+        } @else if event.previous_starts_at_ms > 0 {
+            (ui::notice(Tone::Info, cx.tf("orders.moved", &[("date", &cx.date_time(event.previous_starts_at_ms, &event.time_zone))])))
+        }
+        @if is_in_app { (ui::notice(Tone::Info, cx.t("orders.ticket.in_app"))) }
+    }
+}

@@ -1,0 +1,186 @@
+// Finding orders again, and showing tickets at the door.
+
+import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+
+import { buy, check, Cluster, inspect, press, scan, source, until } from "./harness.mjs";
+
+const POLICY = "config/policies/theatre.toml";
+
+/** Imports one of the shop's scripts. */
+const script = (name) => import(`data:text/javascript;base64,${readFileSync(source(`node/shop/static/${name}`), "base64")}`);
+
+async function submit(page) {
+  await Promise.all([page.waitForEvent("load"), page.click("main form[method=post] .button.primary")]);
+}
+
+/** Asks for a sign-in email on the current page, and returns its link and code. */
+async function askForEmail(page, cluster, email) {
+  await page.fill("input[name=email]", email);
+  await submit(page);
+  const { links, data } = await cluster.email(email.toLowerCase(), /sign_in/);
+  return { link: links[0], code: /[0-9A-Z]{5}-[0-9A-Z]{5}/.exec(data.text)[0] };
+}
+
+const enters = async (cluster, id, code) => (await cluster.call("POST", `/v1/events/${id}/gate/redeem`, { gate: "north", code })).passes;
+
+check(12, "a sign-in on another device lists all orders", async ({ language, cluster, url, tab, text }) => {
+  const [email, unknown] = ["twelve", "nobody"].map((name) => `${name}-${language}@example.org`);
+  const buyer = await tab();
+  await buy(buyer, url(`/e/${await cluster.event({ name: "Tosca" })}/tickets`), { email });
+  await buy(buyer, url(`/e/${await cluster.event({ name: "Aida" })}/tickets`), { email });
+  await press(buyer, text("orders.exchange"));
+  await buyer.waitForURL(/\/exchange/);
+  for (const box of await buyer.locator("main input[name=ticket][type=checkbox]").all()) await box.check();
+  while (buyer.url().includes("/exchange")) await Promise.all([buyer.waitForEvent("load"), buyer.locator("main form .button.primary").last().click()]);
+
+  const [page, stranger] = [await tab(), await tab()];
+  for (const one of [page, stranger]) await one.goto(url("/orders"));
+  await inspect(page, "orders-signed-out");
+  const { link, code } = await askForEmail(page, cluster, email.toUpperCase());
+  const own = await askForEmail(stranger, cluster, unknown);
+  assert.equal((await stranger.innerText("main")).replaceAll(unknown, email), await page.innerText("main"));
+
+  await stranger.fill("input[name=code]", code);
+  await submit(stranger);
+  await stranger.getByText(text("sign_in.bad_code")).waitFor();
+  await inspect(stranger, "sign-in-code");
+  assert.equal((await fetch(stranger.url().replace("/code/", "/link/"), { method: "POST" })).status, 404);
+  await stranger.fill("input[name=code]", own.code.toLowerCase().replace("-", " "));
+  await submit(stranger);
+  await stranger.getByText(text("orders.none")).waitFor();
+
+  const scanned = await fetch(link);
+  assert.ok(scanned.ok && !scanned.headers.getSetCookie().join().includes("account="));
+  await page.goto(link);
+  await inspect(page, "sign-in-link");
+  await submit(page);
+  assert.deepEqual((await page.locator(".order-entry .grow b").allInnerTexts()).sort(), ["Aida", "Aida", "Tosca"]);
+  await inspect(page, "orders");
+  await page.locator(".order-entry", { hasText: text("orders.ending.exchanged.label") }).click();
+  await inspect(page, "order-exchanged");
+  await press(page, text("orders.successor"));
+  await page.locator("article.ticket").nth(1).waitFor();
+
+  const order = page.url();
+  const exported = await (await page.request.get(url("/orders/export"))).json();
+  assert.equal(exported.orders.length, 3);
+  assert.equal(exported.personal_data[0].data.name, "Ada Lovelace");
+  await page.goto(url("/orders/erase"));
+  await inspect(page, "orders-erase");
+  await page.check("input[name=confirm]");
+  await press(page, text("orders.data.erase"));
+  await page.getByText(text("orders.done.erased")).waitFor();
+  await page.goto(order);
+  assert.equal(await page.locator("article.ticket").count(), 2);
+  assert.doesNotMatch(await page.content(), /Lovelace|twelve-/);
+});
+
+check(12, "a corrected address ends the old links and codes", async ({ language, cluster, url, tab, text }) => {
+  const [typo, email] = ["typo", "right"].map((name) => `${name}-${language}@example.org`);
+  const [id, page, stranger] = [await cluster.event({ policy: POLICY }), await tab(), await tab()];
+  const order = await buy(page, url(`/e/${id}/tickets`), { email: typo, quantity: 1 });
+  await stranger.goto(order);
+  const [code, ticket] = [await scan(stranger.locator(".qr")), await stranger.getAttribute("a[href*='/t/']", "href")];
+  await press(stranger, text("orders.contact.change"));
+  await stranger.getByText(text("sign_in.for_order")).waitFor();
+  await inspect(stranger, "sign-in");
+
+  await press(page, text("orders.contact.change"));
+  await page.fill("input[name=email]", email);
+  await page.check("input[name=reissue]");
+  await inspect(page, "order-contact");
+  await submit(page);
+  await stranger.goto(order);
+  await stranger.getByText(text("orders.replaced_link")).waitFor();
+  assert.equal((await stranger.goto(cluster.shop + ticket)).status(), 410);
+  await inspect(stranger, "ticket-gone");
+  assert.equal(await cluster.accepts(id, code), false);
+  await stranger.goto((await cluster.email(email)).links[0]);
+  assert.ok(await cluster.accepts(id, await scan(stranger.locator(".qr"))));
+
+  const total = await page.innerText(".total dd");
+  await press(page, text("orders.invoice.request"));
+  await page.fill("[name=invoice_to]", "<b>Engines</b> Ltd\n1 High Street");
+  await inspect(page, "invoice-form");
+  await submit(page);
+  await page.getByText("<b>Engines</b> Ltd, 1 High Street").waitFor();
+  assert.equal(await page.innerText(".total dd"), total);
+  await inspect(page, "invoice");
+});
+
+check(12, "one client cannot flood an inbox", async ({ cluster, url }) => {
+  const ask = (email) => fetch(url("/sign-in"), { method: "POST", body: new URLSearchParams({ email }) });
+  for (let count = 0; count < 10; count++) await ask("ada@example.org");
+  for (let count = 0; count < 10; count++) await ask(`b.ob+${count}@example.org`);
+  await ask("last@example.org");
+  await cluster.email("last@example.org");
+  await until("the emails are delivered", () => cluster.messages().length >= 12);
+  assert.deepEqual(["ada", "b.ob"].map((name) => cluster.messages().filter(({ data }) => data.to.startsWith(name)).length), [3, 8]);
+}, { cluster: { shop: "" }, languages: ["en"] });
+
+check(14, "a ticket rotates offline, and prints with a Chinese name", async ({ language, cluster, url, tab, text }) => {
+  const [id, instance, page] = [await cluster.event({ policy: POLICY }), await cluster.instance(), await tab()];
+  await buy(page, url(`/e/${id}/tickets`, instance.url), { name: "李雷", email: `door-${language}@example.org` });
+  await inspect(page, "order");
+  const sheets = execFileSync("pdftotext", ["-", "-"], { input: await page.pdf(), encoding: "utf8" }).split("\f").slice(0, -1);
+  assert.deepEqual(sheets.map((sheet) => sheet.includes("李雷")), [true, true]);
+
+  // The phone's clock is ten minutes slow.
+  await page.clock.setSystemTime(Date.now() - 600_000);
+  await press(page, text("orders.ticket.open"));
+  await page.getByText(text("orders.ticket.saved")).waitFor();
+  await inspect(page, "ticket");
+  await instance.kill();
+  await page.context().setOffline(true);
+  await page.reload();
+  const code = () => scan(page.locator("#rotating svg"));
+  const first = await code();
+  await page.clock.fastForward(15_000);
+  const second = await code();
+  assert.notEqual(first, second);
+  assert.ok(await enters(cluster, id, second));
+});
+
+check(14, "a rotating-only ticket has no static code, and opens without scripts", async ({ cluster, url, tab, text }) => {
+  const [id, page] = [await cluster.event({ policy: "rotating_code_only = true" }), await tab({ javaScriptEnabled: false })];
+  await buy(page, url(`/e/${id}/tickets`), { quantity: 1, email: "rotating@example.org" });
+  await page.getByText(text("orders.ticket.rotating_only")).waitFor();
+  assert.equal(await page.locator(".qr").count(), 0);
+  await press(page, text("orders.ticket.open"));
+  const code = await scan(page.locator(".qr svg"));
+  assert.ok(await enters(cluster, id, code));
+
+  // The browser's encoders agree with the server's libraries.
+  const [pattern, key, periodMs, drawnMs] = await Promise.all(["pattern", "key", "period-ms", "drawn-ms"].map((name) => page.getAttribute("#rotating", `data-${name}`)));
+  const { qrPath } = await script("qr.js");
+  assert.equal((await script("totp.js")).rotatingCode(pattern, key, Number(periodMs), Number(drawnMs)), code);
+  assert.equal(qrPath(code), await page.getAttribute(".qr path", "d"));
+  for (const longer of [42, 43, 53].map((length) => code.padStart(length, "7"))) {
+    await page.locator(".qr path").evaluate((path, d) => path.setAttribute("d", d), qrPath(longer));
+    assert.equal(await scan(page.locator(".qr svg")), longer);
+  }
+}, { languages: ["en"] });
+
+check(14, "wallet passes are plain links", async ({ t, cluster: shared, url, tab }) => {
+  const [key, certificate] = ["pass.key", "pass.pem"].map((name) => join(shared.directory, name));
+  execFileSync("openssl", ["req", "-x509", "-newkey", "rsa:2048", "-nodes", "-subj", "/CN=Pass", "-keyout", key, "-out", certificate], { stdio: "ignore" });
+  const account = { type: "service_account", client_email: "passes@shop.example", private_key: readFileSync(key, "utf8") };
+  const wallet = {
+    google_issuer_id: "3388", google_key_file: shared.write(JSON.stringify(account), "json"),
+    apple_pass_type_id: "pass.example.shop", apple_team_id: "EXAMPLE123",
+    apple_signer: ["openssl", "cms", "-sign", "-binary", "-outform", "DER", "-signer", certificate, "-inkey", key],
+  };
+  const cluster = await Cluster.start({ config: `[wallet]\n${Object.entries(wallet).map(([name, value]) => `${name} = ${JSON.stringify(value)}`).join("\n")}` });
+  t.after(() => cluster.stop());
+  const page = await tab();
+  await buy(page, url(`/e/${await cluster.event()}/tickets`, cluster.shop), { quantity: 1 });
+  await inspect(page, "order-wallets");
+  const pass = async (name) => fetch(cluster.shop + (await page.getAttribute(`a[href$='/${name}']`, "href")), { redirect: "manual" });
+  const apple = await pass("apple");
+  assert.equal(apple.headers.get("content-type"), "application/vnd.apple.pkpass");
+  assert.match(await apple.text(), /^PK.*signature/s);
+  assert.match((await pass("google")).headers.get("location"), /^https:\/\/pay\.google\.com\//);
+}, { languages: ["en"] });
