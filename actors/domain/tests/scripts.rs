@@ -9,6 +9,7 @@
 //!   floor: standing 50
 //! rules: buyer limit 4, hold time 30 min, hold life 120 min, seats per hold 100, test mode,
 //!        channel 1 floor 2 cap 5 hold time 10 min
+//! log level 3                       the default is 1
 //! 10:00 open                                     -> done
 //! 10:00 anna holds stalls A1-A3 as h1            -> done: stalls A1-A3, until 10:30
 //! 10:01 bert holds best 2 together as h2         -> refused: ...
@@ -574,7 +575,14 @@ fn run(name: &str, script: &str) -> Vec<String> {
     if let Some((_, line)) = lines.next_if(|(_, line)| line.starts_with("rules:")) {
         set = rules(line.trim_start_matches("rules:"));
     }
-    let sale = Sale::new(&hall.venue, set, 1).expect("a valid hall");
+    let mut sale = Sale::new(&hall.venue, set, 1).expect("a valid hall");
+    if let Some((_, line)) = lines.next_if(|(_, line)| line.starts_with("log level ")) {
+        sale.raise_level(
+            line.trim_start_matches("log level ")
+                .parse()
+                .expect("a level"),
+        );
+    }
     let mut play = Play {
         hall,
         sale,

@@ -14,7 +14,7 @@
 //!
 //! Parties never sit across a border of category (one price) or of class. Ordinary requests take
 //! ordinary seats only; accessible ones take wheelchair and companion places, and the window holds
-//! at least one wheelchair place. If the party fits nowhere and may be split, see `split` and `near`.
+//! at least one wheelchair place. If the party fits nowhere, see `companions`, `split` and `near`.
 //!
 //! **How.** For each party size up to `TREE_SIZE_MAX` that was ever asked for there is a tournament
 //! tree over all stretches; a leaf is the packed score of the stretch's best window, so a choice,
@@ -26,6 +26,7 @@
 //! limits and change no seat. Called by `place_hold` and `hopeless`.
 
 mod choice;
+mod companions;
 mod long;
 mod near;
 mod split;

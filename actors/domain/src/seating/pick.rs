@@ -117,6 +117,33 @@ impl Seating {
             sorted.sort_unstable();
             check_distinct(sorted)?;
         }
+        self.check_section_kinds(ask)
+    }
+
+    /// Works like `check_places` for seats that are known to be distinct.
+    pub(crate) fn check_known(&self, ask: &PlaceHold<'_>) -> Result<(), Rejection> {
+        for seat in ask.seats {
+            self.seats.check_seat(*seat)?;
+        }
+        self.check_section_kinds(ask)
+    }
+
+    /// Fails as `pick` would for named places, where no two lines share a seat or a standing area.
+    pub(crate) fn check_available(&self, ask: &PlaceHold<'_>) -> Result<(), Rejection> {
+        let mut seats = ask.seats;
+        ask.lines.iter().try_for_each(|line| match line {
+            HoldLine::Seats { count } => {
+                let (chosen, rest) = split_off(seats, *count);
+                seats = rest;
+                self.check_chosen(chosen)
+            }
+            HoldLine::General { section, quantity } => self.check_general(*section, *quantity),
+            HoldLine::BestAvailable { .. } => Ok(()),
+        })
+    }
+
+    #[inline]
+    fn check_section_kinds(&self, ask: &PlaceHold<'_>) -> Result<(), Rejection> {
         for section in ask.sections {
             check_kind(&self.seats, *section, true)?;
         }
@@ -322,6 +349,12 @@ impl Seating {
     ) -> Result<Offer, Rejection> {
         if let Some(run) = self.seats.best(choice, quantity) {
             return Ok(Offer::Together(run));
+        }
+        if choice.accessible && self.level >= 3 {
+            let is_free = |seat| self.seats.state(seat) == Some(SeatState::Free);
+            if let Some(run) = self.seats.best_with_companions(choice, quantity, &is_free) {
+                return Ok(Offer::Together(run));
+            }
         }
         let (free, held) = self.seats.free_and_held(choice);
         if free < u32::from(quantity) {

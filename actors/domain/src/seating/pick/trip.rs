@@ -4,6 +4,7 @@
 //! shortest. So short trips fill up seats that are broken already, and whole seats stay for long ones.
 
 use crate::bits::set_bits;
+use crate::change::SeatState;
 use crate::ids::SeatRef;
 use crate::inventory::{STOPS_MAX, Trip};
 use crate::outcome::SeatRun;
@@ -40,13 +41,24 @@ impl Seating {
         let coaches: Vec<Vec<Candidate>> = coaches.collect();
         let party = usize::from(quantity).max(1);
         let free = coaches.iter().map(Vec::len).sum::<usize>();
-        if free < party {
-            return Err(self.why_no_seats(roles, choice, (quantity, free as u32), trip));
-        }
         let windows = coaches.iter().flat_map(|coach| coach.windows(party));
         let windows = windows.filter(|window| window.iter().any(|one| one.is_wheelchair));
         let waste = |window: &&[Candidate]| window.iter().map(|one| one.waste).sum::<u32>();
         let together = windows.clone().filter(|window| is_together(window));
+        if choice.accessible && self.level >= 3 && together.clone().next().is_none() {
+            let is_free = |head: SeatRef| {
+                let mut legs = roles.sections_of(head.section, Some(trip)).into_iter();
+                legs.all(|section| {
+                    self.seats.state(SeatRef { section, ..head }) == Some(SeatState::Free)
+                })
+            };
+            if let Some(run) = self.seats.best_with_companions(choice, quantity, &is_free) {
+                return Ok(vec![run]);
+            }
+        }
+        if free < party {
+            return Err(self.why_no_seats(roles, choice, (quantity, free as u32), trip));
+        }
         let near = || windows.min_by_key(|window| (span(window), waste(window)));
         let found = (together.min_by_key(waste)).or_else(|| split.then(near).flatten());
         let chosen = match found {

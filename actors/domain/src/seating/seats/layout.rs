@@ -50,6 +50,8 @@ pub(crate) struct Stretch {
     pub(crate) lightest: u16,
     /// Weights fall up to the lightest seat and rise after it, so the best window is beside it.
     pub(crate) one_valley: bool,
+    /// Only a border of category or class separates it from the seat before it.
+    pub(crate) adjoins_previous: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -93,6 +95,7 @@ struct Draft<'a> {
     category: u16,
     section: u16,
     first_seat: u32,
+    adjoins_previous: bool,
     seats: &'a [SeatPlan],
     focal: (i32, i32),
 }
@@ -220,6 +223,7 @@ impl Layout {
             len: draft.seats.len() as u16,
             lightest,
             one_valley,
+            adjoins_previous: draft.adjoins_previous,
         });
     }
 
@@ -324,6 +328,7 @@ fn draft<'a>(
         let together = |a: &SeatPlan, b: &SeatPlan| {
             !a.aisle_after && a.category == b.category && is_accessible(a) == is_accessible(b)
         };
+        let mut adjoins_previous = false;
         for seats in plan.seats.chunk_by(together) {
             if let Some(seat) = seats.first() {
                 let accessible = is_accessible(seat);
@@ -333,10 +338,12 @@ fn draft<'a>(
                     category,
                     section,
                     first_seat,
+                    adjoins_previous,
                     seats,
                     focal,
                 });
             }
+            adjoins_previous = seats.last().is_some_and(|seat| !seat.aisle_after);
             first_seat = first_seat.saturating_add(seats.len() as u32);
         }
         if first_seat > SEATS_MAX {

@@ -1,0 +1,91 @@
+//! Seats a wheelchair user's party when the marked companion seats are too few, from log level 3 on.
+//!
+//! The party gets adjacent seats around a wheelchair place, including ordinary ones. The best choice uses the fewest
+//! wheelchair places, then the fewest ordinary seats, and then has the least weight.
+
+use super::Choice;
+use crate::ids::SeatRef;
+use crate::outcome::SeatRun;
+use crate::seating::seats::Seats;
+
+/// A wheelchair user and three companions.
+const PARTY_MAX: u16 = 4;
+
+/// Wheelchair places, ordinary seats and weight.
+type Score = (u32, u32, u64);
+
+impl Seats {
+    /// Returns the best seats for the party among those that `is_available` accepts.
+    #[cold]
+    pub(crate) fn best_with_companions(
+        &self,
+        choice: &Choice<'_>,
+        count: u16,
+        is_available: &dyn Fn(SeatRef) -> bool,
+    ) -> Option<SeatRun> {
+        if count > PARTY_MAX {
+            return None;
+        }
+        let mut best: Option<(Score, u16, u32)> = None;
+        choice.each_pool(&self.layout, |_, pool| {
+            let ids = pool.stretches.start as usize..pool.stretches.end as usize;
+            for stretch in self.layout.stretches.get(ids).unwrap_or_default() {
+                let section = stretch.section;
+                let companions = u32::from(count.saturating_sub(1));
+                let end = stretch.first_seat.saturating_add(stretch.len.into());
+                for first in stretch.first_seat.saturating_sub(companions)..end {
+                    let run = SeatRun {
+                        section,
+                        count,
+                        first,
+                    };
+                    if let Some(score) = self.score_party(choice, run, is_available)
+                        && best.is_none_or(|best| (score, section, first) < best)
+                    {
+                        best = Some((score, section, first));
+                    }
+                }
+            }
+        });
+        best.map(|(_, section, first)| SeatRun {
+            section,
+            count,
+            first,
+        })
+    }
+
+    /// Returns `None` unless the seats are available, adjacent and allowed, and include a wheelchair place.
+    fn score_party(
+        &self,
+        choice: &Choice<'_>,
+        run: SeatRun,
+        is_available: &dyn Fn(SeatRef) -> bool,
+    ) -> Option<Score> {
+        let layout = &self.layout;
+        let (mut wheelchairs, mut ordinary, mut weight): Score = (0, 0, 0);
+        for seat in run.first..run.first.saturating_add(run.count.into()) {
+            let seat = SeatRef {
+                section: run.section,
+                seat,
+            };
+            let (stretch, offset) = layout.locate(seat)?;
+            let is_adjacent = seat.seat == run.first || offset > 0 || stretch.adjoins_previous;
+            let category = layout.pools.get(stretch.pool as usize)?.category;
+            if !is_adjacent || !choice.allows(category) || !is_available(seat) {
+                return None;
+            }
+            if layout.is_accessible(stretch) {
+                let word = layout.wheelchair_word(stretch.word.saturating_add(offset >> 6));
+                wheelchairs = wheelchairs.saturating_add((word.wrapping_shr(offset) & 1) as u32);
+            } else {
+                ordinary = ordinary.saturating_add(1);
+            }
+            let sums = layout
+                .prefixes
+                .get(stretch.prefix.saturating_add(offset) as usize..)?;
+            let [before, after] = sums.first_chunk()?;
+            weight = weight.saturating_add(after.saturating_sub(*before));
+        }
+        (wheelchairs > 0).then_some((wheelchairs, ordinary, weight))
+    }
+}
