@@ -64,6 +64,7 @@ pub fn corpus() -> Vec<Vec<u8>> {
         ],
         width: 400.0,
         height: 300.0,
+        ..Default::default()
     };
     let plain = layout.encode_to_vec();
     let packed = zstd::bulk::compress(&plain, 1).unwrap_or_default();

@@ -8,6 +8,8 @@ use prost::encoding::{
 
 /// `SeatMap.sections`.
 const SECTIONS: u32 = 3;
+/// `SeatMap.stage` and `SeatMap.shapes`, which only the first page has.
+const DRAWING: [u32; 2] = [6, 7];
 /// `Section.rows`.
 const ROWS: u32 = 2;
 /// The answer's etag and token, and the lengths in front of its parts.
@@ -32,7 +34,9 @@ pub fn page(map: &[u8], start: Start, bytes_max: usize) -> Option<(Bytes, Option
     for field in Fields(map) {
         let field = field?;
         if field.number != SECTIONS {
-            page.extend_from_slice(field.whole);
+            if start == Start::default() || !DRAWING.contains(&field.number) {
+                page.extend_from_slice(field.whole);
+            }
             continue;
         }
         let mut kept = Vec::new();

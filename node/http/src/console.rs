@@ -17,11 +17,11 @@ macro_rules! files {
 }
 
 const FILES: &[(&str, &[u8])] = files!(
-    "index.html" "console.css" "app.js" "api.js" "ask.js" "create.js" "curve.js" "dom.js" "hall.js" "live.js"
-    "painter.js" "seat-map.js" "table.js" "text.js" "tickets.js" "pages/access.js" "pages/api.js" "pages/catalogue.js"
+    "index.html" "console.css" "app.js" "api.js" "ask.js" "create.js" "curve.js" "dom.js" "live.js"
+    "seat-map.js" "table.js" "text.js" "tickets.js" "pages/access.js" "pages/api.js" "pages/catalogue.js"
     "pages/cluster.js" "pages/details.js" "pages/gate.js" "pages/home.js" "pages/now.js" "pages/order.js"
     "pages/orders.js" "pages/prices.js" "pages/queue.js" "pages/reports.js" "pages/sell.js" "pages/sign-in.js"
-    "pages/undelivered.js"
+    "pages/undelivered.js" "picture.js"
     "pages/emails.js" "sample/prices.toml" "text/en.json" "text/zh.json"
 );
 
@@ -36,6 +36,7 @@ pub async fn file(request: HttpRequest) -> Result<HttpResponse, Problem> {
 fn serve(request: &HttpRequest, name: &str) -> Result<HttpResponse, Problem> {
     let embedded = FILES
         .iter()
+        .chain(onsale_assets::FILES)
         .find(|(known, _)| *known == name)
         .map(|(_, bytes)| *bytes);
     let embedded = embedded.or((name == "sample/plan.json").then_some(plan::THEATRE));

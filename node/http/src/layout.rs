@@ -1,7 +1,7 @@
 //! A seat map as JSON: whole, or only what a drawing needs.
 
-use onsale_api::responses::{Category, Layout, Row, Seat, Section};
-use proto::channel::v1::{SeatMap, Section as ProtoSection};
+use onsale_api::responses::{Category, Layout, PlanShape, Row, Seat, Section};
+use proto::channel::v1::{SeatMap, Section as ProtoSection, Shape};
 
 /// `positions` leaves labels and attributes out and packs the rest as numbers.
 pub fn view(event_id: u64, map: SeatMap, positions: bool) -> Layout {
@@ -11,6 +11,8 @@ pub fn view(event_id: u64, map: SeatMap, positions: bool) -> Layout {
         sections,
         width,
         height,
+        stage,
+        shapes,
     } = map;
     Layout {
         event_id,
@@ -28,6 +30,26 @@ pub fn view(event_id: u64, map: SeatMap, positions: bool) -> Layout {
             .into_iter()
             .map(|section| section_view(section, positions))
             .collect(),
+        stage: stage.map(shape_view),
+        shapes: shapes.into_iter().map(shape_view).collect(),
+    }
+}
+
+fn shape_view(
+    Shape {
+        outline,
+        label,
+        x,
+        y,
+        color,
+    }: Shape,
+) -> PlanShape {
+    PlanShape {
+        outline,
+        label,
+        x,
+        y,
+        color,
     }
 }
 

@@ -3,6 +3,7 @@
 
 mod categories;
 mod section;
+mod shapes;
 
 use domain::venue::Venue;
 use proto::channel::v1::SeatMap;
@@ -71,6 +72,7 @@ pub(super) fn convert(
         y: plan.size.height,
     };
     let size = size.rounded();
+    let (stage, shapes) = shapes::shapes(plan, &report.stage);
     Ok(Imported {
         venue: Venue { sections: plans },
         seat_map: SeatMap {
@@ -79,6 +81,8 @@ pub(super) fn convert(
             sections,
             width: size.x,
             height: size.y,
+            stage,
+            shapes,
         },
         blocked,
         report,

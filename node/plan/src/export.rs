@@ -16,7 +16,18 @@ pub(super) fn export(seat_map: &v1::SeatMap) -> Plan {
         .sections
         .iter()
         .map(|section| zone(section, &mut names));
-    let zones = zones.collect();
+    let areas: Vec<Area> = seat_map
+        .stage
+        .iter()
+        .chain(&seat_map.shapes)
+        .map(drawn)
+        .collect();
+    let drawing = (!areas.is_empty()).then(|| Zone {
+        name: "Drawing".into(),
+        areas,
+        ..Zone::default()
+    });
+    let zones = zones.chain(drawing).collect();
     Plan {
         name: seat_map.name.clone(),
         categories: names.declared,
@@ -154,5 +165,32 @@ fn standing(name: &str, capacity: u32, category: &str, outline: &[f64]) -> Area 
             ..Text::default()
         }),
         ..Area::default()
+    }
+}
+
+fn drawn(shape: &v1::Shape) -> Area {
+    let point = |x: f32, y: f32| Point {
+        x: x.into(),
+        y: y.into(),
+    };
+    let corners = shape.outline.chunks_exact(2);
+    let points: Vec<Point> = corners.map(|pair| point(pair[0], pair[1])).collect();
+    let mut text = Text {
+        text: shape.label.clone(),
+        ..Text::default()
+    };
+    let mut area = Area::default();
+    if points.is_empty() {
+        area.position = point(shape.x, shape.y);
+    } else {
+        text.position = point(shape.x, shape.y);
+        area.shape = Shape::Polygon {
+            polygon: Polygon { points },
+        };
+    }
+    Area {
+        color: Some(shape.color.clone()).filter(|color| !color.is_empty()),
+        text: Some(text),
+        ..area
     }
 }

@@ -267,21 +267,21 @@ fn named(label: &str, point: Point) -> Stage {
     }
 }
 
-fn short(label: &str) -> String {
+pub(super) fn short(label: &str) -> String {
     let words: Vec<&str> = label.split_whitespace().collect();
     words.join(" ").chars().take(LABEL_CHARS_MAX).collect()
 }
 
-fn areas(plan: &Plan) -> impl Iterator<Item = (&Zone, &Area)> {
+pub(super) fn areas(plan: &Plan) -> impl Iterator<Item = (&Zone, &Area)> {
     let zones = plan.zones.iter();
     zones.flat_map(|zone| zone.areas.iter().map(move |area| (zone, area)))
 }
 
-fn text_of(area: &Area) -> &str {
+pub(super) fn text_of(area: &Area) -> &str {
     area.text.as_ref().map_or("", |text| text.text.as_str())
 }
 
-fn centre_of(zone: &Zone, area: &Area) -> Point {
+pub(super) fn centre_of(zone: &Zone, area: &Area) -> Point {
     zone.position.plus(area.centre())
 }
 

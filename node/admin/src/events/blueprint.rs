@@ -41,9 +41,12 @@ impl Blueprint {
             stage: event.stage.as_deref().map(StageChoice::from),
             ..Options::default()
         };
-        let imported = plan::read(&event.plan, &options).map_err(|fault| invalid(&fault))?;
-        let (etag, layout) = plan::layout_bytes(&imported.seat_map)
-            .map_err(|error| Problem::new(Reason::Internal, error.to_string()))?;
+        let mut imported = plan::read(&event.plan, &options).map_err(|fault| invalid(&fault))?;
+        let internal = |error: std::io::Error| Problem::new(Reason::Internal, error.to_string());
+        let (_, layout) = plan::layout_bytes(&imported.seat_map).map_err(internal)?;
+        // The seed ignores the drawing, so that a creation begun by an earlier release can be retried.
+        (imported.seat_map.stage, imported.seat_map.shapes) = (None, Vec::new());
+        let (etag, _) = plan::layout_bytes(&imported.seat_map).map_err(internal)?;
         if let Some(problem) = floors_beyond(&event.rules, seats_of(&imported.venue)) {
             return Err(problem);
         }

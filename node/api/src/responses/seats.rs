@@ -49,6 +49,25 @@ pub struct Layout {
     pub height: f64,
     pub categories: Vec<Category>,
     pub sections: Vec<Section>,
+    /// The stage, pitch or screen, if the plan has one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub stage: Option<PlanShape>,
+    /// Everything else that the plan draws, such as walls, bars and labels.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub shapes: Vec<PlanShape>,
+}
+
+/// A part of the seating plan that is not for sale.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct PlanShape {
+    /// Alternating x and y coordinates. Empty for a label alone.
+    pub outline: Vec<f32>,
+    /// The text that is centred on `x` and `y`.
+    pub label: String,
+    pub x: f32,
+    pub y: f32,
+    /// The fill colour in the form `#rrggbb`, or empty.
+    pub color: String,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]

@@ -13,7 +13,7 @@ use super::categories::{Categories, Meaning};
 use super::{PLACES_MAX, invalid};
 
 /// No sum of positions is further from zero.
-const REACH_MAX: f64 = 1_000_000.0;
+pub(super) const REACH_MAX: f64 = 1_000_000.0;
 const SECTIONS_MAX: usize = 65_535;
 const ROW_SEATS_MAX: usize = 65_535;
 

@@ -19,10 +19,22 @@ impl Area {
             Shape::Ellipse { ellipse: e } => ellipse(e.radius),
             Shape::Polygon { polygon } => polygon.points.clone(),
         };
+        corners.into_iter().map(|p| self.place(p)).collect()
+    }
+
+    /// The centre of the area's text.
+    pub(crate) fn text_position(&self) -> Point {
+        self.text
+            .as_ref()
+            .map_or(self.position, |text| self.place(text.position))
+    }
+
+    fn place(&self, Point { x, y }: Point) -> Point {
         let (sin, cos) = self.rotation.to_radians().sin_cos();
-        let turn = |p: Point| at(p.x * cos - p.y * sin, p.x * sin + p.y * cos);
-        let place = |p: Point| self.position.plus(turn(p));
-        corners.into_iter().map(place).collect()
+        self.position.plus(Point {
+            x: x * cos - y * sin,
+            y: x * sin + y * cos,
+        })
     }
 
     /// The middle of what the outline spans, or the position of a text.

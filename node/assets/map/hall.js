@@ -3,9 +3,21 @@
 export const STATES = ["free", "held", "sold", "blocked"];
 export const [FREE, HELD, SOLD, BLOCKED] = [0, 1, 2, 3];
 
+/** @typedef {{outline: number[], label: string, x: number, y: number, color: string}} Shape */
+/** @typedef {{name: string, capacity: number, category: number, outline?: number[], positions?: number[]}} Section */
+/** @typedef {{number: string, accessible?: boolean, companion?: boolean, restricted_view?: boolean, aisle_after?: boolean}} Seat */
+/** @typedef {{label: string, seats: Seat[]}} Row */
+
 export class Hall {
-  /** @param {Api["Layout"]} layout In the form `positions`. */
-  constructor({ sections, categories }) {
+  /** Each section's `positions` lists x and y in tenths, and the category, for every seat.
+   * @param {{sections: Section[], categories: {name: string, color: string}[], stage?: Shape | null, shapes?: Shape[]}} layout */
+  constructor({ sections, categories, stage, shapes = [] }) {
+    this.stage = stage;
+    this.shapes = stage ? [stage, ...shapes] : shapes;
+    /** @type {(Row & {section: number, first: number})[]} Empty until `label` is called, like `seats`. */
+    this.rows = [];
+    /** @type {Seat[]} */
+    this.seats = [];
     this.sections = sections;
     this.categories = categories;
     this.size = 0;
@@ -33,6 +45,10 @@ export class Hall {
     if (!this.size) this.box = [0, 0, 100, 0];
     this.pitch = this.#usualDistance() || 10;
     this.areas = this.#outlines();
+    for (const { outline, label, x, y } of this.shapes) {
+      if (label) this.#cover(x, y);
+      for (let at = 0; at < outline.length; at += 2) this.#cover(outline[at], outline[at + 1]);
+    }
     this.box = this.box.map((edge, at) => edge + this.pitch * (at < 2 ? -1.5 : 1.5));
   }
 
@@ -69,6 +85,20 @@ export class Hall {
     return areas;
   }
 
+  /** Adds the labels of rows and seats. @param {{rows?: Row[]}[]} sections */
+  label(sections) {
+    let next = 0;
+    this.rows = sections.flatMap(({ rows = [] }, section) =>
+      rows.filter(({ seats }) => seats.length).map(({ label, seats }) => ({ section, label, seats, first: (next += seats.length) - seats.length })));
+    this.seats = this.rows.flatMap(({ seats }) => seats);
+  }
+
+  /** Returns the labels of a seat, if they are known. @param {number} seat */
+  nameOf(seat) {
+    const row = this.rows.findLast(({ first }) => first <= seat);
+    return row && { section: this.sections[row.section].name, row: row.label, seat: this.seats[seat].number };
+  }
+
   /** Returns a seat's section, and its number there. @param {number} seat */
   locate(seat) {
     const section = this.first.findLastIndex((first, at) => first <= seat && !this.standing[at]);
@@ -85,7 +115,8 @@ export class Hall {
     return best;
   }
 
-  /** @param {Api["Seats"]} snapshot */
+  /** @param {{sections: (Record<"section" | "capacity" | `${"seat" | "held" | "sold" | "blocked"}_count`, number>
+   *   & Record<"held" | "sold" | "blocked", string>)[]}} snapshot */
   take(snapshot) {
     this.state.fill(FREE);
     this.counts = [0, 0, 0, 0];
@@ -105,7 +136,8 @@ export class Hall {
     for (const state of this.state) this.counts[state]++;
   }
 
-  /** @param {Api["SeatsChange"][]} changes @param {(seat: number) => void} changed */
+  /** @param {{section: number, first: number, count: number, from: string, to: string, at_ms: number}[]} changes
+   * @param {(seat: number) => void} changed */
   apply(changes, changed) {
     for (const change of changes) {
       const [from, to, area] = [STATES.indexOf(change.from), STATES.indexOf(change.to), this.standing[change.section]];
@@ -123,7 +155,7 @@ export class Hall {
     }
   }
 
-  /** @param {Api["SeatSales"]} sales */
+  /** @param {{runs: number[][]}} sales */
   takeSales({ runs }) {
     for (const [section, first, count, channel, atMs] of runs) {
       if (this.standing[section]) continue;

@@ -1,19 +1,24 @@
 // Paints a hall on a canvas. Only seats that changed are painted again, so a stadium in a rush costs a frame little.
 
 import { BLOCKED, FREE, HELD, SOLD, STATES } from "./hall.js";
-import { number } from "./text.js";
+import { Labels, inkOn, write } from "./labels.js";
 
 /** Below this many pixels a seat is a square of colour, written straight into the picture. */
 const SHAPED_FROM = 6;
+/** Signs for a seat that is 24 units wide. */
+const WHEELCHAIR = new Path2D("M-1.5-7.5v.5M-1.5-4v5h5l2.5 5M-1.5-2h4M-4.5-1a4.3 4.3 0 1 0 6.5 5.5");
+const TICK = new Path2D("M-5 0l3.5 4 6.5-8");
 
 /** @typedef {{colours: string[], of: (seat: number) => number}} Colouring `of` is an index into the colours. */
 
 export class Painter {
-  /** @param {HTMLCanvasElement} canvas @param {import("./hall.js").Hall} hall @param {AbortSignal} signal */
-  constructor(canvas, hall, signal) {
+  /** @param {HTMLCanvasElement} canvas @param {import("./hall.js").Hall} hall @param {AbortSignal} signal
+   * @param {(section: number) => string} noteOf The text beside a section's name, such as its price. */
+  constructor(canvas, hall, signal, noteOf) {
+    this.noteOf = noteOf;
     this.canvas = canvas;
     this.hall = hall;
-    this.pen = /** @type {CanvasRenderingContext2D} */ (canvas.getContext("2d", { alpha: false }));
+    this.pen = /** @type {CanvasRenderingContext2D} */ (canvas.getContext("2d"));
     this.view = { scale: 1, x: 0, y: 0 };
     /** @type {Colouring | null} Null is by state. */
     this.colouring = null;
@@ -26,6 +31,8 @@ export class Painter {
     this.frame = 0;
     /** @type {Record<string, string>} */
     this.theme = {};
+    /** @type {Labels} */
+    this.labels = new Labels(this);
     const resizes = new ResizeObserver(() => this.#resize());
     resizes.observe(canvas);
     signal.addEventListener("abort", () => resizes.disconnect());
@@ -44,13 +51,13 @@ export class Painter {
     this.canvas.width = Math.max(1, Math.round(this.canvas.clientWidth * devicePixelRatio));
     this.canvas.height = Math.max(1, Math.round(this.canvas.clientHeight * devicePixelRatio));
     this.fit();
-    // A resized canvas is black until it is painted.
+    // A resized canvas is empty until it is painted.
     this.#paint();
   }
 
   fit() {
     const [[left, top, right, bottom], { width, height }] = [this.hall.box, this.canvas];
-    const scale = Math.min(width / (right - left), height / (bottom - top), (48 * devicePixelRatio) / this.hall.pitch);
+    const scale = Math.min(width / (right - left), Math.max(1, height - 40 * devicePixelRatio) / (bottom - top), (48 * devicePixelRatio) / this.hall.pitch);
     this.view = { scale, x: (width - (right + left) * scale) / 2, y: (height - (bottom + top) * scale) / 2 };
     this.repaint();
   }
@@ -70,6 +77,26 @@ export class Painter {
     this.repaint();
   }
 
+  /** The distance between two seats, in CSS pixels. */
+  get spacing() {
+    return (this.hall.pitch * this.view.scale) / devicePixelRatio;
+  }
+
+  /** Moves a seat to the centre, and zooms in until seats are `spacing` apart. @param {number} seat */
+  show(seat, spacing = 0) {
+    this.zoom(Math.max(1, spacing / this.spacing));
+    const [x, y] = this.at(seat);
+    this.move(this.canvas.width / 2 - x, this.canvas.height / 2 - y);
+  }
+
+  /** Returns an outline as a path on the canvas. @param {number[]} outline */
+  path(outline) {
+    const [path, { scale, x, y }] = [new Path2D(), this.view];
+    for (let at = 0; at < outline.length; at += 2) path.lineTo(outline[at] * scale + x, outline[at + 1] * scale + y);
+    path.closePath();
+    return path;
+  }
+
   /** Returns a seat's place on the canvas. @param {number} seat */
   at(seat) {
     return [this.hall.x[seat] * this.view.scale + this.view.x, this.hall.y[seat] * this.view.scale + this.view.y];
@@ -80,7 +107,7 @@ export class Painter {
     const isWhole = this.isWholeDue || this.changed.size > 5000;
     if (isWhole) {
       const style = getComputedStyle(canvas);
-      for (const name of [...STATES, "panel", "text", "accent", "line"]) this.theme[name] = style.getPropertyValue(`--${name}`) || "#000";
+      for (const name of [...STATES, "panel", "text", "accent", "quiet"]) this.theme[name] = style.getPropertyValue(`--${name}`) || "#000";
     }
     const colouring = this.colouring ?? { colours: STATES.map((state) => this.theme[state]), of: (/** @type {number} */ seat) => hall.state[seat] };
     const pitch = hall.pitch * this.view.scale;
@@ -89,11 +116,12 @@ export class Painter {
     if (!isWhole) for (const seat of this.changed) this.#seat(seat, size, colouring, true);
     else if (size < SHAPED_FROM) this.#dots(Math.round(size), colouring);
     else {
-      pen.fillStyle = this.theme.panel;
-      pen.fillRect(0, 0, canvas.width, canvas.height);
+      pen.clearRect(0, 0, canvas.width, canvas.height);
       for (let seat = 0; seat < hall.size; seat++) this.#seat(seat, size, colouring, false);
     }
+    if (isWhole) this.labels.paintBackground();
     hall.areas.forEach((area) => this.#area(area));
+    this.labels.paintSections();
     for (const seat of this.chosen) this.#mark(seat, size, this.theme.text, true);
     if (this.cursor >= 0) this.#mark(this.cursor, size * 1.3, this.theme.accent, false);
     [this.isWholeDue, this.frame] = [false, 0];
@@ -103,14 +131,14 @@ export class Painter {
   /** @param {number} size @param {Colouring} colouring */
   #dots(size, { colours, of }) {
     const { hall, pen, view, canvas: { width, height } } = this;
-    const [ground, ...packed] = [this.theme.panel, ...colours].map((colour) => {
+    const packed = colours.map((colour) => {
       // The canvas gives any opaque colour back as #rrggbb.
       pen.fillStyle = colour;
       const rgb = parseInt(String(pen.fillStyle).slice(1), 16);
       return 0xff000000 | ((rgb & 0xff) << 16) | (rgb & 0xff00) | (rgb >> 16);
     });
     const picture = pen.createImageData(width, height);
-    const pixels = new Uint32Array(picture.data.buffer).fill(ground);
+    const pixels = new Uint32Array(picture.data.buffer);
     for (let seat = 0; seat < hall.size; seat++) {
       const x = Math.round(hall.x[seat] * view.scale + view.x - size / 2);
       const y = Math.round(hall.y[seat] * view.scale + view.y - size / 2);
@@ -147,6 +175,21 @@ export class Painter {
     pen.fillStyle = colours[of(seat)];
     if (state === SOLD) pen.fillRect(x - size * 0.42, y - size * 0.42, size * 0.84, size * 0.84);
     if (state === BLOCKED) pen.fillRect(x - size * 0.42, y - size * 0.15, size * 0.84, size * 0.3);
+    const details = hall.seats[seat];
+    if (!details || state === HELD || state === BLOCKED) return;
+    const ink = inkOn(String(pen.fillStyle));
+    if (details.accessible) this.#sign(WHEELCHAIR, x, y, size, ink);
+    else if (size >= 15 * devicePixelRatio) write(pen, details.number, x, y, size * 0.46, ink, size * 0.8);
+  }
+
+  /** @param {Path2D} path @param {number} x @param {number} y @param {number} size @param {string} colour */
+  #sign(path, x, y, size, colour) {
+    const { pen } = this;
+    pen.save();
+    pen.setTransform(size / 24, 0, 0, size / 24, x, y);
+    Object.assign(pen, { strokeStyle: colour, lineWidth: 2, lineCap: "round", lineJoin: "round" });
+    pen.stroke(path);
+    pen.restore();
   }
 
   /** @param {number} seat @param {number} size @param {string} colour @param {boolean} isFilled */
@@ -158,6 +201,7 @@ export class Painter {
     pen.lineWidth = 2 * devicePixelRatio;
     if (isFilled) pen.fill();
     else pen.stroke();
+    if (isFilled && size >= SHAPED_FROM) this.#sign(TICK, x, y, size * 1.2, this.theme.panel);
   }
 
   /** A standing area is a bar along its longer side. @param {{section: number, outline: number[]}} area */
@@ -165,13 +209,11 @@ export class Painter {
     const { pen, view, theme } = this;
     const [{ name, capacity }, counts] = [this.hall.sections[section], this.hall.countsOf(section)];
     const [xs, ys] = [view.x, view.y].map((shift, axis) => outline.filter((_, at) => at % 2 === axis).map((value) => value * view.scale + shift));
-    const path = new Path2D();
-    xs.forEach((x, at) => path.lineTo(x, ys[at]));
     const [left, top] = [Math.min(...xs), Math.min(...ys)];
     const [width, height] = [Math.max(...xs) - left, Math.max(...ys) - top];
     const [long, short] = [Math.max(width, height), Math.min(width, height)];
     pen.save();
-    pen.clip(path);
+    pen.clip(this.path(outline));
     pen.translate(left + width / 2, top + height / 2);
     if (height > width) pen.rotate(-Math.PI / 2);
     let from = -long / 2;
@@ -180,11 +222,10 @@ export class Painter {
       pen.fillRect(from, -short / 2, long, short);
       from += (long * counts[state]) / capacity;
     }
-    const text = `${name}  ${number(capacity - counts[FREE])} / ${number(capacity)}`;
+    const text = `${name}  ${this.noteOf(section)}`;
     pen.font = "600 20px system-ui, sans-serif";
     const size = Math.min(18 * devicePixelRatio, short * 0.4, (20 * long * 0.9) / pen.measureText(text).width);
-    Object.assign(pen, { font: `600 ${size}px system-ui, sans-serif`, textAlign: "center", textBaseline: "middle", fillStyle: theme.panel });
-    if (size >= 7) pen.fillText(text, 0, 0);
+    if (size >= 7) write(pen, text, 0, 0, size, theme.panel);
     pen.restore();
   }
 }

@@ -1,0 +1,113 @@
+// Paints what helps people find their way on a seat map: the stage, other shapes, and the names of sections and rows.
+
+/** With more sections, there is no room between them, so their names cover seats until the map is zoomed in. */
+const SECTIONS_FEW = 12;
+/** From this spacing in CSS pixels, single seats are easy to tell apart. */
+export const CLOSE_UP = 16;
+
+/** @param {number} size */
+const font = (size) => `600 ${size}px system-ui, sans-serif`;
+
+/** Writes centred text. @param {CanvasRenderingContext2D} pen @param {string} text @param {number} x @param {number} y
+ * @param {number} size @param {string} colour @param {number} [widthMax] */
+export function write(pen, text, x, y, size, colour, widthMax) {
+  Object.assign(pen, { font: font(size), textAlign: "center", textBaseline: "middle", fillStyle: colour });
+  pen.fillText(text, x, y + size * 0.05, widthMax);
+}
+
+/** Returns black or white, whichever has more contrast with a colour. @param {string} colour As #rrggbb. */
+export function inkOn(colour) {
+  const [red, green, blue] = [1, 3, 5].map((at) => (parseInt(colour.slice(at, at + 2), 16) / 255) ** 2.2);
+  return 0.2126 * red + 0.7152 * green + 0.0722 * blue > 0.18 ? "#000" : "#fff";
+}
+
+/** Returns the lowest and the highest value. @param {Iterable<number>} values */
+export function span(values) {
+  let [low, high] = [Infinity, -Infinity];
+  for (const value of values) [low, high] = [Math.min(low, value), Math.max(high, value)];
+  return [low, high];
+}
+
+export class Labels {
+  /** @param {import("./painter.js").Painter} painter */
+  constructor(painter) {
+    const { hall } = painter;
+    this.painter = painter;
+    const isAbove = hall.sections.length <= SECTIONS_FEW;
+    this.isAbove = isAbove;
+    /** Where each section's name goes, the largest section first. */
+    this.anchors = hall.first.flatMap((first, section) => {
+      const end = hall.first[section + 1] ?? hall.size;
+      if (end === first) return [];
+      const [[left, right], [top, bottom]] = [hall.x, hall.y].map((axis) => span(axis.subarray(first, end)));
+      const seat = hall.nearest((left + right) / 2, isAbove ? top : (top + bottom) / 2, first, end, Infinity);
+      return [{ section, size: end - first, x: isAbove ? (left + right) / 2 : hall.x[seat], y: hall.y[seat] }];
+    }).sort((a, b) => b.size - a.size);
+  }
+
+  /** Paints behind the seats, so from front to back. */
+  paintBackground() {
+    const { pen, hall, view, theme, canvas, spacing } = this.painter;
+    pen.save();
+    pen.globalCompositeOperation = "destination-over";
+    if (spacing >= (this.isAbove ? 8 : CLOSE_UP)) this.#rows();
+    for (const shape of hall.shapes) {
+      const size = shape === hall.stage ? Math.max(13, Math.min(28, spacing * 1.6)) : Math.min(16, spacing * 1.2);
+      if (size >= 7) write(pen, shape.label, shape.x * view.scale + view.x, shape.y * view.scale + view.y, size * devicePixelRatio, theme.text);
+    }
+    Object.assign(pen, { globalAlpha: 0.3, strokeStyle: theme.quiet, lineWidth: devicePixelRatio, lineJoin: "round" });
+    for (const shape of [...hall.shapes].reverse()) {
+      const path = this.painter.path(shape.outline);
+      pen.stroke(path);
+      pen.fillStyle = shape.color || theme.quiet;
+      if (shape.color || shape === hall.stage) pen.fill(path);
+    }
+    Object.assign(pen, { globalAlpha: 1, fillStyle: theme.panel });
+    pen.fillRect(0, 0, canvas.width, canvas.height);
+    pen.restore();
+  }
+
+  /** Writes each row's label beyond both of its ends. */
+  #rows() {
+    const { pen, hall, theme, canvas, spacing } = this.painter;
+    const [step, size] = [Math.max(11, spacing * 0.85), Math.max(9, spacing * 0.38)].map((pixels) => pixels * devicePixelRatio);
+    for (const { label, first, seats } of hall.rows) {
+      const last = first + seats.length - 1;
+      const ends = [[first, Math.min(last, first + 1)], [last, last - 1]];
+      for (const [end, neighbour] of ends.slice(0, this.isAbove && seats.length > 4 ? 2 : 1)) {
+        const [x, y] = this.painter.at(end);
+        if (x < 0 || y < 0 || x > canvas.width || y > canvas.height) continue;
+        const angle = Math.atan2(hall.y[neighbour] - hall.y[end], hall.x[neighbour] - hall.x[end]);
+        write(pen, label, x - Math.cos(angle) * step, y - Math.sin(angle) * step, size, theme.quiet, step * 1.2);
+      }
+    }
+  }
+
+  /** Paints the name and note of each section that has room for them. */
+  paintSections() {
+    const { pen, hall, view, theme, canvas, spacing, noteOf } = this.painter;
+    if (!this.isAbove && spacing >= CLOSE_UP) return;
+    const size = (spacing < 8 ? 10 : 12) * devicePixelRatio;
+    const gap = this.isAbove ? 0 : size * 3;
+    /** @type {number[][]} */
+    const placed = [];
+    for (const anchor of this.anchors) {
+      let [x, y] = [anchor.x * view.scale + view.x, anchor.y * view.scale + view.y];
+      if (x < 0 || y < 0 || x > canvas.width || y > canvas.height) continue;
+      const parts = [hall.sections[anchor.section].name, noteOf(anchor.section)].filter(Boolean);
+      const lines = this.isAbove && anchor.size > 60 ? [parts.join(" · ")] : parts;
+      pen.font = font(size);
+      const width = Math.min(canvas.width, Math.max(0, ...lines.map((line) => pen.measureText(line).width)) + size * 0.8);
+      const height = size * (lines.length * 1.2 + 0.3);
+      x = Math.max(width / 2, Math.min(canvas.width - width / 2, x));
+      if (this.isAbove) y -= height / 2 + hall.pitch * view.scale * 1.3;
+      if (placed.some(([px, py, w, h]) => Math.abs(px - x) < (w + width) / 2 + gap && Math.abs(py - y) < (h + height) / 2 + gap)) continue;
+      placed.push([x, y, width, height]);
+      pen.fillStyle = theme.panel;
+      pen.beginPath();
+      (pen.roundRect ?? pen.rect).call(pen, x - width / 2, y - height / 2, width, height, size / 2);
+      pen.fill();
+      lines.forEach((line, at) => write(pen, line, x, y + (at - (lines.length - 1) / 2) * size * 1.2, size, at ? theme.quiet : theme.text, width));
+    }
+  }
+}

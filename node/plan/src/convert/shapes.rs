@@ -1,0 +1,152 @@
+//! The stage, walls and labels of a plan, as a seat map shows them.
+
+use prost::Message as _;
+use proto::channel::v1::Shape;
+
+use super::super::convention;
+use super::super::model::{Area, Plan, Point, Zone};
+use super::super::stage::{self, Stage};
+use super::section::REACH_MAX;
+
+/// Further shapes are left out, so that all fit in the smallest page of a seat map.
+const BYTES_MAX: usize = 40 << 10;
+/// A more detailed outline is left out.
+const CORNERS_MAX: usize = 1_000;
+
+/// Returns the stage, unless its position is only assumed, and all other shapes except standing areas.
+pub(super) fn shapes(plan: &Plan, found: &Stage) -> (Option<Shape>, Vec<Shape>) {
+    let centre = Point {
+        x: found.x,
+        y: found.y,
+    };
+    let is_known = (found.is_chosen || found.label.is_some()) && is_in_range(&centre);
+    let mut stage = is_known.then(|| Shape {
+        label: found.label.clone().unwrap_or_default(),
+        x: centre.x as f32,
+        y: centre.y as f32,
+        ..Shape::default()
+    });
+    let mut undrawn = stage.as_mut();
+    let (mut shapes, mut bytes) = (Vec::new(), 0);
+    for (zone, area) in stage::areas(plan) {
+        let Some(shape) = shape(zone, area) else {
+            continue;
+        };
+        let is_stage = |stage: &mut &mut Shape| {
+            stage::centre_of(zone, area) == centre
+                && (stage.label == shape.label || stage.label == stage::short(&zone.name))
+        };
+        if let Some(stage) = undrawn.take_if(is_stage) {
+            stage.x = middle(&shape.outline, 0).unwrap_or(stage.x);
+            stage.y = middle(&shape.outline, 1).unwrap_or(stage.y);
+            (stage.outline, stage.color) = (shape.outline, shape.color);
+        } else if bytes + shape.encoded_len() <= BYTES_MAX {
+            bytes += shape.encoded_len() + 3;
+            shapes.push(shape);
+        }
+    }
+    (stage, shapes)
+}
+
+fn shape(zone: &Zone, area: &Area) -> Option<Shape> {
+    let text = stage::text_of(area);
+    let mut corners = area.outline();
+    for corner in &mut corners {
+        *corner = zone.position.plus(*corner);
+    }
+    if corners.len() > CORNERS_MAX || !corners.iter().all(is_in_range) {
+        corners.clear();
+    }
+    let label = stage::short(text);
+    let at = zone.position.plus(area.text_position());
+    let is_visible = !(corners.is_empty() && label.is_empty()) && is_in_range(&at);
+    let is_rgb = |color: &String| {
+        let digits = color.strip_prefix('#').unwrap_or_default();
+        digits.len() == 6 && digits.bytes().all(|digit| digit.is_ascii_hexdigit())
+    };
+    (is_visible && convention::standing(text).is_none()).then(|| Shape {
+        outline: corners
+            .iter()
+            .flat_map(|at| [at.x as f32, at.y as f32])
+            .collect(),
+        label,
+        x: at.x as f32,
+        y: at.y as f32,
+        color: area.color.clone().filter(is_rgb).unwrap_or_default(),
+    })
+}
+
+fn is_in_range(point: &Point) -> bool {
+    point.x.abs() <= REACH_MAX && point.y.abs() <= REACH_MAX
+}
+
+/// Uses the rounded outline, so that an exported plan reads back with the same centre.
+fn middle(outline: &[f32], axis: usize) -> Option<f32> {
+    let values = outline.iter().copied().skip(axis).step_by(2);
+    Some((values.clone().reduce(f32::min)? + values.reduce(f32::max)?) / 2.0)
+}
+
+#[cfg(test)]
+mod tests {
+    use proto::channel::v1::SeatMap;
+
+    use super::*;
+    use crate::model::Text;
+    use crate::{Options, read, theatre};
+
+    fn map(plan: &Plan) -> SeatMap {
+        read(&plan.to_json(), &Options::default()).unwrap().seat_map
+    }
+
+    fn exit() -> Area {
+        Area {
+            position: Point { x: 10.0, y: 20.0 },
+            rotation: 90.0,
+            color: Some("url(x)".into()),
+            text: Some(Text {
+                text: "Exit".into(),
+                position: Point { x: 5.0, y: 0.0 },
+                color: None,
+            }),
+            ..Area::default()
+        }
+    }
+
+    #[test]
+    fn seat_map_has_the_stage_and_labels() {
+        let mut plan = theatre();
+        plan.zones[1].areas.push(exit());
+        let SeatMap { stage, shapes, .. } = map(&plan);
+        let stage = stage.unwrap();
+        assert_eq!((&*stage.label, stage.x, stage.y), ("Stage", 160.0, 40.0));
+        assert_eq!(
+            stage.outline,
+            [80.0, 15.0, 240.0, 15.0, 240.0, 65.0, 80.0, 65.0]
+        );
+        let exit = Shape {
+            label: "Exit".into(),
+            x: 10.0,
+            y: 25.0,
+            ..Shape::default()
+        };
+        assert_eq!(shapes, [exit]);
+    }
+
+    #[test]
+    fn assumed_stage_is_not_shown() {
+        let mut plan = theatre();
+        plan.zones.remove(0);
+        assert_eq!(map(&plan).stage, None);
+    }
+
+    #[test]
+    fn shapes_are_bounded() {
+        let mut plan = theatre();
+        plan.zones[1].areas = vec![exit(); 3_000];
+        let map = SeatMap {
+            sections: Vec::new(),
+            ..map(&plan)
+        };
+        assert!((BYTES_MAX / 2..BYTES_MAX + 1_000).contains(&map.encoded_len()));
+    }
+}
