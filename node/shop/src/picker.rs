@@ -1,0 +1,272 @@
+//! The seat picker: best available, a live map or a list, in one form. Buying and exchanging both use it.
+//!
+//! It refills itself from the request, so after a refusal a page only renders it again.
+
+mod best;
+mod choice;
+mod chosen;
+mod list;
+mod map;
+
+pub use choice::{Area, Choice, TICKETS_MAX, View};
+use serde_json::json;
+
+use crate::assets;
+use crate::offer::{self, Offered};
+use crate::plan::availability::Availability;
+use crate::plan::{Plan, plan};
+use crate::prelude::*;
+
+#[derive(Default)]
+pub struct Picker<'a> {
+    pub event_id: u64,
+    /// The full path of the page, to which the form posts. It may have a query.
+    pub url: &'a str,
+    /// The button's text.
+    pub submit: &'a str,
+    /// The buyer must choose exactly this many seats.
+    pub quantity: Option<u32>,
+    /// The preselected and the highest quantity, if a waiting room sets them.
+    pub party: Option<(u32, u32)>,
+    /// The buyer's own seats, which can be chosen again.
+    pub held: &'a [api::SeatRun],
+    /// Further fields, above the button.
+    pub extra: Option<Markup>,
+    pub hide_prices: bool,
+    /// Why the posted choice was refused.
+    pub refusal: Option<&'a Refusal>,
+}
+
+/// What every view needs.
+struct Form<'a> {
+    cx: &'a Context,
+    picker: &'a Picker<'a>,
+    offered: &'a Offered,
+    choice: Choice,
+}
+
+/// What the map and the list also need.
+struct Seats {
+    plan: Arc<Plan>,
+    available: Availability,
+    /// The sections whose rows are sold only as a whole.
+    tables: Vec<u32>,
+}
+
+/// Renders the picker, with its styles and scripts.
+pub async fn picker(cx: &Context, picker: Picker<'_>) -> Result<Markup, Error> {
+    let offered = offer::load(cx, picker.event_id).await?;
+    let form = Form {
+        cx,
+        picker: &picker,
+        offered: &offered,
+        choice: Choice::read(cx),
+    };
+    let has_seats = offered.offer.has_seats;
+    let wanted = if has_seats {
+        form.choice.view
+    } else {
+        View::Best
+    };
+    // Best available works without the plan, which the engine sheds under load.
+    let plan = plan(cx, picker.event_id).await.ok();
+    let seats = match &plan {
+        Some(plan) if wanted != View::Best => form.seats(plan).await,
+        _ => None,
+    };
+    let (view, main, aside) = match &seats {
+        Some(seats) if wanted == View::Map => (
+            wanted,
+            map::render(&form, seats),
+            chosen::render(&form, seats, &[]),
+        ),
+        Some(seats) => {
+            let (main, listed) = list::render(&form, seats);
+            (wanted, main, chosen::render(&form, seats, &listed))
+        }
+        None => (
+            View::Best,
+            best::render(&form, plan.as_deref()),
+            best::options(&form),
+        ),
+    };
+    let tabs = [
+        (View::Best, cx.t("seats.best")),
+        (View::Map, cx.t("seats.map")),
+        (View::List, cx.t("seats.list")),
+    ];
+    Ok(html! {
+        link rel="stylesheet" href=(assets::url("seats.css"));
+        @if view != wanted { (ui::notice(Tone::Warning, cx.t("seats.no_map"))) }
+        @if cx.has("empty") { (ui::notice(Tone::Danger, cx.t("seats.empty"))) }
+        @if has_seats {
+            nav.tabs id="views" aria-label=(cx.t("seats.views")) {
+                @for (tab, label) in tabs {
+                    a.js-only[tab == View::Map] href=(form.choice.url_of(tab, picker.url))
+                        aria-current=[(tab == view).then_some("page")] { (label) }
+                }
+            }
+        }
+        form.picker id="picker" method="post" action=(picker.url) {
+            (cx.form_key())
+            input type="hidden" name="view" value=(view.name());
+            // Enter uses the first button, which must not be the one that changes the section.
+            @if view == View::List { button hidden {} }
+            div.stack.picker-main { (main) }
+            div.stack.picker-side {
+                (aside)
+                @if let Some(extra) = &picker.extra { (extra) }
+            }
+            div.action-bar {
+                div.grow id="total" role="status" {}
+                button.button.primary id="continue" { (picker.submit) }
+            }
+        }
+        (ui::json_script("application/json", "picker-data", &form.script_data()))
+        script type="module" src=(assets::url("seats.js")) {}
+    })
+}
+
+impl Form<'_> {
+    async fn seats(&self, plan: &Arc<Plan>) -> Option<Seats> {
+        let mut available = Availability::load(self.cx, self.picker.event_id, &self.offered.offer)
+            .await
+            .ok()?;
+        self.held().for_each(|seat| available.set(seat, true));
+        // The refusal may be newer than the watch.
+        if let Some(refusal) = self.picker.refusal
+            && (refusal.is("SEAT_TAKEN") || refusal.is("SEAT_BLOCKED"))
+            && let (Ok(section), Ok(seat)) =
+                (refusal.get("section").parse(), refusal.get("seat").parse())
+        {
+            available.set(api::SeatRef { section, seat }, false);
+        }
+        let mut tables = Vec::new();
+        if self.offered.offer.has_inventory {
+            let request = api::GetInventoryRequest {
+                event_id: self.picker.event_id,
+                trip: None,
+            };
+            let inventory = self.cx.cached(request, 2).await.ok()?;
+            let found = inventory
+                .sections
+                .iter()
+                .filter(|offer| offer.kind() == api::SectionKind::Tables);
+            tables.extend(found.map(|offer| offer.section));
+        }
+        Some(Seats {
+            plan: Arc::clone(plan),
+            available,
+            tables,
+        })
+    }
+
+    fn held(&self) -> impl Iterator<Item = api::SeatRef> {
+        self.picker.held.iter().flat_map(
+            |&api::SeatRun {
+                 section,
+                 first,
+                 count,
+             }| {
+                (first..first + count).map(move |seat| api::SeatRef { section, seat })
+            },
+        )
+    }
+
+    fn tickets_max(&self) -> u32 {
+        let of_pass = self.picker.party.map_or(TICKETS_MAX, |(_, max)| max);
+        self.picker.quantity.unwrap_or(
+            self.offered
+                .tickets_max()
+                .min(of_pass)
+                .clamp(1, TICKETS_MAX),
+        )
+    }
+
+    /// Translates a name from the plan.
+    fn name<'a>(&'a self, raw: &'a str) -> &'a str {
+        self.cx.name(&self.offered.event, raw)
+    }
+
+    fn all_in(&self, category: u32) -> Option<&api::AllInPrice> {
+        let category = self.offered.offer.categories.get(category as usize)?;
+        category.prices.first().filter(|_| !self.picker.hide_prices)
+    }
+
+    fn money(&self, amount: i64) -> String {
+        self.cx.money(
+            amount,
+            &self.offered.offer.currency,
+            self.offered.offer.decimals,
+        )
+    }
+
+    /// Returns the all-in price of one ticket in a section, or the category's range.
+    fn price(&self, category: u32, section: Option<u32>) -> String {
+        match self.all_in(category) {
+            None => String::new(),
+            Some(price) if section.is_none() && price.total_most > price.total => {
+                format!(
+                    "{} – {}",
+                    self.money(price.total),
+                    self.money(price.total_most)
+                )
+            }
+            Some(price) => self.money(self.offered.price(category, section).unwrap_or(price.total)),
+        }
+    }
+
+    /// Returns a category's colour, which the plan may leave out.
+    fn color(&self, category: u32) -> &str {
+        const FALLBACKS: [&str; 4] = ["#3b6fd4", "#c2571a", "#1c8a66", "#9455c2"];
+        let known = self.offered.offer.categories.get(category as usize);
+        let color = known.map_or("", |category| &category.color);
+        let digits = color.strip_prefix('#').unwrap_or_default();
+        let is_valid = digits.len() == 6 && digits.bytes().all(|digit| digit.is_ascii_hexdigit());
+        if is_valid {
+            color
+        } else {
+            FALLBACKS[category as usize % FALLBACKS.len()]
+        }
+    }
+
+    fn swatch(&self, category: u32) -> Markup {
+        html! { span.swatch style={ "--c:" (self.color(category)) } {} }
+    }
+
+    /// Returns what a buyer should know about a seat.
+    fn attributes(&self, seat: &api::Seat) -> String {
+        let all = [
+            seat.accessible.then(|| self.cx.t("seats.wheelchair")),
+            seat.companion.then(|| self.cx.t("seats.companion")),
+            seat.restricted_view
+                .then(|| self.cx.t("seats.restricted_view")),
+        ];
+        all.into_iter().flatten().collect::<Vec<_>>().join(" · ")
+    }
+
+    fn script_data(&self) -> serde_json::Value {
+        let (cx, offer) = (self.cx, &self.offered.offer);
+        let categories = (0..).zip(&offer.categories).map(|(index, category)| {
+            let price = self.all_in(index).map(|price| {
+                let sections: Vec<_> = price.sections.iter().map(|one| (one.section, one.total)).collect();
+                json!({"total": price.total, "most": price.total_most, "once": price.order_fees, "sections": sections})
+            });
+            json!({"name": self.name(&category.name), "color": self.color(index), "price": price})
+        });
+        json!({
+            "categories": categories.collect::<Vec<_>>(),
+            "currency": offer.currency,
+            "decimals": offer.decimals,
+            "max": self.tickets_max(),
+            "texts": {
+                "one": cx.t("seats.tickets.one"),
+                "other": cx.t("seats.tickets.other"),
+                "none": cx.t("seats.none"),
+                "from": cx.t("seats.from"),
+                "max": cx.tn("seats.max", self.tickets_max()),
+                "single": cx.t("seats.single"),
+            },
+        })
+    }
+}

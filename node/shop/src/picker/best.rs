@@ -1,0 +1,168 @@
+//! The default view: a quantity and a price, for which the engine finds the best seats.
+
+use super::Form;
+use super::choice::Area;
+use crate::plan::Plan;
+use crate::prelude::*;
+
+/// The number of tickets left is shown from here down.
+const FEW: u32 = 10;
+
+struct Entry<'a> {
+    area: Area,
+    category: u32,
+    section: Option<u32>,
+    name: &'a str,
+    hint: String,
+    tickets: u32,
+}
+
+pub fn render(form: &Form<'_>, plan: Option<&Plan>) -> Markup {
+    let cx = form.cx;
+    let entries = entries(form, plan);
+    let max = form.tickets_max();
+    let party = form
+        .picker
+        .party
+        .map_or(if cx.has("basket") { 1 } else { 2 }, |(party, _)| party);
+    let quantity = form
+        .picker
+        .quantity
+        .unwrap_or(party.min(form.offered.offer.tickets).clamp(1, max));
+    let is_wheelchair = |area| matches!(area, Area::Wheelchair(_));
+    let available = entries.iter().filter(|entry| entry.tickets > 0);
+    let checked = available.min_by_key(|entry| {
+        let wanted = form.choice.area;
+        (
+            entry.area != wanted,
+            is_wheelchair(entry.area) != is_wheelchair(wanted),
+            entry.tickets < quantity,
+        )
+    });
+    let checked = checked.map(|entry| entry.area);
+    html! {
+        @if form.picker.quantity.is_some() {
+            input type="hidden" name="quantity" value=(quantity);
+        } @else {
+            div.card { div.row.between {
+                b { (cx.t("seats.quantity")) }
+                (ui::stepper(cx, "quantity", cx.t("seats.quantity"), quantity, 1, max))
+            } }
+        }
+        fieldset.choices {
+            legend { (if form.picker.hide_prices { cx.t("seats.where") } else { cx.t("seats.prices") }) }
+            @for entry in &entries {
+                label.choice {
+                    input type="radio" name="category" value=(entry.area.value()) checked[checked == Some(entry.area)]
+                        disabled[entry.tickets == 0] data-category=(entry.category) data-section=[entry.section];
+                    span.grow {
+                        b {
+                            @if is_wheelchair(entry.area) { (ui::icon("wheelchair")) } @else { (form.swatch(entry.category)) }
+                            " " (entry.name)
+                        }
+                        @if entry.tickets == 0 {
+                            small { (cx.t("seats.sold_out")) }
+                        } @else if !entry.hint.is_empty() {
+                            small { (entry.hint) }
+                        }
+                    }
+                    span.price { (form.price(entry.category, entry.section)) }
+                }
+            }
+        }
+    }
+}
+
+/// Explains how seats are found, and lets a party agree to sit apart.
+pub fn options(form: &Form<'_>) -> Markup {
+    let cx = form.cx;
+    html! {
+        @if form.offered.offer.has_seats {
+            div.card {
+                p { (cx.t("seats.best_hint")) }
+                (ui::checkbox(cx, "split", cx.t("seats.split")))
+            }
+        }
+    }
+}
+
+fn entries<'a>(form: &'a Form<'a>, plan: Option<&'a Plan>) -> Vec<Entry<'a>> {
+    let (cx, offer) = (form.cx, &form.offered.offer);
+    let categories = || {
+        (0_u32..)
+            .zip(&offer.categories)
+            .filter(|(_, category)| !category.add_on)
+    };
+    let free = form
+        .offered
+        .event
+        .seats
+        .as_ref()
+        .map_or(0, |seats| seats.free);
+    let held = |category: u32| {
+        let is_there =
+            |seat: &api::SeatRef| plan.and_then(|plan| plan.category(*seat)) == Some(category);
+        form.held().filter(is_there).count() as u32
+    };
+    let mut entries = Vec::new();
+    for (index, category) in categories().filter(|(_, category)| category.has_seats) {
+        // A quota caps both counts, and their difference then says nothing.
+        let is_capped = category.tickets == offer.tickets && offer.tickets < free;
+        let accessible = if is_capped {
+            0
+        } else {
+            category.accessible_tickets
+        };
+        let tickets = category.tickets.saturating_sub(accessible) + held(index);
+        let needs_code = category.prices.is_empty() && !offer.currency.is_empty();
+        let hint = match tickets {
+            _ if needs_code && !offer.takes_codes => continue,
+            _ if needs_code => cx.t("seats.needs_code").to_owned(),
+            ..=FEW => cx.tf("seats.few", &[("n", &tickets)]),
+            _ => String::new(),
+        };
+        let name = form.name(&category.name);
+        entries.push(Entry {
+            area: Area::Category(index),
+            category: index,
+            section: None,
+            name,
+            hint,
+            tickets,
+        });
+    }
+    // Passes, add-ons and time slots have a picker of their own.
+    let plan = plan.filter(|_| !offer.has_inventory || form.picker.quantity.is_some());
+    let sections = (0_u32..).zip(plan.into_iter().flat_map(|plan| &plan.map.sections));
+    for (index, section) in sections.filter(|(_, section)| section.rows.is_empty()) {
+        let category = offer.categories.get(section.category as usize);
+        entries.extend(
+            category
+                .filter(|category| !category.add_on)
+                .map(|category| Entry {
+                    area: Area::Standing { section: index },
+                    category: section.category,
+                    section: Some(index),
+                    name: form.name(&section.name),
+                    hint: cx.t("seats.standing").to_owned(),
+                    tickets: category.tickets + held(section.category),
+                }),
+        );
+    }
+    let accessible: Vec<_> = categories()
+        .filter(|(_, category)| category.has_accessible)
+        .collect();
+    entries.extend(accessible.iter().map(|(index, category)| Entry {
+        // If wheelchair places have a category to themselves, companions sit in another.
+        area: Area::Wheelchair((accessible.len() > 1).then_some(*index)),
+        category: *index,
+        section: None,
+        name: cx.t("seats.wheelchair"),
+        hint: cx.tf(
+            "seats.wheelchair_hint",
+            &[("category", &form.name(&category.name))],
+        ),
+        tickets: category.accessible_tickets + held(*index),
+    }));
+    entries
+}

@@ -1,0 +1,114 @@
+//! An event's seating plan, cached and indexed by seat.
+
+pub mod availability;
+pub mod compact;
+
+use prost::Message as _;
+
+use crate::prelude::*;
+
+const PAGE_BYTES: u32 = 3_000_000;
+/// A plan never changes, but a restored cluster may reuse its event's ID.
+const TTL: Duration = Duration::from_secs(600);
+
+pub struct Plan {
+    /// The seat map without the seats' GUIDs.
+    pub map: api::SeatMap,
+    /// Changes with the plan and with the format of `compact`.
+    pub version: String,
+}
+
+/// Returns an event's plan.
+pub async fn plan(cx: &Context, event_id: u64) -> Result<Arc<Plan>, Error> {
+    cx.memo(format!("plan/{event_id}"), TTL, fetch(cx, event_id))
+        .await
+}
+
+async fn fetch(cx: &Context, event_id: u64) -> Result<(Plan, usize), Error> {
+    let mut request = api::GetSeatMapRequest {
+        event_id,
+        page_bytes: PAGE_BYTES,
+        ..Default::default()
+    };
+    let (mut map, mut size_bytes) = (api::SeatMap::default(), 0);
+    loop {
+        let response = cx.call(request.clone()).await?;
+        let bytes = response.seat_map.unwrap_or_default();
+        size_bytes += bytes.len();
+        let mut page = api::SeatMap::decode(bytes)
+            .map_err(|error| Error::Internal(format!("cannot decode the seat map: {error}")))?;
+        for row in page
+            .sections
+            .iter_mut()
+            .flat_map(|section| &mut section.rows)
+        {
+            row.seats.shrink_to_fit();
+            row.seats
+                .iter_mut()
+                .for_each(|seat| seat.guid = String::new());
+            size_bytes += size_of_val(row.seats.as_slice());
+        }
+        if request.page_token.is_empty() {
+            map = page;
+        } else {
+            for (section, more) in map.sections.iter_mut().zip(page.sections) {
+                section.rows.extend(more.rows);
+            }
+        }
+        if response.next_page_token.is_empty() {
+            let version = format!("{}-{}", response.etag, compact::FORMAT);
+            return Ok((Plan { map, version }, size_bytes));
+        }
+        request.page_token = response.next_page_token;
+    }
+}
+
+impl Plan {
+    /// Returns the rows of a section, each with the index of its first seat.
+    pub fn rows(&self, section: u32) -> impl Iterator<Item = (u32, &api::Row)> {
+        let section = self.map.sections.get(section as usize);
+        let rows = section.map_or(&[][..], |section| &section.rows);
+        rows.iter().scan(0, |next, row| {
+            let first = *next;
+            *next += row.seats.len() as u32;
+            Some((first, row))
+        })
+    }
+
+    /// Returns a seat and its row, or `None` for a standing place or an unknown seat.
+    pub fn seat(&self, seat: api::SeatRef) -> Option<(&api::Row, &api::Seat)> {
+        self.rows(seat.section).find_map(|(first, row)| {
+            Some((row, row.seats.get(seat.seat.checked_sub(first)? as usize)?))
+        })
+    }
+
+    pub fn has_wheelchair_places(&self) -> bool {
+        let rows = self.map.sections.iter().flat_map(|section| &section.rows);
+        rows.flat_map(|row| &row.seats).any(|seat| seat.accessible)
+    }
+
+    pub fn category(&self, seat: api::SeatRef) -> Option<u32> {
+        let section = self.map.sections.get(seat.section as usize)?;
+        if section.rows.is_empty() {
+            return Some(section.category);
+        }
+        self.seat(seat).map(|(_, seat)| seat.category)
+    }
+
+    /// Returns "Stalls, row N, seat 31", or the section's name for a standing place.
+    pub fn seat_name(&self, cx: &Context, event: &api::Event, seat: api::SeatRef) -> String {
+        let section = self.map.sections.get(seat.section as usize);
+        let section = cx.name(event, section.map_or("", |section| &section.name));
+        match self.seat(seat) {
+            Some((row, seat)) => cx.tf(
+                "seats.name",
+                &[
+                    ("section", &section),
+                    ("row", &row.label),
+                    ("seat", &seat.number),
+                ],
+            ),
+            None => section.to_owned(),
+        }
+    }
+}

@@ -1,0 +1,112 @@
+//! A plan as the browser gets it. Seats are columns of small steps, which compress to about a byte for each seat.
+//!
+//! `static/seat-map.js` reads this format.
+
+use serde_json::{Value, json};
+
+use crate::prelude::*;
+
+/// Raise this with every change of the format, because browsers keep a plan for ever.
+pub const FORMAT: u32 = 1;
+/// Positions are rounded to this fraction of the usual distance between seats.
+const STEPS_PER_SEAT: f64 = 24.0;
+
+pub fn encode(map: &api::SeatMap) -> Value {
+    let rows = map.sections.iter().flat_map(|section| &section.rows);
+    let seats: Vec<&api::Seat> = rows.flat_map(|row| &row.seats).collect();
+    let unit = usual_distance(&seats) / STEPS_PER_SEAT;
+    let (mut x, mut y, mut number) = (0, 0, 0);
+    let step = |last: &mut i64, next: i64| Value::from(next - std::mem::replace(last, next));
+    let column = |of: &mut dyn FnMut(&api::Seat) -> Value| -> Value {
+        seats.iter().map(|seat| of(seat)).collect()
+    };
+    let numbers = column(&mut |seat| match seat.number.parse::<u32>() {
+        Ok(next) if next.to_string() == seat.number => step(&mut number, next.into()),
+        _ => seat.number.as_str().into(),
+    });
+    json!({
+        "unit": unit,
+        "stage": map.stage.as_ref().map(shape),
+        "shapes": map.shapes.iter().map(shape).collect::<Value>(),
+        "sections": map.sections.iter().map(section).collect::<Value>(),
+        "x": column(&mut |seat| step(&mut x, (seat.x / unit).round() as i64)),
+        "y": column(&mut |seat| step(&mut y, (seat.y / unit).round() as i64)),
+        "numbers": numbers,
+        "kinds": column(&mut kind),
+    })
+}
+
+/// Returns the median distance from a seat to the next.
+fn usual_distance(seats: &[&api::Seat]) -> f64 {
+    let distances = seats
+        .windows(2)
+        .map(|pair| (pair[0].x - pair[1].x).hypot(pair[0].y - pair[1].y));
+    let mut distances: Vec<f64> = distances.filter(|distance| *distance > 0.0).collect();
+    distances.sort_unstable_by(f64::total_cmp);
+    distances.get(distances.len() / 2).copied().unwrap_or(1.0)
+}
+
+/// Packs the category above four bits of attributes.
+fn kind(seat: &api::Seat) -> Value {
+    let bits = [
+        seat.aisle_after,
+        seat.restricted_view,
+        seat.companion,
+        seat.accessible,
+    ];
+    bits.into_iter()
+        .fold(seat.category, |kind, bit| (kind << 1) | u32::from(bit))
+        .into()
+}
+
+fn shape(shape: &api::Shape) -> Value {
+    json!({"outline": shape.outline, "label": shape.label, "x": shape.x, "y": shape.y, "color": shape.color})
+}
+
+fn section(section: &api::Section) -> Value {
+    let rows: Value = section
+        .rows
+        .iter()
+        .map(|row| json!([row.label, row.seats.len()]))
+        .collect();
+    json!({
+        "name": section.name,
+        "capacity": section.capacity,
+        "category": section.category,
+        "outline": section.outline,
+        "rows": rows,
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn seats_become_steps_and_keep_their_labels() {
+        let seat = |(at, number): (u32, &str)| api::Seat {
+            number: number.into(),
+            x: f64::from(at) * 12.0,
+            category: 1,
+            accessible: at == 1,
+            aisle_after: at == 4,
+            ..Default::default()
+        };
+        let seats = (1..).zip(["5", "03", "2a", "1"]).map(seat).collect();
+        let rows = vec![api::Row {
+            label: "A".into(),
+            seats,
+        }];
+        let sections = vec![api::Section {
+            rows,
+            ..Default::default()
+        }];
+        let plan = encode(&api::SeatMap {
+            sections,
+            ..Default::default()
+        });
+        assert_eq!(plan["x"], json!([24, 24, 24, 24]));
+        assert_eq!(plan["numbers"], json!([5, "03", "2a", -4]));
+        assert_eq!(plan["kinds"], json!([17, 16, 16, 24]));
+    }
+}

@@ -1,0 +1,250 @@
+//! The page on which a buyer chooses tickets, and the two files that its map loads.
+
+mod selection;
+
+use crate::offer::{self, Offered};
+use crate::picker::{Choice, Picker, picker};
+use crate::plan::availability::Availability;
+use crate::plan::{compact, plan};
+use crate::prelude::*;
+use crate::queue::{Gate, Pass, gate};
+use crate::{checkout, kinds};
+
+/// Query parameters that every link and form of the page keeps.
+const KEPT: [&str; 3] = ["basket", "group", "place"];
+
+pub fn routes(routes: &mut Routes) {
+    routes.get("/e/{event}/tickets", tickets);
+    routes.post("/e/{event}/tickets", tickets);
+    routes.public("^/plans/{event}/{version}", 600, plan_file);
+    routes.public("^/seats/{event}", 1, seats_file);
+}
+
+async fn tickets(cx: Context) -> Reply {
+    let event_id = cx.id("event")?;
+    let offered = offer::load(&cx, event_id).await?;
+    let pass = match gate(&cx, event_id).await? {
+        Gate::Open(pass) => pass,
+        Gate::Queue(path) if cx.value("basket").is_empty() => return Ok(Response::redirect(&path)),
+        Gate::Queue(_) => None,
+    };
+    if !cx.is_post() {
+        return match kinds::picker(&cx, event_id).await? {
+            Some(response) => Ok(response),
+            None => show(&cx, &offered, pass, None).await,
+        };
+    }
+    let choice = Choice::read(&cx);
+    if choice.lines().is_empty() {
+        return Ok(Response::redirect(
+            &choice.url(&link(&cx, event_id, "tickets")),
+        ));
+    }
+    let mut shown = None;
+    let placed = async {
+        let selection;
+        (selection, shown) = selection::read(&cx, &offered, &choice).await?;
+        checkout::place(&cx, selection).await
+    };
+    let error = match placed.await {
+        Ok(path) => return Ok(Response::redirect(&path)),
+        Err(error) => error,
+    };
+    show(
+        &cx,
+        &offered,
+        pass,
+        Some(Failure::new(&cx, &offered.offer, error, shown)?),
+    )
+    .await
+}
+
+/// Why the posted choice was not held.
+struct Failure {
+    message: String,
+    refusal: Option<Refusal>,
+    /// A higher total, which the buyer accepts by continuing.
+    new_total: Option<i64>,
+}
+
+impl Failure {
+    fn new(
+        cx: &Context,
+        offer: &api::SaleOffer,
+        error: Error,
+        shown: Option<i64>,
+    ) -> Result<Failure, Error> {
+        let refusal = match &error {
+            Error::Refused(refusal) => Some(refusal.clone()),
+            _ => None,
+        };
+        let too_high = refusal
+            .as_ref()
+            .filter(|refusal| refusal.is("PRICE_ABOVE_MAXIMUM"));
+        let new_total = too_high.and_then(|refusal| refusal.number("total"));
+        let money = |amount| cx.money(amount, &offer.currency, offer.decimals);
+        let message = match new_total.zip(shown) {
+            Some((total, shown)) => cx.tf(
+                "seats.price_changed",
+                &[("total", &money(total)), ("shown", &money(shown))],
+            ),
+            None => cx.recover(error)?,
+        };
+        Ok(Failure {
+            message,
+            refusal,
+            new_total,
+        })
+    }
+}
+
+async fn show(
+    cx: &Context,
+    offered: &Offered,
+    pass: Option<Pass>,
+    failure: Option<Failure>,
+) -> Reply {
+    let (event, offer, event_id) = (&offered.event, &offered.offer, offered.event.event_id);
+    let basket = cx.value("basket");
+    let is_token = |byte: u8| byte.is_ascii_alphanumeric() || b"-_".contains(&byte);
+    let is_adding = !basket.is_empty() && basket.bytes().all(is_token);
+    let (title, submit) = if is_adding {
+        (cx.t("seats.add_title"), cx.t("seats.add"))
+    } else {
+        (cx.t("seats.title"), cx.t("seats.continue"))
+    };
+    // A pass is newer than the cached phase.
+    let is_open = !event.cancelled && (event.phase() == api::EventPhase::Open || pass.is_some());
+    let held = if is_adding {
+        Vec::new()
+    } else {
+        checkout::held_seats(cx, event_id).await
+    };
+    let body = if is_open && (offer.tickets > 0 || !held.is_empty()) {
+        let url = link(cx, event_id, "tickets");
+        let options = Picker {
+            event_id,
+            url: &url,
+            submit,
+            held: &held,
+            party: pass.map(|pass| (pass.party, pass.tickets_max)),
+            extra: Some(extra_fields(cx, offered, failure.as_ref())),
+            refusal: failure
+                .as_ref()
+                .and_then(|failure| failure.refusal.as_ref()),
+            ..Picker::default()
+        };
+        picker(cx, options).await?
+    } else {
+        nothing_to_buy(cx, offered, is_open)
+    };
+    let resale = cx
+        .cached(
+            api::ListOffersRequest {
+                event_id,
+                ..Default::default()
+            },
+            5,
+        )
+        .await;
+    let has_resale = resale.is_ok_and(|page| !page.offers.is_empty() || !page.next.is_empty());
+    let has_places = offer.has_inventory
+        && plan(cx, event_id).await.is_ok_and(|plan| {
+            plan.map
+                .sections
+                .iter()
+                .any(|section| section.rows.is_empty())
+        });
+    let content = html! {
+        (ui::event_header(cx, event))
+        h1 { (title) }
+        @if let Some(failure) = &failure { (ui::notice(Tone::Danger, failure.message.as_str())) }
+        @if !held.is_empty() { (ui::notice(Tone::Info, cx.t("seats.replaces"))) }
+        (body)
+        @if is_adding || has_places || has_resale {
+            div.row {
+                @if is_adding { a.button href=(cx.url(format!("/c/{basket}"))) { (cx.t("seats.back_to_basket")) } }
+                @if has_places { a.button href=(link(cx, event_id, "places")) { (cx.t("kinds.standing_link")) } }
+                @if has_resale { a.button href=(link(cx, event_id, "resale")) { (cx.t("seats.resale")) } }
+            }
+        }
+    };
+    let page = Page::new(cx, format!("{title} · {}", cx.title(event)))
+        .event(event_id)
+        .step(1);
+    page.status(if failure.is_some() { 422 } else { 200 })
+        .show(content)
+        .await
+}
+
+fn extra_fields(cx: &Context, offered: &Offered, failure: Option<&Failure>) -> Markup {
+    let others = offered.offer.ticket_types.iter().skip(1);
+    let others: Vec<_> = others
+        .map(|other| offered.type_name(cx.language(), &other.ticket_type))
+        .collect();
+    let has_code = !cx.value("code").is_empty();
+    html! {
+        input type="hidden" name="shown" value=(selection::shown_prices(&offered.offer));
+        @if let Some(total) = failure.and_then(|failure| failure.new_total) {
+            input type="hidden" name="accepted" value=(total);
+        }
+        @if offered.offer.takes_codes || has_code {
+            details.card open[has_code || offered.offer.ticket_types.is_empty()] {
+                summary { (cx.t("seats.have_code")) }
+                (Field::new(cx, "code", cx.t("seats.code")).autocomplete("off").max(64))
+            }
+        }
+        @if !others.is_empty() { p.muted.small { (cx.tf("seats.types_hint", &[("types", &others.join(" / "))])) } }
+    }
+}
+
+fn nothing_to_buy(cx: &Context, offered: &Offered, is_open: bool) -> Markup {
+    let (event, next_batch_ms) = (&offered.event, offered.offer.next_batch_ms);
+    let title = if is_open {
+        cx.t("seats.none_left")
+    } else {
+        cx.t("seats.not_on_sale")
+    };
+    ui::empty(
+        "ticket",
+        title,
+        html! {
+            @if is_open && next_batch_ms > 0 {
+                p { (cx.tf("seats.next_batch", &[("time", &cx.date_time(next_batch_ms, &event.time_zone))])) }
+            } @else if is_open {
+                p { (cx.t("seats.none_left_hint")) }
+                @if event.waiting_room.is_none() {
+                    a.button.primary href=(link(cx, event.event_id, "waitlist")) { (cx.t("seats.waitlist")) }
+                }
+            }
+            a.button href=(cx.url(format!("/e/{}", event.event_id))) { (cx.t("seats.back_to_event")) }
+        },
+    )
+}
+
+/// Returns the address of one of the event's pages, with the parameters in `KEPT`.
+fn link(cx: &Context, event_id: u64, page: &str) -> String {
+    let kept = KEPT.into_iter().map(|name| (name, cx.value(name)));
+    let kept: Vec<_> = kept.filter(|(_, value)| !value.is_empty()).collect();
+    let query = serde_urlencoded::to_string(kept).unwrap_or_default();
+    let separator = if query.is_empty() { "" } else { "?" };
+    cx.url(format!("/e/{event_id}/{page}{separator}{query}"))
+}
+
+async fn plan_file(cx: Context) -> Reply {
+    let event_id = cx.id("event")?;
+    offer::load(&cx, event_id).await?;
+    let plan = plan(&cx, event_id).await?;
+    // Each query would have the plan encoded and cached again.
+    if cx.param("version") != plan.version || !cx.query_string().is_empty() {
+        return Err(Error::NotFound);
+    }
+    Ok(Response::json(&compact::encode(&plan.map)).immutable())
+}
+
+async fn seats_file(cx: Context) -> Reply {
+    let event_id = cx.id("event")?;
+    let offered = offer::load(&cx, event_id).await?;
+    let seats = Availability::load(&cx, event_id, &offered.offer).await?;
+    Ok(Response::new("application/octet-stream", seats.to_bytes()))
+}

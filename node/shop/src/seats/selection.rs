@@ -1,0 +1,229 @@
+//! Turns the posted choice into the request for a hold: lines with ticket types, and the total that the buyer saw.
+
+use std::collections::BTreeMap;
+
+use api::hold_line::Line;
+
+use crate::checkout::Selection;
+use crate::offer::Offered;
+use crate::picker::{Area, Choice, TICKETS_MAX, View};
+use crate::plan::availability::Availability;
+use crate::plan::{Plan, plan};
+use crate::prelude::*;
+
+/// Fees and taxes are rounded for the whole order, so it may cost this many minor units more for each further ticket.
+const ROUNDING: i64 = 2;
+const CODE_QUOTES: Limit = Limit::new("code_quotes", 40, Duration::from_secs(600));
+
+/// Tickets of one category, if it is known.
+struct Part {
+    category: Option<u32>,
+    count: u32,
+    line: Option<Line>,
+}
+
+/// Returns the selection, and its total at the prices that the form showed.
+pub async fn read(
+    cx: &Context,
+    offered: &Offered,
+    choice: &Choice,
+) -> Result<(Selection, Option<i64>), Error> {
+    let max = offered.tickets_max().min(TICKETS_MAX);
+    if choice.count() > max {
+        return Err(Error::Invalid(cx.tn("seats.max", max)));
+    }
+    let parts = parts(cx, offered, choice).await?;
+    let (basket, code) = (cx.value("basket"), cx.value("code"));
+    let shown = shown_total(cx.value("shown"), &parts).filter(|_| basket.is_empty());
+    let accepted = cx.value("accepted").parse().unwrap_or(0);
+    let tolerance = ROUNDING * (i64::from(choice.count()) - 1);
+    let mut lines = Vec::new();
+    for Part {
+        category,
+        count,
+        line,
+    } in parts
+    {
+        let ticket_type = ticket_type(cx, offered, category).await?;
+        let tickets = ticket_type.map(|ticket_type| api::TicketCount { ticket_type, count });
+        lines.push(api::HoldLine {
+            line,
+            tickets: Vec::from_iter(tickets),
+        });
+    }
+    let selection = Selection {
+        event_id: offered.event.event_id,
+        lines,
+        codes: Vec::from_iter((!code.is_empty()).then(|| code.to_owned())),
+        total_max: shown.map(|shown| shown.saturating_add(tolerance).max(accepted)),
+        group: cx.value("group").to_owned(),
+        basket: basket.to_owned(),
+        ..Selection::default()
+    };
+    Ok((selection, shown))
+}
+
+async fn parts(cx: &Context, offered: &Offered, choice: &Choice) -> Result<Vec<Part>, Error> {
+    let event_id = offered.event.event_id;
+    if choice.view == View::Best {
+        let category = match choice.area {
+            Area::Standing { section } => plan(cx, event_id)
+                .await?
+                .category(api::SeatRef { section, seat: 0 }),
+            area => area.category(),
+        };
+        let line = choice.lines().pop().and_then(|line| line.line);
+        return Ok(vec![Part {
+            category,
+            count: choice.count(),
+            line,
+        }]);
+    }
+    let plan = plan(cx, event_id).await?;
+    check_companions(cx, offered, &plan, &choice.seats).await?;
+    let mut by_category: BTreeMap<Option<u32>, Vec<api::SeatRef>> = BTreeMap::new();
+    for seat in &choice.seats {
+        by_category
+            .entry(plan.category(*seat))
+            .or_default()
+            .push(*seat);
+    }
+    let parts = by_category.into_iter().map(|(category, seats)| Part {
+        category,
+        count: seats.len() as u32,
+        line: Some(Line::Seats(api::ChosenSeats { seats })),
+    });
+    Ok(parts.collect())
+}
+
+/// Keeps a companion seat for a wheelchair user for as long as the place beside it is available.
+async fn check_companions(
+    cx: &Context,
+    offered: &Offered,
+    plan: &Plan,
+    seats: &[api::SeatRef],
+) -> Result<(), Error> {
+    let is_wheelchair =
+        |seat: api::SeatRef| plan.seat(seat).is_some_and(|(_, seat)| seat.accessible);
+    if seats.iter().copied().any(is_wheelchair) {
+        return Ok(());
+    }
+    for &chosen in seats {
+        if !plan.seat(chosen).is_some_and(|(_, seat)| seat.companion) {
+            continue;
+        }
+        let available = Availability::load(cx, offered.event.event_id, &offered.offer).await?;
+        let beside = [chosen.seat.wrapping_sub(1), chosen.seat + 1]
+            .map(|seat| api::SeatRef { seat, ..chosen });
+        if beside
+            .into_iter()
+            .any(|seat| is_wheelchair(seat) && available.contains(seat))
+        {
+            let name = plan.seat_name(cx, &offered.event, chosen);
+            return Err(Error::Invalid(
+                cx.tf("seats.companion_alone", &[("seat", &name)]),
+            ));
+        }
+    }
+    Ok(())
+}
+
+/// Returns the type whose price the form showed. In a presale, which shows none, it is the type that the code unlocks.
+async fn ticket_type(
+    cx: &Context,
+    offered: &Offered,
+    category: Option<u32>,
+) -> Result<Option<String>, Error> {
+    let (event_id, offer) = (offered.event.event_id, &offered.offer);
+    let accessible = || {
+        offer
+            .categories
+            .iter()
+            .position(|category| category.has_accessible)
+    };
+    let index = category
+        .map(|category| category as usize)
+        .or_else(accessible)
+        .unwrap_or(0);
+    if let Some(price) = offer
+        .categories
+        .get(index)
+        .and_then(|category| category.prices.first())
+    {
+        return Ok(Some(price.ticket_type.clone()));
+    }
+    if !offer.takes_codes {
+        return Ok(None);
+    }
+    let list = cx.cached(api::GetPriceListRequest { event_id }, 5).await?;
+    let code = cx.value("code");
+    let prices = list.categories.get(index).filter(|_| !code.is_empty());
+    for price in prices.map_or(&[][..], |category| &category.prices) {
+        cx.limit(&CODE_QUOTES, &cx.client(), 1)?;
+        let tickets = Some(api::TicketCount {
+            ticket_type: price.ticket_type.clone(),
+            count: 1,
+        });
+        let request = api::QuoteTicketsRequest {
+            event_id,
+            lines: vec![api::QuoteLine {
+                category: index as u32,
+                tickets,
+                section: None,
+            }],
+            codes: vec![code.to_owned()],
+            buyer: Bytes::copy_from_slice(&cx.buyer()),
+            ..Default::default()
+        };
+        match cx.call(request).await {
+            Ok(_) => return Ok(Some(price.ticket_type.clone())),
+            Err(refusal) if refusal.reason.starts_with("TICKET_TYPE_") => {}
+            Err(refusal) => return Err(refusal.into()),
+        }
+    }
+    Err(Error::Invalid(cx.t("seats.code_required").to_owned()))
+}
+
+/// Lists each category's highest price for one ticket, and the fee per order that it includes.
+pub fn shown_prices(offer: &api::SaleOffer) -> String {
+    let prices = offer
+        .categories
+        .iter()
+        .map(|category| match category.prices.first() {
+            Some(price) => format!("{}:{}", price.total_most, price.order_fees),
+            None => String::new(),
+        });
+    prices.collect::<Vec<_>>().join(",")
+}
+
+fn shown_total(prices: &str, parts: &[Part]) -> Option<i64> {
+    let (mut total, mut order_fees) = (0_i64, 0);
+    for part in parts {
+        let (price, fees) = prices
+            .split(',')
+            .nth(part.category? as usize)?
+            .split_once(':')?;
+        let (price, fees): (i64, i64) = (price.parse().ok()?, fees.parse().ok()?);
+        total = total.checked_add(price.checked_sub(fees)?.checked_mul(part.count.into())?)?;
+        order_fees = fees.max(order_fees);
+    }
+    total.checked_add(order_fees)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn shown_total_counts_the_order_fee_once() {
+        let parts = [(0, 2), (2, 1)].map(|(category, count)| Part {
+            category: Some(category),
+            count,
+            line: None,
+        });
+        assert_eq!(shown_total("5200:200,,3200:200", &parts), Some(13_200));
+        for unusable in ["", "5200:200,,", "9223372036854775807:0,,1:0"] {
+            assert_eq!(shown_total(unusable, &parts), None);
+        }
+    }
+}

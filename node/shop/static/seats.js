@@ -1,0 +1,102 @@
+// The picker's running total, and its advice about the chosen seats. The form works without it.
+
+/** @typedef {{total: number, most: number, once: number, sections: number[][]}} Price `once` is the fee per order. */
+
+/** @param {string} id */
+export const byId = (id) => /** @type {HTMLElement} */ (document.getElementById(id));
+export const form = /** @type {HTMLFormElement} */ (byId("picker"));
+/** @type {{categories: {name: string, color: string, price: Price | null}[], currency: string, decimals: number, max: number,
+ *   texts: Record<string, string>}} */
+export const offer = JSON.parse(byId("picker-data").textContent ?? "");
+
+/** @param {string} selector */
+export const inputs = (selector) => /** @type {HTMLInputElement[]} */ ([...form.querySelectorAll(`input${selector}`)]);
+export const chosen = () => inputs("[name=seat]:checked");
+/** @param {string} text @param {Record<string, string | number>} values */
+export const fill = (text, values) => text.replace(/{(\w+)}/g, (_, name) => String(values[name]));
+
+/** @template {keyof HTMLElementTagNameMap} T
+ * @param {T} tag @param {Partial<HTMLElementTagNameMap[T]>} properties @param {(Node | string)[]} children */
+export function element(tag, properties, ...children) {
+  const made = document.createElement(tag);
+  Object.assign(made, properties).append(...children);
+  return made;
+}
+
+const amounts = new Intl.NumberFormat(document.documentElement.lang, { minimumFractionDigits: offer.decimals });
+/** @param {number} amount In minor units; not finite if there is no price. */
+export const money = (amount) => (Number.isFinite(amount) ? `${amounts.format(amount / 10 ** offer.decimals)} ${offer.currency}` : "");
+
+/** Returns the all-in price of one ticket, or NaN. @param {number} category @param {number} section */
+export function priceOf(category, section) {
+  const { price } = offer.categories[category];
+  return price?.sections.find(([known]) => known === section)?.[1] ?? price?.total ?? NaN;
+}
+
+const advice = element("p", { id: "advice", className: "small" });
+advice.setAttribute("role", "status");
+byId("total").before(advice);
+
+/** @param {string} text */
+export function advise(text) {
+  advice.textContent = text;
+}
+
+/** Warns of a single seat that would not be left over if the party moved along its row.
+ * @param {string} seats "x" for a chosen seat, "o" for an available one, and a space wherever seats are not adjacent. */
+export function checkGaps(seats) {
+  const isAvoidable = (/** @type {string} */ run) => run.split("x").includes("o") && run.replaceAll("x", "").length > 1;
+  advise(seats.split(" ").some(isAvoidable) ? offer.texts.single : "");
+}
+
+function showTotal() {
+  const [[area], [quantity]] = [inputs("[name=category]:checked"), inputs("[name=quantity]")];
+  const tickets = area ? Array.from({ length: Math.min(Number(quantity.value), offer.max) }, () => area) : chosen();
+  let [total, once, isRange] = [0, 0, false];
+  for (const { dataset, value } of tickets) {
+    const [category, section] = [Number(dataset.category), area ? Number(dataset.section) : parseInt(value)];
+    const { price } = offer.categories[category];
+    total += priceOf(category, section) - (price?.once ?? 0);
+    once = Math.max(once, price?.once ?? 0);
+    isRange ||= Number.isNaN(section) && price?.most !== price?.total;
+  }
+  const price = tickets.length ? money(total + once) : "";
+  const count = fill(offer.texts[["none", "one"][tickets.length] ?? "other"], { n: tickets.length });
+  byId("total").replaceChildren(
+    element("small", { className: "muted" }, count), " ",
+    element("span", { className: "price" }, isRange ? fill(offer.texts.from, { price }) : price));
+}
+
+/** Makes the other views, and a reload, keep what was entered. */
+function keepInLinks() {
+  const fields = new FormData(form);
+  /** @param {string} href */
+  const withFields = (href) => {
+    const url = new URL(href);
+    url.searchParams.delete("empty");
+    for (const name of fields.has("quantity") ? ["quantity", "category", "split", "code"] : ["seat", "code"]) {
+      url.searchParams.delete(name);
+      for (const value of fields.getAll(name)) if (value) url.searchParams.append(name, String(value));
+    }
+    return url.href;
+  };
+  for (const link of byId("views")?.querySelectorAll("a") ?? []) {
+    link.href = withFields(link.href);
+    if (link.hasAttribute("aria-current")) history.replaceState(null, "", link.href);
+  }
+}
+
+form.addEventListener("change", ({ target }) => {
+  if (target instanceof HTMLInputElement && target.name === "seat" && target.checked && chosen().length > offer.max) {
+    target.checked = false;
+    advise(offer.texts.max);
+  } else if (form.querySelector(".seats")) {
+    const sign = (/** @type {Element} */ one) => (one.matches("input:enabled") ? (one.matches(":checked") ? "x" : "o") : " ");
+    checkGaps([...form.querySelectorAll(".seats, .aisle, .seats input")].map(sign).join(""));
+  }
+  showTotal();
+  keepInLinks();
+});
+form.addEventListener("input", showTotal);
+addEventListener("pageshow", showTotal);
+showTotal();

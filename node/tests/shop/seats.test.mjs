@@ -1,0 +1,145 @@
+// Choosing seats: by keyboard, on the live map and from the list.
+
+import assert from "node:assert/strict";
+
+import { check, inspect, press, until } from "./harness.mjs";
+
+const chosen = (page) => page.locator("input[name=seat]:checked").evaluateAll((inputs) => inputs.map((input) => input.value));
+
+/** Returns the indexes of the stalls' seats that are held or sold. */
+async function stalls(cluster, id, state) {
+  const bytes = Buffer.from((await cluster.call("GET", `/v1/events/${id}/seats`)).sections[0][state], "base64");
+  return [...Array(bytes.length * 8).keys()].filter((seat) => bytes[seat >> 3] & (1 << (seat & 7)));
+}
+
+async function keys(page, ...names) {
+  for (const name of names) await page.keyboard.press(name);
+}
+
+/** Presses Tab until an element has the focus, and then the given keys. */
+async function tabTo(page, selector, ...names) {
+  await page.waitForSelector(selector);
+  for (let presses = 0; !(await page.evaluate((wanted) => document.activeElement.matches(wanted), selector)); presses++) {
+    assert.ok(presses < 80, `Tab does not reach ${selector}`);
+    await keys(page, "Tab");
+  }
+  await keys(page, ...names);
+}
+
+async function openMap(page, url) {
+  await page.goto(url);
+  await page.waitForSelector("#map:not([aria-busy])");
+}
+
+async function proceed(page) {
+  await Promise.all([page.waitForEvent("load"), page.click("#continue")]);
+  return page.url().includes("/c/");
+}
+
+check(4, "a wheelchair place and two seats beside it are bought by keyboard", async ({ cluster, url, tab }) => {
+  const [id, page] = [await cluster.event(), await tab()];
+  await page.goto(url(`/e/${id}`));
+  await tabTo(page, "#buy", "Enter");
+  await tabTo(page, "[name=quantity]", "Control+a", "3");
+  await tabTo(page, "[name=category]", "ArrowUp");
+  await inspect(page, "best-seats");
+  await tabTo(page, "#continue", "Enter");
+  await tabTo(page, "[name=name]", ..."Ada");
+  await tabTo(page, "[name=email]", ..."ada@example.org");
+  await tabTo(page, "#pay", "Enter");
+  await tabTo(page, "button[value=pay]", "Enter");
+  await page.waitForURL(/\/o\//);
+  assert.deepEqual(await stalls(cluster, id, "sold"), [332, 333, 334]);
+
+  // The list keeps the other companion seat for its wheelchair place.
+  await page.goto(url(`/e/${id}/tickets?view=list`));
+  await tabTo(page, ".rows details:last-child summary", "Enter");
+  await tabTo(page, "[value='0.361']", "Space", "Tab", "Space", "Enter");
+  await page.waitForSelector(".notice.danger");
+  await inspect(page, "seat-list");
+  await tabTo(page, "[value='0.363']", "Space", "Enter");
+  await page.waitForURL(/\/c\//);
+  assert.deepEqual(await stalls(cluster, id, "held"), [361, 362, 363]);
+});
+
+check(5, "a held seat turns grey in another browser within three seconds", async ({ cluster, url, tab, text }) => {
+  const [id, buyer, watcher] = [await cluster.event(), await tab(), await tab()];
+  for (const page of [buyer, watcher]) await openMap(page, url(`/e/${id}/tickets?view=map`));
+  await inspect(buyer, "seat-map");
+  // The first key centres the first seat.
+  for (const page of [buyer, watcher]) await page.press("#map", "ArrowRight");
+  await keys(buyer, "ArrowRight", "Enter");
+  await buyer.getByText(text("seats.single")).waitFor();
+  await buyer.click("#map");
+  assert.deepEqual([await chosen(buyer), await buyer.innerText("#advice")], [["0.1", "0.0"], ""]);
+  await buyer.click("#seat-view summary");
+  await buyer.waitForSelector("#seat-view canvas");
+  await inspect(buyer, "seat-view");
+
+  const isGrey = () => {
+    const canvas = document.querySelector("#map");
+    const [red, green] = canvas.getContext("2d").getImageData(canvas.width / 2 - 9, canvas.height / 2, 1, 1).data;
+    return red === green && red < 255;
+  };
+  assert.equal(await watcher.evaluate(isGrey), false);
+  await Promise.all([buyer.waitForResponse((response) => response.status() === 303), buyer.click("#continue", { noWaitAfter: true })]);
+  await watcher.waitForFunction(isGrey, null, { timeout: 3000, polling: 50 });
+  await watcher.locator("#map-status").getByText(text("seats.unavailable")).waitFor();
+
+  await buyer.waitForURL(/\/c\//);
+  await buyer.goBack();
+  await buyer.getByText(text("seats.replaces")).waitFor();
+  await buyer.waitForSelector("#map:not([aria-busy])");
+  assert.deepEqual(await chosen(buyer), ["0.0", "0.1"]);
+});
+
+check(5, "of two who take a seat at once, one gets it and the other keeps the rest", async ({ cluster, url, tab, text }) => {
+  const [id, pages, own] = [await cluster.event(), [await tab(), await tab()], ["0.3", "0.5"]];
+  for (const [at, page] of pages.entries()) {
+    await openMap(page, url(`/e/${id}/tickets?view=map&seat=0.4&seat=${own[at]}`));
+    // Neither map learns of the other's hold before its form is sent.
+    await page.route(`**/seats/${id}`, (route) => route.abort());
+  }
+  const outcomes = await Promise.all(pages.map(proceed));
+  assert.deepEqual(outcomes.toSorted(), [false, true]);
+  const loser = outcomes.indexOf(false);
+  assert.deepEqual(await chosen(pages[loser]), [own[loser]]);
+  await pages[loser].getByText(text("seats.nearest")).waitFor();
+  await pages[loser].locator("#chosen input").last().check();
+  assert.ok(await proceed(pages[loser]));
+  assert.equal((await stalls(cluster, id, "held")).length, 4);
+});
+
+check(2, "the list keeps seats across sections and a wrong code, without scripts", async ({ cluster, url, tab, text }) => {
+  const [id, page] = [await cluster.event(), await tab({ javaScriptEnabled: false })];
+  await page.goto(url(`/e/${id}/tickets?view=list&code=WRONG`));
+  await proceed(page);
+  await page.getByText(text("seats.empty")).waitFor();
+  await page.click(".rows summary");
+  await page.check("[value='0.0']");
+  await page.selectOption("[name=part]", "3");
+  await press(page, text("seats.show"));
+  await page.waitForURL(/part=3/);
+  await page.click(".rows summary");
+  await page.check("[value='3.2']");
+  assert.equal(await proceed(page), false);
+  assert.deepEqual([await chosen(page), await page.inputValue("[name=code]")], [["3.2", "0.0"], "WRONG"]);
+  await page.fill("[name=code]", "");
+  assert.ok(await proceed(page));
+  assert.deepEqual(await stalls(cluster, id, "held"), [0]);
+});
+
+check(3, "a price that rose is shown before the last seats are held", async ({ cluster, url, tab, text }) => {
+  const prices = (amount) => `currency = "EUR"\n[[type]]\nid = "adult"\n[prices]\nHall = "${amount}"`;
+  const id = await cluster.event({ plan: 'name = "Studio"\n[[section]]\nname = "Hall"\nrows = 1\nseats = 2', prices: prices("10.00") });
+  const page = await tab();
+  await page.goto(url(`/e/${id}/tickets`));
+  await page.locator("#total").getByText("20.00 EUR").waitFor();
+  await cluster.ctl("prices", "set", id, cluster.write(prices("12.00")));
+  assert.equal(await proceed(page), false);
+  await page.getByText(text("seats.price_changed", { total: "24.00 EUR", shown: "20.00 EUR" })).waitFor();
+  assert.ok(await proceed(page));
+  const late = await tab();
+  await until("nothing is left", async () => (await late.goto(url(`/e/${id}/tickets`))) && late.getByText(text("seats.none_left")).isVisible());
+  await inspect(late, "no-tickets");
+});
