@@ -18,6 +18,26 @@ impl Sale {
         ticket: (OrderId, u16),
         price: Option<i64>,
     ) -> Served {
+        let (ticket, _) = self.check_offer(partner, ticket, price, self.now_ms)?;
+
+        self.changing = true;
+        let offer = price.map(|price| Offer { price, taker: None });
+        self.after_sale
+            .ticket_records
+            .change(ticket.number, |stub| stub.offer = offer);
+        let cause = price.map_or(CodeChange::Withdrawn, |price| CodeChange::Offered { price });
+        self.reissue(&ticket, cause);
+        served()
+    }
+
+    /// Checks an offer or its withdrawal. Returns the ticket and its highest asking price.
+    pub(crate) fn check_offer(
+        &self,
+        partner: PartnerId,
+        ticket: (OrderId, u16),
+        price: Option<i64>,
+        now_ms: u64,
+    ) -> Result<(Ticket, i64), Rejection> {
         let (ticket, allowed) = self.check_handover(partner, ticket, TransferPolicy::FaceValue)?;
         let (priced, face) = self.face_value(&ticket)?;
         let most = if allowed == TransferPolicy::Free {
@@ -45,17 +65,9 @@ impl Sale {
         if price.is_some() {
             self.check_gathered(ticket.order)?;
             self.check_separable(&ticket)?;
-            self.check_resellable(&ticket, None, self.now_ms)?;
+            self.check_resellable(&ticket, None, now_ms)?;
         }
-
-        self.changing = true;
-        let offer = price.map(|price| Offer { price, taker: None });
-        self.after_sale
-            .ticket_records
-            .change(ticket.number, |stub| stub.offer = offer);
-        let cause = price.map_or(CodeChange::Withdrawn, |price| CodeChange::Offered { price });
-        self.reissue(&ticket, cause);
-        served()
+        Ok((ticket, most))
     }
 
     /// Checks that a ticket can be resold at a time. Offering, listing and buying all ask this. No channel: any.

@@ -237,6 +237,19 @@ pub enum Service {
         holder: Option<Arc<Envelope>>,
         recipient: Arc<Envelope>,
     },
+    SetRoomOptions {
+        high_demand: Option<bool>,
+        message: Option<Vec<(String, String)>>,
+    },
+    JoinWithNames {
+        visitor: VisitorId,
+        class: u8,
+        holders: Vec<Arc<Envelope>>,
+    },
+    JoinWaitlist {
+        contact: Arc<Envelope>,
+        party: u8,
+    },
     DescribeVisitor {
         visitor: VisitorId,
         contact: Arc<Envelope>,
@@ -313,6 +326,9 @@ services! {
     106 NoteDispute { order first status },
     110 AddCodes { target codes },
     111 RemoveCodes { target keys },
+    112 SetRoomOptions { high_demand message },
+    113 JoinWithNames { visitor class holders },
+    114 JoinWaitlist { contact party },
     117 DescribeCheckout { order hold contact holders },
     118 SendTicket { order place holder recipient },
     119 DescribeVisitor { visitor contact },
@@ -323,6 +339,10 @@ services! {
 }
 
 impl Service {
+    pub(super) fn is_quoted_deal(&self) -> bool {
+        matches!(self, Service::MakeDeal { ask } if matches!(ask.payer, super::Payer::Quoted { .. }))
+    }
+
     /// Returns the personal data that the command brings.
     pub fn envelope_mut(&mut self) -> Option<&mut Arc<Envelope>> {
         use Service::*;
@@ -433,6 +453,16 @@ impl Sale {
             DescribeVisitor { visitor, contact } => {
                 self.describe_visitor(partner, *visitor, contact)
             }
+            SetRoomOptions {
+                high_demand,
+                message,
+            } => self.set_room_options(*high_demand, message.as_deref(), changes),
+            JoinWithNames {
+                visitor,
+                class,
+                holders,
+            } => self.join_with_names(request, (*visitor, *class), holders),
+            JoinWaitlist { contact, party } => self.join_waitlist(request, contact, *party),
             DropCheckouts { orders } => self.drop_checkouts(orders),
             OfferTicket {
                 order,

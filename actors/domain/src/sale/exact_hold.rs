@@ -73,7 +73,7 @@ impl Sale {
 
     /// Sorts places that a caller has named, and checks that they exist.
     pub(crate) fn check_exactly(
-        &mut self,
+        &self,
         hold: &Hold,
         seats: &[SeatRun],
     ) -> Result<SeatRuns, Rejection> {
@@ -88,7 +88,7 @@ impl Sale {
         }
         let places = self.seating.each_once(seats)?;
         let exactly = self.exactly(&places);
-        self.seating.check_places(&exactly.ask(hold))?;
+        self.seating.check_known(&exactly.ask(hold))?;
         Ok(places)
     }
 

@@ -129,7 +129,7 @@ impl Sale {
         self.check_places_at(way, places, price, self.now_ms)
     }
 
-    fn check_places_at(
+    pub(crate) fn check_places_at(
         &self,
         way: Way,
         places: &SeatRuns,

@@ -1,11 +1,14 @@
 //! The one way by which tickets leave an order, whether they are returned, exchanged, resold or taken back.
 
 mod occupied;
+mod overview;
 mod premium;
 mod remainder;
 mod reversal;
 mod terms;
 mod unrecorded;
+
+pub use overview::{BuyerTerms, DatedTier, TicketTerms};
 
 use std::collections::BTreeMap;
 

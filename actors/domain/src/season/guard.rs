@@ -31,6 +31,7 @@ impl Sale {
             ExtendHold { hold, .. } | ReleaseHold { hold } | ReleaseSeats { hold, .. } => {
                 self.check_unpinned_hold(*hold, partner)
             }
+            ChangeHold(change) => self.check_unpinned_hold(change.hold, partner),
             ConfirmHold { hold, order, .. } | StartPayment { hold, order, .. } => {
                 self.check_unpinned_hold(*hold, partner)?;
                 self.check_unclaimed(*order)
@@ -85,6 +86,7 @@ impl Sale {
             SetSchedule { .. } | AddCodes { .. } | RemoveCodes { .. } | JoinGroup { .. } => Ok(()),
             SetPrivacy { .. } | EraseEnvelopes { .. } | ExpireEnvelopes { .. } => Ok(()),
             RefundAmount { .. } | VoidTickets { .. } | SettleDebts { .. } => Ok(()),
+            SetRoomOptions { .. } | JoinWithNames { .. } | JoinWaitlist { .. } => Ok(()),
             DescribeVisitor { .. } | DropCheckouts { .. } => Ok(()),
             NoteReading { .. } | RecordCheck { .. } => Ok(()),
             SetPolicy { .. } | TakeBack { .. } | CancelEvent | PostponeEvent { .. } => Ok(()),
@@ -141,7 +143,7 @@ impl Sale {
     }
 
     /// Refuses the partner's order if it is a part of a season ticket.
-    fn check_single(&self, order: OrderId, partner: PartnerId) -> Result<(), Rejection> {
+    pub(crate) fn check_single(&self, order: OrderId, partner: PartnerId) -> Result<(), Rejection> {
         match self.season(order) {
             Some(season)
                 if season.standing == Standing::Sold && season.terms.partner == partner =>

@@ -61,6 +61,43 @@ impl Violations {
         })
     }
 
+    /// Reads a deal. Returns it with its hold, if it has one, and the buyer of a resale.
+    pub fn deal(
+        &mut self,
+        asked: Option<&Asked>,
+        event_id: u64,
+        (hold_field, hold_id): (&str, &[u8]),
+    ) -> (Deal, Option<u128>, u128) {
+        let (hold, buyer) = match asked {
+            Some(Asked::Resale(resale)) => (None, self.padded("resale.buyer", &resale.buyer)),
+            Some(Asked::Exchange(old)) if !old.seats.is_empty() => {
+                if !hold_id.is_empty() {
+                    self.add(
+                        "exchange.seats",
+                        "cannot be combined with a hold: leave one of the two empty",
+                    );
+                }
+                (None, 0)
+            }
+            _ => (Some(self.uuid(hold_field, hold_id)), 0),
+        };
+        let deal = match asked {
+            Some(Asked::Exchange(asked)) => self.exchange(asked),
+            Some(Asked::Resale(resale)) => Deal::Resale {
+                ticket: self.typed_ticket("resale.ticket", event_id, &resale.ticket),
+                price: resale.price,
+            },
+            Some(Asked::Voucher(code)) => Deal::Voucher {
+                key: voucher_key(code),
+            },
+            None => {
+                self.add("deal", "must be an exchange, a voucher or a resale");
+                Deal::Voucher { key: 0 }
+            }
+        };
+        (deal, hold, buyer)
+    }
+
     fn exchange(&mut self, asked: &pb::Exchange) -> Deal {
         let old = OrderId(self.uuid("exchange.order_id", &asked.order_id));
         let places = self.places("exchange.places", &asked.places);
@@ -203,51 +240,41 @@ impl ToRecord for MakeDealRequest {
     fn command<'a>(&'a self, key: u128, check: &mut Violations, _: &'a mut Lists) -> Command<'a> {
         let new = self.order.clone().unwrap_or_default();
         let order = OrderId(check.uuid_or("order.order_id", &new.order_id, key));
-        let (hold, buyer) = match &self.deal {
-            Some(Asked::Resale(resale)) => (order.0, check.padded("resale.buyer", &resale.buyer)),
-            Some(Asked::Exchange(old)) if !old.seats.is_empty() => {
-                if !new.hold_id.is_empty() {
-                    check.add(
-                        "exchange.seats",
-                        "cannot be combined with a hold: leave one of the two empty",
-                    );
-                }
-                (order.0, 0)
-            }
-            _ => (check.uuid("order.hold_id", &new.hold_id), 0),
-        };
-        let deal = match &self.deal {
-            Some(Asked::Exchange(asked)) => check.exchange(asked),
-            Some(Asked::Resale(resale)) => Deal::Resale {
-                ticket: check.typed_ticket("resale.ticket", new.event_id, &resale.ticket),
-                price: resale.price,
-            },
-            Some(Asked::Voucher(code)) => Deal::Voucher {
-                key: voucher_key(code),
-            },
-            None => {
-                check.add("deal", "must be an exchange, a voucher or a resale");
-                Deal::Voucher { key: 0 }
-            }
-        };
+        let (deal, hold, buyer) = check.deal(
+            self.deal.as_ref(),
+            new.event_id,
+            ("order.hold_id", &new.hold_id),
+        );
         let reference =
             PaymentReference::new(self.payment_reference.as_bytes()).unwrap_or_else(|| {
                 check.add("payment_reference", "must be at most 255 bytes");
                 PaymentReference::default()
             });
-        let payer = if self.payment_reference.is_empty() {
-            Payer::Provider {
-                provider: Word::new(&new.provider).unwrap_or_default(),
+        let provider = Word::new(&new.provider).unwrap_or_default();
+        let is_quoted = self.total_max.is_some() || self.refund_least != 0;
+        let payer = if !self.payment_reference.is_empty() {
+            if is_quoted {
+                check.add(
+                    "payment_reference",
+                    "cannot be combined with total_max or refund_least: use collected_most",
+                );
             }
-        } else {
             Payer::Partner {
                 reference,
                 most: self.collected_most,
             }
+        } else if is_quoted {
+            Payer::Quoted {
+                provider,
+                most: self.total_max.unwrap_or(i64::MAX),
+                refund_least: self.refund_least,
+            }
+        } else {
+            Payer::Provider { provider }
         };
         let ask = MakeDeal {
             order,
-            hold: HoldId(hold),
+            hold: HoldId(hold.unwrap_or(order.0)),
             buyer: BuyerId(buyer),
             deal,
             payer,

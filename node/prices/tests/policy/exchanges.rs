@@ -1,6 +1,7 @@
 //! Exchanges and resales keep a purchase's discounts and refund terms, and multiply neither.
 
 mod money;
+mod quotes;
 mod walk;
 
 use std::sync::Arc;

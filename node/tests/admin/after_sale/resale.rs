@@ -9,6 +9,35 @@ use super::{Night, rpc};
 fn offers_end_with_the_event_and_orders_include_the_premium() {
     let night = Night::open(Config::default(), "transfer = 'free'");
     let (event_id, order_id, price) = (night.event, night.buy_by_card(0, 1), 8_000);
+    let quote = pb::QuoteResaleRequest {
+        event_id,
+        order_id: order_id.clone(),
+        place: 1,
+        price: Some(price),
+    };
+    let quote = rpc!(
+        night,
+        after_sale_service_client::AfterSaleServiceClient.quote_resale,
+        quote
+    );
+    assert_eq!(
+        (quote.refund, quote.profit, quote.price_max),
+        (5_000, 3_000, None)
+    );
+    let terms = pb::GetTermsRequest {
+        event_id,
+        order_id: order_id.clone(),
+        ..Default::default()
+    };
+    let terms = rpc!(
+        night,
+        after_sale_service_client::AfterSaleServiceClient.get_terms,
+        terms
+    );
+    assert_eq!(
+        (terms.transfer(), &terms.tickets[0].places[..]),
+        (pb::TransferTerms::Free, &[1][..])
+    );
     let offer = pb::OfferTicketRequest {
         event_id,
         idempotency_key: night.shop.key(),
@@ -35,7 +64,8 @@ fn offers_end_with_the_event_and_orders_include_the_premium() {
         .offers
     };
     assert_eq!(offers("2020-01-01T20:00:00Z"), []);
-    let ticket = offers("").remove(0).ticket;
+    let pb::Offer { ticket, total, .. } = offers("").remove(0);
+    assert_eq!(total, price);
 
     let deal = pb::MakeDealRequest {
         order: Some(pb::StartPaymentRequest {
@@ -50,6 +80,7 @@ fn offers_end_with_the_event_and_orders_include_the_premium() {
         })),
         payment_reference: "cash".into(),
         collected_most: price,
+        ..Default::default()
     };
     let order_id = rpc!(
         night,

@@ -69,7 +69,30 @@ fn codes_match_in_any_spelling_and_retries_survive_a_new_list_and_leader() {
         .api()
         .post::<Value>(night.event, "books/transfers", &voucher)
         .unwrap();
+    for (hold_id, credit) in [
+        (Default::default(), 0),
+        (holds[0].idempotency_key.clone(), 4_500),
+    ] {
+        let deal = Some(pb::quote_deal_request::Deal::Voucher(
+            "noel 2027 abcd".into(),
+        ));
+        let quote = pb::QuoteDealRequest {
+            event_id: night.event,
+            hold_id,
+            deal,
+        };
+        let quote = rpc!(
+            night,
+            after_sale_service_client::AfterSaleServiceClient.quote_deal,
+            quote
+        );
+        assert_eq!(
+            (quote.voucher_balance, quote.credit, quote.due),
+            (5_000, credit, 0)
+        );
+    }
     let deal = pb::MakeDealRequest {
+        total_max: Some(0),
         order: Some(pb::StartPaymentRequest {
             event_id: night.event,
             idempotency_key: night.shop.key(),

@@ -10,8 +10,8 @@ use crate::outcome::{SeatRun, SeatRuns};
 use crate::price::{Paid, Price};
 use crate::rejection::Rejection;
 use crate::sale::{Leaving, Rest, Sale, Way};
-use crate::seating::{Closed, Earmark, Weight};
-use crate::ticket::TicketNumber;
+use crate::seating::{Earmark, Occasion, Weight};
+use crate::ticket::{Ticket, TicketNumber};
 
 /// The most payments that one order may rest on, and the most exchanges that may rest on one payment.
 const FUNDS_MAX: usize = 16;
@@ -55,9 +55,9 @@ pub(super) enum Taken {
 }
 
 impl Sale {
-    /// The deadlines of the policy are those of `at_ms`.
+    /// The deadlines of the policy are those of `at_ms`. Only a quote has one after the log's time, which then replaces it.
     pub(super) fn check_deal(
-        &mut self,
+        &self,
         deal: &Deal,
         order: OrderId,
         owner: Hold,
@@ -74,10 +74,11 @@ impl Sale {
             .owed_for(owner.id)
             .map_or(0, |money| money.amount);
         let held = self.seating.check_hold(owner.id, owner.partner);
-        let held = held.and_then(|held| self.check_checkout(held.hold()).map(|()| held));
+        let now_ms = at_ms.max(self.now_ms);
+        let held = held.and_then(|held| self.check_checkout_at(held.hold(), now_ms).map(|()| held));
         let (credit, given) = match deal {
             Deal::Resale { ticket, price } => {
-                return self.check_resale(*ticket, *price, order, owner);
+                return self.check_resale(*ticket, *price, order, owner, now_ms);
             }
             Deal::Move { old, places, seats } => {
                 let mut old = self.check_given(*old, places, owner.partner, at_ms)?;
@@ -159,13 +160,14 @@ impl Sale {
 
     /// The buyer ends with as many tickets as before, so no pass and no limit is asked. The quota is asked for more places.
     fn check_move(
-        &mut self,
+        &self,
         mut old: Leaving,
         seats: &[SeatRun],
         owner: Hold,
         at_ms: u64,
     ) -> Result<Agreed, Rejection> {
-        self.check_on_sale(Way::Purchase, [], self.now_ms)?;
+        let now_ms = at_ms.max(self.now_ms);
+        self.check_on_sale(Way::Purchase, [], now_ms)?;
         let owner = Hold {
             buyer: old.order.buyer,
             channel: old.order.channel,
@@ -173,7 +175,9 @@ impl Sale {
         };
         let places = self.check_exactly(&owner, seats)?;
         let instead = self.places_of_tickets(&old.tickets);
-        self.check_sellable(&places, instead.as_slice(), owner.channel)?;
+        let channel = Some(owner.channel);
+        self.seating
+            .check_sellable(&places, instead.as_slice(), Occasion { channel, now_ms })?;
         let (had, has) = (self.seating.weigh(&instead), self.seating.weigh(&places));
         let all = (old.tickets.len() as u32, self.seating.tickets_in(&places));
         for (given, taken) in [all, (had.tickets, has.tickets)] {
@@ -189,18 +193,19 @@ impl Sale {
             return Err(Rejection::ChannelQuota { left });
         }
         let exactly = self.exactly(&self.places_beyond(&places, &instead));
-        let picked = self
-            .seating
-            .pick(&exactly.ask(&owner), &Closed::default())?;
-        self.seating.give_up(picked);
+        self.seating.check_available(&exactly.ask(&owner))?;
         // The first ticket that was named gets the first place that was named.
         let asked = self.heads_as_named(&SeatRuns::from_slice(seats), &places);
         let mut pairs: Vec<_> = asked.into_iter().zip(old.tickets).collect();
         pairs.sort_by_key(|(place, _)| *place);
         old.tickets = pairs.into_iter().map(|(_, ticket)| ticket).collect();
         let kinds = old.tickets.iter().map(|ticket| self.bearer(ticket).kind);
-        let price = self.list_price(&places, kinds, Some(owner.channel))?;
-        self.check_places_on_sale(Way::Purchase, &places, price.as_ref())?;
+        let price = self.list_price(&places, kinds, channel)?;
+        let price = price.map(|price| Price {
+            at_ms: now_ms,
+            ..price
+        });
+        self.check_places_at(Way::Purchase, &places, price.as_ref(), now_ms)?;
         let price =
             price.map(|price| self.price_named_seats(&old, (&places, price), owner.channel));
         let exchange = self.price_exchange(old, (&places, price), owner.channel, at_ms)?;
@@ -212,19 +217,38 @@ impl Sale {
         ))
     }
 
+    /// Returns the price of a resold ticket up to its face value, and the rest of the asking price.
+    pub(super) fn price_resale(
+        &self,
+        ticket: &Ticket,
+        asked: i64,
+    ) -> Result<(Price, i64), Rejection> {
+        let (priced, face) = self.face_value(ticket)?;
+        let paid = Paid {
+            price: asked.min(face.price),
+            ..face
+        };
+        let price = priced
+            .by
+            .list
+            .price_plainly(priced.price.version, self.now_ms, vec![paid]);
+        Ok((price, asked.saturating_sub(paid.price)))
+    }
+
     fn check_resale(
         &self,
         number: TicketNumber,
         asked: i64,
         order: OrderId,
         owner: Hold,
+        now_ms: u64,
     ) -> Result<Agreed, Rejection> {
         let offer = self.stub(number).and_then(|stub| stub.offer);
         let offer = offer
             .filter(|offer| offer.price == asked)
             .ok_or(Rejection::NotOnOffer)?;
-        if offer.taker != Some(order) {
-            self.check_untaken(number)?;
+        if offer.taker != Some(order) && self.is_taken(number, now_ms) {
+            return Err(Rejection::OfferTaken);
         }
         // The place is sold already, so only the buyer's limit counts, and no quota.
         if let Err(limit @ Rejection::LimitPerBuyer { .. }) =
@@ -234,20 +258,11 @@ impl Sale {
             return Err(limit);
         }
         let ticket = self.ticket(number)?;
-        self.check_resellable(&ticket, Some(owner.channel), self.now_ms)?;
+        self.check_resellable(&ticket, Some(owner.channel), now_ms)?;
         self.check_relatives(ticket.order)?;
-        let (priced, face) = self.face_value(&ticket)?;
+        let (mut price, profit) = self.price_resale(&ticket, asked)?;
         let mut old = self.check_leaving(ticket.order, &[number.place], Rest::AsItIs)?;
-        let paid = Paid {
-            price: asked.min(face.price),
-            ..face
-        };
-        let mut price = priced
-            .by
-            .list
-            .price_plainly(priced.price.version, self.now_ms, vec![paid]);
         (old.for_tickets, old.for_fees) = (old.refund().min(price.total), 0);
-        let profit = asked.saturating_sub(paid.price);
         let places = self.places_of_tickets(&[ticket]);
         self.seating.check_whole(&places)?;
         let lineage = self.inherit_in_resale(&old, &owner, &mut price);

@@ -227,7 +227,7 @@ impl Sale {
         )))
     }
 
-    fn tier_ends_ms(&self, tier: &RefundTier, ticket: &Ticket) -> u64 {
+    pub(super) fn tier_ends_ms(&self, tier: &RefundTier, ticket: &Ticket) -> u64 {
         let notice_ms = self.notice_ms(ticket);
         if self.level < 3 {
             self.policy().starts_at_ms.saturating_sub(tier.before_ms)

@@ -187,11 +187,11 @@ fn agree_to_any_price(command: &mut Command<'_>) {
     };
     match &mut **service {
         Service::ReturnTickets { refund_least, .. } => *refund_least = 0,
-        Service::MakeDeal { ask } => {
-            if let Payer::Partner { most, .. } = &mut ask.payer {
-                *most = i64::MAX;
-            }
-        }
+        Service::MakeDeal { ask } => match &mut ask.payer {
+            Payer::Partner { most, .. } => *most = i64::MAX,
+            &mut Payer::Quoted { provider, .. } => ask.payer = Payer::Provider { provider },
+            Payer::Provider { .. } => {}
+        },
         _ => {}
     }
 }

@@ -1,0 +1,243 @@
+//! Describes the refund, exchange and transfer terms of an event, a hold or an order, for display to buyers.
+
+use crate::after_sale::EventStatus;
+use crate::ids::{HoldId, OrderId, PartnerId};
+use crate::policy::{Policy, RefundTier, TransferPolicy};
+use crate::price::{WHOLE_PPM, part_of};
+use crate::rejection::Rejection;
+use crate::sale::{Priced, Sale};
+use crate::ticket::TicketNumber;
+
+/// The most tiers whose amount is worked out, since each costs a whole quote.
+const AMOUNTS_MAX: usize = 8;
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct BuyerTerms {
+    /// One entry for each set of tickets with equal terms.
+    pub tickets: Vec<TicketTerms>,
+    pub refunds_fees: bool,
+    pub final_types: Vec<String>,
+    pub transfer: TransferPolicy,
+    /// The end of the full refund after a postponement.
+    pub full_refund_until_ms: Option<u64>,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct TicketTerms {
+    pub places: Vec<u16>,
+    /// The tiers that have not ended.
+    pub refunds: Vec<DatedTier>,
+    pub exchange: Option<DatedTier>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct DatedTier {
+    pub tier: RefundTier,
+    /// `None`: the tier never ends, or its end depends on the time slot.
+    pub until_ms: Option<u64>,
+    /// The refund for all tickets.
+    pub refund: Option<i64>,
+}
+
+impl Sale {
+    /// Returns the terms of a purchase at a time.
+    pub fn terms_of_event(&self, now_ms: u64) -> BuyerTerms {
+        let policy = self.policy();
+        let mut terms = self.terms_under(policy);
+        terms.add(policy, None, now_ms, |tier| {
+            if !policy.inventory.slots.is_empty() {
+                return u64::MAX;
+            }
+            self.unsold_tier_ends_ms(tier, 0, None)
+        });
+        terms
+    }
+
+    /// Returns the terms that a hold's tickets would have if they were paid at a time.
+    pub fn terms_of_hold(
+        &self,
+        id: HoldId,
+        partner: PartnerId,
+        now_ms: u64,
+    ) -> Result<BuyerTerms, Rejection> {
+        let held = self.seating.check_hold(id, partner)?;
+        let (policy, priced) = (self.policy(), self.price_of_hold(id));
+        let heads = self.seating.heads(&held.hold().seats);
+        let sections = self.places_of(&heads).map(|place| Some(place.section));
+        let bearers = self.bearers(sections, priced.as_ref().map(|priced| &*priced.price));
+        let mut terms = self.terms_under(policy);
+        for (place, bearer) in (0..=u16::MAX).zip(bearers) {
+            terms.add(policy, Some((place, bearer.kind)), now_ms, |tier| {
+                self.unsold_tier_ends_ms(
+                    tier,
+                    bearer.section.unwrap_or(0),
+                    self.entry_ends_ms(bearer),
+                )
+            });
+        }
+        let with_fees = terms.refunds_fees;
+        terms.set_amounts(|dated| Some(refund_of(priced.as_ref()?, &dated.tier, with_fees)));
+        Ok(terms)
+    }
+
+    /// Returns the terms that are left to an order at a time.
+    pub fn terms_of_order(
+        &self,
+        order: OrderId,
+        partner: PartnerId,
+        now_ms: u64,
+    ) -> Result<BuyerTerms, Rejection> {
+        let number = self.orders.check_paid(order, partner)?.count();
+        let policy = self.after_sale.policy_at(self.terms_number(order));
+        let mut terms = self.terms_under(policy);
+        terms.transfer = self.transfer_under(self.after_sale.policy_at(number));
+        if let EventStatus::Postponed {
+            answer_until_ms, ..
+        } = self.desk().fate
+        {
+            terms.full_refund_until_ms = self.is_excused(order, now_ms).then_some(answer_until_ms);
+        }
+        let from_ms = terms.full_refund_until_ms.unwrap_or(now_ms);
+        for ticket in self.tickets(order)? {
+            let named = (ticket.number.place, self.bearer(&ticket).kind);
+            terms.add(policy, Some(named), from_ms, |tier| match policy.returns {
+                None if self.level < 3 => u64::MAX,
+                _ => self.tier_ends_ms(tier, &ticket),
+            });
+        }
+        if self.check_single(order, partner).is_err() {
+            terms.transfer = terms.transfer.min(TransferPolicy::Gift);
+            terms.tickets.iter_mut().for_each(|set| set.exchange = None);
+        }
+        terms.set_amounts(|dated| {
+            let last_ms = dated
+                .until_ms
+                .map_or(from_ms, |at_ms| at_ms.saturating_sub(1));
+            Some(self.quote_return(order, &[], partner, last_ms).ok()?.refund)
+        });
+        Ok(terms)
+    }
+
+    /// Returns the terms that the buyer of a resale offer would get.
+    pub fn terms_of_offer(
+        &self,
+        number: TicketNumber,
+        now_ms: u64,
+    ) -> Result<BuyerTerms, Rejection> {
+        self.stub(number)
+            .and_then(|stub| stub.offer)
+            .ok_or(Rejection::NotOnOffer)?;
+        let ticket = self.ticket(number)?;
+        let policy = self.after_sale.policy_at(self.terms_number(ticket.order));
+        let mut terms = self.terms_under(policy);
+        terms.transfer = self.transfer_under(self.policy());
+        terms.add(
+            policy,
+            Some((0, self.bearer(&ticket).kind)),
+            now_ms,
+            |tier| self.tier_ends_ms(tier, &ticket),
+        );
+        Ok(terms)
+    }
+
+    fn terms_under(&self, policy: &Policy) -> BuyerTerms {
+        let returns = policy.returns.as_ref();
+        BuyerTerms {
+            refunds_fees: returns.is_none_or(|returns| returns.with_fees),
+            final_types: returns.map_or_else(Vec::new, |returns| returns.never.clone()),
+            transfer: self.transfer_under(policy),
+            ..BuyerTerms::default()
+        }
+    }
+
+    fn transfer_under(&self, policy: &Policy) -> TransferPolicy {
+        if self.is_high_demand() {
+            TransferPolicy::None
+        } else {
+            policy.handover
+        }
+    }
+
+    /// Works like `tier_ends_ms` for a ticket that does not exist yet.
+    fn unsold_tier_ends_ms(
+        &self,
+        tier: &RefundTier,
+        section: u16,
+        entry_ends_ms: Option<u64>,
+    ) -> u64 {
+        if *tier == RefundTier::UNTIL_END {
+            entry_ends_ms.or(self.event_ends_ms()).unwrap_or(u64::MAX)
+        } else {
+            self.section_starts_ms(section)
+                .saturating_sub(tier.before_ms)
+        }
+    }
+}
+
+impl BuyerTerms {
+    /// Adds the tiers that outlast `from_ms`, for a ticket's place and type or for any ticket.
+    fn add(
+        &mut self,
+        policy: &Policy,
+        ticket: Option<(u16, &str)>,
+        from_ms: u64,
+        ends_ms: impl Fn(&RefundTier) -> u64,
+    ) {
+        let is_final = ticket.is_some_and(|(_, kind)| {
+            self.final_types
+                .iter()
+                .any(|it| it.eq_ignore_ascii_case(kind))
+        });
+        let (refunds, exchange) = match &policy.returns {
+            None => (&[RefundTier::UNTIL_END][..], Some(RefundTier::UNTIL_END)),
+            Some(returns) => (&returns.ladder[..], returns.exchange),
+        };
+        let dated = |tier: RefundTier| {
+            let until_ms = ends_ms(&tier);
+            (!is_final && from_ms < until_ms).then_some(DatedTier {
+                tier,
+                until_ms: (until_ms < u64::MAX).then_some(until_ms),
+                refund: None,
+            })
+        };
+        let new = TicketTerms {
+            places: Vec::from_iter(ticket.map(|(place, _)| place)),
+            refunds: refunds.iter().copied().filter_map(dated).collect(),
+            exchange: exchange.and_then(dated),
+        };
+        let mut sets = self.tickets.iter_mut();
+        match sets.rfind(|set| set.refunds == new.refunds && set.exchange == new.exchange) {
+            Some(set) => set.places.extend(new.places),
+            None => self.tickets.push(new),
+        }
+    }
+
+    fn set_amounts(&mut self, refund: impl Fn(&DatedTier) -> Option<i64>) {
+        if let [all] = &mut self.tickets[..] {
+            for dated in all.refunds.iter_mut().take(AMOUNTS_MAX) {
+                dated.refund = refund(dated);
+            }
+        }
+    }
+}
+
+/// Returns what a tier would refund for a whole new order at this price.
+fn refund_of(Priced { price, by }: &Priced, tier: &RefundTier, with_fees: bool) -> i64 {
+    let rounded = |part: i64, whole: i64| {
+        if part < whole {
+            by.list.chargeable(part)
+        } else {
+            whole
+        }
+    };
+    let tickets = by.list.gross(&by.list.taxed(price));
+    let fees = if with_fees {
+        price.total.saturating_sub(tickets)
+    } else {
+        0
+    };
+    let kept = tier.fee.saturating_mul(price.tickets.len() as i64);
+    let share = part_of(tickets, tier.share_ppm.into(), WHOLE_PPM.into());
+    let for_tickets = rounded(share.saturating_sub(kept).max(0), tickets);
+    rounded(for_tickets.saturating_add(fees), price.total)
+}

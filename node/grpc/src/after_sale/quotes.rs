@@ -1,0 +1,89 @@
+//! `QuoteDeal` and `QuoteResale`: previews of what `MakeDeal` and `OfferTicket` would do.
+
+use domain::Sale;
+use domain::after_sale::Deal;
+use domain::ids::{BuyerId, HoldId, OrderId};
+use domain::rejection::Rejection;
+use onsale_api::prices::price_message;
+use onsale_api::voucher;
+use onsale_engine::input::Violations;
+use onsale_engine::routing::peer::Reader;
+use proto::channel::v1 as pb;
+use proto::channel::v1::make_deal_request::Deal as Made;
+use proto::channel::v1::quote_deal_request::Deal as Quoted;
+use tonic::Status;
+
+use crate::orders::with_premium;
+use crate::status;
+
+pub(super) fn deal(
+    sale: &Sale,
+    asked: pb::QuoteDealRequest,
+    Reader {
+        partner, channel, ..
+    }: Reader,
+    now_ms: u64,
+) -> Result<pb::QuoteDealResponse, Status> {
+    let rejected = |why| status::rejected(why, now_ms);
+    let made = asked.deal.map(|deal| match deal {
+        Quoted::Exchange(exchange) => Made::Exchange(exchange),
+        Quoted::Voucher(code) => Made::Voucher(code),
+        Quoted::Resale(resale) => Made::Resale(resale),
+    });
+    let mut check = Violations::default();
+    let (mut deal, hold, buyer) =
+        check.deal(made.as_ref(), asked.event_id, ("hold_id", &asked.hold_id));
+    let mut voucher_balance = 0;
+    if let Some(Made::Voucher(code)) = &made {
+        let key = voucher::key_in(sale, code, sale.level());
+        let balance = sale.voucher(key).filter(|balance| *balance > 0);
+        voucher_balance = balance.ok_or_else(|| rejected(Rejection::UnknownVoucher))?;
+        if asked.hold_id.is_empty() {
+            return Ok(pb::QuoteDealResponse {
+                voucher_balance,
+                ..Default::default()
+            });
+        }
+        deal = Deal::Voucher { key };
+    }
+    check.none(()).map_err(status::bad_request)?;
+    let ids = (HoldId(hold.unwrap_or(0)), BuyerId(buyer));
+    let quote = sale
+        .quote_deal(&deal, ids, (partner, channel), now_ms)
+        .map_err(rejected)?;
+    let price = quote
+        .price
+        .map(|priced| price_message(&priced, quote.channel));
+    Ok(pb::QuoteDealResponse {
+        due: quote.due,
+        credit: quote.credit,
+        refund: quote.refund,
+        kept: quote.kept,
+        price: price.map(|price| with_premium(price, quote.premium)),
+        voucher_balance,
+    })
+}
+
+pub(super) fn resale(
+    sale: &Sale,
+    asked: pb::QuoteResaleRequest,
+    Reader { partner, .. }: Reader,
+    now_ms: u64,
+) -> Result<pb::QuoteResaleResponse, Status> {
+    let mut check = Violations::default();
+    let ticket = (
+        OrderId(check.uuid("order_id", &asked.order_id)),
+        check.place("place", asked.place),
+    );
+    check.none(()).map_err(status::bad_request)?;
+    let quote = sale.quote_resale(ticket, asked.price, partner, now_ms);
+    let quote = quote.map_err(|why| status::rejected(why, now_ms))?;
+    Ok(pb::QuoteResaleResponse {
+        price: quote.price,
+        price_max: quote.price_max,
+        price_step: quote.price_step,
+        total: quote.total,
+        refund: quote.refund,
+        profit: quote.profit,
+    })
+}

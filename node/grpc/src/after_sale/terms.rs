@@ -1,0 +1,87 @@
+//! `GetTerms`: the refund, exchange and transfer terms of an event, a hold or an order.
+
+use domain::Sale;
+use domain::after_sale::EventStatus;
+use domain::ids::{HoldId, OrderId};
+use domain::policy::{RefundTier, TransferPolicy};
+use domain::sale::DatedTier;
+use onsale_engine::input::Violations;
+use onsale_engine::routing::peer::Reader;
+use proto::channel::v1 as pb;
+use tonic::Status;
+
+use crate::status;
+
+pub(super) fn get(
+    sale: &Sale,
+    asked: pb::GetTermsRequest,
+    Reader { partner, .. }: Reader,
+    now_ms: u64,
+) -> Result<pb::GetTermsResponse, Status> {
+    let mut check = Violations::default();
+    let terms = match (
+        &asked.order_id[..],
+        &asked.hold_id[..],
+        asked.offer.as_str(),
+    ) {
+        ([], [], "") => Ok(sale.terms_of_event(now_ms)),
+        (id, [], "") => sale.terms_of_order(OrderId(check.uuid("order_id", id)), partner, now_ms),
+        ([], id, "") => sale.terms_of_hold(HoldId(check.uuid("hold_id", id)), partner, now_ms),
+        ([], [], number) => sale.terms_of_offer(check.ticket("offer", number), now_ms),
+        _ => {
+            check.add(
+                "order_id",
+                "only one of order_id, hold_id and offer may be set",
+            );
+            Ok(Default::default())
+        }
+    };
+    check.none(()).map_err(status::bad_request)?;
+    let terms = terms.map_err(|why| status::rejected(why, now_ms))?;
+    let money = sale
+        .price_list()
+        .map(|(_, known)| (known.list.currency.clone(), u32::from(known.list.decimals)));
+    let (currency, decimals) = money.unwrap_or_default();
+    let tickets = terms.tickets.into_iter().map(|set| pb::TicketTerms {
+        places: set
+            .places
+            .into_iter()
+            .map(|place| u32::from(place) + 1)
+            .collect(),
+        refunds: set.refunds.into_iter().map(tier).collect(),
+        exchange: set.exchange.map(tier),
+    });
+    let transfer = match terms.transfer {
+        TransferPolicy::None => pb::TransferTerms::None,
+        TransferPolicy::Gift => pb::TransferTerms::Gift,
+        TransferPolicy::FaceValue => pb::TransferTerms::FaceValue,
+        TransferPolicy::Free => pb::TransferTerms::Free,
+    };
+    Ok(pb::GetTermsResponse {
+        currency,
+        decimals,
+        tickets: tickets.collect(),
+        refunds_fees: terms.refunds_fees,
+        final_ticket_types: terms.final_types,
+        transfer: transfer.into(),
+        full_refund_until_ms: terms.full_refund_until_ms,
+        is_event_cancelled: sale.desk().fate == EventStatus::Cancelled,
+        needs_document: sale.vault().terms().real_names,
+    })
+}
+
+fn tier(
+    DatedTier {
+        tier,
+        until_ms,
+        refund,
+    }: DatedTier,
+) -> pb::RefundTier {
+    pb::RefundTier {
+        until_ms,
+        before_ms: (tier != RefundTier::UNTIL_END).then_some(tier.before_ms),
+        share_ppm: tier.share_ppm,
+        fee: tier.fee,
+        refund,
+    }
+}

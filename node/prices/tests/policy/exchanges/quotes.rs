@@ -1,0 +1,172 @@
+//! Terms and quotes name the amounts that the commands then move.
+
+use domain::command::DealQuote;
+use domain::ids::ChannelId;
+use domain::policy::TransferPolicy;
+
+use super::*;
+use crate::policy::shop::PRICES;
+
+const TIERS: &str = r#"transfer = "face value"
+[returns]
+refund_tiers = [{ before = "30 days" }, { before = "2 days", percent = 33, fee = "1.50" }]
+exchange = { before = "1 day", fee = 2 }
+"#;
+const NET_PRICES: &str = r#"currency = "EUR"
+tax = { rate = 7, included = false }
+type = { id = "adult" }
+prices = { A = "99.99", B = "160.50", C = "53.50" }
+fee = { name = "Booking", amount = 3, tax = 19 }
+rule = { id = "coupon", kind = "percent", off = 10, codes = ["TEN"] }
+"#;
+
+fn move_to(old: OrderId, section: u16) -> Deal {
+    let seats = vec![SeatRun {
+        section,
+        count: 1,
+        first: 0,
+    }];
+    Deal::Move {
+        old,
+        places: vec![0],
+        seats,
+    }
+}
+
+fn quote(shop: &Shop, deal: &Deal, hold: Option<HoldId>) -> Result<DealQuote, Rejection> {
+    let ids = (hold.unwrap_or(HoldId(0)), BuyerId(1));
+    shop.sale
+        .quote_deal(deal, ids, (PARTNER, ChannelId(1)), shop.now_ms)
+}
+
+#[test]
+fn exchanges_move_the_quoted_amounts() {
+    for (section, days, has_hold) in [(0, 40, false), (1, 40, true), (2, 40, true), (2, 10, false)]
+    {
+        let mut shop = Shop::new(TIERS);
+        let old = shop.buy(2, "TEN");
+        shop.now_ms = START_MS - days * DAY_MS;
+        let hold = has_hold.then(|| shop.hold(section, 1, ""));
+        let deal = hold.map_or(move_to(old, section), |_| Deal::Exchange {
+            old,
+            places: vec![0],
+        });
+        let (quoted, before) = (quote(&shop, &deal, hold).unwrap(), spent(&shop));
+        let new = close(&mut shop, deal, hold).unwrap();
+        assert_eq!(spent(&shop) - before, quoted.due - quoted.refund);
+        assert_eq!(quoted.refund > 0, section == 2);
+        assert_eq!(
+            quoted.due + quoted.credit,
+            shop.sale.price_of_order(new).unwrap().price.total
+        );
+    }
+}
+
+#[test]
+fn quote_fails_like_the_deal_after_a_deadline_that_the_log_has_not_reached() {
+    let mut shop = Shop::new(TIERS);
+    let deal = move_to(shop.buy(1, ""), 1);
+    shop.now_ms = START_MS - DAY_MS;
+    let why = quote(&shop, &deal, None).unwrap_err();
+    assert_eq!(close(&mut shop, deal, None), Err(why));
+}
+
+#[test]
+fn deal_that_is_worse_than_its_quote_is_refused() {
+    for section in [1, 2] {
+        let mut shop = Shop::new(TIERS);
+        let deal = move_to(shop.buy(1, ""), section);
+        let DealQuote { due, refund, .. } = quote(&shop, &deal, None).unwrap();
+        let mut make = |most, refund_least| {
+            let (id, provider) = (shop.fresh(), charge().provider);
+            let payer = Payer::Quoted {
+                provider,
+                most,
+                refund_least,
+            };
+            let ask = MakeDeal {
+                order: OrderId(id),
+                hold: HoldId(id),
+                buyer: BuyerId(1),
+                deal: deal.clone(),
+                payer,
+            };
+            let command = Command::from(Service::MakeDeal { ask });
+            assert_eq!(command.level(), 3);
+            shop.ask(command)
+        };
+        assert_eq!(
+            make(due - 1, refund),
+            Err(Rejection::PriceAboveMaximum { total: due as u64 })
+        );
+        assert_eq!(
+            make(due, refund + 1),
+            Err(Rejection::RefundTooSmall {
+                refund: refund as u64
+            })
+        );
+        assert_eq!(make(due, refund), Ok(()));
+    }
+}
+
+#[test]
+fn resale_moves_the_quoted_amounts() {
+    for (prices, price) in [
+        (PRICES, None),
+        (PRICES, Some(20_000)),
+        (NET_PRICES, Some(5_000)),
+    ] {
+        let mut shop = Shop::at_level(3, prices, "transfer = 'free'");
+        let order = shop.buy(2, "TEN");
+        let quoted = shop
+            .sale
+            .quote_resale((order, 1), price, PARTNER, shop.now_ms)
+            .unwrap();
+        let bought = to_stranger(&mut shop, order, 1, quoted.price);
+        assert_eq!(
+            shop.sale.payment(bought).unwrap().money.amount,
+            quoted.total
+        );
+        assert_eq!(shop.owed(order), quoted.refund);
+        assert_eq!(shop.sale.case(order).unwrap().profit, quoted.profit);
+    }
+}
+
+#[test]
+fn terms_of_a_hold_stay_with_its_order_and_are_paid() {
+    for (prices, with_fees) in [
+        (PRICES, false),
+        (PRICES, true),
+        (NET_PRICES, false),
+        (NET_PRICES, true),
+    ] {
+        let mut shop = Shop::at_level(3, prices, &format!("{TIERS}booking_fees_too = {with_fees}"));
+        let order = shop.begin(3, "TEN");
+        let hold = shop.sale.payment(order).unwrap().hold;
+        let terms = shop.sale.terms_of_hold(hold, PARTNER, shop.now_ms).unwrap();
+        shop.pay(order);
+        shop.set_policy("transfer = 'none'");
+        assert_eq!(
+            shop.sale.terms_of_event(shop.now_ms).transfer,
+            TransferPolicy::None
+        );
+        assert_eq!(
+            shop.sale
+                .terms_of_order(order, PARTNER, shop.now_ms)
+                .as_ref(),
+            Ok(&terms)
+        );
+        for (at, days) in [30, 2].into_iter().enumerate() {
+            let (mut shop, tier, until_ms) = (
+                shop.clone(),
+                terms.tickets[0].refunds[at],
+                START_MS - days * DAY_MS,
+            );
+            assert_eq!(tier.until_ms, Some(until_ms));
+            let later = shop.sale.terms_of_order(order, PARTNER, until_ms).unwrap();
+            assert_eq!(later.tickets[0].refunds.len(), 1 - at);
+            shop.now_ms = until_ms - 1;
+            assert_eq!(shop.give_back(order, &[]), Ok(tier.refund.unwrap()));
+        }
+    }
+}
