@@ -62,6 +62,10 @@ impl Speller {
                 options = self.options(sale, hold.wishes?)?;
                 hold.wishes = Some(&options);
             }
+            Command::ChangeHold(change) => {
+                options = self.options(sale, change.wishes?)?;
+                change.wishes = Some(&options);
+            }
             Command::Service(service) => {
                 respell_service(sale, request.partner, service, record)?;
             }
@@ -171,7 +175,7 @@ fn may_have_names(record: &[u8]) -> bool {
     use CommandKind::*;
     record::split(record).is_some_and(|(header, _)| match header.kind {
         PlaceHold | PlaceHoldWithPass | PlaceHoldWithToken | MakeDeal => header.says_from > 0,
-        kind => matches!(kind, DescribeOrder | JoinGroup),
+        kind => matches!(kind, ChangeHold | DescribeOrder | JoinGroup),
     })
 }
 

@@ -321,6 +321,15 @@ rejections! {
     119 NoEntry
         Conflict WithOtherSeats "no gate would admit these tickets: the event's policy needs an entry rule \
              for their type and section";
+    120 DocumentInUse { place: u16 => a }
+        Conflict Never "this identity document already has a ticket for the event: name another holder";
+    121 VisitorsJoined
+        Conflict Never "high demand can be switched on only before the first visitor joins the waiting room";
+    /// `at` is the holder's zero-based index.
+    122 DocumentQueued { at: u16 => a }
+        Conflict Never "this ID document is in the waiting room already. Each person can enter only once";
+    123 NamesDiffer
+        Conflict Never "the visitor joined with other names. To change them, leave and join again";
 }
 
 impl Rejection {

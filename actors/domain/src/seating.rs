@@ -7,6 +7,7 @@
 mod best_available;
 mod blocked;
 mod buyer;
+mod change;
 mod deadlines;
 mod ended;
 mod holds;
@@ -21,6 +22,7 @@ mod roles;
 mod runs;
 mod seats;
 mod sold;
+mod supply;
 mod tickets;
 
 pub(crate) use buyer::Buyer;
@@ -33,6 +35,7 @@ pub(crate) use pick::{Closed, Composed, Picked, Terms};
 pub use purposes::Purpose;
 pub use seats::SectionPlanes;
 pub(crate) use sold::{Sold, SoldNumber};
+pub use supply::{ChannelLimits, Supply};
 pub(crate) use tickets::Weight;
 
 use std::sync::Arc;
@@ -146,6 +149,7 @@ impl Seating {
     pub(crate) fn raise_level(&mut self, level: u32) {
         if level != self.level {
             self.level = level;
+            self.ended.is_ordered = level >= 3;
             self.recount_usage();
         }
     }

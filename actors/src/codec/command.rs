@@ -12,9 +12,9 @@ pub use crate::compat::in_codec_command::*;
 use std::sync::Arc;
 
 use domain::command::{
-    Command, CommandKind, HoldLine, PaymentReference, PlaceHold, Service, SetRoom,
+    ChangeHold, Command, CommandKind, HoldLine, PaymentReference, PlaceHold, Service, SetRoom,
 };
-use domain::ids::{HoldId, OrderId, PartnerId, SeatRef, VisitorId};
+use domain::ids::{BuyerId, HoldId, OrderId, PartnerId, SeatRef, VisitorId};
 use domain::outcome::{SeatRun, SeatRuns};
 use domain::price::PurchaseOptions;
 use domain::stored::Stored as _;
@@ -78,6 +78,10 @@ pub fn encode_body(command: &Command<'_>, out: &mut Vec<u8>) -> Result<(), Malfo
             prices::to_proto(list).encode(out).map_err(|_| Malformed)?;
         }
         Command::PlaceHold(place_hold) => place_hold::encode(place_hold, out)?,
+        Command::ChangeHold(change) => {
+            out.push(change.by_post.into());
+            place_hold::encode(&change.ask(BuyerId(0)), out)?;
+        }
         Command::ExtendHold { hold, ttl_ms } => {
             out.extend_from_slice(&hold.0.to_be_bytes());
             out.extend_from_slice(&(ttl_ms / 1000).to_le_bytes());
@@ -241,6 +245,7 @@ pub fn may_be_packed(kind: CommandKind, body: &[u8]) -> bool {
         // Made of a hold with a pass, and a call of its own.
         CommandKind::PlaceHoldWithToken
         | CommandKind::ReleaseSeats
+        | CommandKind::ChangeHold
         | CommandKind::ReissueTicket
         | CommandKind::StartPayment
         | domain::service_kinds!() => false,
@@ -354,6 +359,12 @@ fn decode_fields<'a>(
         }
         CommandKind::PlaceHold | CommandKind::PlaceHoldWithPass => {
             Command::PlaceHold(place_hold::decode(level, fields, scratch)?)
+        }
+        CommandKind::ChangeHold => {
+            let by_post = flag(fields)?;
+            let ask = place_hold::decode(SAYS_MORE, fields, scratch)?;
+            let change = ChangeHold::to(ask, by_post);
+            (change.ask(BuyerId(0)) == ask).then_some(Command::ChangeHold(change))?
         }
         CommandKind::ExtendHold => Command::ExtendHold {
             hold: HoldId(fields.id()?),

@@ -208,6 +208,7 @@ fn fee_to_proto(fee: &Fee) -> log::Fee {
         share_ppm,
         types,
         on_free_tickets,
+        by_post,
     } = fee;
     log::Fee {
         name: name.clone(),
@@ -215,6 +216,7 @@ fn fee_to_proto(fee: &Fee) -> log::Fee {
         share: *share_ppm,
         types: wide(types),
         on_free_tickets: *on_free_tickets,
+        by_post: *by_post,
         per_order: *per == FeePer::Order,
         tax: *tax_ppm,
         channels: wide(channels),
@@ -231,6 +233,7 @@ fn fee_from_proto(stored: &log::Fee) -> Option<Fee> {
         share,
         types,
         on_free_tickets,
+        by_post,
     } = stored;
     Some(Fee {
         name: name.clone(),
@@ -238,6 +241,7 @@ fn fee_from_proto(stored: &log::Fee) -> Option<Fee> {
         share_ppm: *share,
         types: narrow(types)?,
         on_free_tickets: *on_free_tickets,
+        by_post: *by_post,
         per: if *per_order {
             FeePer::Order
         } else {

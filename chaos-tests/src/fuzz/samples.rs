@@ -198,6 +198,20 @@ fn of_kind(kind: CommandKind) -> Vec<(u8, Command<'static>)> {
             (16, place(4, None)),
             (31, picky()),
         ],
+        CommandKind::ChangeHold => {
+            let change = domain::command::ChangeHold {
+                hold: HoldId(2),
+                lines: &[HoldLine::Seats { count: 1 }],
+                seats: &[SeatRef {
+                    section: 0,
+                    seat: 9,
+                }],
+                sections: &[],
+                wishes: None,
+                by_post: true,
+            };
+            vec![(7, Command::ChangeHold(change))]
+        }
         CommandKind::ExtendHold => {
             let (hold, ttl_ms) = (HoldId(2), 90_000);
             vec![(5, Command::ExtendHold { hold, ttl_ms })]
@@ -346,7 +360,8 @@ fn of_kind(kind: CommandKind) -> Vec<(u8, Command<'static>)> {
                     .chain(seasons::all())
                     .chain(services::refunds())
                     .chain(services::promo_codes())
-                    .chain(services::contacts()),
+                    .chain(services::contacts())
+                    .chain(services::waiting()),
             );
             all.filter(|(_, service)| service.kind() == kind)
                 .map(|(turn, service)| (turn, service.into()))

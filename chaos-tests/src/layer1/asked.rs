@@ -128,6 +128,8 @@ impl Action {
             | CommandKind::RecordRefund
             | CommandKind::ClosePayment
             | CommandKind::RefundCharge => false,
+            // It needs log level 3. The policy tests of `prices` compare it with a release and a new hold.
+            CommandKind::ChangeHold => false,
             // See `after_sale`.
             domain::service_kinds!() => false,
             CommandKind::PlaceHoldWithPass

@@ -174,6 +174,13 @@ impl Seen {
             {
                 self.wishes.insert((event, ask.hold), wishes.clone());
             }
+            if record::kind_number(bytes) == CommandKind::ChangeHold as u8
+                && let Ok(request) = record::decode(bytes, &mut scratch)
+                && let Command::ChangeHold(change) = request.command
+                && let Some(wishes) = change.wishes.filter(|_| !change.lines.is_empty())
+            {
+                self.wishes.insert((event, change.hold), wishes.clone());
+            }
         });
     }
 

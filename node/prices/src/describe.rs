@@ -66,6 +66,7 @@ impl PriceList {
             (fee.tax_ppm > 0).then(|| format!("{tax} {}% tax", show_percent(fee.tax_ppm))),
             self.types(&fee.types),
             listed("in channels", &fee.channels),
+            fee.by_post.then(|| "only for delivery by post".to_owned()),
             Some(format!("{also} on {free}")),
         ])
     }

@@ -34,6 +34,10 @@ pub fn read(
         channels: rule::channels(fields.get("channels"), reader),
         types: rule::types(fields.get("types"), known, reader),
         on_free_tickets: false,
+        by_post: fields
+            .get("by_post")
+            .and_then(|value| reader.flag(value))
+            .unwrap_or(false),
     };
     if let Some(value) = fields.get("on_free_tickets") {
         fee.on_free_tickets = reader.flag(value).unwrap_or(false);

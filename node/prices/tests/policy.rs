@@ -1,5 +1,6 @@
 //! Policies as organisers write them, and what a sale does by them.
 
+mod baskets;
 mod contacts;
 mod delivery;
 mod entry;
@@ -14,6 +15,7 @@ mod on_sale;
 mod postings;
 mod pricing;
 mod promo_codes;
+mod queue;
 mod railway;
 mod returns;
 mod reversals;

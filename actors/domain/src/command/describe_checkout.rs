@@ -38,6 +38,7 @@ impl Sale {
             }
         }
         let _free = self.orders.check_new(order)?;
+        self.check_documents(order, hold, holders)?;
 
         self.changing = true;
         self.take_checkout(order, |_, kept| kept.partner == partner);

@@ -48,7 +48,8 @@ impl Sale {
         short(medium)?;
         holder.map_or(Ok(()), |holder| self.check_holder(holder))?;
         self.orders.check_paid(order, partner)?;
-        let number = self.ticket_of(order, place)?.number;
+        let ticket = self.ticket_of(order, place)?;
+        let number = ticket.number;
         let named = self.stub(number).and_then(|stub| stub.holder);
         let known = self.holder(number);
         let is_other = |new: &Arc<Envelope>| known.is_none_or(|old| !adds_to(&new.tags, &old.tags));
@@ -56,6 +57,7 @@ impl Sale {
             return Err(Rejection::AlreadyNamed);
         }
         let holder = holder.filter(|new| known.is_none_or(|old| old.print != new.print));
+        holder.map_or(Ok(()), |holder| self.check_document(&ticket, holder))?;
         let bound = medium.and_then(|id| {
             self.marked(Mark::medium(id), TicketNumber::default())
                 .next()

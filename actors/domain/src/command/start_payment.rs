@@ -33,6 +33,11 @@ impl Sale {
             self.apply_checkout(order);
             return Ok(done);
         }
+        // A node without a provider accepts only orders that cost nothing.
+        if provider.is_empty() && self.level >= 3 {
+            let total = money.amount.unsigned_abs();
+            return Err(Rejection::PriceAboveMaximum { total });
+        }
         self.orders.check_payments()?;
 
         self.changing = true;

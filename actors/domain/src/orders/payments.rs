@@ -237,7 +237,7 @@ impl Payments {
     }
 
     /// The order for whose money a hold waits.
-    pub(super) fn awaited_by(&self, hold: HoldId) -> Option<OrderId> {
+    pub(crate) fn awaited_by(&self, hold: HoldId) -> Option<OrderId> {
         self.awaited.get(&hold).copied()
     }
 

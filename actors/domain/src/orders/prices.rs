@@ -6,6 +6,7 @@
 
 mod again;
 mod cache;
+mod change;
 mod given;
 mod history;
 mod remainder;
@@ -297,6 +298,16 @@ impl Prices {
             version: self.version(),
             ..price
         })
+    }
+
+    /// See `Sale::rule_stock`.
+    pub(crate) fn stock_for_new_buyer(&self) -> Vec<Stock> {
+        let mut stock = Vec::new();
+        self.count_stock(self.version(), None, &[], &mut stock);
+        for rule in &mut stock {
+            rule.is_had = false;
+        }
+        stock
     }
 
     /// See `Sale::preview`. The basket's stock is that of unused rules.

@@ -25,6 +25,8 @@ pub struct Fee {
     pub types: Vec<u16>,
     /// Whether the list asks for it on free tickets too. See `List::charges_free_tickets`.
     pub on_free_tickets: bool,
+    /// Whether only tickets that are sent on paper pay it.
+    pub by_post: bool,
 }
 
 /// One charge of a fee.
@@ -38,7 +40,7 @@ pub struct FeeLine<'a> {
 
 impl Fee {
     pub(crate) fn has_level_3_keys(&self) -> bool {
-        self.share_ppm > 0 || !self.types.is_empty() || self.on_free_tickets
+        self.share_ppm > 0 || !self.types.is_empty() || self.on_free_tickets || self.by_post
     }
 
     pub(super) fn is_sound(&self, types: usize) -> bool {
@@ -51,7 +53,7 @@ impl Fee {
 impl List {
     /// Returns whether a ticket that costs nothing pays this fee.
     pub fn charges_free_tickets(&self, fee: &Fee) -> bool {
-        fee.on_free_tickets || !self.terms.is_corrected()
+        fee.on_free_tickets || fee.by_post || !self.terms.is_corrected()
     }
 
     /// Returns what these tickets are charged in a channel, fee by fee.
@@ -60,7 +62,7 @@ impl List {
         tickets: &'a [Paid],
         channel: ChannelId,
     ) -> impl Iterator<Item = FeeLine<'a>> {
-        self.fees_in(channel).flat_map(move |fee| {
+        self.all_fees_in(channel).flat_map(move |fee| {
             let is_per_ticket = fee.per == FeePer::Ticket;
             let charged = tickets.chunks(if is_per_ticket { 1 } else { usize::MAX });
             charged.enumerate().filter_map(move |(at, tickets)| {
@@ -77,6 +79,7 @@ impl List {
     fn fee_on(&self, fee: &Fee, tickets: &[Paid]) -> Option<i64> {
         let paying = tickets.iter().filter(|paid| {
             !paid.marks.waives_fees
+                && (paid.marks.by_post || !fee.by_post)
                 && (paid.price > 0 || self.charges_free_tickets(fee))
                 && (fee.types.is_empty() || fee.types.binary_search(&paid.kind).is_ok())
         });

@@ -1,4 +1,4 @@
-//! What exchanges, resales and returns note on a ticket's price, from log level 3 on.
+//! What delivery, exchanges, resales and returns note on a ticket's price, from log level 3 on.
 
 use super::{Paid, Price};
 
@@ -11,11 +11,14 @@ pub struct Marks {
     pub(crate) waives_order_fee: bool,
     /// If its order has less money than it costs, this ticket bears the difference.
     pub(crate) is_underpaid: bool,
+    /// It is sent on paper, and pays the fees for that.
+    pub(crate) by_post: bool,
 }
 
 const WAIVES_FEES: u16 = 1 << 15;
 const WAIVES_ORDER_FEE: u16 = 1 << 14;
 const IS_UNDERPAID: u16 = 1 << 13;
+const BY_POST: u16 = 1 << 12;
 
 impl Paid {
     pub fn new(kind: u16, price: i64) -> Paid {
@@ -33,23 +36,36 @@ impl Paid {
             | bit(self.marks.waives_fees, WAIVES_FEES)
             | bit(self.marks.waives_order_fee, WAIVES_ORDER_FEE)
             | bit(self.marks.is_underpaid, IS_UNDERPAID)
+            | bit(self.marks.by_post, BY_POST)
     }
 
     /// Reverses `packed_kind`.
     pub fn unpack(packed: u16, price: i64) -> Paid {
         Paid {
-            kind: packed & !(WAIVES_FEES | WAIVES_ORDER_FEE | IS_UNDERPAID),
+            kind: packed & !(WAIVES_FEES | WAIVES_ORDER_FEE | IS_UNDERPAID | BY_POST),
             price,
             marks: Marks {
                 waives_fees: packed & WAIVES_FEES != 0,
                 waives_order_fee: packed & WAIVES_ORDER_FEE != 0,
                 is_underpaid: packed & IS_UNDERPAID != 0,
+                by_post: packed & BY_POST != 0,
             },
         }
     }
 }
 
 impl Price {
+    pub fn is_by_post(&self) -> bool {
+        self.tickets.iter().any(|paid| paid.marks.by_post)
+    }
+
+    /// Sets the delivery. The caller adds the price up again.
+    pub(crate) fn set_by_post(&mut self, by_post: bool) {
+        for paid in &mut self.tickets {
+            paid.marks.by_post = by_post;
+        }
+    }
+
     pub(crate) fn count_underpaid(&self) -> usize {
         self.tickets
             .iter()

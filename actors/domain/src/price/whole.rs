@@ -242,6 +242,7 @@ impl List {
         };
         let scratch = &mut Scratch::default();
         self.reduce(&mut rest, tickets, (&given, add_ons), scratch, &mut |_| {});
+        rest.set_by_post(price.is_by_post());
         self.add_up(&mut rest, channel);
         rest
     }

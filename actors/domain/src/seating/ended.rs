@@ -4,6 +4,7 @@
 //! a rush of purchases does not push out the expired holds that callers ask about. Older ones are
 //! unknown. The rings are read only when a hold is not found, by scanning. A hold id may be used
 //! again once its hold has ended: the idempotency key, not this ring, guards against repetition.
+//! From log level 3 on the latest ending of an id counts; before, any release or expiry hid a confirmation.
 
 use core::hint::black_box;
 use std::collections::VecDeque;
@@ -26,10 +27,20 @@ pub struct EndedHold {
     pub ending: Ending,
 }
 
+#[derive(Clone, Copy, Debug)]
+struct Entry {
+    hold: HoldId,
+    ending: Ending,
+    /// Orders the entries of both rings. It is 0 before log level 3. A snapshot keeps the order but not the number.
+    serial: u64,
+}
+
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Ended {
-    confirmed: VecDeque<EndedHold>,
-    given_back: VecDeque<EndedHold>,
+    confirmed: VecDeque<Entry>,
+    given_back: VecDeque<Entry>,
+    serial: u64,
+    pub(super) is_ordered: bool,
 }
 
 impl Ended {
@@ -47,7 +58,12 @@ impl Ended {
         if ring.len() >= ENDED_MAX {
             ring.pop_front();
         }
-        ring.push_back(EndedHold { hold, ending });
+        self.serial = self.serial.wrapping_add(self.is_ordered.into());
+        ring.push_back(Entry {
+            hold,
+            ending,
+            serial: self.serial,
+        });
     }
 
     /// The hold lives again.
@@ -57,13 +73,11 @@ impl Ended {
 
     /// Why this hold is not there.
     pub(crate) fn explain(&self, hold: HoldId) -> Rejection {
-        let latest = |ring: &VecDeque<EndedHold>| {
-            ring.iter()
-                .rev()
-                .find(|ended| ended.hold == hold)
-                .map(|ended| ended.ending)
-        };
-        match latest(&self.given_back).or_else(|| latest(&self.confirmed)) {
+        let endings = self.entries().filter(|entry| entry.hold == hold);
+        match endings
+            .max_by_key(|entry| entry.serial)
+            .map(|entry| entry.ending)
+        {
             Some(Ending::Confirmed) => Rejection::HoldConfirmed,
             Some(Ending::Released) => Rejection::HoldReleased,
             Some(Ending::Expired) => Rejection::HoldExpired,
@@ -71,8 +85,16 @@ impl Ended {
         }
     }
 
-    /// Oldest first: the confirmed ones, then the others.
+    /// Oldest first. Of those that ended before log level 3, the confirmed ones come first.
     pub(crate) fn iter(&self) -> impl Iterator<Item = EndedHold> {
-        self.confirmed.iter().chain(self.given_back.iter()).copied()
+        let mut entries: Vec<&Entry> = self.entries().collect();
+        entries.sort_by_key(|entry| entry.serial);
+        entries
+            .into_iter()
+            .map(|&Entry { hold, ending, .. }| EndedHold { hold, ending })
+    }
+
+    fn entries(&self) -> impl Iterator<Item = &Entry> {
+        self.confirmed.iter().chain(&self.given_back)
     }
 }

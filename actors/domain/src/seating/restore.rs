@@ -45,7 +45,7 @@ impl Seating {
             self.ended.record(hold.hold, hold.ending);
         }
         let in_rings = ended.is_sorted_by_key(|hold| hold.ending != Ending::Confirmed);
-        in_rings && counts.iter().all(|count| *count <= ENDED_MAX)
+        (in_rings || self.ended.is_ordered) && counts.iter().all(|count| *count <= ENDED_MAX)
     }
 
     /// Only blocked seats are kept for something.

@@ -461,3 +461,34 @@ fn after_the_sell_out_seats_that_come_back_go_to_the_first_party_they_are_enough
     assert!(matches!(evening.turn(30), Turn::Admitted { .. }));
     evening.hold(30, 30, 4).unwrap();
 }
+
+#[test]
+fn changed_hold_needs_the_pass_only_for_additional_tickets() {
+    let mut evening = Evening::with_room();
+    evening.sale.raise_level(3);
+    evening.now_ms = OPEN_MS;
+    evening.join(1).unwrap();
+    evening.let_in(1);
+    evening.hold(1, 1, 2).unwrap();
+    for (minutes, quantity, expected) in [
+        (0, 4, Ok(())),
+        (0, 3, Ok(())),
+        (0, 5, Err(Rejection::PassSpent { left: 1 })),
+        (11, 3, Ok(())),
+        (11, 4, Err(Rejection::PassExpired)),
+    ] {
+        evening.now_ms = OPEN_MS + minutes * MINUTE_MS;
+        let change = domain::command::ChangeHold {
+            hold: HoldId(1),
+            lines: &[HoldLine::General {
+                section: 0,
+                quantity,
+            }],
+            seats: &[],
+            sections: &[],
+            wishes: None,
+            by_post: false,
+        };
+        assert_eq!(evening.ask(1, Command::ChangeHold(change)), expected);
+    }
+}

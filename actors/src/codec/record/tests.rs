@@ -385,6 +385,7 @@ fn every_kind_of_rule() -> List {
         share_ppm: 50_000,
         types: vec![0],
         on_free_tickets: true,
+        by_post: true,
     }];
     list.limits = (0..kinds.len()).map(limits).collect();
     list.terms = Terms::new(5, 100, kinds.map(rule).into()).expect("valid");

@@ -1,14 +1,14 @@
 //! What each of a partner's messages asks of a sale.
 
 use actors::codec::command::place_hold::SEATS_MAX;
-use domain::command::{Command, PaymentReference, PlaceHold};
+use domain::command::{ChangeHold, Command, PaymentReference, PlaceHold};
 use domain::ids::{BuyerId, HoldId, OrderId};
 use domain::outcome::{SeatRun, SeatRuns};
 use domain::price::Word;
 use onsale_auth::captcha::TOKEN_BYTES_MAX;
 use proto::channel::v1::{
-    CancelOrderRequest, ConfirmHoldRequest, ExtendHoldRequest, JoinRequest, LeaveRequest,
-    PlaceHoldRequest, ReissueTicketRequest, ReleaseHoldRequest, ReleaseSeatsRequest,
+    CancelOrderRequest, ChangeHoldRequest, ConfirmHoldRequest, ExtendHoldRequest, JoinRequest,
+    LeaveRequest, PlaceHoldRequest, ReissueTicketRequest, ReleaseHoldRequest, ReleaseSeatsRequest,
     StartPaymentRequest,
 };
 
@@ -49,6 +49,42 @@ impl ToRecord for PlaceHoldRequest {
 
     fn pass(&self) -> &[u8] {
         self.pass_token.as_bytes()
+    }
+}
+
+impl ToRecord for ChangeHoldRequest {
+    fn event_id(&self) -> u64 {
+        self.event_id
+    }
+
+    fn key(&self) -> Option<&[u8]> {
+        Some(&self.idempotency_key)
+    }
+
+    fn command<'a>(&'a self, _: u128, check: &mut Violations, lists: &'a mut Lists) -> Command<'a> {
+        let hold = HoldId(check.uuid("hold_id", &self.hold_id));
+        if !self.lines.is_empty() {
+            lists.read(&self.lines, check);
+        } else if !self.codes.is_empty() || !self.member.is_empty() || self.trip.is_some() {
+            check.add("lines", "must list the hold's tickets if codes, member or trip is set. GetHold returns them");
+        }
+        let contents = PlaceHoldRequest {
+            lines: self.lines.clone(),
+            codes: self.codes.clone(),
+            member: self.member.clone(),
+            total_max: self.total_max,
+            trip: self.trip.clone(),
+            ..PlaceHoldRequest::default()
+        };
+        lists.wish(&contents, check);
+        Command::ChangeHold(ChangeHold {
+            hold,
+            lines: &lists.lines,
+            seats: &lists.seats,
+            sections: &lists.sections,
+            wishes: Some(&lists.wishes),
+            by_post: self.by_post,
+        })
     }
 }
 

@@ -11,6 +11,7 @@ pub fn hold_of(command: &Command<'_>) -> Option<HoldId> {
         | Command::ReleaseSeats { hold, .. }
         | Command::ConfirmHold { hold, .. }
         | Command::StartPayment { hold, .. } => Some(*hold),
+        Command::ChangeHold(change) => Some(change.hold),
         Command::Service(service) => match &**service {
             Service::MakeDeal { ask } if ask.deal.has_hold() => Some(ask.hold),
             Service::BuySeason { hold, .. } | Service::PaySeason { hold, .. } => Some(*hold),

@@ -126,6 +126,7 @@ fn hash_list(list: &List, words: &mut Words) {
             channels,
             types,
             on_free_tickets,
+            by_post,
         } = fee;
         hash_text(name, words);
         words.add(*amount as u64);
@@ -133,7 +134,11 @@ fn hash_list(list: &List, words: &mut Words) {
         words.add(u64::from(*tax_ppm));
         hash_numbers(channels, words);
         if fee.has_level_3_keys() {
-            words.add(u64::from(*share_ppm) << 1 | u64::from(*on_free_tickets));
+            words.add(
+                u64::from(*by_post) << 33
+                    | u64::from(*share_ppm) << 1
+                    | u64::from(*on_free_tickets),
+            );
             hash_numbers(types, words);
         }
     });

@@ -1,0 +1,105 @@
+//! The response of `GetHold`.
+
+use actors::codec::payment;
+use domain::Sale;
+use domain::hold::Hold;
+use domain::outcome::{SeatRun, SeatRuns};
+use domain::rejection::Rejection;
+use domain::sale::HeldTicket;
+use onsale_api::prices::price_message;
+use onsale_engine::seat_names::through;
+use proto::channel::v1 as pb;
+
+use crate::output;
+
+/// A response that still lacks the labels of its seats, which the sale does not know.
+pub(super) struct Unnamed {
+    pub response: pb::GetHoldResponse,
+    /// Two places for each ticket: where it begins, and where its trip ends.
+    pub places: SeatRuns,
+}
+
+impl Unnamed {
+    pub fn read(sale: &Sale, hold: &Hold, now_ms: u64) -> Unnamed {
+        let obstacle = sale.check_checkout_at(hold, now_ms).err();
+        let (details, priced) = (sale.hold_details(hold), sale.price_of_hold(hold.id));
+        let trip = details.trip.zip(sale.inventory().line.as_ref());
+        let entered = priced.iter().flat_map(|priced| priced.price.codes.all());
+        let mut codes: Vec<_> = entered
+            .map(|it| onsale_api::promo_codes::display(&it.code))
+            .collect();
+        codes.sort_unstable();
+        codes.dedup();
+        let response = pb::GetHoldResponse {
+            hold_id: output::id(hold.id.0),
+            buyer: output::id(hold.buyer.0),
+            deadline_ms: hold.deadline_ms,
+            latest_deadline_ms: details.latest_deadline_ms,
+            now_ms,
+            seats: output::runs(&hold.seats),
+            names: Vec::new(),
+            tickets: details.tickets.iter().map(ticket_message).collect(),
+            trip: trip.map(|(trip, line)| pb::Trip {
+                from_stop: line.stops[usize::from(trip.from)].clone(),
+                to_stop: line.stops[usize::from(trip.to)].clone(),
+            }),
+            codes,
+            by_post: priced
+                .as_ref()
+                .is_some_and(|priced| priced.price.is_by_post()),
+            postage: details.postage,
+            price: priced.map(|priced| price_message(&priced, hold.channel)),
+            open_payment: details
+                .awaited
+                .and_then(|order| payment::told(sale, order, hold.partner).ok()),
+            is_event_cancelled: obstacle == Some(Rejection::EventCancelled),
+            has_no_entry: obstacle == Some(Rejection::NoEntry),
+            entry_ended_ms: match obstacle {
+                Some(Rejection::EntryEnded { until_ms }) => Some(until_ms),
+                _ => None,
+            },
+        };
+        let places = details.tickets.iter().flat_map(|ticket| {
+            [ticket.place.section, ticket.last_section].map(|section| SeatRun {
+                section,
+                first: ticket.place.seat,
+                count: 1,
+            })
+        });
+        Unnamed {
+            response,
+            places: SeatRuns::from_slice(&places.collect::<Vec<_>>()),
+        }
+    }
+
+    /// Adds the labels of the hold's seats and those of `places`. Both lists may be empty.
+    pub fn named(
+        mut self,
+        seats: Vec<pb::NamedSeats>,
+        places: &[pb::NamedSeats],
+    ) -> pb::GetHoldResponse {
+        for (ticket, [first, last]) in self
+            .response
+            .tickets
+            .iter_mut()
+            .zip(places.as_chunks::<2>().0)
+        {
+            let name = ticket.name.insert(first.clone());
+            if first.section != last.section {
+                name.section = through(&first.section, &last.section);
+            }
+        }
+        self.response.names = seats;
+        self.response
+    }
+}
+
+fn ticket_message(ticket: &HeldTicket) -> pb::HeldTicket {
+    pb::HeldTicket {
+        section: ticket.place.section.into(),
+        seat: (!ticket.is_standing).then_some(ticket.place.seat),
+        category: ticket.category.into(),
+        is_add_on: ticket.is_add_on,
+        name: None,
+    }
+}

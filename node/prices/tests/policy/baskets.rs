@@ -1,0 +1,251 @@
+//! Changing a hold, delivery by post, reused hold IDs, and one ticket for each document.
+
+use std::sync::Arc;
+
+use domain::command::{ChangeHold, Command, HoldLine, PaymentReference, Service};
+use domain::ids::{BuyerId, HoldId, OrderId};
+use domain::outcome::{SeatRun, SeatRuns};
+use domain::price::{PurchaseOptions, Word};
+use domain::rejection::Rejection;
+use domain::rules::SaleRules;
+use domain::sale::HoldNow;
+use domain::vault::{Envelope, Terms};
+
+use crate::policy::shop::{DAY_MS, Dice, PRICES, Shop, charge};
+use crate::policy::vault::sealed;
+
+const LIST: &str = r#"currency = "EUR"
+type = { id = "adult" }
+prices = { A = 100, B = 50, C = 10 }
+fee = { name = "Postage", amount = 4, per = "order", by_post = true }
+rule = [
+  { id = "first", kind = "percent", off = 10, min_count = 3, uses = 1 },
+  { id = "half", kind = "percent", off = 50, codes = "HALF", uses_per_code = 1 },
+]"#;
+
+fn change(hold: HoldId, lines: &[HoldLine]) -> ChangeHold<'_> {
+    ChangeHold {
+        hold,
+        lines,
+        seats: &[],
+        sections: &[],
+        wishes: None,
+        by_post: false,
+    }
+}
+
+fn total(shop: &Shop, hold: HoldId) -> i64 {
+    shop.sale.price_of_hold(hold).unwrap().price.total
+}
+
+fn start_payment(shop: &mut Shop, hold: HoldId) -> OrderId {
+    let (order, provider) = (OrderId(hold.0), charge().provider);
+    shop.ask(Command::StartPayment {
+        hold,
+        order,
+        provider,
+    })
+    .unwrap();
+    order
+}
+
+#[test]
+fn change_equals_a_release_and_a_new_hold_or_changes_nothing() {
+    for policy in [
+        "",
+        "pass = { section = 'A', includes = ['B'] }\naddition = { section = 'C' }",
+    ] {
+        let (mut shop, mut dice, mut accepted) = (Shop::at_level(3, LIST, policy), Dice(1), 0);
+        shop.ask(Command::SetRules(Box::new(SaleRules {
+            buyer_limit: 8,
+            ..shop.sale.rules().clone()
+        })))
+        .unwrap();
+        let holds = [shop.hold(0, 3, "HALF"), shop.hold(1, 1, "")];
+        for _ in 0..200 {
+            let hold = holds[dice.below(2)];
+            let lines = [(); 2].map(|()| HoldLine::General {
+                section: dice.below(3) as u16,
+                quantity: 1 + dice.below(3) as u16,
+            });
+            let codes = Vec::from_iter(Word::new(["", "HALF", "HALF", "WRONG"][dice.below(4)]));
+            let wishes = PurchaseOptions {
+                codes,
+                ..PurchaseOptions::default()
+            };
+            let change = ChangeHold {
+                wishes: Some(&wishes),
+                ..change(hold, &lines)
+            };
+            let (before, mut anew) = (shop.clone(), shop.clone());
+            anew.ask(Command::ReleaseHold { hold }).unwrap();
+            let is_possible = anew.ask(Command::PlaceHold(change.ask(BuyerId(1)))).is_ok();
+
+            assert_eq!(shop.ask(Command::ChangeHold(change)).is_ok(), is_possible);
+            let expected = if is_possible { anew } else { before };
+            assert_eq!(shop.sale.hold(hold), expected.sale.hold(hold));
+            assert_eq!(
+                shop.sale.price_of_hold(hold),
+                expected.sale.price_of_hold(hold)
+            );
+            accepted += usize::from(is_possible);
+        }
+        assert!((20..180).contains(&accepted), "{accepted}");
+    }
+}
+
+#[test]
+fn postage_is_charged_only_for_paper_and_stays_when_tickets_go() {
+    let mut shop = Shop::at_level(3, LIST, "");
+    let hold = shop.hold(0, 4, "");
+    assert_eq!(total(&shop, hold), 36_000);
+    let delivery = |by_post| {
+        Command::ChangeHold(ChangeHold {
+            by_post,
+            ..change(hold, &[])
+        })
+    };
+    for (by_post, expected) in [(true, 36_400), (false, 36_000), (true, 36_400)] {
+        shop.ask(delivery(by_post)).unwrap();
+        assert_eq!(total(&shop, hold), expected);
+        assert_eq!(
+            shop.sale
+                .hold_details(shop.sale.hold(hold).unwrap())
+                .postage,
+            400
+        );
+    }
+    let seats = SeatRuns::One(SeatRun {
+        section: 0,
+        first: 0,
+        count: 2,
+    });
+    shop.ask(Command::ReleaseSeats { hold, seats }).unwrap();
+    assert_eq!(total(&shop, hold), 20_400);
+
+    let order = start_payment(&mut shop, hold);
+    assert_eq!(
+        shop.sale
+            .hold_details(shop.sale.hold(hold).unwrap())
+            .awaited,
+        Some(order)
+    );
+    assert_eq!(shop.ask(delivery(false)), Err(Rejection::PaymentOpen));
+    shop.pay(order);
+    assert_eq!(
+        [0, 1].map(|place| shop.give_back(order, &[place])),
+        [Ok(10_000), Ok(10_400)]
+    );
+}
+
+#[test]
+fn reused_hold_id_reports_its_latest_ending_from_level_3() {
+    for level in [2, 3] {
+        let mut shop = Shop::at_level(level, PRICES, "");
+        let hold = shop.hold(0, 1, "");
+        let again = change(
+            hold,
+            &[HoldLine::General {
+                section: 0,
+                quantity: 1,
+            }],
+        )
+        .ask(BuyerId(1));
+        shop.ask(Command::ReleaseHold { hold }).unwrap();
+        shop.ask(Command::PlaceHold(again)).unwrap();
+        let payment = PaymentReference::new(b"cash").unwrap();
+        shop.ask(Command::ConfirmHold {
+            hold,
+            order: OrderId(1),
+            payment,
+        })
+        .unwrap();
+        assert_eq!(
+            matches!(shop.sale.hold_now(hold), HoldNow::Ordered(_)),
+            level == 3
+        );
+
+        shop.ask(Command::PlaceHold(again)).unwrap();
+        shop.ask(Command::ReleaseHold { hold }).unwrap();
+        assert_eq!(
+            shop.sale.hold_now(hold),
+            HoldNow::Gone(Rejection::HoldReleased)
+        );
+    }
+}
+
+fn person(document: &str) -> Arc<Envelope> {
+    sealed(document, |tags, tag| (tags.name, tags.document) = (1, tag))
+}
+
+fn with_real_names(level: u32, policy: &str) -> Shop {
+    let mut shop = Shop::at_level(level, PRICES, policy);
+    let terms = Arc::new(Terms {
+        real_names: true,
+        ..Terms::default()
+    });
+    shop.serve(Service::SetPrivacy { terms }).unwrap();
+    shop
+}
+
+fn name_holders(shop: &mut Shop, hold: HoldId, documents: &[&str]) -> Result<(), Rejection> {
+    let holders = (0..).zip(documents.iter().copied().map(person)).collect();
+    shop.serve(Service::DescribeCheckout {
+        order: OrderId(hold.0),
+        hold: Some(hold),
+        contact: None,
+        holders,
+    })
+}
+
+#[test]
+fn document_has_one_ticket_until_that_is_returned_or_left_unpaid() {
+    let mut shop = with_real_names(3, "");
+    let in_use = |place| Err(Rejection::DocumentInUse { place });
+    let (first, second) = (shop.hold(0, 2, ""), shop.hold(1, 1, ""));
+    assert_eq!(name_holders(&mut shop, first, &["X1", "X1"]), in_use(2));
+    name_holders(&mut shop, first, &["X1", "X2"]).unwrap();
+    assert_eq!(name_holders(&mut shop, second, &["X1"]), in_use(1));
+    let order = start_payment(&mut shop, first);
+    shop.pay(order);
+    assert_eq!(name_holders(&mut shop, second, &["X1"]), in_use(1));
+
+    let gift = || Service::GiveTicket {
+        order,
+        place: 1,
+        holder: Some(person("X1")),
+    };
+    assert_eq!(shop.serve(gift()), in_use(2));
+    shop.give_back(order, &[0]).unwrap();
+    name_holders(&mut shop, second, &["X1"]).unwrap();
+    shop.now_ms += DAY_MS;
+    shop.serve(gift()).unwrap();
+}
+
+#[test]
+fn document_limit_spares_add_ons_and_level_2() {
+    let mut shop = with_real_names(3, "addition = { section = 'C' }");
+    let hold = shop.hold(0, 1, "");
+    let lines = [0, 2].map(|section| HoldLine::General {
+        section,
+        quantity: 1,
+    });
+    shop.ask(Command::ChangeHold(change(hold, &lines))).unwrap();
+    name_holders(&mut shop, hold, &["X1", "X1"]).unwrap();
+
+    for level in [2, 3] {
+        let mut shop = with_real_names(level, "");
+        let order = shop.buy(2, "");
+        let name = |place| Service::DescribeTicket {
+            order,
+            place,
+            holder: Some(person("X1")),
+            medium: None,
+            by_staff: false,
+        };
+        assert_eq!(
+            [0, 1].map(|place| shop.serve(name(place)).is_ok()),
+            [true, level == 2]
+        );
+    }
+}

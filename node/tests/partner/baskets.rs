@@ -1,0 +1,132 @@
+//! A basket that changes, and one that costs nothing.
+
+use std::sync::Arc;
+
+use domain::PriceList;
+use domain::command::Command;
+use domain::price::List;
+use proto::channel::v1::payments_service_client::PaymentsServiceClient;
+use proto::channel::v1::sales_service_client::SalesServiceClient;
+use proto::channel::v1::seats_service_client::SeatsServiceClient;
+use proto::channel::v1::*;
+use tonic::Code;
+
+use super::house::{EVENT, House};
+use super::prices::priced;
+use super::selling::{best, place};
+
+fn seats(numbers: &[u32], ticket_type: &str) -> HoldLine {
+    let seats = numbers
+        .iter()
+        .map(|&seat| SeatRef { section: 0, seat })
+        .collect();
+    HoldLine {
+        line: Some(hold_line::Line::Seats(ChosenSeats { seats })),
+        tickets: vec![TicketCount {
+            ticket_type: ticket_type.into(),
+            count: numbers.len() as u32,
+        }],
+    }
+}
+
+#[tokio::test]
+async fn changed_hold_shows_watchers_only_the_seats_that_differ() {
+    let house = priced().await;
+    let mut sales = SalesServiceClient::new(house.channel.clone());
+    let request = place(&house, vec![seats(&[1, 2, 3], "adult")]);
+    let held = sales
+        .place_hold(house.ask(request))
+        .await
+        .unwrap()
+        .into_inner();
+    let watch = house.ask(WatchSeatsRequest {
+        event_id: EVENT,
+        from_revision: held.revision,
+    });
+    let mut changes = SeatsServiceClient::new(house.channel.clone())
+        .watch_seats(watch)
+        .await
+        .unwrap()
+        .into_inner();
+    let change = |code: &str| ChangeHoldRequest {
+        event_id: EVENT,
+        idempotency_key: house.key(),
+        hold_id: held.hold_id.clone(),
+        lines: vec![seats(&[3, 4], "adult"), seats(&[2], "Child")],
+        codes: vec![code.into()],
+        ..Default::default()
+    };
+    sales
+        .change_hold(house.ask(change("wrong")))
+        .await
+        .unwrap_err();
+    let without_lines = ChangeHoldRequest {
+        lines: Vec::new(),
+        ..change("friends")
+    };
+    assert_eq!(
+        sales
+            .change_hold(house.ask(without_lines))
+            .await
+            .unwrap_err()
+            .code(),
+        Code::InvalidArgument
+    );
+    sales
+        .change_hold(house.ask(change("ｆｒｉｅｎｄｓ")))
+        .await
+        .unwrap();
+
+    let seen = changes.message().await.unwrap().unwrap().changes;
+    let seen: Vec<_> = seen
+        .iter()
+        .map(|it| (it.first, it.count, it.to()))
+        .collect();
+    assert_eq!(seen, [(1, 1, SeatState::Free), (4, 1, SeatState::Held)]);
+    let read = GetHoldRequest {
+        event_id: EVENT,
+        hold_id: held.hold_id.clone(),
+        name_seats: false,
+    };
+    let hold = sales.get_hold(house.ask(read)).await.unwrap().into_inner();
+    let price = hold.price.unwrap();
+    assert_eq!(
+        (hold.tickets[0].seat, &*price.tickets[0].ticket_type),
+        (Some(2), "child")
+    );
+    assert_eq!((price.total, hold.deadline_ms), (14_600, held.deadline_ms));
+    assert_eq!(hold.codes, ["FRIENDS"]);
+}
+
+#[tokio::test]
+async fn node_without_a_provider_sells_only_free_tickets() {
+    let house = House::open(2, 50).await;
+    house.raise_level();
+    let mut sales = SalesServiceClient::new(house.channel.clone());
+    let mut payments = PaymentsServiceClient::new(house.channel.clone());
+    for (price, expected) in [
+        (0, Ok(PaymentState::Paid)),
+        (100, Err(Code::InvalidArgument)),
+    ] {
+        let list = PriceList {
+            list: List::plain(&[price; 2]),
+            source: String::new(),
+        };
+        house.tell(Command::SetPrices(Arc::new(list))).await;
+        let hold_id = sales
+            .place_hold(house.ask(place(&house, best(1))))
+            .await
+            .unwrap()
+            .into_inner()
+            .hold_id;
+        let start = StartPaymentRequest {
+            event_id: EVENT,
+            idempotency_key: house.key(),
+            hold_id,
+            ..Default::default()
+        };
+        let started = payments.start_payment(house.ask(start)).await;
+        let state = started.map(|it| it.into_inner().payment.unwrap().state());
+        assert_eq!(state.map_err(|status| status.code()), expected);
+    }
+}
