@@ -1,0 +1,285 @@
+//! Returning, exchanging, giving away and reselling tickets, and buying a resale offer.
+//!
+//! Each page shows a quote, and its form carries the quoted amounts, which the engine enforces. A repeated form must
+//! reach the engine with its key, so a handler that posts does not require the tickets to be in the order still.
+
+mod deal;
+mod exchange;
+mod gift;
+mod new_places;
+mod offers;
+mod refund;
+mod resell;
+
+use crate::offer::{self, Offered};
+use crate::order_link::{Order, place, ticket_name};
+use crate::prelude::*;
+use crate::{sign_in, terms};
+
+/// The engine reports what may be done with this many tickets of an order.
+const TICKETS_MAX: usize = 100;
+const NAME_MAX: usize = 100;
+
+pub fn routes(routes: &mut Routes) {
+    routes.get("/o/{token}/return", refund::page);
+    routes.post("/o/{token}/return", refund::page);
+    routes.get("/o/{token}/exchange", exchange::choose);
+    routes.post("/o/{token}/exchange", exchange::choose);
+    routes.get("/o/{token}/exchange/{proposal}", exchange::confirm);
+    routes.post("/o/{token}/exchange/{proposal}", exchange::confirm);
+    routes.get("/o/{token}/give", gift::page);
+    routes.post("/o/{token}/give", gift::page);
+    routes.get("/o/{token}/resell", resell::page);
+    routes.post("/o/{token}/resell", resell::page);
+    routes.public("/e/{event}/resale", 1, offers::list);
+    routes.get("/e/{event}/resale/{ticket}", offers::page);
+    routes.post("/e/{event}/resale/{ticket}", offers::page);
+    routes.get("/deal/{token}", deal::outcome);
+}
+
+/// A request to change an order.
+struct Change<'a> {
+    cx: &'a Context,
+    event_id: u64,
+    order: Order,
+    offered: Arc<Offered>,
+    /// Why the buyer's last step failed.
+    error: Option<String>,
+}
+
+impl<'a> Change<'a> {
+    async fn open(cx: &'a Context) -> Result<Change<'a>, Error> {
+        let order = Order::open(cx).await?;
+        let event_id = order.link.event_id;
+        Ok(Change {
+            cx,
+            event_id,
+            order,
+            offered: offer::load(cx, event_id).await?,
+            error: None,
+        })
+    }
+
+    /// Returns a value, or keeps the first error for the page.
+    fn attempt<T>(&mut self, result: Result<T, impl Into<Error>>) -> Result<Option<T>, Error> {
+        match result {
+            Ok(value) => Ok(Some(value)),
+            Err(error) => {
+                self.error.get_or_insert(self.cx.recover(error)?);
+                Ok(None)
+            }
+        }
+    }
+
+    /// Returns the path of one of the order's pages, without a language.
+    fn path(&self, rest: &str) -> String {
+        self.order.link.path(self.cx) + rest
+    }
+
+    fn money(&self, amount: i64) -> String {
+        money(self.cx, &self.offered, amount)
+    }
+
+    /// Returns the places of the selected tickets, or that of the only ticket.
+    fn selected(&self) -> Vec<u32> {
+        let named = self
+            .cx
+            .values("ticket")
+            .into_iter()
+            .filter_map(|place| place.parse().ok());
+        let mut places: Vec<u32> = named.take(TICKETS_MAX).collect();
+        if let ([], [only]) = (&places[..], &self.order.tickets[..]) {
+            return vec![place(only)];
+        }
+        places.sort_unstable();
+        places.dedup();
+        places
+    }
+
+    /// Refuses what the engine would accept: no place, which means all, and a ticket that is somebody else's now.
+    fn check_own(&self, places: &[u32]) -> Result<(), Error> {
+        if places.is_empty() {
+            return Err(Error::Invalid(self.cx.t("after.select_one").into()));
+        }
+        if places.iter().any(|place| {
+            self.order
+                .ticket(*place)
+                .is_some_and(|ticket| ticket.is_given)
+        }) {
+            return Err(Error::Invalid(self.cx.t("after.given_away").into()));
+        }
+        Ok(())
+    }
+
+    fn label(&self, ticket: &api::Ticket) -> Markup {
+        html! {
+            span.grow {
+                b { (ticket_name(self.cx, ticket)) } br;
+                span.small.muted {
+                    (self.offered.type_name(self.cx.language(), &ticket.ticket_type))
+                    @if !ticket.holder.is_empty() { " · " (ticket.holder) }
+                }
+            }
+        }
+    }
+
+    fn list(&self, places: &[u32]) -> Markup {
+        let tickets = places.iter().filter_map(|place| self.order.ticket(*place));
+        html! { ul.list { @for ticket in tickets { li { (ui::icon("ticket")) (self.label(ticket)) } } } }
+    }
+
+    /// Renders the form that selects tickets, and the order's terms.
+    async fn selection(
+        &self,
+        is_allowed: fn(&api::TicketActions) -> bool,
+        question: &str,
+        submit: &str,
+    ) -> Markup {
+        let cx = self.cx;
+        let terms = terms::of_order(
+            cx,
+            self.event_id,
+            &self.order.link.order_id,
+            &self.offered.event.time_zone,
+        )
+        .await;
+        let allowed = self
+            .order
+            .details
+            .tickets
+            .iter()
+            .filter(|actions| is_allowed(actions));
+        let tickets: Vec<_> = allowed
+            .filter_map(|actions| self.order.ticket(actions.place))
+            .collect();
+        let selected = self.selected();
+        html! {
+            @if !tickets.is_empty() {
+                form.card action=(cx.path()) {
+                    fieldset.choices {
+                        legend { (question) }
+                        @for ticket in tickets {
+                            (ui::choice("checkbox", "ticket", &place(ticket).to_string(), selected.contains(&place(ticket)), self.label(ticket)))
+                        }
+                    }
+                    input type="hidden" name="selected" value="1";
+                    button.button.primary.wide id="continue" { (submit) }
+                }
+            } @else if self.error.is_none() {
+                (ui::notice(Tone::Info, cx.t("after.not_possible")))
+            }
+            @if !self.order.tickets.is_empty() { section.card { h2 { (cx.t("orders.terms")) } (terms) } }
+        }
+    }
+
+    async fn show(&self, title: &str, body: Markup) -> Reply {
+        self.show_in(Page::new(self.cx, title).narrow(), title, body)
+            .await
+    }
+
+    async fn show_in(&self, page: Page, title: &str, body: Markup) -> Reply {
+        let cx = self.cx;
+        let body = html! {
+            h1 { (title) }
+            (ui::event_header(cx, &self.offered.event))
+            @if let Some(error) = &self.error { (ui::notice(Tone::Danger, error)) }
+            (body)
+            p { a.button.quiet href=(cx.url(self.path(""))) { (ui::icon("left")) (cx.t("after.back")) } }
+        };
+        page.event(self.event_id)
+            .status(if self.error.is_some() { 422 } else { 200 })
+            .show(body)
+            .await
+    }
+}
+
+fn money(cx: &Context, offered: &Offered, amount: i64) -> String {
+    cx.money(amount, &offered.offer.currency, offered.offer.decimals)
+}
+
+/// Renders the amounts that are not zero, and their total.
+fn totals(
+    cx: &Context,
+    offered: &Offered,
+    rows: &[(&str, i64)],
+    (name, total): (&str, i64),
+) -> Markup {
+    html! {
+        dl.totals {
+            @for (name, amount) in rows.iter().filter(|(_, amount)| *amount != 0) {
+                div { dt { (name) } dd { @if *amount < 0 { "−" } (money(cx, offered, amount.abs())) } }
+            }
+            div.total { dt { (name) } dd id="quoted" { (money(cx, offered, total)) } }
+        }
+    }
+}
+
+/// Reads an amount that the form's page had quoted.
+fn quoted(cx: &Context, name: &str) -> Result<i64, Error> {
+    cx.value(name)
+        .parse()
+        .map_err(|_| Error::Invalid(cx.t("after.incomplete").into()))
+}
+
+/// The person who gets a ticket, as a form names them.
+struct Person<'a> {
+    cx: &'a Context,
+    needs_document: bool,
+}
+
+impl Person<'_> {
+    fn problem(&self, field: &str) -> Option<&'static str> {
+        let (cx, value) = (self.cx, self.cx.value(field));
+        let is_missing = !value.contains(char::is_alphanumeric);
+        match field {
+            _ if !cx.is_post() => None,
+            "email" => sign_in::address(value)
+                .is_none()
+                .then(|| cx.t("checkout.email_invalid")),
+            "name" if is_missing => Some(cx.t("checkout.holder_missing")),
+            "document" if is_missing && self.needs_document => {
+                Some(cx.t("checkout.document_missing"))
+            }
+            _ => (value.chars().count() > NAME_MAX).then(|| cx.t("checkout.too_long")),
+        }
+    }
+
+    fn contact(&self) -> Result<api::Contact, Error> {
+        let cx = self.cx;
+        if ["name", "email", "document"]
+            .iter()
+            .any(|field| self.problem(field).is_some())
+        {
+            return Err(Error::Invalid(cx.t("after.check_details").into()));
+        }
+        let mail = sign_in::address(cx.value("email")).unwrap_or_default();
+        Ok(api::Contact {
+            name: cx.value("name").into(),
+            language: cx.language().code().into(),
+            subject: sign_in::subject(cx, &mail),
+            mail,
+            ..Default::default()
+        })
+    }
+
+    /// Renders the fields. The browser fills them in only if they are about its own user.
+    fn fields(&self, is_visitor: bool) -> Markup {
+        let cx = self.cx;
+        let field = |name: &str, label: &str| {
+            let purpose = if is_visitor && name != "document" {
+                name
+            } else {
+                "off"
+            };
+            Field::new(cx, name, label)
+                .required()
+                .autocomplete(purpose)
+                .error(self.problem(name))
+        };
+        html! {
+            (field("name", cx.t("checkout.name")).max(NAME_MAX))
+            (field("email", cx.t("checkout.email")).kind("email").max(254).hint(cx.t("after.email_hint")))
+            @if self.needs_document { (field("document", cx.t("checkout.document")).max(NAME_MAX)) }
+        }
+    }
+}

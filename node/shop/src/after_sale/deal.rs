@@ -1,0 +1,232 @@
+//! Pays for an exchange or a resale offer, and receives the buyer back from the provider.
+
+use serde::{Deserialize, Serialize};
+
+use super::{money, quoted};
+use crate::offer::{self, Offered};
+use crate::order_link::OrderLink;
+use crate::prelude::*;
+use crate::{checkout, sandbox};
+
+/// Remembers the open payment, which has no hold by which it could be found.
+const COOKIE: &str = "deal";
+const PAYING: Duration = Duration::from_secs(600);
+
+#[derive(Serialize, Deserialize)]
+pub struct Purchase {
+    /// The new order. Its ID is also the idempotency key.
+    pub link: OrderLink,
+    /// The order whose tickets are exchanged.
+    pub old: Option<OrderLink>,
+}
+
+#[derive(Serialize, Deserialize)]
+struct OpenPayment {
+    link: OrderLink,
+    /// The hash of the path at which it was started.
+    page: [u8; 32],
+    url: String,
+}
+
+impl Purchase {
+    /// Makes the deal at the posted amounts. Redirects to the provider, or to the new order.
+    pub async fn make(
+        &self,
+        cx: &Context,
+        offered: &Offered,
+        deal: api::make_deal_request::Deal,
+        mut contact: api::Contact,
+        holders: Vec<api::Holder>,
+    ) -> Reply {
+        let (due, refund_least, link) = (quoted(cx, "due")?, quoted(cx, "refund")?, self.link);
+        if due > 0
+            && !offered
+                .offer
+                .providers
+                .iter()
+                .any(|provider| provider.name == cx.value("provider"))
+        {
+            return Err(Error::Invalid(cx.t("checkout.no_provider").into()));
+        }
+        let return_url = cx.absolute_url(format!("/deal/{}", cx.seal("deal", self, u64::MAX)));
+        contact.order_url = cx.absolute_url(link.path(cx));
+        let order = api::StartPaymentRequest {
+            event_id: link.event_id,
+            idempotency_key: link.id(),
+            provider: cx.value("provider").into(),
+            return_url: return_url.clone(),
+            contact: (!contact.mail.is_empty()).then(|| Box::new(contact)),
+            holders,
+            ..Default::default()
+        };
+        let request = api::MakeDealRequest {
+            order: Some(order),
+            deal: Some(deal),
+            total_max: Some(due),
+            refund_least,
+            ..Default::default()
+        };
+        let changed =
+            |key: &str, was| Error::Invalid(cx.tf(key, &[("was", &money(cx, offered, was))]));
+        let payment = match cx.call(request).await {
+            Err(refusal) if refusal.is("PRICE_ABOVE_MAXIMUM") => {
+                return Err(changed("after.price_changed", due));
+            }
+            Err(refusal) if refusal.is("REFUND_TOO_SMALL") => {
+                return Err(changed("after.refund_changed", refund_least));
+            }
+            result => result?.payment,
+        };
+        let Some(payment) = payment else {
+            return self.complete(cx);
+        };
+        if payment.state() != api::PaymentState::Awaiting {
+            return Ok(Response::redirect(&return_url));
+        }
+        let url = sandbox::payment_url(cx, link.event_id, &payment, &return_url);
+        if url.is_empty() {
+            return Err(Error::Invalid(cx.t("after.unsupported").into()));
+        }
+        let open = OpenPayment {
+            link,
+            page: page_hash(cx),
+            url,
+        };
+        cx.set_cookie(
+            COOKIE,
+            &cx.seal("open deal", &open, payment.pay_until_ms),
+            Some(PAYING),
+        );
+        Ok(Response::redirect(&open.url))
+    }
+
+    fn complete(&self, cx: &Context) -> Reply {
+        let done = if self.old.is_some() {
+            "exchanged"
+        } else {
+            "paid"
+        };
+        cx.redirect(format!("{}?done={done}", self.link.path(cx)))
+    }
+}
+
+impl OpenPayment {
+    fn read(cx: &Context) -> Option<OpenPayment> {
+        cx.open("open deal", cx.cookie(COOKIE)?).ok()
+    }
+}
+
+fn page_hash(cx: &Context) -> [u8; 32] {
+    let without_language = cx.path().splitn(3, '/').nth(2).unwrap_or_default();
+    cx.keyed_hash("deal page", &[without_language.as_bytes()])
+}
+
+async fn payment(cx: &Context, link: OrderLink) -> Result<api::Payment, Refusal> {
+    let request = api::GetPaymentRequest {
+        event_id: link.event_id,
+        order_id: link.id(),
+    };
+    Ok(cx.call(request).await?.payment.unwrap_or_default())
+}
+
+/// Renders the way back to a payment that this browser has started on this page, so that it does not pay twice.
+pub async fn resumption(cx: &Context) -> Option<Markup> {
+    let open = OpenPayment::read(cx).filter(|open| open.page == page_hash(cx))?;
+    let (hint, url, label) = match payment(cx, open.link).await.ok()?.state() {
+        api::PaymentState::Awaiting => (
+            cx.t("checkout.paying_hint"),
+            open.url,
+            cx.t("checkout.resume"),
+        ),
+        api::PaymentState::Paid => (
+            cx.t("after.paid"),
+            cx.url(open.link.path(cx)),
+            cx.t("after.view"),
+        ),
+        _ => return None,
+    };
+    Some(
+        html! { div.card { p { (hint) } a.button.primary.wide id="resume" href=(url) { (label) } } },
+    )
+}
+
+/// Renders the quoted amounts as hidden fields, and the choice of provider if there is one.
+pub fn fields(cx: &Context, offered: &Offered, due: i64, refund: i64) -> Markup {
+    let providers = &offered.offer.providers;
+    html! {
+        input type="hidden" name="due" value=(due);
+        input type="hidden" name="refund" value=(refund);
+        @if due > 0 && providers.len() > 1 {
+            fieldset.choices {
+                legend { (cx.t("checkout.payment")) }
+                (checkout::provider_choices(cx, providers, cx.value("provider")))
+            }
+        } @else if let Some(only) = providers.first() {
+            input type="hidden" name="provider" value=(only.name);
+        }
+    }
+}
+
+/// The page to which the provider sends the buyer.
+pub async fn outcome(cx: Context) -> Reply {
+    let purchase: Purchase = cx.open("deal", cx.param("token"))?;
+    let (link, event_id) = (purchase.link, purchase.link.event_id);
+    // The payment is read first, so an order that it has placed is found.
+    let payment = match payment(&cx, link).await {
+        Err(refusal) if refusal.is("UNKNOWN_PAYMENT") => api::Payment::default(),
+        result => result?,
+    };
+    match cx
+        .call(api::GetOrderRequest {
+            event_id,
+            order_id: link.id(),
+            name_seats: false,
+        })
+        .await
+    {
+        Ok(_) => return purchase.complete(&cx),
+        Err(refusal) if refusal.is("UNKNOWN_ORDER") => {}
+        Err(refusal) => return Err(refusal.into()),
+    }
+    let offered = offer::load(&cx, event_id).await?;
+    let refund = payment.refund_due + payment.refunded;
+    let is_open = refund == 0
+        && matches!(
+            payment.state(),
+            api::PaymentState::Awaiting | api::PaymentState::Closing
+        );
+    let title = if is_open {
+        cx.t("checkout.checking")
+    } else {
+        cx.t("after.not_completed")
+    };
+    let (back, label) = match purchase.old {
+        Some(old) => (old.path(&cx), cx.t("after.back")),
+        None => (format!("/e/{event_id}/resale"), cx.t("after.offers.all")),
+    };
+    let body = html! {
+        h1 { (title) }
+        (ui::event_header(&cx, &offered.event))
+        div.card {
+            @if is_open {
+                p { (cx.t("checkout.checking_hint")) }
+                @if let Some(open) = OpenPayment::read(&cx).filter(|open| open.link == link) {
+                    a.button.wide href=(open.url) { (cx.t("checkout.not_paid_yet")) }
+                }
+            } @else {
+                @if refund > 0 {
+                    p { (cx.tf("after.too_late", &[("amount", &money(&cx, &offered, refund))])) }
+                } @else if payment.unmatched > 0 {
+                    p { (cx.tf("checkout.unmatched", &[("amount", &money(&cx, &offered, payment.unmatched))])) }
+                } @else {
+                    p { (cx.t("after.not_paid")) }
+                }
+                @if purchase.old.is_some() { p { (cx.t("after.exchange.unchanged")) } }
+            }
+            a.button.wide.primary[!is_open] id="back" href=(cx.url(back)) { (label) }
+        }
+    };
+    let page = Page::new(&cx, title).event(event_id).narrow();
+    let page = if is_open { page.refresh(3) } else { page };
+    page.show(body).await
+}

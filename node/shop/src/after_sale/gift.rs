@@ -1,0 +1,92 @@
+//! Gives a ticket away. Its new link goes only into the recipient's email.
+
+use super::{Change, Person};
+use crate::prelude::*;
+use crate::sign_in;
+
+pub async fn page(cx: Context) -> Reply {
+    let mut change = Change::open(&cx).await?;
+    if let Some(sign_in) = change.order.require_owner(&cx) {
+        return Ok(sign_in);
+    }
+    let (title, place) = (
+        cx.t("after.give.title"),
+        cx.number("place").ok_or(Error::NotFound)?,
+    );
+    // A double click, or a form that is sent again.
+    if cx.is_post()
+        && change
+            .order
+            .ticket(place)
+            .is_some_and(|ticket| ticket.is_given && ticket.holder == cx.value("name"))
+    {
+        return cx.redirect(change.path("?done=given"));
+    }
+    if change.attempt(change.check_own(&[place]))?.is_none()
+        || !change.order.actions(place).can_give
+    {
+        change
+            .error
+            .get_or_insert_with(|| cx.t("after.not_possible").into());
+        return change.show(title, html! {}).await;
+    }
+    let person = Person {
+        cx: &cx,
+        needs_document: change.offered.offer.real_names,
+    };
+    let mut form = html! {
+        h2 { (cx.t("after.give.who")) }
+        (person.fields(false))
+        button.button.primary.wide id="continue" { (cx.t("after.continue")) }
+    };
+    if cx.is_post()
+        && cx.value("step") != "edit"
+        && let Some(recipient) = change.attempt(person.contact())?
+    {
+        if cx.value("step") == "give" {
+            let result = give(&change, place, recipient).await;
+            if change.attempt(result)?.is_some() {
+                return cx.redirect(change.path("?done=given"));
+            }
+        } else {
+            form = review(&cx, &recipient);
+        }
+    }
+    let action = format!("{}?place={place}", cx.path());
+    let body = html! { div.card { (change.list(&[place])) (cx.form(action, form)) } };
+    change.show(title, body).await
+}
+
+fn review(cx: &Context, recipient: &api::Contact) -> Markup {
+    html! {
+        h2 { (cx.t("after.give.check")) }
+        ul.facts {
+            li { (ui::icon("user")) span { (recipient.name) } }
+            li { (ui::icon("mail")) span { b { (recipient.mail) } } }
+            @if !cx.value("document").is_empty() { li { (ui::icon("lock")) span { (cx.value("document")) } } }
+        }
+        (ui::notice(Tone::Info, cx.t("after.give.final")))
+        @for name in ["name", "email", "document"] { input type="hidden" name=(name) value=(cx.value(name)); }
+        button.button.primary.wide id="confirm" name="step" value="give" { (ui::icon("gift")) (cx.t("after.give.confirm")) }
+        button.button.wide id="edit" name="step" value="edit" { (cx.t("after.give.edit")) }
+    }
+}
+
+async fn give(change: &Change<'_>, place: u32, mut recipient: api::Contact) -> Result<(), Error> {
+    let (cx, order) = (change.cx, &change.order);
+    sign_in::limit_emails(cx, &recipient.mail)?;
+    recipient.order_url =
+        cx.absolute_url(order.gift_path(cx, order.ticket(place).ok_or(Error::NotFound)?));
+    let request = api::GiveTicketRequest {
+        event_id: change.event_id,
+        idempotency_key: cx.key("give"),
+        order_id: order.link.id(),
+        place,
+        holder: recipient.name.clone(),
+        document: cx.value("document").into(),
+        subject: recipient.subject.clone(),
+        recipient: Some(recipient),
+    };
+    cx.call(request).await?;
+    Ok(())
+}

@@ -1,0 +1,379 @@
+//! Chooses the new places of an exchange: seats, a standing area, a time slot, a pass or a trip.
+//!
+//! The exchange names its places and has no hold. So it keeps the ticket types, needs no turn in a waiting room, and
+//! works for a buyer who has reached the ticket limit.
+
+use api::hold_line::Line;
+use serde::{Deserialize, Serialize};
+
+use super::Change;
+use crate::checkout;
+use crate::order_link::coach;
+use crate::picker::{Choice, Picker, picker};
+use crate::plan::{Plan, plan};
+use crate::prelude::*;
+
+/// An exchange that the buyer has not confirmed yet.
+#[derive(Serialize, Deserialize)]
+pub struct Proposal {
+    pub places: Vec<u32>,
+    /// A section and a seat for each of `places`, then what those tickets include.
+    pub seats: Vec<(u32, u32)>,
+    pub trip: Option<(String, String)>,
+}
+
+pub struct NewPlaces {
+    tickets: Vec<u32>,
+    /// The place and section of each add-on that moves with `tickets`.
+    add_ons: Vec<(u32, u32)>,
+    /// The first old ticket, and its section.
+    first: api::Ticket,
+    section: Option<u32>,
+    trip: Option<api::Trip>,
+    inventory: Arc<api::GetInventoryResponse>,
+    plan: Arc<Plan>,
+}
+
+impl NewPlaces {
+    pub async fn load(change: &Change<'_>, places: &[u32]) -> Result<NewPlaces, Error> {
+        let (cx, event_id) = (change.cx, change.event_id);
+        change.check_own(places)?;
+        if !places
+            .iter()
+            .all(|place| change.order.actions(*place).can_exchange)
+        {
+            return Err(Error::Invalid(cx.t("after.not_possible").into()));
+        }
+        let mut inventory = cx
+            .cached(
+                api::GetInventoryRequest {
+                    event_id,
+                    trip: None,
+                },
+                1,
+            )
+            .await?;
+        let section_of = |place: u32| {
+            let name = &change.order.ticket(place)?.seat.as_ref()?.section;
+            Some(
+                change
+                    .offered
+                    .offer
+                    .section_names
+                    .iter()
+                    .position(|known| known == name)? as u32,
+            )
+        };
+        let (mut tickets, mut add_ons) = (Vec::new(), Vec::new());
+        for place in places {
+            match section_of(*place).and_then(|section| find(&inventory, section)) {
+                Some(offer) if offer.kind() == api::SectionKind::Addition => {
+                    add_ons.push((*place, offer.section))
+                }
+                _ => tickets.push(*place),
+            }
+        }
+        let place = *tickets
+            .first()
+            .ok_or_else(|| Refusal::new("ADDITION_ALONE"))?;
+        let first = change.order.ticket(place).cloned().unwrap_or_default();
+        let mut trip = first.trip.clone();
+        if let Some(trip) = &mut trip {
+            if cx.has("from") {
+                (trip.from_stop, trip.to_stop) = (cx.value("from").into(), cx.value("to").into());
+            }
+            inventory = match cx
+                .cached(
+                    api::GetInventoryRequest {
+                        event_id,
+                        trip: Some(trip.clone()),
+                    },
+                    1,
+                )
+                .await
+            {
+                Err(refusal) if !refusal.is_unavailable() => Arc::default(),
+                result => result?,
+            };
+        }
+        Ok(NewPlaces {
+            tickets,
+            add_ons,
+            first,
+            section: section_of(place),
+            trip,
+            inventory,
+            plan: plan(cx, event_id).await?,
+        })
+    }
+
+    pub fn has_seat_picker(&self, change: &Change<'_>) -> bool {
+        let is_plain = self.inventory.sections.is_empty()
+            || self.section.is_some_and(|section| self.is_seated(section));
+        change.offered.offer.has_seats
+            && is_plain
+            && self.trip.is_none()
+            && self.first.slot_starts_ms == 0
+    }
+
+    fn is_seated(&self, section: u32) -> bool {
+        self.plan.rows(section).next().is_some()
+    }
+
+    /// Renders the form, which posts to `url`.
+    pub async fn form(&self, change: &Change<'_>, url: &str) -> Result<Markup, Error> {
+        let (cx, event_id) = (change.cx, change.event_id);
+        if !self.has_seat_picker(change) {
+            return Ok(self.sections(change, url));
+        }
+        let quantity = Some(self.tickets.len() as u32);
+        picker(
+            cx,
+            Picker {
+                event_id,
+                url,
+                submit: cx.t("after.exchange.quote"),
+                quantity,
+                ..Picker::default()
+            },
+        )
+        .await
+    }
+
+    /// Returns the sections that have room, with the start of their time slot.
+    fn available(&self, change: &Change<'_>) -> Vec<(u32, u64)> {
+        let mut sections = Vec::new();
+        if change.offered.offer.has_inventory {
+            let has_room = |offer: &&api::SectionOffer| {
+                offer.is_on_sale
+                    && offer.kind() != api::SectionKind::Addition
+                    && offer.tickets as usize >= self.tickets.len()
+            };
+            sections.extend(
+                self.inventory
+                    .sections
+                    .iter()
+                    .filter(has_room)
+                    .map(|offer| (offer.section, offer.starts_ms)),
+            );
+        } else {
+            sections.extend((0..self.plan.map.sections.len() as u32).map(|section| (section, 0)));
+        }
+        let is_own = |section| {
+            Some(section) == self.section
+                && self.trip == self.first.trip
+                && !self.is_seated(section)
+        };
+        sections.retain(|(section, _)| !is_own(*section));
+        sections.sort_by_key(|(_, starts_ms)| *starts_ms);
+        sections
+    }
+
+    fn sections(&self, change: &Change<'_>, url: &str) -> Markup {
+        let (cx, event) = (change.cx, &change.offered.event);
+        let zone = &event.time_zone;
+        let day_of = |starts_ms: u64| {
+            crate::format::zoned(starts_ms as i64, zone)
+                .date()
+                .to_string()
+        };
+        let mut sections = self.available(change);
+        let slots = sections.iter().filter(|(_, starts_ms)| *starts_ms > 0);
+        let mut days: Vec<_> = slots
+            .map(|(_, starts_ms)| (day_of(*starts_ms), cx.date(*starts_ms, zone)))
+            .collect();
+        days.dedup();
+        let wanted = if cx.has("day") {
+            cx.value("day").into()
+        } else {
+            day_of(self.first.slot_starts_ms)
+        };
+        let day = days
+            .iter()
+            .find(|(day, _)| *day == wanted)
+            .or(days.first())
+            .map_or("", |(day, _)| day);
+        sections.retain(|(_, starts_ms)| *starts_ms == 0 || day_of(*starts_ms) == day);
+        let stops: Vec<_> = event
+            .stops
+            .iter()
+            .map(|stop| (stop.clone(), cx.name(event, stop).to_owned()))
+            .collect();
+        let choices = html! {
+            fieldset.choices {
+                legend { (cx.t("after.exchange.new")) }
+                @for (section, starts_ms) in &sections {
+                    (ui::choice("radio", "section", &section.to_string(), cx.number("section") == Some(*section), self.label(change, *section, *starts_ms)))
+                }
+            }
+            @for name in ["day", "from", "to"] { @if cx.has(name) { input type="hidden" name=(name) value=(cx.value(name)); } }
+            button.button.primary.wide id="continue" { (cx.t("after.exchange.quote")) }
+        };
+        html! {
+            @if self.trip.is_some() || !days.is_empty() {
+                form.card action=(cx.path()) data-auto-submit {
+                    @if let Some(trip) = &self.trip {
+                        div.columns {
+                            (ui::select(cx, "from", cx.t("after.exchange.from"), &stops, &trip.from_stop))
+                            (ui::select(cx, "to", cx.t("after.exchange.to"), &stops, &trip.to_stop))
+                        }
+                    } @else {
+                        (ui::select(cx, "day", cx.t("after.exchange.day"), &days, day))
+                    }
+                    @for place in change.selected() { input type="hidden" name="ticket" value=(place); }
+                    button.button.no-js-only { (cx.t("after.exchange.show")) }
+                }
+            }
+            @if self.trip.is_some() && self.inventory.stops.is_empty() {
+                (ui::notice(Tone::Warning, cx.explain(&Refusal::new("TRIP_INVALID"))))
+            } @else if sections.is_empty() {
+                (ui::notice(Tone::Info, cx.t("after.exchange.no_places")))
+            } @else {
+                div.card { (cx.form(url, choices)) }
+            }
+        }
+    }
+
+    fn label(&self, change: &Change<'_>, section: u32, starts_ms: u64) -> Markup {
+        let (cx, offered) = (change.cx, &change.offered);
+        let name = self
+            .plan
+            .map
+            .sections
+            .get(section as usize)
+            .map_or("", |section| &section.name);
+        let name = self
+            .trip
+            .as_ref()
+            .map_or(name, |trip| coach(name, &trip.from_stop));
+        let category = self
+            .plan
+            .category(api::SeatRef { section, seat: 0 })
+            .unwrap_or(0);
+        let category_name = offered
+            .offer
+            .categories
+            .get(category as usize)
+            .map_or("", |category| &category.name);
+        html! {
+            span.grow {
+                b { @if starts_ms > 0 { (cx.time(starts_ms, &offered.event.time_zone)) } @else { (cx.name(&offered.event, name)) } }
+                @if category_name != name { small { (cx.name(&offered.event, category_name)) } }
+            }
+            @if let Some(price) = offered.price(category, Some(section)).filter(|_| self.trip.is_none()) {
+                span.price { (change.money(price)) }
+            }
+        }
+    }
+
+    /// Turns the posted choice into places.
+    pub async fn propose(&self, change: &Change<'_>) -> Result<Proposal, Error> {
+        let (cx, count) = (change.cx, self.tickets.len());
+        let mut seats: Vec<(u32, u32)> = match self.line(change)? {
+            Line::Seats(chosen) => chosen
+                .seats
+                .iter()
+                .map(|seat| (seat.section, seat.seat))
+                .collect(),
+            Line::GeneralAdmission(area) if self.trip.is_none() => {
+                let pass = find(&self.inventory, area.section)
+                    .filter(|offer| offer.kind() == api::SectionKind::Pass);
+                let sections = [
+                    &[area.section][..],
+                    pass.map_or(&[][..], |pass| &pass.related),
+                ]
+                .concat();
+                sections
+                    .into_iter()
+                    .flat_map(|section| vec![(section, 0); count])
+                    .collect()
+            }
+            line => self.best(cx, change.event_id, line).await?,
+        };
+        let (mut places, included) = (
+            self.tickets.clone(),
+            seats.split_off(count.min(seats.len())),
+        );
+        for (place, section) in &self.add_ons {
+            places.push(*place);
+            seats.push((*section, 0));
+        }
+        seats.extend(included);
+        Ok(Proposal {
+            places,
+            seats,
+            trip: self.trip.clone().map(|trip| (trip.from_stop, trip.to_stop)),
+        })
+    }
+
+    fn line(&self, change: &Change<'_>) -> Result<Line, Error> {
+        let (cx, quantity) = (change.cx, self.tickets.len() as u32);
+        if self.has_seat_picker(change) {
+            let choice = Choice::read(cx);
+            let line = choice
+                .lines()
+                .pop()
+                .and_then(|line| line.line)
+                .filter(|_| choice.count() == quantity);
+            return line.ok_or_else(|| Error::Invalid(cx.tn("after.exchange.exactly", quantity)));
+        }
+        let section = cx
+            .number("section")
+            .ok_or_else(|| Error::Invalid(cx.t("after.exchange.choose").into()))?;
+        Ok(if self.is_seated(section) {
+            Line::BestAvailable(api::BestAvailable {
+                quantity,
+                sections: vec![section],
+                allow_split: true,
+                ..Default::default()
+            })
+        } else {
+            Line::GeneralAdmission(api::GeneralAdmission { section, quantity })
+        })
+    }
+
+    /// Lets the engine choose, with a hold that is released at once.
+    async fn best(
+        &self,
+        cx: &Context,
+        event_id: u64,
+        line: Line,
+    ) -> Result<Vec<(u32, u32)>, Error> {
+        let request = api::PlaceHoldRequest {
+            event_id,
+            idempotency_key: cx.key("hold"),
+            buyer: cx.key("buyer"),
+            ttl_s: 30,
+            lines: vec![api::HoldLine {
+                line: Some(line),
+                tickets: Vec::new(),
+            }],
+            trip: self.trip.clone(),
+            ..Default::default()
+        };
+        let held = match checkout::hold(cx, request).await {
+            Err(Error::Refused(refusal)) if refusal.is("QUEUE_REQUIRED") => {
+                return Err(Error::Invalid(cx.t("after.exchange.by_hand").into()));
+            }
+            result => result?,
+        };
+        cx.call(api::ReleaseHoldRequest {
+            event_id,
+            idempotency_key: cx.key("release"),
+            hold_id: held.hold_id,
+        })
+        .await?;
+        Ok(held
+            .seats
+            .into_iter()
+            .flat_map(|run| (0..run.count).map(move |at| (run.section, run.first + at)))
+            .collect())
+    }
+}
+
+fn find(inventory: &api::GetInventoryResponse, section: u32) -> Option<&api::SectionOffer> {
+    inventory
+        .sections
+        .iter()
+        .find(|offer| offer.section == section)
+}

@@ -1,0 +1,210 @@
+//! Lists an event's resale offers, and sells one.
+
+use super::deal::{self, Purchase};
+use super::{Person, money, quoted, totals};
+use crate::offer::{self, Offered};
+use crate::order_link::OrderLink;
+use crate::plan::{Plan, plan};
+use crate::prelude::*;
+use crate::{sign_in, terms};
+
+/// A started payment blocks its offer for ten minutes.
+const PURCHASES: Limit = Limit::new("resale_purchases", 10, Duration::from_secs(600));
+const PAGE_SIZE: usize = 50;
+/// The most pages of the engine that are sorted by price. Each has up to 500 offers.
+const READS_MAX: usize = 10;
+
+pub async fn list(cx: Context) -> Reply {
+    let event_id = cx.id("event")?;
+    let (offered, plan) = (
+        offer::load(&cx, event_id).await?,
+        plan(&cx, event_id).await?,
+    );
+    let (mut pages, mut from) = (Vec::new(), String::new());
+    while pages.is_empty() || !from.is_empty() && pages.len() < READS_MAX {
+        let page = cx
+            .cached(api::ListOffersRequest { event_id, from }, 1)
+            .await?;
+        from = page.next.clone();
+        pages.push(page);
+    }
+    let mut offers: Vec<&api::Offer> = pages.iter().flat_map(|page| &page.offers).collect();
+    offers.sort_by_key(|offer| (offer.is_taken, offer.total));
+    let pages_count = offers.len().div_ceil(PAGE_SIZE).max(1);
+    let number = (cx.number("page").unwrap_or(1) as usize).clamp(1, pages_count);
+    let title = cx.t("after.offers.title");
+    let body = html! {
+        h1 { (title) }
+        (ui::event_header(&cx, &offered.event))
+        @if offers.is_empty() {
+            (ui::empty("tag", cx.t("after.offers.none"), html! {
+                a.button href=(cx.url(format!("/e/{event_id}"))) { (cx.t("after.offers.event")) }
+            }))
+        } @else {
+            p.muted { (cx.t("after.offers.hint")) }
+            div.card { ul.list id="offers" {
+                @for offer in offers.iter().skip((number - 1) * PAGE_SIZE).take(PAGE_SIZE) {
+                    li {
+                        (label(&cx, &offered, &plan, offer))
+                        a.button.primary[!offer.is_taken] href=(cx.url(format!("/e/{event_id}/resale/{}", offer.ticket))) {
+                            span.sr-only { (cx.t("after.offers.buy")) " " } (money(&cx, &offered, offer.total))
+                        }
+                    }
+                }
+            } }
+            @if number < pages_count { p { a.button href={ "?page=" (number + 1) } { (cx.t("after.offers.more")) } } }
+        }
+    };
+    Page::new(&cx, title)
+        .event(event_id)
+        .narrow()
+        .show(body)
+        .await
+}
+
+fn label(cx: &Context, offered: &Offered, plan: &Plan, offer: &api::Offer) -> Markup {
+    let (run, event) = (offer.seat.unwrap_or_default(), &offered.event);
+    let seat = api::SeatRef {
+        section: run.section,
+        seat: run.first,
+    };
+    html! {
+        span.grow {
+            @if let Some(trip) = &offer.trip { b { (cx.name(event, &trip.from_stop)) " → " (cx.name(event, &trip.to_stop)) } br; }
+            b { (plan.seat_name(cx, event, seat)) } br;
+            span.small.muted {
+                (offered.type_name(cx.language(), &offer.ticket_type))
+                @if let Some((_, seat)) = plan.seat(seat) {
+                    @if seat.accessible { " · " (cx.t("seats.wheelchair")) }
+                    @if seat.companion { " · " (cx.t("seats.companion")) }
+                    @if seat.restricted_view { " · " (cx.t("seats.restricted_view")) }
+                }
+                @if offer.is_taken { " · " (cx.t("after.offers.taken")) }
+            }
+        }
+    }
+}
+
+pub async fn page(cx: Context) -> Reply {
+    let event_id = cx.id("event")?;
+    let offered = offer::load(&cx, event_id).await?;
+    let person = Person {
+        cx: &cx,
+        needs_document: offered.offer.real_names,
+    };
+    let mut error = None;
+    if cx.is_post() {
+        match buy(&cx, &offered, &person).await {
+            Ok(response) => return Ok(response),
+            Err(failure) => error = Some(cx.recover(failure)?),
+        }
+    }
+    let main = if let Some(resumption) = deal::resumption(&cx).await {
+        error = None;
+        resumption
+    } else {
+        form(&cx, &offered, &person).await?
+    };
+    let title = cx.t("after.offers.checkout");
+    let body = html! {
+        h1 { (title) }
+        (ui::event_header(&cx, &offered.event))
+        @if let Some(error) = &error { (ui::notice(Tone::Danger, error)) }
+        (main)
+        p { a.button.quiet href=(cx.url(format!("/e/{event_id}/resale"))) { (ui::icon("left")) (cx.t("after.offers.all")) } }
+    };
+    Page::new(&cx, title)
+        .event(event_id)
+        .narrow()
+        .status(if error.is_some() { 422 } else { 200 })
+        .show(body)
+        .await
+}
+
+async fn form(cx: &Context, offered: &Offered, person: &Person<'_>) -> Result<Markup, Error> {
+    let (event, event_id, ticket) = (&offered.event, offered.event.event_id, cx.param("ticket"));
+    let page = match cx
+        .cached(
+            api::ListOffersRequest {
+                event_id,
+                from: ticket.into(),
+            },
+            1,
+        )
+        .await
+    {
+        Err(refusal) if refusal.is("BAD_REQUEST") => return Err(Error::NotFound),
+        result => result?,
+    };
+    let Some(offer) = page.offers.first().filter(|offer| offer.ticket == ticket) else {
+        return Ok(
+            html! { @if !cx.is_post() { (ui::notice(Tone::Info, cx.explain(&Refusal::new("NOT_ON_OFFER")))) } },
+        );
+    };
+    let (plan, terms) = (
+        plan(cx, event_id).await?,
+        terms::of_offer(cx, event_id, ticket, &event.time_zone).await,
+    );
+    let legal = |page: &str| cx.url(format!("/legal/{page}?event={event_id}"));
+    Ok(cx.form(cx.path(), html! {
+        @if offer.is_taken && !cx.is_post() { (ui::notice(Tone::Warning, cx.explain(&Refusal::new("OFFER_TAKEN")))) }
+        section.card {
+            h2 { (cx.t("checkout.your_details")) }
+            (person.fields(true))
+            (deal::fields(cx, offered, offer.total, 0))
+        }
+        section.card {
+            h2 { (cx.t("checkout.summary")) }
+            div.stack.tight.small {
+                (terms)
+                p { (cx.t("after.offers.terms")) " " @if event.starts_at_ms > 0 { (cx.t("checkout.no_withdrawal")) " " } (cx.t("checkout.accept")) }
+                p.row {
+                    a href=(legal("terms")) target="_blank" { (cx.t("checkout.terms")) }
+                    a href=(legal("privacy")) target="_blank" { (cx.t("checkout.privacy")) }
+                }
+            }
+            p { (cx.title(event)) br; (label(cx, offered, &plan, offer)) }
+            (totals(cx, offered, &[], (cx.t("checkout.total"), offer.total)))
+            input type="hidden" name="asking" value=(offer.price);
+            button.button.primary.wide id="pay" {
+                @if offer.total > 0 {
+                    (ui::icon("lock")) (cx.tf("checkout.pay", &[("total", &money(cx, offered, offer.total))]))
+                } @else {
+                    (cx.t("checkout.get_free"))
+                }
+            }
+        }
+    }))
+}
+
+async fn buy(cx: &Context, offered: &Offered, person: &Person<'_>) -> Reply {
+    let (contact, price) = (person.contact()?, quoted(cx, "asking")?);
+    if price == 0 || offered.event.test_mode {
+        sign_in::limit_emails(cx, &contact.mail)?;
+    }
+    cx.limit(&PURCHASES, &cx.client(), 1)?;
+    let holder = person.needs_document.then(|| api::Holder {
+        place: 1,
+        name: contact.name.clone(),
+        document: cx.value("document").into(),
+        subject: contact.subject.clone(),
+    });
+    let resale = api::Resale {
+        ticket: cx.param("ticket").into(),
+        price,
+        buyer: Bytes::copy_from_slice(&cx.buyer()),
+    };
+    let purchase = Purchase {
+        link: OrderLink::new(offered.event.event_id, &cx.key("resale"), cx.buyer()),
+        old: None,
+    };
+    purchase
+        .make(
+            cx,
+            offered,
+            api::make_deal_request::Deal::Resale(resale),
+            contact,
+            Vec::from_iter(holder),
+        )
+        .await
+}

@@ -1,0 +1,154 @@
+//! Offers a ticket for resale, or withdraws the offer.
+
+use super::{Change, quoted, totals};
+use crate::format::decimal;
+use crate::prelude::*;
+
+/// Each offer and each withdrawal sends an email to an address that may not be the buyer's.
+const OFFERS: Limit = Limit::new("resale_offers", 6, Duration::from_secs(3_600));
+
+pub async fn page(cx: Context) -> Reply {
+    let mut change = Change::open(&cx).await?;
+    if let Some(sign_in) = change.order.require_owner(&cx) {
+        return Ok(sign_in);
+    }
+    let (title, place) = (
+        cx.t("after.resell.title"),
+        cx.number("place").ok_or(Error::NotFound)?,
+    );
+    if cx.is_post() {
+        let result = submit(&change, place).await;
+        if let Some(done) = change.attempt(result)? {
+            return cx.redirect(change.path(done));
+        }
+    }
+    let form = match change
+        .order
+        .ticket(place)
+        .and_then(|ticket| ticket.offered_at)
+    {
+        Some(price) => withdrawal(&change, place, price),
+        None => {
+            let result = offer(&change, place).await;
+            change.attempt(result)?.unwrap_or_default()
+        }
+    };
+    let body = html! { @if change.order.ticket(place).is_some() { div.card { (change.list(&[place])) (form) } } };
+    change.show(title, body).await
+}
+
+async fn quote(
+    change: &Change<'_>,
+    place: u32,
+    price: Option<i64>,
+) -> Result<api::QuoteResaleResponse, Refusal> {
+    let request = api::QuoteResaleRequest {
+        event_id: change.event_id,
+        order_id: change.order.link.id(),
+        place,
+        price,
+    };
+    change.cx.call(request).await
+}
+
+/// Asks for a price, or shows what the entered price would bring.
+async fn offer(change: &Change<'_>, place: u32) -> Result<Markup, Error> {
+    let (cx, decimals) = (change.cx, change.offered.offer.decimals);
+    change.check_own(&[place])?;
+    let limits = quote(change, place, None).await?;
+    let face_value = decimal(limits.price, decimals);
+    let hint = match limits.price_max {
+        Some(max) => cx.tf("after.resell.at_most", &[("amount", &change.money(max))]),
+        None => cx.tf(
+            "after.resell.any_price",
+            &[("amount", &change.money(limits.price))],
+        ),
+    };
+    let invalid = cx.tf("after.resell.invalid", &[("example", &face_value)]);
+    let error = match cx.amount("price", decimals) {
+        _ if !cx.has("price") || cx.has("edit") => None,
+        None => Some(invalid),
+        Some(price) => match quote(change, place, Some(price)).await {
+            Ok(quote) => return Ok(confirmation(change, place, quote)),
+            Err(refusal) if !refusal.is("AMOUNT_NOT_ALLOWED") => return Err(refusal.into()),
+            Err(refusal) => Some(match refusal.number("most").filter(|most| price > *most) {
+                Some(most) => cx.tf("after.resell.at_most", &[("amount", &change.money(most))]),
+                None => cx.tf(
+                    "after.resell.step",
+                    &[("amount", &change.money(limits.price_step))],
+                ),
+            }),
+        },
+    };
+    let label = cx.tf(
+        "after.resell.price",
+        &[("currency", &change.offered.offer.currency)],
+    );
+    Ok(html! {
+        form.stack action=(cx.path()) {
+            input type="hidden" name="place" value=(place);
+            (Field::new(cx, "price", &label).inputmode("decimal").autocomplete("off").required().max(20).value(&face_value).hint(&hint).error(error.as_deref()))
+            button.button.primary.wide id="continue" { (cx.t("after.resell.quote")) }
+        }
+    })
+}
+
+fn confirmation(change: &Change<'_>, place: u32, quote: api::QuoteResaleResponse) -> Markup {
+    let cx = change.cx;
+    let url = format!(
+        "{}?place={place}&price={}",
+        cx.path(),
+        decimal(quote.price, change.offered.offer.decimals)
+    );
+    let proceeds = (cx.t("after.resell.proceeds"), quote.refund + quote.profit);
+    cx.form(&url, html! {
+        (totals(cx, &change.offered, &[(cx.t("after.resell.buyer_pays"), quote.total)], proceeds))
+        @if quote.profit > 0 {
+            p { (cx.tf("after.resell.profit", &[("refund", &change.money(quote.refund)), ("profit", &change.money(quote.profit))])) }
+        } @else if quote.refund > 0 {
+            p.small.muted { (cx.t("after.refund_hint")) }
+        }
+        (ui::notice(Tone::Info, cx.t("after.resell.hint")))
+        input type="hidden" name="asking" value=(quote.price);
+        button.button.primary.wide id="confirm" { (cx.tf("after.resell.confirm", &[("amount", &change.money(quote.total))])) }
+        a.button.wide href={ (url) "&edit=1" } { (cx.t("after.resell.edit")) }
+    })
+}
+
+fn withdrawal(change: &Change<'_>, place: u32, price: i64) -> Markup {
+    let cx = change.cx;
+    cx.form(
+        format!("{}?place={place}", cx.path()),
+        html! {
+            p { (cx.tf("after.resell.offered", &[("amount", &change.money(price))])) }
+            input type="hidden" name="withdraw" value="1";
+            button.button.primary.wide id="confirm" { (cx.t("after.resell.withdraw")) }
+        },
+    )
+}
+
+/// Returns the query that confirms the result on the order's page.
+async fn submit(change: &Change<'_>, place: u32) -> Result<&'static str, Error> {
+    let (cx, order_id) = (change.cx, change.order.link.id());
+    change.check_own(&[place])?;
+    let (price, done) = if cx.has("withdraw") {
+        (None, "?done=withdrawn")
+    } else {
+        cx.limit(
+            &OFFERS,
+            &[&order_id[..], &place.to_be_bytes()[..]].concat(),
+            1,
+        )?;
+        (Some(quoted(cx, "asking")?), "?done=offered")
+    };
+    let idempotency_key = cx.key("offer");
+    cx.call(api::OfferTicketRequest {
+        event_id: change.event_id,
+        idempotency_key,
+        order_id,
+        place,
+        price,
+    })
+    .await?;
+    Ok(done)
+}

@@ -1,0 +1,251 @@
+//! Refund, exchange and transfer terms, as a list of sentences with local dates and amounts.
+
+use crate::prelude::*;
+use crate::{format, offer};
+
+const WHOLE_PPM: u32 = 1_000_000;
+
+pub async fn of_event(cx: &Context, event_id: u64, zone: &str) -> Markup {
+    let terms = cx
+        .cached(
+            api::GetTermsRequest {
+                event_id,
+                ..Default::default()
+            },
+            5,
+        )
+        .await;
+    render(cx, event_id, terms.as_deref(), zone).await
+}
+
+pub async fn of_hold(cx: &Context, event_id: u64, hold_id: &[u8], zone: &str) -> Markup {
+    let hold_id = Bytes::copy_from_slice(hold_id);
+    read(
+        cx,
+        api::GetTermsRequest {
+            event_id,
+            hold_id,
+            ..Default::default()
+        },
+        zone,
+    )
+    .await
+}
+
+pub async fn of_order(cx: &Context, event_id: u64, order_id: &[u8], zone: &str) -> Markup {
+    let order_id = Bytes::copy_from_slice(order_id);
+    read(
+        cx,
+        api::GetTermsRequest {
+            event_id,
+            order_id,
+            ..Default::default()
+        },
+        zone,
+    )
+    .await
+}
+
+pub async fn of_offer(cx: &Context, event_id: u64, ticket: &str, zone: &str) -> Markup {
+    read(
+        cx,
+        api::GetTermsRequest {
+            event_id,
+            offer: ticket.into(),
+            ..Default::default()
+        },
+        zone,
+    )
+    .await
+}
+
+async fn read(cx: &Context, request: api::GetTermsRequest, zone: &str) -> Markup {
+    let event_id = request.event_id;
+    let terms = cx.call(request).await;
+    render(cx, event_id, terms.as_ref(), zone).await
+}
+
+async fn render(
+    cx: &Context,
+    event_id: u64,
+    terms: Result<&api::GetTermsResponse, &Refusal>,
+    zone: &str,
+) -> Markup {
+    let terms = match terms {
+        Ok(terms) if terms.is_event_cancelled => return html! { p { (cx.t("terms.cancelled")) } },
+        Ok(terms) => terms,
+        Err(refusal) => {
+            return html! { @if refusal.is_unavailable() { p { (cx.t("terms.unavailable")) } } };
+        }
+    };
+    let is_of_event = terms.tickets.iter().all(|set| set.places.is_empty());
+    let mut final_types = Vec::new();
+    let mut has_fees = true;
+    if let Ok(offered) = offer::load(cx, event_id).await {
+        // Types that are not on public sale stay unnamed.
+        for public in &offered.offer.ticket_types {
+            if is_of_event
+                && terms
+                    .final_ticket_types
+                    .iter()
+                    .any(|id| id.eq_ignore_ascii_case(&public.ticket_type))
+            {
+                final_types.push(offered.type_name(cx.language(), &public.ticket_type));
+            }
+        }
+        let prices: Vec<_> = offered
+            .offer
+            .categories
+            .iter()
+            .flat_map(|category| &category.prices)
+            .collect();
+        has_fees = prices.is_empty() || prices.iter().any(|price| price.fees > 0);
+    }
+    let writer = Writer {
+        cx,
+        terms,
+        zone,
+        has_fees,
+    };
+    let transfer = match terms.transfer() {
+        api::TransferTerms::Unspecified | api::TransferTerms::None => cx.t("terms.personal"),
+        api::TransferTerms::Gift => cx.t("terms.gift"),
+        api::TransferTerms::FaceValue => cx.t("terms.face_value"),
+        api::TransferTerms::Free => cx.t("terms.free"),
+    };
+    html! {
+        ul.facts.terms {
+            @if let Some(until_ms) = terms.full_refund_until_ms {
+                li { (ui::icon("calendar")) span { (cx.tf("terms.postponed", &[("time", &cx.date_time(until_ms, zone))])) } }
+            }
+            @for set in &terms.tickets { (writer.tickets(set)) }
+            @if !final_types.is_empty() {
+                li { (ui::icon("info")) span { (cx.tf("terms.final", &[("types", &final_types.join(cx.t("terms.comma")))])) } }
+            }
+            li { (ui::icon("gift")) span { (transfer) } }
+        }
+    }
+}
+
+struct Writer<'a> {
+    cx: &'a Context,
+    terms: &'a api::GetTermsResponse,
+    zone: &'a str,
+    has_fees: bool,
+}
+
+impl Writer<'_> {
+    fn tickets(&self, set: &api::TicketTerms) -> Markup {
+        let Writer { cx, terms, .. } = *self;
+        let is_postponed = terms.full_refund_until_ms.is_some();
+        let places: Vec<_> = set.places.iter().map(u32::to_string).collect();
+        let which = if places.len() == 1 {
+            "terms.ticket"
+        } else {
+            "terms.tickets"
+        };
+        html! {
+            @if terms.tickets.len() > 1 { li { b { (cx.tf(which, &[("places", &places.join(cx.t("terms.comma")))])) } } }
+            @if let Some(last) = set.refunds.last() {
+                li { (ui::icon("undo")) span {
+                    @for tier in &set.refunds { (self.refund(tier)) br; }
+                    span.muted {
+                        @if last.before_ms > Some(0) { (cx.t("terms.no_refund_later")) " " }
+                        @if self.has_fees && !terms.refunds_fees { (cx.t("terms.fees_kept")) }
+                    }
+                } }
+            } @else if !is_postponed {
+                li { (ui::icon("undo")) span { (cx.t("terms.no_refund")) } }
+            }
+            @if let Some(tier) = &set.exchange {
+                li { (ui::icon("swap")) span { (self.exchange(tier)) } }
+            } @else if !is_postponed {
+                li { (ui::icon("swap")) span { (cx.t("terms.no_exchange")) } }
+            }
+        }
+    }
+
+    fn refund(&self, tier: &api::RefundTier) -> String {
+        let key = match tier.refund {
+            Some(0) => "terms.refund_nothing",
+            Some(_) => "terms.refund_amount",
+            None if tier.fee > 0 => "terms.refund_less_fee",
+            None if tier.share_ppm == WHOLE_PPM => "terms.refund_whole",
+            None => "terms.refund_share",
+        };
+        self.sentence(key, tier)
+    }
+
+    fn exchange(&self, tier: &api::RefundTier) -> String {
+        let sentence = self.sentence(
+            if tier.fee > 0 {
+                "terms.exchange_fee"
+            } else {
+                "terms.exchange_free"
+            },
+            tier,
+        );
+        if tier.share_ppm < WHOLE_PPM {
+            return format!("{sentence} {}", self.sentence("terms.exchange_share", tier));
+        }
+        sentence
+    }
+
+    fn sentence(&self, key: &str, tier: &api::RefundTier) -> String {
+        let money = |amount| {
+            self.cx
+                .money(amount, &self.terms.currency, self.terms.decimals)
+        };
+        self.cx.tf(
+            key,
+            &[
+                ("until", &self.deadline(tier)),
+                ("percent", &percent(tier.share_ppm)),
+                ("fee", &money(tier.fee)),
+                ("amount", &money(tier.refund.unwrap_or(0))),
+            ],
+        )
+    }
+
+    fn deadline(&self, tier: &api::RefundTier) -> String {
+        let cx = self.cx;
+        match (
+            tier.until_ms,
+            tier.before_ms.map(|before_ms| before_ms.div_ceil(60_000)),
+        ) {
+            (_, None) => cx.t("terms.until_end").into(),
+            (Some(until_ms), _) => cx.tf(
+                "terms.until",
+                &[("time", &cx.date_time(until_ms, self.zone))],
+            ),
+            (None, Some(0)) => cx.t("terms.until_start").into(),
+            (None, Some(minutes)) if minutes.is_multiple_of(1_440) => {
+                cx.tn("terms.days", minutes / 1_440)
+            }
+            (None, Some(minutes)) if minutes.is_multiple_of(60) => {
+                cx.tn("terms.hours", minutes / 60)
+            }
+            (None, Some(minutes)) => cx.tn("terms.minutes", minutes),
+        }
+    }
+}
+
+fn percent(share_ppm: u32) -> String {
+    format::decimal(share_ppm.into(), 4)
+        .trim_end_matches('0')
+        .trim_end_matches('.')
+        .to_owned()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn percentages_have_no_needless_decimals() {
+        assert_eq!(
+            [0, 125_000, 500_000, WHOLE_PPM].map(percent),
+            ["0", "12.5", "50", "100"]
+        );
+    }
+}

@@ -1,0 +1,36 @@
+//! Pays for a basket with a voucher, and for the rest at a provider.
+
+use crate::prelude::*;
+
+/// Returns what a voucher contributes to a hold, and what is left to pay.
+pub async fn quote(
+    cx: &Context,
+    event_id: u64,
+    hold_id: &[u8],
+    code: &str,
+) -> Result<api::QuoteDealResponse, Error> {
+    let deal = Some(api::quote_deal_request::Deal::Voucher(code.into()));
+    Ok(cx
+        .call(api::QuoteDealRequest {
+            event_id,
+            hold_id: Bytes::copy_from_slice(hold_id),
+            deal,
+        })
+        .await?)
+}
+
+/// Starts a payment of at most `due`. Returns `None` if the voucher has paid for the whole order.
+pub async fn pay(
+    cx: &Context,
+    order: api::StartPaymentRequest,
+    code: &str,
+    due: i64,
+) -> Result<Option<api::Payment>, Error> {
+    let request = api::MakeDealRequest {
+        order: Some(order),
+        deal: Some(api::make_deal_request::Deal::Voucher(code.into())),
+        total_max: Some(due),
+        ..Default::default()
+    };
+    Ok(cx.call(request).await?.payment)
+}

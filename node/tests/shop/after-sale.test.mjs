@@ -1,0 +1,270 @@
+// Returns, exchanges, gifts, resale and vouchers: the provider moves what the page quoted, and old codes stop working.
+
+import assert from "node:assert/strict";
+
+import { buy, check, checkOut, inspect, pay, press, read, scan, soon, source, until } from "./harness.mjs";
+
+const THEATRE = {
+  prices: `currency = "EUR"
+    type = { id = "adult" }
+    fee = { name = "Booking fee", amount = 2, per = "ticket" }
+    prices = { "Stalls front" = 80, Stalls = 60, Boxes = 50, Balcony = 30 }`,
+  policy: `transfer = "face value"
+    returns = { refund_tiers = [{ before = "30 days", percent = 80 }, { before = "2 days", percent = 50 }], exchange = { before = "2 h", fee = 3 } }`,
+};
+
+const day = (ahead) => soon(ahead * 86400).slice(0, 10);
+
+async function statement({ provider }) {
+  const response = await fetch(`${provider.url}/v1/statement`, { headers: { authorization: `Bearer ${provider.secret}` } });
+  const rows = (await response.text()).trim().split("\n").map((row) => row.split(","));
+  return rows.map(([, kind, , , amount]) => `${kind} ${(amount.replace(/\D/g, "") / 100).toFixed(2)}`);
+}
+
+/** Asserts that an action makes exactly these transactions at the provider. */
+async function moves(cluster, expected, action) {
+  const before = (await statement(cluster)).length;
+  await action();
+  await until(`the provider has ${expected}`, async () => (await statement(cluster)).length >= before + expected.length);
+  assert.deepEqual((await statement(cluster)).slice(before), expected);
+}
+
+async function codes(page) {
+  await page.waitForSelector(".ticket .qr svg");
+  const found = [];
+  for (const code of await page.locator(".ticket .qr svg").all()) found.push(await scan(code));
+  return found;
+}
+
+const valid = (cluster, id, all) => Promise.all(all.map((code) => cluster.accepts(id, code)));
+
+async function quotes(page, amount) {
+  assert.equal((await page.innerText("#quoted")).replace(/\s/, " "), `${amount} EUR`);
+}
+
+/** Clicks, and waits for the next page. */
+async function go(page, selector = "#continue") {
+  await Promise.all([page.waitForEvent("load"), page.click(selector)]);
+}
+
+async function confirm(page, done) {
+  await page.click("#confirm");
+  await page.waitForURL(new RegExp(`done=${done}`));
+}
+
+check(13, "a return refunds its quote, and asks again if that has shrunk", async ({ cluster, url, tab, text }) => {
+  const [id, page] = [await cluster.event(THEATRE), await tab()];
+  await buy(page, url(`/e/${id}/tickets`));
+  const old = await codes(page);
+  await go(page, "a[href$='/return']");
+  assert.match(await page.innerText(".terms"), /128\.00[^]+80\.00[^]+3\.00/);
+  await go(page);
+  await page.getByText(text("after.select_one")).waitFor();
+  await page.check("[name=ticket][value='2']");
+  await inspect(page, "return-select");
+  await go(page);
+  await quotes(page, "64.00");
+
+  await page.locator("[name=refund]").evaluate((field) => (field.value = "6401"));
+  await go(page, "#confirm");
+  await page.getByText(text("after.refund_changed")).waitFor();
+  await inspect(page, "return-quote");
+  await moves(cluster, ["refund 64.00"], async () => {
+    await page.locator("main form").evaluate((form) => fetch(form.action, { method: "POST", body: new URLSearchParams(new FormData(form)) }).then(() => {}));
+    await confirm(page, "returned");
+  });
+  assert.deepEqual(await valid(cluster, id, old), [true, false]);
+});
+
+check(13, "an exchange refunds or charges its quote, also at the buyer's limit", async ({ cluster, url, tab, text }) => {
+  const [id, page] = [await cluster.event({ ...THEATRE, tables: "[rules]\nbuyer_limit = 2" }), await tab()];
+  await buy(page, url(`/e/${id}/tickets`));
+  const all = await codes(page);
+  await go(page, "a[href$='/exchange']");
+  await page.check("[name=ticket][value='1']");
+  await go(page);
+  await page.check("[name=category][value='3']");
+  await inspect(page, "exchange-seats");
+  await go(page);
+  await quotes(page, "37.60");
+  await moves(cluster, ["refund 37.60"], () => confirm(page, "exchanged"));
+  all.push(...(await codes(page)));
+
+  const upgrade = async () => {
+    await go(page, "a[href$='/exchange']");
+    await page.check("[name=category][value='1']");
+    await go(page);
+    await quotes(page, "33.00");
+  };
+  await upgrade();
+  await inspect(page, "exchange-quote");
+  await page.click("#confirm");
+  await page.click("button[value=give-up]");
+  await page.getByText(text("after.exchange.unchanged")).waitFor();
+  await inspect(page, "exchange-unpaid");
+  assert.deepEqual(await valid(cluster, id, all), [false, true, true]);
+
+  await go(page, "#back");
+  await upgrade();
+  await moves(cluster, ["charge 33.00"], () => page.click("#confirm").then(() => pay(page)));
+  assert.deepEqual(await valid(cluster, id, [...all, ...(await codes(page))]), [false, true, false, true]);
+});
+
+check(13, "only the recipient of a gift gets its new code", async ({ cluster, language, url, tab, text }) => {
+  const [id, page, friend] = [await cluster.event(THEATRE), await tab(), await tab()];
+  const [giver, recipient, name] = [`giver-${language}@example.org`, `recipient-${language}@example.org`, "李雷 <b>&"];
+  const [order] = (await buy(page, url(`/e/${id}/tickets`), { email: giver })).split("?");
+  const [old, oldLink] = [await codes(page), await page.locator("a[href*='/t/']").last().evaluate((link) => link.href)];
+  for (const path of ["give?place=2", "resell?place=2", "exchange"]) {
+    await friend.goto(`${order}/${path}`);
+    assert.match(friend.url(), /\/sign-in/);
+  }
+
+  await go(page, "a[href$='/give?place=2']");
+  await page.fill("[name=name]", name);
+  await page.fill("[name=email]", "lei@example");
+  await go(page);
+  assert.equal(await page.getAttribute("[name=email]", "aria-invalid"), "true");
+  await inspect(page, "give");
+  await page.fill("[name=email]", recipient);
+  await go(page);
+  await page.getByText(name).waitFor();
+  await inspect(page, "give-review");
+  await moves(cluster, [], () => confirm(page, "given"));
+
+  const link = (await cluster.email(recipient, /\/t\//)).links.find((one) => one.includes("/t/"));
+  await friend.goto(link);
+  assert.deepEqual(await valid(cluster, id, [...old, await scan(friend.locator("#rotating svg"))]), [true, false, true]);
+  assert.deepEqual(await codes(page), [old[0]]);
+  const seen = [await page.content(), ...cluster.messages().filter(({ data }) => data.to === giver).map(({ all }) => all)];
+  assert.ok(seen.length > 1 && !seen.join().includes(link.split("/").at(-1)));
+  await page.goto(oldLink);
+  assert.equal(await page.locator(".qr").count(), 0);
+  for (const path of ["return?ticket=2", "exchange?ticket=2", "resell?place=2", "give?place=2"]) {
+    await page.goto(`${order}/${path}`);
+    await page.getByText(text("after.given_away")).waitFor();
+  }
+});
+
+check(13, "a resale charges the buyer and refunds the seller as quoted", async ({ cluster, url, tab, text }) => {
+  const [id, seller, buyer] = [await cluster.event(THEATRE), await tab(), await tab()];
+  await buy(seller, url(`/e/${id}/tickets`), { quantity: 1 });
+  const all = await codes(seller);
+  const open = () => go(seller, "a[href$='/resell?place=1']");
+  await open();
+  await go(seller);
+  await confirm(seller, "offered");
+  await open();
+  await inspect(seller, "resell-withdraw");
+  await confirm(seller, "withdrawn");
+  all.push(...(await codes(seller)));
+
+  await open();
+  await seller.fill("[name=price]", "80.01");
+  await go(seller);
+  assert.match(await seller.innerText(".field .error"), /80\.00/);
+  await inspect(seller, "resell");
+  await seller.fill("[name=price]", "55,5");
+  await go(seller);
+  await quotes(seller, "55.50");
+  await inspect(seller, "resell-quote");
+  await confirm(seller, "offered");
+
+  await buyer.goto(url(`/e/${id}/resale`));
+  await inspect(buyer, "resale");
+  await go(buyer, "#offers a");
+  await quotes(buyer, "55.50");
+  await inspect(buyer, "resale-checkout");
+  const offer = buyer.url();
+  await moves(cluster, ["charge 55.50", "refund 55.50"], async () => {
+    await checkOut(buyer, { email: "second-hand@example.org" });
+    await buyer.goto(offer);
+    await press(buyer, text("checkout.resume"));
+    await pay(buyer);
+  });
+  assert.deepEqual(await valid(cluster, id, [...all, ...(await codes(buyer))]), [false, false, true]);
+});
+
+check(13, "a voucher pays for one order, and its rest for part of the next", async ({ cluster, url, tab }) => {
+  const [id, page] = [await cluster.event(THEATRE), await tab()];
+  await cluster.call("POST", `/v1/events/${id}/books/transfers`, { kind: "voucher_sold", amount: "100", code: "GIFT-ABCD-EFGH", reference: "v" });
+  for (const expected of [[], ["charge 64.00"]]) {
+    await page.goto(url(`/e/${id}/tickets?quantity=1`));
+    await go(page);
+    await page.click("details:has([name=code]) summary");
+    await page.fill("[name=code]", "gift abcd efgh");
+    await page.press("[name=code]", "Enter");
+    await page.locator("#pay", { hasNotText: "82.00" }).waitFor();
+    await page.fill("[name=name]", "Ada Lovelace");
+    await page.fill("[name=email]", "ada@example.org");
+    await moves(cluster, expected, () => page.click("#pay").then(() => expected.length && pay(page)));
+    assert.deepEqual(await valid(cluster, id, await codes(page)), [true]);
+  }
+}, { languages: ["en"] });
+
+const OTHER_KINDS = {
+  slot: {
+    event: {
+      starts: `${day(1)}T23:00:00Z`,
+      plan: read("config/plans/museum.toml").replace(/^days = .*/m, `days = [${[2, 3].map(day).join()}]`),
+      prices: "config/prices/museum.toml",
+      policy: 'time_zone = "Europe/Berlin"\nslots = { early = "5 days", lasts = "30 min" }',
+    },
+    time: "14:00", tickets: ["Entry, Adult"], filter: ["day", day(3)], choice: /^11:00/, due: "0.00", shown: `${day(3)} 11:00`,
+  },
+  pass: {
+    event: {
+      plan: "config/plans/festival.toml",
+      prices: "config/prices/festival.toml",
+      policy: `pass = [{ section = "Weekend", includes = ["Friday", "Saturday", "Sunday"] }]
+        addition = [{ section = "Camping", with = ["Friday", "Weekend"] }]`,
+    },
+    tickets: ["Friday, Adult", "Camping, Adult"], choice: /^Weekend/, due: "100.00", shown: "Weekend",
+  },
+  trip: {
+    event: { plan: "config/plans/railway.toml", prices: "config/prices/railway.toml", policy: "config/policies/railway.toml", starts: `"${day(9)} 06:24"` },
+    query: "?from=Kassel&to=Frankfurt", tickets: ["Second, Adult"], filter: ["to", "Mannheim"], choice: /Second/, due: "12.00", shown: "Kassel → Mannheim",
+  },
+};
+
+for (const [kind, { event, query = "", time, tickets, filter, choice, due, shown }] of Object.entries(OTHER_KINDS)) {
+  check(13, `a ${kind} is exchanged for another`, async ({ cluster, url, tab }) => {
+    const [id, page] = [await cluster.event(event), await tab()];
+    await page.goto(url(`/e/${id}/tickets${query}`));
+    if (time) await Promise.all([page.waitForEvent("load"), press(page, time)]);
+    for (const name of tickets) await page.getByRole("spinbutton", { name, exact: true }).fill("1");
+    await go(page);
+    await checkOut(page);
+    await pay(page);
+    const old = await codes(page);
+    await page.goto(`${page.url().split("?")[0]}/exchange?${tickets.map((_, at) => `ticket=${at + 1}`).join("&")}`);
+    if (filter) await Promise.all([page.waitForEvent("load"), page.selectOption(`select[name=${filter[0]}]`, filter[1])]);
+    await page.getByRole("radio", { name: choice }).first().check();
+    await inspect(page, `exchange-${kind}`);
+    await go(page);
+    await quotes(page, due);
+    await page.getByText(shown).waitFor();
+    const expected = Number(due) ? [`charge ${due}`] : [];
+    await moves(cluster, expected, () => page.click("#confirm").then(() => expected.length && pay(page)));
+    assert.deepEqual(await valid(cluster, id, [...old, ...(await codes(page))]), [false, true].flatMap((is) => tickets.map(() => is)));
+  }, { languages: ["en"] });
+}
+
+check(13, "a season ticket is returned as a whole", async ({ cluster, url, tab }) => {
+  const [id] = await cluster.apply(cluster.write(`name = "Spring concerts"
+    plan = "${source("config/plans/theatre.json")}"
+    prices = "${source("config/prices/season.toml")}"
+    open = true
+    season = [{ name = "Bach", starts_at = "${day(20)}T18:30:00Z" }, { name = "Ravel", starts_at = "${day(30)}T18:30:00Z" }]`));
+  const page = await tab();
+  await page.goto(url(`/e/${id}/season`));
+  await go(page);
+  await checkOut(page);
+  await pay(page);
+  const old = await codes(page);
+  await go(page, "a[href$='/return']");
+  await quotes(page, "90.00");
+  await inspect(page, "return-season");
+  await moves(cluster, ["refund 90.00"], () => confirm(page, "returned"));
+  assert.deepEqual(await valid(cluster, id, old), [false]);
+}, { languages: ["en"] });
