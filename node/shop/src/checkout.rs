@@ -1,0 +1,116 @@
+//! The basket and the checkout, on the one page `/c/TOKEN`.
+//!
+//! The token (`basket`) names a hold and carries what the buyer has typed. Every request reads the hold's `state` from
+//! the engine, and shows the `form` or one of the `status` pages. Pickers create a basket with [`place`].
+
+mod basket;
+mod change;
+mod details;
+mod form;
+mod group;
+mod holding;
+mod limits;
+mod payment;
+mod state;
+mod status;
+mod summary;
+
+pub use form::provider_choices;
+pub use holding::{Selection, held_seats, hold, place};
+
+use crate::prelude::*;
+use basket::Basket;
+use details::{Details, Problems};
+use state::{Held, State};
+
+pub fn routes(routes: &mut Routes) {
+    routes.get("/c/{token}", show);
+    routes.post("/c/{token}", submit);
+}
+
+async fn show(cx: Context) -> Reply {
+    let basket = Basket::open(&cx, cx.param("token"))?;
+    render(&cx, &basket, &Problems::default()).await
+}
+
+async fn render(cx: &Context, basket: &Basket, problems: &Problems) -> Reply {
+    match state::read(cx, basket).await? {
+        State::Held(held) if held.hold.open_payment.is_some() => {
+            status::paying(cx, basket, &held, problems).await
+        }
+        State::Held(held) => form::show(cx, basket, &held, problems).await,
+        State::Settling => status::settling(cx, basket).await,
+        State::Ended { is_expired } => status::ended(cx, basket, is_expired, problems).await,
+        State::Ordered(order_id) => group::show_or_leave(cx, basket, order_id).await,
+    }
+}
+
+async fn submit(cx: Context) -> Reply {
+    let mut basket = Basket::open(&cx, cx.param("token"))?;
+    if cx.has("email") {
+        basket.details = Details::read(&cx);
+    }
+    let mut problems = Problems::default();
+    let outcome = match state::read(&cx, &basket).await? {
+        State::Held(held) => act(&cx, &mut basket, *held, &mut problems).await,
+        State::Ended { .. } if cx.value("do") == "again" => {
+            holding::again(&cx, &basket).await.map(Some)
+        }
+        _ => Ok(None),
+    };
+    let next = match outcome {
+        Ok(next) => next,
+        // Another tab, a double click or the clock came first. The page shows the result.
+        Err(Error::Refused(why))
+            if state::is_gone(&why) || why.is("PAYMENT_OPEN") || why.is("KEY_REUSED") =>
+        {
+            None
+        }
+        Err(error) => {
+            problems.explain(&cx, error)?;
+            None
+        }
+    };
+    if problems.is_empty() {
+        Ok(Response::redirect(
+            &next.unwrap_or_else(|| cx.url(basket.path(&cx))),
+        ))
+    } else {
+        Ok(render(&cx, &basket, &problems).await?.status(422))
+    }
+}
+
+/// Carries out a button of a basket that still has its seats. Returns the next URL, unless it is the basket's own.
+async fn act(
+    cx: &Context,
+    basket: &mut Basket,
+    held: Held,
+    problems: &mut Problems,
+) -> Result<Option<String>, Error> {
+    let action = cx.value("do");
+    basket.remember(&held.hold);
+    match (action, &held.hold.open_payment) {
+        ("extend", _) => change::extend(cx, basket, &held).await?,
+        ("release", _) => basket.id.release(cx).await?,
+        ("pay", Some(open)) => return payment::resume(cx, basket, &held, open).await,
+        (_, Some(_)) => {}
+        (_, None) => {
+            let is_current = cx.value("contents") == basket.fingerprint();
+            let held = if is_current {
+                change::apply(cx, basket, held).await?
+            } else {
+                held
+            };
+            let shown = cx.value("total").parse::<i64>().unwrap_or(-1);
+            let url = cx.url(basket.path(cx));
+            return match action {
+                "add" => Ok(Some(change::picker_url(cx, basket))),
+                "pay" if shown != held.due() => Ok(Some(format!("{url}?was={shown}"))),
+                _ if !is_current => Ok(Some(format!("{url}?note=changed"))),
+                "pay" => payment::start(cx, basket, &held, problems).await,
+                _ => Ok(None),
+            };
+        }
+    }
+    Ok(None)
+}

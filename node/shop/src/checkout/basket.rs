@@ -1,0 +1,209 @@
+//! The contents of a checkout link: which hold it is, and what the engine does not keep or forgets at expiry.
+
+use ring::digest::{SHA256, digest};
+use serde::{Deserialize, Serialize};
+
+use super::details::{Details, Holder};
+use crate::order_link::OrderLink;
+use crate::prelude::*;
+
+const PURPOSE: &str = "basket";
+const LIFETIME_MS: u64 = 30 * 86_400_000;
+/// The most payments that a basket can start, including those that were refused.
+const ATTEMPTS_MAX: u32 = 12;
+
+/// Identifies a hold, or the holds of a season ticket.
+#[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
+pub struct BasketId {
+    pub event_id: u64,
+    pub other_event_ids: Vec<u64>,
+    /// A UUIDv7.
+    pub hold: Vec<u8>,
+}
+
+#[derive(Clone, Default, Serialize, Deserialize)]
+pub struct Basket {
+    pub id: BasketId,
+    /// The buyer cookie of the browser that began the purchase.
+    pub browser: [u8; 16],
+    /// This field and the next two are as last seen, so that they can be held again after expiry.
+    pub tickets: Vec<Ticket>,
+    pub codes: Vec<String>,
+    pub trip: Option<(String, String)>,
+    /// The buying group that invited the buyer.
+    pub group: String,
+    pub voucher: String,
+    /// The limit of the buyer's turn in the waiting room.
+    pub tickets_max: Option<u32>,
+    /// In a high-demand sale, the only people who may get these tickets.
+    pub registered: Option<Vec<Holder>>,
+    pub details: Details,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Ticket {
+    pub section: u32,
+    pub seat: Option<u32>,
+    pub ticket_type: String,
+}
+
+impl BasketId {
+    pub fn hold_id(&self) -> Bytes {
+        self.hold.clone().into()
+    }
+
+    pub fn is_season(&self) -> bool {
+        !self.other_event_ids.is_empty()
+    }
+
+    pub fn event_ids(&self) -> Vec<u64> {
+        [&[self.event_id][..], &self.other_event_ids[..]].concat()
+    }
+
+    /// Returns the order ID of each possible payment. It is also that payment's idempotency key.
+    pub fn attempts(&self, cx: &Context) -> Vec<Bytes> {
+        (0..ATTEMPTS_MAX)
+            .map(|attempt| cx.derive_key(&self.hold, &format!("payment {attempt}")))
+            .collect()
+    }
+
+    pub async fn read(&self, cx: &Context, event_id: u64) -> Result<api::GetHoldResponse, Refusal> {
+        let name_seats = event_id == self.event_id;
+        cx.call(api::GetHoldRequest {
+            event_id,
+            hold_id: self.hold_id(),
+            name_seats,
+        })
+        .await
+    }
+
+    pub async fn release(&self, cx: &Context) -> Result<(), Refusal> {
+        let (event_id, hold_id, idempotency_key) = (self.event_id, self.hold_id(), cx.new_key());
+        if self.is_season() {
+            let other_event_ids = self.other_event_ids.clone();
+            cx.call(api::ReleaseSeasonRequest {
+                event_id,
+                idempotency_key,
+                hold_id,
+                other_event_ids,
+            })
+            .await?;
+        } else {
+            cx.call(api::ReleaseHoldRequest {
+                event_id,
+                idempotency_key,
+                hold_id,
+            })
+            .await?;
+        }
+        Ok(())
+    }
+}
+
+impl Basket {
+    pub fn open(cx: &Context, token: &str) -> Result<Basket, Error> {
+        cx.open(PURPOSE, token)
+    }
+
+    pub fn token(&self, cx: &Context) -> String {
+        let created_ms = self
+            .id
+            .hold
+            .iter()
+            .take(6)
+            .fold(0, |ms, byte| ms << 8 | u64::from(*byte));
+        cx.seal(PURPOSE, self, created_ms + LIFETIME_MS)
+    }
+
+    pub fn path(&self, cx: &Context) -> String {
+        format!("/c/{}", self.token(cx))
+    }
+
+    /// Returns a link that only leads to the order. It has no personal data and never expires.
+    pub fn lasting_path(&self, cx: &Context) -> String {
+        let bare = Basket {
+            id: self.id.clone(),
+            browser: self.browser,
+            group: self.group.clone(),
+            registered: self.registered.as_ref().map(|_| Vec::new()),
+            ..Basket::default()
+        };
+        format!("/c/{}", cx.seal(PURPOSE, &bare, u64::MAX))
+    }
+
+    pub fn order_path(&self, cx: &Context, order_id: &[u8]) -> String {
+        OrderLink::new(self.id.event_id, order_id, self.browser).path(cx)
+    }
+
+    pub fn remember(&mut self, hold: &api::GetHoldResponse) {
+        let prices = hold.price.iter().flat_map(|price| &price.tickets);
+        let tickets = hold
+            .tickets
+            .iter()
+            .zip(prices)
+            .map(|(ticket, price)| Ticket {
+                section: ticket.section,
+                seat: ticket.seat,
+                ticket_type: price.ticket_type.clone(),
+            });
+        self.tickets = tickets.collect();
+        self.codes.clone_from(&hold.codes);
+        self.trip = hold.trip.clone().map(|trip| (trip.from_stop, trip.to_stop));
+    }
+
+    /// Identifies the tickets that a form showed, because its fields refer to them by position.
+    pub fn fingerprint(&self) -> String {
+        let contents = format!("{:?}", (&self.tickets, &self.trip));
+        hex::encode(&digest(&SHA256, contents.as_bytes()).as_ref()[..8])
+    }
+
+    pub fn lines(&self) -> Vec<api::HoldLine> {
+        use api::hold_line::Line;
+        let alike = self
+            .tickets
+            .chunk_by(|a, b| a.section == b.section && a.ticket_type == b.ticket_type);
+        let line = |tickets: &[Ticket]| {
+            let (section, count) = (tickets[0].section, tickets.len() as u32);
+            let seats = tickets.iter().map(|ticket| {
+                Some(api::SeatRef {
+                    section,
+                    seat: ticket.seat?,
+                })
+            });
+            api::HoldLine {
+                line: Some(match seats.collect::<Option<Vec<_>>>() {
+                    Some(seats) => Line::Seats(api::ChosenSeats { seats }),
+                    None => Line::GeneralAdmission(api::GeneralAdmission {
+                        section,
+                        quantity: count,
+                    }),
+                }),
+                tickets: vec![api::TicketCount {
+                    ticket_type: tickets[0].ticket_type.clone(),
+                    count,
+                }],
+            }
+        };
+        alike.map(line).collect()
+    }
+
+    pub fn trip(&self) -> Option<api::Trip> {
+        self.trip
+            .clone()
+            .map(|(from_stop, to_stop)| api::Trip { from_stop, to_stop })
+    }
+
+    /// Returns the request that gives the hold this basket's tickets and codes.
+    pub fn change(&self, cx: &Context, by_post: bool) -> api::ChangeHoldRequest {
+        api::ChangeHoldRequest {
+            event_id: self.id.event_id,
+            idempotency_key: cx.key("change"),
+            hold_id: self.id.hold_id(),
+            lines: self.lines(),
+            codes: self.codes.clone(),
+            trip: self.trip(),
+            by_post,
+            ..Default::default()
+        }
+    }
+}

@@ -1,0 +1,120 @@
+//! Applies the checkout form to the hold: ticket types, removed tickets, codes, delivery and more time.
+
+use futures::future::join_all;
+
+use super::basket::Basket;
+use super::limits;
+use super::state::{Held, voucher_credit};
+use crate::prelude::*;
+
+const CODES_MAX: usize = 5;
+
+/// Makes all changes of the form with one call, and returns the hold as it is then.
+pub async fn apply(cx: &Context, basket: &mut Basket, held: Held) -> Result<Held, Error> {
+    // The holds of a season cannot change together.
+    if basket.id.is_season() {
+        return Ok(held);
+    }
+    let mut wanted = edited(cx, basket);
+    let (code, had_post) = (cx.value("code"), held.hold.by_post);
+    let by_post = cx.value("delivery") == "post" && !held.offered.offer.paper_carriers.is_empty();
+    let changed = async {
+        if !code.is_empty() {
+            enter_code(cx, &mut wanted, code).await?;
+        }
+        let mut change = wanted.change(cx, by_post);
+        if wanted.tickets == basket.tickets && wanted.codes == basket.codes {
+            if by_post == had_post {
+                return Ok(wanted.voucher != basket.voucher);
+            }
+            // Without lines, the tickets keep their prices.
+            (change.lines, change.codes, change.trip) = (Vec::new(), Vec::new(), None);
+        } else if wanted.tickets == basket.tickets && by_post == had_post && !cx.has("remove_code")
+        {
+            change.total_max = Some(held.price.total);
+        }
+        match cx.call(change).await {
+            Ok(_) => Ok(true),
+            Err(refusal) if refusal.is("PRICE_ABOVE_MAXIMUM") => {
+                Err(Error::Invalid(cx.t("checkout.code_costs_more").into()))
+            }
+            Err(refusal) if refusal.fields.iter().any(|field| field == "codes") => {
+                Err(Refusal::new("UNKNOWN_CODE").into())
+            }
+            Err(refusal) => Err(refusal.into()),
+        }
+    };
+    if !limits::with_codes(cx, usize::from(!code.is_empty()), changed).await? {
+        return Ok(held);
+    }
+    *basket = wanted;
+    let held = Held::read(cx, basket).await?;
+    basket.remember(&held.hold);
+    Ok(held)
+}
+
+fn edited(cx: &Context, basket: &Basket) -> Basket {
+    let mut basket = basket.clone();
+    for (at, ticket) in basket.tickets.iter_mut().enumerate() {
+        let field = format!("type{at}");
+        if cx.has(&field) {
+            ticket.ticket_type = cx.value(&field).into();
+        }
+    }
+    let removed = cx.number("remove").map(|at| at as usize);
+    if let Some(at) = removed.filter(|at| *at < basket.tickets.len() && basket.tickets.len() > 1) {
+        basket.tickets.remove(at);
+        if at < basket.details.holders.len() {
+            basket.details.holders.remove(at);
+        }
+    }
+    basket.codes.retain(|code| code != cx.value("remove_code"));
+    if cx.has("remove_voucher") {
+        basket.voucher.clear();
+    }
+    basket
+}
+
+/// One field takes both vouchers and promo codes, because buyers do not tell them apart.
+async fn enter_code(cx: &Context, basket: &mut Basket, code: &str) -> Result<(), Error> {
+    if voucher_credit(cx, basket, code).await?.is_some() {
+        basket.voucher = code.into();
+    } else if basket.codes.len() >= CODES_MAX {
+        return Err(Error::Invalid(
+            cx.tf("checkout.too_many_codes", &[("n", &CODES_MAX)]),
+        ));
+    } else if !basket.codes.contains(&code.to_uppercase()) {
+        basket.codes.push(code.into());
+    }
+    Ok(())
+}
+
+pub async fn extend(cx: &Context, basket: &Basket, held: &Held) -> Result<(), Refusal> {
+    if held.extension_ms() == 0 {
+        return Err(Refusal::new("EXTENSION_TOO_LONG"));
+    }
+    let ttl_s = ((held.left_ms() + held.extension_ms()) / 1000) as u32;
+    let extend = |event_id| {
+        cx.call(api::ExtendHoldRequest {
+            event_id,
+            idempotency_key: cx.key("extend"),
+            hold_id: basket.id.hold_id(),
+            ttl_s,
+        })
+    };
+    let calls: Vec<_> = basket.id.event_ids().into_iter().map(extend).collect();
+    join_all(calls)
+        .await
+        .into_iter()
+        .try_for_each(|answer| answer.map(drop))
+}
+
+/// Returns the picker that adds tickets to this basket.
+pub fn picker_url(cx: &Context, basket: &Basket) -> String {
+    let mut query = vec![("basket", basket.token(cx)), ("quantity", "1".into())];
+    if let Some((from, to)) = basket.trip.clone() {
+        query.extend([("from", from), ("to", to)]);
+    }
+    let query = serde_urlencoded::to_string(query).unwrap_or_default();
+    cx.url(format!("/e/{}/tickets?{query}", basket.id.event_id))
+}

@@ -1,0 +1,123 @@
+//! What the buyer types at checkout, and what is wrong with it.
+
+use serde::{Deserialize, Serialize};
+
+use crate::prelude::*;
+
+/// The length of each field in characters. Each fits the engine's 400 bytes.
+pub const NAME_MAX: usize = 100;
+pub const DOCUMENT_MAX: usize = 40;
+const TEXT_BYTES_MAX: usize = 400;
+const HOLDERS_MAX: usize = 100;
+
+#[derive(Clone, Default, Serialize, Deserialize)]
+pub struct Details {
+    pub name: String,
+    pub email: String,
+    pub address: String,
+    pub provider: String,
+    /// By the position of the ticket.
+    pub holders: Vec<Holder>,
+}
+
+#[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
+pub struct Holder {
+    /// In `Details` of a high-demand sale, the position among the registered people.
+    pub name: String,
+    pub document: String,
+}
+
+impl Details {
+    pub fn read(cx: &Context) -> Details {
+        // One character more than is valid keeps the link short, and still fails validation.
+        let text =
+            |name: &str, max: usize| cx.value(name).chars().take(max + 1).collect::<String>();
+        let holder = |at| Holder {
+            name: text(&format!("holder{at}"), NAME_MAX),
+            document: text(&format!("document{at}"), DOCUMENT_MAX),
+        };
+        let mut holders: Vec<_> = (0..HOLDERS_MAX).map(holder).collect();
+        while holders
+            .pop_if(|holder| *holder == Holder::default())
+            .is_some()
+        {}
+        Details {
+            name: text("name", NAME_MAX),
+            email: text("email", TEXT_BYTES_MAX),
+            address: text("address", TEXT_BYTES_MAX),
+            provider: text("provider", NAME_MAX),
+            holders,
+        }
+    }
+
+    pub fn holder(&self, at: usize) -> Holder {
+        self.holders.get(at).cloned().unwrap_or_default()
+    }
+}
+
+/// Messages by the name of their field. The empty name stands for the whole form.
+#[derive(Default)]
+pub struct Problems(Vec<(String, String)>);
+
+impl Problems {
+    pub fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    pub fn of(&self, field: &str) -> Option<&str> {
+        self.0
+            .iter()
+            .find(|(name, _)| name == field)
+            .map(|(_, message)| message.as_str())
+    }
+
+    pub fn add(&mut self, field: &str, message: &str) {
+        self.0.push((field.into(), message.into()));
+    }
+
+    /// Checks that a field has letters or digits, and at most `max` characters.
+    pub fn require(
+        &mut self,
+        cx: &Context,
+        (field, text): (&str, &str),
+        max: usize,
+        missing: &str,
+    ) {
+        if !text.chars().any(char::is_alphanumeric) {
+            self.add(field, missing);
+        } else if text.chars().count() > max || text.len() > TEXT_BYTES_MAX {
+            self.add(field, cx.t("checkout.too_long"));
+        }
+    }
+
+    /// Puts an error next to the field that caused it. Returns it if the buyer can do nothing about it.
+    pub fn explain(&mut self, cx: &Context, error: Error) -> Result<(), Error> {
+        let mut field = String::new();
+        if let Error::Refused(refusal) = &error {
+            for path in &refusal.fields {
+                match path.rsplit_once("contact.").map(|(_, name)| name) {
+                    Some("mail") => self.add("email", cx.t("checkout.email_invalid")),
+                    Some("name") => self.add("name", cx.t("checkout.name_missing")),
+                    Some("paper_to") => self.add("address", cx.t("checkout.address_missing")),
+                    _ => {}
+                }
+            }
+            if refusal.is("UNKNOWN_CODE") && !cx.value("code").is_empty() {
+                field = "code".into();
+            } else if refusal.is("DOCUMENT_IN_USE") {
+                let document = format!("document{}", refusal.number("place").unwrap_or(1) - 1);
+                if cx.has(&document) {
+                    field = document;
+                }
+            }
+        }
+        if self.is_empty() {
+            self.add(&field, &cx.recover(error)?);
+        }
+        Ok(())
+    }
+
+    pub fn notice(&self) -> Markup {
+        html! { @if let Some(message) = self.of("") { (ui::notice(Tone::Danger, message)) } }
+    }
+}

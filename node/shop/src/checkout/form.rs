@@ -1,0 +1,493 @@
+//! The checkout form. It is one form with several buttons, so that changing the basket keeps what was typed.
+
+use super::basket::Basket;
+use super::details::{DOCUMENT_MAX, NAME_MAX, Problems};
+use super::limits::TICKETS_MAX;
+use super::state::Held;
+use super::summary::{self, seat_name};
+use crate::prelude::*;
+use crate::{sandbox, sign_in, terms};
+
+struct Form<'a> {
+    cx: &'a Context,
+    basket: &'a Basket,
+    held: &'a Held,
+    problems: &'a Problems,
+    /// Read only for a basket with promo codes, which can unlock ticket types.
+    price_list: Option<Arc<api::GetPriceListResponse>>,
+}
+
+pub async fn show(cx: &Context, basket: &Basket, held: &Held, problems: &Problems) -> Reply {
+    let mut basket = basket.clone();
+    basket.remember(&held.hold);
+    let (basket, event) = (&basket, &held.offered.event);
+    let mut form = Form {
+        cx,
+        basket,
+        held,
+        problems,
+        price_list: None,
+    };
+    if !basket.codes.is_empty() {
+        form.price_list = cx
+            .cached(
+                api::GetPriceListRequest {
+                    event_id: event.event_id,
+                },
+                5,
+            )
+            .await
+            .ok();
+    }
+    let terms = if basket.id.is_season() {
+        html! { p { (cx.t("checkout.season_terms")) } }
+    } else {
+        terms::of_hold(cx, event.event_id, &basket.id.hold, &event.time_zone).await
+    };
+    let (note, group) = (
+        note(cx, basket, held).await?,
+        super::group::condition(cx, held).await,
+    );
+    let body = html! {
+        h1 { (cx.t("checkout.title")) }
+        (ui::event_header(cx, event))
+        form id="checkout" class="stack" method="post" action=(cx.url(basket.path(cx))) {
+            // Enter in a field presses the first button, which must not be the one that costs money.
+            button id="update" hidden name="do" value="update" formnovalidate {}
+            div id="form-state" hidden data-live {
+                (cx.form_key())
+                input type="hidden" name="contents" value=(basket.fingerprint());
+            }
+            div.timer-bar { (summary::timer(cx, held)) }
+            div id="notices" class="stack" data-live { (problems.notice()) (note) (group) }
+            div.split {
+                div.stack { (form.tickets()) (form.contact()) (form.holders()) (form.delivery()) (form.providers()) }
+                aside id="summary" class="card" role="region" aria-labelledby="summary-title" data-live { (form.summary(&terms)) }
+            }
+        }
+    };
+    summary::page(cx, basket, cx.t("checkout.title"))
+        .show(body)
+        .await
+}
+
+/// Says why the buyer is looking at the form again.
+async fn note(cx: &Context, basket: &Basket, held: &Held) -> Result<Markup, Error> {
+    if cx.has("returned") {
+        let money = summary::stray_money(cx, basket).await?;
+        return Ok(money.unwrap_or_else(|| ui::notice(Tone::Warning, cx.t("checkout.not_paid"))));
+    }
+    Ok(match (cx.value("note"), cx.value("was").parse::<i64>()) {
+        ("changed", _) => ui::notice(Tone::Info, cx.t("checkout.changed")),
+        ("replaced", _) => ui::notice(Tone::Info, cx.t("checkout.replaced")),
+        (_, Ok(was)) if was >= 0 && was != held.due() => {
+            let (was, now) = (held.money(cx, was), held.money(cx, held.due()));
+            ui::notice(
+                Tone::Warning,
+                cx.tf("checkout.total_changed", &[("was", &was), ("now", &now)]),
+            )
+        }
+        _ => html! {},
+    })
+}
+
+impl Form<'_> {
+    fn tickets(&self) -> Markup {
+        let Form {
+            cx, basket, held, ..
+        } = *self;
+        let (count, can_change) = (basket.tickets.len() as u32, !basket.id.is_season());
+        let max = basket
+            .tickets_max
+            .unwrap_or(TICKETS_MAX)
+            .min(held.offered.tickets_max());
+        html! {
+            section id="tickets" class="card" data-live {
+                h2 { (cx.tn("checkout.tickets", count)) }
+                ul class="list basket" { @for at in 0..basket.tickets.len() { li { (self.ticket(at, can_change)) } } }
+                @if can_change {
+                    div.row {
+                        @if count < max || held.offered.offer.has_inventory {
+                            button id="add" class="button small" name="do" value="add" formnovalidate { (ui::icon("plus")) (cx.t("checkout.add")) }
+                        }
+                        (self.update_button())
+                    }
+                    (self.codes())
+                }
+            }
+        }
+    }
+
+    fn update_button(&self) -> Markup {
+        html! { button class="button small no-js-only" name="do" value="update" formnovalidate { (self.cx.t("checkout.update")) } }
+    }
+
+    fn ticket(&self, at: usize, can_change: bool) -> Markup {
+        let Form {
+            cx, basket, held, ..
+        } = *self;
+        let (ticket, current) = (
+            &held.hold.tickets[at],
+            basket.tickets[at].ticket_type.as_str(),
+        );
+        let (seat, types) = (
+            seat_name(cx, held, ticket),
+            self.types(ticket.category as usize, current),
+        );
+        html! {
+            div.grow {
+                b { (seat) }
+                @if can_change && types.len() > 1 {
+                    select id={ "type" (at) } name={ "type" (at) } aria-label=(cx.tf("checkout.type_of", &[("seat", &seat)])) data-update {
+                        @for id in types { option value=(id) selected[id == current] { (self.type_name(id)) } }
+                    }
+                } @else {
+                    span.muted { (self.type_name(current)) }
+                }
+            }
+            @if can_change && basket.tickets.len() > 1 {
+                button class="button quiet" name="remove" value=(at) formnovalidate aria-label=(cx.tf("checkout.remove", &[("item", &seat)])) { (ui::icon("close")) }
+            }
+        }
+    }
+
+    /// Returns the types of a category that everybody can buy, and those that the basket's codes unlock.
+    fn types<'a>(&'a self, category: usize, current: &'a str) -> Vec<&'a str> {
+        let price = &self.held.price;
+        let public = self
+            .held
+            .offered
+            .offer
+            .categories
+            .get(category)
+            .into_iter()
+            .flat_map(|it| &it.prices);
+        let mut types: Vec<&str> = public.map(|it| it.ticket_type.as_str()).collect();
+        let listed = self
+            .price_list
+            .iter()
+            .filter_map(|list| list.categories.get(category))
+            .flat_map(|it| &it.prices);
+        let unlocked = listed.map(|it| it.ticket_type.as_str()).filter(|id| {
+            price
+                .unused_codes
+                .iter()
+                .any(|code| code.name.eq_ignore_ascii_case(id))
+                || price.tickets.iter().any(|ticket| ticket.ticket_type == *id)
+        });
+        for id in unlocked.chain([current]) {
+            if !types.contains(&id) {
+                types.push(id);
+            }
+        }
+        types
+    }
+
+    fn listed_type(&self, id: &str) -> Option<&api::TicketType> {
+        self.price_list
+            .as_ref()?
+            .ticket_types
+            .iter()
+            .find(|it| it.restricted && it.ticket_type.eq_ignore_ascii_case(id))
+    }
+
+    fn type_name(&self, id: &str) -> String {
+        let language = self.cx.language();
+        let listed = self.listed_type(id).and_then(|it| {
+            [language.code(), ""]
+                .iter()
+                .find_map(|code| it.names.get(*code))
+        });
+        listed
+            .cloned()
+            .unwrap_or_else(|| self.held.offered.type_name(language, id))
+    }
+
+    fn codes(&self) -> Markup {
+        let Form {
+            cx,
+            basket,
+            held,
+            problems,
+            ..
+        } = *self;
+        let entry = |code: &str, effect: &str, button: &str| {
+            html! {
+                li {
+                    (ui::icon("tag"))
+                    div.grow { b { (code) } span class="small muted" { (effect) } }
+                    button class="button quiet" name=(button) value=(code) formnovalidate aria-label=(cx.tf("checkout.remove", &[("item", &code)])) { (ui::icon("close")) }
+                }
+            }
+        };
+        html! {
+            @if !basket.codes.is_empty() || held.credit > 0 {
+                ul class="list basket" {
+                    @for code in &basket.codes { (entry(code, &self.effect(code), "remove_code")) }
+                    @if held.credit > 0 { (entry(&basket.voucher, cx.t("checkout.voucher"), "remove_voucher")) }
+                }
+            }
+            details id="codes" open[!cx.value("code").is_empty()] {
+                summary { (cx.t("checkout.have_code")) }
+                div.code-entry {
+                    (Field::new(cx, "code", cx.t("checkout.code")).autocomplete("off").max(64).error(problems.of("code")))
+                    button id="apply" class="button" name="do" value="update" formnovalidate { (cx.t("checkout.apply")) }
+                }
+            }
+        }
+    }
+
+    fn effect(&self, code: &str) -> String {
+        use api::SkipReason::*;
+        let cx = self.cx;
+        let Some(unused) = self
+            .held
+            .price
+            .unused_codes
+            .iter()
+            .find(|unused| unused.code == code)
+        else {
+            return cx.t("checkout.code_applied").into();
+        };
+        match unused.reason() {
+            Incomplete if self.listed_type(&unused.name).is_some() => cx.tf(
+                "checkout.code_unlocks",
+                &[("type", &self.type_name(&unused.name))],
+            ),
+            UsedUp | UsedUpByBuyer => cx.t("checkout.code_used_up").into(),
+            Time => cx.t("checkout.code_not_now").into(),
+            TooFewTickets | TotalTooSmall | Incomplete => cx.t("checkout.code_needs_more").into(),
+            AnotherIsBetter | NothingLeft => cx.t("checkout.code_not_better").into(),
+            _ => cx.t("checkout.code_not_for_these").into(),
+        }
+    }
+
+    fn contact(&self) -> Markup {
+        let Form {
+            cx,
+            basket,
+            held,
+            problems,
+            ..
+        } = *self;
+        let details = &basket.details;
+        let email = sign_in::email(cx)
+            .filter(|_| details.email.is_empty())
+            .unwrap_or_else(|| details.email.clone());
+        html! {
+            section.card {
+                h2 { (cx.t("checkout.your_details")) }
+                (Field::new(cx, "name", cx.t("checkout.name")).autocomplete("name").required().max(NAME_MAX).value(&details.name).error(problems.of("name")))
+                (Field::new(cx, "email", cx.t("checkout.email")).kind("email").autocomplete("email").required().max(254).hint(cx.t("checkout.email_hint")).value(&email).error(problems.of("email")))
+                (self.data_use(held.offered.offer.contact_use.as_ref()))
+            }
+        }
+    }
+
+    fn data_use(&self, terms: Option<&api::DataUse>) -> Markup {
+        html! {
+            @if let Some(terms) = terms {
+                p class="small muted" { (terms.statement) " " (self.cx.tn("checkout.kept_days", terms.keep_days)) }
+            }
+        }
+    }
+
+    fn holders(&self) -> Markup {
+        let Form {
+            cx, basket, held, ..
+        } = *self;
+        let admissions = held
+            .hold
+            .tickets
+            .iter()
+            .enumerate()
+            .filter(|(_, ticket)| !ticket.is_add_on);
+        let fields = html! {
+            @for (nth, (at, ticket)) in admissions.enumerate() { (self.holder(at, nth, &seat_name(cx, held, ticket))) }
+            (self.data_use(held.offered.offer.holder_use.as_ref()))
+        };
+        html! {
+            @if basket.registered.is_some() || held.offered.offer.real_names {
+                section.card {
+                    h2 { (cx.t("checkout.holders")) }
+                    p.muted { @if basket.registered.is_some() { (cx.t("checkout.holders_registered")) } @else { (cx.t("checkout.holders_hint")) } }
+                    (fields)
+                }
+            } @else {
+                details.card open[!basket.details.holders.is_empty()] {
+                    summary { (cx.t("checkout.holders_optional")) }
+                    div.stack { (fields) }
+                }
+            }
+        }
+    }
+
+    /// Returns the fields for the ticket at `at`, which is the `nth` that is not an add-on.
+    fn holder(&self, at: usize, nth: usize, seat: &str) -> Markup {
+        let Form {
+            cx,
+            basket,
+            held,
+            problems,
+            ..
+        } = *self;
+        let (name, document, typed) = (
+            format!("holder{at}"),
+            format!("document{at}"),
+            basket.details.holder(at),
+        );
+        if let Some(registered) = &basket.registered {
+            let people: Vec<_> = registered
+                .iter()
+                .enumerate()
+                .map(|(at, it)| (at.to_string(), it.name.clone()))
+                .collect();
+            return ui::select(
+                cx,
+                &name,
+                seat,
+                &people,
+                &typed.name.parse().unwrap_or(nth).to_string(),
+            );
+        }
+        html! {
+            @if held.offered.offer.real_names {
+                fieldset {
+                    legend { (seat) }
+                    div.columns {
+                        (Field::new(cx, &name, cx.t("checkout.holder")).required().max(NAME_MAX).value(&typed.name).error(problems.of(&name)))
+                        (Field::new(cx, &document, cx.t("checkout.document")).autocomplete("off").required().max(DOCUMENT_MAX).value(&typed.document).error(problems.of(&document)))
+                    }
+                }
+            } @else {
+                (Field::new(cx, &name, seat).max(NAME_MAX).value(&typed.name).error(problems.of(&name)))
+            }
+        }
+    }
+
+    fn delivery(&self) -> Markup {
+        let Form {
+            cx,
+            basket,
+            held,
+            problems,
+            ..
+        } = *self;
+        let (offer, hold) = (&held.offered.offer, &held.hold);
+        let digital = if offer.apple_wallet || offer.google_wallet {
+            cx.t("checkout.by_email_and_wallet")
+        } else {
+            cx.t("checkout.by_email")
+        };
+        let way = |title: &str, hint: &str, fee: i64| {
+            html! {
+                span.grow { b { (title) } small { (hint) } }
+                span.price { @if fee > 0 { "+" (held.money(cx, fee)) } @else { (cx.t("checkout.free")) } }
+            }
+        };
+        html! {
+            section id="delivery" class="card" {
+                h2 id="delivery-title" { (cx.t("checkout.delivery")) }
+                @if !offer.paper_carriers.is_empty() && !basket.id.is_season() {
+                    fieldset id="ways" class="choices" aria-labelledby="delivery-title" data-update data-live {
+                        (ui::choice("radio", "delivery", "email", !hold.by_post, way(cx.t("checkout.digital"), digital, 0)))
+                        (ui::choice("radio", "delivery", "post", hold.by_post, way(cx.t("checkout.paper"), cx.t("checkout.by_post"), hold.postage)))
+                    }
+                    div class="postal stack" {
+                        (Field::new(cx, "address", cx.t("checkout.address")).multiline().autocomplete("street-address").hint(cx.t("checkout.address_hint")).value(&basket.details.address).error(problems.of("address")))
+                        (self.update_button())
+                    }
+                } @else {
+                    ul.facts { li { (ui::icon("mail")) span { (digital) } } }
+                    @if offer.rotating_code_only { (ui::notice(Tone::Info, cx.t("orders.ticket.rotating_only"))) }
+                }
+            }
+        }
+    }
+
+    fn providers(&self) -> Markup {
+        let Form {
+            cx, basket, held, ..
+        } = *self;
+        let providers = &held.offered.offer.providers;
+        html! {
+            section id="providers" class="card" hidden[providers.len() < 2 || held.due() == 0] data-live {
+                h2 id="providers-title" { (cx.t("checkout.payment")) }
+                fieldset.choices aria-labelledby="providers-title" {
+                    (provider_choices(cx, providers, &basket.details.provider))
+                }
+            }
+        }
+    }
+
+    /// Returns why the basket cannot be paid for now.
+    fn obstacle(&self) -> Option<String> {
+        let (cx, held) = (self.cx, self.held);
+        if held.hold.is_event_cancelled {
+            Some(cx.explain(&Refusal::new("EVENT_CANCELLED")))
+        } else if held.hold.has_no_entry || held.hold.entry_ended_ms.is_some() {
+            Some(cx.t("checkout.no_entry").into())
+        } else {
+            (held.due() > 0 && held.offered.offer.providers.is_empty())
+                .then(|| cx.t("checkout.no_provider").into())
+        }
+    }
+
+    fn summary(&self, terms: &Markup) -> Markup {
+        let Form {
+            cx, basket, held, ..
+        } = *self;
+        let legal = |page: &str| cx.url(format!("/legal/{page}?event={}", basket.id.event_id));
+        html! {
+            h2 id="summary-title" { (cx.t("checkout.summary")) }
+            div class="conditions stack tight small" {
+                (terms)
+                @if !cx.when(&held.offered.event).is_empty() { p { (cx.t("checkout.no_withdrawal")) } }
+                p { (cx.t("checkout.accept")) }
+                p.row {
+                    a href=(legal("terms")) target="_blank" { (cx.t("checkout.terms")) }
+                    a href=(legal("privacy")) target="_blank" { (cx.t("checkout.privacy")) }
+                }
+            }
+            (summary::totals(cx, basket, held))
+            @if let Some(obstacle) = self.obstacle() {
+                (ui::notice(Tone::Warning, obstacle))
+            } @else {
+                button id="pay" class="button primary wide" name="do" value="pay" {
+                    @if held.due() > 0 {
+                        (ui::icon("lock")) (cx.tf("checkout.pay", &[("total", &held.money(cx, held.due()))]))
+                    } @else if held.credit > 0 {
+                        (cx.t("checkout.pay_by_voucher"))
+                    } @else {
+                        (cx.t("checkout.get_free"))
+                    }
+                }
+            }
+            button id="release" class="button quiet small wide" name="do" value="release" formnovalidate { (cx.t("checkout.release")) }
+        }
+    }
+}
+
+/// Returns a radio button for each provider. The first is selected unless another is `chosen`.
+pub fn provider_choices(cx: &Context, providers: &[api::ProviderOffer], chosen: &str) -> Markup {
+    let chosen = providers
+        .iter()
+        .position(|it| it.name == chosen)
+        .unwrap_or(0);
+    let label = |provider: &api::ProviderOffer| {
+        let known = if provider.name == sandbox::PROVIDER {
+            Some(cx.t("sandbox.name"))
+        } else {
+            cx.text(&format!("checkout.provider.{}", provider.kind))
+        };
+        let is_ambiguous = providers
+            .iter()
+            .filter(|other| other.kind == provider.kind)
+            .count()
+            > 1;
+        html! { span.grow { b { (known.unwrap_or(&provider.name)) } @if is_ambiguous { small { (provider.name) } } } }
+    };
+    html! {
+        @for (at, provider) in providers.iter().enumerate() { (ui::choice("radio", "provider", &provider.name, at == chosen, label(provider))) }
+    }
+}

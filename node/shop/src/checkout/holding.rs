@@ -1,0 +1,324 @@
+//! Turns what a picker has chosen into a basket.
+//!
+//! A browser has one basket for an event. Choosing again, after going back or in another tab, changes that basket.
+
+use super::basket::{Basket, BasketId};
+use super::details::Holder;
+use super::limits::{self, Unpaid};
+use super::state::is_gone;
+use crate::offer;
+use crate::prelude::*;
+use crate::queue::{Gate, gate};
+
+const COOKIE: &str = "basket";
+const COOKIE_LIFETIME: Duration = Duration::from_secs(2 * 3_600);
+/// The member class to which a price list gives its season discount.
+const SEASON_MEMBER: &str = "season";
+const GROUP_CHARS_MAX: usize = 64;
+
+#[derive(Default)]
+pub struct Selection {
+    pub event_id: u64,
+    /// The other dates of a season ticket.
+    pub other_event_ids: Vec<u64>,
+    pub lines: Vec<api::HoldLine>,
+    pub codes: Vec<String>,
+    pub trip: Option<api::Trip>,
+    /// The total that the picker showed.
+    pub total_max: Option<i64>,
+    /// The buying group of an invitation.
+    pub group: String,
+    /// The token of a basket to which the lines are added.
+    pub basket: String,
+}
+
+/// Holds the selection. Returns the full path of the checkout, or of the queue if it is not the buyer's turn.
+pub async fn place(cx: &Context, mut selection: Selection) -> Result<String, Error> {
+    selection.codes.retain(|code| !code.is_empty());
+    let codes = selection.codes.len();
+    let placed = async move {
+        if !selection.basket.is_empty() {
+            return add(cx, selection).await;
+        }
+        let basket = Basket {
+            browser: cx.buyer(),
+            group: selection.group.chars().take(GROUP_CHARS_MAX).collect(),
+            ..Basket::default()
+        };
+        create(cx, selection, basket).await
+    };
+    limits::with_codes(cx, codes, Box::pin(placed)).await
+}
+
+/// Places a hold that is not a basket, under the same limits.
+pub async fn hold(
+    cx: &Context,
+    request: api::PlaceHoldRequest,
+) -> Result<api::PlaceHoldResponse, Error> {
+    let hold = if request.hold_id.is_empty() {
+        &request.idempotency_key
+    } else {
+        &request.hold_id
+    };
+    let id = BasketId {
+        event_id: request.event_id,
+        other_event_ids: Vec::new(),
+        hold: hold.to_vec(),
+    };
+    let mut unpaid = Unpaid::lock(cx, id.event_id).await?;
+    unpaid.reserve(cx, &id, None, count(&request.lines)).await?;
+    Ok(cx.call(request).await?)
+}
+
+/// Returns the seats of the browser's basket, which a new choice would replace.
+pub async fn held_seats(cx: &Context, event_id: u64) -> Vec<api::SeatRun> {
+    let Some(id) = in_cookie(cx, event_id) else {
+        return Vec::new();
+    };
+    id.read(cx, event_id)
+        .await
+        .map(|hold| hold.seats)
+        .unwrap_or_default()
+}
+
+/// Holds the seats of a basket that has ended.
+pub async fn again(cx: &Context, basket: &Basket) -> Result<String, Error> {
+    if basket.id.is_season() {
+        // Its holds do not all expire at the same moment.
+        basket.id.release(cx).await?;
+    }
+    let selection = Selection {
+        event_id: basket.id.event_id,
+        other_event_ids: basket.id.other_event_ids.clone(),
+        lines: basket.lines(),
+        codes: basket.codes.clone(),
+        trip: basket.trip(),
+        ..Selection::default()
+    };
+    create(cx, selection, basket.clone()).await
+}
+
+async fn create(cx: &Context, selection: Selection, mut basket: Basket) -> Result<String, Error> {
+    let Selection {
+        event_id,
+        other_event_ids,
+        lines,
+        codes,
+        trip,
+        total_max,
+        ..
+    } = selection;
+    if offer::load(cx, event_id).await?.offer.currency.is_empty() {
+        return Err(Refusal::new("NO_PRICES").into());
+    }
+    let mut request = api::PlaceHoldRequest {
+        event_id,
+        idempotency_key: cx.key("hold"),
+        buyer: Bytes::copy_from_slice(&basket.browser),
+        member: if other_event_ids.is_empty() {
+            ""
+        } else {
+            SEASON_MEMBER
+        }
+        .into(),
+        lines,
+        codes,
+        trip,
+        total_max,
+        ..Default::default()
+    };
+    basket.id = BasketId {
+        event_id,
+        other_event_ids,
+        hold: request.idempotency_key.to_vec(),
+    };
+    if let Some(queue) = admit(cx, &mut request, &mut basket).await? {
+        return Ok(queue);
+    }
+    let tickets = check_size(cx, &basket, &request.lines).await?;
+
+    let mut unpaid = Unpaid::lock(cx, event_id).await?;
+    let earlier = earlier_basket(cx, &unpaid, &basket).await?;
+    if let Some((id, hold)) = earlier.filter(|(_, hold)| hold.buyer == request.buyer) {
+        if id == basket.id || hold.open_payment.is_some() {
+            basket.id = id;
+            return finish(cx, basket).await;
+        }
+        if id.is_season() || basket.id.is_season() {
+            id.release(cx).await?;
+        } else {
+            basket.id = id;
+            unpaid
+                .reserve(cx, &basket.id, Some(basket.browser), tickets)
+                .await?;
+            // With the same key, this form cannot place a second hold after the basket is paid.
+            let api::PlaceHoldRequest {
+                idempotency_key,
+                lines,
+                codes,
+                trip,
+                ..
+            } = request;
+            let change = api::ChangeHoldRequest {
+                idempotency_key,
+                lines,
+                codes,
+                trip,
+                total_max,
+                ..basket.change(cx, false)
+            };
+            let is_same = match cx.call(change).await {
+                Err(refusal) if refusal.is("KEY_REUSED") => true,
+                changed => changed?.seats == hold.seats,
+            };
+            return Ok(finish(cx, basket).await? + if is_same { "" } else { "?note=replaced" });
+        }
+    }
+    unpaid
+        .reserve(cx, &basket.id, Some(basket.browser), tickets)
+        .await?;
+    let placed = if basket.id.is_season() {
+        let other_event_ids = basket.id.other_event_ids.clone();
+        cx.call(api::HoldSeasonRequest {
+            hold: Some(request),
+            other_event_ids,
+        })
+        .await
+        .map(drop)
+    } else {
+        cx.call(request).await.map(drop)
+    };
+    drop(unpaid);
+    match (placed, in_cookie(cx, event_id)) {
+        (Err(refusal), Some(id)) if refusal.is("KEY_REUSED") => {
+            finish(cx, Basket { id, ..basket }).await
+        }
+        (Err(refusal), _) if !is_gone(&refusal) => Err(refusal.into()),
+        _ => finish(cx, basket).await,
+    }
+}
+
+/// Applies the buyer's turn in the waiting room, if there is one. Returns the queue's path if the buyer has to wait.
+async fn admit(
+    cx: &Context,
+    request: &mut api::PlaceHoldRequest,
+    basket: &mut Basket,
+) -> Result<Option<String>, Error> {
+    let pass = match gate(cx, request.event_id).await? {
+        Gate::Queue(path) => return Ok(Some(path)),
+        Gate::Open(None) => return Ok(None),
+        Gate::Open(Some(pass)) => pass,
+    };
+    request.buyer = Bytes::copy_from_slice(&pass.buyer);
+    request.pass_token = pass.token;
+    basket.tickets_max = Some(pass.tickets_max);
+    let holders = pass.holders.into_iter().map(|holder| Holder {
+        name: holder.name,
+        document: holder.document,
+    });
+    if pass.is_binding {
+        basket.registered = Some(holders.collect());
+    } else if basket.details.holders.is_empty() {
+        basket.details.holders = holders.collect();
+    }
+    Ok(None)
+}
+
+/// Finds the browser's basket for the event. The cookie works on every instance, and `unpaid` before it has arrived.
+async fn earlier_basket(
+    cx: &Context,
+    unpaid: &Unpaid,
+    new: &Basket,
+) -> Result<Option<(BasketId, api::GetHoldResponse)>, Error> {
+    let mut candidates = Vec::from_iter(in_cookie(cx, new.id.event_id));
+    candidates.extend(unpaid.latest_of(new.browser));
+    candidates.dedup();
+    for id in candidates {
+        match id.read(cx, id.event_id).await {
+            Ok(hold) => return Ok(Some((id, hold))),
+            Err(refusal) if is_gone(&refusal) => {}
+            Err(refusal) => return Err(refusal.into()),
+        }
+    }
+    Ok(None)
+}
+
+fn in_cookie(cx: &Context, event_id: u64) -> Option<BasketId> {
+    cx.open::<BasketId>("basket cookie", cx.cookie(COOKIE)?)
+        .ok()
+        .filter(|id| id.event_id == event_id)
+}
+
+async fn add(cx: &Context, selection: Selection) -> Result<String, Error> {
+    let mut basket = Basket::open(cx, &selection.basket)?;
+    if basket.id.event_id != selection.event_id
+        || basket.id.is_season()
+        || !selection.other_event_ids.is_empty()
+    {
+        return Err(Error::BadLink);
+    }
+    let mut unpaid = Unpaid::lock(cx, selection.event_id).await?;
+    let hold = match basket.id.read(cx, selection.event_id).await {
+        Ok(hold) if hold.open_payment.is_none() => hold,
+        Err(refusal) if !is_gone(&refusal) => return Err(refusal.into()),
+        _ => return Ok(cx.url(basket.path(cx))),
+    };
+    if selection.trip.is_some() && selection.trip != hold.trip {
+        return Err(Error::Invalid(cx.t("checkout.other_trip").into()));
+    }
+    basket.remember(&hold);
+    let mut change = basket.change(cx, hold.by_post);
+    change.lines.extend(selection.lines);
+    change.codes.extend(selection.codes);
+    let tickets = check_size(cx, &basket, &change.lines).await?;
+    unpaid
+        .reserve(cx, &basket.id, Some(basket.browser), tickets)
+        .await?;
+    match cx.call(change).await {
+        // A repeated form finds its own tickets in the basket, so its request differs from the first.
+        Err(refusal) if !refusal.is("KEY_REUSED") => Err(refusal.into()),
+        _ => finish(cx, basket).await,
+    }
+}
+
+async fn finish(cx: &Context, mut basket: Basket) -> Result<String, Error> {
+    match basket.id.read(cx, basket.id.event_id).await {
+        Ok(hold) => basket.remember(&hold),
+        Err(refusal) if is_gone(&refusal) => {}
+        Err(refusal) => return Err(refusal.into()),
+    }
+    cx.set_cookie(
+        COOKIE,
+        &cx.seal("basket cookie", &basket.id, u64::MAX),
+        Some(COOKIE_LIFETIME),
+    );
+    Ok(cx.url(basket.path(cx)))
+}
+
+/// Returns the number of tickets, if the buyer's turn allows that many.
+async fn check_size(cx: &Context, basket: &Basket, lines: &[api::HoldLine]) -> Result<u32, Error> {
+    let (tickets, offered) = (count(lines), offer::load(cx, basket.id.event_id).await?);
+    // Add-ons do not count. The engine checks such a basket, and the payment checks its holders.
+    let has_add_ons = offered
+        .offer
+        .categories
+        .iter()
+        .any(|category| category.add_on);
+    match basket.tickets_max {
+        Some(max) if tickets > max && !has_add_ons => Err(limits::too_many(cx, max)),
+        _ => Ok(tickets),
+    }
+}
+
+fn count(lines: &[api::HoldLine]) -> u32 {
+    use api::hold_line::Line;
+    let counts = lines
+        .iter()
+        .flat_map(|line| &line.line)
+        .map(|line| match line {
+            Line::Seats(chosen) => chosen.seats.len() as u32,
+            Line::BestAvailable(best) => best.quantity,
+            Line::GeneralAdmission(standing) => standing.quantity,
+        });
+    counts.fold(0, u32::saturating_add)
+}

@@ -1,0 +1,168 @@
+//! Keeps one client from holding a whole hall, taking all free tickets, or guessing codes.
+//!
+//! Only unpaid tickets count against the first limit, so that buyers who share an address do not use it up. An instance
+//! remembers the holds that it placed, and asks the engine about them when a client reaches the limit.
+
+use std::collections::HashMap;
+use std::sync::{Mutex, PoisonError};
+
+use futures::future::join_all;
+use tokio::sync::OwnedMutexGuard;
+
+use super::basket::BasketId;
+use super::state::is_gone;
+use crate::prelude::*;
+use crate::{offer, sign_in};
+
+/// The most tickets of one basket, including add-ons.
+pub const TICKETS_MAX: u32 = 40;
+const CLIENTS_MAX: usize = 20_000;
+const BASKETS_MAX: usize = 200;
+
+const HOUR: Duration = Duration::from_secs(3_600);
+const HOLDS: Limit = Limit::new("holds", 60, Duration::from_secs(60));
+const WRONG_CODES: Limit = Limit::new("wrong_codes", 30, HOUR);
+const FREE_TICKETS: Limit = Limit::new("free_tickets", TICKETS_MAX, HOUR);
+const FREE_ORDERS: Limit = Limit::new("free_orders", 10, HOUR);
+
+struct Entry {
+    id: BasketId,
+    /// `None` for the hold of an exchange.
+    browser: Option<[u8; 16]>,
+    tickets: u32,
+}
+
+type Clients = HashMap<([u8; 16], u64), Arc<tokio::sync::Mutex<Vec<Entry>>>>;
+
+/// The clients seen most recently, and the generation before them.
+#[derive(Default)]
+struct Recent(Mutex<(Clients, Clients)>);
+
+/// A client's holds in one event. Its requests take turns while this exists.
+pub struct Unpaid(OwnedMutexGuard<Vec<Entry>>);
+
+impl Unpaid {
+    pub async fn lock(cx: &Context, event_id: u64) -> Result<Unpaid, Error> {
+        cx.limit(&HOLDS, &cx.client(), 1)?;
+        let key = (
+            if cx.config().limit_factor == 0 {
+                cx.buyer()
+            } else {
+                cx.client()
+            },
+            event_id,
+        );
+        let recent = cx.state::<Recent>();
+        let entries = {
+            let (new, old) = &mut *recent.0.lock().unwrap_or_else(PoisonError::into_inner);
+            if new.len() >= CLIENTS_MAX {
+                *old = std::mem::take(new);
+            }
+            Arc::clone(
+                new.entry(key)
+                    .or_insert_with(|| old.remove(&key).unwrap_or_default()),
+            )
+        };
+        Ok(Unpaid(entries.lock_owned().await))
+    }
+
+    pub fn latest_of(&self, browser: [u8; 16]) -> Option<BasketId> {
+        self.0
+            .iter()
+            .rfind(|entry| entry.browser == Some(browser))
+            .map(|entry| entry.id.clone())
+    }
+
+    /// Checks that a hold may have this many tickets. It counts at once, because a call can succeed without an answer.
+    pub async fn reserve(
+        &mut self,
+        cx: &Context,
+        id: &BasketId,
+        browser: Option<[u8; 16]>,
+        tickets: u32,
+    ) -> Result<(), Error> {
+        if tickets > TICKETS_MAX {
+            return Err(too_many(cx, TICKETS_MAX));
+        }
+        let available = offer::load(cx, id.event_id).await?.offer.tickets;
+        let allowed = (available / 20)
+            .clamp(12, 200)
+            .saturating_mul(cx.config().limit_factor);
+        if self.would_exceed(id, tickets, allowed) {
+            self.refresh(cx).await?;
+            if self.would_exceed(id, tickets, allowed) {
+                return Err(Error::Invalid(cx.t("checkout.too_many_baskets").into()));
+            }
+        }
+        let earlier = self.0.iter().position(|entry| entry.id == *id);
+        let tickets = earlier.map_or(tickets, |at| self.0.remove(at).tickets.max(tickets));
+        if self.0.len() >= BASKETS_MAX {
+            self.0.remove(0);
+        }
+        self.0.reserve_exact(1);
+        self.0.push(Entry {
+            id: id.clone(),
+            browser,
+            tickets,
+        });
+        Ok(())
+    }
+
+    fn would_exceed(&self, id: &BasketId, tickets: u32, allowed: u32) -> bool {
+        let others: u32 = self
+            .0
+            .iter()
+            .filter(|entry| entry.id != *id)
+            .map(|entry| entry.tickets)
+            .sum();
+        allowed > 0 && others > 0 && others + tickets > allowed
+    }
+
+    async fn refresh(&mut self, cx: &Context) -> Result<(), Error> {
+        let calls: Vec<_> = self
+            .0
+            .iter()
+            .map(|entry| entry.id.read(cx, entry.id.event_id))
+            .collect();
+        let holds = join_all(calls).await;
+        for (entry, hold) in self.0.iter_mut().zip(holds) {
+            entry.tickets = match hold {
+                Ok(hold) => hold.tickets.len() as u32,
+                Err(refusal) if is_gone(&refusal) => 0,
+                Err(refusal) => return Err(refusal.into()),
+            };
+        }
+        self.0.retain(|entry| entry.tickets > 0);
+        Ok(())
+    }
+}
+
+pub fn too_many(cx: &Context, max: u32) -> Error {
+    Error::Invalid(cx.tn("checkout.too_many_tickets", max))
+}
+
+/// Runs a request with this many new codes. They count against the client if one is unknown.
+pub async fn with_codes<T>(
+    cx: &Context,
+    codes: usize,
+    request: impl Future<Output = Result<T, Error>>,
+) -> Result<T, Error> {
+    if codes > 0 {
+        cx.limit(&WRONG_CODES, &cx.client(), codes as u32)?;
+    }
+    let result = request.await;
+    if codes > 0 && !matches!(&result, Err(Error::Refused(refusal)) if refusal.is("UNKNOWN_CODE")) {
+        cx.refund_limit(&WRONG_CODES, &cx.client(), codes as u32);
+    }
+    result
+}
+
+/// Counts an order that costs no real money, and so could flood an inbox or empty a hall.
+pub fn free_order(cx: &Context, event_id: u64, tickets: u32, email: &str) -> Result<(), Error> {
+    cx.limit(
+        &FREE_TICKETS,
+        &[&cx.client()[..], &event_id.to_be_bytes()[..]].concat(),
+        tickets,
+    )?;
+    cx.limit(&FREE_ORDERS, sign_in::mailbox(email).as_bytes(), 1)
+}

@@ -1,0 +1,310 @@
+//! Starts the payment of a basket, or returns to the one that is open.
+//!
+//! Every tab and instance derives the same key for an attempt, so repeating one starts no second payment. The contact
+//! goes with it, so the tickets are sent even if the buyer never comes back.
+
+use super::basket::Basket;
+use super::details::{DOCUMENT_MAX, Details, Holder, NAME_MAX, Problems};
+use super::state::Held;
+use super::{change, limits};
+use crate::prelude::*;
+use crate::{sandbox, sign_in, voucher};
+
+const URL_BYTES_MAX: usize = 1_000;
+/// A hold with less time left is extended for the provider's page.
+const PAYING_MS: u64 = 180_000;
+
+/// Returns the URL of the provider's page. Without one, the basket's page shows the outcome or the problems.
+pub async fn start(
+    cx: &Context,
+    basket: &Basket,
+    held: &Held,
+    problems: &mut Problems,
+) -> Result<Option<String>, Error> {
+    let contact = contact(cx, &basket.details, held, problems);
+    holders(cx, basket, held, &contact.subject, problems);
+    if !problems.is_empty() {
+        return Ok(None);
+    }
+    let providers = &held.offered.offer.providers;
+    let provider = match providers
+        .iter()
+        .find(|it| it.name == basket.details.provider)
+        .or(providers.first())
+    {
+        Some(provider) => provider.name.as_str(),
+        None if held.due() == 0 => "",
+        None => return Err(Error::Invalid(cx.t("checkout.no_provider").into())),
+    };
+    if held.price.total == 0 || provider == sandbox::PROVIDER {
+        limits::free_order(
+            cx,
+            basket.id.event_id,
+            basket.tickets.len() as u32,
+            &contact.mail,
+        )?;
+    }
+    if held.left_ms() < PAYING_MS {
+        // The buyer can still pay in the time that is left.
+        let _refusal = change::extend(cx, basket, held).await;
+    }
+    for order_id in basket.id.attempts(cx) {
+        let mut request = request(cx, basket, order_id, provider);
+        describe(cx, basket, held, &mut request, problems);
+        match send(cx, basket, held, request).await {
+            Ok(Some(payment)) if payment.state() == api::PaymentState::Over => {}
+            Ok(payment) => return page_url(cx, basket, payment),
+            Err(Error::Refused(refusal)) if is_used_attempt(&refusal) => {
+                if let Some(open) = basket.id.read(cx, basket.id.event_id).await?.open_payment {
+                    return resume(cx, basket, held, &open).await;
+                }
+            }
+            Err(error) => return Err(error),
+        }
+    }
+    Err(Error::Invalid(cx.t("checkout.too_many_attempts").into()))
+}
+
+fn is_used_attempt(refusal: &Refusal) -> bool {
+    [
+        "KEY_REUSED",
+        "UNKNOWN_PAYMENT",
+        "ORDER_ID_IN_USE",
+        "PAYMENT_OPEN",
+    ]
+    .contains(&refusal.reason.as_str())
+}
+
+/// Repeats the call that started the open payment, which returns its page again.
+pub async fn resume(
+    cx: &Context,
+    basket: &Basket,
+    held: &Held,
+    open: &api::Payment,
+) -> Result<Option<String>, Error> {
+    let mut request = request(cx, basket, open.order_id.clone(), &open.provider);
+    if cx.has("email") {
+        // The engine refuses details that differ from the payment's, so a correction is never dropped silently.
+        describe(cx, basket, held, &mut request, &mut Problems::default());
+    }
+    match send(cx, basket, held, request).await {
+        Ok(payment) => page_url(cx, basket, payment),
+        Err(Error::Refused(refusal)) if refusal.is("KEY_REUSED") || refusal.is("BAD_REQUEST") => {
+            Err(Error::Invalid(cx.t("checkout.other_details").into()))
+        }
+        Err(error) => Err(error),
+    }
+}
+
+fn request(
+    cx: &Context,
+    basket: &Basket,
+    order_id: Bytes,
+    provider: &str,
+) -> api::StartPaymentRequest {
+    api::StartPaymentRequest {
+        event_id: basket.id.event_id,
+        hold_id: basket.id.hold_id(),
+        provider: provider.into(),
+        return_url: return_url(cx, basket, &order_id),
+        idempotency_key: order_id,
+        ..Default::default()
+    }
+}
+
+/// Adds the buyer's contact and the holders.
+fn describe(
+    cx: &Context,
+    basket: &Basket,
+    held: &Held,
+    request: &mut api::StartPaymentRequest,
+    problems: &mut Problems,
+) {
+    let mut contact = contact(cx, &basket.details, held, problems);
+    // The basket's page adds the order to its buying group.
+    let link = if held.offered.offer.has_groups {
+        basket.lasting_path(cx)
+    } else {
+        basket.order_path(cx, &request.idempotency_key)
+    };
+    contact.order_url = cx.absolute_url(link);
+    request.holders = holders(cx, basket, held, &contact.subject, problems);
+    request.contact = Some(Box::new(contact));
+}
+
+/// Returns the basket's URL with as much of the buyer's input as a provider accepts.
+fn return_url(cx: &Context, basket: &Basket, order_id: &[u8]) -> String {
+    let cuts: [fn(&mut Basket); 4] = [
+        |_| {},
+        |basket| basket.tickets.clear(),
+        |basket| basket.details.holders.clear(),
+        |basket| basket.details = Details::default(),
+    ];
+    let mut shorter = basket.clone();
+    for cut in cuts {
+        cut(&mut shorter);
+        let url = cx.absolute_url(format!("{}?returned=1", shorter.path(cx)));
+        if url.len() <= URL_BYTES_MAX {
+            return url;
+        }
+    }
+    cx.absolute_url(basket.order_path(cx, order_id))
+}
+
+/// Returns `None` if the order was placed without a payment.
+async fn send(
+    cx: &Context,
+    basket: &Basket,
+    held: &Held,
+    request: api::StartPaymentRequest,
+) -> Result<Option<api::Payment>, Error> {
+    let other_event_ids = basket.id.other_event_ids.clone();
+    if held.credit > 0 {
+        voucher::pay(cx, request, &basket.voucher, held.due()).await
+    } else if !basket.id.is_season() {
+        Ok(cx.call(request).await?.payment)
+    } else if held.price.total > 0 {
+        let totals = held.totals.clone();
+        Ok(cx
+            .call(api::StartSeasonPaymentRequest {
+                payment: Some(request),
+                other_event_ids,
+                totals,
+            })
+            .await?
+            .payment)
+    } else {
+        let confirm = api::ConfirmSeasonRequest {
+            event_id: request.event_id,
+            idempotency_key: request.idempotency_key,
+            hold_id: request.hold_id,
+            other_event_ids,
+            payment_reference: "free".into(),
+            contact: request.contact.map(|contact| *contact),
+            holders: request.holders,
+            ..Default::default()
+        };
+        cx.call(confirm).await?;
+        Ok(None)
+    }
+}
+
+/// Returns the provider's page, if it asks for the amount that was on the button.
+fn page_url(
+    cx: &Context,
+    basket: &Basket,
+    payment: Option<api::Payment>,
+) -> Result<Option<String>, Error> {
+    let is_agreed = |payment: &api::Payment| {
+        payment.state() == api::PaymentState::Awaiting
+            && cx.value("total") == payment.amount.to_string()
+    };
+    let Some(payment) = payment.filter(is_agreed) else {
+        return Ok(None);
+    };
+    let url = sandbox::payment_url(
+        cx,
+        basket.id.event_id,
+        &payment,
+        &return_url(cx, basket, &payment.order_id),
+    );
+    if url.is_empty() {
+        return Err(Error::Invalid(cx.t("checkout.unsupported_amount").into()));
+    }
+    Ok(Some(url))
+}
+
+fn contact(cx: &Context, details: &Details, held: &Held, problems: &mut Problems) -> api::Contact {
+    problems.require(
+        cx,
+        ("name", &details.name),
+        NAME_MAX,
+        cx.t("checkout.name_missing"),
+    );
+    let mail = sign_in::address(&details.email).unwrap_or_default();
+    if mail.is_empty() {
+        problems.add("email", cx.t("checkout.email_invalid"));
+    }
+    let mut paper_to = String::new();
+    if held.hold.by_post {
+        problems.require(
+            cx,
+            ("address", &details.address),
+            usize::MAX,
+            cx.t("checkout.address_missing"),
+        );
+        paper_to.clone_from(&details.address);
+    }
+    api::Contact {
+        name: details.name.clone(),
+        language: cx.language().code().into(),
+        subject: sign_in::subject(cx, &mail),
+        mail,
+        paper_to,
+        ..Default::default()
+    }
+}
+
+fn holders(
+    cx: &Context,
+    basket: &Basket,
+    held: &Held,
+    subject: &str,
+    problems: &mut Problems,
+) -> Vec<api::Holder> {
+    let tickets = &held.hold.tickets;
+    let (add_ons, admissions): (Vec<usize>, Vec<usize>) =
+        (0..tickets.len()).partition(|at| tickets[*at].is_add_on);
+    let mut named: Vec<(usize, Holder)> = Vec::new();
+    for at in admissions {
+        let (mut holder, field) = (basket.details.holder(at), format!("holder{at}"));
+        if let Some(registered) = &basket.registered {
+            match holder
+                .name
+                .parse::<usize>()
+                .ok()
+                .and_then(|chosen| registered.get(chosen))
+            {
+                Some(chosen) => holder = chosen.clone(),
+                None => problems.add("", cx.t("checkout.holders_registered")),
+            }
+        } else if held.offered.offer.real_names {
+            problems.require(
+                cx,
+                (&field, &holder.name),
+                NAME_MAX,
+                cx.t("checkout.holder_missing"),
+            );
+            problems.require(
+                cx,
+                (&format!("document{at}"), &holder.document),
+                DOCUMENT_MAX,
+                cx.t("checkout.document_missing"),
+            );
+        } else if holder.name.is_empty() {
+            continue;
+        } else {
+            problems.require(
+                cx,
+                (&field, &holder.name),
+                NAME_MAX,
+                cx.t("checkout.holder_missing"),
+            );
+        }
+        named.push((at, holder));
+    }
+    // A gate asks for a document with add-ons too.
+    if held.offered.offer.real_names {
+        let people: Vec<Holder> = named.iter().map(|(_, holder)| holder.clone()).collect();
+        for of_section in add_ons.chunk_by(|a, b| tickets[*a].section == tickets[*b].section) {
+            named.extend(of_section.iter().copied().zip(people.clone()));
+        }
+    }
+    let message = |(at, Holder { name, document }): (usize, Holder)| api::Holder {
+        place: at as u32 + 1,
+        name,
+        document,
+        subject: subject.into(),
+    };
+    named.into_iter().map(message).collect()
+}

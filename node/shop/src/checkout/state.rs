@@ -1,0 +1,214 @@
+//! Asks the engine what has become of a basket. None of these calls is shed with browsing.
+
+use futures::future::join_all;
+
+use super::basket::Basket;
+use crate::offer::{self, Offered};
+use crate::prelude::*;
+use crate::voucher;
+
+pub enum State {
+    Held(Box<Held>),
+    /// The provider, or the events of a season, have not answered yet.
+    Settling,
+    Ordered(Bytes),
+    Ended {
+        is_expired: bool,
+    },
+}
+
+pub struct Held {
+    /// The hold in the first event, with the earliest deadline of all events.
+    pub hold: api::GetHoldResponse,
+    /// The price in all events together.
+    pub price: api::Price,
+    /// The total in each event.
+    pub totals: Vec<i64>,
+    /// What the buyer's voucher pays.
+    pub credit: i64,
+    pub offered: Arc<Offered>,
+}
+
+impl Held {
+    pub async fn read(cx: &Context, basket: &Basket) -> Result<Held, Error> {
+        let id = &basket.id;
+        let mut hold = id.read(cx, id.event_id).await?;
+        let mut price = hold
+            .price
+            .clone()
+            .ok_or_else(|| Refusal::new("NO_PRICES"))?;
+        let mut totals = vec![price.total];
+        let others: Vec<_> = id
+            .other_event_ids
+            .iter()
+            .map(|event_id| id.read(cx, *event_id))
+            .collect();
+        for other in join_all(others).await {
+            let other = other?;
+            hold.deadline_ms = hold.deadline_ms.min(other.deadline_ms);
+            hold.latest_deadline_ms = hold.latest_deadline_ms.min(other.latest_deadline_ms);
+            let part = other.price.unwrap_or_default();
+            totals.push(part.total);
+            add_price(&mut price, &part);
+        }
+        let credit = match &hold.open_payment {
+            Some(payment) => price.total - payment.amount,
+            None if basket.voucher.is_empty() => 0,
+            None => voucher_credit(cx, basket, &basket.voucher)
+                .await?
+                .unwrap_or(0),
+        };
+        let offered = offer::load(cx, id.event_id).await?;
+        Ok(Held {
+            hold,
+            price,
+            totals,
+            credit,
+            offered,
+        })
+    }
+
+    pub fn due(&self) -> i64 {
+        self.price.total - self.credit
+    }
+
+    pub fn money(&self, cx: &Context, amount: i64) -> String {
+        cx.money(amount, &self.price.currency, self.price.decimals)
+    }
+
+    pub fn left_ms(&self) -> u64 {
+        self.hold.deadline_ms.saturating_sub(self.hold.now_ms)
+    }
+
+    /// Returns what one extension adds: a tenth of the time that the event allows for all of them.
+    pub fn extension_ms(&self) -> u64 {
+        // The engine counts from the moment at which the call arrives.
+        const MARGIN_MS: u64 = 5_000;
+        let offer = &self.offered.offer;
+        let step_ms =
+            (offer.hold_life_max_ms.saturating_sub(offer.hold_ttl_ms) / 10).clamp(20_000, 600_000);
+        let room_ms = self
+            .hold
+            .latest_deadline_ms
+            .saturating_sub(self.hold.deadline_ms);
+        if room_ms < 2 * MARGIN_MS {
+            0
+        } else {
+            (room_ms - MARGIN_MS).min(step_ms.into())
+        }
+    }
+}
+
+fn add_price(sum: &mut api::Price, price: &api::Price) {
+    sum.total += price.total;
+    sum.tax += price.tax;
+    add_parts(&mut sum.fees, &price.fees);
+    for (sum, ticket) in sum.tickets.iter_mut().zip(&price.tickets) {
+        sum.list += ticket.list;
+        sum.price += ticket.price;
+        add_parts(&mut sum.off, &ticket.off);
+    }
+}
+
+/// Adds up amounts by name.
+pub fn add_parts(sums: &mut Vec<api::PricePart>, parts: &[api::PricePart]) {
+    for part in parts {
+        match sums.iter_mut().find(|sum| sum.name == part.name) {
+            Some(sum) => sum.amount += part.amount,
+            None => sums.push(part.clone()),
+        }
+    }
+}
+
+/// Returns what a voucher would pay, or `None` if the code is not a usable voucher.
+pub async fn voucher_credit(
+    cx: &Context,
+    basket: &Basket,
+    code: &str,
+) -> Result<Option<i64>, Error> {
+    match voucher::quote(cx, basket.id.event_id, &basket.id.hold, code).await {
+        Ok(quote) => Ok(Some(quote.credit)),
+        Err(Error::Refused(refusal)) if !refusal.is_unavailable() => Ok(None),
+        Err(error) => Err(error),
+    }
+}
+
+pub fn is_gone(refusal: &Refusal) -> bool {
+    [
+        "HOLD_EXPIRED",
+        "HOLD_RELEASED",
+        "HOLD_CONFIRMED",
+        "UNKNOWN_HOLD",
+    ]
+    .contains(&refusal.reason.as_str())
+}
+
+pub async fn read(cx: &Context, basket: &Basket) -> Result<State, Error> {
+    let id = &basket.id;
+    let ending = match Held::read(cx, basket).await {
+        Ok(held) if id.is_season() && held.hold.open_payment.is_none() => {
+            // A paid season keeps its holds until every event has agreed.
+            return Ok(paid(cx, basket)
+                .await?
+                .unwrap_or(State::Held(Box::new(held))));
+        }
+        Ok(held) => return Ok(State::Held(Box::new(held))),
+        Err(Error::Refused(refusal)) if is_gone(&refusal) => refusal,
+        Err(error) => return Err(error),
+    };
+    let order_id = hex::decode(ending.get("order_id").replace('-', "")).unwrap_or_default();
+    if !order_id.is_empty() && !id.is_season() {
+        return Ok(State::Ordered(order_id.into()));
+    }
+    if let Some(state) = paid(cx, basket).await? {
+        return Ok(state);
+    }
+    // The engine forgets old holds, and an order may have no payment or be refunded by now.
+    if ending.is("UNKNOWN_HOLD") || ending.is("HOLD_CONFIRMED") {
+        for order_id in id.attempts(cx) {
+            match cx
+                .call(api::GetOrderRequest {
+                    event_id: id.event_id,
+                    order_id,
+                    name_seats: false,
+                })
+                .await
+            {
+                Ok(order) => return Ok(State::Ordered(order.order_id)),
+                Err(refusal) if refusal.is("UNKNOWN_ORDER") => {}
+                Err(refusal) => return Err(refusal.into()),
+            }
+        }
+    }
+    Ok(State::Ended {
+        is_expired: !ending.is("HOLD_RELEASED"),
+    })
+}
+
+/// Returns the state of a basket that is paid, or may be.
+async fn paid(cx: &Context, basket: &Basket) -> Result<Option<State>, Error> {
+    Ok(payments(cx, basket)
+        .await?
+        .into_iter()
+        .find_map(|payment| match payment.state() {
+            api::PaymentState::Paid => Some(State::Ordered(payment.order_id)),
+            api::PaymentState::Awaiting | api::PaymentState::Closing => Some(State::Settling),
+            _ => None,
+        }))
+}
+
+/// Returns all payments of a basket. A refused attempt leaves a gap, so every ID is tried.
+pub async fn payments(cx: &Context, basket: &Basket) -> Result<Vec<api::Payment>, Error> {
+    let event_id = basket.id.event_id;
+    let ask = |order_id| cx.call(api::GetPaymentRequest { event_id, order_id });
+    let calls: Vec<_> = basket.id.attempts(cx).into_iter().map(ask).collect();
+    let mut payments = Vec::new();
+    for answer in join_all(calls).await {
+        match answer {
+            Ok(answer) => payments.extend(answer.payment),
+            Err(refusal) if refusal.is("UNKNOWN_PAYMENT") => {}
+            Err(refusal) => return Err(refusal.into()),
+        }
+    }
+    Ok(payments)
+}

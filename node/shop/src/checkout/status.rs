@@ -1,0 +1,97 @@
+//! The pages of a basket that cannot be edited: its payment is under way, or its hold has ended.
+
+use super::basket::Basket;
+use super::details::Problems;
+use super::state::Held;
+use super::summary;
+use crate::prelude::*;
+
+/// Polls without scripts. With them, `checkout.js` reloads the page only when `data-wait` changes.
+fn refresh() -> Markup {
+    html! { noscript { meta http-equiv="refresh" content="3"; } }
+}
+
+fn checking(cx: &Context, state: &str) -> Markup {
+    html! {
+        div class="stack center" data-wait=(state) {
+            div.status-mark { span.spinner {} }
+            h1 { (cx.t("checkout.checking")) }
+            p.muted { (cx.t("checkout.checking_hint")) }
+        }
+    }
+}
+
+pub async fn settling(cx: &Context, basket: &Basket) -> Reply {
+    let page = summary::page(cx, basket, cx.t("checkout.checking"));
+    page.narrow()
+        .head(refresh())
+        .show(checking(cx, "settling"))
+        .await
+}
+
+/// Leads back to the open payment, and offers no other.
+pub async fn paying(cx: &Context, basket: &Basket, held: &Held, problems: &Problems) -> Reply {
+    let has_returned = cx.has("returned");
+    let buttons = html! {
+        button id="resume" class={ "button wide" @if !has_returned { " primary" } } name="do" value="pay" { (cx.t("checkout.resume")) }
+        p class="small muted" { (cx.t("checkout.cancel_hint")) }
+        button id="release" class="button quiet wide" name="do" value="release" { (cx.t("checkout.cancel")) }
+    };
+    let mut basket = basket.clone();
+    basket.remember(&held.hold);
+    let body = html! {
+        @if has_returned {
+            (checking(cx, "paying"))
+        } @else {
+            h1 data-wait="paying" { (cx.t("checkout.paying")) }
+            p.muted { (cx.t("checkout.paying_hint")) }
+        }
+        (problems.notice())
+        (cx.form(cx.url(basket.path(cx)), html! {
+            div.timer-bar { (summary::timer(cx, held)) }
+            div.card { (summary::totals(cx, &basket, held)) @if !has_returned { (buttons) } }
+            @if has_returned { details.card { summary { (cx.t("checkout.not_paid_yet")) } div.stack { (buttons) } } }
+        }))
+    };
+    let page = if has_returned {
+        summary::page(cx, &basket, cx.t("checkout.checking")).head(refresh())
+    } else {
+        summary::page(cx, &basket, cx.t("checkout.paying"))
+    };
+    page.narrow().show(body).await
+}
+
+pub async fn ended(cx: &Context, basket: &Basket, is_expired: bool, problems: &Problems) -> Reply {
+    let title = if is_expired {
+        cx.t("checkout.expired")
+    } else {
+        cx.t("checkout.released")
+    };
+    let event = cx.event(basket.id.event_id).await.ok();
+    let money = summary::stray_money(cx, basket).await?;
+    let picker = format!(
+        "/e/{}/{}",
+        basket.id.event_id,
+        if basket.id.is_season() {
+            "season"
+        } else {
+            "tickets"
+        }
+    );
+    let body = html! {
+        @if let Some(event) = &event { (ui::event_header(cx, event)) }
+        div class="card center" {
+            div.status-mark { (ui::icon(if is_expired { "clock" } else { "undo" })) }
+            h1 { (title) }
+            (problems.notice())
+            @if let Some(money) = money { (money) } @else { p.muted { (cx.t("checkout.ended_hint")) } }
+            @if !basket.tickets.is_empty() {
+                (cx.form(cx.url(basket.path(cx)), html! {
+                    button id="again" class="button primary wide" name="do" value="again" { (cx.tn("checkout.again", basket.tickets.len())) }
+                }))
+            }
+            a class="button wide" href=(cx.url(picker)) { (cx.t("checkout.choose_others")) }
+        }
+    };
+    summary::page(cx, basket, title).narrow().show(body).await
+}

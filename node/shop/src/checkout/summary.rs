@@ -1,0 +1,109 @@
+//! The parts that the checkout form and the page of an open payment share: the timer, the seats and the totals.
+
+use super::basket::Basket;
+use super::state::{self, Held, add_parts};
+use crate::offer;
+use crate::prelude::*;
+
+pub fn page(cx: &Context, basket: &Basket, title: &str) -> Page {
+    Page::new(cx, title)
+        .event(basket.id.event_id)
+        .style("checkout.css")
+        .script("checkout.js")
+        .step(2)
+}
+
+pub fn timer(cx: &Context, held: &Held) -> Markup {
+    let can_extend = held.extension_ms() > 0;
+    let warning = if can_extend {
+        cx.t("checkout.warning")
+    } else {
+        cx.t("checkout.last_warning")
+    };
+    html! {
+        div id="timer" class="row between" data-live data-left-ms=(held.left_ms()) data-warning=(warning) {
+            span.timer {
+                (ui::icon("clock"))
+                span { (cx.t("checkout.reserved_for")) " " b role="timer" { (cx.tn("checkout.minutes", (held.left_ms() + 5_000) / 60_000)) } }
+            }
+            @if can_extend {
+                button id="extend" class="button quiet small" name="do" value="extend" formnovalidate data-done=(cx.t("checkout.extended")) { (cx.t("checkout.extend")) }
+            }
+        }
+        p id="warning" role="alert" {}
+        p id="announcement" class="sr-only" role="status" {}
+    }
+}
+
+pub fn seat_name(cx: &Context, held: &Held, ticket: &api::HeldTicket) -> String {
+    let mut name = ticket.name.clone().unwrap_or_default();
+    name.section = cx.name(&held.offered.event, &name.section).to_owned();
+    if ticket.seat.is_some() {
+        cx.seats(&name)
+    } else {
+        name.section
+    }
+}
+
+/// Returns what is bought and what it costs. The law wants both directly above the button.
+pub fn totals(cx: &Context, basket: &Basket, held: &Held) -> Markup {
+    let (offered, price, language) = (&held.offered, &held.price, cx.language());
+    let mut discounts = Vec::new();
+    for ticket in &price.tickets {
+        add_parts(&mut discounts, &ticket.off);
+    }
+    let amounts = price
+        .tickets
+        .iter()
+        .map(|ticket| ticket.price)
+        .chain(price.fees.iter().map(|fee| fee.amount));
+    let added_tax = price.total - amounts.sum::<i64>();
+    let row = |label: &str, amount: i64| html! { div { dt { (label) } dd { @if amount < 0 { "−" } (held.money(cx, amount.abs())) } } };
+    html! {
+        p {
+            @if basket.id.is_season() {
+                b { (cx.name(&offered.event, &offered.offer.season)) } br;
+                span.muted { (cx.tf("checkout.season", &[("n", &held.totals.len()), ("date", &cx.when(&offered.event))])) }
+            } @else {
+                b { (cx.title(&offered.event)) } br;
+                span.muted { (cx.when(&offered.event)) }
+            }
+        }
+        dl.totals {
+            @for (ticket, price) in held.hold.tickets.iter().zip(&price.tickets) { (row(&seat_name(cx, held, ticket), price.list)) }
+            @for discount in &discounts { (row(&offered.rule_name(language, &discount.name), -discount.amount)) }
+            @for fee in price.fees.iter().filter(|fee| fee.amount > 0) { (row(cx.name(&offered.event, &fee.name), fee.amount)) }
+            @if added_tax > 0 { (row(cx.t("checkout.tax"), added_tax)) }
+            @if held.credit > 0 { (row(cx.t("checkout.voucher"), -held.credit)) }
+            div.total { dt { (cx.t("checkout.total")) } dd id="total" { (held.money(cx, held.due())) } }
+        }
+        @if price.tax > added_tax {
+            p class="small muted" { (cx.tf("checkout.tax_included", &[("tax", &held.money(cx, price.tax))])) }
+        }
+        input type="hidden" name="total" value=(held.due());
+    }
+}
+
+/// Reports money that arrived for a basket but bought no tickets.
+pub async fn stray_money(cx: &Context, basket: &Basket) -> Result<Option<Markup>, Error> {
+    let payments = state::payments(cx, basket).await?;
+    let refunds: i64 = payments
+        .iter()
+        .map(|payment| payment.refund_due + payment.refunded)
+        .sum();
+    let unmatched: i64 = payments.iter().map(|payment| payment.unmatched).sum();
+    let (key, amount) = match (refunds, unmatched) {
+        (0, 0) => return Ok(None),
+        (0, _) => ("checkout.unmatched", unmatched),
+        _ if payments.iter().any(|payment| payment.refund_due > 0) => {
+            ("checkout.refunding", refunds)
+        }
+        _ => ("checkout.refunded", refunds),
+    };
+    let offered = offer::load(cx, basket.id.event_id).await?;
+    let amount = cx.money(amount, &offered.offer.currency, offered.offer.decimals);
+    let wait = (key == "checkout.refunding").then_some("refunding");
+    Ok(Some(
+        html! { div data-wait=[wait] { (ui::notice(Tone::Info, cx.tf(key, &[("amount", &amount)]))) } },
+    ))
+}
