@@ -56,10 +56,6 @@ impl Context {
         }
     }
 
-    pub fn shop(&self) -> &Shop {
-        &self.shop
-    }
-
     pub fn request(&self) -> &Request {
         &self.request
     }

@@ -2,7 +2,7 @@
 
 use jiff::fmt::temporal::DateTimeParser;
 use jiff::tz::TimeZone;
-use jiff::{Timestamp, Zoned};
+use jiff::{Timestamp, ZonedDateTime};
 use proto::channel::v1 as api;
 
 use crate::context::Context;
@@ -176,10 +176,10 @@ pub fn zone(name: &str) -> TimeZone {
         .unwrap_or(TimeZone::UTC)
 }
 
-pub fn zoned(ms: i64, zone_name: &str) -> Zoned {
+pub fn zoned(ms: i64, zone_name: &str) -> ZonedDateTime {
     Timestamp::from_millisecond(ms)
         .unwrap_or(Timestamp::MAX)
-        .to_zoned(zone(zone_name))
+        .to_zoned_datetime(zone(zone_name))
 }
 
 #[cfg(test)]

@@ -53,6 +53,8 @@ async fn reference_lists_every_metric() {
     config.tls.folder = directory.path().join("certs");
     // The HTTP client of `Local` does not use TLS.
     config.tls.plain_too = true;
+    // A shop with the default settings starts only at its first visit.
+    config.shop.limit_factor = 2;
     let local = crate::nodes::start(1, config);
     hold_a_seat(&local).await;
 

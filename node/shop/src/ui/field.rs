@@ -39,14 +39,6 @@ impl Field {
         self
     }
 
-    /// Distinguishes fields with the same name on one page.
-    pub fn id(self, id: &str) -> Field {
-        Field {
-            id: id.into(),
-            ..self
-        }
-    }
-
     /// Sets the input's `type`.
     pub fn kind(self, kind: &str) -> Field {
         Field {
