@@ -62,7 +62,9 @@ pub async fn show(cx: &Context, basket: &Basket, held: &Held, problems: &Problem
             div id="notices" class="stack" data-live { (problems.notice()) (note) (group) }
             div.split {
                 div.stack { (form.tickets()) (form.contact()) (form.holders()) (form.delivery()) (form.providers()) }
-                aside id="summary" class="card" role="region" aria-labelledby="summary-title" data-live { (form.summary(&terms)) }
+                aside id="summary" class="card" role="region" aria-labelledby="summary-title" data-live {
+                    (form.summary(&terms))
+                }
             }
         }
     };
@@ -108,7 +110,9 @@ impl Form<'_> {
                 @if can_change {
                     div.row {
                         @if count < max || held.offered.offer.has_inventory {
-                            button id="add" class="button small" name="do" value="add" formnovalidate { (ui::icon("plus")) (cx.t("checkout.add")) }
+                            button id="add" class="button small" name="do" value="add" formnovalidate {
+                                (ui::icon("plus")) (cx.t("checkout.add"))
+                            }
                         }
                         (self.update_button())
                     }
@@ -119,7 +123,11 @@ impl Form<'_> {
     }
 
     fn update_button(&self) -> Markup {
-        html! { button class="button small no-js-only" name="do" value="update" formnovalidate { (self.cx.t("checkout.update")) } }
+        html! {
+            button class="button small no-js-only" name="do" value="update" formnovalidate {
+                (self.cx.t("checkout.update"))
+            }
+        }
     }
 
     fn ticket(&self, at: usize, can_change: bool) -> Markup {
@@ -138,7 +146,8 @@ impl Form<'_> {
             div.grow {
                 b { (seat) }
                 @if can_change && types.len() > 1 {
-                    select id={ "type" (at) } name={ "type" (at) } aria-label=(cx.tf("checkout.type_of", &[("seat", &seat)])) data-update {
+                    select id={ "type" (at) } name={ "type" (at) }
+                        aria-label=(cx.tf("checkout.type_of", &[("seat", &seat)])) data-update {
                         @for id in types { option value=(id) selected[id == current] { (self.type_name(id)) } }
                     }
                 } @else {
@@ -146,7 +155,10 @@ impl Form<'_> {
                 }
             }
             @if can_change && basket.tickets.len() > 1 {
-                button class="button quiet" name="remove" value=(at) formnovalidate aria-label=(cx.tf("checkout.remove", &[("item", &seat)])) { (ui::icon("close")) }
+                button class="button quiet" name="remove" value=(at) formnovalidate
+                    aria-label=(cx.tf("checkout.remove", &[("item", &seat)])) {
+                    (ui::icon("close"))
+                }
             }
         }
     }
@@ -216,7 +228,10 @@ impl Form<'_> {
                 li {
                     (ui::icon("tag"))
                     div.grow { b { (code) } span class="small muted" { (effect) } }
-                    button class="button quiet" name=(button) value=(code) formnovalidate aria-label=(cx.tf("checkout.remove", &[("item", &code)])) { (ui::icon("close")) }
+                    button class="button quiet" name=(button) value=(code) formnovalidate
+                        aria-label=(cx.tf("checkout.remove", &[("item", &code)])) {
+                        (ui::icon("close"))
+                    }
                 }
             }
         };
@@ -230,8 +245,11 @@ impl Form<'_> {
             details id="codes" open[!cx.value("code").is_empty()] {
                 summary { (cx.t("checkout.have_code")) }
                 div.code-entry {
-                    (Field::new(cx, "code", cx.t("checkout.code")).autocomplete("off").max(64).error(problems.of("code")))
-                    button id="apply" class="button" name="do" value="update" formnovalidate { (cx.t("checkout.apply")) }
+                    (Field::new(cx, "code", cx.t("checkout.code")).autocomplete("off").max(64)
+                        .error(problems.of("code")))
+                    button id="apply" class="button" name="do" value="update" formnovalidate {
+                        (cx.t("checkout.apply"))
+                    }
                 }
             }
         }
@@ -277,8 +295,10 @@ impl Form<'_> {
         html! {
             section.card {
                 h2 { (cx.t("checkout.your_details")) }
-                (Field::new(cx, "name", cx.t("checkout.name")).autocomplete("name").required().max(NAME_MAX).value(&details.name).error(problems.of("name")))
-                (Field::new(cx, "email", cx.t("checkout.email")).kind("email").autocomplete("email").required().max(254).hint(cx.t("checkout.email_hint")).value(&email).error(problems.of("email")))
+                (Field::new(cx, "name", cx.t("checkout.name")).autocomplete("name").required().max(NAME_MAX)
+                    .value(&details.name).error(problems.of("name")))
+                (Field::new(cx, "email", cx.t("checkout.email")).kind("email").autocomplete("email").required()
+                    .max(254).hint(cx.t("checkout.email_hint")).value(&email).error(problems.of("email")))
                 (self.data_use(held.offered.offer.contact_use.as_ref()))
             }
         }
@@ -310,7 +330,11 @@ impl Form<'_> {
             @if basket.registered.is_some() || held.offered.offer.real_names {
                 section.card {
                     h2 { (cx.t("checkout.holders")) }
-                    p.muted { @if basket.registered.is_some() { (cx.t("checkout.holders_registered")) } @else { (cx.t("checkout.holders_hint")) } }
+                    p.muted {
+                        @if basket.registered.is_some() { (cx.t("checkout.holders_registered")) } @else {
+                            (cx.t("checkout.holders_hint"))
+                        }
+                    }
                     (fields)
                 }
             } @else {
@@ -355,8 +379,10 @@ impl Form<'_> {
                 fieldset {
                     legend { (seat) }
                     div.columns {
-                        (Field::new(cx, &name, cx.t("checkout.holder")).required().max(NAME_MAX).value(&typed.name).error(problems.of(&name)))
-                        (Field::new(cx, &document, cx.t("checkout.document")).autocomplete("off").required().max(DOCUMENT_MAX).value(&typed.document).error(problems.of(&document)))
+                        (Field::new(cx, &name, cx.t("checkout.holder")).required().max(NAME_MAX).value(&typed.name)
+                            .error(problems.of(&name)))
+                        (Field::new(cx, &document, cx.t("checkout.document")).autocomplete("off").required()
+                            .max(DOCUMENT_MAX).value(&typed.document).error(problems.of(&document)))
                     }
                 }
             } @else {
@@ -390,11 +416,14 @@ impl Form<'_> {
                 h2 id="delivery-title" { (cx.t("checkout.delivery")) }
                 @if !offer.paper_carriers.is_empty() && !basket.id.is_season() {
                     fieldset id="ways" class="choices" aria-labelledby="delivery-title" data-update data-live {
-                        (ui::choice("radio", "delivery", "email", !hold.by_post, way(cx.t("checkout.digital"), digital, 0)))
-                        (ui::choice("radio", "delivery", "post", hold.by_post, way(cx.t("checkout.paper"), cx.t("checkout.by_post"), hold.postage)))
+                        (ui::choice("radio", "delivery", "email", !hold.by_post,
+                            way(cx.t("checkout.digital"), digital, 0)))
+                        (ui::choice("radio", "delivery", "post", hold.by_post,
+                            way(cx.t("checkout.paper"), cx.t("checkout.by_post"), hold.postage)))
                     }
                     div class="postal stack" {
-                        (Field::new(cx, "address", cx.t("checkout.address")).multiline().autocomplete("street-address").hint(cx.t("checkout.address_hint")).value(&basket.details.address).error(problems.of("address")))
+                        (Field::new(cx, "address", cx.t("checkout.address")).multiline()
+                            .autocomplete("street-address").hint(cx.t("checkout.address_hint")).value(&basket.details.address).error(problems.of("address")))
                         (self.update_button())
                     }
                 } @else {
@@ -463,7 +492,9 @@ impl Form<'_> {
                     }
                 }
             }
-            button id="release" class="button quiet small wide" name="do" value="release" formnovalidate { (cx.t("checkout.release")) }
+            button id="release" class="button quiet small wide" name="do" value="release" formnovalidate {
+                (cx.t("checkout.release"))
+            }
         }
     }
 }
@@ -488,6 +519,8 @@ pub fn provider_choices(cx: &Context, providers: &[api::ProviderOffer], chosen: 
         html! { span.grow { b { (known.unwrap_or(&provider.name)) } @if is_ambiguous { small { (provider.name) } } } }
     };
     html! {
-        @for (at, provider) in providers.iter().enumerate() { (ui::choice("radio", "provider", &provider.name, at == chosen, label(provider))) }
+        @for (at, provider) in providers.iter().enumerate() {
+            (ui::choice("radio", "provider", &provider.name, at == chosen, label(provider)))
+        }
     }
 }

@@ -27,7 +27,9 @@ pub async fn condition(cx: &Context, held: &Held) -> Markup {
             .any(|ticket| ticket.ticket_type.eq_ignore_ascii_case(id))
     };
     html! {
-        @if terms.ticket_types.iter().any(is_chosen) { (ui::notice(Tone::Info, cx.tf("checkout.group.condition", &[("n", &terms.buyers)]))) }
+        @if terms.ticket_types.iter().any(is_chosen) {
+            (ui::notice(Tone::Info, cx.tf("checkout.group.condition", &[("n", &terms.buyers)])))
+        }
     }
 }
 
@@ -64,14 +66,19 @@ pub async fn show_or_leave(cx: &Context, basket: &Basket, order_id: Bytes) -> Re
     );
     let body = html! {
         (ui::event_header(cx, &event))
-        @if !basket.group.is_empty() && !basket.group.eq_ignore_ascii_case(&name) { (ui::notice(Tone::Info, cx.t("checkout.group.new"))) }
+        @if !basket.group.is_empty() && !basket.group.eq_ignore_ascii_case(&name) {
+            (ui::notice(Tone::Info, cx.t("checkout.group.new")))
+        }
         div class="card center" {
             div.status-mark { (ui::icon("users")) }
             h1 { (title) }
             progress max=(group.buyers_needed) value=(members) aria-label=(title) {}
             p { (cx.tf("checkout.group.deadline", &[("time", &cx.date_time(group.until_ms, &event.time_zone))])) }
             p { a id="invitation" href=(invitation) { (invitation) } }
-            button class="button primary wide js-only" type="button" data-copy=(invitation) data-done=(cx.t("checkout.group.copied")) { (cx.t("checkout.group.copy")) }
+            button class="button primary wide js-only" type="button" data-copy=(invitation)
+                data-done=(cx.t("checkout.group.copied")) {
+                (cx.t("checkout.group.copy"))
+            }
             a class="button wide" href=(cx.url(order)) { (cx.t("checkout.group.order")) }
         }
     };

@@ -33,7 +33,9 @@ pub async fn settling(cx: &Context, basket: &Basket) -> Reply {
 pub async fn paying(cx: &Context, basket: &Basket, held: &Held, problems: &Problems) -> Reply {
     let has_returned = cx.has("returned");
     let buttons = html! {
-        button id="resume" class={ "button wide" @if !has_returned { " primary" } } name="do" value="pay" { (cx.t("checkout.resume")) }
+        button id="resume" class={ "button wide" @if !has_returned { " primary" } } name="do" value="pay" {
+            (cx.t("checkout.resume"))
+        }
         p class="small muted" { (cx.t("checkout.cancel_hint")) }
         button id="release" class="button quiet wide" name="do" value="release" { (cx.t("checkout.cancel")) }
     };
@@ -87,7 +89,9 @@ pub async fn ended(cx: &Context, basket: &Basket, is_expired: bool, problems: &P
             @if let Some(money) = money { (money) } @else { p.muted { (cx.t("checkout.ended_hint")) } }
             @if !basket.tickets.is_empty() {
                 (cx.form(cx.url(basket.path(cx)), html! {
-                    button id="again" class="button primary wide" name="do" value="again" { (cx.tn("checkout.again", basket.tickets.len())) }
+                    button id="again" class="button primary wide" name="do" value="again" {
+                        (cx.tn("checkout.again", basket.tickets.len()))
+                    }
                 }))
             }
             a class="button wide" href=(cx.url(picker)) { (cx.t("checkout.choose_others")) }

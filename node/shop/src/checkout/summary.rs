@@ -24,10 +24,17 @@ pub fn timer(cx: &Context, held: &Held) -> Markup {
         div id="timer" class="row between" data-live data-left-ms=(held.left_ms()) data-warning=(warning) {
             span.timer {
                 (ui::icon("clock"))
-                span { (cx.t("checkout.reserved_for")) " " b role="timer" { (cx.tn("checkout.minutes", (held.left_ms() + 5_000) / 60_000)) } }
+                span {
+                    (cx.t("checkout.reserved_for")) " " b role="timer" {
+                        (cx.tn("checkout.minutes", (held.left_ms() + 5_000) / 60_000))
+                    }
+                }
             }
             @if can_extend {
-                button id="extend" class="button quiet small" name="do" value="extend" formnovalidate data-done=(cx.t("checkout.extended")) { (cx.t("checkout.extend")) }
+                button id="extend" class="button quiet small" name="do" value="extend" formnovalidate
+                    data-done=(cx.t("checkout.extended")) {
+                    (cx.t("checkout.extend"))
+                }
             }
         }
         p id="warning" role="alert" {}
@@ -58,21 +65,31 @@ pub fn totals(cx: &Context, basket: &Basket, held: &Held) -> Markup {
         .map(|ticket| ticket.price)
         .chain(price.fees.iter().map(|fee| fee.amount));
     let added_tax = price.total - amounts.sum::<i64>();
-    let row = |label: &str, amount: i64| html! { div { dt { (label) } dd { @if amount < 0 { "−" } (held.money(cx, amount.abs())) } } };
+    let row = |label: &str, amount: i64| {
+        html! {
+            div { dt { (label) } dd { @if amount < 0 { "−" } (held.money(cx, amount.abs())) } }
+        }
+    };
     html! {
         p {
             @if basket.id.is_season() {
                 b { (cx.name(&offered.event, &offered.offer.season)) } br;
-                span.muted { (cx.tf("checkout.season", &[("n", &held.totals.len()), ("date", &cx.when(&offered.event))])) }
+                span.muted {
+                    (cx.tf("checkout.season", &[("n", &held.totals.len()), ("date", &cx.when(&offered.event))]))
+                }
             } @else {
                 b { (cx.title(&offered.event)) } br;
                 span.muted { (cx.when(&offered.event)) }
             }
         }
         dl.totals {
-            @for (ticket, price) in held.hold.tickets.iter().zip(&price.tickets) { (row(&seat_name(cx, held, ticket), price.list)) }
+            @for (ticket, price) in held.hold.tickets.iter().zip(&price.tickets) {
+                (row(&seat_name(cx, held, ticket), price.list))
+            }
             @for discount in &discounts { (row(&offered.rule_name(language, &discount.name), -discount.amount)) }
-            @for fee in price.fees.iter().filter(|fee| fee.amount > 0) { (row(cx.name(&offered.event, &fee.name), fee.amount)) }
+            @for fee in price.fees.iter().filter(|fee| fee.amount > 0) {
+                (row(cx.name(&offered.event, &fee.name), fee.amount))
+            }
             @if added_tax > 0 { (row(cx.t("checkout.tax"), added_tax)) }
             @if held.credit > 0 { (row(cx.t("checkout.voucher"), -held.credit)) }
             div.total { dt { (cx.t("checkout.total")) } dd id="total" { (held.money(cx, held.due())) } }
