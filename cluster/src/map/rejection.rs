@@ -38,7 +38,9 @@ pub enum MapRejection {
     UnknownInvitation,
     #[error("no such upload: see `onsale ctl uploads list`")]
     UnknownUpload,
-    #[error("the upload is the organiser's logo: change the profile first")]
+    #[error(
+        "the upload is the organiser's logo or an event's picture: change the profile or listing first"
+    )]
     UploadInUse,
     #[error(
         "uploads are limited to 32 MiB for an organiser and 128 MiB for the cluster: delete some first"

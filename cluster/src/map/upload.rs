@@ -97,7 +97,10 @@ impl Map {
     pub(super) fn remove_upload(&mut self, remove: &RemoveUpload) -> Result<(), MapRejection> {
         let upload = self.upload(&remove.id).ok_or(MapRejection::UnknownUpload)?;
         let profile = self.profile(&upload.organiser);
-        if profile.is_some_and(|profile| profile.logo_id == remove.id) {
+        let is_listed = (self.listings.values())
+            .flat_map(|listing| &listing.0.media)
+            .any(|medium| medium.upload_id == remove.id);
+        if is_listed || profile.is_some_and(|profile| profile.logo_id == remove.id) {
             return Err(MapRejection::UploadInUse);
         }
         Arc::make_mut(&mut self.uploads.0).remove(remove.id.as_str());

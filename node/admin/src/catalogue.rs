@@ -8,7 +8,7 @@ use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::responses::{CataloguePage, PlanFile};
 use onsale_api::time_zone::Zone;
-use onsale_engine::catalogue::{self, Fault};
+use onsale_engine::catalogue::{self, Fault, Viewer};
 use onsale_engine::performance::Performance;
 use proto::channel::v1::SearchEventsRequest;
 use proto::log::v1::PutListing;
@@ -20,6 +20,8 @@ use crate::refusals::map_failed;
 
 /// Older versions know no listings.
 const LEVEL: Level = 2;
+/// Older versions would drop display names. They have no uploads either.
+const NAMES_LEVEL: Level = 3;
 
 impl Admin {
     pub async fn search_catalogue(
@@ -27,11 +29,12 @@ impl Admin {
         request: SearchEventsRequest,
         by: &Operator,
     ) -> Answer<CataloguePage> {
-        let found = self
-            .catalogue
-            .search(self.parts.place.as_ref(), &request, |event| {
-                by.knows(&event.organiser)
-            });
+        let found = self.catalogue.search(
+            self.parts.place.as_ref(),
+            &request,
+            Viewer::default(),
+            |event| by.knows(&event.organiser),
+        );
         let found = found
             .await
             .map_err(|Fault(field, why)| Problem::bad_request(format!("{field}: {why}")))?;
@@ -59,6 +62,10 @@ impl Admin {
     pub async fn put_listing(&self, mut put: PutListing) -> Answer<Listing> {
         let entry = self.entry(put.sale_id)?;
         self.must_have_reached(LEVEL)?;
+        if put.texts.iter().any(|text| !text.names.is_empty()) {
+            self.must_have_reached(NAMES_LEVEL)?;
+        }
+        self.check_pictures(&put, &entry.organiser)?;
         // Writing back a listing that was read must not turn an inferred zone into a chosen one.
         if put.zone.is_empty() || put.zone == self.zone(put.sale_id).name() {
             let listed = Some(self.listed_zone(put.sale_id));
@@ -69,6 +76,22 @@ impl Admin {
         let changed = self.parts.cluster.change_map(Change::PutListing(put)).await;
         changed.map_err(map_failed)?;
         self.read_listing(entry.sale_id)
+    }
+
+    fn check_pictures(&self, put: &PutListing, organiser: &str) -> Result<(), Problem> {
+        let map = self.parts.cluster.map();
+        let mut ids = put.media.iter().map(|medium| &medium.upload_id);
+        match ids.find(|id| {
+            !id.is_empty()
+                && map
+                    .upload(id)
+                    .is_none_or(|upload| upload.organiser != organiser)
+        }) {
+            Some(id) => Err(Problem::bad_request(format!(
+                "media.upload: the event's organiser has no upload {id:?}. See `onsale ctl uploads list`"
+            ))),
+            None => Ok(()),
+        }
     }
 
     pub fn performance(&self, event_id: u64) -> Answer<Performance> {

@@ -28,13 +28,20 @@ pub struct Listing {
 pub struct Text {
     pub title: String,
     pub description: String,
+    /// What buyers read in place of the names of categories, sections, ticket types, fees, price rules, stops, the
+    /// venue, the city and the kind.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub names: BTreeMap<String, String>,
 }
 
-/// A link to an image or a video that you host.
+/// An uploaded picture, or a link to an image or a video that you host.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct Medium {
     pub url: String,
+    /// The ID of one of the organiser's uploads, in place of `url`.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub upload: String,
     pub video: bool,
     /// The language tag. Empty means all languages.
     pub language: String,
@@ -56,7 +63,21 @@ impl From<pb::Listing> for Listing {
                  language,
                  title,
                  description,
-             }| (language, Text { title, description }),
+                 names,
+             }| {
+                let names = names
+                    .into_iter()
+                    .map(|named| (named.name, named.text))
+                    .collect();
+                (
+                    language,
+                    Text {
+                        title,
+                        description,
+                        names,
+                    },
+                )
+            },
         );
         let media = media.into_iter().map(
             |pb::EventMedium {
@@ -64,7 +85,9 @@ impl From<pb::Listing> for Listing {
                  video,
                  language,
                  caption,
+                 upload_id,
              }| Medium {
+                upload: upload_id,
                 url,
                 video,
                 language,

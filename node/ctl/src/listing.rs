@@ -1,14 +1,30 @@
 //! `onsale ctl events listing`: shows or changes what shops display of an event.
 
-use onsale_api::listing::{Listing, Medium, Text};
+use std::path::Path;
 
-use crate::Shown;
+use onsale_api::listing::{Listing, Medium, Text};
+use onsale_api::responses::EventSummary;
+
 use crate::args::EditListing;
 use crate::client::Client;
+use crate::{Shown, uploads};
 
-pub fn run(client: &Client, edit: EditListing) -> anyhow::Result<Shown> {
+pub fn run(client: &Client, mut edit: EditListing) -> anyhow::Result<Shown> {
     let path = format!("/v1/events/{}/listing", edit.event);
     let known: Listing = client.get(&path)?;
+    for image in &mut edit.image {
+        if !image.is_empty() && !image.contains("://") && uploads::upload_id(image).is_err() {
+            let event: EventSummary = client.get(&format!("/v1/events/{}", edit.event))?;
+            let file = Path::new(image.as_str());
+            let uploaded = uploads::add(
+                client,
+                file,
+                uploads::read(file)?,
+                Some(event.entry.organiser),
+            )?;
+            *image = uploaded.upload_id;
+        }
+    }
     let mut listing = edited(known.clone(), edit);
     if listing != known {
         listing = client.put(&path, &listing)?;
@@ -22,13 +38,25 @@ pub fn run(client: &Client, edit: EditListing) -> anyhow::Result<Shown> {
         draft,
     } = &listing;
     let mut lines = vec![format!("kind: {kind}\ncity: {city}\ndraft: {draft}")];
-    for (language, Text { title, description }) in texts {
+    for (
+        language,
+        Text {
+            title, description, ..
+        },
+    ) in texts
+    {
         lines.push(format!(
             "title ({language}): {title}\ndescription ({language}): {description}"
         ));
     }
-    for Medium { url, video, .. } in media {
-        lines.push(format!("{}: {url}", if *video { "video" } else { "image" }));
+    for Medium {
+        url, upload, video, ..
+    } in media
+    {
+        lines.push(format!(
+            "{}: {url}{upload}",
+            if *video { "video" } else { "image" }
+        ));
     }
     Shown::new(&listing, lines.join("\n"))
 }
@@ -43,6 +71,7 @@ fn edited(mut listing: Listing, edit: EditListing) -> Listing {
         let text = Text {
             title: edit.title.unwrap_or(known.title),
             description: edit.description.unwrap_or(known.description),
+            names: known.names,
         };
         listing
             .texts
@@ -53,11 +82,20 @@ fn edited(mut listing: Listing, edit: EditListing) -> Listing {
             .media
             .retain(|medium| urls.is_empty() || medium.video != video);
         let urls = urls.into_iter().filter(|url| !url.is_empty());
-        listing.media.extend(urls.map(|url| Medium {
-            url,
-            video,
-            ..Medium::default()
-        }));
+        listing
+            .media
+            .extend(urls.map(|url| match uploads::upload_id(&url) {
+                Ok(upload) => Medium {
+                    upload,
+                    video,
+                    ..Medium::default()
+                },
+                Err(_) => Medium {
+                    url,
+                    video,
+                    ..Medium::default()
+                },
+            }));
     }
     listing
 }

@@ -43,7 +43,7 @@ pub enum Verb {
     },
 }
 
-fn upload_id(text: &str) -> Result<String, &'static str> {
+pub fn upload_id(text: &str) -> Result<String, &'static str> {
     let is_id = text.len() == 32 && text.bytes().all(|byte| byte.is_ascii_hexdigit());
     is_id
         .then(|| text.to_owned())

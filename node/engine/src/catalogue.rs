@@ -1,25 +1,27 @@
 //! The catalogue: each event's description from the cluster map, with figures from its sale. Partners' `SearchEvents` and
 //! `/v1/catalogue` both search it.
 
+mod facets;
 mod search;
 
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use domain::ids::SaleId;
+use domain::ids::{ChannelId, SaleId};
 use futures::{StreamExt as _, stream};
+use onsale_auth::Bound;
 use prost::Message as _;
 use proto::channel::v1::{
-    Event, EventMedium, EventText, Listing, SearchEventsRequest, SearchEventsResponse,
+    DisplayName, Event, EventMedium, EventText, Listing, SearchEventsRequest, SearchEventsResponse,
 };
-use proto::log::v1::PutListing;
+use proto::log::v1::{ListedName, PutListing};
 use tokio::sync::Mutex;
 use tokio::time::{Instant, timeout_at};
 
 use self::search::Search;
 use crate::archive::ArchiveNote;
 use crate::performance::Performance;
-use crate::routing::peer::event_at_peer;
+use crate::routing::peer::{Reader, event_at_peer};
 use crate::routing::{EventEntry, Owner, Router};
 use crate::summary::SaleSummary;
 
@@ -33,10 +35,22 @@ const READS_AT_ONCE: usize = 32;
 /// Most gRPC libraries take 4 MiB.
 const PAGE_BYTES_MAX: usize = 3 << 20;
 
+/// An event, with its figures if they could be read.
+type Found = (EventEntry, Option<SaleSummary>);
+/// The figures of each sale for a channel or for staff, and when they were asked for.
+type Known = BTreeMap<(SaleId, Option<ChannelId>), (Instant, Option<SaleSummary>)>;
+
 #[derive(Default)]
 pub struct Catalogue {
-    /// The figures of each sale, and when they were asked for.
-    known: Mutex<BTreeMap<SaleId, (Instant, Option<SaleSummary>)>>,
+    known: Mutex<Known>,
+}
+
+/// Who searches, and when. The default is a member of staff.
+#[derive(Clone, Copy, Default)]
+pub struct Viewer {
+    pub partner: Option<Reader>,
+    /// Needed only for `only_current`.
+    pub now_ms: u64,
 }
 
 impl Catalogue {
@@ -45,52 +59,77 @@ impl Catalogue {
         &self,
         router: &dyn Router,
         request: &SearchEventsRequest,
+        viewer: Viewer,
         may_know: impl Fn(&EventEntry) -> bool,
     ) -> Result<SearchEventsResponse, Fault> {
-        let search = Search::read(request)?;
+        let mut search = Search::read(request, viewer.now_ms)?;
+        if request.bought_with_event_id != 0 {
+            let event = SaleId(request.bought_with_event_id);
+            search.ranking = Some(also_bought(router, event, viewer).await.unwrap_or_default());
+        }
         let mut entries = router.events_after(SaleId(0), usize::MAX);
         entries.retain(|entry| may_know(entry) && search.fits_description(entry));
-        let figures = self.figures(router, &entries).await;
-        let unread = figures.iter().filter(|figures| figures.is_none()).count();
-        let mut found: Vec<_> = entries.into_iter().zip(figures).collect();
+        let figures = self.figures(router, &entries, viewer.partner).await;
+        let mut found: Vec<Found> = entries.into_iter().zip(figures).collect();
+        found.retain(|(entry, figures)| {
+            search.fits_words(entry, figures.as_ref()) && search.fits_days(entry, figures.as_ref())
+        });
+        let unread = found
+            .iter()
+            .filter(|(_, figures)| figures.is_none())
+            .count();
         found.retain(|(_, figures)| search.fits_figures(figures.as_ref()));
         found.sort_by_cached_key(|(entry, figures)| search.rank(entry, figures.as_ref()));
+        let mut performances = BTreeMap::new();
+        if request.one_per_series {
+            performances = keep_one_per_series(&mut found);
+        }
 
-        let (total, mut bytes) = (found.len(), 0);
-        let page = found.into_iter().skip(search.skip).take(search.page_size);
-        let events = page.map(|(entry, figures)| whole(entry, figures));
-        let events: Vec<Event> = events
-            .take_while(|event| {
-                bytes += event.encoded_len();
-                bytes < PAGE_BYTES_MAX
-            })
-            .collect();
-        let next = search.skip.saturating_add(events.len());
-        Ok(SearchEventsResponse {
-            events,
-            next_page_token: if next < total {
-                next.to_string()
-            } else {
-                String::new()
-            },
-            total: total as u32,
+        let mut response = SearchEventsResponse {
+            total: found.len() as u32,
             events_unread: unread as u32,
-        })
+            ..SearchEventsResponse::default()
+        };
+        if request.with_facets {
+            facets::add(&mut response, &found);
+        }
+        let mut bytes = 0;
+        let page = found.into_iter().skip(search.skip).take(search.page_size);
+        let events = page.map(|(entry, figures)| {
+            let count = performances.get(&entry.sale).copied();
+            Event {
+                performances: count.unwrap_or(request.one_per_series.into()),
+                ..whole(entry, figures)
+            }
+        });
+        response.events.extend(events.take_while(|event| {
+            bytes += event.encoded_len();
+            bytes < PAGE_BYTES_MAX
+        }));
+        let next = search.skip.saturating_add(response.events.len());
+        if next < response.total as usize {
+            response.next_page_token = next.to_string();
+        }
+        Ok(response)
     }
 
     async fn figures(
         &self,
         router: &dyn Router,
         entries: &[EventEntry],
+        reader: Option<Reader>,
     ) -> Vec<Option<SaleSummary>> {
+        let channel = reader.map(|reader| reader.channel);
         let mut known = self.known.lock().await;
         known.retain(|_, (at, _)| at.elapsed() < FRESH);
         let sales = entries.iter().map(|entry| entry.sale);
-        let missing: Vec<SaleId> = sales.filter(|sale| !known.contains_key(sale)).collect();
+        let missing: Vec<SaleId> = sales
+            .filter(|sale| !known.contains_key(&(*sale, channel)))
+            .collect();
         let until = Instant::now() + READ_LIMIT;
         let reads = stream::iter(missing).map(|sale| async move {
-            let figures = timeout_at(until, read(router, sale, until)).await;
-            (sale, (Instant::now(), figures.ok().flatten()))
+            let figures = timeout_at(until, read(router, sale, reader, until)).await;
+            ((sale, channel), (Instant::now(), figures.ok().flatten()))
         });
         known.extend(
             reads
@@ -100,21 +139,74 @@ impl Catalogue {
         );
         entries
             .iter()
-            .map(|entry| known.get(&entry.sale)?.1.clone())
+            .map(|entry| known.get(&(entry.sale, channel))?.1.clone())
             .collect()
     }
 }
 
+/// Keeps each series' first performance that is not sold out, and returns how many each of those stands for.
+fn keep_one_per_series(found: &mut Vec<Found>) -> BTreeMap<SaleId, u32> {
+    let mut series: BTreeMap<u64, (SaleId, bool, u32)> = BTreeMap::new();
+    for (entry, figures) in found.iter() {
+        let Some(id) = entry.series_id else { continue };
+        let sold_out = figures.as_ref().is_some_and(|figures| figures.sold_out);
+        let (kept, kept_is_sold_out, count) = series.entry(id).or_insert((entry.sale, sold_out, 0));
+        if *kept_is_sold_out && !sold_out {
+            (*kept, *kept_is_sold_out) = (entry.sale, false);
+        }
+        *count += 1;
+    }
+    let kept: BTreeMap<_, _> = series
+        .into_values()
+        .map(|(sale, _, count)| (sale, count))
+        .collect();
+    found.retain(|(entry, _)| entry.series_id.is_none() || kept.contains_key(&entry.sale));
+    kept
+}
+
+/// A partner that is limited to one organiser learns only from that organiser's orders.
+async fn also_bought(router: &dyn Router, event: SaleId, viewer: Viewer) -> Option<Vec<SaleId>> {
+    let (bound, organiser) = (viewer.partner?.bound, router.event(event)?.organiser);
+    if !bound.knows(&organiser) {
+        return None;
+    }
+    let scope = if bound == Bound::default() {
+        (String::new(), None)
+    } else {
+        let all = router.events_after(SaleId(0), usize::MAX).into_iter();
+        let own = all.filter(|entry| bound.knows(&entry.organiser));
+        (organiser, Some(own.map(|entry| entry.sale).collect()))
+    };
+    router.also_bought()?.with(event, scope).await
+}
+
 /// Reads this node's replica, or asks the leader where there is none.
-async fn read(router: &dyn Router, sale: SaleId, until: Instant) -> Option<SaleSummary> {
+async fn read(
+    router: &dyn Router,
+    sale: SaleId,
+    reader: Option<Reader>,
+    until: Instant,
+) -> Option<SaleSummary> {
     match (router.replica(sale), router.keeper(sale)) {
         (Some(replica), _) if router.has_caught_up(&replica) => {
-            let noted = |noted: &ArchiveNote| Some(noted.figures.clone());
-            replica.read_or_note(SaleSummary::of, noted).await.ok()
+            let channel = reader.map(|reader| reader.channel);
+            let read = replica.read_or_note(
+                move |sale, now_ms| SaleSummary::for_channel(sale, channel, now_ms),
+                |noted: &ArchiveNote| Some(noted.figures.clone()),
+            );
+            read.await.ok()
         }
-        (_, Owner::There(channel)) => event_at_peer(channel, sale, until)
-            .await
-            .map(SaleSummary::from),
+        (_, Owner::There(channel)) => {
+            let mut event = event_at_peer(channel, sale, reader, until).await?;
+            // During an upgrade, the leader may not know all-in prices yet.
+            if let Some(prices) = &mut event.prices
+                && prices.all_in_most == 0
+                && router.log_level() < 3
+            {
+                (prices.all_in_least, prices.all_in_most) = (prices.least, prices.most);
+            }
+            Some(event.into())
+        }
         _ => None,
     }
 }
@@ -135,6 +227,10 @@ pub fn described(entry: EventEntry) -> Event {
         time_zone: zone.name().to_owned(),
         address: entry.details.address,
         ends_at_ms: entry.details.ends_at_ms,
+        previous_starts_at_ms: entry
+            .details
+            .last_move
+            .map_or(0, |last| last.previous_starts_at_ms),
         series_id: entry.series_id.unwrap_or(0),
         test_mode: entry.test_mode,
         ..Event::default()
@@ -169,12 +265,16 @@ pub fn listing(stored: &PutListing) -> Listing {
         language: text.language,
         title: text.title,
         description: text.description,
+        names: (text.names.into_iter())
+            .map(|ListedName { name, text }| DisplayName { name, text })
+            .collect(),
     });
     let media = media.into_iter().map(|medium| EventMedium {
         url: medium.url,
         video: medium.is_video,
         language: medium.language,
         caption: medium.caption,
+        upload_id: medium.upload_id,
     });
     Listing {
         kind,

@@ -1,8 +1,9 @@
 //! Which events are bought by those who bought this one: for partners' pages, from the orders in this node's
 //! index. It knows buyers by a keyed hash whose key is made anew with each look and kept nowhere, and says
-//! nothing that rests on a few of them. Decides nothing; asked by operators over HTTP.
+//! nothing that rests on a few of them. It decides nothing. Operators and partners' searches ask it.
 
 mod co_purchase;
+mod shared;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
@@ -14,6 +15,7 @@ use tokio::sync::Mutex;
 use tokio::time::Instant;
 
 pub use self::co_purchase::CoPurchases;
+pub use self::shared::AlsoBought;
 
 /// Learned anew when it is so old.
 const FRESH: Duration = Duration::from_secs(300);
@@ -65,6 +67,8 @@ struct Learned {
 pub struct Recommendations {
     /// By organiser. The empty name stands for all events.
     learned: Mutex<BTreeMap<String, Learned>>,
+    /// Learns more often while there are few orders.
+    is_eager: bool,
 }
 
 #[derive(Clone, Debug, PartialEq)]
@@ -99,7 +103,15 @@ impl Recommendations {
         key: &[u8; 32],
     ) -> Result<Answer, QueryFault> {
         let mut learned = self.learned.lock().await;
-        learned.retain(|_, of| of.at.elapsed() < FRESH);
+        learned.retain(|_, of| {
+            let by_size = Duration::from_millis(2_000 + 10 * of.orders as u64);
+            of.at.elapsed()
+                < if self.is_eager {
+                    FRESH.min(by_size)
+                } else {
+                    FRESH
+                }
+        });
         let of = match learned.remove(organiser) {
             Some(of) => of,
             None => learn(index, events, key).await?,

@@ -13,6 +13,7 @@ use proto::log::v1::PutListing;
 pub use self::cluster_map::ClusterRouter;
 use crate::gateway::PeerChannel;
 use crate::privacy::MasterFile;
+use crate::recommend::AlsoBought;
 
 /// An event as the cluster map has it.
 #[derive(Clone, Debug, PartialEq)]
@@ -54,6 +55,10 @@ pub trait Router: Send + Sync + 'static {
     /// Returns the master key's file. A node that was given none refuses personal data.
     fn master_file(&self) -> Arc<MasterFile> {
         Arc::default()
+    }
+    /// Returns the node's recommendations, if it has an index.
+    fn also_bought(&self) -> Option<Arc<AlsoBought>> {
+        None
     }
     /// Returns the cluster, once it has started.
     fn cluster(&self) -> Option<&cluster::Cluster> {

@@ -4,9 +4,12 @@ use std::collections::BTreeSet;
 
 use domain::Sale;
 use domain::after_sale::EventStatus;
+use domain::ids::ChannelId;
 use domain::rejection::Phase;
 use domain::venue::SectionPlan;
 use proto::channel::v1::{Event, EventPhase, PriceRange, SeatCounts, WaitingRoom};
+
+use crate::offer::{Offer, opens_at_ms};
 
 const DAY_MS: u64 = 86_400_000;
 
@@ -22,10 +25,25 @@ pub struct SaleSummary {
     pub takes_reminders: bool,
     pub cancelled: bool,
     pub sold_out: bool,
+    pub tickets_available: u32,
+    pub stops: Vec<String>,
 }
 
 impl SaleSummary {
+    /// Returns the figures for all channels together.
     pub fn of(sale: &Sale, now_ms: u64) -> SaleSummary {
+        SaleSummary::for_channel(sale, None, now_ms)
+    }
+
+    pub fn for_channel(sale: &Sale, channel: Option<ChannelId>, now_ms: u64) -> SaleSummary {
+        // A closed sale looks the same to everybody, so the archive keeps one summary of it.
+        let is_closed = sale.phase_at(now_ms) == Phase::Closed;
+        let channel = channel.filter(|_| !is_closed);
+        let offer = Offer::of(sale, channel.unwrap_or(ChannelId(0)), now_ms);
+        let left = channel.map_or_else(
+            || sale.tickets_left(now_ms),
+            |_| (offer.tickets, offer.later),
+        );
         let (counts, room, policy) = (sale.counts(), sale.room(), sale.policy());
         let cancelled = sale.desk().fate == EventStatus::Cancelled;
         SaleSummary {
@@ -47,17 +65,21 @@ impl SaleSummary {
                 opens_at_ms: room.plan().open_at_ms,
                 closed: room.is_closed(),
             }),
-            prices: prices(sale, now_ms),
+            prices: prices(sale, &offer, now_ms),
             popularity: u64::from(orders_since(sale, now_ms.saturating_sub(DAY_MS)))
                 + room.map_or(0, |room| room.census().waiting),
-            sale_opens_at_ms: room
-                .map(|room| room.plan().open_at_ms)
-                .max(sale.sale_opens_ms())
-                .unwrap_or(policy.opens_at_ms),
+            sale_opens_at_ms: opens_at_ms(sale),
             sale_closes_at_ms: sale.sale_closes_ms().unwrap_or(0),
             takes_reminders: policy.remind_at_ms != 0 && now_ms < policy.opens_at_ms && !cancelled,
             cancelled,
-            sold_out: counts.held == 0 && sale.tickets_left(now_ms) == (0, 0),
+            sold_out: counts.held == 0 && left == (0, 0),
+            tickets_available: if is_closed { 0 } else { left.0 },
+            stops: policy
+                .inventory
+                .line
+                .as_ref()
+                .map(|line| line.stops.clone())
+                .unwrap_or_default(),
         }
     }
 
@@ -73,6 +95,8 @@ impl SaleSummary {
             takes_reminders,
             cancelled,
             sold_out,
+            tickets_available,
+            stops,
         } = self;
         Event {
             phase: phase.into(),
@@ -85,6 +109,8 @@ impl SaleSummary {
             takes_reminders,
             cancelled,
             sold_out,
+            tickets_available,
+            stops,
             ..event
         }
     }
@@ -103,12 +129,27 @@ impl From<Event> for SaleSummary {
             takes_reminders: event.takes_reminders,
             cancelled: event.cancelled,
             sold_out: event.sold_out,
+            tickets_available: event.tickets_available,
+            stops: event.stops,
         }
     }
 }
 
+fn prices(sale: &Sale, offer: &Offer, now_ms: u64) -> Option<PriceRange> {
+    let (list, listed, all_in) = (offer.list()?, list_prices(sale, now_ms), offer.range());
+    let ((least, most), (all_in_least, all_in_most)) = (listed.or(all_in)?, all_in.or(listed)?);
+    Some(PriceRange {
+        currency: list.currency.clone(),
+        decimals: list.decimals.into(),
+        least,
+        most,
+        all_in_least,
+        all_in_most,
+    })
+}
+
 /// Leaves out the types that need a code or a membership, those whose time is over, and additions.
-fn prices(sale: &Sale, now_ms: u64) -> Option<PriceRange> {
+fn list_prices(sale: &Sale, now_ms: u64) -> Option<(i64, i64)> {
     let (_, known) = sale.price_list()?;
     let list = &known.list;
     let of_additions = categories_of_additions(sale);
@@ -121,15 +162,13 @@ fn prices(sale: &Sale, now_ms: u64) -> Option<PriceRange> {
     let prices = offered.filter_map(|(_, price)| *price);
     let line = sale.inventory().line.iter();
     let fares = line.flat_map(|line| line.fares.iter().flatten().copied().map(i64::from));
-    Some(PriceRange {
-        currency: list.currency.clone(),
-        decimals: list.decimals.into(),
-        least: prices
+    Some((
+        prices
             .clone()
             .min()?
             .saturating_mul(fares.clone().min().unwrap_or(1)),
-        most: prices.max()?.saturating_mul(fares.max().unwrap_or(1)),
-    })
+        prices.max()?.saturating_mul(fares.max().unwrap_or(1)),
+    ))
 }
 
 /// Returns the categories that additions have, and no other standing section.

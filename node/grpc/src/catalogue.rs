@@ -4,16 +4,17 @@ use std::sync::Arc;
 
 use domain::ids::SaleId;
 use onsale_engine::archive::ArchiveNote;
-use onsale_engine::catalogue::{self, Fault};
+use onsale_engine::catalogue::{self, Fault, Viewer};
 use onsale_engine::routing::EventEntry;
-use onsale_engine::routing::peer::passed_on;
+use onsale_engine::routing::peer::{Reader, passed_on};
 use onsale_engine::summary::SaleSummary;
 use proto::channel::v1::catalogue_service_client::CatalogueServiceClient;
 use proto::channel::v1::catalogue_service_server::CatalogueService;
 use proto::channel::v1::{
-    Event, GetEventRequest, GetEventResponse, GetFlagsRequest, GetFlagsResponse, GetProfileRequest,
-    GetProfileResponse, GetSeatMapRequest, GetSeatMapResponse, GetUploadRequest, GetUploadResponse,
-    ListEventsRequest, ListEventsResponse, SearchEventsRequest, SearchEventsResponse,
+    Event, GetEventRequest, GetEventResponse, GetFlagsRequest, GetFlagsResponse, GetOfferRequest,
+    GetOfferResponse, GetProfileRequest, GetProfileResponse, GetSeatMapRequest, GetSeatMapResponse,
+    GetUploadRequest, GetUploadResponse, ListEventsRequest, ListEventsResponse,
+    SearchEventsRequest, SearchEventsResponse,
 };
 use tonic::{Request, Response, Status};
 use tonic_types::FieldViolation;
@@ -55,6 +56,15 @@ impl CatalogueService for Catalogue {
         request: Request<GetFlagsRequest>,
     ) -> Result<Response<GetFlagsResponse>, Status> {
         crate::feature_flags::get(&self.entrance, &request).map(Response::new)
+    }
+
+    async fn get_offer(
+        &self,
+        request: Request<GetOfferRequest>,
+    ) -> Result<Response<GetOfferResponse>, Status> {
+        crate::offer::get(&self.entrance, &self.seat_maps, request)
+            .await
+            .map(Response::new)
     }
 
     async fn get_profile(
@@ -129,17 +139,26 @@ impl CatalogueService for Catalogue {
         request: Request<SearchEventsRequest>,
     ) -> Result<Response<SearchEventsResponse>, Status> {
         let (reader, _) = reads::read(&self.entrance, Lane::Reporting, &request)?;
+        let viewer = Viewer {
+            partner: Some(reader),
+            now_ms: match &self.entrance {
+                Entrance::Partners(partners) => partners.wall.now_ms(),
+                // Searches are never forwarded.
+                Entrance::Peers(_) => 0,
+            },
+        };
+        let by_id = !request.get_ref().event_ids.is_empty();
         let is_shown = |entry: &EventEntry| {
             reader.bound.knows(&entry.organiser)
                 && entry
                     .listing
                     .as_ref()
-                    .is_none_or(|listing| !listing.is_draft)
+                    .is_none_or(|listing| by_id || !listing.is_draft)
         };
         let router = self.entrance.router().as_ref();
         let found = self
             .events
-            .search(router, request.get_ref(), is_shown)
+            .search(router, request.get_ref(), viewer, is_shown)
             .await;
         let refused =
             |Fault(field, why)| status::bad_request(vec![FieldViolation::new(field, why)]);
@@ -162,8 +181,14 @@ impl CatalogueService for Catalogue {
                     return reads::told_in_time(until, client.get_event(request)).await;
                 }
             };
+        let channel = (reader != Reader::staff()).then_some(reader.channel);
         let read = replica.read_or_note(
-            |sale, now_ms| (SaleSummary::of(sale, now_ms), sale.rules().test_mode),
+            move |sale, now_ms| {
+                (
+                    SaleSummary::for_channel(sale, channel, now_ms),
+                    sale.rules().test_mode,
+                )
+            },
             |noted: &ArchiveNote| Some((noted.figures.clone(), noted.test_mode)),
         );
         let (figures, test_mode) = reads::in_time(until, read).await?;

@@ -47,7 +47,8 @@ const SECONDS: [f64; 12] = [
 ];
 
 /// Services and rpcs that many nodes never serve. Their durations, 15 series a method, appear with the first call.
-const RARE_SERVICES: [&str; 5] = [
+const RARE_SERVICES: [&str; 6] = [
+    "/onsale.channel.v1.CatalogueService/GetOffer",
     "/onsale.channel.v1.CatalogueService/GetFlags",
     "/onsale.channel.v1.CatalogueService/GetProfile",
     "/onsale.channel.v1.CatalogueService/GetUpload",

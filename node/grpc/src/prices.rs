@@ -7,6 +7,7 @@ use domain::rejection::Rejection;
 use domain::sale::Enquiry;
 use onsale_api::prices::{price_message, skip_reason};
 use onsale_engine::input::{Violations, read_buyer, read_trip, read_types};
+use onsale_engine::offer::Offer;
 use onsale_engine::routing::peer::passed_on;
 use proto::channel::v1::prices_service_client::PricesServiceClient;
 use proto::channel::v1::prices_service_server::PricesService;
@@ -39,9 +40,22 @@ impl PricesService for Prices {
                 return reads::told_in_time(until, client.get_price_list(request)).await;
             }
         };
-        let known = reads::in_time(until, replica.read(|sale| sale.price_list())).await?;
+        let read = replica.read_now(move |sale, now_ms| {
+            (sale.price_list(), Offer::of(sale, reader.channel, now_ms))
+        });
+        let (known, offer) = reads::in_time(until, read).await?;
         let (version, known) = known.ok_or_else(|| status::rejected(Rejection::NoPrices, 0))?;
-        Ok(Response::new(list_message(version, &known, reader.channel)))
+        let mut list = list_message(version, &known, reader.channel);
+        for (listed, offered) in list.categories.iter_mut().zip(offer.categories()) {
+            for price in &mut listed.prices {
+                let all_in = offered
+                    .prices
+                    .iter()
+                    .find(|one| one.ticket_type == price.ticket_type);
+                price.all_in = all_in.map(|one| one.total);
+            }
+        }
+        Ok(Response::new(list))
     }
 
     async fn quote_tickets(
@@ -167,6 +181,7 @@ fn list_message(version: u32, known: &PriceList, channel: ChannelId) -> GetPrice
             Some(TypePrice {
                 ticket_type: kind.id.clone(),
                 price: (*price)?,
+                all_in: None,
             })
         });
         CategoryPrices {

@@ -2,7 +2,7 @@
 
 use prost::Message as _;
 use proto::channel::v1::{EventOrder, SearchEventsRequest};
-use proto::log::v1::{ListedMedium, ListedText, PutListing};
+use proto::log::v1::{ListedMedium, ListedName, ListedText, PutListing};
 use schemars::JsonSchema;
 use serde::Deserialize;
 
@@ -28,9 +28,9 @@ pub struct CatalogueQuery {
     /// Only events that start before this time.
     until: Option<String>,
     currency: String,
-    /// Only events with a price of at least this amount, such as 12.50. Requires `currency`.
+    /// Only events with an all-in price of at least this amount, such as 12.50. Requires `currency`.
     price_least: Option<String>,
-    /// Only events with a price of at most this amount. Requires `currency`.
+    /// Only events with an all-in price of at most this amount. Requires `currency`.
     price_most: Option<String>,
     /// Only the performances of the series with this ID.
     series: u64,
@@ -91,6 +91,7 @@ impl CatalogueQuery {
             order: order.into(),
             page_size: self.page_size,
             page_token: self.page,
+            ..SearchEventsRequest::default()
         })
     }
 }
@@ -151,7 +152,16 @@ pub fn listing(event_id: u64, listing: Listing) -> Result<PutListing, Problem> {
     Ok(put)
 }
 
-fn listed_text((tag, Text { title, description }): (String, Text)) -> Result<ListedText, Problem> {
+fn listed_text(
+    (
+        tag,
+        Text {
+            title,
+            description,
+            names,
+        },
+    ): (String, Text),
+) -> Result<ListedText, Problem> {
     text("texts.title", &title, false)?;
     let description = description.replace("\r\n", "\n");
     if description
@@ -162,7 +172,15 @@ fn listed_text((tag, Text { title, description }): (String, Text)) -> Result<Lis
              and tabs",
         ));
     }
+    for (name, shown) in &names {
+        text("texts.names", name, true)?;
+        text("texts.names", shown, true)?;
+    }
     Ok(ListedText {
+        names: names
+            .into_iter()
+            .map(|(name, text)| ListedName { name, text })
+            .collect(),
         language: language("texts", &tag)?,
         title,
         description,
@@ -172,6 +190,7 @@ fn listed_text((tag, Text { title, description }): (String, Text)) -> Result<Lis
 fn listed_medium(
     Medium {
         url,
+        upload,
         video,
         language: tag,
         caption,
@@ -183,7 +202,16 @@ fn listed_medium(
     let is_web = url.split_once("://").is_some_and(|(scheme, rest)| {
         ["http", "https"].contains(&scheme.to_lowercase().as_str()) && !rest.is_empty()
     });
-    if !is_web || url.contains(|letter: char| letter.is_control() || " \"<>".contains(letter)) {
+    let upload_id = upload.trim().to_ascii_lowercase();
+    if !upload_id.is_empty() {
+        if video || !url.is_empty() {
+            return Err(Problem::bad_request(
+                "media.upload: an upload is a picture, so leave out url and video",
+            ));
+        }
+    } else if !is_web
+        || url.contains(|letter: char| letter.is_control() || " \"<>".contains(letter))
+    {
         return Err(Problem::bad_request(format!(
             "media.url: {url:?} is not a valid URL, such as https://example.org/poster.jpg"
         )));
@@ -195,6 +223,7 @@ fn listed_medium(
     };
     Ok(ListedMedium {
         url: url.to_owned(),
+        upload_id,
         is_video: video,
         language,
         caption,

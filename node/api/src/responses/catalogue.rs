@@ -49,13 +49,17 @@ pub struct CatalogueEvent {
     pub sold_out: bool,
 }
 
-/// The lowest and highest list price of unrestricted tickets, excluding fees.
+/// The lowest and highest price of unrestricted tickets.
 #[derive(Debug, Serialize, JsonSchema)]
 pub struct PriceRange {
     pub currency: String,
     pub decimals: u32,
+    /// The list price, excluding fees.
     pub least: i64,
     pub most: i64,
+    /// What an order for one ticket of the first type costs now, with the discounts and fees of all channels, and tax.
+    pub all_in_least: i64,
+    pub all_in_most: i64,
 }
 
 /// The two request fields needed to create an event with the same seating plan.
@@ -123,11 +127,15 @@ impl From<pb::Event> for CatalogueEvent {
                      decimals,
                      least,
                      most,
+                     all_in_least,
+                     all_in_most,
                  }| PriceRange {
                     currency,
                     decimals,
                     least,
                     most,
+                    all_in_least,
+                    all_in_most,
                 },
             ),
             popularity: event.popularity,

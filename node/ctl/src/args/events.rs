@@ -231,8 +231,9 @@ pub struct EditListing {
     /// Description in plain text. An empty string removes it.
     #[arg(long)]
     pub description: Option<String>,
-    /// Link to an image. Can be repeated. Replaces all images, and an empty string removes them.
-    #[arg(long, value_name = "URL")]
+    /// Picture: a file to upload, an upload ID or a link. Can be repeated. Replaces all images, and an empty string
+    /// removes them.
+    #[arg(long, value_name = "FILE|ID|URL")]
     pub image: Vec<String>,
     /// Link to a video. Can be repeated. Replaces all videos, and an empty string removes them.
     #[arg(long, value_name = "URL")]

@@ -1,10 +1,14 @@
 //! Which events a search of the catalogue matches, and in which sequence.
 
+use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 
+use domain::ids::SaleId;
+use jiff::civil::Date;
 use proto::channel::v1::{EventOrder, EventPhase, SearchEventsRequest};
 use units::text;
 
+use crate::performance::Performance;
 use crate::routing::EventEntry;
 use crate::summary::SaleSummary;
 
@@ -13,6 +17,9 @@ const PAGE_MAX: usize = 1_000;
 const WORDS_BYTES_MAX: usize = 200;
 /// No stored kind, city or venue is longer.
 const NAME_BYTES_MAX: usize = 800;
+const DAY_MS: i64 = 86_400_000;
+/// An event that ends this soon after midnight belongs to the day before.
+const NIGHT_MS: i64 = 6 * 3_600_000;
 
 /// A field of a search that cannot be taken, and why.
 #[derive(Debug, PartialEq, Eq)]
@@ -26,13 +33,21 @@ pub struct Search {
     /// The currency, and the range in its minor units.
     price: Option<(String, RangeInclusive<i64>)>,
     series_id: u64,
+    event_ids: BTreeSet<u64>,
+    organiser: Option<text::Names>,
+    only_live: bool,
+    /// Set if events that are over by this time are left out.
+    current_ms: Option<i64>,
+    days: Option<RangeInclusive<Date>>,
+    /// If set, only these events match, in this order.
+    pub ranking: Option<Vec<SaleId>>,
     order: EventOrder,
     pub skip: usize,
     pub page_size: usize,
 }
 
 impl Search {
-    pub fn read(request: &SearchEventsRequest) -> Result<Search, Fault> {
+    pub fn read(request: &SearchEventsRequest, now_ms: u64) -> Result<Search, Fault> {
         let SearchEventsRequest {
             words,
             kind,
@@ -46,11 +61,28 @@ impl Search {
             page_size,
             page_token,
             series_id,
+            event_ids,
+            only_current,
+            only_live,
+            first_day,
+            last_day,
+            organiser,
+            one_per_series: _,
+            with_facets: _,
+            bought_with_event_id: _,
         } = request;
+        if event_ids.len() > PAGE_MAX {
+            return Err(Fault(
+                "event_ids",
+                format!("must have at most {PAGE_MAX} entries"),
+            ));
+        }
+        let (first_day, last_day) = (day("first_day", first_day)?, day("last_day", last_day)?);
         for (field, text, max) in [
             ("words", words, WORDS_BYTES_MAX),
             ("kind", kind, NAME_BYTES_MAX),
             ("place", place, NAME_BYTES_MAX),
+            ("organiser", organiser, NAME_BYTES_MAX),
         ] {
             if text.len() > max {
                 return Err(Fault(field, format!("must be {max} bytes or fewer")));
@@ -70,6 +102,13 @@ impl Search {
         };
         Ok(Search {
             series_id: *series_id,
+            event_ids: event_ids.iter().copied().collect(),
+            organiser: (!organiser.trim().is_empty()).then(|| text::Names::new([organiser])),
+            only_live: *only_live,
+            current_ms: only_current.then_some(now_ms as i64),
+            days: (first_day.or(last_day))
+                .map(|_| first_day.unwrap_or(Date::MIN)..=last_day.unwrap_or(Date::MAX)),
+            ranking: None,
             words: text::Search::new(words),
             kind: (!kind.trim().is_empty()).then(|| text::Names::new([kind])),
             place: text::Search::new(place),
@@ -99,36 +138,96 @@ impl Search {
         })
     }
 
+    /// Checks what can be decided without reading the sale.
     pub fn fits_description(&self, entry: &EventEntry) -> bool {
-        let listing = entry.listing.as_deref();
-        let (kind, city) = listing.map_or(("", ""), |listing| (&listing.kind, &listing.city));
-        let has_words = || {
-            let texts = listing.iter().flat_map(|listing| &listing.texts);
-            let texts = texts.flat_map(|text| [text.title.as_str(), &text.description]);
-            let names = [entry.name.as_str(), &entry.venue, kind, city];
-            self.words.matches(names.into_iter().chain(texts))
+        let kind = entry.listing.as_deref().map_or("", |listing| &listing.kind);
+        let is = |wanted: &Option<text::Names>, name: &str| {
+            wanted
+                .as_ref()
+                .is_none_or(|wanted| wanted.find(name).is_some())
         };
         let starts = |range: &RangeInclusive<i64>| {
             entry.starts_at_ms != 0 && range.contains(&entry.starts_at_ms)
         };
-        self.kind
-            .as_ref()
-            .is_none_or(|wanted| wanted.find(kind).is_some())
+        is(&self.kind, kind)
+            && is(&self.organiser, &entry.organiser)
             && self.starts_ms.as_ref().is_none_or(starts)
-            && self.place.matches([city, &entry.venue])
             && (self.series_id == 0 || entry.series_id == Some(self.series_id))
-            && has_words()
+            && (self.event_ids.is_empty() || self.event_ids.contains(&entry.sale.0))
+            && self
+                .ranking
+                .as_ref()
+                .is_none_or(|events| events.contains(&entry.sale))
+            && !(self.only_live && entry.test_mode)
+    }
+
+    pub fn fits_words(&self, entry: &EventEntry, figures: Option<&SaleSummary>) -> bool {
+        let listing = entry.listing.as_deref();
+        let (kind, city) = listing.map_or(("", ""), |listing| (&listing.kind, &listing.city));
+        let texts = listing.map_or(&[][..], |listing| &listing.texts);
+        let translated = |names: &[&str]| -> Vec<&str> {
+            let all = texts.iter().flat_map(|text| &text.names);
+            let meant = all.filter(|named| {
+                names
+                    .iter()
+                    .any(|name| named.name.eq_ignore_ascii_case(name))
+            });
+            meant.map(|named| named.text.as_str()).collect()
+        };
+        let mut names = vec![city, entry.venue.as_str()];
+        names.extend(
+            figures
+                .into_iter()
+                .flat_map(|figures| &figures.stops)
+                .map(String::as_str),
+        );
+        names.extend(translated(&names));
+        if !self.place.matches(names.iter().copied()) {
+            return false;
+        }
+        names.extend([entry.name.as_str(), kind]);
+        names.extend(translated(&[kind]));
+        names.extend(
+            texts
+                .iter()
+                .flat_map(|text| [text.title.as_str(), &text.description]),
+        );
+        self.words.matches(names)
+    }
+
+    pub fn fits_days(&self, entry: &EventEntry, figures: Option<&SaleSummary>) -> bool {
+        let starts_ms = entry.starts_at_ms;
+        if starts_ms == 0 {
+            return self.days.is_none();
+        }
+        // The sale closes with the last slot or entry rule. A day after the start is only its default.
+        let closes_ms = figures.map(|figures| figures.sale_closes_at_ms as i64);
+        let closes_ms = closes_ms.filter(|at_ms| *at_ms != starts_ms + DAY_MS);
+        let ends_ms = starts_ms
+            .max(entry.details.ends_at_ms)
+            .max(closes_ms.unwrap_or(0));
+        self.current_ms.is_none_or(|now_ms| now_ms < ends_ms)
+            && self.days.as_ref().is_none_or(|days| {
+                let zone = Performance::of(entry).zone;
+                zone.civil(starts_ms).date() <= *days.end()
+                    && zone.civil(starts_ms.max(ends_ms - NIGHT_MS)).date() >= *days.start()
+            })
     }
 
     pub fn fits_figures(&self, figures: Option<&SaleSummary>) -> bool {
         let is_affordable = self.price.as_ref().is_none_or(|(currency, range)| {
             let prices = figures.and_then(|figures| figures.prices.as_ref());
             prices.is_some_and(|is| {
-                is.currency == *currency && is.least <= *range.end() && is.most >= *range.start()
+                is.currency == *currency
+                    && is.all_in_least <= *range.end()
+                    && is.all_in_most >= *range.start()
             })
         });
         let live = figures.filter(|figures| !figures.cancelled);
+        let has_ended =
+            figures.is_some_and(|figures| figures.cancelled || figures.phase == EventPhase::Closed);
         is_affordable
+            && (self.current_ms.is_none() || !has_ended)
             && match self.order {
                 EventOrder::Hot => live.is_some_and(|figures| match figures.phase {
                     EventPhase::Announced => figures.popularity > 0,
@@ -148,12 +247,16 @@ impl Search {
             EventOrder::Price => figures
                 .prices
                 .as_ref()
-                .map(|prices| (prices.currency.clone(), prices.least)),
+                .map(|prices| (prices.currency.clone(), prices.all_in_least)),
             EventOrder::Hot => Some((String::new(), -(figures.popularity as i64))),
             EventOrder::Upcoming => (figures.sale_opens_at_ms != 0)
                 .then(|| (String::new(), figures.sale_opens_at_ms as i64)),
         });
         (
+            self.ranking
+                .iter()
+                .flatten()
+                .position(|sale| *sale == entry.sale),
             first.is_none(),
             first,
             entry.starts_at_ms == 0,
@@ -163,11 +266,15 @@ impl Search {
     }
 }
 
+fn day(field: &'static str, text: &str) -> Result<Option<Date>, Fault> {
+    let day = (!text.is_empty()).then(|| text.parse::<Date>()).transpose();
+    day.map_err(|_| Fault(field, "must be a day such as 2027-02-01".into()))
+}
+
 #[cfg(test)]
 mod tests {
     use std::sync::Arc;
 
-    use domain::ids::SaleId;
     use proto::channel::v1::PriceRange;
     use proto::log::v1::{ListedText, PutListing};
 
@@ -202,8 +309,10 @@ mod tests {
             prices: Some(PriceRange {
                 currency: currency.into(),
                 decimals: 2,
-                least,
-                most,
+                least: least - 5,
+                most: most - 5,
+                all_in_least: least,
+                all_in_most: most,
             }),
             popularity,
             sale_opens_at_ms,
@@ -234,10 +343,13 @@ mod tests {
     fn found(change: impl FnOnce(&mut SearchEventsRequest)) -> Result<Vec<u64>, &'static str> {
         let mut request = SearchEventsRequest::default();
         change(&mut request);
-        let search = Search::read(&request).map_err(|Fault(field, _)| field)?;
+        let search = Search::read(&request, 250).map_err(|Fault(field, _)| field)?;
         let mut events = season();
         events.retain(|(entry, figures)| {
-            search.fits_description(entry) && search.fits_figures(figures.as_ref())
+            search.fits_description(entry)
+                && search.fits_words(entry, figures.as_ref())
+                && search.fits_days(entry, figures.as_ref())
+                && search.fits_figures(figures.as_ref())
         });
         events.sort_by_key(|(entry, figures)| search.rank(entry, figures.as_ref()));
         Ok(events.iter().map(|(entry, _)| entry.sale.0).collect())
@@ -289,7 +401,50 @@ mod tests {
     }
 
     #[test]
+    fn events_are_found_by_id_and_while_they_are_current() {
+        assert_eq!(found(|ask| ask.event_ids = vec![3, 2, 9]), Ok(vec![2, 3]));
+        assert_eq!(found(|ask| ask.only_current = true), Ok(vec![1, 5, 3]));
+    }
+
+    #[test]
+    fn days_are_the_venues_and_cover_the_whole_run() {
+        let (mut entry, _) = season().remove(0);
+        entry.details.zone = "+08:00".into();
+        // From 2 January, 07:00, to 6 January, 01:00.
+        entry.starts_at_ms = DAY_MS - 3_600_000;
+        entry.details.ends_at_ms = 5 * DAY_MS - 7 * 3_600_000;
+        let days = (1..=7).filter(|day| {
+            let request = SearchEventsRequest {
+                first_day: format!("1970-01-0{day}"),
+                last_day: format!("1970-01-0{day}"),
+                ..SearchEventsRequest::default()
+            };
+            Search::read(&request, 0).unwrap().fits_days(&entry, None)
+        });
+        assert_eq!(days.collect::<Vec<_>>(), [2, 3, 4, 5]);
+    }
+
+    #[test]
+    fn trains_are_found_by_their_stops() {
+        let figures = SaleSummary {
+            stops: vec!["Zürich".into()],
+            ..SaleSummary::default()
+        };
+        let request = SearchEventsRequest {
+            place: "zurich".into(),
+            ..SearchEventsRequest::default()
+        };
+        let (search, (entry, _)) = (Search::read(&request, 0).unwrap(), season().remove(0));
+        assert!(search.fits_words(&entry, Some(&figures)) && !search.fits_words(&entry, None));
+    }
+
+    #[test]
     fn a_refusal_names_its_field() {
+        assert_eq!(found(|ask| ask.last_day = "soon".into()), Err("last_day"));
+        assert_eq!(
+            found(|ask| ask.event_ids = vec![1; 1_001]),
+            Err("event_ids")
+        );
         assert_eq!(found(|ask| ask.price_most = Some(1)), Err("currency"));
         assert_eq!(found(|ask| ask.page_size = 1_001), Err("page_size"));
         assert_eq!(found(|ask| ask.page_token = "x".into()), Err("page_token"));

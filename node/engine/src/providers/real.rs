@@ -54,6 +54,13 @@ impl Real {
         })
     }
 
+    /// Returns the kind of the account, if it takes this currency.
+    pub fn kind_for(&self, currency: &str) -> Option<&'static str> {
+        self.settings
+            .takes_currency(currency)
+            .then(|| self.settings.kind())
+    }
+
     pub fn takes(&self, terms: &Terms) -> bool {
         self.settings.takes(terms)
     }

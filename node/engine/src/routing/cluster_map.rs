@@ -2,7 +2,7 @@
 //! the partners' services and the door of the node look up. Answers from memory, never waits.
 
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, OnceLock, Weak};
 
 use actors::calls::Calls;
 use actors::{SaleHandle, Sales};
@@ -19,12 +19,15 @@ use tokio::sync::watch;
 use super::{EventEntry, Owner, Router};
 use crate::gateway::{Directory, PeerChannel, Route, boxed};
 use crate::privacy::MasterFile;
+use crate::recommend::AlsoBought;
 
 /// Made before the cluster starts, because the cluster's peer listener already serves from it.
 pub struct ClusterRouter {
     pub sales: Arc<Sales>,
     master: Arc<MasterFile>,
     cluster: OnceLock<Cluster>,
+    /// Weak, so that the router does not keep the index open.
+    also_bought: OnceLock<Weak<AlsoBought>>,
     /// True once the map was seen to be of this node's own time.
     has_joined: AtomicBool,
 }
@@ -42,12 +45,20 @@ impl ClusterRouter {
             sales,
             master: Arc::default(),
             cluster: OnceLock::new(),
+            also_bought: OnceLock::new(),
             has_joined: AtomicBool::new(false),
         }
     }
 
     pub fn sealing_with(self, master: Arc<MasterFile>) -> ClusterRouter {
         ClusterRouter { master, ..self }
+    }
+
+    /// Gives partners recommendations from this index, for as long as the caller keeps the result.
+    pub fn recommend_from(&self, index: index::Index) -> Arc<AlsoBought> {
+        let also_bought = Arc::new(AlsoBought::new(index));
+        let _again = self.also_bought.set(Arc::downgrade(&also_bought));
+        also_bought
     }
 
     /// Before this, nothing is anywhere.
@@ -160,6 +171,10 @@ impl Router for ClusterRouter {
 
     fn master_file(&self) -> Arc<MasterFile> {
         Arc::clone(&self.master)
+    }
+
+    fn also_bought(&self) -> Option<Arc<AlsoBought>> {
+        self.also_bought.get()?.upgrade()
     }
 
     fn cluster(&self) -> Option<&Cluster> {

@@ -23,6 +23,15 @@ pub struct Reader {
 }
 
 impl Reader {
+    /// Returns the reader that stands for staff between nodes. It sees the tickets of all channels.
+    pub fn staff() -> Reader {
+        Reader {
+            partner: PartnerId(0),
+            channel: ChannelId(0),
+            bound: Bound::default(),
+        }
+    }
+
     pub fn of(caller: &Caller) -> Reader {
         Reader {
             partner: caller.partner,
@@ -53,14 +62,14 @@ pub fn passed_on<T>(message: T, reader: Reader, until: Option<Instant>) -> Reque
     request
 }
 
-/// Asks the node that leads a sale for its event.
-pub async fn event_at_peer(channel: PeerChannel, sale: SaleId, until: Instant) -> Option<Event> {
-    // The answer is the same for every partner.
-    let reader = Reader {
-        partner: PartnerId(0),
-        channel: ChannelId(0),
-        bound: Bound::default(),
-    };
+/// Asks the node that leads a sale for its event, as a partner sees it, or else as staff do.
+pub async fn event_at_peer(
+    channel: PeerChannel,
+    sale: SaleId,
+    reader: Option<Reader>,
+    until: Instant,
+) -> Option<Event> {
+    let reader = reader.unwrap_or_else(Reader::staff);
     let request = self::passed_on(GetEventRequest { event_id: sale.0 }, reader, Some(until));
     let answer = CatalogueServiceClient::new(channel)
         .get_event(request)

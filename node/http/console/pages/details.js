@@ -3,7 +3,8 @@
 import { get, send, stepKey } from "../api.js";
 import { action, ask, form, notify, partly, showWarnings, submit, tell } from "../ask.js";
 import { copy, organiserField, zoneField } from "../create.js";
-import { bar, button, card, check, field, h, input, quiet } from "../dom.js";
+import { bar, button, card, check, field, h, input, link, quiet } from "../dom.js";
+import { uploadPicture } from "../picture.js";
 import { table } from "../table.js";
 import { clockAt, dated, language, momentOf, money, number, t } from "../text.js";
 
@@ -23,6 +24,13 @@ function several(known, blank, add, fields) {
 
 /** Returns the numbers of the groups whose field of this name is filled. @param {Record<string, string>} given @param {string} name */
 const filled = (given, name) => Object.keys(given).filter((key) => key.startsWith(`${name}-`) && given[key].trim()).map((key) => key.slice(name.length + 1));
+
+/** Reads lines such as `Stalls = Parkett`. @param {string} text */
+function readNames(text) {
+  const pairs = text.split("\n").filter((line) => line.trim()).map((line) => line.trim().split(/\s*[=＝]\s*(.*)/, 2));
+  if (pairs.some(([name, shown]) => !name || !shown)) throw new Error(t("details.names.invalid"));
+  return Object.fromEntries(pairs);
+}
 
 /** @param {Page} page @param {Child} fields @param {import("../ask.js").Submit} write */
 function editable({ may, reload }, fields, write) {
@@ -55,18 +63,22 @@ function listingCard(page) {
     input(t("event.address"), "address", { maxlength: 200, value: event.address }),
     event.orders > 0 && check(t("details.correction"), "correction", false),
     organiserField(page.session, event.organiser),
-    several(texts, { tag: texts.length ? "" : language, title: "", description: "" }, t("details.text"), ({ tag, title, description }, at) => [
+    several(texts, { tag: texts.length ? "" : language, title: "", description: "", names: {} }, t("details.text"), ({ tag, title, description, names }, at) => [
       h("div", { class: "pair" }, input(t("language"), `tag-${at}`, { value: tag }, t("details.tag.hint")), input(t("details.title"), `title-${at}`, { value: title })),
       field(t("details.description"), h("textarea", { name: `description-${at}`, rows: 3, class: "prose" }, description)),
+      field(t("details.names"), h("textarea", { name: `names-${at}`, rows: 2, class: "prose" }, Object.entries(names ?? {}).map((pair) => pair.join(" = ")).join("\n")), t("details.names.hint")),
     ]),
-    several(listing.media, { url: "", video: false, language: "", caption: "" }, t("details.medium"), (medium, at) => [
-      input(t("details.url"), `url-${at}`, { type: "url", value: medium.url }),
+    input(t("details.picture"), "pictures", { type: "file", accept: "image/*", multiple: true }, t("details.picture.hint")),
+    several(listing.media, { url: "", upload: "", video: false, language: "", caption: "" }, t("details.medium"), (medium, at) => [
+      medium.upload
+        ? [link(t("details.picture.view"), `/v1/uploads/${medium.upload}`), check(t("details.picture.keep"), `url-${at}`, true)]
+        : input(t("details.url"), `url-${at}`, { type: "url", value: medium.url }),
       h("div", { class: "pair" }, input(t("details.caption"), `caption-${at}`, { value: medium.caption }), input(t("language"), `language-${at}`, { value: medium.language })),
-      check(t("details.video"), `video-${at}`, medium.video),
+      !medium.upload && check(t("details.video"), `video-${at}`, medium.video),
     ]),
     check(t("details.publish"), "published", !listing.draft),
   ];
-  return card(t("details.listing"), editable(page, fields, async (given, key) => {
+  return card(t("details.listing"), editable(page, fields, async (given, key, element) => {
     const { kind, city } = given;
     /** @type {Record<string, string>} */
     const changes = {};
@@ -80,8 +92,14 @@ function listingCard(page) {
     }
     const tags = filled(given, "tag");
     if (new Set(tags.map((at) => given[`tag-${at}`])).size < tags.length) throw new Error(t("details.twice"));
-    const texts = Object.fromEntries(tags.map((at) => [given[`tag-${at}`], { title: given[`title-${at}`], description: given[`description-${at}`] }]));
-    const media = filled(given, "url").map((at) => ({ url: given[`url-${at}`], caption: given[`caption-${at}`], language: given[`language-${at}`], video: Boolean(given[`video-${at}`]) }));
+    const texts = Object.fromEntries(tags.map((at) => [given[`tag-${at}`], { title: given[`title-${at}`], description: given[`description-${at}`], names: readNames(given[`names-${at}`]) }]));
+    const media = filled(given, "url").map((at) => {
+      const upload = listing.media[Number(at)]?.upload;
+      return { upload, url: upload ? "" : given[`url-${at}`], caption: given[`caption-${at}`], language: given[`language-${at}`], video: Boolean(given[`video-${at}`]) };
+    });
+    for (const file of /** @type {HTMLInputElement} */ (element.elements.namedItem("pictures")).files ?? []) {
+      media.push({ upload: await uploadPicture(file, event.organiser), url: "", caption: "", language: "", video: false });
+    }
     await send("PUT", `${path}/listing`, { kind, city, zone: given.zone, texts, media, draft: !given.published }, key);
     if (!Object.keys(changes).length) return;
     /** @type {Api["ChangedEvent"]} */

@@ -156,6 +156,29 @@ impl AccountConfig {
         }
     }
 
+    /// Returns the value of `kind` in the configuration.
+    pub fn kind(&self) -> &'static str {
+        match self {
+            Self::Stripe { .. } => "stripe",
+            Self::Paypal { .. } => "paypal",
+            Self::Alipay { .. } => "alipay",
+            Self::Wechatpay { .. } => "wechatpay",
+            Self::Unionpay { .. } => "unionpay",
+        }
+    }
+
+    pub fn takes_currency(&self, currency: &str) -> bool {
+        // A whole amount in every currency.
+        let amount = 10_000;
+        match self {
+            Self::Stripe { .. } => stripe::to_theirs(amount, currency).is_ok(),
+            Self::Paypal { .. } => paypal::to_theirs(amount, currency).is_ok(),
+            Self::Alipay { .. } | Self::Wechatpay { .. } | Self::Unionpay { .. } => {
+                currency == "CNY"
+            }
+        }
+    }
+
     /// Checks whether the provider has the currency, and can write the amount and the order's number.
     pub fn takes(&self, terms: &Terms) -> bool {
         let (amount, currency) = (terms.amount, terms.currency.as_str());

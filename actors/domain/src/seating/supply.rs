@@ -1,0 +1,73 @@
+//! What a shop shows before anything is held: the available places by section and category, and a channel's limits.
+
+use crate::ids::ChannelId;
+use crate::seating::Seating;
+use crate::venue::{SectionPlan, Venue};
+
+/// The places of one category in one section. Wheelchair places and their companion seats are counted separately.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Supply {
+    pub section: u16,
+    pub category: u16,
+    pub is_seated: bool,
+    pub is_accessible: bool,
+    pub is_add_on: bool,
+    pub available: u32,
+}
+
+/// The limits on the holds of one channel.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct ChannelLimits {
+    /// The places that its quota still allows, whether they are available or not.
+    pub quota_left: u32,
+    /// 0 means no limit.
+    pub buyer_limit: u32,
+    pub hold_seats_max: u32,
+    pub hold_ttl_ms: u32,
+    pub hold_life_max_ms: u32,
+}
+
+impl Seating {
+    pub(crate) fn supply(&self, venue: &Venue) -> Vec<Supply> {
+        let pools = self.seats.layout.pools.iter().zip(&self.seats.tallies);
+        let seated = pools.map(|(pool, [free, ..])| Supply {
+            section: pool.section,
+            category: pool.category,
+            is_seated: true,
+            is_accessible: pool.accessible,
+            is_add_on: false,
+            available: *free,
+        });
+        let sections = (0..=u16::MAX).zip(&venue.sections);
+        let standing = sections.filter_map(|(section, plan)| match plan {
+            SectionPlan::Seated { .. } => None,
+            SectionPlan::General { category, .. } => Some(Supply {
+                section,
+                category: *category,
+                is_seated: false,
+                is_accessible: false,
+                is_add_on: (self.roles.as_ref()).is_some_and(|roles| roles.is_addition(section)),
+                available: self.seats.general(section)?.free(),
+            }),
+        });
+        let mut all: Vec<Supply> = seated.chain(standing).collect();
+        all.sort_by_key(|supply| (supply.category, supply.section));
+        all
+    }
+
+    pub(crate) fn channel_limits(&self, channel: ChannelId) -> ChannelLimits {
+        let corporate = self.corporate(channel);
+        let (hold_ttl_ms, hold_life_max_ms) = self.hold_times(channel);
+        ChannelLimits {
+            quota_left: if self.rules.channels.is_empty() {
+                u32::MAX
+            } else {
+                self.quota_left(channel)
+            },
+            buyer_limit: corporate.map_or(self.rules.buyer_limit, |_| 0),
+            hold_seats_max: corporate.map_or(self.rules.hold_seats_max, |terms| terms.tickets_max),
+            hold_ttl_ms,
+            hold_life_max_ms,
+        }
+    }
+}

@@ -1,0 +1,315 @@
+//! What one channel can sell of an event: the tickets left and their all-in prices.
+//!
+//! [`Offer::of`] copies a few counters on the sale's thread. Prices are computed from that copy, with the code that
+//! prices a hold.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use domain::ids::ChannelId;
+use domain::price::{
+    Basket, FeePer, Kind, List, Price, PurchaseOptions, Scratch, Spot, Stock, TicketChoice,
+    TicketType, WHOLE_PPM, Word,
+};
+use domain::rejection::Phase;
+use domain::sale::Supply;
+use domain::{PriceList, Sale};
+use proto::channel::v1 as pb;
+
+pub struct Offer {
+    /// The tickets that are available now, without add-ons.
+    pub tickets: u32,
+    /// The tickets of later batches.
+    pub later: u32,
+    pub next_batch_ms: u64,
+    channel: ChannelId,
+    /// Sorted by category and section, and limited by the channel's batches.
+    supply: Vec<Supply>,
+    add_ons: Vec<Spot>,
+    prices: Option<Arc<PriceList>>,
+    stock: Vec<Stock>,
+    /// The lowest and the highest fare of a line, or 1 and 1.
+    fares: (u16, u16),
+    /// The time at which the prices apply.
+    at_ms: u64,
+    closes_ms: u64,
+}
+
+/// One ticket to be priced.
+#[derive(Clone, Copy)]
+struct Single<'a> {
+    kind: &'a TicketType,
+    place: &'a Supply,
+    fare: u16,
+}
+
+/// Returns when the sale opens by its waiting room, sales window or reminder, or 0 if that is unknown.
+pub fn opens_at_ms(sale: &Sale) -> u64 {
+    let room = sale.room().map(|room| room.plan().open_at_ms);
+    room.max(sale.sale_opens_ms())
+        .unwrap_or(sale.policy().opens_at_ms)
+}
+
+impl Offer {
+    pub fn of(sale: &Sale, channel: ChannelId, now_ms: u64) -> Offer {
+        let mut supply = sale.supply();
+        let add_ons = supply.iter().filter(|place| place.is_add_on);
+        let add_ons: Vec<Spot> = add_ons.map(spot).collect();
+        let mut sections = sale.availability(channel, None, now_ms);
+        for place in &mut supply {
+            if let Some(section) = sections.get(usize::from(place.section)) {
+                place.available = place.available.min(section.tickets);
+            }
+        }
+        sections.retain(|one| add_ons.iter().all(|spot| spot.section != Some(one.section)));
+        let tickets: u32 = if sections.is_empty() {
+            sale.free_to_admit()
+        } else {
+            sections.iter().map(|one| one.tickets).sum()
+        };
+        let later = sections.iter().filter(|one| one.later > 0);
+        let quota_left = sale.channel_limits(channel).quota_left;
+        let fares = sale
+            .inventory()
+            .line
+            .iter()
+            .flat_map(|line| line.fares.iter().flatten().copied());
+        let mut offer = Offer {
+            tickets: tickets.min(quota_left),
+            later: quota_left.min(later.clone().map(|one| one.later).sum()),
+            next_batch_ms: later.map(|one| one.next_batch_ms).min().unwrap_or(0),
+            channel,
+            supply,
+            add_ons,
+            prices: sale.price_list().map(|(_, prices)| prices),
+            stock: sale.rule_stock(),
+            fares: (fares.clone().min().unwrap_or(1), fares.max().unwrap_or(1)),
+            at_ms: match sale.phase_at(now_ms) {
+                Phase::Announced => now_ms.max(opens_at_ms(sale)),
+                Phase::Open | Phase::Paused => now_ms,
+                // The figures of a finished event must not change, or the archive would keep loading it.
+                Phase::Closed => sale.now_ms(),
+            },
+            closes_ms: sale.sale_closes_ms().unwrap_or(u64::MAX),
+        };
+        let first_type_ms = offer.public_types().map(|(_, kind)| kind.from_ms).min();
+        offer.at_ms = offer.at_ms.max(first_type_ms.unwrap_or(0));
+        offer
+    }
+
+    pub fn list(&self) -> Option<&List> {
+        self.prices.as_ref().map(|prices| &prices.list)
+    }
+
+    /// Returns the types that everybody in the channel can buy now or later.
+    fn public_types(&self) -> impl Iterator<Item = (u16, &TicketType)> {
+        let types = self
+            .list()
+            .into_iter()
+            .flat_map(|list| (0..=u16::MAX).zip(&list.types));
+        types.filter(|(_, kind)| {
+            kind.who.has(self.channel, &PurchaseOptions::default())
+                && !(1..=self.at_ms).contains(&kind.until_ms)
+        })
+    }
+
+    /// Returns the types that are on sale to everybody in the channel, with their positions in the list.
+    pub fn types(&self) -> impl Iterator<Item = (u16, &TicketType)> {
+        self.public_types()
+            .filter(|(_, kind)| kind.from_ms <= self.at_ms)
+    }
+
+    fn by_category(&self) -> impl Iterator<Item = &[Supply]> {
+        self.supply.chunk_by(|a, b| a.category == b.category)
+    }
+
+    /// Returns the lowest all-in price of a category's first type, and the highest of any type.
+    pub fn range(&self) -> Option<(i64, i64)> {
+        self.range_of(|place| place.available > 0)
+            .or_else(|| self.range_of(|_| true))
+    }
+
+    fn range_of(&self, counts: fn(&Supply) -> bool) -> Option<(i64, i64)> {
+        let list = self.list()?;
+        let categories = self
+            .by_category()
+            .filter(|places| places.iter().any(|place| !place.is_add_on && counts(place)));
+        let ranges = categories.filter_map(|places| {
+            let listed = |at: u16| list.listed(places[0].category, at);
+            let (_, first) = self.types().find(|(at, _)| listed(*at).is_some())?;
+            let (_, dearest) = self.types().max_by_key(|(at, _)| listed(*at))?;
+            let (first, dearest) = (self.all_in(places, first)?, self.all_in(places, dearest)?);
+            Some((first.total, first.total_most.max(dearest.total_most)))
+        });
+        ranges.reduce(|a, b| (a.0.min(b.0), a.1.max(b.1)))
+    }
+
+    /// Returns every category by its index, without names and colours.
+    pub fn categories(&self) -> Vec<pb::CategoryOffer> {
+        let mut categories = Vec::new();
+        for places in self.by_category() {
+            let add_on = places.iter().all(|place| place.is_add_on);
+            let limit = if add_on { u32::MAX } else { self.tickets };
+            let accessible = places.iter().filter(|place| place.is_accessible);
+            categories.resize_with(places[0].category.into(), pb::CategoryOffer::default);
+            categories.push(pb::CategoryOffer {
+                tickets: limit.min(places.iter().map(|place| place.available).sum()),
+                accessible_tickets: limit
+                    .min(accessible.clone().map(|place| place.available).sum()),
+                has_accessible: accessible.count() > 0,
+                has_seats: places.iter().any(|place| place.is_seated),
+                add_on,
+                prices: self
+                    .types()
+                    .filter_map(|(_, kind)| self.all_in(places, kind))
+                    .collect(),
+                ..pb::CategoryOffer::default()
+            });
+        }
+        categories
+    }
+
+    /// Prices one ticket of a type in the places of one category.
+    fn all_in(&self, places: &[Supply], kind: &TicketType) -> Option<pb::AllInPrice> {
+        let list = self.list()?;
+        // Sections that the same rules name cost the same.
+        let mut known = BTreeMap::new();
+        let mut totals = Vec::with_capacity(places.len());
+        for place in places {
+            let rules = list.terms.rules().iter().fold(0_u64, |rules, rule| {
+                (rules << 1) | u64::from(rule.sections.binary_search(&place.section).is_ok())
+            });
+            let fare = if place.is_seated { self.fares.0 } else { 1 };
+            let single = Single { kind, place, fare };
+            let total = known
+                .entry((rules, place.is_add_on, fare))
+                .or_insert_with(|| self.total(single, self.at_ms, &self.stock));
+            totals.push((single, (*total)?));
+        }
+        let mut sections = Vec::new();
+        if totals.windows(2).any(|pair| pair[0].1 != pair[1].1) {
+            sections.extend(totals.iter().map(|(single, total)| pb::SectionTotal {
+                section: single.place.section.into(),
+                total: *total,
+            }));
+            sections.dedup();
+        }
+        if places.iter().any(|place| place.available > 0) {
+            totals.retain(|(single, _)| single.place.available > 0);
+        }
+        let (cheapest, total) = *totals.iter().min_by_key(|(_, total)| *total)?;
+        let (mut dearest, mut total_most) = *totals.iter().max_by_key(|(_, total)| *total)?;
+        if dearest.place.is_seated && dearest.fare != self.fares.1 {
+            dearest.fare = self.fares.1;
+            total_most = self.total(dearest, self.at_ms, &self.stock)?;
+        }
+        let price = self.price(cheapest, self.at_ms, &self.stock)?;
+        let (fees, order_fees) = self.fees(list, &price);
+        let paid_elsewhere = price.total - total;
+        Some(pb::AllInPrice {
+            ticket_type: kind.id.clone(),
+            total,
+            total_most,
+            fees: fees - paid_elsewhere,
+            order_fees: order_fees - paid_elsewhere,
+            sections,
+            tier: self.tier(list, cheapest, &price, total),
+        })
+    }
+
+    fn price(&self, single: Single<'_>, now_ms: u64, stock: &[Stock]) -> Option<Price> {
+        let kind = Word::new(&single.kind.id)?;
+        let wishes = PurchaseOptions {
+            tickets: vec![TicketChoice { kind, count: 1 }],
+            ..PurchaseOptions::default()
+        };
+        let basket = Basket {
+            now_ms,
+            channel: self.channel,
+            wishes: &wishes,
+            spots: &[spot(single.place)],
+            fares: &[single.fare],
+            add_ons: &self.add_ons,
+            stock,
+        };
+        self.list()?
+            .price(&basket, &mut Scratch::default(), |_| {})
+            .ok()
+    }
+
+    /// An add-on's total leaves out the fees per order, which the ticket beside it already includes.
+    fn total(&self, single: Single<'_>, now_ms: u64, stock: &[Stock]) -> Option<i64> {
+        let price = self.price(single, now_ms, stock)?;
+        if single.place.is_add_on {
+            Some(price.total - self.fees(self.list()?, &price).1)
+        } else {
+            Some(price.total)
+        }
+    }
+
+    /// Returns all fees of a price, and their fixed part per order, both with tax.
+    fn fees(&self, list: &List, price: &Price) -> (i64, i64) {
+        let lines = list.fee_lines(&price.tickets, self.channel);
+        lines.fold((0, 0), |(all, per_order), line| {
+            let rate = if list.taxes.included {
+                0
+            } else {
+                line.fee.tax_ppm
+            };
+            let whole = i128::from(WHOLE_PPM);
+            let gross =
+                |net: i64| net + ((i128::from(net) * i128::from(rate) + whole / 2) / whole) as i64;
+            let fixed = if line.fee.per == FeePer::Order {
+                line.fee.amount
+            } else {
+                0
+            };
+            (all + gross(line.amount), per_order + gross(fixed))
+        })
+    }
+
+    /// Returns the first of the ticket's discounts to end, if its price rises then.
+    fn tier(
+        &self,
+        list: &List,
+        single: Single<'_>,
+        price: &Price,
+        total: i64,
+    ) -> Option<pb::PriceTier> {
+        let tiers = price.off.iter().filter_map(|off| {
+            let at = usize::from(off.rule);
+            let rule = list.terms.rules().get(at)?;
+            let until_ms = if rule.until_ms < self.closes_ms {
+                rule.until_ms
+            } else {
+                0
+            };
+            let (tickets, next_total) = match rule.kind {
+                Kind::First { until_sold, .. } => {
+                    let mut stock = self.stock.clone();
+                    let sold = std::mem::replace(&mut stock.get_mut(at)?.sold, until_sold);
+                    (
+                        until_sold.saturating_sub(sold),
+                        self.total(single, self.at_ms, &stock)?,
+                    )
+                }
+                _ if until_ms > 0 => (0, self.total(single, until_ms, &self.stock)?),
+                _ => return None,
+            };
+            (next_total > total).then(|| pb::PriceTier {
+                name: list.limits[at].id.clone(),
+                until_ms,
+                tickets,
+                next_total,
+            })
+        });
+        tiers.min_by_key(|tier| (tier.tickets == 0, tier.until_ms, tier.tickets))
+    }
+}
+
+fn spot(place: &Supply) -> Spot {
+    Spot {
+        category: place.category,
+        section: Some(place.section),
+    }
+}

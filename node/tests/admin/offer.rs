@@ -1,0 +1,213 @@
+//! What a shop is told before it holds anything: all-in prices, its own availability, pictures and related events.
+
+use proto::channel::v1 as pb;
+use serde_json::json;
+
+use crate::admin::ask::until;
+use crate::admin::matrix::house::{House, OTHERS, OURS, best, id};
+use crate::admin::profile::upload;
+
+const PRICES: &str = r#"currency = "EUR"
+type = [{ id = "adult" }, { id = "press", codes = ["SECRET"] }]
+prices = { Front = 100, Middle = 100, Back = 100 }
+fee = [{ name = "Service", amount = 15, per = "ticket" }, { name = "Order", amount = 5, per = "order" }]
+rule = [
+  { id = "first-two", kind = "first", until_sold = 2, price = 40 },
+  { id = "friends", kind = "amount", off = 10, codes = ["FRIENDS"] },
+]
+"#;
+
+#[test]
+fn shops_are_told_what_they_can_sell() {
+    let house = House::start();
+    all_in_prices_equal_the_total_of_a_hold(&house);
+    seats_of_another_channel_are_sold_out(&house);
+    listings_carry_pictures_names_and_facets(&house);
+    events_are_found_by_what_their_buyers_also_bought(&house);
+}
+
+fn on_sale(house: &House) -> u64 {
+    let event = house.event(OURS);
+    house.put_on_sale(event);
+    event
+}
+
+fn get_offer(house: &House, event_id: u64, etag: &str) -> pb::GetOfferResponse {
+    let if_none_match = etag.to_owned();
+    house
+        .ask_as_shop(
+            "get_offer",
+            pb::GetOfferRequest {
+                event_id,
+                if_none_match,
+            },
+        )
+        .unwrap()
+}
+
+fn search(house: &House, request: pb::SearchEventsRequest) -> pb::SearchEventsResponse {
+    house.ask_as_shop("search_events", request).unwrap()
+}
+
+fn all_in_prices_equal_the_total_of_a_hold(house: &House) {
+    let event_id = on_sale(house);
+    house.done("PUT", &format!("/v1/events/{event_id}/prices"), PRICES);
+    let mut etag = String::new();
+    for (total, tier) in [
+        (6_000, Some((2, 12_000))),
+        (6_000, Some((1, 12_000))),
+        (12_000, None),
+    ] {
+        let response = get_offer(house, event_id, &etag);
+        let text = format!("{response:?}").to_lowercase();
+        assert!(
+            ["friends", "secret", "press"]
+                .iter()
+                .all(|word| !text.contains(word)),
+            "{text}"
+        );
+        etag = response.etag;
+        assert_eq!(get_offer(house, event_id, &etag).offer, None);
+
+        let (event, offer) = (response.event.unwrap(), response.offer.unwrap());
+        let price = &offer.categories[0].prices[0];
+        assert_eq!(
+            (&*offer.categories[0].name, offer.takes_codes),
+            ("Front", true)
+        );
+        assert_eq!(
+            (price.total, price.fees, price.order_fees),
+            (total, 2_000, 500)
+        );
+        assert_eq!(
+            price
+                .tier
+                .as_ref()
+                .map(|tier| (tier.tickets, tier.next_total)),
+            tier
+        );
+        assert_eq!(
+            event.prices.map(|range| (range.least, range.all_in_least)),
+            Some((10_000, total))
+        );
+        let list: pb::GetPriceListResponse = house
+            .ask_as_shop("get_price_list", pb::GetPriceListRequest { event_id })
+            .unwrap();
+        assert!(
+            list.categories[0]
+                .prices
+                .iter()
+                .map(|price| price.all_in)
+                .eq([Some(total), None])
+        );
+        assert_eq!(house.hold(best(event_id, 1)).price.unwrap().total, total);
+    }
+    for (most, found) in [(10_000, 0), (12_000, 1)] {
+        let request = pb::SearchEventsRequest {
+            event_ids: vec![event_id],
+            currency: "EUR".into(),
+            price_most: Some(most),
+            ..Default::default()
+        };
+        assert_eq!(search(house, request).total, found);
+    }
+}
+
+fn seats_of_another_channel_are_sold_out(house: &House) {
+    let event_id = on_sale(house);
+    let floor = get_offer(house, event_id, "").offer.unwrap().tickets - 2;
+    let rules = json!({ "channels": [{ "channel": 7, "floor": floor }] });
+    house.done(
+        "PUT",
+        &format!("/v1/events/{event_id}/rules"),
+        &rules.to_string(),
+    );
+    let offer = get_offer(house, event_id, "").offer.unwrap();
+    assert_eq!((offer.tickets, offer.categories[0].tickets), (2, 2));
+
+    house.order(best(event_id, 2));
+    let response: pb::GetEventResponse = house
+        .ask_as_shop("get_event", pb::GetEventRequest { event_id })
+        .unwrap();
+    let event = response.event.unwrap();
+    assert_eq!(
+        (
+            event.sold_out,
+            event.tickets_available,
+            event.seats.unwrap().free
+        ),
+        (true, 0, floor)
+    );
+    let for_staff = house.done("GET", "/v1/catalogue", "");
+    assert!(
+        for_staff["events"]
+            .as_array()
+            .unwrap()
+            .iter()
+            .all(|event| event["sold_out"] == false)
+    );
+}
+
+fn listings_carry_pictures_names_and_facets(house: &House) {
+    let (picture, key) = (upload(house), house.local.operator_key());
+    let listing = json!({
+        "kind": "opera",
+        "city": "Köln",
+        "texts": { "zh": { "names": { "Köln": "科隆" } } },
+        "media": [{ "upload": picture }],
+    });
+    for (organiser, status) in [(OURS, 200), (OURS, 200), (OTHERS, 400)] {
+        let path = format!("/v1/events/{}/listing", house.event(organiser));
+        assert_eq!(
+            house.ask(key, "PUT", &path, &listing.to_string()).status,
+            status
+        );
+    }
+    assert_eq!(
+        house
+            .ask(key, "DELETE", &format!("/v1/uploads/{picture}"), "")
+            .problem(),
+        "CONFLICT"
+    );
+    let request = pb::SearchEventsRequest {
+        place: "科隆".into(),
+        with_facets: true,
+        ..Default::default()
+    };
+    let found = search(house, request);
+    assert_eq!(
+        found.events[0].listing.as_ref().unwrap().media[0].upload_id,
+        picture
+    );
+    assert_eq!(
+        (&*found.kinds[0].value, found.kinds[0].events),
+        ("opera", 2)
+    );
+    assert_eq!(found.cities[0].names[0].name, "科隆");
+}
+
+fn events_are_found_by_what_their_buyers_also_bought(house: &House) {
+    let [first, second, unrelated] = [(); 3].map(|()| on_sale(house));
+    for _ in 0..5 {
+        let buyer = id();
+        for event in [first, second] {
+            house.order(pb::PlaceHoldRequest {
+                buyer: buyer.clone(),
+                ..best(event, 1)
+            });
+        }
+        house.order(best(unrelated, 1));
+    }
+    until("the node has learned from the orders", || {
+        let request = pb::SearchEventsRequest {
+            bought_with_event_id: first,
+            ..Default::default()
+        };
+        let found = search(house, request).events;
+        found
+            .iter()
+            .map(|event| event.event_id)
+            .eq([second])
+            .then_some(())
+    });
+}
