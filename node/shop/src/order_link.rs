@@ -124,7 +124,9 @@ impl Order {
         let contact = details.contact.clone().unwrap_or_default();
         let newest = OrderLink::read(cx, &contact.order_url)
             .ok()
-            .filter(|newest| newest.revision > shown.revision);
+            .filter(|newest| {
+                newest.revision > 0 && newest.related(event_id, &shown.order_id) != shown
+            });
         let link = newest.map_or(shown, |newest| newest.related(event_id, &shown.order_id));
         let is_owner = link.is_of_browser(cx)
             || sign_in::email(cx)
