@@ -1,0 +1,30 @@
+//! The public pages on which visitors find an event, and the files that other sites and programs read.
+
+mod calendar;
+mod cards;
+mod catalogue;
+mod embed;
+mod event;
+mod home;
+mod media;
+mod reminder;
+mod search;
+mod search_engines;
+mod status;
+
+use crate::prelude::*;
+
+pub fn routes(routes: &mut Routes) {
+    routes.public("/", 10, home::page);
+    routes.public("/search", 10, search::page);
+    routes.public("/e/{event}", 5, event::page);
+    routes.public("/e/{event}/event.ics", 5, calendar::event);
+    routes.public("/e/{event}/sale.ics", 5, calendar::sale);
+    routes.get("/e/{event}/remind", reminder::page);
+    routes.post("/e/{event}/remind", reminder::ask);
+    routes.public("/embed", 10, embed::list);
+    routes.public("/embed/{event}", 5, embed::button);
+    routes.public("^/sitemap.xml", 10, search_engines::sitemap);
+    routes.public("^/robots.txt", 3600, search_engines::robots);
+    routes.get("^/pictures/{event}/{upload}", media::picture);
+}

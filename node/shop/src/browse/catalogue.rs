@@ -1,0 +1,85 @@
+//! Decides which events the shop lists, and which have a page.
+
+use crate::offer::{self, Offered};
+use crate::prelude::*;
+
+pub const PAGE_SIZE: u32 = 24;
+const FRESH_S: u64 = 2;
+
+pub struct Catalogue {
+    /// The next events, with the facets of all.
+    pub overview: Arc<api::SearchEventsResponse>,
+    /// The search for everything that is listed.
+    pub all: api::SearchEventsRequest,
+}
+
+impl Catalogue {
+    /// Lists test events only until the first live event is published, so that a new shop shows its sample.
+    pub async fn load(cx: &Context) -> Result<Catalogue, Error> {
+        let any_live = api::SearchEventsRequest {
+            only_live: true,
+            page_size: 1,
+            ..Default::default()
+        };
+        let all = api::SearchEventsRequest {
+            only_live: find(cx, any_live).await?.total > 0,
+            only_current: true,
+            one_per_series: true,
+            page_size: PAGE_SIZE,
+            ..Default::default()
+        };
+        let overview = api::SearchEventsRequest {
+            with_facets: true,
+            ..all.clone()
+        };
+        let overview = find(cx, overview).await?;
+        Ok(Catalogue { overview, all })
+    }
+}
+
+pub async fn find(
+    cx: &Context,
+    request: api::SearchEventsRequest,
+) -> Result<Arc<api::SearchEventsResponse>, Error> {
+    Ok(cx.cached(request, FRESH_S).await?)
+}
+
+pub fn is_draft(event: &api::Event) -> bool {
+    event.listing.as_ref().is_some_and(|listing| listing.draft)
+}
+
+/// Returns the event that the path names. A draft has a page only once it sells, for those who are given the link.
+pub async fn requested(cx: &Context) -> Result<Arc<Offered>, Error> {
+    let offered = offer::load(cx, cx.id("event")?).await?;
+    let event = &offered.event;
+    if is_draft(event)
+        && event.phase() == api::EventPhase::Announced
+        && event.waiting_room.is_none()
+    {
+        return Err(Error::NotFound);
+    }
+    Ok(offered)
+}
+
+/// Returns the listings' name for a facet in the page's language.
+pub fn facet_name<'a>(cx: &Context, facet: &'a api::Facet) -> &'a str {
+    let mut names = facet.names.iter();
+    let named = names.find(|name| cx.language().matches(&name.language));
+    named.map_or(&facet.value, |named| &named.name)
+}
+
+/// Translates the common kinds of events.
+pub fn kind_name(cx: &Context, kind: &str) -> String {
+    let known = cx.text(&format!("browse.kinds.{kind}"));
+    known.map_or_else(|| offer::readable(kind), str::to_owned)
+}
+
+/// Returns the path of a search. Empty parameters are left out.
+pub fn search_url(cx: &Context, parameters: &[(&str, &str)]) -> String {
+    let given: Vec<_> = parameters
+        .iter()
+        .filter(|(_, value)| !value.is_empty())
+        .collect();
+    let query = serde_urlencoded::to_string(given).unwrap_or_default();
+    cx.url(format!("/search?{query}").trim_end_matches('?'))
+}

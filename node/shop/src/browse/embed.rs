@@ -1,0 +1,64 @@
+//! The event list and the button that organisers put into a frame on their own sites. Their links leave the frame, so
+//! no checkout depends on a third-party cookie.
+
+use super::cards;
+use super::catalogue::{self, Catalogue, PAGE_SIZE};
+use super::search::{self, Query};
+use super::status::{self, Status};
+use crate::prelude::*;
+
+/// Takes the parameters of the search page, and `limit`.
+pub async fn list(cx: Context) -> Reply {
+    let catalogue = Catalogue::load(&cx).await?;
+    let mut request = Query::read(&cx, &catalogue).request;
+    request.page_size = cx.number("limit").unwrap_or(10).clamp(1, PAGE_SIZE);
+    let found = catalogue::find(&cx, request).await?;
+    let body = html! {
+        h1.sr-only { (cx.t("browse.home.next")) }
+        @if found.events.is_empty() {
+            p.muted { (cx.t("browse.home.empty")) }
+        } @else {
+            ul.list {
+                @for event in &found.events {
+                    (cards::row(&cx, event, html! { b { (cx.title(event)) } small.muted { (cards::when_and_where(&cx, event)) } }))
+                }
+            }
+        }
+        @if !found.next_page_token.is_empty() {
+            a.button.wide href=(search::changed(&cx, "page", "")) { (cx.t("browse.all_events")) }
+        }
+    };
+    let mut page = Page::new(&cx, cx.t("browse.home.next"))
+        .embedded()
+        .style("browse.css");
+    if let Some(event) = found
+        .events
+        .first()
+        .filter(|_| !cx.value("organiser").is_empty())
+    {
+        page = page.event(event.event_id);
+    }
+    page.show(body).await
+}
+
+pub async fn button(cx: Context) -> Reply {
+    let offered = catalogue::requested(&cx).await?;
+    let event = &offered.event;
+    let is_on_sale = Status::of(event) == Status::OnSale;
+    let body = html! {
+        h1.sr-only { (cx.title(event)) }
+        a.button.wide.primary[is_on_sale] href=(cards::event_url(&cx, event)) {
+            @if is_on_sale {
+                (cx.t("browse.action.buy"))
+                @if let Some(price) = status::price(&cx, event) { " · " (price) }
+            } @else {
+                (cx.t("browse.action.details")) " " (status::badges(&cx, event))
+            }
+        }
+    };
+    Page::new(&cx, cx.title(event))
+        .event(event.event_id)
+        .embedded()
+        .show(body)
+        .await
+}

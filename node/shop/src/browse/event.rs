@@ -1,0 +1,297 @@
+//! An event's page. Only the offer is essential: while searches are shed, the page goes without other events.
+
+use futures::future::join4;
+
+use super::catalogue::{self, find, kind_name, search_url};
+use super::status::{self, Status};
+use super::{cards, media, search_engines};
+use crate::offer::{self, Offered};
+use crate::prelude::*;
+use crate::terms;
+
+const DATES_MAX: u32 = 6;
+const RELATED_MAX: usize = 4;
+
+pub async fn page(cx: Context) -> Reply {
+    let offered = catalogue::requested(&cx).await?;
+    let event = &offered.event;
+    let (terms, dates, related, has_resale) = join4(
+        terms::of_event(&cx, event.event_id, &event.time_zone),
+        other_dates(&cx, event),
+        related(&cx, event),
+        has_resale(&cx, event),
+    )
+    .await;
+    let profile = cx.profile(event.event_id, cx.language()).await;
+    let (description, is_over) = (cx.description(event), Status::of(event).is_over());
+    let body = html! {
+        (hero(&cx, event))
+        (notices(&cx, &offered))
+        div.split {
+            div.stack.loose {
+                @if !description.is_empty() {
+                    section.stack { h2 { (cx.t("browse.event.about")) } (ui::paragraphs(description)) }
+                }
+                (media::gallery(&cx, event))
+                @if !is_over && event.prices.is_some() {
+                    section.card {
+                        h2 { (cx.t("browse.event.prices")) }
+                        (offer::price_table(&cx, &offered))
+                        @if has_resale {
+                            a.button href=(link(&cx, event, "resale")) { (ui::icon("swap")) (cx.t("browse.event.resale")) }
+                        }
+                        @if !offered.offer.season_event_ids.is_empty() {
+                            a.button href=(link(&cx, event, "season")) { (ui::icon("calendar")) (cx.t("kinds.season_link")) }
+                        }
+                    }
+                }
+                (dates)
+            }
+            @if !is_over {
+                div.stack {
+                    (good_to_know(&cx, &offered))
+                    @if !terms.0.is_empty() { section.card { h2 { (cx.t("browse.event.refunds")) } (terms) } }
+                    (share(&cx, event))
+                }
+            }
+        }
+        (related)
+    };
+    Page::new(&cx, cx.title(event))
+        .event(event.event_id)
+        .style("browse.css")
+        .script("share.js")
+        .description(&search_engines::summary(&cx, event))
+        .head(search_engines::head(&cx, event, &profile))
+        .show(body)
+        .await
+}
+
+/// Returns the path of one of the event's pages. A promo code in this page's link is passed on.
+fn link(cx: &Context, event: &api::Event, page: &str) -> String {
+    let path = format!("{}/{page}", cards::event_url(cx, event));
+    match cx.value("code") {
+        "" => path,
+        code => format!(
+            "{path}?{}",
+            serde_urlencoded::to_string([("code", code)]).unwrap_or_default()
+        ),
+    }
+}
+
+fn hero(cx: &Context, event: &api::Event) -> Markup {
+    let kind = event.listing.as_ref().map_or("", |listing| &listing.kind);
+    let place = cx.place(event);
+    html! {
+        header.hero {
+            (ui::poster(event, media::cover(cx, event).as_deref()))
+            div.body {
+                div.row {
+                    @if !kind.is_empty() { p.eyebrow { (kind_name(cx, cx.name(event, kind))) } }
+                    (status::badges(cx, event))
+                }
+                h1 { (cx.title(event)) }
+                ul.facts {
+                    @if event.starts_at_ms != 0 {
+                        li { (ui::icon("calendar")) span { time datetime=(event.starts_at_local) { (period(cx, event)) } } }
+                    }
+                    @if !place.is_empty() || !event.address.is_empty() {
+                        li { (ui::icon("pin")) span { (place) small.detail { (event.address) } } }
+                    }
+                    @if !event.stops.is_empty() {
+                        li { (ui::icon("train")) span {
+                            @for (at, stop) in event.stops.iter().enumerate() { @if at > 0 { " – " } (cx.name(event, stop)) }
+                        } }
+                    }
+                }
+                div.buy {
+                    @if let Some(price) = status::price(cx, event) {
+                        p { b.price id="price" { (price) } small.detail { (cx.t("browse.event.all_in")) } }
+                    }
+                    @if let Some((page, label)) = status::action(cx, event) {
+                        a.button.primary id="buy" href=(link(cx, event, page)) { (label) }
+                    }
+                }
+            }
+        }
+    }
+}
+
+fn period(cx: &Context, event: &api::Event) -> String {
+    let (start, zone) = (
+        cx.date_time(event.starts_at_ms, &event.time_zone),
+        &event.time_zone,
+    );
+    if event.ends_at_ms <= event.starts_at_ms {
+        start
+    } else if cx.date(event.starts_at_ms, zone) == cx.date(event.ends_at_ms, zone) {
+        format!("{start}–{}", cx.time(event.ends_at_ms, zone))
+    } else {
+        format!("{start} – {}", cx.date_time(event.ends_at_ms, zone))
+    }
+}
+
+/// Explains why tickets cannot be bought now, and a change of date.
+fn notices(cx: &Context, Offered { event, offer }: &Offered) -> Markup {
+    let at = |key: &'static str, at_ms: u64| {
+        cx.tf(key, &[("time", &cx.date_time(at_ms, &event.time_zone))])
+    };
+    let status = Status::of(event);
+    let text = match status {
+        Status::Cancelled => cx.t("browse.notice.cancelled").to_owned(),
+        Status::Ended => cx.t("browse.notice.ended").to_owned(),
+        Status::Announced if event.sale_opens_at_ms > now_ms() => {
+            at("browse.notice.opens", event.sale_opens_at_ms)
+        }
+        Status::Announced => cx.t("browse.notice.announced").to_owned(),
+        Status::Paused => cx.t("browse.notice.paused").to_owned(),
+        Status::NotOnline => cx.t("browse.notice.not_online").to_owned(),
+        Status::NoneNow | Status::OnSale if offer.next_batch_ms > 0 => {
+            at("browse.notice.batch", offer.next_batch_ms)
+        }
+        Status::NoneNow => cx.t("browse.notice.in_baskets").to_owned(),
+        Status::SoldOut | Status::OnSale | Status::Unknown => String::new(),
+    };
+    html! {
+        @if !text.is_empty() { (ui::notice(Tone::Info, text)) }
+        @if event.previous_starts_at_ms > 0 && !status.is_over() {
+            (ui::notice(Tone::Warning, at("browse.notice.moved", event.previous_starts_at_ms as u64)))
+        }
+    }
+}
+
+fn good_to_know(cx: &Context, Offered { event, offer }: &Offered) -> Markup {
+    let fact = |icon: &'static str, text: &str| html! { li { (ui::icon(icon)) span { (text) } } };
+    let is_accessible = offer
+        .categories
+        .iter()
+        .any(|category| category.accessible_tickets > 0);
+    html! {
+        section.card {
+            h2 { (cx.t("browse.event.good_to_know")) }
+            ul.facts {
+                @if event.test_mode { (fact("info", cx.t("browse.event.test"))) }
+                (fact("ticket", cx.t("browse.event.delivery")))
+                @if offer.buyer_limit > 0 { (fact("users", &cx.tn("browse.event.limit", offer.buyer_limit))) }
+                @if offer.real_names { (fact("user", cx.t("browse.event.real_names"))) }
+                @if is_accessible {
+                    li { (ui::icon("wheelchair")) span {
+                        (cx.t("browse.event.wheelchair"))
+                        @if Status::of(event) == Status::OnSale {
+                            " " a href={ (cards::event_url(cx, event)) "/tickets?wheelchair=1" } { (cx.t("browse.event.wheelchair_link")) }
+                        }
+                    } }
+                } @else if offer.categories.iter().any(|category| category.has_accessible) {
+                    (fact("wheelchair", cx.t("browse.event.wheelchair_gone")))
+                }
+                (fact("clock", &cx.tf("browse.event.zone", &[("zone", &event.time_zone.replace('_', " "))])))
+            }
+        }
+    }
+}
+
+fn share(cx: &Context, event: &api::Event) -> Markup {
+    let url = cx.absolute_url(format!("/e/{}", event.event_id));
+    html! {
+        div.row.no-print {
+            @if event.starts_at_ms != 0 {
+                a.button.grow href={ (cards::event_url(cx, event)) "/event.ics" } { (ui::icon("calendar")) (cx.t("browse.event.calendar")) }
+            }
+            button.button.grow.js-only type="button" id="share" data-title=(cx.title(event)) data-copied=(cx.t("browse.event.copied")) {
+                (ui::icon("share")) span aria-live="polite" { (cx.t("browse.event.share")) }
+            }
+        }
+        label.no-js-only.no-print {
+            (cx.t("browse.event.link"))
+            input type="url" id="share-link" value=(url) readonly;
+        }
+    }
+}
+
+async fn has_resale(cx: &Context, event: &api::Event) -> bool {
+    let request = api::ListOffersRequest {
+        event_id: event.event_id,
+        ..Default::default()
+    };
+    event.phase() == api::EventPhase::Open
+        && cx
+            .cached(request, 2)
+            .await
+            .is_ok_and(|page| !page.offers.is_empty() || !page.next.is_empty())
+}
+
+async fn other_dates(cx: &Context, event: &api::Event) -> Markup {
+    if event.series_id == 0 {
+        return html! {};
+    }
+    let request = api::SearchEventsRequest {
+        series_id: event.series_id,
+        only_current: true,
+        only_live: !event.test_mode,
+        page_size: DATES_MAX,
+        ..Default::default()
+    };
+    let found = find(cx, request).await.unwrap_or_default();
+    let others: Vec<_> = found
+        .events
+        .iter()
+        .filter(|other| other.event_id != event.event_id)
+        .collect();
+    html! {
+        @if !others.is_empty() {
+            section.card {
+                h2 { (cx.t("browse.event.dates")) }
+                ul.list {
+                    @for other in others {
+                        (cards::row(cx, other, html! {
+                            b { (cx.when(other)) }
+                            @if other.venue != event.venue { small.muted { (cx.place(other)) } }
+                        }))
+                    }
+                }
+                @if found.total > DATES_MAX {
+                    a.button href=(search_url(cx, &[("series", &event.series_id.to_string())])) {
+                        (cx.tf("browse.event.all_dates", &[("n", &found.total)]))
+                    }
+                }
+            }
+        }
+    }
+}
+
+/// Returns what this event's buyers also bought. Until enough of them have, it returns the organiser's popular events.
+async fn related(cx: &Context, event: &api::Event) -> Markup {
+    let popular = api::SearchEventsRequest {
+        only_current: true,
+        only_live: !event.test_mode,
+        one_per_series: true,
+        order: api::EventOrder::Hot.into(),
+        page_size: RELATED_MAX as u32 + 1,
+        ..Default::default()
+    };
+    let also_bought = api::SearchEventsRequest {
+        bought_with_event_id: event.event_id,
+        ..popular.clone()
+    };
+    let own = api::SearchEventsRequest {
+        organiser: event.organiser.clone(),
+        ..popular
+    };
+    for (title, request) in [
+        (cx.t("browse.event.also_bought"), also_bought),
+        (cx.t("browse.event.more"), own),
+    ] {
+        let Ok(found) = cx.cached(request, 10).await else {
+            break;
+        };
+        let others = found.events.iter().filter(|other| {
+            other.event_id != event.event_id
+                && (other.series_id == 0 || other.series_id != event.series_id)
+        });
+        let others: Vec<_> = others.take(RELATED_MAX).collect();
+        if !others.is_empty() {
+            return cards::rail(cx, title, None, &others);
+        }
+    }
+    html! {}
+}

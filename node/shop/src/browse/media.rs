@@ -1,0 +1,107 @@
+//! An event's pictures and videos. Only uploads are displayed: anything hosted elsewhere is a link, so that a visit
+//! sends no request to a third party.
+
+use crate::offer::picture_path;
+use crate::prelude::*;
+
+pub async fn picture(cx: Context) -> Reply {
+    let upload_id = cx.param("upload").to_owned();
+    if upload_id.len() != 32
+        || !upload_id
+            .bytes()
+            .all(|byte| matches!(byte, b'0'..=b'9' | b'a'..=b'f'))
+    {
+        return Err(Error::NotFound);
+    }
+    // Event 0 stands for the shop's own profile.
+    let event_id: u64 = cx.param("event").parse().map_err(|_| Error::NotFound)?;
+    let key = format!("{event_id}/{upload_id}");
+    let load = async {
+        match cx
+            .call(api::GetUploadRequest {
+                event_id,
+                upload_id,
+            })
+            .await
+        {
+            Ok(file) => {
+                let bytes = file.content.len();
+                Ok((file, bytes))
+            }
+            Err(refusal) if refusal.is_unavailable() => Err(Error::Refused(refusal)),
+            Err(_) => Err(Error::NotFound),
+        }
+    };
+    let file = cx.memo(key, Duration::from_secs(300), load).await?;
+    Ok(Response::new(&file.media_type, file.content.clone()).immutable())
+}
+
+/// Returns the media for the page's language, or else all of them.
+fn all<'a>(cx: &Context, event: &'a api::Event) -> Vec<&'a api::EventMedium> {
+    let mut media: Vec<_> = event
+        .listing
+        .iter()
+        .flat_map(|listing| &listing.media)
+        .collect();
+    let fits = |medium: &&api::EventMedium| {
+        medium.language.is_empty() || cx.language().matches(&medium.language)
+    };
+    if media.iter().any(fits) {
+        media.retain(fits);
+    }
+    media
+}
+
+/// Returns the path of the first uploaded picture.
+pub fn cover(cx: &Context, event: &api::Event) -> Option<String> {
+    let first = all(cx, event)
+        .into_iter()
+        .find(|medium| !medium.upload_id.is_empty())?;
+    Some(picture_path(event.event_id, &first.upload_id))
+}
+
+/// Returns the absolute URLs of all pictures, for search engines and link previews.
+pub fn picture_urls(cx: &Context, event: &api::Event) -> Vec<String> {
+    let pictures = all(cx, event).into_iter().filter(|medium| !medium.video);
+    let url = |medium: &api::EventMedium| match medium.upload_id.as_str() {
+        "" => medium.url.clone(),
+        id => format!("{}{}", cx.origin(), picture_path(event.event_id, id)),
+    };
+    pictures.map(url).collect()
+}
+
+/// Returns everything but the cover.
+pub fn gallery(cx: &Context, event: &api::Event) -> Markup {
+    let (links, uploads): (Vec<_>, Vec<_>) = all(cx, event)
+        .into_iter()
+        .partition(|medium| medium.upload_id.is_empty());
+    html! {
+        @if uploads.len() > 1 {
+            div.gallery {
+                @for medium in &uploads[1..] {
+                    figure {
+                        img src=(picture_path(event.event_id, &medium.upload_id)) alt="" loading="lazy" width="600" height="400";
+                        @if !medium.caption.is_empty() { figcaption.small.muted { (medium.caption) } }
+                    }
+                }
+            }
+        }
+        @if !links.is_empty() {
+            ul.facts {
+                @for medium in links {
+                    li {
+                        (ui::icon("globe"))
+                        span {
+                            a href=(medium.url) rel="noopener noreferrer nofollow" {
+                                @if !medium.caption.is_empty() { (medium.caption) }
+                                @else if medium.video { (cx.t("browse.event.video")) }
+                                @else { (cx.t("browse.event.picture")) }
+                            }
+                            " " span.muted.small { (cx.t("browse.event.external")) }
+                        }
+                    }
+                }
+            }
+        }
+    }
+}

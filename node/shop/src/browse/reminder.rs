@@ -1,0 +1,80 @@
+//! Asks for one email shortly before a sale opens.
+
+use super::{cards, catalogue};
+use crate::offer::Offered;
+use crate::prelude::*;
+use crate::sign_in;
+
+pub async fn page(cx: Context) -> Reply {
+    let offered = catalogue::requested(&cx).await?;
+    show(&cx, &offered, None).await
+}
+
+pub async fn ask(cx: Context) -> Reply {
+    let offered = catalogue::requested(&cx).await?;
+    let event_id = offered.event.event_id;
+    match subscribe(&cx, event_id).await {
+        Ok(()) => cx.redirect(format!("/e/{event_id}/remind?done=1")),
+        Err(error) => {
+            let message = cx.recover(error)?;
+            show(&cx, &offered, Some(&message)).await
+        }
+    }
+}
+
+async fn subscribe(cx: &Context, event_id: u64) -> Result<(), Error> {
+    let invalid = || Error::Invalid(cx.t("browse.reminder.invalid").to_owned());
+    let email = sign_in::address(cx.value("email")).ok_or_else(invalid)?;
+    sign_in::limit_emails(cx, &email)?;
+    let contact = Some(api::Contact {
+        mail: email,
+        language: cx.language().code().to_owned(),
+        order_url: cx.absolute_url(format!("/e/{event_id}")),
+        ..Default::default()
+    });
+    match cx.call(api::AskReminderRequest { event_id, contact }).await {
+        Ok(_) => Ok(()),
+        Err(refusal) if refusal.fields.iter().any(|field| field.ends_with("mail")) => {
+            Err(invalid())
+        }
+        Err(refusal) => Err(refusal.into()),
+    }
+}
+
+async fn show(cx: &Context, offered: &Offered, error: Option<&str>) -> Reply {
+    let event = &offered.event;
+    let event_url = cards::event_url(cx, event);
+    let opens = cx.date_time(event.sale_opens_at_ms, &event.time_zone);
+    let body = html! {
+        (ui::event_header(cx, event))
+        h1 { (cx.t("browse.reminder.title")) }
+        @if cx.has("done") {
+            (ui::notice(Tone::Success, cx.t("browse.reminder.done")))
+        } @else if event.takes_reminders {
+            section.card {
+                p { (cx.tf("browse.notice.opens", &[("time", &opens)])) " " (cx.t("browse.reminder.lead")) }
+                (cx.form(format!("{event_url}/remind"), html! {
+                    (Field::new(cx, "email", cx.t("browse.reminder.email")).kind("email").autocomplete("email").required().max(254).error(error))
+                    @if let Some(terms) = &offered.offer.reminder_use {
+                        p.small.muted { (cx.tn("browse.reminder.privacy", terms.keep_days)) " " (terms.statement) }
+                    }
+                    button.button.primary.wide { (ui::icon("bell")) (cx.t("browse.action.remind")) }
+                }))
+            }
+        } @else {
+            (ui::notice(Tone::Info, cx.t("browse.reminder.closed")))
+        }
+        div.row {
+            @if event.sale_opens_at_ms > now_ms() {
+                a.button href={ (event_url) "/sale.ics" } { (ui::icon("calendar")) (cx.t("browse.action.calendar")) }
+            }
+            a.button.quiet href=(event_url) { (cx.t("browse.reminder.back")) }
+        }
+    };
+    let page = Page::new(cx, cx.t("browse.reminder.title"))
+        .event(event.event_id)
+        .narrow();
+    page.status(if error.is_some() { 422 } else { 200 })
+        .show(body)
+        .await
+}

@@ -1,0 +1,270 @@
+//! The search page: words, kind, place, days, price and order.
+
+use jiff::civil::Date;
+
+use super::cards;
+use super::catalogue::{Catalogue, PAGE_SIZE, facet_name, find, kind_name, search_url};
+use crate::prelude::*;
+
+/// The engine's limit for search words.
+const TEXT_BYTES_MAX: usize = 200;
+/// The parameters in the panel of filters, and the others that links keep.
+const FILTERS: [&str; 5] = ["kind", "place", "from", "to", "price"];
+const OTHERS: [&str; 5] = ["q", "sort", "currency", "series", "organiser"];
+
+/// A search as the query string describes it. A parameter with an error is left out of the request.
+pub struct Query {
+    pub request: api::SearchEventsRequest,
+    errors: Vec<(&'static str, &'static str)>,
+}
+
+impl Query {
+    pub fn read(cx: &Context, catalogue: &Catalogue) -> Query {
+        let mut errors = Vec::new();
+        let [words, kind, place, organiser] = ["q", "kind", "place", "organiser"].map(|name| {
+            if cx.value(name).len() > TEXT_BYTES_MAX {
+                errors.push((name, cx.t("browse.search.too_long")));
+                return String::new();
+            }
+            cx.value(name).to_owned()
+        });
+        let [first, last] = ["from", "to"].map(|name| {
+            let day = read_day(cx.value(name));
+            if day.is_none() && !cx.value(name).is_empty() {
+                errors.push((name, cx.t("browse.search.bad_date")));
+            }
+            day
+        });
+        if last.is_some() && last < first {
+            errors.push(("to", cx.t("browse.search.bad_period")));
+        }
+        let series_id = cx.value("series").parse().unwrap_or(0);
+        let order = match cx.value("sort") {
+            "popular" => api::EventOrder::Hot,
+            "price" => api::EventOrder::Price,
+            "soon" => api::EventOrder::Upcoming,
+            _ => api::EventOrder::Start,
+        };
+        let mut request = api::SearchEventsRequest {
+            words,
+            kind,
+            place,
+            organiser,
+            first_day: first.map(|day| day.to_string()).unwrap_or_default(),
+            last_day: last.map(|day| day.to_string()).unwrap_or_default(),
+            series_id,
+            one_per_series: series_id == 0,
+            order: order.into(),
+            page_token: ((page_number(cx) - 1) * PAGE_SIZE).to_string(),
+            ..catalogue.all.clone()
+        };
+        let currencies = &catalogue.overview.currencies;
+        let chosen = currencies
+            .iter()
+            .find(|one| one.value.eq_ignore_ascii_case(cx.value("currency")));
+        if let Some(currency) = chosen
+            .or(currencies.first())
+            .filter(|_| !cx.value("price").is_empty())
+        {
+            request.price_most = cx.amount("price", currency.decimals);
+            if request.price_most.is_some() {
+                request.currency.clone_from(&currency.value);
+            } else {
+                errors.push(("price", cx.t("browse.search.bad_price")));
+            }
+        }
+        Query { request, errors }
+    }
+
+    fn error(&self, name: &str) -> Option<&'static str> {
+        self.errors
+            .iter()
+            .find(|(field, _)| *field == name)
+            .map(|(_, message)| *message)
+    }
+}
+
+fn page_number(cx: &Context) -> u32 {
+    cx.number("page").unwrap_or(1).clamp(1, 10_000)
+}
+
+/// Reads 2027-02-01, 2027/2/1, 2027年2月1日 or 1.2.2027. It refuses 1/2/2027, which has two meanings.
+fn read_day(text: &str) -> Option<Date> {
+    let parts = text
+        .split(['-', '/', '.', ' ', '年', '月', '日'])
+        .filter(|part| !part.is_empty());
+    let (year, month, day) = match parts.collect::<Vec<_>>()[..] {
+        [year, month, day] if year.len() == 4 => (year, month, day),
+        [day, month, year] if year.len() == 4 && text.contains('.') => (year, month, day),
+        _ => return None,
+    };
+    Date::new(year.parse().ok()?, month.parse().ok()?, day.parse().ok()?).ok()
+}
+
+/// Returns the path of this search's first page, with one parameter changed.
+pub fn changed(cx: &Context, name: &str, value: &str) -> String {
+    let kept = OTHERS
+        .into_iter()
+        .chain(FILTERS)
+        .filter(|other| *other != name);
+    let mut parameters: Vec<(&str, &str)> = kept.map(|other| (other, cx.value(other))).collect();
+    parameters.push((name, value));
+    search_url(cx, &parameters)
+}
+
+pub async fn page(cx: Context) -> Reply {
+    let catalogue = Catalogue::load(&cx).await?;
+    let query = Query::read(&cx, &catalogue);
+    let results = if query.errors.is_empty() {
+        let found = find(&cx, query.request.clone()).await?;
+        results(&cx, &found)
+    } else {
+        html! {}
+    };
+    let body = html! {
+        h1 { (cx.t("browse.search.title")) }
+        (form(&cx, &catalogue.overview, &query))
+        (results)
+    };
+    Page::new(&cx, cx.t("browse.search.title"))
+        .style("browse.css")
+        .head(html! { meta name="robots" content="noindex, follow"; })
+        .status(if query.errors.is_empty() { 200 } else { 422 })
+        .show(body)
+        .await
+}
+
+fn form(cx: &Context, facets: &api::SearchEventsResponse, query: &Query) -> Markup {
+    let mut kinds = vec![(String::new(), cx.t("browse.search.any_kind").to_owned())];
+    kinds.extend(
+        facets
+            .kinds
+            .iter()
+            .map(|kind| (kind.value.clone(), kind_name(cx, facet_name(cx, kind)))),
+    );
+    if kinds.iter().all(|(kind, _)| kind != cx.value("kind")) {
+        kinds.push((cx.value("kind").to_owned(), kind_name(cx, cx.value("kind"))));
+    }
+    let currencies: Vec<_> = facets
+        .currencies
+        .iter()
+        .map(|one| (one.value.clone(), one.value.clone()))
+        .collect();
+    let price_label = match &currencies[..] {
+        [(currency, _)] => cx.tf("browse.search.price_in", &[("currency", currency)]),
+        _ => cx.t("browse.search.price").to_owned(),
+    };
+    let day = |name: &'static str, label: &'static str| {
+        // A date control would drop any other spelling.
+        let typed = cx.value(name);
+        let is_standard =
+            typed.is_empty() || read_day(typed).is_some_and(|day| day.to_string() == typed);
+        Field::new(cx, name, label)
+            .kind(if is_standard { "date" } else { "text" })
+            .error(query.error(name))
+    };
+    let active = FILTERS
+        .iter()
+        .filter(|name| !cx.value(name).is_empty())
+        .count();
+    html! {
+        form.stack action=(cx.url("/search")) role="search" {
+            div.search-bar {
+                input type="search" name="q" value=(cx.value("q")) maxlength="60" aria-label=(cx.t("browse.search.words")) placeholder=(cx.t("browse.search.words"));
+                button.button.primary { (cx.t("browse.search.submit")) }
+            }
+            @if let Some(message) = ["q", "kind", "organiser"].into_iter().find_map(|name| query.error(name)) {
+                (ui::notice(Tone::Danger, message))
+            }
+            @for name in ["sort", "series", "organiser"] {
+                @if !cx.value(name).is_empty() { input type="hidden" name=(name) value=(cx.value(name)); }
+            }
+            details.card open[!query.errors.is_empty()] {
+                summary { (cx.t("browse.search.filters")) @if active > 0 { " (" (active) ")" } }
+                div.filters {
+                    (ui::select(cx, "kind", cx.t("browse.search.kind"), &kinds, ""))
+                    (Field::new(cx, "place", cx.t("browse.search.place")).max(60).error(query.error("place")))
+                    (day("from", cx.t("browse.search.from")))
+                    (day("to", cx.t("browse.search.to")))
+                    (Field::new(cx, "price", &price_label).inputmode("decimal").error(query.error("price")))
+                    @if currencies.len() > 1 {
+                        (ui::select(cx, "currency", cx.t("browse.search.currency"), &currencies, &currencies[0].0))
+                    }
+                }
+                @if facets.cities.len() > 1 {
+                    nav.chips aria-label=(cx.t("browse.search.cities")) {
+                        @for city in facets.cities.iter().take(8) {
+                            a.chip href=(changed(cx, "place", facet_name(cx, city))) { (facet_name(cx, city)) }
+                        }
+                    }
+                }
+                div.row {
+                    button.button { (cx.t("browse.search.apply")) }
+                    @if active > 0 {
+                        a.button.quiet href=(search_url(cx, &[("q", cx.value("q"))])) { (cx.t("browse.search.clear")) }
+                    }
+                }
+            }
+        }
+    }
+}
+
+fn results(cx: &Context, found: &api::SearchEventsResponse) -> Markup {
+    let orders = [
+        ("", cx.t("browse.search.by_date")),
+        ("popular", cx.t("browse.search.by_popularity")),
+        ("price", cx.t("browse.search.by_price")),
+        ("soon", cx.t("browse.home.soon")),
+    ];
+    let (page, has_next) = (page_number(cx), !found.next_page_token.is_empty());
+    html! {
+        div.row.between {
+            h2 { (cx.tn("browse.search.found", found.total)) }
+            nav.chips aria-label=(cx.t("browse.search.sort")) {
+                @for (order, label) in orders {
+                    a.chip href=(changed(cx, "sort", order)) aria-current=[(order == cx.value("sort")).then_some("true")] { (label) }
+                }
+            }
+        }
+        @if found.events.is_empty() {
+            (ui::empty("search", cx.t("browse.search.nothing"), html! {
+                p { (cx.t("browse.search.nothing_hint")) }
+                a.button href=(cx.url("/search")) { (cx.t("browse.all_events")) }
+            }))
+        } @else {
+            (cards::grid(cx, &found.events))
+            p.muted.small { (cx.t("offer.all_in")) }
+        }
+        @if page > 1 || has_next {
+            nav.row aria-label=(cx.t("browse.search.pages")) {
+                @if page > 1 {
+                    a.button rel="prev" href=(changed(cx, "page", &(page - 1).to_string())) { (ui::icon("left")) (cx.t("browse.search.previous")) }
+                }
+                @if has_next {
+                    a.button rel="next" href=(changed(cx, "page", &(page + 1).to_string())) { (cx.t("browse.search.next")) (ui::icon("right")) }
+                }
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn days_are_read_in_every_unambiguous_spelling() {
+        for text in [
+            "2027-02-01",
+            "2027/2/1",
+            "2027年2月1日",
+            "1.2.2027",
+            "01. 02. 2027",
+        ] {
+            assert_eq!(read_day(text), Date::new(2027, 2, 1).ok(), "{text}");
+        }
+        for text in ["", "1/2/2027", "2027-02-30", "27-2-1", "tomorrow"] {
+            assert_eq!(read_day(text), None, "{text}");
+        }
+    }
+}

@@ -1,0 +1,171 @@
+//! What search engines and link previews read: schema.org markup, Open Graph tags, the sitemap and `robots.txt`.
+
+use serde_json::{Value, json};
+
+use super::catalogue::is_draft;
+use super::media;
+use super::status::Status;
+use crate::format::{decimal, zoned};
+use crate::prelude::*;
+
+const SUMMARY_CHARS_MAX: usize = 200;
+/// A sitemap may have 50,000 URLs.
+const SITEMAP_PAGES_MAX: usize = 10;
+
+/// Returns one line that describes the event.
+pub fn summary(cx: &Context, event: &api::Event) -> String {
+    let description = cx.description(event).lines().next().unwrap_or_default();
+    let parts = [cx.when(event), cx.place(event), description.to_owned()];
+    let mut summary = parts
+        .into_iter()
+        .filter(|part| !part.is_empty())
+        .collect::<Vec<_>>()
+        .join(" · ");
+    if let Some((end, _)) = summary.char_indices().nth(SUMMARY_CHARS_MAX) {
+        summary.replace_range(end.., "…");
+    }
+    summary
+}
+
+pub fn head(cx: &Context, event: &api::Event, organiser: &api::GetProfileResponse) -> Markup {
+    let url = cx.absolute_url(format!("/e/{}", event.event_id));
+    html! {
+        @if event.test_mode || is_draft(event) { meta name="robots" content="noindex"; }
+        link rel="canonical" href=(url);
+        meta property="og:type" content="website";
+        meta property="og:url" content=(url);
+        meta property="og:title" content=(cx.title(event));
+        meta property="og:description" content=(summary(cx, event));
+        @if let Some(picture) = media::picture_urls(cx, event).first() { meta property="og:image" content=(picture); }
+        (ui::json_script("application/ld+json", "event-data", &structured_data(cx, event, organiser, &url)))
+    }
+}
+
+fn structured_data(
+    cx: &Context,
+    event: &api::Event,
+    organiser: &api::GetProfileResponse,
+    url: &str,
+) -> Value {
+    let time = |at_ms: i64| {
+        (at_ms != 0).then(|| {
+            zoned(at_ms, &event.time_zone)
+                .strftime("%Y-%m-%dT%H:%M:%S%:z")
+                .to_string()
+        })
+    };
+    let city = event.listing.as_ref().map_or("", |listing| &listing.city);
+    let previous_start = time(event.previous_starts_at_ms).filter(|_| !event.cancelled);
+    let status = match previous_start {
+        Some(_) => "EventRescheduled",
+        None if event.cancelled => "EventCancelled",
+        None => "EventScheduled",
+    };
+    let availability = match Status::of(event) {
+        Status::OnSale => Some("https://schema.org/InStock"),
+        Status::SoldOut => Some("https://schema.org/SoldOut"),
+        // `validFrom` describes a sale that has not opened.
+        Status::Announced => None,
+        _ => Some("https://schema.org/OutOfStock"),
+    };
+    let offers = event.prices.as_ref().map(|prices| {
+        json!({
+            "@type": "Offer",
+            "url": url,
+            "price": decimal(prices.all_in_least, prices.decimals),
+            "priceCurrency": prices.currency,
+            "availability": availability,
+            "validFrom": time(event.sale_opens_at_ms as i64),
+        })
+    });
+    let mut data = json!({
+        "@context": "https://schema.org",
+        "@type": "Event",
+        "name": cx.title(event),
+        "description": cx.description(event),
+        "url": url,
+        "image": media::picture_urls(cx, event),
+        "startDate": time(event.starts_at_ms),
+        "endDate": time(event.ends_at_ms),
+        "previousStartDate": previous_start,
+        "eventStatus": format!("https://schema.org/{status}"),
+        "location": {
+            "@type": "Place",
+            "name": cx.name(event, &event.venue),
+            "address": { "@type": "PostalAddress", "streetAddress": event.address, "addressLocality": cx.name(event, city) },
+        },
+        "organizer": { "@type": "Organization", "name": organiser.name, "url": organiser.website },
+        "offers": offers,
+    });
+    prune(&mut data);
+    data
+}
+
+/// Removes empty properties, which validators report as errors. Returns whether anything is left.
+fn prune(value: &mut Value) -> bool {
+    match value {
+        Value::Null => false,
+        Value::String(text) => !text.is_empty(),
+        Value::Array(items) => !items.is_empty(),
+        Value::Object(properties) => {
+            properties.retain(|_, value| prune(value));
+            properties.keys().any(|key| key != "@type")
+        }
+        Value::Bool(_) | Value::Number(_) => true,
+    }
+}
+
+pub async fn sitemap(cx: Context) -> Reply {
+    let ids = cx
+        .memo(
+            "sitemap".to_owned(),
+            Duration::from_secs(10),
+            listed_ids(&cx),
+        )
+        .await?;
+    let urls = html! {
+        (PreEscaped(r#"<?xml version="1.0" encoding="UTF-8"?>"#))
+        urlset xmlns="http://www.sitemaps.org/schemas/sitemap/0.9" {
+            @for language in Language::all() {
+                url { loc { (cx.origin()) "/" (language.code()) "/" } }
+                @for id in ids.iter() { url { loc { (cx.origin()) "/" (language.code()) "/e/" (id) } } }
+            }
+        }
+    };
+    Ok(Response::new(
+        "application/xml; charset=utf-8",
+        urls.into_string(),
+    ))
+}
+
+/// Returns the IDs of the current live events, and their size in bytes.
+async fn listed_ids(cx: &Context) -> Result<(Vec<u64>, usize), Error> {
+    let (mut ids, mut page_token) = (Vec::new(), String::new());
+    for _ in 0..SITEMAP_PAGES_MAX {
+        let request = api::SearchEventsRequest {
+            only_current: true,
+            only_live: true,
+            page_size: 1000,
+            page_token,
+            ..Default::default()
+        };
+        let page = cx.call(request).await?;
+        ids.extend(page.events.iter().map(|event| event.event_id));
+        page_token = page.next_page_token;
+        if page_token.is_empty() {
+            break;
+        }
+    }
+    let bytes = size_of_val(ids.as_slice());
+    Ok((ids, bytes))
+}
+
+pub async fn robots(cx: Context) -> Reply {
+    let closed = ["c/", "o/", "t/", "q/", "orders", "search?", "e/*/"];
+    let rules = closed.map(|path| format!("Disallow: /*/{path}\n")).concat();
+    let text = format!(
+        "User-agent: *\n{rules}Sitemap: {}/sitemap.xml\n",
+        cx.origin()
+    );
+    Ok(Response::new("text/plain; charset=utf-8", text))
+}

@@ -1,0 +1,231 @@
+//! An event with what the shop can sell of it, and its prices as buyers read them.
+
+use crate::prelude::*;
+
+/// The number of tickets left is shown from here down.
+const FEW_TICKETS: u32 = 10;
+/// Keeps the page light for an event with a category for each time slot.
+const CATEGORIES_MAX: usize = 30;
+
+pub struct Offered {
+    pub event: api::Event,
+    pub offer: api::SaleOffer,
+}
+
+/// Returns the offer as of the last second, or an older one while the engine is unavailable.
+pub async fn load(cx: &Context, event_id: u64) -> Result<Arc<Offered>, Error> {
+    let read = async {
+        let request = api::GetOfferRequest {
+            event_id,
+            ..Default::default()
+        };
+        let response = cx.call(request).await?;
+        let bytes = 4 * prost::Message::encoded_len(&response);
+        let offered = Offered {
+            event: response.event.unwrap_or_default(),
+            offer: response.offer.unwrap_or_default(),
+        };
+        Ok::<_, Error>((offered, bytes))
+    };
+    cx.memo(format!("offer/{event_id}"), Duration::from_secs(1), read)
+        .await
+}
+
+impl Offered {
+    fn listed_name(&self, language: Language, name: &str) -> Option<&str> {
+        let texts = self.event.listing.iter().flat_map(|listing| &listing.texts);
+        let mut names = texts
+            .filter(|text| language.matches(&text.language))
+            .flat_map(|text| &text.names);
+        Some(
+            &names
+                .find(|named| named.name.eq_ignore_ascii_case(name))?
+                .text,
+        )
+    }
+
+    pub fn rule_name(&self, language: Language, id: &str) -> String {
+        self.listed_name(language, id)
+            .map_or_else(|| readable(id), str::to_owned)
+    }
+
+    /// Returns a ticket type's name from the listing or the price list, or else its ID as a word.
+    pub fn type_name(&self, language: Language, id: &str) -> String {
+        let kind = self
+            .offer
+            .ticket_types
+            .iter()
+            .find(|kind| kind.ticket_type.eq_ignore_ascii_case(id));
+        let names = kind.map_or(&[][..], |kind| &kind.names);
+        let own = names.iter().find(|name| language.matches(&name.language));
+        if let Some(name) = self
+            .listed_name(language, id)
+            .or(own.map(|own| own.name.as_str()))
+        {
+            return name.to_owned();
+        }
+        let other = names
+            .iter()
+            .find(|name| matches!(name.language.as_str(), "" | "en"))
+            .or(names.first());
+        let name = other.map_or_else(|| readable(id), |other| other.name.clone());
+        // Only plain names are translated: "Child under 14" must keep its condition.
+        language
+            .text(&format!("offer.types.{}", name.to_lowercase()))
+            .map_or(name, str::to_owned)
+    }
+
+    /// Returns the all-in price of a category's first ticket type: in one section, or else the lowest.
+    pub fn price(&self, category: u32, section: Option<u32>) -> Option<i64> {
+        let price = self
+            .offer
+            .categories
+            .get(category as usize)?
+            .prices
+            .first()?;
+        let there = price
+            .sections
+            .iter()
+            .find(|one| Some(one.section) == section);
+        Some(there.map_or(price.total, |one| one.total))
+    }
+
+    /// Returns the most tickets that one basket can have.
+    pub fn tickets_max(&self) -> u32 {
+        match self.offer.buyer_limit {
+            0 => self.offer.hold_seats_max,
+            limit => limit.min(self.offer.hold_seats_max),
+        }
+    }
+
+    fn amount(&self, cx: &Context, amount: i64) -> String {
+        cx.money(amount, &self.offer.currency, self.offer.decimals)
+    }
+}
+
+/// Turns an ID such as `early-bird` into "Early bird".
+pub fn readable(id: &str) -> String {
+    let mut letters = id.chars().map(|letter| {
+        if matches!(letter, '-' | '_') {
+            ' '
+        } else {
+            letter
+        }
+    });
+    let first = letters.next();
+    first
+        .into_iter()
+        .flat_map(char::to_uppercase)
+        .chain(letters)
+        .collect()
+}
+
+pub fn picture_path(event_id: u64, upload_id: &str) -> String {
+    format!("/pictures/{event_id}/{upload_id}")
+}
+
+/// Lists each category with its all-in prices, what is left of it, and the next price rise.
+pub fn price_table(cx: &Context, offered: &Offered) -> Markup {
+    let priced = offered
+        .offer
+        .categories
+        .iter()
+        .filter(|category| !category.prices.is_empty());
+    let order_fee = priced
+        .clone()
+        .map(|category| category.prices[0].order_fees)
+        .max()
+        .unwrap_or(0);
+    html! {
+        ul.list {
+            @for category in priced.clone().take(CATEGORIES_MAX) { (category_row(cx, offered, category)) }
+        }
+        p.small.muted {
+            (cx.t("offer.all_in"))
+            @if order_fee > 0 { " " (cx.tf("offer.order_fee", &[("fee", &offered.amount(cx, order_fee))])) }
+            @if priced.count() > CATEGORIES_MAX { " " (cx.t("offer.more_categories")) }
+        }
+    }
+}
+
+fn category_row(cx: &Context, offered: &Offered, category: &api::CategoryOffer) -> Markup {
+    let (event, first) = (&offered.event, &category.prices[0]);
+    let total = |price: &api::AllInPrice| match price.total_most {
+        0 => cx.t("offer.free").to_owned(),
+        most if most == price.total => offered.amount(cx, most),
+        _ => cx.tf("offer.from", &[("price", &offered.amount(cx, price.total))]),
+    };
+    let may_return =
+        offered.offer.next_batch_ms > 0 || event.seats.as_ref().is_some_and(|seats| seats.held > 0);
+    let color = category
+        .color
+        .strip_prefix('#')
+        .filter(|hex| hex.bytes().all(|byte| byte.is_ascii_hexdigit()));
+    html! {
+        li {
+            div.grow {
+                div.row.between {
+                    span {
+                        @if let Some(hex) = color.filter(|_| category.has_seats) { span.swatch style={ "--c:#" (hex) } {} " " }
+                        b { (cx.name(event, &category.name)) } " "
+                        @if category.add_on { (ui::badge(Tone::Info, cx.t("offer.add_on"))) " " }
+                        @if event.phase() != api::EventPhase::Announced {
+                            @if category.tickets == 0 && may_return {
+                                (ui::badge(Tone::Warning, cx.t("offer.none_now")))
+                            } @else if category.tickets == 0 {
+                                (ui::badge(Tone::Danger, cx.t("offer.sold_out")))
+                            } @else if category.tickets <= FEW_TICKETS && event.stops.is_empty() {
+                                (ui::badge(Tone::Warning, cx.tf("offer.left", &[("n", &category.tickets)])))
+                            }
+                        }
+                    }
+                    span.price { (total(first)) }
+                }
+                @if let Some(rise) = rise(cx, offered, first) { div.small.muted { (rise) } }
+                @for price in &category.prices[1..] {
+                    div.row.between.small.muted {
+                        span { (offered.type_name(cx.language(), &price.ticket_type)) }
+                        span { (total(price)) }
+                    }
+                }
+            }
+        }
+    }
+}
+
+/// Announces when a price ends.
+fn rise(cx: &Context, offered: &Offered, price: &api::AllInPrice) -> Option<String> {
+    let time = |at_ms: u64| cx.date_time(at_ms, &offered.event.time_zone);
+    let Some(tier) = &price.tier else {
+        let kind = offered
+            .offer
+            .ticket_types
+            .iter()
+            .find(|kind| kind.ticket_type == price.ticket_type)?;
+        let name = offered.type_name(cx.language(), &kind.ticket_type);
+        return (kind.until_ms > 0).then(|| {
+            cx.tf(
+                "offer.until",
+                &[("name", &name), ("time", &time(kind.until_ms))],
+            )
+        });
+    };
+    let key = match (tier.tickets, tier.until_ms) {
+        (0, _) => "offer.tier_time",
+        (_, 0) => "offer.tier_count",
+        _ => "offer.tier_both",
+    };
+    let (name, next) = (
+        offered.rule_name(cx.language(), &tier.name),
+        offered.amount(cx, tier.next_total),
+    );
+    Some(cx.tf(
+        key,
+        &[
+            ("name", &name),
+            ("n", &tier.tickets),
+            ("time", &time(tier.until_ms)),
+            ("price", &next),
+        ],
+    ))
+}
