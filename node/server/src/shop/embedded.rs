@@ -102,7 +102,8 @@ impl Node {
         is_lazy: bool,
     ) -> anyhow::Result<()> {
         if is_lazy {
-            let idle = AsyncFd::with_interest(listener, Interest::READABLE)?;
+            // SAFETY: the listener owns its descriptor, and nothing can close it while `idle` owns the listener.
+            let idle = unsafe { AsyncFd::register_with_interest(listener, Interest::READABLE) }?;
             idle.readable().await?.retain_ready();
             listener = idle.into_inner();
         }
