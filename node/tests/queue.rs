@@ -166,6 +166,7 @@ fn queue() -> ArmQueue {
         weight,
     };
     ArmQueue {
+        high_demand: false,
         lobby_at: moment_in(Duration::ZERO),
         opens_at: moment_in(crate::nodes::FAR_AHEAD),
         beacon: false,

@@ -106,6 +106,9 @@ pub struct AfterSaleHeader {
     pub schedule: Option<Schedule>,
     /// The destination while the policy lists none. Empty for events from before log level 3.
     pub default_email: String,
+    pub room_options: crate::waiting_room::options::RoomOptions,
+    /// The earliest time for the next notifications of the waiting list, Unix milliseconds.
+    pub waitlist_next_ms: u64,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -132,7 +135,7 @@ pub struct Tally {
 }
 
 stored!(AfterSaleHeader: policies fate swept reminded reviewed positions leases closed_ms tally gathered;
-    added 3: schedule default_email);
+    added 3: schedule default_email room_options waitlist_next_ms);
 stored!(EventStatus: 1 AsPlanned, 2 Postponed { starts_at_ms answer_until_ms orders at_ms }, 3 Cancelled);
 stored!(Tally: entered returned exchanged resold);
 

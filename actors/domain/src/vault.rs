@@ -16,7 +16,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 use std::sync::Arc;
 
-use crate::ids::{HoldId, OrderId, PartnerId};
+use crate::ids::{ChannelId, HoldId, OrderId, PartnerId};
 use crate::pieces::Pieces;
 use crate::rejection::Rejection;
 
@@ -42,6 +42,7 @@ pub struct Vault {
     checkouts: BTreeSet<(OrderId, u32)>,
     /// The envelope of each visitor who has a contact, by the visitor's number.
     visitors: BTreeMap<u32, u32>,
+    waitlist: BTreeSet<u32>,
 }
 
 /// The part of the vault that stays small.
@@ -106,6 +107,15 @@ pub enum Origin {
         number: u32,
         is_waitlisted: bool,
     },
+    /// A person whom the visitor with this number named on joining the waiting room.
+    Entrant {
+        number: u32,
+    },
+    /// A contact on the waiting list of an event without a waiting room, until it is notified.
+    Waitlist {
+        channel: ChannelId,
+        party: u8,
+    },
 }
 
 /// The ways in which personal data is shown unmasked.
@@ -130,7 +140,7 @@ stored!(VaultState: ledger kept);
 stored!(VaultHeader: terms erased expired erasures readings);
 stored!(Kept: envelope partner by_staff origin replaces at_ms counted misses missed_ms);
 stored!(Origin: 1 Order { order }, 2 Ticket { order place }, 3 Reminder { row }, 4 Checkout { order hold place },
-    5 Recipient { order place }, 6 Visitor { number is_waitlisted });
+    5 Recipient { order place }, 6 Visitor { number is_waitlisted }, 10 Entrant { number }, 11 Waitlist { channel party });
 stored!(Reading: 1 Export, 2 List, 3 Order, 4 Kit);
 
 impl Origin {
@@ -139,8 +149,12 @@ impl Origin {
             Origin::Order { .. }
             | Origin::Recipient { .. }
             | Origin::Checkout { place: None, .. } => Purpose::Contact,
-            Origin::Ticket { .. } | Origin::Checkout { .. } => Purpose::Admission,
-            Origin::Reminder { .. } | Origin::Visitor { .. } => Purpose::Reminder,
+            Origin::Ticket { .. } | Origin::Checkout { .. } | Origin::Entrant { .. } => {
+                Purpose::Admission
+            }
+            Origin::Reminder { .. } | Origin::Visitor { .. } | Origin::Waitlist { .. } => {
+                Purpose::Reminder
+            }
         }
     }
 }
@@ -288,6 +302,25 @@ impl Vault {
         }
     }
 
+    /// Returns the envelopes on the waiting list, oldest first.
+    pub fn waitlist(&self) -> &BTreeSet<u32> {
+        &self.waitlist
+    }
+
+    /// Gives an entry of the waiting list another party size, or makes it a visitor. Its purpose stays the same.
+    pub(crate) fn change_waitlisted(&mut self, number: u32, origin: Origin) {
+        if let Some(Some(kept)) = self.kept.get_mut(number as usize) {
+            kept.origin = origin;
+        }
+        if let Origin::Visitor {
+            number: visitor, ..
+        } = origin
+        {
+            self.waitlist.remove(&number);
+            self.visitors.insert(visitor, number);
+        }
+    }
+
     pub(crate) fn orders_to(&self, address: Tag) -> u32 {
         self.addressed.get(&address).copied().unwrap_or(0)
     }
@@ -304,6 +337,7 @@ impl Vault {
                 Origin::Visitor {
                     number: visitor, ..
                 } => _ = self.visitors.insert(visitor, number),
+                Origin::Waitlist { .. } => _ = self.waitlist.insert(number),
                 _ => {}
             }
             for address in &kept.counted {
@@ -335,6 +369,7 @@ impl Vault {
         match kept.origin {
             Origin::Checkout { order, .. } => _ = self.checkouts.remove(&(order, number)),
             Origin::Visitor { number, .. } => _ = self.visitors.remove(&number),
+            Origin::Waitlist { .. } => _ = self.waitlist.remove(&number),
             _ => {}
         }
         for address in &kept.counted {

@@ -19,6 +19,7 @@ mod index;
 mod lane;
 mod members;
 pub mod merkle;
+pub mod options;
 mod outside;
 pub mod pace;
 mod passes;
@@ -29,11 +30,12 @@ pub mod state;
 mod status;
 mod visitors;
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use crate::bugs::{Bug, planted};
 use crate::ids::{ChannelId, PartnerId, VisitorId};
 use crate::rejection::PassFault;
+pub use lane::LaneProgress;
 use lane::{Lane, Next};
 use merkle::Hash;
 use outside::Outside;
@@ -191,6 +193,8 @@ pub struct WaitingRoom {
     shuffled_by: Option<Seed>,
     beacon: Option<Hash>,
     removals: Vec<Removal>,
+    /// Those of the removals who left after their pass had ended. They still count as served or expired.
+    departed: BTreeSet<u32>,
     /// Visitors' numbers in the sequence in which they were let in.
     released: Vec<u32>,
     /// Passes whose time is not over, by visitor's number.
@@ -217,6 +221,7 @@ impl WaitingRoom {
             shuffled_by: None,
             beacon: None,
             removals: Vec::new(),
+            departed: BTreeSet::new(),
             released: Vec::new(),
             passes: BTreeMap::new(),
             ends: VecDeque::new(),
@@ -231,6 +236,20 @@ impl WaitingRoom {
     pub fn with_own_keys(mut self, own_keys: bool) -> WaitingRoom {
         self.visitors.own_keys = own_keys;
         self
+    }
+
+    /// Returns an empty room with another plan and this one's settings, until the lobby has closed.
+    pub(crate) fn with_plan(&self, hash_seed: u64, plan: Plan) -> Result<WaitingRoom, Refusal> {
+        if self.phase != RoomPhase::Gathering {
+            return Err(Refusal::LobbyClosed);
+        }
+        let mut room = WaitingRoom::new(hash_seed, plan)?.with_own_keys(self.visitors.own_keys);
+        (room.is_paused, room.is_closed) = (self.is_paused, self.is_closed);
+        Ok(room)
+    }
+
+    pub fn progress(&self) -> impl Iterator<Item = LaneProgress> {
+        self.lanes.iter().map(Lane::progress)
     }
 
     pub fn plan(&self) -> &Plan {
@@ -359,6 +378,7 @@ impl WaitingRoom {
             match known.phase() {
                 VisitorPhase::Removed => return Err(self.removal_of(number)),
                 VisitorPhase::Left => {}
+                _ if self.departed.contains(&number) => {}
                 _ if known.partner != arrival.partner => {
                     return Err(Refusal::ElsewhereAlready);
                 }
@@ -421,6 +441,38 @@ impl WaitingRoom {
             Some(_) => {}
         }
         self.take_away(visitor, partner, Reason::Left, now_ms)
+    }
+
+    /// Records that a visitor whose pass has ended has left, so that they can join again.
+    pub(crate) fn depart(&mut self, visitor: VisitorId, partner: PartnerId, at_ms: u64) {
+        if let Some((number, known)) = self.visitors.find(visitor, partner)
+            && matches!(known.phase(), VisitorPhase::Served | VisitorPhase::Expired)
+            && self.departed.insert(number)
+        {
+            self.removals.push(Removal {
+                number,
+                at_ms,
+                reason: Reason::Left,
+            });
+        }
+    }
+
+    /// Returns whether the visitor with this number waits or has a pass.
+    pub(crate) fn is_present(&self, number: u32) -> bool {
+        let phase = self.visitors.get(number).map(Visitor::phase);
+        matches!(phase, Some(VisitorPhase::Waiting | VisitorPhase::Admitted))
+    }
+
+    /// Makes the visitor with this number leave, if they are present.
+    pub(crate) fn withdraw(&mut self, number: u32, now_ms: u64) {
+        if let Some(known) = self
+            .visitors
+            .get(number)
+            .copied()
+            .filter(|_| self.is_present(number))
+        {
+            let _never_refused = self.leave(known.id(), known.partner, now_ms);
+        }
     }
 
     /// Takes somebody out by a rule, with a pass or without. Without a partner it must be clear who is meant.

@@ -5,8 +5,9 @@ use actors::SaleHandle;
 use actors::sale::RoomReport;
 use bytes::Bytes;
 use cluster::map::{PassKey as StoredKey, Trust as StoredTrust, TrustPurpose};
-use domain::command::Command;
+use domain::command::{Command, CommandKind, Service};
 use domain::ids::{IdempotencyKey, SaleId};
+use domain::waiting_room::options::RoomOptions;
 use domain::waiting_room::shuffle::Seed;
 use domain::waiting_room::{LaneRules, Plan, RoomPhase};
 use onsale_api::operation::{Answer, NewRoom};
@@ -38,7 +39,9 @@ impl Admin {
         let report = handle.room().await;
         let report = report.map_err(|failure| self.read_failed(failure))?;
         let report = report.ok_or_else(no_room)?;
-        Ok(view(event_id, &report, &handle))
+        let options = handle.read(|sale| sale.desk().room_options.clone()).await;
+        let options = options.map_err(|failure| self.read_failed(failure))?;
+        Ok(view(event_id, &report, options, &handle))
     }
 
     pub async fn open_room(
@@ -70,6 +73,27 @@ impl Admin {
         };
         let open = Command::OpenRoom(Box::new(plan));
         named(self.command(event_id, key, open).await, fault)
+    }
+
+    pub async fn open_high_demand_room(
+        &self,
+        event_id: u64,
+        key: IdempotencyKey,
+        room: NewRoom,
+    ) -> Answer<responses::Applied> {
+        self.must_have_reached(CommandKind::SetRoomOptions.about().level)?;
+        self.open_room(event_id, key, room).await?;
+        let switch = Service::SetRoomOptions {
+            high_demand: Some(true),
+            message: None,
+        };
+        // The second command's key differs from the call's in its random bits only.
+        self.command(
+            event_id,
+            IdempotencyKey(key.0 ^ 0x1e37_79b9_7f4a_7c15),
+            switch.into(),
+        )
+        .await
     }
 
     pub async fn move_room(
@@ -203,7 +227,12 @@ fn no_room() -> Problem {
     Problem::rejected(domain::rejection::Rejection::NoRoom)
 }
 
-fn view(event_id: u64, report: &RoomReport, handle: &SaleHandle) -> responses::Queue {
+fn view(
+    event_id: u64,
+    report: &RoomReport,
+    options: RoomOptions,
+    handle: &SaleHandle,
+) -> responses::Queue {
     let RoomReport { room, plan, lanes } = report;
     let (census, flow) = (room.census, handle.flow());
     let per_s = |thousandths: u64| thousandths as f64 / 1000.0;
@@ -249,6 +278,8 @@ fn view(event_id: u64, report: &RoomReport, handle: &SaleHandle) -> responses::Q
         per_minute: plan.ceilings.per_minute,
         at_the_desk_max: plan.ceilings.at_the_desk,
         hold_ms: plan.ceilings.hold_ms,
+        high_demand: options.is_high_demand,
+        message: options.message.into_iter().collect(),
         lanes: lanes
             .iter()
             .map(|(rules, waiting)| lane(rules, *waiting))

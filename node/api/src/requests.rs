@@ -56,7 +56,8 @@ pub use self::seats::{Note, RECORD_SEATS_MAX, SEATS_MAX, SeatList, Span};
 pub use self::shedding::{SetBreaker, SetShedding};
 pub use self::tickets::TicketCode;
 pub use self::waiting_room::{
-    ArmQueue, Beacon, MoveQueue, QueueLane, QueueSettings, RemoveVisitor, Trust, TrustPurpose,
+    ArmQueue, Beacon, MoveQueue, QueueLane, QueueOptions, QueueSettings, RemoveVisitor, Trust,
+    TrustPurpose,
 };
 
 const TEXT_CHARS_MAX: usize = 200;

@@ -252,6 +252,12 @@ fn carry_out(
         Step::Move(times) => {
             client.put::<serde_json::Value>(&format!("{path}/queue/times"), &times)?;
         }
+        Step::HighDemand => {
+            client.put::<Applied>(
+                &format!("{path}/queue/options"),
+                &json!({ "high_demand": true }),
+            )?;
+        }
         Step::Open => _ = client.post::<Applied>(&format!("{path}/open"), &json!({}))?,
     }
     Ok(id)

@@ -533,7 +533,14 @@ pub fn queue(queue: &Queue) -> String {
             ),
         ),
         ("commitment", queue.commitment.clone()),
+        ("high demand", queue.high_demand.to_string()),
     ];
+    rows.extend(
+        queue
+            .message
+            .iter()
+            .map(|(language, text)| ("message", format!("{language}: {text}"))),
+    );
     let any = |part: Option<String>| part.unwrap_or_else(|| "any".into());
     rows.extend(queue.lanes.iter().map(|lane| {
         let rules = lane.rules;

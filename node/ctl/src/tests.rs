@@ -171,6 +171,8 @@ fn events_are_a_table() {
 
 fn queue() -> Queue {
     Queue {
+        high_demand: false,
+        message: Default::default(),
         event_id: 42,
         phase: "open".into(),
         paused: false,

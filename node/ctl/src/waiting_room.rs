@@ -2,7 +2,7 @@
 
 use anyhow::{Context as _, bail};
 use onsale_api::requests::{
-    ArmQueue, Beacon, MoveQueue, QueueSettings, RemoveVisitor, Trust, TrustPurpose,
+    ArmQueue, Beacon, MoveQueue, QueueOptions, QueueSettings, RemoveVisitor, Trust, TrustPurpose,
 };
 use onsale_api::responses::{self, Applied, PassKeyList};
 use serde_json::json;
@@ -22,6 +22,33 @@ pub fn run(client: &Client, verb: Queue) -> anyhow::Result<Shown> {
         Queue::Resume { event } => change(client, event, |settings| settings.paused = false),
         Queue::Drain { event, undo } => change(client, event, |settings| settings.closed = !undo),
         Queue::Set(set) => set_queue(client, set),
+        Queue::HighDemand { event, off } => {
+            let is_same = read(client, event)?.high_demand != off && !client.has_idempotency_key();
+            let options = QueueOptions {
+                high_demand: Some(!off),
+                message: None,
+            };
+            Ok(put(client, event, "options", &options)?
+                .unchanged_if(is_same, "the waiting room is already in this state"))
+        }
+        Queue::Message {
+            event,
+            text,
+            language,
+        } => {
+            let mut message = read(client, event)?.message;
+            message.retain(|_, _| language.is_some());
+            message.insert(language.as_deref().unwrap_or("en").to_lowercase(), text);
+            put(
+                client,
+                event,
+                "options",
+                &QueueOptions {
+                    high_demand: None,
+                    message: Some(message),
+                },
+            )
+        }
         Queue::Move {
             event,
             lobby_at,
@@ -109,6 +136,7 @@ fn armed(client: &Client, arm: Arm) -> anyhow::Result<Shown> {
         at_the_desk,
         hold_ms,
         lanes,
+        high_demand,
     } = arm;
     let times = opens(&lobby_at, &opens_at);
     let body = ArmQueue {
@@ -121,6 +149,7 @@ fn armed(client: &Client, arm: Arm) -> anyhow::Result<Shown> {
         at_the_desk,
         hold_ms,
         lanes,
+        high_demand,
     };
     let applied: Applied = client.post(&format!("/v1/events/{event}/queue"), &body)?;
     Shown::new(

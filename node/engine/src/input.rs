@@ -116,7 +116,7 @@ impl Violations {
         VisitorId(visitor)
     }
 
-    fn byte(&mut self, field: &str, value: u32) -> u8 {
+    pub fn byte(&mut self, field: &str, value: u32) -> u8 {
         u8::try_from(value).unwrap_or_else(|_| {
             self.add(field, "must be 0 to 255");
             0

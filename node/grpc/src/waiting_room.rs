@@ -2,6 +2,8 @@
 
 mod check;
 mod entry;
+mod overview;
+mod people;
 mod position;
 mod reader;
 mod watchers;
@@ -24,16 +26,17 @@ use onsale_engine::trace::CallSpan;
 use proto::channel::v1::admission_service_client::AdmissionServiceClient;
 use proto::channel::v1::admission_service_server::AdmissionService;
 use proto::channel::v1::{
-    ClaimRequest, ClaimResponse, FailureReason, JoinManyRequest, JoinManyResponse, JoinRefused,
-    JoinRequest, JoinResponse, LeaveRequest, LeaveResponse, ListPassKeysRequest,
-    ListPassKeysResponse, PassKey, ProofRequest, ProofResponse, StatusManyRequest,
-    StatusManyResponse, StatusRequest, StatusResponse, VisitorPhase, WatchPlaceRequest,
-    WatchPlaceResponse,
+    ClaimRequest, ClaimResponse, FailureReason, GetRoomRequest, GetRoomResponse, JoinManyRequest,
+    JoinManyResponse, JoinRefused, JoinRequest, JoinResponse, JoinWaitlistRequest,
+    JoinWaitlistResponse, LeaveRequest, LeaveResponse, ListPassKeysRequest, ListPassKeysResponse,
+    PassKey, ProofRequest, ProofResponse, StatusManyRequest, StatusManyResponse, StatusRequest,
+    StatusResponse, VisitorPhase, WatchPlaceRequest, WatchPlaceResponse,
 };
 use tokio::time::Instant;
 use tonic::{Request, Response, Status};
 
 use self::watchers::Watchers;
+use crate::call::Call;
 use crate::ending::ending;
 use crate::meter::Counted;
 use crate::metrics::Method;
@@ -153,6 +156,7 @@ impl AdmissionService for Admission {
         let until = deadline::of_call(request.metadata(), partners.config.timeout)?;
         let traced = crate::traced(&request);
         let contact = contacts::of_visitor(&self.rooms.entrance, &request).await?;
+        let named = (!request.get_ref().holders.is_empty()).then(|| Call::of(&request));
         let mut message = request.into_inner();
         partners.must_know(&caller, SaleId(message.event_id))?;
         let stamp = Stamp::of(&caller);
@@ -162,7 +166,14 @@ impl AdmissionService for Admission {
             sound.map_err(status::bad_request)?;
             check.finish(until).await?;
         }
-        let (log_index, _) = self.decide(&message, stamp, until, traced).await?;
+        let (log_index, _) = match named {
+            Some(call) => {
+                let join =
+                    Box::pin(people::named_join(&self.rooms.entrance, &call, &message)).await?;
+                self.decide(&join, stamp, until, traced).await?
+            }
+            None => self.decide(&message, stamp, until, traced).await?,
+        };
         if let Some(contact) = contact {
             self.decide(&contact, stamp, until, None).await?;
         }
@@ -354,6 +365,7 @@ impl AdmissionService for Admission {
             pass_token: pass,
             ends_ms: place.pass_ends_ms,
             tickets_left: place.tickets_left,
+            number: place.number,
         }))
     }
 
@@ -392,6 +404,34 @@ impl AdmissionService for Admission {
             beacon: evidence.beacon.as_ref().map_or_else(Default::default, hash),
             party_size: proof.status.party.into(),
         }))
+    }
+
+    async fn get_room(
+        &self,
+        request: Request<GetRoomRequest>,
+    ) -> Result<Response<GetRoomResponse>, Status> {
+        let (reader, until) = reads::read(&self.rooms.entrance, Lane::Reporting, &request)?;
+        let sale = SaleId(request.get_ref().event_id);
+        self.rooms
+            .overview(reader, sale, until)
+            .await
+            .map(Response::new)
+    }
+
+    async fn join_waitlist(
+        &self,
+        request: Request<JoinWaitlistRequest>,
+    ) -> Result<Response<JoinWaitlistResponse>, Status> {
+        let partners = self.partners()?;
+        let caller = partners.admitted(&request)?;
+        let until = deadline::of_call(request.metadata(), partners.config.timeout)?;
+        let (call, traced) = (Call::of(&request), crate::traced(&request));
+        let entry =
+            people::waitlist_entry(&self.rooms.entrance, &call, request.into_inner()).await?;
+        let (log_index, _) = self
+            .decide(&entry, Stamp::of(&caller), until, traced)
+            .await?;
+        Ok(Response::new(JoinWaitlistResponse { log_index }))
     }
 
     async fn list_pass_keys(

@@ -4,7 +4,9 @@ use actix_web::HttpResponse;
 use domain::command::{Command, SetRoom};
 use domain::waiting_room::pace::Ceilings;
 use onsale_api::problem::Problem;
-use onsale_api::requests::{ArmQueue, Beacon, MoveQueue, QueueSettings, RemoveVisitor, Trust};
+use onsale_api::requests::{
+    ArmQueue, Beacon, MoveQueue, QueueOptions, QueueSettings, RemoveVisitor, Trust,
+};
 use onsale_api::responses::{self, Applied};
 use onsale_auth::role::Right::*;
 
@@ -30,6 +32,9 @@ pub fn rows(rows: &mut RouteTable) {
     rows.put("/v1/events/{event_id}/queue/times", needs(ManageEvents), reschedule)
         .takes::<MoveQueue>().answers::<Applied>()
         .says("Changes the lobby time and the opening time.");
+    rows.put("/v1/events/{event_id}/queue/options", needs(ManageEvents), options)
+        .takes::<QueueOptions>().answers::<Applied>()
+        .says("Switches high demand on or off, or sets the message to visitors.");
     rows.put("/v1/events/{event_id}/queue/beacon", needs(ManageEvents), beacon)
         .takes::<Beacon>().answers::<Applied>()
         .says("Submits the public random value (beacon) that the shuffle is waiting for.");
@@ -51,9 +56,14 @@ pub fn rows(rows: &mut RouteTable) {
 }
 
 pub async fn arm(call: Call) -> Response {
-    let room = call.json::<ArmQueue>()?.into_domain()?;
+    let settings = call.json::<ArmQueue>()?;
+    let (is_high_demand, room) = (settings.high_demand, settings.into_domain()?);
     decided(call, move |admin, event_id, key| async move {
-        admin.open_room(event_id, key, room).await
+        if is_high_demand {
+            admin.open_high_demand_room(event_id, key, room).await
+        } else {
+            admin.open_room(event_id, key, room).await
+        }
     })
     .await
 }
@@ -99,6 +109,11 @@ pub async fn reschedule(call: Call) -> Response {
             .await
     })
     .await
+}
+
+pub async fn options(call: Call) -> Response {
+    let options = call.json::<QueueOptions>()?.into_domain()?;
+    command(call, options).await
 }
 
 pub async fn beacon(call: Call) -> Response {

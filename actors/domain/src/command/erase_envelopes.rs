@@ -11,6 +11,7 @@ impl Sale {
         at_most(numbers.len(), AT_ONCE_MAX)?;
 
         self.changing = true;
+        self.withdraw_entrants(numbers);
         let erased = self.vault.erase(numbers);
         let ledger = self.vault.header_mut();
         ledger.erased = ledger.erased.saturating_add(erased);

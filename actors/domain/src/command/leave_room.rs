@@ -12,7 +12,14 @@ impl Sale {
         request: &Request<'_>,
         visitor: VisitorId,
     ) -> Result<Done, Rejection> {
-        let done = self.in_room(|room, now_ms| room.leave(visitor, request.partner, now_ms))?;
+        let may_return = self.level >= 3;
+        let done = self.in_room(|room, now_ms| {
+            room.leave(visitor, request.partner, now_ms)?;
+            if may_return {
+                room.depart(visitor, request.partner, now_ms);
+            }
+            Ok(())
+        })?;
         if let Some(status) = self
             .room()
             .and_then(|room| room.status(visitor, request.partner))

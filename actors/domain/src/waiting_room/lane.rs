@@ -21,6 +21,16 @@ pub(super) struct Next {
     pub(super) number: u32,
 }
 
+/// How far a lane has advanced.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct LaneProgress {
+    /// The first place whose turn has not come.
+    pub head: u32,
+    pub waiting: u32,
+    pub lobby_len: u32,
+    pub weight: u16,
+}
+
 #[derive(Clone, Debug)]
 pub(super) struct Lane {
     weight: i64,
@@ -61,6 +71,19 @@ impl Lane {
 
     pub(super) fn waiting(&self) -> u32 {
         self.waiting
+    }
+
+    pub(super) fn progress(&self) -> LaneProgress {
+        LaneProgress {
+            head: self.cursor,
+            waiting: self.waiting,
+            lobby_len: self.lobby_len(),
+            weight: self.weight as u16,
+        }
+    }
+
+    pub(super) fn rank(&self, number: u32) -> u32 {
+        self.members.rank(number)
     }
 
     pub(super) fn credit(&self) -> i64 {

@@ -20,6 +20,11 @@ impl WaitingRoom {
         }
     }
 
+    /// Returns the seed and the beacon, once the draw has used them.
+    pub fn revealed(&self) -> (Option<shuffle::Seed>, Option<Hash>) {
+        (self.shuffled_by.map(|_| self.plan.seed), self.beacon)
+    }
+
     /// The path of a visitor's line to the lobby's root; `None` for who came later.
     pub fn path(&self, visitor: VisitorId, partner: PartnerId) -> Option<(u32, Vec<Hash>)> {
         let (number, _) = self.visitors.find(visitor, partner)?;

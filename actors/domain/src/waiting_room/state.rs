@@ -1,7 +1,7 @@
 //! A room's whole state as plain values, and back: what snapshots are made of. Lanes, places, the tree
 //! and all counts are derived again, and nonsense is refused.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use crate::bugs::{Bug, planted};
 use crate::ids::ChannelId;
@@ -13,7 +13,7 @@ use crate::waiting_room::shuffle;
 use crate::waiting_room::visitors::{Visitor, Visitors};
 pub use crate::waiting_room::visitors::{VisitorList, VisitorState};
 use crate::waiting_room::{
-    Arrival, Census, Pass, Plan, Removal, RoomPhase, VisitorPhase, WaitingRoom, is_valid,
+    Arrival, Census, Pass, Plan, Reason, Removal, RoomPhase, VisitorPhase, WaitingRoom, is_valid,
 };
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -132,6 +132,7 @@ impl WaitingRoom {
             shuffled_by: None,
             beacon,
             removals,
+            departed: BTreeSet::new(),
             released: Vec::new(),
             passes: BTreeMap::new(),
             ends: VecDeque::new(),
@@ -303,7 +304,14 @@ impl WaitingRoom {
         for removal in &self.removals {
             let number = removal.number;
             let state = self.visitors.get(number).map(Visitor::phase);
-            if !matches!(state, Some(VisitorPhase::Left | VisitorPhase::Removed)) {
+            let is_gone = match state {
+                Some(VisitorPhase::Left | VisitorPhase::Removed) => true,
+                Some(VisitorPhase::Served | VisitorPhase::Expired) => {
+                    removal.reason == Reason::Left && self.departed.insert(number)
+                }
+                _ => false,
+            };
+            if !is_gone {
                 return Err(RoomFault::Removal { number });
             }
         }

@@ -12,6 +12,8 @@ pub struct Status {
     /// Through whom they came.
     pub partner: PartnerId,
     pub lane: u8,
+    /// The arrival number within the lane.
+    pub rank: u32,
     /// Tickets wanted together.
     pub party: u8,
     pub turn: Turn,
@@ -53,6 +55,7 @@ impl WaitingRoom {
         let turn = match known.phase() {
             VisitorPhase::Waiting => self.waiting(number, known),
             VisitorPhase::Admitted => self.admitted(number),
+            _ if self.departed.contains(&number) => Turn::Left,
             VisitorPhase::Served => Turn::Served,
             VisitorPhase::Expired => Turn::Expired,
             VisitorPhase::Left => Turn::Left,
@@ -65,6 +68,7 @@ impl WaitingRoom {
             number,
             partner: known.partner,
             lane: known.lane,
+            rank: self.lanes.get(usize::from(known.lane))?.rank(number),
             party: known.party,
             turn,
         })

@@ -143,3 +143,13 @@ pub(super) fn contacts() -> [Service; 4] {
         Service::DropCheckouts { orders: vec![order] },
     ]
 }
+
+#[rustfmt::skip] // A table.
+pub(super) fn waiting() -> [Service; 3] {
+    let person = || Arc::new(Envelope { master: 1, key: vec![2], sealed: vec![3], print: 4, tags: Tags::default() });
+    [
+        Service::SetRoomOptions { high_demand: Some(true), message: Some(vec![("en".into(), "Hi".into())]) },
+        Service::JoinWithNames { visitor: VisitorId(5), class: 2, holders: vec![person()] },
+        Service::JoinWaitlist { contact: person(), party: 3 },
+    ]
+}

@@ -1,7 +1,10 @@
 //! Bodies of the calls about a waiting room, and whose tokens an event takes.
 
-use domain::command::Command;
+use std::collections::BTreeMap;
+
+use domain::command::{Command, Service};
 use domain::ids::{ChannelId, PartnerId, VisitorId};
+use domain::waiting_room::options::{MESSAGE_BYTES_MAX, MESSAGE_LANGUAGES_MAX};
 use domain::waiting_room::pace::Ceilings;
 use domain::waiting_room::{LANES_MAX, LaneRules};
 use onsale_auth::pass;
@@ -40,6 +43,9 @@ pub struct ArmQueue {
     /// Each visitor joins the first matching lane. Empty means one lane for everyone.
     #[serde(default)]
     pub lanes: Vec<QueueLane>,
+    /// Turns on the defences against touts. See `QueueOptions`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub high_demand: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -79,6 +85,7 @@ impl ArmQueue {
             at_the_desk,
             hold_ms,
             lanes,
+            high_demand: _,
         } = self;
         check_limits(per_minute, at_the_desk, hold_ms)?;
         let times = MoveQueue { lobby_at, opens_at };
@@ -160,6 +167,70 @@ impl QueueSettings {
         }
         check_limits(self.per_minute, self.at_the_desk, self.hold_ms)
     }
+}
+
+/// What the shops ask of visitors and show them. Omitted fields are kept.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct QueueOptions {
+    /// Requires a sign-in and names before the draw, and forbids transfers. Switching it on also sets real-name
+    /// tickets, at most four tickets per person and a slow lane for suspected bots. It must precede the first visitor.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub high_demand: Option<bool>,
+    /// A message to visitors, as plain text of up to 600 bytes by language, such as `en`. An empty object removes it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub message: Option<BTreeMap<String, String>>,
+}
+
+impl QueueOptions {
+    pub fn into_domain(self) -> Result<Command<'static>, Problem> {
+        let (high_demand, message) = (
+            self.high_demand,
+            self.message.map(read_message).transpose()?,
+        );
+        Ok(Service::SetRoomOptions {
+            high_demand,
+            message,
+        }
+        .into())
+    }
+}
+
+fn read_message(texts: BTreeMap<String, String>) -> Result<Vec<(String, String)>, Problem> {
+    let refuse = |why: String| Err(Problem::bad_request(format!("message: {why}")));
+    if texts.len() > MESSAGE_LANGUAGES_MAX {
+        return refuse(format!(
+            "can have at most {MESSAGE_LANGUAGES_MAX} languages"
+        ));
+    }
+    let mut message = BTreeMap::new();
+    for (tag, text) in &texts {
+        let language = tag
+            .split(['-', '_'])
+            .next()
+            .unwrap_or_default()
+            .to_ascii_lowercase();
+        if !(2..=3).contains(&language.len())
+            || !language.bytes().all(|byte| byte.is_ascii_lowercase())
+        {
+            return refuse("each language must be a code such as en or zh".into());
+        }
+        let words = text
+            .split(|it: char| it.is_whitespace() || it.is_control())
+            .filter(|word| !word.is_empty());
+        let text = words.collect::<Vec<_>>().join(" ");
+        if text.len() > MESSAGE_BYTES_MAX {
+            return refuse(format!(
+                "the text has {} bytes. Shorten it to {MESSAGE_BYTES_MAX}",
+                text.len()
+            ));
+        }
+        message.insert(language, text);
+    }
+    Ok(message
+        .into_iter()
+        .filter(|(_, text)| !text.is_empty())
+        .collect())
 }
 
 /// Refuses 0, which means "no limit" elsewhere but would stop admission here.

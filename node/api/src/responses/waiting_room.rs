@@ -51,6 +51,11 @@ pub struct Queue {
     pub at_the_desk_max: Option<u32>,
     pub hold_ms: u32,
     pub lanes: Vec<QueueLaneView>,
+    #[serde(default)]
+    pub high_demand: bool,
+    /// The organiser's message to visitors, by language.
+    #[serde(default)]
+    pub message: std::collections::BTreeMap<String, String>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]

@@ -44,6 +44,7 @@ pub enum Step {
     Note(String),
     Arm(ArmQueue),
     Move(MoveQueue),
+    HighDemand,
     Open,
 }
 
@@ -105,7 +106,12 @@ impl fmt::Display for Step {
             Step::Arm(queue) => {
                 let (lobby, opens) = (&queue.lobby_at, &queue.opens_at);
                 let (lobby, opens) = (local_time::at_venue(lobby), local_time::at_venue(opens));
-                write!(f, "open a waiting room at {lobby}, and the sale at {opens}")
+                write!(f, "open a waiting room at {lobby}, and the sale at {opens}")?;
+                f.write_str(if queue.high_demand {
+                    ", with high demand on"
+                } else {
+                    ""
+                })
             }
             Step::Move(times) => {
                 let (lobby, opens) = (&times.lobby_at, &times.opens_at);
@@ -115,6 +121,7 @@ impl fmt::Display for Step {
                     "move the waiting room to {lobby}, and the sale to {opens}"
                 )
             }
+            Step::HighDemand => write!(f, "switch high demand on"),
             Step::Open => write!(f, "open the sale"),
         }
     }
@@ -217,7 +224,13 @@ pub fn differences(client: &Client, wanted: &Wanted, event: &EventSummary) -> an
     steps.extend(
         (*change != ChangeEvent::default()).then_some(Step::Describe { change, has_buyers }),
     );
-    let to = said.rules.over(&event.rules);
+    let mut to = said.rules.over(&event.rules);
+    let limit = u32::from(domain::waiting_room::options::HIGH_DEMAND_TICKETS);
+    if said.queue.as_ref().is_some_and(|queue| queue.high_demand)
+        && !(1..=limit).contains(&to.buyer_limit)
+    {
+        to.buyer_limit = limit;
+    }
     let mut from = event.rules.clone();
     from.channels.sort_by_key(|channel| channel.channel);
     if to != from {
@@ -254,6 +267,7 @@ pub fn differences(client: &Client, wanted: &Wanted, event: &EventSummary) -> an
         match known {
             Some(known) => {
                 steps.extend(other_times(queue, &known).map(Step::Move));
+                steps.extend((queue.high_demand && !known.high_demand).then_some(Step::HighDemand));
                 plan.stays.extend(other_limits(queue, &known));
             }
             None if event.phase == "announced" => {
@@ -378,10 +392,15 @@ fn other_limits(wanted: &ArmQueue, known: &Queue) -> Vec<String> {
     let paces = wanted.per_minute == known.per_minute
         && wanted.at_the_desk == known.at_the_desk_max
         && wanted.hold_ms == known.hold_ms;
-    let passes = (wanted.pass_life_s, wanted.pass_tickets, wanted.beacon)
-        == (known.pass_life_s, known.pass_tickets, known.beacon)
-        && (wanted.lanes.is_empty() || wanted.lanes == lanes);
+    let passes = (wanted.pass_life_s, wanted.beacon) == (known.pass_life_s, known.beacon)
+        // High demand changes these two.
+        && (known.high_demand
+            || wanted.pass_tickets == known.pass_tickets && (wanted.lanes.is_empty() || wanted.lanes == lanes));
     let told = [
+        (
+            wanted.high_demand || !known.high_demand,
+            "high demand is on. Switch it off with `onsale ctl queue high-demand --off`",
+        ),
         (
             paces,
             "the waiting room's admission limits. Change them with `onsale ctl queue set`",

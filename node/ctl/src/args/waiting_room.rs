@@ -27,6 +27,24 @@ pub enum Queue {
     },
     /// Change admission limits and lane weights. Omitted values are kept.
     Set(SetQueue),
+    /// Turn on the defences against touts: sign-in and names before the draw, four tickets per person, no transfers.
+    HighDemand {
+        /// Event ID or unique name.
+        event: u64,
+        /// Stop asking for a sign-in and names, and allow transfers. Ticket limits and real-name tickets stay.
+        #[arg(long)]
+        off: bool,
+    },
+    /// Show a message to the visitors who are waiting.
+    Message {
+        /// Event ID or unique name.
+        event: u64,
+        /// The message, up to 600 bytes. An empty text removes it.
+        text: String,
+        /// Set only the translation into this language, such as zh. Without it, all translations are replaced.
+        #[arg(long)]
+        language: Option<String>,
+    },
     /// Turn new visitors away, and continue admitting those who are waiting.
     Drain {
         /// Event ID or unique name.
@@ -130,6 +148,9 @@ pub struct Arm {
     /// first matching lane.
     #[arg(long = "lane", value_parser = lane)]
     pub lanes: Vec<QueueLane>,
+    /// Turn on the defences against touts, as `queue high-demand` does.
+    #[arg(long)]
+    pub high_demand: bool,
 }
 
 #[derive(ClapArgs, Debug)]

@@ -74,7 +74,12 @@ fn purchase(command: &Command<'_>) -> Option<(OrderId, Option<HoldId>, u32)> {
 }
 
 impl Violations {
-    fn holders(&mut self, field: &str, given: &[pb::Holder], tickets: u32) -> Vec<(u16, Person)> {
+    pub fn holders(
+        &mut self,
+        field: &str,
+        given: &[pb::Holder],
+        tickets: u32,
+    ) -> Vec<(u16, Person)> {
         let mut holders: Vec<(u16, Person)> = Vec::new();
         if given.len() > CHECKOUT_HOLDERS_MAX {
             let why = format!(

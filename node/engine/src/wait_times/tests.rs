@@ -35,6 +35,7 @@ fn stands(turn: Turn) -> Option<Status> {
         number: 5,
         partner: PartnerId(1),
         lane: 0,
+        rank: 5,
         party: 1,
         turn,
     })

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use domain::ids::{SaleId, VisitorId};
 use domain::rejection::PassFault;
+use domain::waiting_room::options::SLOW_CLASS;
 use onsale_api::feature_flags::Behaviour;
 use onsale_auth::OverLimit;
 use onsale_auth::bugs::{Bug, planted};
@@ -19,9 +20,6 @@ use tonic_types::FieldViolation;
 
 use super::check::{self, Check};
 use crate::Partners;
-
-/// The class of those who come like bots: a lane of its own if the room has one, else everybody's.
-const SLOW_CLASS: u32 = 255;
 
 /// Why a visitor does not come in now; nothing was tried.
 pub enum Obstacle {
@@ -113,7 +111,7 @@ impl Partners {
             Verdict::Prove { hardness } => hardness,
             Verdict::Slow { hardness } => {
                 if !planted(Bug::SlowIsWelcome) {
-                    message.priority_class = SLOW_CLASS;
+                    message.priority_class = SLOW_CLASS.into();
                 }
                 hardness
             }

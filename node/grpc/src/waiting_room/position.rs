@@ -27,6 +27,7 @@ pub fn place(
     let mut told = Place {
         number: status.number,
         lane: status.lane.into(),
+        rank: status.rank,
         party_size: status.party.into(),
         ..Place::default()
     };
@@ -45,10 +46,13 @@ pub fn place(
             told.place = Some(place);
             told.ahead = Some(ahead);
             told.passed_over_with = passed_with.map(u32::from);
-            let wait = flow.and_then(|flow| flow.wait_ms(before));
+            told.paused = is_paused(room);
+            let wait = flow
+                .filter(|_| !told.paused)
+                .and_then(|flow| flow.wait_ms(before));
             told.wait_ms = wait.map(|(mean, _)| mean);
             told.wait_p90_ms = wait.map(|(_, p90)| p90);
-            told.out_of_reach = is_out_of_reach(room, before);
+            told.out_of_reach = reach(room).is_some_and(|reach| u64::from(before) >= reach);
             waiting(room)
         }
         Turn::Admitted {
@@ -85,19 +89,22 @@ fn waiting(room: &RoomView) -> VisitorPhase {
     }
 }
 
-/// Whether those who come in before, of whichever lane, will take all that is left, if they buy as those
-/// before them did.
-fn is_out_of_reach(room: &RoomView, before: u32) -> bool {
+pub fn is_paused(room: &RoomView) -> bool {
+    room.is_paused || room.sale_phase == Phase::Paused
+}
+
+/// Returns for how many waiting visitors the tickets will last, if they buy as those before them did.
+pub fn reach(room: &RoomView) -> Option<u64> {
     let census = room.census;
     let seen = census.released.saturating_sub(census.at_the_desk);
-    if seen < SEEN_LEAST {
-        return false;
-    }
     let taken = u64::from(room.sold) + u64::from(room.held);
+    if seen < SEEN_LEAST || taken == 0 {
+        return None;
+    }
     let left = u64::from(room.free) + u64::from(room.held) + u64::from(room.later);
-    // Of those at the desk the same is to be expected first.
-    let before = u64::from(before) + census.at_the_desk;
-    before.saturating_mul(taken) / seen > left
+    let visitors = (left + 1).saturating_mul(seen).div_ceil(taken);
+    // Those who have a pass come first.
+    Some(visitors.saturating_sub(census.at_the_desk))
 }
 
 /// Nothing changes any more for who is told this.
@@ -138,6 +145,7 @@ mod tests {
             number: 5,
             partner: PartnerId(1),
             lane: 0,
+            rank: 5,
             party: 4,
             turn: Turn::Waiting {
                 place: 300,
@@ -212,11 +220,24 @@ mod tests {
     }
 
     #[test]
+    fn paused_room_promises_no_wait() {
+        let place = waits(
+            &RoomView {
+                is_paused: true,
+                ..room()
+            },
+            300,
+        );
+        assert_eq!((place.paused, place.wait_ms), (true, None));
+    }
+
+    #[test]
     fn a_stranger_is_told_nothing() {
         let status = Status {
             number: 5,
             partner: PartnerId(1),
             lane: 0,
+            rank: 5,
             party: 1,
             turn: Turn::Served,
         };

@@ -16,7 +16,7 @@ use proto::channel::v1::admission_service_client::AdmissionServiceClient;
 use tokio::time::{Duration, Instant};
 use tonic::Status;
 
-use super::position;
+use super::{overview, position};
 use crate::reads::{self, Consistency, Location};
 use crate::{Entrance, status};
 
@@ -33,6 +33,36 @@ pub struct Rooms {
 impl Rooms {
     pub fn new(entrance: Entrance, waits: Arc<WaitTimes>) -> Rooms {
         Rooms { entrance, waits }
+    }
+
+    /// Returns the state that is the same for all visitors, from any replica.
+    pub async fn overview(
+        &self,
+        reader: Reader,
+        sale: SaleId,
+        until: Instant,
+    ) -> Result<pb::GetRoomResponse, Status> {
+        let replica =
+            match reads::find(&self.entrance, reader, sale, Consistency::Any, until).await? {
+                Location::Here(replica) => replica,
+                Location::There(channel) => {
+                    let request =
+                        passed_on(pb::GetRoomRequest { event_id: sale.0 }, reader, Some(until));
+                    let mut client = AdmissionServiceClient::new(channel);
+                    return Ok(reads::told_in_time(until, client.get_room(request))
+                        .await?
+                        .into_inner());
+                }
+            };
+        let report = reads::in_time(until, replica.room()).await?;
+        let view = report
+            .ok_or_else(|| status::rejected(Rejection::NoRoom, 0))?
+            .room;
+        let room = reads::in_time(until, replica.read_now(overview::of_sale)).await?;
+        let flow = self.waits.flow(sale, Instant::now(), view.census.released);
+        Ok(pb::GetRoomResponse {
+            room: room.map(|room| overview::with_view(room, &view, flow)),
+        })
     }
 
     /// Where visitors stand, as any copy has it.

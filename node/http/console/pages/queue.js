@@ -4,7 +4,7 @@ import { getUnless, now, send } from "../api.js";
 import { action, ask, notify, submit } from "../ask.js";
 import { rehearse } from "../create.js";
 import { curve } from "../curve.js";
-import { bar, button, card, figures, fill, h, input, quiet, refill } from "../dom.js";
+import { bar, button, card, check, figures, fill, h, input, quiet, refill } from "../dom.js";
 import { clockAt, duration, moment, momentOf, number, percent, t, time } from "../text.js";
 
 /** @param {string} zone @param {string | number} lobby @param {string | number} opens */
@@ -18,11 +18,20 @@ const times = ({ lobby, opens }, zone) => ({ lobby_at: momentOf(lobby, zone), op
 /** @param {number | null} [value] */
 const paceField = (value) => input(t("queue.pace.most"), "pace", { type: "number", min: 1, value }, t("queue.pace.hint"));
 
+/** @param {boolean} isOn */
+const highDemandField = (isOn) => h("div", {}, check(t("queue.high"), "high_demand", isOn), quiet(t("queue.high.hint")));
+
+/** @param {Record<string, string>} [message] */
+const messageFields = (message = {}) => [
+  input("English", "en", { value: message.en, maxlength: 600 }, t("queue.message.hint")),
+  input("中文", "zh", { value: message.zh, maxlength: 200, lang: "zh" }),
+];
+
 /** @param {Page} page */
 function unarmed(page) {
   const { path, zone, may, event, reload } = page;
-  const arm = () => ask(t("queue.arm"), [timeFields(zone, now(), now() + 1800000), paceField()], (given, key) =>
-    send("POST", `${path}/queue`, { ...times(given, zone), per_minute: Number(given.pace) || undefined }, key).then(reload));
+  const arm = () => ask(t("queue.arm"), [timeFields(zone, now(), now() + 1800000), paceField(), highDemandField(false)], (given, key) =>
+    send("POST", `${path}/queue`, { ...times(given, zone), per_minute: Number(given.pace) || undefined, high_demand: Boolean(given.high_demand) }, key).then(reload));
   const canArm = event.phase === "announced";
   return card(t("queue.none"), h("p", {}, t("queue.what")), !canArm && quiet(t("queue.late")),
     may("events:manage") && bar(canArm && button(t("queue.arm"), arm, "primary"), rehearse(page, canArm ? undefined : "primary")),
@@ -48,6 +57,10 @@ function knobs({ path, zone, event }, latest) {
     action(t(closed ? "queue.reopen" : "queue.close"), (key) => set({ closed: !closed }, key)),
     phase === "gathering" && button(t("queue.move"), () =>
       ask(t("queue.move"), timeFields(zone, lobby_at, opens_at), (given, key) => send("PUT", `${path}/queue/times`, times(given, zone), key))),
+    button(t("queue.message"), () => ask(t("queue.message"), messageFields(latest().message), ({ en, zh }, key) =>
+      send("PUT", `${path}/queue/options`, { message: { en, zh } }, key))),
+    button(t("queue.high"), () => ask(t("queue.high"), highDemandField(Boolean(latest().high_demand)), (given, key) =>
+      send("PUT", `${path}/queue/options`, { high_demand: Boolean(given.high_demand) }, key))),
     button(t("queue.remove"), () => ask(t("queue.remove"), removal(), ({ visitor, reason, partner }, key) =>
       send("POST", `${path}/queue/removals`, { visitor, reason: Number(reason), partner_id: partner ? Number(partner) : undefined }, key), submit(t("queue.remove"), "danger"))),
     event.test_mode && action(t("rehearse"), async (key) => (await send("POST", `${path}/rehearsal`, { visitors: 500 }, key), notify(t("rehearse.coming")))),
@@ -76,7 +89,7 @@ export async function open(page) {
       [t("queue.desk"), number(queue.at_the_desk)],
       [t("queue.conversion"), conversion == null ? "–" : percent(conversion)],
     ]));
-    fill(state, h("strong", {}, t(`queue.phase.${paused ? "paused" : phase}`)), closed && ` · ${t("queue.closed")}`,
+    fill(state, h("strong", {}, t(`queue.phase.${paused ? "paused" : phase}`)), closed && ` · ${t("queue.closed")}`, queue.high_demand && ` · ${t("queue.high")}`,
       ` · ${t("queue.lobby")} `, moment(queue.lobby_at, zone), ` · ${t("queue.opens")} `, moment(queue.opens_at, zone));
     refill(buttons, [phase, paused, closed, queue.opens_at, queue.lobby_at], () => [
       may("events:manage") && knobs(page, () => queue),

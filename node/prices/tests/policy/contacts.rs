@@ -19,7 +19,7 @@ use crate::policy::vault::{named, sealed};
 const POLICY: &str = "post = 'mail'\nhandover = 'free'\nreturns = { exchange = { before = 0 } }";
 const FIRST: TicketNumber = TicketNumber { order: 0, place: 0 };
 
-fn email(address: &str) -> Arc<Envelope> {
+pub fn email(address: &str) -> Arc<Envelope> {
     sealed(address, |tags, tag| tags.mail = tag)
 }
 
@@ -63,7 +63,7 @@ fn confirmations(sale: &Sale) -> usize {
 }
 
 /// Returns the messages to guests that would be sent now.
-fn to_guests(sale: &Sale) -> Vec<(OutboxTopic, Arc<Envelope>)> {
+pub fn to_guests(sale: &Sale) -> Vec<(OutboxTopic, Arc<Envelope>)> {
     let entries = (0..).map_while(|number| sale.news(number));
     entries
         .filter_map(|entry| Some((entry.what, Arc::clone(&sale.guest(entry)?.envelope))))

@@ -246,7 +246,9 @@ impl Route {
             |verb, body| drop(house.done("POST", &format!("/v1/events/{event}/{verb}"), body));
         match (self.method, self.tail()) {
             (_, "" | "/open") | ("POST", "/queue") => {}
-            (_, "/queue" | "/queue/times" | "/queue/removals") => house.fill_lobby(event, ROOM),
+            (_, "/queue" | "/queue/times" | "/queue/options" | "/queue/removals") => {
+                house.fill_lobby(event, ROOM)
+            }
             (_, "/queue/evidence") => house.fill_lobby(event, ROOM),
             (_, "/queue/beacon") => {
                 house.fill_lobby(event, &ROOM.replace('}', r#", "beacon": true}"#))
@@ -293,6 +295,7 @@ impl Route {
             ("GET" | "DELETE", _) => return String::new(),
             (_, "/v1/events") => return HALL.into(),
             (_, "/block" | "/unblock") => return SEAT.into(),
+            (_, "/queue/options") => return r#"{"message": {"en": "Welcome"}}"#.into(),
             ("POST", "/queue") | (_, "/queue/times") => return ROOM.into(),
             (
                 _,

@@ -53,6 +53,7 @@ pub fn lobby_time(visitors: u64) -> Duration {
 /// A room that lets in at most so many a second.
 pub fn room(visitors: u64, per_s: f64) -> ArmQueue {
     ArmQueue {
+        high_demand: false,
         lobby_at: moment_in(Duration::ZERO),
         opens_at: moment_in(lobby_time(visitors)),
         beacon: false,

@@ -115,16 +115,17 @@ impl Reader {
 
     fn note_other(&mut self, line: usize, request: &Request<'_>, moved_seats: bool) {
         let plain = Appointment::Command { moved_seats };
-        match &request.command {
-            Command::JoinRoom { visitor, party, .. } => {
-                let joined = self.sale.room().map_or(0, |room| room.census().joined);
-                if joined > self.visitors.len() as u64 {
-                    let person = self.add_person(request, BuyerId(visitor.0), *party);
-                    self.visitors.push(person);
-                    self.tally.join(&self.sale, person, request.channel);
-                    self.appoint(line, Appointment::Join { person });
-                }
+        if let Some((visitor, party)) = request.command.arrival() {
+            let joined = self.sale.room().map_or(0, |room| room.census().joined);
+            if joined > self.visitors.len() as u64 {
+                let person = self.add_person(request, BuyerId(visitor.0), party);
+                self.visitors.push(person);
+                self.tally.join(&self.sale, person, request.channel);
+                self.appoint(line, Appointment::Join { person });
             }
+            return;
+        }
+        match &request.command {
             Command::LeaveRoom { visitor } => {
                 let key = (request.partner, BuyerId(visitor.0));
                 let (cue, Some(&person)) = (self.cue(line), self.known.get(&key)) else {

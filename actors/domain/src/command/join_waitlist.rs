@@ -1,0 +1,134 @@
+//! `JoinWaitlist`: a person wants one message when tickets are available again. An event with a waiting room uses its
+//! queue instead.
+//!
+//! `SweepOrders` notifies as many parties as the tickets cover, oldest first, and gives them a head start on the next.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use super::service::{Served, at_most, served};
+use crate::after_sale::{EventStatus, Mark, ROWS_MAX};
+use crate::command::Request;
+use crate::ids::{ChannelId, PartnerId};
+use crate::rejection::{Phase, Rejection};
+use crate::sale::Sale;
+use crate::vault::{Envelope, Origin};
+
+const HEAD_START_MS: u64 = 30 * 60 * 1000;
+/// The oldest entries that one round considers.
+const ROUND_MAX: usize = 2_000;
+/// The newest envelopes with the same address among which an earlier entry is looked for.
+const SEARCH_MAX: usize = 100;
+
+impl Sale {
+    pub(super) fn join_waitlist(
+        &mut self,
+        request: &Request<'_>,
+        contact: &Arc<Envelope>,
+        party: u8,
+    ) -> Served {
+        self.vault.check_new(contact)?;
+        if self.room.is_some() {
+            return Err(Rejection::QueueRequired);
+        }
+        let phase = self.phase_at(self.now_ms);
+        // An announced event may still get a waiting room.
+        if matches!(phase, Phase::Announced | Phase::Closed) {
+            return Err(Rejection::NotOnSale { phase });
+        }
+        let origin = Origin::Waitlist {
+            channel: request.channel,
+            party: party.max(1),
+        };
+        let earlier = self.waitlist_entry(request.partner, contact);
+        if earlier.is_none() {
+            at_most(self.vault.waitlist().len(), ROWS_MAX)?;
+        }
+
+        self.changing = true;
+        match earlier {
+            Some(number) => self.vault.change_waitlisted(number, origin),
+            None => _ = self.keep((request.partner, false), origin, contact, None, Vec::new()),
+        }
+        served()
+    }
+
+    fn waitlist_entry(&self, partner: PartnerId, contact: &Envelope) -> Option<u32> {
+        let addresses = (contact.tags.mail, contact.tags.phone);
+        let similar = self.vault.tagged(addresses.0.max(addresses.1), 0);
+        similar.rev().take(SEARCH_MAX).find(|number| {
+            self.vault.get(*number).is_some_and(|kept| {
+                matches!(kept.origin, Origin::Waitlist { .. })
+                    && kept.partner == partner
+                    && (kept.envelope.tags.mail, kept.envelope.tags.phone) == addresses
+            })
+        })
+    }
+
+    /// Returns whether somebody on the waiting list may still be notified.
+    #[inline]
+    pub(crate) fn has_waitlist(&self) -> bool {
+        !self.vault.waitlist().is_empty()
+            && self.phase_at(self.now_ms) != Phase::Closed
+            && self.desk().fate != EventStatus::Cancelled
+    }
+
+    /// Returns the envelopes of the parties to notify now. A party that is too large is skipped and keeps its position.
+    pub(crate) fn waitlist_round(&self, now_ms: u64) -> Vec<u32> {
+        if !self.has_waitlist()
+            || now_ms < self.desk().waitlist_next_ms
+            || self.phase_at(now_ms) != Phase::Open
+        {
+            return Vec::new();
+        }
+        let (free, _) = self.tickets_left(now_ms);
+        let mut available = BTreeMap::<ChannelId, u32>::new();
+        let (mut round, mut covered) = (Vec::new(), 0_u32);
+        for number in self.vault.waitlist().iter().take(ROUND_MAX) {
+            let Some(Origin::Waitlist { channel, party }) =
+                self.vault.get(*number).map(|kept| kept.origin)
+            else {
+                continue;
+            };
+            let available = *available.entry(channel).or_insert_with(|| {
+                let resale = self.resale_count(channel, now_ms);
+                free.min(self.seating.quota_left(channel))
+                    .saturating_add(resale)
+            });
+            let needed = covered.saturating_add(party.into());
+            if needed <= available {
+                covered = needed;
+                round.push(*number);
+            }
+        }
+        round
+    }
+
+    fn resale_count(&self, channel: ChannelId, now_ms: u64) -> u32 {
+        let offered = self
+            .marked(Mark::Offered, Default::default())
+            .take(SEARCH_MAX);
+        let tickets = offered
+            .filter(|number| !self.is_taken(*number, now_ms))
+            .filter_map(|number| self.ticket(number).ok());
+        tickets
+            .filter(|ticket| self.check_resellable(ticket, Some(channel), now_ms).is_ok())
+            .count() as u32
+    }
+
+    pub(super) fn notify_waitlist(&mut self) {
+        let until_ms = self.now_ms.saturating_add(HEAD_START_MS);
+        for number in self.waitlist_round(self.now_ms) {
+            // Without a waiting room no visitor has a number, so the envelope's own serves as one.
+            self.vault.change_waitlisted(
+                number,
+                Origin::Visitor {
+                    number,
+                    is_waitlisted: true,
+                },
+            );
+            self.notify_visitor(number, until_ms);
+            self.after_sale.desk.waitlist_next_ms = until_ms;
+        }
+    }
+}

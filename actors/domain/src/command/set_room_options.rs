@@ -1,0 +1,65 @@
+//! `SetRoomOptions`: sets the organiser's message, or switches high demand. `None` leaves one as it is.
+//!
+//! Switching high demand on also tightens the passes, lanes, buyer limit and privacy terms. Those stay afterwards.
+
+use std::sync::Arc;
+
+use super::service::{Served, at_most, served, short};
+use crate::change::{Change, Fact};
+use crate::rejection::Rejection;
+use crate::sale::Sale;
+use crate::waiting_room::options::{HIGH_DEMAND_TICKETS, MESSAGE_BYTES_MAX, MESSAGE_LANGUAGES_MAX};
+
+impl Sale {
+    pub(super) fn set_room_options(
+        &mut self,
+        high_demand: Option<bool>,
+        message: Option<&[(String, String)]>,
+        changes: &mut Vec<Change>,
+    ) -> Served {
+        self.room().ok_or(Rejection::NoRoom)?;
+        let texts = message.unwrap_or_default();
+        at_most(texts.len(), MESSAGE_LANGUAGES_MAX)?;
+        for (language, text) in texts {
+            short([language])?;
+            at_most(text.len(), MESSAGE_BYTES_MAX)?;
+        }
+        if high_demand == Some(true) && !self.is_high_demand() {
+            self.tighten_for_high_demand(changes)?;
+        }
+
+        self.changing = true;
+        let options = &mut self.after_sale.desk.room_options;
+        options.is_high_demand = high_demand.unwrap_or(options.is_high_demand);
+        if let Some(message) = message {
+            options.message = message.to_vec();
+        }
+        served()
+    }
+
+    pub fn is_high_demand(&self) -> bool {
+        self.desk().room_options.is_high_demand
+    }
+
+    /// Changes nothing if it refuses.
+    fn tighten_for_high_demand(&mut self, changes: &mut Vec<Change>) -> Result<(), Rejection> {
+        let room = self.room().ok_or(Rejection::NoRoom)?;
+        if room.census().joined > 0 {
+            return Err(Rejection::VisitorsJoined);
+        }
+        let room = room.with_plan(self.hash_seed, room.plan().for_high_demand())?;
+        let mut terms = self.vault.terms().clone();
+        terms.real_names = true;
+        self.set_privacy(&Arc::new(terms))?;
+
+        self.room = Some(Box::new(room));
+        let mut rules = self.seating.rules().clone();
+        let limit = u32::from(HIGH_DEMAND_TICKETS);
+        if !(1..=limit).contains(&rules.buyer_limit) {
+            rules.buyer_limit = limit;
+            self.seating.set_rules(&rules);
+            self.emit(changes, Fact::RulesSet);
+        }
+        Ok(())
+    }
+}

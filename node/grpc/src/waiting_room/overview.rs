@@ -1,0 +1,62 @@
+//! The state of a waiting room that is the same for all visitors, so that shops can cache it.
+
+use actors::sale::RoomView;
+use bytes::Bytes;
+use domain::Sale;
+use domain::rejection::Phase;
+use domain::waiting_room::RoomPhase;
+use onsale_engine::wait_times::forecast::Flow;
+use proto::channel::v1 as pb;
+
+use super::position;
+
+/// Reads the lanes, the draw and the organiser's options.
+pub fn of_sale(sale: &Sale, now_ms: u64) -> Option<pb::Room> {
+    let (room, options) = (sale.room()?, &sale.desk().room_options);
+    let (seed, beacon) = room.revealed();
+    let bytes = |hash: [u8; 32]| Bytes::copy_from_slice(&hash);
+    let lanes = room.progress().map(|lane| pb::RoomLane {
+        head: lane.head,
+        waiting: lane.waiting,
+        lobby_len: lane.lobby_len,
+        weight: lane.weight.into(),
+    });
+    Some(pb::Room {
+        read_at_ms: now_ms,
+        lanes: lanes.collect(),
+        commitment: bytes(room.plan().seed.commitment()),
+        seed: seed.map(|seed| bytes(seed.0)).unwrap_or_default(),
+        beacon: beacon.map(bytes).unwrap_or_default(),
+        high_demand: options.is_high_demand,
+        message: options.message.iter().cloned().collect(),
+        ..pb::Room::default()
+    })
+}
+
+/// Adds the phase, the pace and the stock. The view must not be newer than the room, whose seed it implies.
+pub fn with_view(room: pb::Room, view: &RoomView, flow: Option<Flow>) -> pb::Room {
+    let phase = match view.phase {
+        _ if view.sale_phase == Phase::Closed => pb::RoomPhase::Ended,
+        RoomPhase::Gathering => pb::RoomPhase::Lobby,
+        RoomPhase::AwaitsBeacon => pb::RoomPhase::AwaitingBeacon,
+        RoomPhase::Open if view.is_sold_out() => pb::RoomPhase::SoldOut,
+        RoomPhase::Open => pb::RoomPhase::Admitting,
+    };
+    let paused = position::is_paused(view);
+    let wait = flow
+        .filter(|_| !paused)
+        .and_then(|flow| flow.wait_ms(1_000));
+    pb::Room {
+        phase: phase.into(),
+        paused,
+        closed: view.is_closed,
+        lobby_at_ms: view.lobby_at_ms,
+        opens_at_ms: view.open_at_ms,
+        pass_ttl_ms: view.pass_life_ms,
+        pass_tickets: view.pass_tickets.into(),
+        wait_per_visitor_us: wait.map(|(mean, _)| mean),
+        wait_per_visitor_p90_us: wait.map(|(_, slow)| slow),
+        reach: position::reach(view),
+        ..room
+    }
+}

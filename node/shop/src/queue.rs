@@ -1,0 +1,111 @@
+//! The waiting room and the waiting list.
+//!
+//! A place is a sealed token. Positions follow from that token and the room's cached state, so only visitors near the
+//! head of the queue cause calls to the engine.
+
+mod batch;
+mod challenge;
+mod draw;
+mod entrance;
+mod entry;
+mod join;
+mod names;
+mod overview;
+mod position;
+mod waiting;
+mod waitlist;
+
+use self::entry::Entry;
+use crate::prelude::*;
+
+/// Whether a visitor may choose tickets now.
+pub enum Gate {
+    /// There is a pass if the event has a waiting room.
+    Open(Option<Pass>),
+    /// The full path of the page to send the visitor to.
+    Queue(String),
+}
+
+pub struct Pass {
+    pub buyer: [u8; 16],
+    pub token: String,
+    pub tickets_max: u32,
+    pub party: u32,
+    /// The people whom the visitor named in the queue.
+    pub holders: Vec<api::Holder>,
+    /// Tickets may be sold only to `holders`.
+    pub is_binding: bool,
+}
+
+pub fn routes(routes: &mut Routes) {
+    routes.public("/e/{event}/queue", 2, entrance::public_page);
+    routes.public("/e/{event}/room.json", 2, overview::json);
+    routes.get("/e/{event}/queue/join", entrance::private_page);
+    routes.post("/e/{event}/queue/join", entrance::submit);
+    routes.get("/q/{token}", waiting::page);
+    routes.get("/q/{token}/status.json", waiting::status);
+    routes.post("/q/{token}/notify", waiting::notify);
+    routes.post("/q/{token}/names", waiting::save_names);
+    routes.post("/q/{token}/leave", waiting::leave);
+    routes.get("/e/{event}/waitlist", waitlist::page);
+    routes.post("/e/{event}/waitlist", waitlist::submit);
+}
+
+/// Returns the cached state of the event's waiting room, if it has one.
+pub async fn room(cx: &Context, event_id: u64) -> Result<Option<Arc<api::Room>>, Error> {
+    if cx.event(event_id).await?.waiting_room.is_none() {
+        return Ok(None);
+    }
+    let read = async {
+        let room = cx
+            .call(api::GetRoomRequest { event_id })
+            .await?
+            .room
+            .ok_or(Error::NotFound)?;
+        let size = prost::Message::encoded_len(&room);
+        Ok::<_, Error>((room, size))
+    };
+    cx.memo(format!("room {event_id}"), Duration::from_secs(1), read)
+        .await
+        .map(Some)
+}
+
+/// Claims the visitor's pass. The place comes from the parameter `place`, or else from the cookie.
+pub async fn gate(cx: &Context, event_id: u64) -> Result<Gate, Error> {
+    if cx.event(event_id).await?.waiting_room.is_none() {
+        return Ok(Gate::Open(None));
+    }
+    let entrance = || Ok(Gate::Queue(cx.url(format!("/e/{event_id}/queue"))));
+    let Some(entry) = Entry::of_visitor(cx, event_id) else {
+        return entrance();
+    };
+    // The room's state is shed earlier than passes are.
+    let room = room(cx, event_id).await.ok().flatten();
+    let is_binding = room
+        .as_ref()
+        .map_or(entry.is_binding, |room| room.high_demand);
+    if is_binding && !entry.is_binding {
+        return entrance();
+    }
+    let pass = match cx
+        .call(api::ClaimRequest {
+            event_id,
+            visitor: entry.key(),
+        })
+        .await
+    {
+        // The names of an earlier place do not carry over to a new one.
+        Ok(pass) if !is_binding || pass.number == entry.number => pass,
+        Err(refusal) if refusal.is_unavailable() => return Err(refusal.into()),
+        _ => return Ok(Gate::Queue(cx.url(entry.checked_path(cx)))),
+    };
+    let allowed = room.map_or(pass.tickets_left.max(entry.party), |room| room.pass_tickets);
+    Ok(Gate::Open(Some(Pass {
+        buyer: entry.visitor,
+        token: pass.pass_token,
+        tickets_max: if is_binding { entry.party } else { allowed },
+        party: entry.party,
+        holders: entry.holders(""),
+        is_binding,
+    })))
+}

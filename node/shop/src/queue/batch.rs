@@ -1,0 +1,206 @@
+//! Gathers the joins and the status reads of many visitors into few calls. Each event has one of each in flight.
+
+use std::collections::HashMap;
+use std::sync::{Mutex, PoisonError};
+
+use proto::channel::v1::session_call::Call;
+use proto::channel::v1::session_result::Result as Outcome;
+use tokio::sync::{mpsc, oneshot};
+use tokio::time::{sleep, timeout};
+
+use crate::prelude::*;
+
+const BATCH_MAX: usize = 1_000;
+const WAITING_MAX: usize = 10_000;
+/// The pause between two calls for visitors who poll.
+const POLL_PAUSE: Duration = Duration::from_millis(50);
+const SESSION_TIMEOUT: Duration = Duration::from_secs(5);
+
+type Job<Q, A> = (Q, oneshot::Sender<Result<A, Refusal>>);
+/// An event, and the pause between its calls.
+type Key = (u64, Duration);
+
+/// The waiting requests. A key is present while a task works on it.
+struct Queues<Q, A>(Mutex<HashMap<Key, Vec<Job<Q, A>>>>);
+
+impl<Q, A> Default for Queues<Q, A> {
+    fn default() -> Self {
+        Queues(Mutex::default())
+    }
+}
+
+impl<Q, A> Queues<Q, A> {
+    /// Returns whether the caller has to start the task.
+    fn push(&self, key: Key, job: Job<Q, A>) -> Result<bool, Refusal> {
+        let mut queues = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let is_first = !queues.contains_key(&key);
+        let queue = queues.entry(key).or_default();
+        if queue.len() >= WAITING_MAX {
+            return Err(Refusal::new("BUSY"));
+        }
+        queue.push(job);
+        Ok(is_first)
+    }
+
+    /// Returns the next batch, or `None` if the task has to end.
+    fn take(&self, key: Key) -> Option<Vec<Job<Q, A>>> {
+        let mut queues = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let queue = queues.get_mut(&key)?;
+        queue.retain(|(_, reply)| !reply.is_closed());
+        if queue.is_empty() {
+            queues.remove(&key);
+            return None;
+        }
+        Some(queue.drain(..queue.len().min(BATCH_MAX)).collect())
+    }
+}
+
+/// Returns the status of a visitor who polls.
+pub async fn status(shop: &Shop, event_id: u64, visitor: Bytes) -> Result<api::Place, Refusal> {
+    read(shop, (event_id, POLL_PAUSE), visitor).await
+}
+
+async fn read(shop: &Shop, key: Key, visitor: Bytes) -> Result<api::Place, Refusal> {
+    let queues = shop.state::<Queues<Bytes, api::Place>>();
+    let (reply, response) = oneshot::channel();
+    if queues.push(key, (visitor, reply))? {
+        let (client, (event_id, pause)) = (shop.clone(), key);
+        shop.spawn(async move {
+            while let Some(jobs) = queues.take(key) {
+                let (visitors, replies): (Vec<_>, Vec<_>) = jobs.into_iter().unzip();
+                // A replica that lags would report the old place of a visitor who has joined again.
+                let result = client
+                    .call(api::StatusManyRequest {
+                        event_id,
+                        visitors,
+                        linearizable: true,
+                    })
+                    .await;
+                for (at, reply) in replies.into_iter().enumerate() {
+                    let place = result
+                        .as_ref()
+                        .map(|read| read.places.get(at).copied().unwrap_or_default());
+                    _ = reply.send(place.map_err(Refusal::clone));
+                }
+                if !pause.is_zero() {
+                    sleep(pause).await;
+                }
+            }
+        });
+    }
+    response.await.unwrap_or_else(|_| Err(Refusal::new("BUSY")))
+}
+
+/// Joins, and returns the visitor's place.
+pub async fn join(shop: &Shop, request: &api::JoinRequest) -> Result<api::Place, Refusal> {
+    let key = (request.event_id, Duration::ZERO);
+    let (reply, response) = oneshot::channel();
+    let queues = shop.state::<Queues<api::JoinRequest, ()>>();
+    // A session takes no names, and a CAPTCHA service would delay the whole batch.
+    if !request.holders.is_empty() || !request.captcha_token.is_empty() {
+        drop(reply);
+    } else if queues.push(key, (request.clone(), reply))? {
+        let client = shop.clone();
+        shop.spawn(async move {
+            while let Some(jobs) = queues.take(key) {
+                _ = timeout(SESSION_TIMEOUT, join_in_session(&client, jobs)).await;
+            }
+        });
+    }
+    match response.await {
+        Ok(decided) => decided?,
+        // The single call retries and fails over.
+        Err(_) => _ = shop.call(request.clone()).await?,
+    }
+    read(shop, key, request.visitor.clone()).await
+}
+
+/// Replies to the joins that the engine decides, and drops the others.
+async fn join_in_session(shop: &Shop, jobs: Vec<Job<api::JoinRequest, ()>>) -> Option<()> {
+    let (mut calls, mut replies) = (Vec::new(), HashMap::new());
+    for (call_id, (join, reply)) in (0_u32..).zip(jobs) {
+        calls.push(api::SessionCall {
+            call_id,
+            call: Some(Call::Join(join)),
+        });
+        replies.insert(call_id, reply);
+    }
+    let (sender, requests) = mpsc::channel(1);
+    sender
+        .try_send(api::SessionRequest {
+            calls,
+            ..Default::default()
+        })
+        .ok()?;
+    drop(sender);
+    let mut responses = shop.stream(requests).await.ok()?;
+    while let Some(response) = responses.next().await.ok()? {
+        for result in response.results {
+            if let Some((reply, decided)) = replies
+                .remove(&result.call_id)
+                .zip(result.result.and_then(decision))
+            {
+                _ = reply.send(decided);
+            }
+        }
+    }
+    Some(())
+}
+
+fn decision(outcome: Outcome) -> Option<Result<(), Refusal>> {
+    let (reason, metadata): (&str, HashMap<String, String>) = match outcome {
+        Outcome::Done(_) => return Some(Ok(())),
+        Outcome::Rejected(rejected) => (
+            rejected
+                .reason()
+                .as_str_name()
+                .trim_start_matches("REJECTION_REASON_"),
+            rejected.metadata,
+        ),
+        Outcome::Challenge(asked) => {
+            let fields = [
+                ("challenge", asked.challenge),
+                ("hardness", asked.hardness.to_string()),
+                ("captcha", asked.captcha),
+                ("site_key", asked.site_key),
+                ("action", asked.action),
+            ];
+            (
+                "CHALLENGE_REQUIRED",
+                fields.map(|(name, value)| (name.to_owned(), value)).into(),
+            )
+        }
+        Outcome::Failed(failed) if failed.reason() == api::FailureReason::Busy => {
+            ("BUSY", HashMap::new())
+        }
+        _ => return None,
+    };
+    Some(Err(Refusal {
+        metadata,
+        ..Refusal::new(reason)
+    }))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn queue_is_bounded_and_has_one_task() {
+        let (queues, key) = (Queues::<(), ()>::default(), (1, POLL_PAUSE));
+        let mut waiting = Vec::new();
+        let mut push = || {
+            let (reply, response) = oneshot::channel();
+            waiting.push(response);
+            queues.push(key, ((), reply)).ok()
+        };
+        assert_eq!(push(), Some(true));
+        assert!((1..WAITING_MAX).all(|_| push() == Some(false)));
+        assert_eq!(push(), None);
+        assert_eq!(
+            std::iter::from_fn(|| queues.take(key)).count(),
+            WAITING_MAX / BATCH_MAX
+        );
+        assert_eq!(push(), Some(true));
+    }
+}

@@ -1,0 +1,76 @@
+//! The page that meets a proof of work or a CAPTCHA, and then posts the visitor's form again.
+
+use super::entry::Entry;
+use crate::prelude::*;
+
+/// Returns a CAPTCHA service's name, its script, and the origins that it needs.
+fn service(kind: &str) -> Option<(&'static str, &'static str, &'static [&'static str])> {
+    Some(match kind {
+        "turnstile" => (
+            "Cloudflare",
+            "https://challenges.cloudflare.com/turnstile/v0/api.js",
+            &["https://challenges.cloudflare.com"],
+        ),
+        "hcaptcha" => (
+            "hCaptcha",
+            "https://js.hcaptcha.com/1/api.js",
+            &["https://hcaptcha.com", "https://*.hcaptcha.com"],
+        ),
+        "recaptcha-v2" | "recaptcha-v3" => (
+            "Google",
+            "https://www.recaptcha.net/recaptcha/api.js",
+            &[
+                "https://www.recaptcha.net",
+                "https://www.gstatic.com",
+                "https://www.gstatic.cn",
+            ],
+        ),
+        _ => return None,
+    })
+}
+
+pub async fn page(cx: &Context, entry: &Entry, asked: &Refusal) -> Reply {
+    let service = service(asked.get("captcha"));
+    let answer = if service.is_some() {
+        "captcha"
+    } else {
+        "proof"
+    };
+    let title = cx.t("queue.challenge.title");
+    let mut page = Page::new(cx, title)
+        .event(entry.event_id)
+        .narrow()
+        .script("challenge.js");
+    for origin in service.map_or(&[][..], |(_, _, origins)| origins) {
+        page = page.allow(origin);
+    }
+    let body = html! {
+        form.card.center id="challenge" method="post" action=(cx.path())
+            data-challenge=(asked.get("challenge")) data-hardness=(asked.get("hardness")) data-visitor=(hex::encode(entry.visitor))
+            data-captcha=(asked.get("captcha")) data-site-key=(asked.get("site_key")) data-action=(asked.get("action"))
+            data-script=[service.map(|(_, script, _)| script)] {
+            div.status-mark { (ui::icon("lock")) }
+            h1 { (title) }
+            @if let Some((company, _, _)) = service {
+                @if !asked.get("refused").is_empty() { (ui::notice(Tone::Warning, cx.t("queue.challenge.refused"))) }
+                p { (cx.tf("queue.challenge.captcha", &[("company", &company)])) }
+                button.button.primary.js-only id="start" type="button" { (cx.t("queue.challenge.start")) }
+                div id="widget" {}
+            } @else {
+                p.js-only role="status" { span.spinner {} " " (cx.t("queue.challenge.working")) }
+            }
+            div id="failed" hidden { (ui::notice(Tone::Warning, cx.t("queue.challenge.failed"))) }
+            noscript {
+                p { (cx.t("queue.challenge.no_script")) }
+                button.button { (cx.t("queue.challenge.again")) }
+            }
+            // The key carries the buyer, to whom the challenge is bound, where there are no cookies.
+            (cx.form_key())
+            @for (name, value) in cx.fields() {
+                @if name != answer { input type="hidden" name=(name) value=(value); }
+            }
+            input id="answer" type="hidden" name=(answer);
+        }
+    };
+    page.show(body).await
+}

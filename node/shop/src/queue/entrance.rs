@@ -1,0 +1,214 @@
+//! The page on which a visitor joins the waiting room.
+
+use proto::channel::v1::RoomPhase;
+
+use super::entry::Entry;
+use super::overview::Overview;
+use super::{challenge, join, names};
+use crate::prelude::*;
+use crate::sign_in;
+
+/// A page that is opened this shortly before the lobby reloads itself when the lobby opens.
+const RELOAD_WITHIN_S: u64 = 6 * 3600;
+
+pub async fn public_page(cx: Context) -> Reply {
+    let event_id = cx.id("event")?;
+    match Overview::load(&cx, event_id).await? {
+        Some(overview) => show(&cx, &overview, false, None).await,
+        None => cx.redirect(format!("/e/{event_id}")),
+    }
+}
+
+/// Leads to the visitor's place if they have one, unless they came to join again.
+pub async fn private_page(cx: Context) -> Reply {
+    let event_id = cx.id("event")?;
+    let Some(overview) = Overview::load(&cx, event_id).await? else {
+        return cx.redirect(format!("/e/{event_id}"));
+    };
+    let is_high_demand = overview.room.high_demand;
+    let known = Entry::of_cookie(&cx, event_id).filter(|entry| entry.is_binding || !is_high_demand);
+    match known {
+        Some(entry) if !cx.has("place") => cx.redirect(entry.checked_path(&cx)),
+        _ if is_high_demand && sign_in::email(&cx).is_none() => to_sign_in(&cx, event_id),
+        _ => show(&cx, &overview, true, None).await,
+    }
+}
+
+fn to_sign_in(cx: &Context, event_id: u64) -> Reply {
+    let next = if cx.has("place") {
+        format!("{}?place=new", cx.path())
+    } else {
+        cx.path().to_owned()
+    };
+    Ok(Response::redirect(&sign_in::url(cx, &next, event_id)))
+}
+
+pub async fn submit(cx: Context) -> Reply {
+    let event_id = cx.id("event")?;
+    let Some(overview) = Overview::load(&cx, event_id).await? else {
+        return cx.redirect(format!("/e/{event_id}"));
+    };
+    let read = match (overview.room.high_demand, sign_in::email(&cx)) {
+        (true, None) => return to_sign_in(&cx, event_id),
+        (true, Some(email)) => read_named(&cx, &overview, email),
+        (false, _) => read_anonymous(&cx, &overview),
+    };
+    let error = match read {
+        Err(error) => error,
+        Ok((mut entry, email)) => match join::take_place(&cx, &mut entry, &email).await {
+            Ok(()) => {
+                entry.remember(&cx, &overview.room);
+                let query = if email.is_empty() || entry.has_contact {
+                    ""
+                } else {
+                    "?unsaved=1"
+                };
+                return cx.redirect(entry.path(&cx) + query);
+            }
+            Err(Error::Refused(asked)) if asked.is("CHALLENGE_REQUIRED") => {
+                return challenge::page(&cx, &entry, &asked).await;
+            }
+            Err(Error::Refused(refusal)) if refusal.is("DOCUMENT_QUEUED") => {
+                let guest = entry
+                    .guests
+                    .get(refusal.number("at").unwrap_or(0) as usize)
+                    .cloned()
+                    .unwrap_or_default();
+                Error::Invalid(cx.tf("queue.names.queued", &[("name", &guest.name)]))
+            }
+            Err(error) => error,
+        },
+    };
+    show(&cx, &overview, true, Some(cx.recover(error)?)).await
+}
+
+/// One inbox is one visitor, however its address is spelled.
+fn read_named(cx: &Context, overview: &Overview, email: String) -> Result<(Entry, String), Error> {
+    let (event_id, guests) = (
+        overview.event().event_id,
+        names::read(cx, overview.party_max())?,
+    );
+    let entry = Entry {
+        event_id,
+        visitor: join::pseudonym(
+            cx,
+            "queue account",
+            event_id,
+            sign_in::mailbox(&email).as_bytes(),
+        ),
+        party: guests.len() as u32,
+        guests,
+        is_binding: true,
+        ..Entry::default()
+    };
+    Ok((entry, email))
+}
+
+fn read_anonymous(cx: &Context, overview: &Overview) -> Result<(Entry, String), Error> {
+    let event_id = overview.event().event_id;
+    let known = Entry::of_visitor(cx, event_id).unwrap_or_else(|| Entry {
+        event_id,
+        visitor: join::pseudonym(cx, "queue visitor", event_id, &cx.buyer()),
+        ..Entry::default()
+    });
+    let party = join::typed_party(cx, overview.party_max())?;
+    let email = if cx.value("email").is_empty() {
+        String::new()
+    } else {
+        join::typed_email(cx)?
+    };
+    Ok((
+        Entry {
+            party,
+            is_binding: false,
+            ..known
+        },
+        email,
+    ))
+}
+
+async fn show(cx: &Context, overview: &Overview, is_private: bool, error: Option<String>) -> Reply {
+    let (room, event) = (&*overview.room, overview.event());
+    let url = cx.url(format!("/e/{}/queue/join", event.event_id));
+    let early_s = room.lobby_at_ms.saturating_sub(now_ms()).div_ceil(1000);
+    let (title, note) = match room.phase() {
+        RoomPhase::Ended => overview.state(cx),
+        _ if room.closed => (cx.t("queue.closed.title"), cx.t("queue.closed.note")),
+        RoomPhase::SoldOut => (cx.t("queue.waitlist.title"), cx.t("queue.waitlist.note")),
+        RoomPhase::Lobby => (cx.t("queue.join.title"), cx.t("queue.join.lobby")),
+        _ => (cx.t("queue.join.title"), cx.t("queue.join.open")),
+    };
+    let waiting: u64 = room.lanes.iter().map(|lane| u64::from(lane.waiting)).sum();
+    let is_selling = room.phase() != RoomPhase::Ended;
+    let body = html! {
+        (ui::event_header(cx, event))
+        (overview.announcement(cx))
+        section.card {
+            h1 { (title) }
+            p.muted { (note) }
+            @if let Some(error) = &error { (ui::notice(Tone::Danger, error)) }
+            @if is_selling {
+                ul.facts {
+                    @if room.phase() == RoomPhase::Lobby { li { (ui::icon("clock")) span { (overview.opening(cx)) } } }
+                    @if waiting > 0 { li { (ui::icon("users")) span { (cx.tf("queue.join.crowd", &[("count", &cx.count(waiting))])) } } }
+                    li { (ui::icon("ticket")) span { (cx.tn("queue.join.limit", overview.party_max())) } }
+                    @if room.high_demand { li { (ui::icon("lock")) span { (cx.t("queue.join.high_demand")) } } }
+                }
+                @if room.phase() == RoomPhase::Admitting && room.reach.is_some_and(|reach| waiting >= reach) {
+                    (ui::notice(Tone::Warning, cx.t("queue.out_of_reach")))
+                }
+                @if early_s > 0 {
+                    (ui::notice(Tone::Info, cx.tf("queue.join.early", &[("time", &cx.date_time(room.lobby_at_ms, &event.time_zone))])))
+                }
+                @if room.high_demand && !is_private {
+                    a.button.primary.wide id="sign-in" href=(url) { (cx.t("queue.join.sign_in")) }
+                } @else if error.is_some() || (early_s == 0 && (!room.closed || room.high_demand)) {
+                    (cx.form(&url, fields(cx, overview, is_private)))
+                }
+                @if !is_private && early_s == 0 { p.small.center { a href=(url) { (cx.t("queue.join.returning")) } } }
+            }
+        }
+        @if is_selling { (overview.price_card(cx)) }
+    };
+    let mut page = Page::new(cx, format!("{title} · {}", cx.title(event)))
+        .event(event.event_id)
+        .narrow();
+    if error.is_some() {
+        page = page.status(422);
+    } else if (1..RELOAD_WITHIN_S).contains(&early_s) {
+        page = page.refresh(early_s + 2);
+    }
+    page.show(body).await
+}
+
+fn fields(cx: &Context, overview: &Overview, is_private: bool) -> Markup {
+    let known = Entry::of_visitor(cx, overview.event().event_id).filter(|_| is_private);
+    let most = overview.party_max();
+    let email = |label| {
+        Field::new(cx, "email", label)
+            .kind("email")
+            .autocomplete("email")
+            .max(254)
+            .hint(cx.t("queue.notify.hint"))
+    };
+    html! {
+        @if overview.room.high_demand {
+            h2 { (cx.t("queue.names.title")) }
+            p.muted { (cx.t("queue.names.binding")) }
+            (names::fields(cx, most, 1, &known.unwrap_or_default().guests))
+            @if let Some(terms) = overview.offered.offer.holder_use.as_ref().filter(|terms| !terms.statement.is_empty()) {
+                p.small.muted { (terms.statement) }
+            }
+        } @else {
+            @if let Some(known) = &known { input type="hidden" name="place" value=(known.token(cx)); }
+            div.row.between {
+                b { (cx.t("queue.party")) }
+                (ui::stepper(cx, "party", cx.t("queue.party"), known.map_or(2, |known| known.party).min(most), 1, most))
+            }
+            @if overview.is_sold_out() { (email(cx.t("queue.email")).required()) } @else { (email(cx.t("queue.email_optional"))) }
+        }
+        button.button.primary.wide id="join" {
+            @if overview.is_sold_out() { (cx.t("queue.waitlist.title")) } @else { (cx.t("queue.join.title")) }
+        }
+    }
+}

@@ -1,0 +1,95 @@
+//! A visitor's place, as it travels in a link and in a cookie.
+
+use serde::{Deserialize, Serialize};
+
+use crate::prelude::*;
+
+const PURPOSE: &str = "queue place";
+/// How long the cookie outlives the opening, or the last visit after it.
+const COOKIE_LIFETIME: Duration = Duration::from_secs(24 * 3600);
+
+#[derive(Clone, Default, Serialize, Deserialize)]
+pub struct Entry {
+    pub event_id: u64,
+    /// A keyed hash that differs for each event, because the evidence of the draw publishes it.
+    pub visitor: [u8; 16],
+    pub number: u32,
+    pub lane: u32,
+    pub rank: u32,
+    pub party: u32,
+    pub guests: Vec<Guest>,
+    /// The engine registered the guests with this place.
+    pub is_binding: bool,
+    pub has_contact: bool,
+}
+
+#[derive(Clone, Default, Serialize, Deserialize)]
+pub struct Guest {
+    pub name: String,
+    pub document: String,
+}
+
+impl Entry {
+    pub fn of_path(cx: &Context) -> Result<Entry, Error> {
+        cx.open(PURPOSE, cx.param("token"))
+    }
+
+    pub fn of_visitor(cx: &Context, event_id: u64) -> Option<Entry> {
+        Entry::read(cx, event_id, cx.value("place")).or_else(|| Entry::of_cookie(cx, event_id))
+    }
+
+    pub fn of_cookie(cx: &Context, event_id: u64) -> Option<Entry> {
+        Entry::read(cx, event_id, cx.cookie(&cookie_name(event_id))?)
+    }
+
+    fn read(cx: &Context, event_id: u64, token: &str) -> Option<Entry> {
+        cx.open::<Entry>(PURPOSE, token)
+            .ok()
+            .filter(|entry| entry.event_id == event_id)
+    }
+
+    pub fn remember(&self, cx: &Context, room: &api::Room) {
+        let until_opening = Duration::from_millis(room.opens_at_ms.saturating_sub(now_ms()));
+        cx.set_cookie(
+            &cookie_name(self.event_id),
+            &self.token(cx),
+            Some(until_opening + COOKIE_LIFETIME),
+        );
+    }
+
+    pub fn token(&self, cx: &Context) -> String {
+        cx.seal(PURPOSE, self, u64::MAX)
+    }
+
+    pub fn path(&self, cx: &Context) -> String {
+        format!("/q/{}", self.token(cx))
+    }
+
+    /// Returns the path of the page that asks the engine, however far back the visitor is.
+    pub fn checked_path(&self, cx: &Context) -> String {
+        format!("{}?check=1", self.path(cx))
+    }
+
+    pub fn key(&self) -> Bytes {
+        Bytes::copy_from_slice(&self.visitor)
+    }
+
+    pub fn move_to(&mut self, place: &api::Place) {
+        (self.number, self.lane, self.rank, self.party) =
+            (place.number, place.lane, place.rank, place.party_size);
+    }
+
+    pub fn holders(&self, subject: &str) -> Vec<api::Holder> {
+        let holder = |guest: &Guest| api::Holder {
+            name: guest.name.clone(),
+            document: guest.document.clone(),
+            subject: subject.to_owned(),
+            ..Default::default()
+        };
+        self.guests.iter().map(holder).collect()
+    }
+}
+
+fn cookie_name(event_id: u64) -> String {
+    format!("queue{event_id}")
+}

@@ -1,0 +1,119 @@
+//! The calls that give a visitor a place and a contact.
+
+use proto::channel::v1::VisitorPhase;
+
+use super::batch;
+use super::entry::Entry;
+use crate::prelude::*;
+use crate::sign_in;
+
+/// The longest `Contact.order_url`.
+const LINK_BYTES_MAX: usize = 1_000;
+
+/// Returns a key that reveals nothing about its source, and cannot be linked across events.
+pub fn pseudonym(cx: &Context, purpose: &str, event_id: u64, source: &[u8]) -> [u8; 16] {
+    let hash = cx.keyed_hash(purpose, &[&event_id.to_be_bytes(), source]);
+    std::array::from_fn(|at| hash[at])
+}
+
+fn request(cx: &Context, entry: &Entry, email: &str) -> api::JoinRequest {
+    let hash = |purpose: &str, source: [u8; 16]| {
+        Bytes::copy_from_slice(&pseudonym(cx, purpose, entry.event_id, &source))
+    };
+    api::JoinRequest {
+        event_id: entry.event_id,
+        visitor: entry.key(),
+        party_size: entry.party,
+        address_hash: hash("queue address", cx.client()),
+        device_hash: hash("queue device", cx.buyer()),
+        proof_of_work: Bytes::copy_from_slice(cx.value("proof").as_bytes()),
+        captcha_token: cx.value("captcha").to_owned(),
+        holders: if entry.is_binding {
+            entry.holders(&sign_in::subject(cx, email))
+        } else {
+            Vec::new()
+        },
+        ..Default::default()
+    }
+}
+
+/// Keeps the visitor's place, or takes a new one at the back if their turn is over. `email` may be empty.
+pub async fn take_place(cx: &Context, entry: &mut Entry, email: &str) -> Result<(), Error> {
+    let request = request(cx, entry, email);
+    let mut place = batch::join(cx, &request).await?;
+    if matches!(place.phase(), VisitorPhase::Served | VisitorPhase::Expired) {
+        leave(cx, entry).await?;
+        place = batch::join(cx, &request).await?;
+    }
+    entry.has_contact &= place.number == entry.number;
+    entry.move_to(&place);
+    if email.is_empty() {
+        return Ok(());
+    }
+    match add_contact(cx, entry, email).await {
+        Err(Error::Refused(refusal)) if refusal.is("NAMES_DIFFER") => Err(refusal.into()),
+        // The place matters more. Its page offers the email again.
+        _ => Ok(()),
+    }
+}
+
+/// Asks for an email, with a link to this place, when the visitor is admitted.
+pub async fn add_contact(cx: &Context, entry: &mut Entry, email: &str) -> Result<(), Error> {
+    if sign_in::email(cx).as_deref() != Some(email) {
+        sign_in::limit_emails(cx, email)?;
+    }
+    let mut linked = Entry {
+        has_contact: true,
+        ..entry.clone()
+    };
+    let mut link = cx.absolute_url(linked.checked_path(cx));
+    if link.len() > LINK_BYTES_MAX && !linked.is_binding {
+        linked.guests.clear();
+        link = cx.absolute_url(linked.checked_path(cx));
+    }
+    let contact = Some(Box::new(contact(cx, email, link)));
+    cx.call(api::JoinRequest {
+        contact,
+        ..request(cx, entry, email)
+    })
+    .await?;
+    entry.has_contact = true;
+    Ok(())
+}
+
+pub async fn leave(cx: &Context, entry: &Entry) -> Result<(), Error> {
+    cx.call(api::LeaveRequest {
+        event_id: entry.event_id,
+        visitor: entry.key(),
+    })
+    .await?;
+    Ok(())
+}
+
+pub fn contact(cx: &Context, email: &str, link: String) -> api::Contact {
+    api::Contact {
+        mail: email.to_owned(),
+        language: cx.language().code().to_owned(),
+        subject: sign_in::subject(cx, email),
+        order_url: link,
+        ..Default::default()
+    }
+}
+
+/// Reads the field `email`.
+pub fn typed_email(cx: &Context) -> Result<String, Error> {
+    sign_in::address(cx.value("email"))
+        .ok_or_else(|| Error::Invalid(cx.t("queue.email_invalid").to_owned()))
+}
+
+/// Reads the field `party`.
+pub fn typed_party(cx: &Context, most: u32) -> Result<u32, Error> {
+    let party = if cx.has("party") {
+        cx.number("party")
+    } else {
+        Some(1)
+    };
+    party
+        .filter(|party| (1..=most).contains(party))
+        .ok_or_else(|| Error::Invalid(cx.tf("queue.party_invalid", &[("most", &most)])))
+}

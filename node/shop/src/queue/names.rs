@@ -1,0 +1,76 @@
+//! The fields in which a visitor names the people who will attend.
+
+use super::entry::Guest;
+use crate::prelude::*;
+use crate::sign_in::narrow;
+
+/// These limits keep a place short enough for a cookie and for the link in an email.
+pub const GUESTS_MAX: u32 = 10;
+const NAME_BYTES_MAX: usize = 100;
+const DOCUMENT_BYTES_MAX: usize = 32;
+
+/// Shows the first `open` people, and folds the others away until they are filled in.
+pub fn fields(cx: &Context, count: u32, open: u32, known: &[Guest]) -> Markup {
+    let person = |at: u32| {
+        let guest = known.get(at as usize).cloned().unwrap_or_default();
+        let (name, document) = (format!("holder{at}"), format!("document{at}"));
+        let title = cx.tf("queue.names.person", &[("n", &(at + 1))]);
+        let inputs = html! {
+            div.columns {
+                (Field::new(cx, &name, cx.t("queue.names.name")).autocomplete(if at == 0 { "name" } else { "off" }).value(&guest.name))
+                (Field::new(cx, &document, cx.t("queue.names.document")).autocomplete("off").value(&guest.document))
+            }
+        };
+        let is_filled = [guest.name.as_str(), cx.value(&name), cx.value(&document)]
+            .iter()
+            .any(|text| !text.is_empty());
+        html! {
+            @if at < open || is_filled {
+                fieldset { legend { (title) } (inputs) }
+            } @else {
+                details {
+                    summary { (cx.tf("queue.names.add", &[("n", &(at + 1))])) }
+                    fieldset aria-label=(title) { (inputs) }
+                }
+            }
+        }
+    };
+    html! { @for at in 0..count.min(GUESTS_MAX) { (person(at)) } }
+}
+
+/// Reads at least one person and at most `count`.
+pub fn read(cx: &Context, count: u32) -> Result<Vec<Guest>, Error> {
+    let mut guests = Vec::new();
+    for at in 0..count.min(GUESTS_MAX) {
+        let [name, document] =
+            ["holder", "document"].map(|field| one_line(cx.value(&format!("{field}{at}"))));
+        if name.is_empty() && document.is_empty() && at > 0 {
+            continue;
+        }
+        if ![&name, &document]
+            .iter()
+            .all(|text| text.chars().any(char::is_alphanumeric))
+        {
+            return Err(Error::Invalid(
+                cx.tf("queue.names.incomplete", &[("n", &(at + 1))]),
+            ));
+        }
+        if name.len() > NAME_BYTES_MAX || document.len() > DOCUMENT_BYTES_MAX {
+            return Err(Error::Invalid(
+                cx.tf("queue.names.too_long", &[("n", &(at + 1))]),
+            ));
+        }
+        guests.push(Guest { name, document });
+    }
+    Ok(guests)
+}
+
+/// Normalises spaces, and the full-width letters and digits that Chinese keyboards produce.
+fn one_line(text: &str) -> String {
+    text.chars()
+        .map(narrow)
+        .collect::<String>()
+        .split_whitespace()
+        .collect::<Vec<_>>()
+        .join(" ")
+}

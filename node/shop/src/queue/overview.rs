@@ -1,0 +1,152 @@
+//! What all visitors of a waiting room see alike: its state, the prices that are left and the organiser's message.
+
+use proto::channel::v1::RoomPhase;
+use serde_json::{Value, json};
+
+use crate::offer::{self, Offered};
+use crate::prelude::*;
+
+pub struct Overview {
+    pub room: Arc<api::Room>,
+    pub offered: Arc<Offered>,
+}
+
+pub async fn json(cx: Context) -> Reply {
+    let overview = Overview::load(&cx, cx.id("event")?)
+        .await?
+        .ok_or(Error::NotFound)?;
+    Ok(Response::json(&overview.to_json(&cx)))
+}
+
+impl Overview {
+    /// Returns `None` if the event has no waiting room.
+    pub async fn load(cx: &Context, event_id: u64) -> Result<Option<Overview>, Error> {
+        let Some(room) = super::room(cx, event_id).await? else {
+            return Ok(None);
+        };
+        Ok(Some(Overview {
+            room,
+            offered: offer::load(cx, event_id).await?,
+        }))
+    }
+
+    pub fn event(&self) -> &api::Event {
+        &self.offered.event
+    }
+
+    pub fn party_max(&self) -> u32 {
+        self.room
+            .pass_tickets
+            .min(self.offered.tickets_max())
+            .clamp(1, 255)
+    }
+
+    pub fn is_sold_out(&self) -> bool {
+        self.room.phase() == RoomPhase::SoldOut
+    }
+
+    /// Returns the heading and the explanation for a visitor who waits.
+    pub fn state(&self, cx: &Context) -> (&'static str, &'static str) {
+        match self.room.phase() {
+            RoomPhase::Lobby => (cx.t("queue.lobby.title"), cx.t("queue.lobby.note")),
+            RoomPhase::AwaitingBeacon => (cx.t("queue.drawing.title"), cx.t("queue.drawing.note")),
+            RoomPhase::SoldOut => (cx.t("queue.sold_out.title"), cx.t("queue.sold_out.note")),
+            RoomPhase::Ended => (cx.t("queue.ended.title"), cx.t("queue.ended.note")),
+            _ if self.room.paused => (cx.t("queue.paused.title"), cx.t("queue.paused.note")),
+            _ => (cx.t("queue.waiting.title"), cx.t("queue.waiting.note")),
+        }
+    }
+
+    fn message(&self, cx: &Context) -> &str {
+        let texts = &self.room.message;
+        let text = texts
+            .get(cx.language().code())
+            .or_else(|| texts.get("en"))
+            .or_else(|| texts.values().min());
+        text.map_or("", String::as_str)
+    }
+
+    /// Names the all-in prices of the categories that still have tickets.
+    fn prices(&self, cx: &Context) -> String {
+        let offer = &self.offered.offer;
+        let categories = || offer.categories.iter().filter(|category| !category.add_on);
+        let left = || {
+            categories()
+                .filter(|category| category.tickets > 0)
+                .filter_map(|category| category.prices.first())
+        };
+        let least = left().map(|price| price.total).min();
+        let Some((least, most)) =
+            least.zip(left().map(|price| price.total_most.max(price.total)).max())
+        else {
+            return String::new();
+        };
+        let money = |amount| cx.money(amount, &offer.currency, offer.decimals);
+        let range = if least == most {
+            money(least)
+        } else {
+            format!("{} – {}", money(least), money(most))
+        };
+        if categories()
+            .filter_map(|category| category.prices.first())
+            .any(|price| price.total < least)
+        {
+            return cx.tf("queue.prices_dearer", &[("range", &range)]);
+        }
+        cx.tf("queue.prices_left", &[("range", &range)])
+    }
+
+    pub fn opening(&self, cx: &Context) -> String {
+        cx.tf(
+            "queue.opens",
+            &[(
+                "time",
+                &cx.date_time(self.room.opens_at_ms, &self.event().time_zone),
+            )],
+        )
+    }
+
+    pub fn announcement(&self, cx: &Context) -> Markup {
+        let message = self.message(cx);
+        html! {
+            div id="announcement" hidden[message.is_empty()] {
+                (ui::notice(Tone::Info, html! { b { (cx.t("queue.message")) } br; span id="message" { (message) } }))
+            }
+        }
+    }
+
+    pub fn price_card(&self, cx: &Context) -> Markup {
+        html! {
+            section.card {
+                h2 { (cx.t("queue.prices")) }
+                p id="prices" aria-live="polite" { (self.prices(cx)) }
+                div id="price-table" { (offer::price_table(cx, &self.offered)) }
+            }
+        }
+    }
+
+    pub fn to_json(&self, cx: &Context) -> Value {
+        let (room, (title, note)) = (&*self.room, self.state(cx));
+        let lanes = room.lanes.iter().map(|lane| {
+            json!({ "head": lane.head, "waiting": lane.waiting, "lobby_len": lane.lobby_len, "weight": lane.weight })
+        });
+        json!({
+            "phase": room.phase().as_str_name().trim_start_matches("ROOM_PHASE_").to_ascii_lowercase(),
+            "paused": room.paused,
+            "read_at_ms": room.read_at_ms,
+            "opens_at_ms": room.opens_at_ms,
+            "pass_ttl_ms": room.pass_ttl_ms,
+            "lanes": lanes.collect::<Vec<_>>(),
+            "wait_us": room.wait_per_visitor_us.zip(room.wait_per_visitor_p90_us),
+            "reach": room.reach,
+            "commitment": hex::encode(&room.commitment),
+            "seed": hex::encode(&room.seed),
+            "beacon": hex::encode(&room.beacon),
+            "title": title,
+            "note": note,
+            "opening": self.opening(cx),
+            "message": self.message(cx),
+            "prices": self.prices(cx),
+        })
+    }
+}

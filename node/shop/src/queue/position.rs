@@ -1,0 +1,129 @@
+//! A visitor's position and wait, estimated from the room's state. `queue-place.js` has the same rules.
+
+use super::draw;
+use super::entry::Entry;
+use crate::prelude::*;
+
+/// Visitors with at most so many people ahead ask the engine for their own status.
+pub const NEAR: u32 = 200;
+const MINUTE_US: u64 = 60_000_000;
+
+#[derive(Clone, Copy)]
+pub struct Position {
+    pub place: u32,
+    /// The visitors ahead in the same lane. An estimate also counts some who have left.
+    pub ahead: u32,
+    pub lane: u32,
+}
+
+impl Position {
+    /// Returns `None` before the draw.
+    pub fn estimate(room: &api::Room, entry: &Entry) -> Option<Position> {
+        let lane = room
+            .lanes
+            .get(entry.lane as usize)
+            .filter(|_| !room.seed.is_empty())?;
+        let place = draw::place(
+            &room.seed,
+            &room.beacon,
+            entry.lane as u8,
+            lane.lobby_len,
+            entry.rank,
+        );
+        let ahead = place
+            .saturating_sub(lane.head)
+            .min(lane.waiting.saturating_sub(1));
+        Some(Position {
+            place,
+            ahead,
+            lane: entry.lane,
+        })
+    }
+
+    pub fn exact(place: &api::Place) -> Option<Position> {
+        Some(Position {
+            place: place.place?,
+            ahead: place.ahead?,
+            lane: place.lane,
+        })
+    }
+
+    /// Returns how many visitors of all lanes are admitted first.
+    pub fn before(self, room: &api::Room) -> u64 {
+        let ahead = u64::from(self.ahead);
+        let weight = room
+            .lanes
+            .get(self.lane as usize)
+            .map_or(1, |lane| u64::from(lane.weight.max(1)));
+        let others = (0..)
+            .zip(&room.lanes)
+            .filter(|(number, _)| *number != self.lane);
+        let turns = others.map(|(_, lane)| {
+            ((2 * ahead + 1) * u64::from(lane.weight) / (2 * weight)).min(lane.waiting.into())
+        });
+        ahead + turns.sum::<u64>()
+    }
+
+    pub fn is_out_of_reach(self, room: &api::Room) -> bool {
+        room.phase() == api::RoomPhase::Admitting
+            && room.reach.is_some_and(|reach| self.before(room) >= reach)
+    }
+
+    /// Returns the wait as a range of minutes.
+    fn minutes(self, room: &api::Room) -> Option<(u64, u64)> {
+        let before = self.before(room);
+        let least = before.saturating_mul(room.wait_per_visitor_us?) / MINUTE_US;
+        let most = before.saturating_mul(room.wait_per_visitor_p90_us?) / MINUTE_US + 1;
+        (room.phase() == api::RoomPhase::Admitting).then_some((least, most))
+    }
+
+    pub fn wait(self, cx: &Context, room: &api::Room) -> String {
+        match self.minutes(room) {
+            None => cx.t("queue.wait.unknown").to_owned(),
+            Some((_, 1)) => cx.t("queue.wait.short").to_owned(),
+            Some((least @ ..120, most)) => cx.tf(
+                "queue.wait.minutes",
+                &[("least", &least.max(1)), ("most", &most)],
+            ),
+            Some((least, most)) => cx.tf(
+                "queue.wait.hours",
+                &[("least", &(least / 60)), ("most", &most.div_ceil(60))],
+            ),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn wait_counts_the_turns_of_other_lanes() {
+        let lane = |waiting, weight| api::RoomLane {
+            head: 100,
+            waiting,
+            lobby_len: 0,
+            weight,
+        };
+        let room = api::Room {
+            phase: api::RoomPhase::Admitting.into(),
+            seed: vec![1; 32].into(),
+            lanes: vec![lane(900, 1), lane(5_000, 2), lane(9, 1)],
+            wait_per_visitor_us: Some(1_000_000),
+            wait_per_visitor_p90_us: Some(2_000_000),
+            reach: Some(900),
+            ..Default::default()
+        };
+        let position = Position::estimate(
+            &room,
+            &Entry {
+                rank: 400,
+                ..Entry::default()
+            },
+        )
+        .unwrap();
+        assert_eq!((position.ahead, position.before(&room)), (300, 910));
+        assert_eq!(position.minutes(&room), Some((15, 31)));
+        assert!(position.is_out_of_reach(&room));
+    }
+}

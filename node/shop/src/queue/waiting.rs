@@ -1,0 +1,340 @@
+//! The page of a place in the queue. Its address moves the place to another device.
+
+use proto::channel::v1::{RoomPhase, VisitorPhase};
+use serde_json::json;
+
+use super::entry::Entry;
+use super::overview::Overview;
+use super::position::{NEAR, Position};
+use super::{batch, challenge, join, names};
+use crate::prelude::*;
+
+struct Visit {
+    entry: Entry,
+    overview: Overview,
+    /// The engine's own word, if it was asked.
+    place: Option<api::Place>,
+}
+
+impl Visit {
+    async fn load(cx: &Context) -> Result<Visit, Error> {
+        let mut entry = Entry::of_path(cx)?;
+        let overview = Overview::load(cx, entry.event_id)
+            .await?
+            .ok_or(Error::NotFound)?;
+        let is_near = Position::estimate(&overview.room, &entry)
+            .is_some_and(|position| position.ahead <= NEAR);
+        let mut place = None;
+        if is_near || cx.has("check") || cx.is_post() {
+            match batch::status(cx, entry.event_id, entry.key()).await {
+                Ok(status) => place = Some(status),
+                Err(refusal) if cx.is_post() => return Err(refusal.into()),
+                // An outage must not look like a lost place.
+                Err(_) => {}
+            }
+        }
+        // The visitor has joined again since this link was made.
+        if let Some(place) = place.as_mut().filter(|place| place.number != entry.number) {
+            if entry.is_binding {
+                place.set_phase(VisitorPhase::Left);
+            } else {
+                entry.move_to(place);
+                entry.has_contact = false;
+            }
+        }
+        Ok(Visit {
+            entry,
+            overview,
+            place,
+        })
+    }
+
+    fn phase(&self) -> VisitorPhase {
+        match self.place.map(|place| place.phase()) {
+            _ if self.overview.room.phase() == RoomPhase::Ended => VisitorPhase::Closed,
+            None | Some(VisitorPhase::Lobby | VisitorPhase::Shuffled | VisitorPhase::SoldOut) => {
+                VisitorPhase::Waiting
+            }
+            Some(phase) => phase,
+        }
+    }
+
+    fn position(&self) -> Option<Position> {
+        self.place
+            .as_ref()
+            .and_then(Position::exact)
+            .or_else(|| Position::estimate(&self.overview.room, &self.entry))
+    }
+
+    fn skipped(&self, cx: &Context) -> &'static str {
+        self.place
+            .and_then(|place| place.passed_over_with)
+            .map_or("", |_| cx.t("queue.skipped"))
+    }
+
+    fn status(&self, cx: &Context) -> serde_json::Value {
+        let exact = self.place.as_ref().and_then(Position::exact);
+        json!({
+            "waiting": self.phase() == VisitorPhase::Waiting,
+            "number": self.entry.number,
+            "place": exact.map(|position| position.place),
+            "ahead": exact.map(|position| position.ahead),
+            "skipped": self.skipped(cx),
+        })
+    }
+}
+
+pub async fn page(cx: Context) -> Reply {
+    let visit = Visit::load(&cx).await?;
+    let entry = &visit.entry;
+    // Opening a friend's link, or an outdated one, must not replace the browser's own place.
+    if Entry::of_cookie(&cx, entry.event_id)
+        .is_none_or(|own| own.visitor == entry.visitor && own.number <= entry.number)
+    {
+        entry.remember(&cx, &visit.overview.room);
+    }
+    show(&cx, &visit, None).await
+}
+
+pub async fn status(cx: Context) -> Reply {
+    Ok(Response::json(&Visit::load(&cx).await?.status(&cx)))
+}
+
+pub async fn notify(cx: Context) -> Reply {
+    let mut visit = Visit::load(&cx).await?;
+    if visit.phase() != VisitorPhase::Waiting {
+        return cx.redirect(visit.entry.checked_path(&cx));
+    }
+    let added = match join::typed_email(&cx) {
+        Ok(email) => join::add_contact(&cx, &mut visit.entry, &email).await,
+        Err(error) => Err(error),
+    };
+    match added {
+        Ok(()) => cx.redirect(visit.entry.path(&cx)),
+        Err(Error::Refused(asked)) if asked.is("CHALLENGE_REQUIRED") => {
+            challenge::page(&cx, &visit.entry, &asked).await
+        }
+        Err(error) => show(&cx, &visit, Some(cx.recover(error)?)).await,
+    }
+}
+
+/// Keeps names for the checkout, so that the visitor types them before any clock runs.
+pub async fn save_names(cx: Context) -> Reply {
+    let mut visit = Visit::load(&cx).await?;
+    if visit.entry.is_binding {
+        return Err(Error::Forbidden);
+    }
+    match names::read(&cx, visit.entry.party) {
+        Ok(guests) => visit.entry.guests = guests,
+        Err(error) => return show(&cx, &visit, Some(cx.recover(error)?)).await,
+    }
+    cx.redirect(visit.entry.path(&cx))
+}
+
+pub async fn leave(cx: Context) -> Reply {
+    let visit = Visit::load(&cx).await?;
+    if matches!(
+        visit.phase(),
+        VisitorPhase::Waiting | VisitorPhase::Admitted
+    ) {
+        join::leave(&cx, &visit.entry).await?;
+    }
+    cx.redirect(visit.entry.checked_path(&cx))
+}
+
+async fn show(cx: &Context, visit: &Visit, error: Option<String>) -> Reply {
+    let (overview, event) = (&visit.overview, visit.overview.event());
+    let is_waiting = visit.phase() == VisitorPhase::Waiting;
+    let (title, card) = if is_waiting {
+        (overview.state(cx).0, progress(cx, visit))
+    } else {
+        outcome(cx, visit)
+    };
+    let body = html! {
+        (ui::event_header(cx, event))
+        @if let Some(error) = &error { (ui::notice(Tone::Danger, error)) }
+        @if cx.has("unsaved") { (ui::notice(Tone::Warning, cx.t("queue.notify.unsaved"))) }
+        (overview.announcement(cx))
+        (card)
+        @if is_waiting {
+            (preparations(cx, visit))
+            (overview.price_card(cx))
+            (more(cx, visit))
+        }
+    };
+    let mut page = Page::new(cx, format!("{title} · {}", cx.title(event)))
+        .event(event.event_id)
+        .narrow()
+        .style("queue.css");
+    if is_waiting {
+        page = page
+            .script("queue.js")
+            .preload("queue-place.js")
+            .preload("draw.js")
+            .preload("hashes.js");
+    }
+    page.status(if error.is_some() { 422 } else { 200 })
+        .show(body)
+        .await
+}
+
+/// Returns the title and the card for a visitor who no longer waits.
+fn outcome(cx: &Context, visit: &Visit) -> (&'static str, Markup) {
+    let (entry, phase, place) = (&visit.entry, visit.phase(), visit.place.unwrap_or_default());
+    let (icon, title, note): (_, _, String) = match phase {
+        VisitorPhase::Admitted => {
+            let minutes = (place.pass_ends_ms.saturating_sub(now_ms()) / 60_000).max(1);
+            let time = cx.time(place.pass_ends_ms, &visit.overview.event().time_zone);
+            (
+                "ticket",
+                cx.t("queue.turn.title"),
+                cx.tf("queue.turn.note", &[("minutes", &minutes), ("time", &time)]),
+            )
+        }
+        VisitorPhase::Expired => (
+            "clock",
+            cx.t("queue.missed.title"),
+            cx.t("queue.missed.note").into(),
+        ),
+        VisitorPhase::Served => (
+            "clock",
+            cx.t("queue.served.title"),
+            cx.t("queue.served.note").into(),
+        ),
+        VisitorPhase::Removed => (
+            "alert",
+            cx.t("queue.removed.title"),
+            cx.tf("queue.removed.note", &[("rule", &place.removal_reason)]),
+        ),
+        VisitorPhase::Closed => (
+            "info",
+            cx.t("queue.ended.title"),
+            cx.t("queue.ended.note").into(),
+        ),
+        _ => (
+            "info",
+            cx.t("queue.left.title"),
+            cx.t("queue.left.note").into(),
+        ),
+    };
+    let (event, token) = (cx.url(format!("/e/{}", entry.event_id)), entry.token(cx));
+    let is_admitted = phase == VisitorPhase::Admitted;
+    let card = html! {
+        section.card.center.queue {
+            div.status-mark.good[is_admitted] { (ui::icon(icon)) }
+            h1 { (title) }
+            p.muted { (note) }
+            @if is_admitted {
+                a.button.primary.wide id="enter" href={ (event) "/tickets?place=" (token) } { (cx.t("queue.turn.enter")) }
+            } @else if matches!(phase, VisitorPhase::Removed | VisitorPhase::Closed) {
+                a.button href=(event) { (cx.t("queue.back")) }
+            } @else {
+                a.button.primary.wide id="again" href={ (event) "/queue/join?place=" (token) } { (cx.t("queue.join.again")) }
+            }
+        }
+    };
+    (title, card)
+}
+
+/// Shows the place. `queue.js` keeps the elements with an ID up to date.
+fn progress(cx: &Context, visit: &Visit) -> Markup {
+    let (entry, overview, room) = (&visit.entry, &visit.overview, &*visit.overview.room);
+    let ((title, note), position, skipped) =
+        (overview.state(cx), visit.position(), visit.skipped(cx));
+    let data = json!({
+        "event_id": entry.event_id, "lane": entry.lane, "rank": entry.rank, "near": NEAR, "now_ms": now_ms(),
+        "url": cx.url(entry.path(cx)),
+        "room_url": cx.url(format!("/e/{}/room.json", entry.event_id)),
+        "room": overview.to_json(cx),
+        "status": visit.status(cx),
+        "texts": {
+            "unknown": cx.t("queue.wait.unknown"), "short": cx.t("queue.wait.short"),
+            "minutes": cx.t("queue.wait.minutes"), "hours": cx.t("queue.wait.hours"),
+            "updated": cx.t("queue.updated"), "verified": cx.t("queue.draw.verified"), "late": cx.t("queue.draw.late"),
+        },
+    });
+    html! {
+        section.card.center.queue {
+            div.stack.tight aria-live="polite" { h1 id="title" { (title) } p.muted id="note" { (note) } }
+            div id="lobby" hidden[room.phase() != RoomPhase::Lobby] {
+                p.figure id="countdown" role="timer" {}
+                p id="opening" { (overview.opening(cx)) }
+            }
+            div.stack id="position" hidden[position.is_none()] {
+                dl.queue-numbers {
+                    div { dt { (cx.t("queue.ahead")) } dd.figure id="ahead" { (cx.count(position.map_or(0, |it| it.before(room)))) } }
+                    div { dt { (cx.t("queue.wait.title")) } dd id="wait" { @if let Some(it) = position { (it.wait(cx, room)) } } }
+                }
+                progress id="progress" aria-label=(cx.t("queue.progress")) max=(position.map_or(1, |it| it.place + 1))
+                    value=(position.map_or(0, |it| it.place.saturating_sub(it.ahead))) {}
+            }
+            div id="reach" hidden[!position.is_some_and(|it| it.is_out_of_reach(room))] { (ui::notice(Tone::Warning, cx.t("queue.out_of_reach"))) }
+            p id="skipped" hidden[skipped.is_empty()] { (skipped) }
+            div id="offline" hidden { (ui::notice(Tone::Warning, cx.t("queue.offline"))) }
+            div id="mismatch" hidden { (ui::notice(Tone::Warning, cx.t("queue.draw.mismatch"))) }
+            p.small.queue-verified id="verified" hidden { (ui::icon("check")) " " span id="draw" {} }
+            p.small.muted {
+                (cx.tn("queue.tickets", entry.party)) " · "
+                span id="updated" { (cx.tf("queue.updated", &[("time", &cx.time(room.read_at_ms, &overview.event().time_zone))])) }
+            }
+            noscript { a.button.wide id="refresh" href=(cx.url(entry.path(cx))) { (cx.t("queue.refresh")) } }
+        }
+        (ui::json_script("application/json", "queue", &data))
+    }
+}
+
+/// Offers the email, and shows or asks for the names.
+fn preparations(cx: &Context, visit: &Visit) -> Markup {
+    let (entry, url) = (&visit.entry, cx.url(visit.entry.path(cx)));
+    let email = cx.form(format!("{url}/notify"), html! {
+        (Field::new(cx, "email", cx.t("queue.email")).kind("email").autocomplete("email").required().max(254).hint(cx.t("queue.notify.hint")))
+        button.button id="notify" { (ui::icon("mail")) (cx.t("queue.notify.submit")) }
+    });
+    html! {
+        @if entry.has_contact {
+            details.card open[cx.has("email")] { summary { (cx.t("queue.notify.done")) } p.muted { (cx.t("queue.notify.change")) } (email) }
+        } @else {
+            section.card { h2 { (cx.t("queue.notify.title")) } (email) }
+        }
+        @if entry.is_binding {
+            section.card {
+                h2 { (cx.t("queue.names.title")) }
+                ul.facts { @for guest in &entry.guests { li { (ui::icon("user")) span { (guest.name) } } } }
+            }
+        } @else if visit.overview.offered.offer.real_names {
+            section.card {
+                h2 { (cx.t("queue.names.title")) }
+                @if entry.guests.is_empty() { p.muted { (cx.t("queue.names.optional")) } } @else { (ui::notice(Tone::Success, cx.t("queue.names.saved"))) }
+                (cx.form(format!("{url}/names"), html! {
+                    (names::fields(cx, entry.party, entry.party, &entry.guests))
+                    button.button id="save-names" { (cx.t("queue.names.save")) }
+                }))
+            }
+        }
+    }
+}
+
+fn more(cx: &Context, visit: &Visit) -> Markup {
+    let (entry, room, path) = (&visit.entry, &visit.overview.room, visit.entry.path(cx));
+    html! {
+        details.card {
+            summary { (cx.t("queue.device.title")) }
+            p { (cx.t("queue.device.note")) }
+            button.button.js-only type="button" data-copy=(cx.absolute_url(&path)) data-done=(cx.t("queue.device.copied")) { (cx.t("queue.device.copy")) }
+        }
+        details.card {
+            summary { (cx.t("queue.draw.title")) }
+            p { (cx.t("queue.draw.note")) }
+            dl.small.queue-proof {
+                dt { (cx.t("queue.draw.number")) } dd { (entry.number) }
+                dt { (cx.t("queue.draw.visitor")) } dd id="visitor" { (hex::encode(entry.visitor)) }
+                dt { (cx.t("queue.draw.commitment")) } dd { (hex::encode(&room.commitment)) }
+            }
+        }
+        details.card {
+            summary { (cx.t("queue.leave.title")) }
+            p { (cx.t("queue.leave.note")) }
+            (cx.form(cx.url(format!("{path}/leave")), html! { button.button.danger id="leave" { (cx.t("queue.leave.submit")) } }))
+        }
+    }
+}

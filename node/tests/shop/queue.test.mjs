@@ -1,0 +1,212 @@
+// The waiting room, high demand and the waiting list.
+
+import assert from "node:assert/strict";
+
+import { crowd, JOIN, LEAVE } from "./crowd.mjs";
+import { buy, check, checkOut, each, inspect, pay, soon, until } from "./harness.mjs";
+
+const CROWD = 100000;
+
+/** Creates an event whose lobby is open. */
+async function lobby(cluster, settings = "") {
+  const id = await cluster.event({ open: false, tables: `[queue]\nlobby_at = "${soon(-1)}"\nopens_at = "${soon(1800)}"\n${settings}` });
+  const state = () => cluster.call("GET", `/v1/events/${id}/queue`);
+  const draw = async () => {
+    await until("the opening is moved", async () => (await cluster.fetch("PUT", `/v1/events/${id}/queue/times`, { lobby_at: soon(-60), opens_at: soon(1) })).ok);
+    await until("the lobby has closed", async () => (await state()).phase !== "gathering");
+  };
+  return { id, state, draw };
+}
+
+const heading = (page, name) => page.getByRole("heading", { level: 1, name, exact: true }).waitFor();
+
+/** Polls at once, as a phone does when it wakes up, until something is visible. */
+const wake = (page, selector) => until(`${selector} is visible`, async () => {
+  await page.evaluate(() => dispatchEvent(new Event("online"))).catch(() => {});
+  return page.locator(selector).waitFor({ timeout: 500 }).then(() => true, () => false);
+});
+
+async function calls(cluster, method) {
+  const lines = (await (await cluster.fetch("GET", "/metrics")).text()).split("\n");
+  return lines.filter((line) => line.startsWith("onsale_rpc_requests_total{") && line.includes(`method="${method}"`)).reduce((sum, line) => sum + Number(line.split(" ").at(-1)), 0);
+}
+
+async function takeSeats(page) {
+  await page.click("#enter");
+  await page.click("#continue");
+  await page.waitForURL(/\/c\//);
+}
+
+check(11, "a place among 100,000 survives a reload, a minute offline and another device", async ({ cluster, url, tab, text }) => {
+  const { id, state, draw } = await lobby(cluster, "beacon = true");
+  await cluster.ctl("queue", "pause", id);
+  const simulate = await crowd(cluster, id);
+  await until("the crowd has joined", async () => (await simulate(JOIN, CROWD), (await state()).waiting === CROWD));
+
+  const page = await tab();
+  await page.goto(url(`/e/${id}/tickets`));
+  await page.waitForURL(/\/queue$/);
+  assert.deepEqual(await page.context().cookies(), []);
+  await inspect(page, "queue-join");
+  await page.click("#join");
+  await heading(page, text("queue.lobby.title"));
+  await inspect(page, "queue-lobby");
+
+  await cluster.ctl("queue", "message", id, "Back <b>soon</b>");
+  await draw();
+  await cluster.ctl("queue", "beacon", id, "5a".repeat(32));
+  await wake(page, "#verified");
+  await heading(page, text("queue.paused.title"));
+  assert.equal(await page.innerText("#message"), "Back <b>soon</b>");
+  const [link, ahead] = [page.url(), await page.innerText("#ahead")];
+  const engine = await (await fetch(`${link}/status.json?check=1`)).json();
+  assert.equal(ahead, engine.place.toLocaleString("en"), "the phone computes the engine's draw");
+  await inspect(page, "queue-waiting");
+
+  // Later arrivals stand behind the crowd, whatever the draw.
+  const join = () => fetch(url(`/e/${id}/queue/join`), { method: "POST", body: new URLSearchParams({ party: "1" }) });
+  const distant = (await Promise.all(each(8, join))).map((response) => response.url);
+  assert.equal(new Set(distant).size, 8);
+  await page.clock.install();
+  await page.reload();
+  await page.context().setOffline(true);
+  await page.clock.runFor(60000);
+  await page.waitForSelector("#offline");
+
+  const [started, statuses, rooms] = [Date.now(), await calls(cluster, "status_many"), await calls(cluster, "get_room")];
+  assert.ok(statuses > 0 && rooms > 0);
+  for (let round = 0; round < 10; round++) {
+    const urls = distant.flatMap((place) => [place, `${place}/status.json`, url(`/e/${id}/room.json`)]);
+    await Promise.all(urls.map(async (address) => assert.match(await (await fetch(address)).text(), /"waiting":/)));
+  }
+  assert.equal(await calls(cluster, "status_many"), statuses);
+  assert.ok((await calls(cluster, "get_room")) - rooms <= 2 + (Date.now() - started) / 1000);
+  assert.match((await fetch(url(`/e/${id}/room.json`))).headers.get("cache-control"), /public/);
+
+  await page.clock.setSystemTime(Date.now());
+  await page.context().setOffline(false);
+  await until("the page is online", async () => (await wake(page, "#verified"), page.isHidden("#offline")));
+  assert.equal(await page.innerText("#ahead"), ahead);
+  await page.close();
+  const [plain, other] = [await tab({ javaScriptEnabled: false }), await tab()];
+  for (const device of [plain, other]) {
+    await device.goto(link);
+    assert.equal(await device.innerText("#ahead"), ahead);
+  }
+
+  await until("most of the crowd has given up", async () => (await simulate(LEAVE, CROWD - 10), (await state()).waiting === 19));
+  await cluster.ctl("queue", "resume", id);
+  await wake(other, "#enter");
+  await inspect(other, "queue-turn");
+  await plain.click("#refresh");
+  await plain.waitForSelector("#enter");
+  await takeSeats(other);
+  await checkOut(other);
+  await pay(other);
+});
+
+check(11, "a missed turn joins again", async ({ cluster, language, url, tab, text }) => {
+  const { id, state, draw } = await lobby(cluster, "pass_ttl_s = 1");
+  const page = await tab();
+  await page.goto(url(`/e/${id}/queue`));
+  await page.click("#join");
+  await page.fill("input[name=email]", `late-${language}@example.org`);
+  await page.click("#notify");
+  await page.getByText(text("queue.notify.done")).waitFor();
+  await page.goto("about:blank");
+  await draw();
+  await until("the pass has expired", async () => (await state()).no_shows === 1);
+  await cluster.ctl("queue", "pause", id);
+
+  await page.goto(url(`/e/${id}/tickets`));
+  await heading(page, text("queue.missed.title"));
+  await inspect(page, "queue-missed");
+  await page.click("#again");
+  await page.click("#join");
+  await page.getByText(text("queue.draw.late", { place: 2 })).waitFor();
+  await cluster.ctl("queue", "resume", id);
+  await until("the visitor is admitted again", async () => (await state()).released === 2);
+});
+
+check(11, "high demand takes a sign-in and names, and each document once", async ({ cluster, language, url, tab, text }) => {
+  const { id, state, draw } = await lobby(cluster, "high_demand = true");
+  const anonymous = await fetch(url(`/e/${id}/queue/join`), { method: "POST", body: new URLSearchParams({ holder0: "Eve", document0: "X1" }) });
+  assert.match(anonymous.url, /sign-in/);
+
+  async function enter(email, name, document) {
+    const page = await tab();
+    await page.goto(url(`/e/${id}/queue`));
+    await page.click("#sign-in");
+    await page.fill("input[name=email]", email);
+    await page.press("input[name=email]", "Enter");
+    const pattern = /\b[A-Z0-9]{5}-[A-Z0-9]{5}\b/;
+    await page.fill("input[name=code]", pattern.exec((await cluster.email(email, pattern)).all)[0]);
+    await page.press("input[name=code]", "Enter");
+    await page.fill("input[name=holder0]", name);
+    await page.fill("input[name=document0]", document);
+    await page.click("#join");
+    return page;
+  }
+  const fan = await enter(`fan.${language}@example.org`, "李雷", "E1234567");
+  await heading(fan, text("queue.lobby.title"));
+  const visitor = await fan.textContent("#visitor");
+  const alias = await enter(`fan.${language}+2@example.org`, "Eve", "X1");
+  await alias.getByText(text("queue.refusal.NAMES_DIFFER")).waitFor();
+  const tout = await enter(`tout.${language}@example.org`, "Eve", "ｅ123 4567");
+  await tout.getByText(text("queue.names.queued", { name: "Eve" })).waitFor();
+  assert.equal(await tout.inputValue("input[name=holder0]"), "Eve");
+  await inspect(tout, "queue-names");
+  assert.equal((await state()).joined, 1);
+
+  await draw();
+  const evidence = await cluster.call("GET", `/v1/events/${id}/queue/evidence`);
+  assert.deepEqual(evidence.content.visitors.map((line) => line.visitor), [visitor]);
+  const page = await tab();
+  await page.goto((await cluster.email(`fan.${language}@example.org`, /\/q\//)).links.find((link) => link.includes("/q/")));
+  await takeSeats(page);
+  assert.equal(await page.locator("input[name=document0]").count(), 0);
+  await checkOut(page);
+  await pay(page);
+  assert.match(await page.innerText("article.ticket"), /李雷/);
+});
+
+check(11, "a busy address meets a proof of work, and can leave", async ({ cluster, url, tab, text }) => {
+  const { id, state } = await lobby(cluster);
+  await until("joins are challenged", async () => (await (await fetch(url(`/e/${id}/queue/join`), { method: "POST", body: new URLSearchParams() })).text()).includes('id="challenge"'));
+  const page = await tab();
+  let resolve;
+  const inspected = new Promise((done) => (resolve = done));
+  await page.route("**/proof-of-work.js", (route) => inspected.then(() => route.fallback()));
+  await page.goto(url(`/e/${id}/queue`));
+  await page.fill("input[name=party]", "3");
+  await page.click("#join");
+  await heading(page, text("queue.challenge.title"));
+  await inspect(page, "queue-challenge");
+  resolve();
+  await heading(page, text("queue.lobby.title"));
+  await page.getByText(text("queue.tickets.other", { n: 3 })).waitFor();
+
+  await page.locator("details:has(#leave) summary").click();
+  await page.click("#leave");
+  await heading(page, text("queue.left.title"));
+  assert.equal((await state()).left, 1);
+});
+
+check(11, "the waiting list gets an email when tickets are available again", async ({ cluster, language, url, tab, text }) => {
+  const id = await cluster.event({ tables: "[[rules.channels]]\nchannel = 60000\ncap = 2" });
+  const [page, email] = [await tab(), `list-${language}@example.org`];
+  await buy(page, url(`/e/${id}/tickets`));
+  await until("the event is sold out", async () => (await (await fetch(url(`/e/${id}`))).text()).includes("/waitlist"));
+  await page.goto(url(`/e/${id}`));
+  await page.click("a[href$='/waitlist']");
+  await page.fill("input[name=email]", email);
+  await inspect(page, "waitlist");
+  await page.click("#join");
+  await heading(page, text("queue.sold_out.title"));
+  await inspect(page, "waitlist-done");
+  assert.ok(!cluster.messages().some(({ all }) => all.includes(email)));
+
+  const { rules } = await cluster.call("GET", `/v1/events/${id}`);
+  await cluster.call("PUT", `/v1/events/${id}/rules`, { ...rules, channels: [] });
+  assert.ok((await cluster.email(email)).links.includes(url(`/e/${id}`)));
+});
