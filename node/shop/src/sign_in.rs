@@ -15,6 +15,8 @@ const BY_CLIENT_TO_MAILBOX: Limit = Limit::new(
     Duration::from_secs(24 * 3_600),
 );
 const TO_MAILBOX: Limit = Limit::new("emails_to_mailbox", 8, HOUR);
+/// More than one client may use, so that nobody can lock a buyer out alone.
+const SIGN_INS_TO_MAILBOX: Limit = Limit::new("sign_ins_to_mailbox", 16, HOUR);
 
 /// Returns the address with which this browser is signed in.
 pub fn email(cx: &Context) -> Option<String> {
@@ -57,6 +59,7 @@ pub fn address(typed: &str) -> Option<String> {
     let is_valid = address.len() <= ADDRESS_BYTES_MAX
         && !name.is_empty()
         && host.split('.').all(|label| !label.is_empty())
+        && host.contains('.')
         && !host.contains('@')
         && !address.contains(|letter: char| {
             letter.is_whitespace() || letter.is_control() || ",;<>\"".contains(letter)
@@ -82,6 +85,14 @@ pub fn subject(shop: &Shop, email: &str) -> String {
 
 /// Counts one email to an address that anybody could have typed.
 pub fn limit_emails(cx: &Context, email: &str) -> Result<(), Error> {
+    count_email(cx, email, &TO_MAILBOX)
+}
+
+pub fn limit_sign_ins(cx: &Context, email: &str) -> Result<(), Error> {
+    count_email(cx, email, &SIGN_INS_TO_MAILBOX)
+}
+
+fn count_email(cx: &Context, email: &str, to_mailbox: &Limit) -> Result<(), Error> {
     let (client, mailbox) = (cx.client(), mailbox(email));
     cx.limit(&BY_CLIENT, &client, 1)?;
     cx.limit(
@@ -89,7 +100,7 @@ pub fn limit_emails(cx: &Context, email: &str) -> Result<(), Error> {
         &[&client[..], mailbox.as_bytes()].concat(),
         1,
     )?;
-    cx.limit(&TO_MAILBOX, mailbox.as_bytes(), 1)
+    cx.limit(to_mailbox, mailbox.as_bytes(), 1)
 }
 
 #[cfg(test)]
@@ -106,6 +117,7 @@ mod tests {
         for typo in [
             "ada",
             "ada@",
+            "ada@example",
             "@example.org",
             "ada@example,org",
             "a@@b.org",

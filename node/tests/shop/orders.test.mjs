@@ -114,11 +114,11 @@ check(12, "a corrected address ends the old links and codes", async ({ language,
 check(12, "one client cannot flood an inbox", async ({ cluster, url }) => {
   const ask = (email) => fetch(url("/sign-in"), { method: "POST", body: new URLSearchParams({ email }) });
   for (let count = 0; count < 10; count++) await ask("ada@example.org");
-  for (let count = 0; count < 10; count++) await ask(`b.ob+${count}@example.org`);
+  for (let count = 0; count < 20; count++) await ask(`b.ob+${count}@example.org`);
   await ask("last@example.org");
   await cluster.email("last@example.org");
-  await until("the emails are delivered", () => cluster.messages().length >= 12);
-  assert.deepEqual(["ada", "b.ob"].map((name) => cluster.messages().filter(({ data }) => data.to.startsWith(name)).length), [3, 8]);
+  await until("the emails are delivered", () => cluster.messages().length >= 16);
+  assert.deepEqual(["ada", "b.ob"].map((name) => cluster.messages().filter(({ data }) => data.to.startsWith(name)).length), [3, 12]);
 }, { cluster: { shop: "" }, languages: ["en"] });
 
 check(14, "a ticket rotates offline, and prints with a Chinese name", async ({ language, cluster, url, tab, text }) => {

@@ -112,6 +112,7 @@ async fn reissue(cx: &Context, order: &Order) -> Result<(), Error> {
 
 pub async fn billing_page(cx: Context) -> Reply {
     let order = Order::open(&cx).await?;
+if let Some(redirect) = order.require_owner(&cx) { return Ok(redirect); }
     let mut problem = Problem::default();
     if cx.is_post() {
         match request_invoice(&cx, &order).await {

@@ -41,6 +41,12 @@ pub async fn export(cx: Context) -> Reply {
 }
 
 fn entry(entry: &api::PersonalEntry) -> Value {
+    let mut texts = entry.texts.clone();
+    // The checkout does not verify addresses, so a typing error would give a stranger these numbers.
+    if let Some(document) = texts.get_mut("document") {
+        let hidden = document.chars().count().saturating_sub(3);
+        *document = "*".repeat(hidden).chars().chain(document.chars().skip(hidden)).collect();
+    }
     json!({
         "event_id": entry.event_id,
         "order_id": id(&entry.order_id),
@@ -48,7 +54,7 @@ fn entry(entry: &api::PersonalEntry) -> Value {
         "statement": entry.statement,
         "given_at": timestamp(entry.given_at_ms),
         "kept_until": timestamp(entry.kept_until_ms),
-        "data": entry.texts,
+        "data": texts,
     })
 }
 

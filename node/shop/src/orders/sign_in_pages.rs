@@ -98,7 +98,7 @@ pub async fn send(cx: Context) -> Reply {
 }
 
 async fn send_email(cx: &Context, attempt: &Attempt) -> Result<(), Error> {
-    sign_in::limit_emails(cx, &attempt.email)?;
+    sign_in::limit_sign_ins(cx, &attempt.email)?;
     let mut code = code(cx, &attempt.email, attempt.minute);
     code.insert(CODE_LENGTH / 2, '-');
     let request = api::SendLinkRequest {
