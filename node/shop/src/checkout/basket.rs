@@ -146,9 +146,29 @@ impl Basket {
                 seat: ticket.seat,
                 ticket_type: price.ticket_type.clone(),
             });
-        self.tickets = tickets.collect();
+        self.set_tickets(tickets.collect());
         self.codes.clone_from(&hold.codes);
         self.trip = hold.trip.clone().map(|trip| (trip.from_stop, trip.to_stop));
+    }
+
+    /// Keeps each typed name with its seat, because a hold sorts its tickets.
+    fn set_tickets(&mut self, tickets: Vec<Ticket>) {
+        if self.tickets != tickets && !self.tickets.is_empty() && !self.details.holders.is_empty() {
+            let mut named: Vec<_> = self
+                .tickets
+                .iter()
+                .zip(self.details.holders.drain(..))
+                .collect();
+            for new in &tickets {
+                let at = named
+                    .iter()
+                    .position(|(old, _)| (old.section, old.seat) == (new.section, new.seat));
+                self.details
+                    .holders
+                    .push(at.map(|at| named.remove(at).1).unwrap_or_default());
+            }
+        }
+        self.tickets = tickets;
     }
 
     /// Identifies the tickets that a form showed, because its fields refer to them by position.
@@ -205,5 +225,32 @@ impl Basket {
             by_post,
             ..Default::default()
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn names_stay_with_their_seats_when_a_seat_is_added_before_them() {
+        let ticket = |seat| Ticket {
+            section: 0,
+            seat: Some(seat),
+            ticket_type: String::new(),
+        };
+        let mut basket = Basket::default();
+        basket.set_tickets([5, 6].map(ticket).into());
+        basket.details.holders = ["Ada", "Bob"]
+            .map(|name| Holder {
+                name: name.into(),
+                document: String::new(),
+            })
+            .into();
+        basket.set_tickets([1, 5, 6].map(ticket).into());
+        assert_eq!(
+            [0, 1, 2].map(|at| basket.details.holder(at).name),
+            ["", "Ada", "Bob"]
+        );
     }
 }

@@ -2,7 +2,7 @@
 
 use futures::future::join_all;
 
-use super::basket::Basket;
+use super::basket::{Basket, Ticket};
 use super::limits;
 use super::state::{Held, voucher_credit};
 use crate::prelude::*;
@@ -21,6 +21,9 @@ pub async fn apply(cx: &Context, basket: &mut Basket, held: Held) -> Result<Held
     let changed = async {
         if !code.is_empty() {
             enter_code(cx, &mut wanted, code).await?;
+        }
+        if by_post == had_post && release_seat(cx, basket, &wanted).await? {
+            return Ok(true);
         }
         let mut change = wanted.change(cx, by_post);
         if wanted.tickets == basket.tickets && wanted.codes == basket.codes {
@@ -51,6 +54,38 @@ pub async fn apply(cx: &Context, basket: &mut Basket, held: Held) -> Result<Held
     let held = Held::read(cx, basket).await?;
     basket.remember(&held.hold);
     Ok(held)
+}
+
+/// Removes a seat without moving the others to today's prices, if that is the only change and the engine agrees.
+async fn release_seat(cx: &Context, basket: &Basket, wanted: &Basket) -> Result<bool, Error> {
+    let mut rest = basket.tickets.clone();
+    let removed = cx
+        .number("remove")
+        .map(|at| at as usize)
+        .filter(|at| *at < rest.len())
+        .map(|at| rest.remove(at));
+    let Some(Ticket {
+        section,
+        seat: Some(first),
+        ..
+    }) = removed.filter(|_| rest == wanted.tickets && basket.codes == wanted.codes)
+    else {
+        return Ok(false);
+    };
+    let request = api::ReleaseSeatsRequest {
+        event_id: basket.id.event_id,
+        idempotency_key: cx.key("remove"),
+        hold_id: basket.id.hold_id(),
+        seats: vec![api::SeatRun {
+            section,
+            first,
+            count: 1,
+        }],
+    };
+    match cx.call(request).await {
+        Err(refusal) if refusal.is_unavailable() => Err(refusal.into()),
+        released => Ok(released.is_ok()),
+    }
 }
 
 fn edited(cx: &Context, basket: &Basket) -> Basket {

@@ -269,7 +269,12 @@ async fn add(cx: &Context, selection: Selection) -> Result<String, Error> {
     basket.remember(&hold);
     let mut change = basket.change(cx, hold.by_post);
     change.lines.extend(selection.lines);
-    change.codes.extend(selection.codes);
+    change.codes.extend(
+        selection
+            .codes
+            .into_iter()
+            .filter(|code| !hold.codes.contains(&code.to_uppercase())),
+    );
     let tickets = check_size(cx, &basket, &change.lines).await?;
     unpaid
         .reserve(cx, &basket.id, Some(basket.browser), tickets)

@@ -9,13 +9,15 @@ use std::sync::{Mutex, PoisonError};
 use futures::future::join_all;
 use tokio::sync::OwnedMutexGuard;
 
-use super::basket::BasketId;
+use super::basket::{Basket, BasketId};
 use super::state::is_gone;
 use crate::prelude::*;
 use crate::{offer, sign_in};
 
 /// The most tickets of one basket, including add-ons.
 pub const TICKETS_MAX: u32 = 40;
+/// The tickets that a client may hold however few are left.
+const PARTY: u32 = 12;
 const CLIENTS_MAX: usize = 20_000;
 const BASKETS_MAX: usize = 200;
 
@@ -81,12 +83,13 @@ impl Unpaid {
         browser: Option<[u8; 16]>,
         tickets: u32,
     ) -> Result<(), Error> {
-        if tickets > TICKETS_MAX {
-            return Err(too_many(cx, TICKETS_MAX));
-        }
         let available = offer::load(cx, id.event_id).await?.offer.tickets;
+        let max = (available / 2).clamp(PARTY, TICKETS_MAX);
+        if tickets > max {
+            return Err(too_many(cx, max));
+        }
         let allowed = (available / 20)
-            .clamp(12, 200)
+            .clamp(PARTY, 200)
             .saturating_mul(cx.config().limit_factor);
         if self.would_exceed(id, tickets, allowed) {
             self.refresh(cx).await?;
@@ -157,12 +160,20 @@ pub async fn with_codes<T>(
     result
 }
 
-/// Counts an order that costs no real money, and so could flood an inbox or empty a hall.
-pub fn free_order(cx: &Context, event_id: u64, tickets: u32, email: &str) -> Result<(), Error> {
-    cx.limit(
-        &FREE_TICKETS,
-        &[&cx.client()[..], &event_id.to_be_bytes()[..]].concat(),
-        tickets,
-    )?;
-    cx.limit(&FREE_ORDERS, sign_in::mailbox(email).as_bytes(), 1)
+/// Runs an order that costs no real money, and so could flood an inbox or empty a hall. It counts unless it is refused.
+pub async fn free_order<T>(
+    cx: &Context,
+    basket: &Basket,
+    email: &str,
+    order: impl Future<Output = Result<T, Error>>,
+) -> Result<T, Error> {
+    let client = [&cx.client()[..], &basket.id.event_id.to_be_bytes()[..]].concat();
+    let (tickets, mailbox) = (basket.tickets.len() as u32, sign_in::mailbox(email));
+    cx.limit(&FREE_TICKETS, &client, tickets)?;
+    cx.limit(&FREE_ORDERS, mailbox.as_bytes(), 1)
+        .inspect_err(|_| cx.refund_limit(&FREE_TICKETS, &client, tickets))?;
+    order.await.inspect_err(|_| {
+        cx.refund_limit(&FREE_TICKETS, &client, tickets);
+        cx.refund_limit(&FREE_ORDERS, mailbox.as_bytes(), 1);
+    })
 }

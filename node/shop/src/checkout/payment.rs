@@ -36,21 +36,27 @@ pub async fn start(
         None if held.due() == 0 => "",
         None => return Err(Error::Invalid(cx.t("checkout.no_provider").into())),
     };
+    let started = next_attempt(cx, basket, held, provider);
     if held.price.total == 0 || provider == sandbox::PROVIDER {
-        limits::free_order(
-            cx,
-            basket.id.event_id,
-            basket.tickets.len() as u32,
-            &contact.mail,
-        )?;
+        limits::free_order(cx, basket, &contact.mail, started).await
+    } else {
+        started.await
     }
+}
+
+async fn next_attempt(
+    cx: &Context,
+    basket: &Basket,
+    held: &Held,
+    provider: &str,
+) -> Result<Option<String>, Error> {
     if held.left_ms() < PAYING_MS {
         // The buyer can still pay in the time that is left.
         let _refusal = change::extend(cx, basket, held).await;
     }
     for order_id in basket.id.attempts(cx) {
         let mut request = request(cx, basket, order_id, provider);
-        describe(cx, basket, held, &mut request, problems);
+        describe(cx, basket, held, &mut request);
         match send(cx, basket, held, request).await {
             Ok(Some(payment)) if payment.state() == api::PaymentState::Over => {}
             Ok(payment) => return page_url(cx, basket, payment),
@@ -85,7 +91,7 @@ pub async fn resume(
     let mut request = request(cx, basket, open.order_id.clone(), &open.provider);
     if cx.has("email") {
         // The engine refuses details that differ from the payment's, so a correction is never dropped silently.
-        describe(cx, basket, held, &mut request, &mut Problems::default());
+        describe(cx, basket, held, &mut request);
     }
     match send(cx, basket, held, request).await {
         Ok(payment) => page_url(cx, basket, payment),
@@ -113,13 +119,8 @@ fn request(
 }
 
 /// Adds the buyer's contact and the holders.
-fn describe(
-    cx: &Context,
-    basket: &Basket,
-    held: &Held,
-    request: &mut api::StartPaymentRequest,
-    problems: &mut Problems,
-) {
+fn describe(cx: &Context, basket: &Basket, held: &Held, request: &mut api::StartPaymentRequest) {
+    let problems = &mut Problems::default();
     let mut contact = contact(cx, &basket.details, held, problems);
     // The basket's page adds the order to its buying group.
     let link = if held.offered.offer.has_groups {
