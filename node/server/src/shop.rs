@@ -13,6 +13,7 @@ use cluster::components::Io;
 use futures::TryFutureExt as _;
 use futures::future::BoxFuture;
 use hyper_util::rt::TokioIo;
+use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use tonic::transport::{Channel, Endpoint, Uri};
 
 /// Opens a connection to a node's partner API.
@@ -51,4 +52,18 @@ pub fn announce(settings: &mut onsale_shop::Config, scheme: &str, address: &str)
         settings.public_url = format!("{scheme}://{address}");
     }
     println!("onsale: shop: {}", settings.public_url);
+}
+
+/// Raises the limit of open files, and keeps half of it from visitors, so that they cannot starve a node's log.
+pub fn limit_connections(settings: &mut onsale_shop::Config) {
+    let maximum = getrlimit(Resource::Nofile).maximum;
+    let _refused = setrlimit(
+        Resource::Nofile,
+        Rlimit {
+            current: maximum,
+            maximum,
+        },
+    );
+    let files = getrlimit(Resource::Nofile).current.unwrap_or(u64::MAX);
+    settings.connections_max = settings.connections_max.min((files / 2) as usize);
 }

@@ -27,7 +27,7 @@ pub fn routes(routes: &mut Routes) {
 pub async fn picker(cx: &Context, event_id: u64) -> Result<Option<Response>, Error> {
     let offered = crate::offer::load(cx, event_id).await?;
     let offer = &offered.offer;
-    if cx.is_post() || offer.has_seats && !offer.has_inventory && !offer.has_groups {
+    if offer.has_seats && !offer.has_inventory && !offer.has_groups {
         return Ok(None);
     }
     let inventory = visit::inventory(cx, &offered, None).await?;
@@ -36,7 +36,7 @@ pub async fn picker(cx: &Context, event_id: u64) -> Result<Option<Response>, Err
             .sections
             .iter()
             .all(|section| section.kind() == SectionKind::Single);
-    if has_map(offer, &inventory) && (is_plain || cx.has("view")) {
+    if has_map(offer, &inventory) && (is_plain || cx.is_post() || cx.has("view")) {
         return Ok(None);
     }
     page(cx.clone()).await.map(Some)

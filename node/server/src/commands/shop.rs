@@ -2,6 +2,7 @@
 
 use std::path::PathBuf;
 use std::sync::Arc;
+use std::time::Duration;
 
 use anyhow::{Context as _, bail, ensure};
 use cluster::components::Net;
@@ -11,11 +12,15 @@ use onsale_admin::logging::{self, Logs};
 use onsale_api::setting::check_address;
 use onsale_engine::privacy::MasterFile;
 use prometheus::Registry;
+use proto::channel::v1::ListPassKeysRequest;
+use proto::channel::v1::admission_service_client::AdmissionServiceClient;
 use tonic::transport::Channel;
 
 use crate::config::Config;
 use crate::shop;
 use crate::shutdown::Signals;
+
+const LOG_TARGET: &str = "onsale::serve::shop";
 
 /// Arguments of the subcommand.
 #[derive(clap::Args, Debug)]
@@ -123,21 +128,58 @@ async fn serve(
 ) -> anyhow::Result<()> {
     let mut signals = Signals::listen().context("cannot listen for signals")?;
     settings.nodes = connect(args)?;
-    let listen = |address: &str| {
+    let listen = |address: &str, option: &str| {
         shop::listen(address)
             .and_then(tokio::net::TcpListener::from_std)
-            .with_context(|| format!("cannot listen on {address}"))
+            .with_context(|| {
+                format!("cannot listen on {address} (choose another address with {option})")
+            })
     };
-    let (listener, registry) = (listen(address)?, Registry::new());
+    let (listener, registry) = (listen(address, "--listen")?, Registry::new());
     if let Some(address) = &args.metrics_listen {
-        tokio::spawn(shop::metrics::serve(listen(address)?, registry.clone()));
+        tokio::spawn(shop::metrics::serve(
+            listen(address, "--metrics-listen")?,
+            registry.clone(),
+        ));
     }
+    try_nodes(args, &settings).await?;
+    shop::limit_connections(&mut settings);
     shop::announce(&mut settings, "http", address);
     let server = onsale_shop::Server::new(settings, &registry).map_err(anyhow::Error::msg)?;
     server
         .serve(listener, None, async move { signals.next().await }.boxed())
         .await;
     Ok(())
+}
+
+/// Makes a call that is never shed. Fails only for a wrong key, because nodes may start later than the shop.
+async fn try_nodes(args: &Args, settings: &onsale_shop::Config) -> anyhow::Result<()> {
+    let mut refusal = None;
+    for (node, channel) in args.nodes.iter().zip(&settings.nodes) {
+        let mut request = tonic::Request::new(ListPassKeysRequest::default());
+        request.metadata_mut().insert(
+            "authorization",
+            format!("Bearer {}", settings.api_key).parse()?,
+        );
+        request.set_timeout(Duration::from_secs(2));
+        match AdmissionServiceClient::new(channel.clone())
+            .list_pass_keys(request)
+            .await
+        {
+            Ok(_) => return Ok(()),
+            Err(status) if status.code() == tonic::Code::Unauthenticated => refusal = Some(status),
+            Err(status) => {
+                tracing::warn!(target: LOG_TARGET, %node, error = status.message(), "cannot call a node. Check its partner address, and pass --ca-cert if it uses TLS");
+            }
+        }
+    }
+    match refusal {
+        Some(status) => bail!(
+            "the nodes refuse the shop's key: {}. Create one with `onsale ctl keys add --partner 60000`",
+            status.message()
+        ),
+        None => Ok(()),
+    }
 }
 
 fn connect(args: &Args) -> anyhow::Result<Vec<Channel>> {

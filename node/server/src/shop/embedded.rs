@@ -121,6 +121,7 @@ impl Node {
         for _ in 0..CONNECTIONS {
             settings.nodes.push(channel("localhost", self.dial())?);
         }
+        super::limit_connections(&mut settings);
         let server = Server::new(settings, &self.registry).map_err(anyhow::Error::msg)?;
         let mut leaving = self.leaving.clone();
         let stop = async move { _ = leaving.wait_for(|is_leaving| *is_leaving).await };

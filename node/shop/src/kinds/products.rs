@@ -126,7 +126,12 @@ fn plain_name<'a>(name: &'a str, stock: &api::SectionOffer) -> &'a str {
     let plain = if stock.kind() == SectionKind::Leg {
         name.rsplit_once(" (").map(|(coach, _)| coach)
     } else if stock.starts_ms > 0 {
-        name.rsplitn(3, ' ').nth(2)
+        let parts: Vec<&str> = name.rsplitn(3, ' ').collect();
+        parts.get(2).copied().filter(|_| {
+            parts[..2]
+                .iter()
+                .all(|part| part.starts_with(char::is_numeric))
+        })
     } else {
         None
     };
@@ -196,6 +201,7 @@ pub fn cards(visit: &Visit, products: &[Product]) -> Markup {
                             div.grow {
                                 @if product.prices.len() > 1 || price.is_none() { div { (type_name) } }
                                 @if let Some(price) = price { div.price { (visit.money(*price)) } }
+                                @else { div.small.muted { (cx.t("kinds.price_later")) } }
                             }
                             @if product.left > 0 || cx.number(&field).is_some_and(|asked| asked > 0) {
                                 @let preset = u32::from(products.len() == 1 && at == 0);
