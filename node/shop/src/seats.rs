@@ -28,11 +28,11 @@ async fn tickets(cx: Context) -> Reply {
         Gate::Queue(path) if cx.value("basket").is_empty() => return Ok(Response::redirect(&path)),
         Gate::Queue(_) => None,
     };
+    if let Some(response) = kinds::picker(&cx, event_id).await? {
+        return Ok(response);
+    }
     if !cx.is_post() {
-        return match kinds::picker(&cx, event_id).await? {
-            Some(response) => Ok(response),
-            None => show(&cx, &offered, pass, None).await,
-        };
+        return show(&cx, &offered, pass, None).await;
     }
     let choice = Choice::read(&cx);
     if choice.lines().is_empty() {
@@ -243,6 +243,9 @@ async fn plan_file(cx: Context) -> Reply {
 }
 
 async fn seats_file(cx: Context) -> Reply {
+    if !cx.query_string().is_empty() {
+        return Err(Error::NotFound);
+    }
     let event_id = cx.id("event")?;
     let offered = offer::load(&cx, event_id).await?;
     let seats = Availability::load(&cx, event_id, &offered.offer).await?;

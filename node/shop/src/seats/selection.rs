@@ -13,6 +13,7 @@ use crate::prelude::*;
 
 /// Fees and taxes are rounded for the whole order, so it may cost this many minor units more for each further ticket.
 const ROUNDING: i64 = 2;
+const COMPANIONS_MAX: u32 = 3;
 const CODE_QUOTES: Limit = Limit::new("code_quotes", 40, Duration::from_secs(600));
 
 /// Tickets of one category, if it is known.
@@ -70,6 +71,13 @@ async fn parts(cx: &Context, offered: &Offered, choice: &Choice) -> Result<Vec<P
             Area::Standing { section } => plan(cx, event_id)
                 .await?
                 .category(api::SeatRef { section, seat: 0 }),
+            Area::Wheelchair(_) if choice.count() > 1 + COMPANIONS_MAX => {
+                return Err(Error::Invalid(cx.t("seats.too_many_companions").to_owned()));
+            }
+            Area::Wheelchair(None) => {
+                let mut categories = (0..).zip(&offered.offer.categories);
+                categories.find_map(|(index, category)| category.has_accessible.then_some(index))
+            }
             area => area.category(),
         };
         let line = choice.lines().pop().and_then(|line| line.line);
@@ -105,11 +113,13 @@ async fn check_companions(
 ) -> Result<(), Error> {
     let is_wheelchair =
         |seat: api::SeatRef| plan.seat(seat).is_some_and(|(_, seat)| seat.accessible);
-    if seats.iter().copied().any(is_wheelchair) {
-        return Ok(());
-    }
     for &chosen in seats {
-        if !plan.seat(chosen).is_some_and(|(_, seat)| seat.companion) {
+        let is_accompanied = seats.iter().any(|other| {
+            other.section == chosen.section
+                && other.seat.abs_diff(chosen.seat) <= COMPANIONS_MAX
+                && is_wheelchair(*other)
+        });
+        if is_accompanied || !plan.seat(chosen).is_some_and(|(_, seat)| seat.companion) {
             continue;
         }
         let available = Availability::load(cx, offered.event.event_id, &offered.offer).await?;
@@ -135,16 +145,7 @@ async fn ticket_type(
     category: Option<u32>,
 ) -> Result<Option<String>, Error> {
     let (event_id, offer) = (offered.event.event_id, &offered.offer);
-    let accessible = || {
-        offer
-            .categories
-            .iter()
-            .position(|category| category.has_accessible)
-    };
-    let index = category
-        .map(|category| category as usize)
-        .or_else(accessible)
-        .unwrap_or(0);
+    let index = category.unwrap_or(0) as usize;
     if let Some(price) = offer
         .categories
         .get(index)
