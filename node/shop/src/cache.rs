@@ -40,6 +40,8 @@ struct Entry {
     usable_until: Instant,
     used_at: Instant,
     value_bytes: usize,
+    /// Doubles after each timeout, so that even a slow load eventually completes.
+    patience: Duration,
     /// Held by the one request that loads the value.
     loading: Arc<tokio::sync::Mutex<()>>,
 }
@@ -76,7 +78,7 @@ impl Cache {
         if let Some(result) = self.fresh(key) {
             return result;
         }
-        let (loading, stale, is_recent) = {
+        let (loading, stale, overdue, patience) = {
             let mut entries = self.entries();
             let entry = entries.entry(key);
             let stale = entry
@@ -87,12 +89,13 @@ impl Cache {
             (
                 entry.loading.clone(),
                 stale,
-                entry.reload_at.elapsed() < PATIENCE,
+                entry.reload_at.elapsed(),
+                entry.patience,
             )
         };
         let is_loading = loading.try_lock().is_err();
         if let Some(value) = &stale
-            && is_recent
+            && overdue < patience
             && is_loading
         {
             return Ok(value.clone());
@@ -105,12 +108,19 @@ impl Cache {
             let loaded = load.await;
             return self.entries().store(key, ttl, loaded);
         };
-        match timeout(PATIENCE, load).await {
+        match timeout(patience, load).await {
             Ok(loaded) if !loaded.as_ref().is_err_and(Error::is_unavailable) => {
                 self.entries().store(key, ttl, loaded)
             }
-            _ => {
-                self.entries().entry(key).reload_at = Instant::now() + FAILURE_TTL;
+            failed => {
+                let mut entries = self.entries();
+                let entry = entries.entry(key);
+                entry.reload_at = Instant::now() + FAILURE_TTL;
+                entry.patience = if failed.is_err() {
+                    patience * 2
+                } else {
+                    PATIENCE
+                };
                 Ok(stale)
             }
         }
@@ -135,6 +145,7 @@ impl Entries {
                 usable_until: now,
                 used_at: now,
                 value_bytes: 0,
+                patience: PATIENCE,
                 loading: Arc::default(),
             }
         });
@@ -154,6 +165,7 @@ impl Entries {
         };
         let entry = self.entry(key);
         entry.result = Some(result.clone());
+        entry.patience = PATIENCE;
         entry.reload_at = Instant::now() + ttl;
         entry.usable_until = entry.reload_at + STALE_MAX;
         let freed = std::mem::replace(&mut entry.value_bytes, bytes);
@@ -217,7 +229,8 @@ mod tests {
         for (pause, delay_ms, result, expected) in [
             (TTL, 1, Ok(1), Some(1)),
             (TTL, 1, Err("BUSY"), Some(1)),
-            (TTL, 60_000, Ok(2), Some(1)),
+            (TTL, 3000, Ok(2), Some(1)),
+            (TTL, 3000, Ok(2), Some(2)),
             (TTL, 1, Err("UNKNOWN_EVENT"), None),
             (TTL, 1, Ok(3), Some(3)),
             (TTL + STALE_MAX, 1, Err("BUSY"), None),

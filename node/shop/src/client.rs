@@ -137,7 +137,7 @@ impl Client {
         let node = |step: usize| &self.nodes[turn.wrapping_add(step) % self.nodes.len()];
         (0..self.nodes.len())
             .map(node)
-            .find(|node| node.avoided_until_ms.load(Relaxed) <= now_ms)
+            .min_by_key(|node| node.avoided_until_ms.load(Relaxed).max(now_ms))
             .unwrap_or_else(|| node(0))
     }
 
@@ -148,19 +148,14 @@ impl Client {
             Some(Err(status)) => status,
             None => Status::unavailable("the node did not respond in time"),
         });
-        // A node that is cut off from the others still responds, but knows no leader.
-        if [
-            UNREACHABLE,
-            "SHUTTING_DOWN",
-            "NO_LEADER",
-            "DEADLINE_PASSED",
-            "UNKNOWN_OUTCOME",
-        ]
-        .contains(&refusal.reason.as_str())
-        {
-            node.avoided_until_ms
-                .store(self.elapsed_ms() + AVOID_MS, Relaxed);
-        }
+        let avoid_ms = match refusal.reason.as_str() {
+            UNREACHABLE | "SHUTTING_DOWN" => AVOID_MS,
+            // The node may be cut off from the others. During an election, it is still better than a dead one.
+            "NO_LEADER" | "DEADLINE_PASSED" | "UNKNOWN_OUTCOME" => AVOID_MS / 5,
+            _ => 0,
+        };
+        node.avoided_until_ms
+            .fetch_max(self.elapsed_ms() + avoid_ms, Relaxed);
         Err(refusal)
     }
 

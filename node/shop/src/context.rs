@@ -193,7 +193,7 @@ impl Context {
         format!("{}{name}", if self.is_https() { "__Host-" } else { "" })
     }
 
-    fn is_https(&self) -> bool {
+    pub fn is_https(&self) -> bool {
         self.origin().starts_with("https:")
     }
 }

@@ -149,9 +149,12 @@ impl Page {
                 }
             }
         };
-        let response = Response::new("text/html; charset=utf-8", document.into_string())
+        let mut response = Response::new("text/html; charset=utf-8", document.into_string())
             .status(self.status)
             .header("content-security-policy", &self.policy());
+        if cx.is_https() {
+            response = response.header("strict-transport-security", "max-age=15552000");
+        }
         match self.refresh_s {
             Some(seconds) => response.header("refresh", &seconds.to_string()),
             None => response,

@@ -27,6 +27,7 @@ pub enum Kind {
 
 impl Routes {
     /// Adds a page that is cached by its path and query. Its handler sees no headers, and sets no cookies.
+    /// A pattern with `^` is a file, whose query is ignored.
     pub fn public<F>(&mut self, pattern: &'static str, ttl_s: u64, handler: fn(Context) -> F)
     where
         F: Future<Output = Reply> + Send + 'static,

@@ -2,7 +2,7 @@
 
 use std::net::IpAddr;
 use std::panic::AssertUnwindSafe;
-use std::sync::{Arc, LazyLock};
+use std::sync::{Arc, LazyLock, Once};
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -52,6 +52,7 @@ struct Shared {
     pages: Cache,
     /// Bounds the handlers of forms, which outlive their connections.
     posts: Arc<Semaphore>,
+    proxy_warning: Once,
     metrics: Arc<Metrics>,
 }
 
@@ -75,6 +76,7 @@ impl Server {
             )),
             shop: Shop::new(config, metrics.clone())?,
             pages: Cache::new(CACHE_BYTES),
+            proxy_warning: Once::new(),
             routes,
             metrics,
         })))
@@ -101,7 +103,7 @@ impl Server {
         response
     }
 
-    async fn dispatch(&self, head: Parts, body: Incoming, peer: IpAddr) -> HttpResponse {
+    async fn dispatch(&self, mut head: Parts, body: Incoming, peer: IpAddr) -> HttpResponse {
         let is_post = head.method == Method::POST;
         if !is_post && !is_read(&head) {
             let response = Response::default()
@@ -111,6 +113,12 @@ impl Server {
         }
         let routes: &'static Routes = self.0.routes;
         let route = routes.find(head.uri.path(), is_post);
+        if let Some(route) = route
+            && matches!(route.kind, Kind::Public { .. })
+        {
+            drop_unused_query(&mut head, route);
+        }
+        self.warn_of_unknown_proxy(&head, peer);
         let body = if is_post {
             read_body(body).await
         } else {
@@ -139,6 +147,16 @@ impl Server {
             Err(error) => error_page::show(&cx, error).await,
         };
         response.send_private(&head.headers, &cx.new_cookies())
+    }
+
+    fn warn_of_unknown_proxy(&self, head: &Parts, peer: IpAddr) {
+        if self.shop().config().trusted_proxies.is_empty()
+            && head.headers.contains_key("x-forwarded-for")
+        {
+            self.0.proxy_warning.call_once(|| {
+                tracing::warn!(target: LOG_TARGET, %peer, "buyers behind this proxy share the limits of one client. If it is yours, set shop.trusted_proxies");
+});
+        }
     }
 
     /// Without a peer, the context is that of a public page, and knows nothing about the visitor.
@@ -230,6 +248,24 @@ async fn run(route: &Route, cx: Context) -> Reply {
         tracing::error!(target: LOG_TARGET, route = route.pattern, %cause, "cannot serve a page of the shop");
     }
     reply
+}
+
+/// Keeps the tracking parameters of shared links, and any query of a file, from filling the cache with copies.
+fn drop_unused_query(head: &mut Parts, route: &Route) {
+    let Some(query) = head.uri.query() else {
+        return;
+    };
+    let is_file = route.pattern.starts_with('^');
+    let is_tracking =
+        |pair: &str| pair.starts_with("utm_") || pair.starts_with("mc_") || pair.contains("clid=");
+    let used: Vec<&str> = query
+        .split('&')
+        .filter(|pair| !is_file && !is_tracking(pair))
+        .collect();
+    let separator = if used.is_empty() { "" } else { "?" };
+    if let Ok(uri) = format!("{}{separator}{}", head.uri.path(), used.join("&")).parse() {
+        head.uri = uri;
+    }
 }
 
 /// Redirects a path that lacks its language, and the address of a form to the page above it.

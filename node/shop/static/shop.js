@@ -35,10 +35,19 @@ addEventListener("click", ({ target }) => {
   if ("back" in button.dataset) history.back();
 });
 
+// Several quick changes load one page, and its fragment names the control that gets the focus back.
+let submitTimer = 0;
 addEventListener("change", ({ target }) => {
-  const form = target instanceof Element && target.closest("form[data-auto-submit]");
-  if (form instanceof HTMLFormElement) form.requestSubmit();
+  if (!(target instanceof HTMLInputElement || target instanceof HTMLSelectElement)) return;
+  const { form, name } = target;
+  if (!form?.hasAttribute("data-auto-submit")) return;
+  if (target === document.activeElement) form.action = `${form.action.split("#")[0]}#focus-${encodeURIComponent(name)}`;
+  clearTimeout(submitTimer);
+  submitTimer = setTimeout(() => form.requestSubmit(), 400);
 });
+for (const control of document.querySelectorAll("[data-auto-submit] [name]")) {
+  if (control instanceof HTMLElement && location.hash === `#focus-${encodeURIComponent(control.getAttribute("name") ?? "")}`) control.focus();
+}
 
 addEventListener("submit", (event) => {
   if (event.defaultPrevented) return;

@@ -96,7 +96,11 @@ async fn public_page_is_shared_and_knows_no_visitor() {
     }
     let validator = format!("if-none-match: W/\"{}\"", after(&first, "etag: W/\""));
     assert_eq!(
-        after(&rig.send("GET /en", &validator, "").await, " "),
+        after(
+            &rig.send("GET /en?fbclid=1&utm_source=a", &validator, "")
+                .await,
+            " "
+        ),
         "304"
     );
     assert_eq!(
