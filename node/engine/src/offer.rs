@@ -1,6 +1,6 @@
 //! What one channel can sell of an event: the tickets left and their all-in prices.
 //!
-//! [`Offer::of`] copies a few counters on the sale's thread. Prices are computed from that copy, with the code that
+//! [`Offer::of`] copies a few counters from the sale. Prices are computed from that copy, with the code that
 //! prices a hold.
 
 use std::collections::BTreeMap;

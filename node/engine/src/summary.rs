@@ -70,7 +70,10 @@ impl SaleSummary {
                 + room.map_or(0, |room| room.census().waiting),
             sale_opens_at_ms: opens_at_ms(sale),
             sale_closes_at_ms: sale.sale_closes_ms().unwrap_or(0),
-            takes_reminders: policy.remind_at_ms != 0 && now_ms < policy.opens_at_ms && !cancelled,
+            takes_reminders: sale
+                .reminder_times()
+                .is_some_and(|(_, opens_ms)| now_ms < opens_ms)
+                && !cancelled,
             cancelled,
             sold_out: counts.held == 0 && left == (0, 0),
             tickets_available: if is_closed { 0 } else { left.0 },

@@ -5,6 +5,7 @@ use domain::ids::{ChannelId, SaleId};
 use domain::inventory::Inventory;
 use domain::price::TicketType;
 use domain::vault::Term;
+use onsale_engine::archive::ArchiveNote;
 use onsale_engine::catalogue;
 use onsale_engine::offer::Offer;
 use onsale_engine::providers::built_in;
@@ -60,22 +61,38 @@ pub(crate) async fn get(
         }
         Location::Here(replica) => {
             let channel = reader.channel;
-            let read = replica.read_now(move |sale, now_ms| {
-                (
-                    SaleSummary::for_channel(sale, Some(channel), now_ms),
-                    Offer::of(sale, channel, now_ms),
-                    from_sale(sale, channel),
-                )
-            });
-            let (summary, tickets, mut offer) = reads::in_time(until, read).await?;
-            add_tickets(&mut offer, &tickets);
-            let layout = reads::in_time(until, replica.layout()).await?;
-            let plan = seat_maps.unpacked(xxh3_128(&layout), &layout).ok();
-            let names = plan.and_then(|plan| PlanNames::decode(plan).ok());
-            add_names(
-                &mut offer,
-                names.ok_or_else(|| status::internal("cannot read the event's seat map"))?,
+            let read = replica.read_or_note(
+                move |sale, now_ms| {
+                    let parts = (Offer::of(sale, channel, now_ms), from_sale(sale, channel));
+                    (
+                        SaleSummary::for_channel(sale, Some(channel), now_ms),
+                        Some(parts),
+                    )
+                },
+                // Anybody can open an old event's page, and that must not load its sale.
+                |noted: &ArchiveNote| Some((noted.figures.clone(), None)),
             );
+            let (summary, parts) = reads::in_time(until, read).await?;
+            let offer = if let Some((tickets, mut offer)) = parts {
+                add_tickets(&mut offer, &tickets);
+                let layout = reads::in_time(until, replica.layout()).await?;
+                let plan = seat_maps.unpacked(xxh3_128(&layout), &layout).ok();
+                let names = plan.and_then(|plan| PlanNames::decode(plan).ok());
+                add_names(
+                    &mut offer,
+                    names.ok_or_else(|| status::internal("cannot read the event's seat map"))?,
+                );
+                offer
+            } else {
+                let pb::PriceRange {
+                    currency, decimals, ..
+                } = summary.prices.clone().unwrap_or_default();
+                pb::SaleOffer {
+                    currency,
+                    decimals,
+                    ..pb::SaleOffer::default()
+                }
+            };
             let entry = entrance.router().event(id);
             let entry = entry.ok_or_else(|| status::failed(pb::FailureReason::UnknownEvent, 0))?;
             (catalogue::whole(entry, Some(summary)), offer)

@@ -66,7 +66,7 @@ check(3, "events are found, shared and embedded", async ({ t, language, cluster,
   await cluster.ctl("series", "set", musical, "--publish", "--state", "open");
   const concert = await small(odd, 20, { listing: { kind: "concert", city: "São Paulo", media: [{ url: "https://example.org/poster.jpg" }] } });
   const fair = await small("Autumn fair", 30, { top: `ends_at = ${day(36)}T16:00:00Z`, listing: { kind: "exhibition" } });
-  const gala = await small("Gala", 40, { open: false, policy: `reminder = { at = ${soon(2)}, sale_opens = ${soon(DAY)} }` });
+  const gala = await small("Gala", 40, { open: false, top: `sale_opens_at = ${soon(840)}` });
   const draft = await small("Draft", 5, { open: false, listing: { draft: true } });
   await small("Test", 5, { top: "test_mode = true" });
   const past = await small("Past", 5);

@@ -11,11 +11,31 @@ use crate::vault::{Envelope, Origin};
 
 /// The newest envelopes with the same address among which an earlier request is looked for.
 const LOOKED_AT_MAX: usize = 100;
+/// How long before the lobby or the sale opens a reminder is sent, unless the policy says when.
+const NOTICE_MS: u64 = 15 * 60 * 1000;
 
 impl Sale {
+    /// Returns when reminders are sent, and the opening that they announce. Before log level 3 only a policy sets them.
+    pub fn reminder_times(&self) -> Option<(u64, u64)> {
+        let policy = self.policy();
+        if policy.remind_at_ms != 0 {
+            return Some((policy.remind_at_ms, policy.opens_at_ms));
+        }
+        if self.level < 3 || policy.is_silent {
+            return None;
+        }
+        let plan = self.room().map(|room| room.plan());
+        let opens_ms = plan.map(|plan| plan.open_at_ms).max(self.sale_opens_ms())?;
+        let first_ms = plan.map_or(opens_ms, |plan| plan.lobby_at_ms);
+        Some((first_ms.saturating_sub(NOTICE_MS), opens_ms))
+    }
+
     pub(super) fn ask_reminder(&mut self, partner: PartnerId, contact: &Arc<Envelope>) -> Served {
         self.vault.check_new(contact)?;
-        if self.policy().remind_at_ms == 0 || self.now_ms >= self.policy().opens_at_ms {
+        if self
+            .reminder_times()
+            .is_none_or(|(_, opens_ms)| self.now_ms >= opens_ms)
+        {
             return Err(Rejection::NoReminders);
         }
         at_most(self.after_sale.reminders.len(), ROWS_MAX)?;

@@ -114,7 +114,9 @@ impl Sale {
 
     pub(crate) fn has_reminders_at(&self, now_ms: u64) -> bool {
         (self.desk().reminded as usize) < self.after_sale.reminders.len()
-            && (1..=now_ms).contains(&self.policy().remind_at_ms)
+            && self
+                .reminder_times()
+                .is_some_and(|(at_ms, _)| at_ms <= now_ms)
             && self.desk().fate != EventStatus::Cancelled
     }
 

@@ -15,17 +15,32 @@ const RELATED_MAX: usize = 4;
 pub async fn page(cx: Context) -> Reply {
     let offered = catalogue::requested(&cx).await?;
     let event = &offered.event;
+    let status = Status::of(event);
+    let is_over = status.is_over();
+    // Reading the terms of a finished event would load it from the archive.
+    let terms = async {
+        if is_over {
+            html! {}
+        } else {
+            terms::of_event(&cx, event.event_id, &event.time_zone).await
+        }
+    };
     let (terms, dates, related, has_resale) = join4(
-        terms::of_event(&cx, event.event_id, &event.time_zone),
+        terms,
         other_dates(&cx, event),
         related(&cx, event),
         has_resale(&cx, event),
     )
     .await;
     let profile = cx.profile(event.event_id, cx.language()).await;
-    let (description, is_over) = (cx.description(event), Status::of(event).is_over());
+    let description = cx.description(event);
+    let action = match status::action(&cx, event) {
+        Some(("waitlist", _)) if has_resale => Some(("resale", cx.t("browse.event.resale"))),
+        Some(("tickets", _)) if offered.offer.currency.is_empty() => None,
+        action => action,
+    };
     let body = html! {
-        (hero(&cx, event))
+        (hero(&cx, event, action))
         (notices(&cx, &offered))
         div.split {
             div.stack.loose {
@@ -37,6 +52,9 @@ pub async fn page(cx: Context) -> Reply {
                     section.card {
                         h2 { (cx.t("browse.event.prices")) }
                         (offer::price_table(&cx, &offered))
+                        @if has_resale && status != Status::OnSale {
+                            a.button href=(link(&cx, event, "waitlist")) { (ui::icon("bell")) (cx.t("browse.action.waitlist")) }
+                        }
                         @if has_resale {
                             a.button href=(link(&cx, event, "resale")) { (ui::icon("swap")) (cx.t("browse.event.resale")) }
                         }
@@ -79,7 +97,7 @@ fn link(cx: &Context, event: &api::Event, page: &str) -> String {
     }
 }
 
-fn hero(cx: &Context, event: &api::Event) -> Markup {
+fn hero(cx: &Context, event: &api::Event, action: Option<(&str, &str)>) -> Markup {
     let kind = event.listing.as_ref().map_or("", |listing| &listing.kind);
     let place = cx.place(event);
     html! {
@@ -108,7 +126,7 @@ fn hero(cx: &Context, event: &api::Event) -> Markup {
                     @if let Some(price) = status::price(cx, event) {
                         p { b.price id="price" { (price) } small.detail { (cx.t("browse.event.all_in")) } }
                     }
-                    @if let Some((page, label)) = status::action(cx, event) {
+                    @if let Some((page, label)) = action {
                         a.button.primary id="buy" href=(link(cx, event, page)) { (label) }
                     }
                 }
@@ -145,7 +163,7 @@ fn notices(cx: &Context, Offered { event, offer }: &Offered) -> Markup {
         }
         Status::Announced => cx.t("browse.notice.announced").to_owned(),
         Status::Paused => cx.t("browse.notice.paused").to_owned(),
-        Status::NotOnline => cx.t("browse.notice.not_online").to_owned(),
+        _ if offer.currency.is_empty() => cx.t("browse.notice.not_online").to_owned(),
         Status::NoneNow | Status::OnSale if offer.next_batch_ms > 0 => {
             at("browse.notice.batch", offer.next_batch_ms)
         }
@@ -153,7 +171,14 @@ fn notices(cx: &Context, Offered { event, offer }: &Offered) -> Markup {
         Status::SoldOut | Status::OnSale | Status::Unknown => String::new(),
     };
     html! {
-        @if !text.is_empty() { (ui::notice(Tone::Info, text)) }
+        @if !text.is_empty() {
+            (ui::notice(Tone::Info, html! {
+                (text)
+                @if let Some(room) = event.waiting_room.as_ref().filter(|room| status == Status::Announced && room.lobby_at_ms > now_ms()) {
+                    " " (at("browse.notice.lobby", room.lobby_at_ms))
+                }
+            }))
+        }
         @if event.previous_starts_at_ms > 0 && !status.is_over() {
             (ui::notice(Tone::Warning, at("browse.notice.moved", event.previous_starts_at_ms as u64)))
         }

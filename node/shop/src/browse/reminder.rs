@@ -27,6 +27,7 @@ async fn subscribe(cx: &Context, event_id: u64) -> Result<(), Error> {
     let email = sign_in::address(cx.value("email")).ok_or_else(invalid)?;
     sign_in::limit_emails(cx, &email)?;
     let contact = Some(api::Contact {
+        subject: sign_in::subject(cx, &email),
         mail: email,
         language: cx.language().code().to_owned(),
         order_url: cx.absolute_url(format!("/e/{event_id}")),

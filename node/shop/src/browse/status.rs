@@ -8,8 +8,6 @@ pub enum Status {
     Ended,
     Announced,
     Paused,
-    /// The event has no price list.
-    NotOnline,
     SoldOut,
     /// The remaining tickets are in baskets or in a later batch.
     NoneNow,
@@ -31,7 +29,6 @@ impl Status {
             api::EventPhase::Announced => Status::Announced,
             api::EventPhase::Paused => Status::Paused,
             api::EventPhase::Open if is_early => Status::Announced,
-            api::EventPhase::Open if event.prices.is_none() => Status::NotOnline,
             api::EventPhase::Open if event.sold_out => Status::SoldOut,
             api::EventPhase::Open if event.tickets_available == 0 => Status::NoneNow,
             api::EventPhase::Open => Status::OnSale,
@@ -62,7 +59,7 @@ pub fn badges(cx: &Context, event: &api::Event) -> Markup {
         Status::OnSale if event.tickets_available <= (seats / 10).min(50) => {
             Some(ui::badge(Tone::Warning, cx.t("browse.status.few")))
         }
-        Status::OnSale | Status::NotOnline | Status::Unknown => None,
+        Status::OnSale | Status::Unknown => None,
     };
     html! {
         @if let Some(badge) = badge { (badge) }
@@ -75,12 +72,14 @@ pub fn action(cx: &Context, event: &api::Event) -> Option<(&'static str, &'stati
     let room = event.waiting_room.as_ref();
     let has_lobby = room.is_some_and(|room| room.lobby_at_ms <= now_ms());
     Some(match Status::of(event) {
-        Status::Cancelled | Status::Ended | Status::NotOnline => return None,
+        Status::Cancelled | Status::Ended => return None,
         Status::Announced if event.takes_reminders && !has_lobby => {
             ("remind", cx.t("browse.action.remind"))
         }
         Status::SoldOut if room.is_some() => ("queue", cx.t("browse.action.waitlist")),
-        _ if has_lobby => ("queue", cx.t("browse.action.queue")),
+        _ if has_lobby && room.is_some_and(|room| !room.closed) => {
+            ("queue", cx.t("browse.action.queue"))
+        }
         _ if room.is_some() => ("queue", cx.t("browse.action.room")),
         Status::Announced if event.sale_opens_at_ms > now_ms() => {
             ("sale.ics", cx.t("browse.action.calendar"))

@@ -182,7 +182,7 @@ impl Facts {
             OutboxTopic::Given { place, .. } => (Occasion::Issued(IssueReason::Gift), Some(place)),
             OutboxTopic::Reminder => (
                 Occasion::Reminder {
-                    opens_at_ms: sale.policy().opens_at_ms,
+                    opens_at_ms: sale.reminder_times().map_or(0, |(_, opens_ms)| opens_ms),
                 },
                 None,
             ),
