@@ -3,7 +3,7 @@
 use crate::prelude::*;
 use crate::{format, offer};
 
-const WHOLE_PPM: u32 = 1_000_000;
+pub const WHOLE_PPM: u32 = 1_000_000;
 
 pub async fn of_event(cx: &Context, event_id: u64, zone: &str) -> Markup {
     let terms = cx
@@ -99,7 +99,9 @@ async fn render(
             .iter()
             .flat_map(|category| &category.prices)
             .collect();
-        has_fees = prices.is_empty() || prices.iter().any(|price| price.fees > 0);
+        has_fees = !offered.offer.paper_carriers.is_empty()
+            || prices.is_empty()
+            || prices.iter().any(|price| price.fees > 0);
     }
     let writer = Writer {
         cx,

@@ -205,7 +205,7 @@ pub async fn outcome(cx: Context) -> Reply {
         None => (format!("/e/{event_id}/resale"), cx.t("after.offers.all")),
     };
     let body = html! {
-        h1 { (title) }
+        h1 data-wait=[is_open.then_some("paying")] { (title) }
         (ui::event_header(&cx, &offered.event))
         div.card {
             @if is_open {
@@ -227,6 +227,11 @@ pub async fn outcome(cx: Context) -> Reply {
         }
     };
     let page = Page::new(&cx, title).event(event_id).narrow();
-    let page = if is_open { page.refresh(3) } else { page };
+    let page = if is_open {
+        page.script("checkout.js")
+            .head(html! { noscript { meta http-equiv="refresh" content="3"; } })
+    } else {
+        page
+    };
     page.show(body).await
 }

@@ -116,6 +116,26 @@ impl NewPlaces {
             && self.first.slot_starts_ms == 0
     }
 
+    fn has_wheelchair_place(&self, change: &Change<'_>) -> bool {
+        let mut seats = self
+            .tickets
+            .iter()
+            .filter_map(|place| change.order.ticket(*place)?.seat.as_ref());
+        seats.any(|named| {
+            let sections = self
+                .plan
+                .map
+                .sections
+                .iter()
+                .filter(|section| section.name == named.section);
+            let rows = sections
+                .flat_map(|section| &section.rows)
+                .filter(|row| row.label == named.row);
+            rows.flat_map(|row| &row.seats)
+                .any(|seat| seat.accessible && seat.number == named.first)
+        })
+    }
+
     fn is_seated(&self, section: u32) -> bool {
         self.plan.rows(section).next().is_some()
     }
@@ -325,6 +345,7 @@ impl NewPlaces {
                 quantity,
                 sections: vec![section],
                 allow_split: true,
+                accessible: self.has_wheelchair_place(change),
                 ..Default::default()
             })
         } else {

@@ -8,8 +8,8 @@ use crate::plan::{Plan, plan};
 use crate::prelude::*;
 use crate::{sign_in, terms};
 
-/// A started payment blocks its offer for ten minutes.
-const PURCHASES: Limit = Limit::new("resale_purchases", 10, Duration::from_secs(600));
+/// A started payment blocks its offer for ten minutes. The limit is for each client and event.
+const PURCHASES: Limit = Limit::new("resale_purchases", 8, Duration::from_secs(3_600));
 const PAGE_SIZE: usize = 50;
 /// The most pages of the engine that are sorted by price. Each has up to 500 offers.
 const READS_MAX: usize = 10;
@@ -182,7 +182,8 @@ async fn buy(cx: &Context, offered: &Offered, person: &Person<'_>) -> Reply {
     if price == 0 || offered.event.test_mode {
         sign_in::limit_emails(cx, &contact.mail)?;
     }
-    cx.limit(&PURCHASES, &cx.client(), 1)?;
+    let client = [&cx.client()[..], &offered.event.event_id.to_be_bytes()[..]].concat();
+    cx.limit(&PURCHASES, &client, 1)?;
     let holder = person.needs_document.then(|| api::Holder {
         place: 1,
         name: contact.name.clone(),
@@ -207,4 +208,9 @@ async fn buy(cx: &Context, offered: &Offered, person: &Person<'_>) -> Reply {
             Vec::from_iter(holder),
         )
         .await
+        .inspect_err(|error| {
+            if error.is_unavailable() {
+                cx.refund_limit(&PURCHASES, &client, 1);
+            }
+        })
 }

@@ -2,6 +2,7 @@
 
 use super::{Change, quoted, totals};
 use crate::prelude::*;
+use crate::terms::WHOLE_PPM;
 
 pub async fn page(cx: Context) -> Reply {
     let mut change = Change::open(&cx).await?;
@@ -124,12 +125,28 @@ async fn season(mut change: Change<'_>) -> Reply {
             with_orders: true,
         })
         .await?;
-    let parts: Vec<_> = season
-        .parts
-        .into_iter()
-        .filter_map(|part| part.order)
-        .filter(|order| order.state() == api::OrderState::Paid)
-        .collect();
+    let mut parts = Vec::new();
+    for api::SeasonPart { event_id, order } in season.parts {
+        let Some(order) = order.filter(|order| order.state() == api::OrderState::Paid) else {
+            continue;
+        };
+        let terms = cx
+            .call(api::GetTermsRequest {
+                event_id,
+                order_id: order.order_id.clone(),
+                ..Default::default()
+            })
+            .await?;
+        if !refunds_in_full(&terms, &order) {
+            return change
+                .show(
+                    title,
+                    ui::notice(Tone::Info, cx.t("after.return.season_refused")),
+                )
+                .await;
+        }
+        parts.push(order);
+    }
     if parts.is_empty() {
         return change
             .show(title, ui::notice(Tone::Info, cx.t("after.not_possible")))
@@ -154,4 +171,20 @@ async fn season(mut change: Change<'_>) -> Reply {
             ),
         )
         .await
+}
+
+fn refunds_in_full(terms: &api::GetTermsResponse, order: &api::GetOrderResponse) -> bool {
+    let has_fees = order
+        .price
+        .iter()
+        .flat_map(|price| &price.fees)
+        .any(|fee| fee.amount > 0);
+    let is_whole = |set: &api::TicketTerms| {
+        set.refunds
+            .first()
+            .is_some_and(|tier| tier.share_ppm == WHOLE_PPM && tier.fee == 0)
+    };
+    terms.is_event_cancelled
+        || terms.full_refund_until_ms.is_some()
+        || (terms.refunds_fees || !has_fees) && terms.tickets.iter().all(is_whole)
 }
