@@ -177,7 +177,7 @@ check(11, "a busy address meets a proof of work, and can leave", async ({ cluste
   let resolve;
   const inspected = new Promise((done) => (resolve = done));
   await page.route("**/proof-of-work.js", (route) => inspected.then(() => route.fallback()));
-  await page.goto(url(`/e/${id}/queue`));
+  await page.goto(url(`/e/${id}/queue?code=FRIENDS`));
   await page.fill("input[name=party]", "3");
   await page.click("#join");
   await heading(page, text("queue.challenge.title"));
@@ -189,7 +189,10 @@ check(11, "a busy address meets a proof of work, and can leave", async ({ cluste
   await page.locator("details:has(#leave) summary").click();
   await page.click("#leave");
   await heading(page, text("queue.left.title"));
+  await page.goto(page.url().split("?")[0]);
+  await heading(page, text("queue.left.title"));
   assert.equal((await state()).left, 1);
+  assert.match(await page.getAttribute("#again", "href"), /&code=FRIENDS$/);
 });
 
 check(11, "the waiting list gets an email when tickets are available again", async ({ cluster, language, url, tab, text }) => {

@@ -81,7 +81,6 @@ impl Sale {
         {
             return Vec::new();
         }
-        let (free, _) = self.tickets_left(now_ms);
         let mut available = BTreeMap::<ChannelId, u32>::new();
         let (mut round, mut covered) = (Vec::new(), 0_u32);
         for number in self.vault.waitlist().iter().take(ROUND_MAX) {
@@ -92,8 +91,7 @@ impl Sale {
             };
             let available = *available.entry(channel).or_insert_with(|| {
                 let resale = self.resale_count(channel, now_ms);
-                free.min(self.seating.quota_left(channel))
-                    .saturating_add(resale)
+                self.tickets_for(channel, now_ms).saturating_add(resale)
             });
             let needed = covered.saturating_add(party.into());
             if needed <= available {
@@ -102,6 +100,18 @@ impl Sale {
             }
         }
         round
+    }
+
+    /// Returns the tickets that a channel can sell now, without add-ons.
+    fn tickets_for(&self, channel: ChannelId, now_ms: u64) -> u32 {
+        let (sections, add_ons) = (self.availability(channel, None, now_ms), self.add_ons());
+        let admitting = sections
+            .iter()
+            .filter(|one| add_ons.iter().all(|spot| spot.section != Some(one.section)));
+        let tickets = admitting.map(|one| one.tickets).reduce(u32::saturating_add);
+        tickets
+            .unwrap_or(self.free_to_admit())
+            .min(self.seating.quota_left(channel))
     }
 
     fn resale_count(&self, channel: ChannelId, now_ms: u64) -> u32 {

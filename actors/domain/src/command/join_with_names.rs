@@ -58,6 +58,11 @@ impl Sale {
                 (None, Some(entry)) if room.is_present(entry.visitor) => {
                     return Err(Rejection::DocumentQueued { at });
                 }
+                (None, _) if self.has_its_ticket(document) => {
+                    return Err(Rejection::DocumentInUse {
+                        place: at.saturating_add(1),
+                    });
+                }
                 (None, entry) => outdated.extend(entry.map(|entry| entry.envelope)),
             }
         }
@@ -80,6 +85,15 @@ impl Sale {
             );
         }
         served()
+    }
+
+    /// Returns whether a checkout would refuse this document. With passes or slots, that depends on what is bought.
+    fn has_its_ticket(&self, document: Tag) -> bool {
+        self.vault.terms().real_names
+            && !self.seating.has_roles()
+            && self
+                .held_by(document)
+                .any(|number| self.ticket(number).is_ok())
     }
 
     fn entry_of_document(&self, document: Tag) -> Option<Entry> {

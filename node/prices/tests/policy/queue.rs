@@ -132,6 +132,21 @@ fn high_demand_tightens_the_event_before_anybody_joins() {
     switch(&mut shop, true).unwrap();
     admit(&mut shop);
     let order = shop.buy(1, "");
+    let holder = Some(sealed("Bob", |tags, tag| {
+        (tags.name, tags.document) = (tag, tag ^ 1)
+    }));
+    shop.serve(Service::DescribeTicket {
+        order,
+        place: 0,
+        holder,
+        medium: None,
+        by_staff: false,
+    })
+    .unwrap();
+    assert_eq!(
+        join(&mut shop, 2, &["Bob"]),
+        Err(Rejection::DocumentInUse { place: 1 })
+    );
     let gift = Service::GiveTicket {
         order,
         place: 0,

@@ -10,6 +10,7 @@ use crate::sign_in;
 
 /// A page that is opened this shortly before the lobby reloads itself when the lobby opens.
 const RELOAD_WITHIN_S: u64 = 6 * 3600;
+const CODE_BYTES_MAX: usize = 64;
 
 pub async fn public_page(cx: Context) -> Reply {
     let event_id = cx.id("event")?;
@@ -34,12 +35,20 @@ pub async fn private_page(cx: Context) -> Reply {
     }
 }
 
+fn code(cx: &Context) -> &str {
+    Some(cx.value("code"))
+        .filter(|code| code.len() <= CODE_BYTES_MAX)
+        .unwrap_or_default()
+}
+
+fn join_url(cx: &Context, event_id: u64, place: Option<&str>) -> String {
+    let code = Some(code(cx)).filter(|code| !code.is_empty());
+    let query = serde_urlencoded::to_string([("place", place), ("code", code)]).unwrap_or_default();
+    cx.url(format!("/e/{event_id}/queue/join?{query}").trim_end_matches('?'))
+}
+
 fn to_sign_in(cx: &Context, event_id: u64) -> Reply {
-    let next = if cx.has("place") {
-        format!("{}?place=new", cx.path())
-    } else {
-        cx.path().to_owned()
-    };
+    let next = join_url(cx, event_id, cx.has("place").then_some("new"));
     Ok(Response::redirect(&sign_in::url(cx, &next, event_id)))
 }
 
@@ -99,6 +108,7 @@ fn read_named(cx: &Context, overview: &Overview, email: String) -> Result<(Entry
         party: guests.len() as u32,
         guests,
         is_binding: true,
+        code: code(cx).to_owned(),
         ..Entry::default()
     };
     Ok((entry, email))
@@ -121,6 +131,7 @@ fn read_anonymous(cx: &Context, overview: &Overview) -> Result<(Entry, String), 
         Entry {
             party,
             is_binding: false,
+            code: code(cx).to_owned(),
             ..known
         },
         email,
@@ -129,7 +140,7 @@ fn read_anonymous(cx: &Context, overview: &Overview) -> Result<(Entry, String), 
 
 async fn show(cx: &Context, overview: &Overview, is_private: bool, error: Option<String>) -> Reply {
     let (room, event) = (&*overview.room, overview.event());
-    let url = cx.url(format!("/e/{}/queue/join", event.event_id));
+    let url = join_url(cx, event.event_id, None);
     let early_s = room.lobby_at_ms.saturating_sub(now_ms()).div_ceil(1000);
     let (title, note) = match room.phase() {
         RoomPhase::Ended => overview.state(cx),

@@ -21,6 +21,10 @@ pub struct Entry {
     /// The engine registered the guests with this place.
     pub is_binding: bool,
     pub has_contact: bool,
+    /// Set in the cookie after leaving, so that the old address no longer shows an estimated place.
+    pub has_left: bool,
+    /// The promo code of the link by which the visitor came.
+    pub code: String,
 }
 
 #[derive(Clone, Default, Serialize, Deserialize)]
@@ -68,6 +72,13 @@ impl Entry {
     /// Returns the path of the page that asks the engine, however far back the visitor is.
     pub fn checked_path(&self, cx: &Context) -> String {
         format!("{}?check=1", self.path(cx))
+    }
+
+    /// Returns the query that carries the place and its code to another page.
+    pub fn query(&self, cx: &Context) -> String {
+        let code = Some(&self.code).filter(|code| !code.is_empty());
+        serde_urlencoded::to_string([("place", Some(&self.token(cx))), ("code", code)])
+            .unwrap_or_default()
     }
 
     pub fn key(&self) -> Bytes {

@@ -46,6 +46,7 @@ pub async fn take_place(cx: &Context, entry: &mut Entry, email: &str) -> Result<
         place = batch::join(cx, &request).await?;
     }
     entry.has_contact &= place.number == entry.number;
+    entry.has_left = false;
     entry.move_to(&place);
     if email.is_empty() {
         return Ok(());

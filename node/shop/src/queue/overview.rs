@@ -21,13 +21,15 @@ pub async fn json(cx: Context) -> Reply {
 impl Overview {
     /// Returns `None` if the event has no waiting room.
     pub async fn load(cx: &Context, event_id: u64) -> Result<Option<Overview>, Error> {
-        let Some(room) = super::room(cx, event_id).await? else {
+        let Some(mut room) = super::room(cx, event_id).await? else {
             return Ok(None);
         };
-        Ok(Some(Overview {
-            room,
-            offered: offer::load(cx, event_id).await?,
-        }))
+        let offered = offer::load(cx, event_id).await?;
+        // The room also counts the tickets of other channels.
+        if offered.event.sold_out && room.phase() == RoomPhase::Admitting {
+            Arc::make_mut(&mut room).set_phase(RoomPhase::SoldOut);
+        }
+        Ok(Some(Overview { room, offered }))
     }
 
     pub fn event(&self) -> &api::Event {

@@ -25,7 +25,10 @@ impl Visit {
         let is_near = Position::estimate(&overview.room, &entry)
             .is_some_and(|position| position.ahead <= NEAR);
         let mut place = None;
-        if is_near || cx.has("check") || cx.is_post() {
+        let is_outdated = Entry::of_cookie(cx, entry.event_id).is_some_and(|own| {
+            own.visitor == entry.visitor && (own.has_left || own.number != entry.number)
+        });
+        if is_near || is_outdated || cx.has("check") || cx.is_post() {
             match batch::status(cx, entry.event_id, entry.key()).await {
                 Ok(status) => place = Some(status),
                 Err(refusal) if cx.is_post() => return Err(refusal.into()),
@@ -85,7 +88,11 @@ impl Visit {
 }
 
 pub async fn page(cx: Context) -> Reply {
-    let visit = Visit::load(&cx).await?;
+    let mut visit = match Visit::load(&cx).await {
+        Err(error) if error.is_unavailable() => return interruption(&cx).await,
+        visit => visit?,
+    };
+    visit.entry.has_left = visit.phase() == VisitorPhase::Left;
     let entry = &visit.entry;
     // Opening a friend's link, or an outdated one, must not replace the browser's own place.
     if Entry::of_cookie(&cx, entry.event_id)
@@ -94,6 +101,24 @@ pub async fn page(cx: Context) -> Reply {
         entry.remember(&cx, &visit.overview.room);
     }
     show(&cx, &visit, None).await
+}
+
+/// Reassures a visitor while this instance cannot read the room.
+async fn interruption(cx: &Context) -> Reply {
+    let title = cx.t("queue.waiting.title");
+    let body = html! {
+        section.card.center {
+            h1 { (title) }
+            p { (cx.t("queue.offline")) }
+            a.button href=(cx.path()) { (cx.t("queue.refresh")) }
+        }
+    };
+    Page::new(cx, title)
+        .narrow()
+        .status(503)
+        .refresh(20)
+        .show(body)
+        .await
 }
 
 pub async fn status(cx: Context) -> Reply {
@@ -217,7 +242,7 @@ fn outcome(cx: &Context, visit: &Visit) -> (&'static str, Markup) {
             cx.t("queue.left.note").into(),
         ),
     };
-    let (event, token) = (cx.url(format!("/e/{}", entry.event_id)), entry.token(cx));
+    let (event, query) = (cx.url(format!("/e/{}", entry.event_id)), entry.query(cx));
     let is_admitted = phase == VisitorPhase::Admitted;
     let card = html! {
         section.card.center.queue {
@@ -225,11 +250,11 @@ fn outcome(cx: &Context, visit: &Visit) -> (&'static str, Markup) {
             h1 { (title) }
             p.muted { (note) }
             @if is_admitted {
-                a.button.primary.wide id="enter" href={ (event) "/tickets?place=" (token) } { (cx.t("queue.turn.enter")) }
+                a.button.primary.wide id="enter" href={ (event) "/tickets?" (query) } { (cx.t("queue.turn.enter")) }
             } @else if matches!(phase, VisitorPhase::Removed | VisitorPhase::Closed) {
                 a.button href=(event) { (cx.t("queue.back")) }
             } @else {
-                a.button.primary.wide id="again" href={ (event) "/queue/join?place=" (token) } { (cx.t("queue.join.again")) }
+                a.button.primary.wide id="again" href={ (event) "/queue/join?" (query) } { (cx.t("queue.join.again")) }
             }
         }
     };
