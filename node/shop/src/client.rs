@@ -2,8 +2,8 @@
 
 use std::marker::PhantomData;
 use std::pin::Pin;
-use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering::Relaxed};
+use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::task::Poll;
 use std::time::Duration;
 
@@ -12,6 +12,8 @@ use futures::StreamExt as _;
 use futures::future::BoxFuture;
 use futures::stream::BoxStream;
 use hyper::http::uri::PathAndQuery;
+use proto::Rpc as _;
+use proto::channel::v1::ListPassKeysRequest;
 use tokio::time::{Instant, sleep, timeout};
 use tonic::codec::{Codec, DecodeBuf, Decoder, EncodeBuf, Encoder};
 use tonic::metadata::AsciiMetadataValue;
@@ -26,22 +28,27 @@ use crate::metrics::Metrics;
 const RETRY_FOR: Duration = Duration::from_secs(8);
 /// A little longer than a node's default deadline.
 const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(6);
-/// How long other nodes are preferred to one that has failed.
-const AVOID_MS: u64 = 10_000;
+/// How long other nodes are preferred to one that has failed, and the time between probes.
+const AVOID_FOR: Duration = Duration::from_secs(2);
 const MESSAGE_BYTES_MAX: usize = 32 << 20;
 
 pub struct Client {
-    nodes: Vec<Node>,
+    nodes: Vec<Arc<Node>>,
     turn: AtomicUsize,
-    started: Instant,
-    authorization: AsciiMetadataValue,
-    metrics: Arc<Metrics>,
 }
 
 struct Node {
     channel: Channel,
-    /// In milliseconds since the client started.
-    avoided_until_ms: AtomicU64,
+    authorization: AsciiMetadataValue,
+    metrics: Arc<Metrics>,
+    health: Mutex<Health>,
+}
+
+#[derive(Default)]
+struct Health {
+    /// Set while the node is down.
+    probe_at: Option<Instant>,
+    avoided_until: Option<Instant>,
 }
 
 impl Client {
@@ -55,14 +62,13 @@ impl Client {
         authorization.set_sensitive(true);
         let nodes = config.nodes.iter().map(|channel| Node {
             channel: channel.clone(),
-            avoided_until_ms: AtomicU64::new(0),
+            authorization: authorization.clone(),
+            metrics: metrics.clone(),
+            health: Mutex::default(),
         });
         Ok(Client {
-            nodes: nodes.collect(),
+            nodes: nodes.map(Arc::new).collect(),
             turn: AtomicUsize::new(0),
-            started: Instant::now(),
-            authorization,
-            metrics,
         })
     }
 
@@ -72,12 +78,7 @@ impl Client {
             let deadline = Instant::now() + RETRY_FOR;
             let mut backoff = Duration::from_millis(25);
             loop {
-                let node = self.next_node();
-                let attempt = timeout(
-                    ATTEMPT_TIMEOUT,
-                    self.call_once(node, method, request.clone()),
-                );
-                let refusal = match self.observe(node, attempt.await.ok()) {
+                let refusal = match self.next_node().call(method, request.clone()).await {
                     Err(refusal) if is_worth_retrying(&refusal) => refusal,
                     decided => return decided,
                 };
@@ -99,31 +100,54 @@ impl Client {
     ) -> BoxFuture<'_, Result<Streaming<Bytes>, Refusal>> {
         Box::pin(async move {
             let node = self.next_node();
-            let attempt = timeout(ATTEMPT_TIMEOUT, self.send(node, method, requests));
-            self.observe(node, attempt.await.ok())
+            let attempt = timeout(ATTEMPT_TIMEOUT, node.send(method, requests));
+            node.observe(attempt.await.ok())
         })
     }
 
-    async fn call_once(&self, node: &Node, method: usize, request: Bytes) -> Result<Bytes, Status> {
-        let mut responses = self.send(node, method, Requests::one(request)).await?;
-        let response = responses.message().await?;
-        responses.trailers().await?;
-        response.ok_or_else(|| Status::unavailable("the response is empty"))
+    /// Takes the healthiest nodes in turn. A node that is down gets probes instead, so that no buyer waits for it.
+    fn next_node(&self) -> &Node {
+        let (turn, now) = (self.turn.fetch_add(1, Relaxed), Instant::now());
+        let node = |step: usize| &self.nodes[turn.wrapping_add(step) % self.nodes.len()];
+        let best = (0..self.nodes.len()).map(node).min_by_key(|node| {
+            let mut health = node.health();
+            if health.probe_at.is_some_and(|at| at <= now) {
+                health.probe_at = Some(now + AVOID_FOR);
+                tokio::spawn(Arc::clone(node).probe());
+            }
+            (
+                health.probe_at.is_some(),
+                health.avoided_until.max(Some(now)),
+            )
+        });
+        best.expect("a client has a node")
+    }
+}
+
+impl Node {
+    async fn call(&self, method: usize, request: Bytes) -> Result<Bytes, Refusal> {
+        let attempt = timeout(ATTEMPT_TIMEOUT, async {
+            let mut responses = self.send(method, Requests::one(request)).await?;
+            let response = responses.message().await?;
+            responses.trailers().await?;
+            response.ok_or_else(|| Status::unavailable("the response is empty"))
+        });
+        self.observe(attempt.await.ok())
     }
 
-    async fn send(
-        &self,
-        node: &Node,
-        method: usize,
-        requests: Requests,
-    ) -> Result<Streaming<Bytes>, Status> {
+    /// Makes a cheap call that is never shed, only to update the node's health.
+    async fn probe(self: Arc<Self>) {
+        let _ = self.call(ListPassKeysRequest::METHOD, Bytes::new()).await;
+    }
+
+    async fn send(&self, method: usize, requests: Requests) -> Result<Streaming<Bytes>, Status> {
         let method = proto::PARTNER_METHODS[method];
         self.metrics.count_call(method.label);
         let mut request = tonic::Request::new(requests);
         request
             .metadata_mut()
             .insert("authorization", self.authorization.clone());
-        let mut grpc = tonic::client::Grpc::new(node.channel.clone())
+        let mut grpc = tonic::client::Grpc::new(self.channel.clone())
             .max_decoding_message_size(MESSAGE_BYTES_MAX);
         grpc.ready()
             .await
@@ -132,35 +156,25 @@ impl Client {
         Ok(grpc.streaming(request, path, Raw).await?.into_inner())
     }
 
-    fn next_node(&self) -> &Node {
-        let (turn, now_ms) = (self.turn.fetch_add(1, Relaxed), self.elapsed_ms());
-        let node = |step: usize| &self.nodes[turn.wrapping_add(step) % self.nodes.len()];
-        (0..self.nodes.len())
-            .map(node)
-            .min_by_key(|node| node.avoided_until_ms.load(Relaxed).max(now_ms))
-            .unwrap_or_else(|| node(0))
-    }
-
-    /// Converts the result of an attempt, which is `None` after a timeout, and remembers a node that has failed.
-    fn observe<T>(&self, node: &Node, result: Option<Result<T, Status>>) -> Result<T, Refusal> {
-        let refusal = Refusal::from(match result {
-            Some(Ok(value)) => return Ok(value),
-            Some(Err(status)) => status,
-            None => Status::unavailable("the node did not respond in time"),
-        });
-        let avoid_ms = match refusal.reason.as_str() {
-            UNREACHABLE | "SHUTTING_DOWN" => AVOID_MS,
-            // The node may be cut off from the others. During an election, it is still better than a dead one.
-            "NO_LEADER" | "DEADLINE_PASSED" | "UNKNOWN_OUTCOME" => AVOID_MS / 5,
-            _ => 0,
+    /// Converts the result of an attempt, which is `None` after a timeout, and updates the node's health.
+    fn observe<T>(&self, result: Option<Result<T, Status>>) -> Result<T, Refusal> {
+        let result = match result {
+            Some(result) => result.map_err(Refusal::from),
+            None => Err(Status::unavailable("the node did not respond in time").into()),
         };
-        node.avoided_until_ms
-            .fetch_max(self.elapsed_ms() + avoid_ms, Relaxed);
-        Err(refusal)
+        let reason = result.as_ref().err().map_or("", |refusal| &refusal.reason);
+        let is_down = matches!(reason, UNREACHABLE | "SHUTTING_DOWN");
+        let (mut health, later) = (self.health(), Instant::now() + AVOID_FOR);
+        health.probe_at = is_down.then_some(later);
+        // The node may be cut off from the others. During an election, it is still better than one that is down.
+        if is_down || matches!(reason, "NO_LEADER" | "DEADLINE_PASSED" | "UNKNOWN_OUTCOME") {
+            health.avoided_until = Some(later);
+        }
+        result
     }
 
-    fn elapsed_ms(&self) -> u64 {
-        self.started.elapsed().as_millis() as u64
+    fn health(&self) -> MutexGuard<'_, Health> {
+        self.health.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -248,5 +262,35 @@ impl Decoder for Raw {
     fn decode(&mut self, buffer: &mut DecodeBuf<'_>) -> Result<Option<Bytes>, Status> {
         let length = buffer.remaining();
         Ok(Some(buffer.copy_to_bytes(length)))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn silent_node_gets_no_calls_until_it_responds() {
+        let silent = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+        let endpoint = Channel::from_shared(format!("http://{}", silent.local_addr().unwrap()));
+        let config = Config {
+            nodes: vec![endpoint.unwrap().connect_lazy(); 2],
+            ..Config::default()
+        };
+        let metrics = Metrics::new(&prometheus::Registry::new()).unwrap();
+        let client = Client::new(&config, Arc::new(metrics)).unwrap();
+        let first: &Node = &client.nodes[0];
+        let share = || {
+            (0..4)
+                .filter(|_| std::ptr::eq(client.next_node(), first))
+                .count()
+        };
+        first.observe::<()>(None).unwrap_err();
+        for _ in 0..3 {
+            assert_eq!(share(), 0);
+            sleep(10 * ATTEMPT_TIMEOUT).await;
+        }
+        first.observe(Some(Ok(()))).unwrap();
+        assert_eq!(share(), 2);
     }
 }

@@ -54,7 +54,10 @@ impl Server {
             let (running, stopping) = watch::channel(());
             let mut connections = JoinSet::new();
             loop {
-                let has_room = connections.len() < server.shop().config().connections_max;
+                let max = server.shop().config().connections_max;
+                let has_room = connections.len() < max;
+                // Idle connections must not take the last places, or newcomers would wait for them to time out.
+                let keep_alive = connections.len() < max / 4 * 3;
                 let accepted = tokio::select! {
                     () = &mut stop => break,
                     Some(_) = connections.join_next() => continue,
@@ -67,6 +70,7 @@ impl Server {
                             stream,
                             peer.ip(),
                             tls.clone(),
+                            keep_alive,
                             stopping.clone(),
                         ));
                     }
@@ -88,6 +92,7 @@ async fn serve_connection(
     stream: TcpStream,
     peer: IpAddr,
     tls: Option<Handshake>,
+    keep_alive: bool,
     mut stopping: watch::Receiver<()>,
 ) {
     let config = server.shop().config();
@@ -112,6 +117,7 @@ async fn serve_connection(
         async move { Ok::<_, Infallible>(server.respond(request, peer).await) }
     });
     let connection = http1::Builder::new()
+        .keep_alive(keep_alive)
         .timer(TokioTimer::new())
         .header_read_timeout(if is_proxy {
             PROXY_IDLE_TIMEOUT

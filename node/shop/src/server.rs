@@ -27,6 +27,8 @@ use crate::{LOG_TARGET, address, assets, error_page};
 
 const CACHE_BYTES: usize = 32 << 20;
 const BODY_BYTES_MAX: usize = 64 << 10;
+/// A browser shows the refusal of a large form only if it could send all of it.
+const DISCARDED_BYTES_MAX: usize = 16 << 20;
 const FIELDS_MAX: usize = 2000;
 const BODY_TIMEOUT: Duration = Duration::from_secs(20);
 
@@ -155,7 +157,7 @@ impl Server {
         {
             self.0.proxy_warning.call_once(|| {
                 tracing::warn!(target: LOG_TARGET, %peer, "buyers behind this proxy share the limits of one client. If it is yours, set shop.trusted_proxies");
-});
+            });
         }
     }
 
@@ -288,17 +290,20 @@ fn nearest_page(cx: &Context, routes: &Routes) -> Reply {
 /// Reads a form, or returns the status with which to refuse it.
 async fn read_body(mut body: Incoming) -> Result<Bytes, u16> {
     let deadline = tokio::time::Instant::now() + BODY_TIMEOUT;
-    let mut bytes: Vec<u8> = Vec::new();
+    let (mut bytes, mut length) = (Vec::<u8>::new(), 0);
     while let Some(frame) = tokio::time::timeout_at(deadline, body.frame())
         .await
         .map_err(|_| 408_u16)?
     {
-        bytes.extend_from_slice(&frame.map_err(|_| 400_u16)?.into_data().unwrap_or_default());
-        if bytes.len() > BODY_BYTES_MAX {
-            return Err(413);
+        let data = frame.map_err(|_| 400_u16)?.into_data().unwrap_or_default();
+        length += data.len();
+        if length <= BODY_BYTES_MAX {
+            bytes.extend_from_slice(&data);
+        } else if length > DISCARDED_BYTES_MAX {
+            break;
         }
     }
-    if bytes.split(|byte| *byte == b'&').count() > FIELDS_MAX {
+    if length > BODY_BYTES_MAX || bytes.split(|byte| *byte == b'&').count() > FIELDS_MAX {
         return Err(413);
     }
     Ok(bytes.into())

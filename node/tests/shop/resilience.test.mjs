@@ -55,6 +55,21 @@ check(10, "a checkout survives the loss of an instance and the leader", async ({
   assert.deepEqual([seats.sold, seats.held], [2, 0]);
 }, { cluster: { nodes: 3 } });
 
+check(10, "an instance serves stale pages without its node, and sells again when it returns", async ({ cluster, url, tab }) => {
+  const [id, instance, page] = await Promise.all([cluster.event(), cluster.instance(), tab()]);
+  await page.goto(url(`/e/${id}`, instance.url));
+  await hold(page, url(`/e/${id}/tickets`, instance.url));
+  await page.fill("input[name=name]", "Patient Buyer");
+  await page.fill("input[name=email]", "patient@example.org");
+  await cluster.nodes[0].kill();
+  await page.click("#pay");
+  await page.waitForSelector("form[data-retry-after]");
+  assert.equal((await fetch(url(`/e/${id}`, instance.url))).status, 200);
+  await cluster.nodes[0].start();
+  await pay(page);
+  await cluster.email("patient@example.org", /Patient Buyer/);
+}, { cluster: {}, languages: ["en"] });
+
 /** Returns the compressed sizes of the page with its styles and of its scripts, and the time of its first content. */
 function measure(page) {
   return page.evaluate(async () => {
@@ -91,7 +106,7 @@ check(15, "the bowl stays within its budgets on a slow phone", async ({ t, clust
       const page = await slowTab();
       await page.goto(url(path), { waitUntil: "commit" });
       const mapMs = path === mapPath ? await (await page.waitForFunction(() => document.querySelector("#map:not([aria-busy])") && performance.now())).jsonValue() : 0;
-      const { contentMs, scriptBytes } = await assertLight(page, mapMs ? `the map, usable after ${Math.round(mapMs)} ms` : path);
+      const { contentMs, scriptBytes } = await assertLight(page, mapMs ? `the map, usable after ${Math.round(mapMs)} ms` : path || "/");
       assert.ok(scriptBytes <= 20_000, `${path} has ${scriptBytes} bytes of scripts`);
       if (path !== mapPath) assert.deepEqual(await page.context().cookies(), []);
       await page.close();

@@ -1,10 +1,10 @@
-// The frame around every page: the organiser's brand and legal texts, error pages, and forms from other sites.
+// The frame around every page: the organiser's brand and legal texts, error pages, bad input, and forms from other sites.
 
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { createServer } from "node:http";
 
-import { check, inspect, press } from "./harness.mjs";
+import { buy, check, hold, inspect, press, until } from "./harness.mjs";
 
 const MARKUP = "</title></script><img src=x>";
 
@@ -24,6 +24,14 @@ check("frame", "an organiser's texts stay text, and a pale colour stays readable
   assert.equal((await page.goto(url("/o/altered"))).status(), 404);
   await page.getByRole("heading", { name: text("core.error.bad_link.title") }).waitFor();
   await inspect(page, "bad-link");
+
+  const logo = cluster.write(await page.locator("main .primary").screenshot(), "png");
+  await cluster.ctl("profile", "set", "--organiser", "Pale", "--name", "The Royal Playhouse", "--logo", logo, "--color", "#101820");
+  await until("the logo is shown", async () => {
+    await page.goto(url(`/legal/privacy?event=${id}`));
+    return page.evaluate(() => document.querySelector(".brand img")?.naturalWidth > 0);
+  });
+  await inspect(page, "logo");
 }, { cluster: {} });
 
 check("frame", "a form that another site has copied holds nothing", async ({ t, cluster, url, tab, text }) => {
@@ -38,4 +46,42 @@ check("frame", "a form that another site has copied holds nothing", async ({ t, 
   await victim.click("#continue");
   await victim.getByRole("heading", { name: text("core.error.forbidden.title") }).waitFor();
   assert.equal((await cluster.call("GET", `/v1/events/${id}`)).seats.held, 0);
+}, { languages: ["en"] });
+
+const BAD_VALUES = ["", "-1", "4294967295", "9".repeat(30), `"'>${MARKUP}\r\nx-typed: 1`, "雷".repeat(700)];
+const PAGES_OF_EVENT = ["", "/tickets", "/tickets?view=list", "/remind", "/waitlist"];
+const PAGES_OF_ORDER = ["/contact", "/invoice", "/exchange", "/give", "/return"];
+
+/** Returns the forms of a page, each with the fields that it sends and the names of all its controls. */
+function forms(page) {
+  return page.locator("main form").evaluateAll((all) => all.map((form) => ({
+    action: new URL(form.getAttribute("action") ?? "", location.href).href,
+    isPost: form.matches("[method=post]"),
+    fields: [...new FormData(form)],
+    names: [...new Set([...form.elements].map((control) => control.name))].filter((name) => name && name !== "_key"),
+  })));
+}
+
+check("frame", "bad input in any field stays text and causes no server error", async ({ cluster, url, tab }) => {
+  const [id, page, faults] = [await cluster.event(), await tab(), []];
+  const order = (await buy(page, url(`/e/${id}/tickets`))).split("?")[0];
+  await hold(page, url(`/e/${id}/tickets`));
+  const addresses = [page.url(), url("/search"), url("/orders"), ...PAGES_OF_EVENT.map((path) => url(`/e/${id}${path}`)), ...PAGES_OF_ORDER.map((path) => order + path)];
+  const cookie = (await page.context().cookies()).map(({ name, value }) => `${name}=${value}`).join("; ");
+  const all = [];
+  for (const address of addresses) {
+    await page.goto(address);
+    all.push(...(await forms(page)));
+  }
+  const cases = all.flatMap((form) => form.names.flatMap((name) => BAD_VALUES.map((value) => ({ ...form, name, value }))));
+  assert.ok(cases.length > 150, `only ${cases.length} cases`);
+  for (const { action, isPost, fields, name, value } of cases) {
+    const body = new URLSearchParams(fields);
+    body.set(name, value);
+    const response = await fetch(isPost ? action : `${action.split(/[?#]/)[0]}?${body}`, { headers: { cookie }, ...(isPost && { method: "POST", body }) });
+    // The replacement character stands for a missing translation.
+    const isBroken = /<img src=x|\ufffd/.test(await response.text()) || response.headers.has("x-typed");
+    if (isBroken || response.status >= 500) faults.push(`${response.status} ${action} ${name}=${value.slice(0, 40)}`);
+  }
+  assert.deepEqual(faults, []);
 }, { languages: ["en"] });

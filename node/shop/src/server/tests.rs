@@ -47,6 +47,7 @@ impl Rig {
             public_url: "https://shop.example".into(),
             nodes: vec![endpoint.unwrap().connect_lazy()],
             secrets: vec![vec![7; 32]],
+            connections_max: 4,
             ..Config::default()
         };
         let server = Server::with_routes(config, &prometheus::Registry::new(), &SAMPLES).unwrap();
@@ -146,7 +147,7 @@ async fn form_keeps_its_key_through_an_unknown_outcome() {
 #[tokio::test]
 async fn forged_and_oversized_forms_are_refused() {
     let rig = Rig::start().await;
-    let large = "a".repeat(BODY_BYTES_MAX + 1);
+    let large = "a".repeat(DISCARDED_BYTES_MAX);
     for (header, body, status) in [
         ("sec-fetch-site: same-origin", "", "303"),
         ("origin: https://shop.example", "", "303"),
@@ -155,6 +156,7 @@ async fn forged_and_oversized_forms_are_refused() {
         ("origin: https://shop.example.test", "", "403"),
         ("origin: null", "", "403"),
         ("", "_key=altered1", "403"),
+        ("", &large[..=BODY_BYTES_MAX], "413"),
         ("", large.as_str(), "413"),
     ] {
         assert_eq!(
@@ -187,4 +189,23 @@ async fn incomplete_paths_lead_to_a_page() {
         "404"
     );
     assert_eq!(after(&rig.send("DELETE /en", "", "").await, " "), "405");
+}
+
+#[tokio::test]
+async fn idle_connections_leave_room_for_newcomers() {
+    let rig = Rig::start().await;
+    let mut open = Vec::new();
+    for number in 1..=6 {
+        let mut stream = TcpStream::connect(rig.address).await.unwrap();
+        stream
+            .write_all(b"HEAD /en HTTP/1.1\r\nhost: inner\r\n\r\n")
+            .await
+            .unwrap();
+        let mut head = String::new();
+        while !head.ends_with("\r\n\r\n") {
+            head.push(stream.read_u8().await.unwrap().into());
+        }
+        assert_eq!(head.contains("connection: close"), number > 3, "{head}");
+        open.push(stream);
+    }
 }
