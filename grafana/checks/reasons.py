@@ -10,6 +10,7 @@ ON_NO_BOARD = {
 # Expressions that may have no data in a short, healthy sale, by a part of them.
 MAY_BE_EMPTY = [
     ("ALERTS{", "no alert is firing"),
+    ("onsale_shop_", "the demo's buyers do not visit the shop"),
     ("onsale_raft_snapshot_write_seconds", "a short sale writes too little log to trigger a snapshot"),
     ("onsale_raft_snapshot_install_seconds", "as onsale_raft_snapshot_write_seconds"),
 ]
@@ -19,6 +20,8 @@ COME_WITH_USE = {
     "onsale_rpc_requests_total": "appears after the first call with that method and code",
     "onsale_http_calls_total": "appears after the first request to a route",
     "onsale_http_call_seconds": "appears after the first request to a route",
+    "onsale_shop_responses_total": "a shop without settings starts at its first visit",
+    "onsale_shop_engine_calls_total": "as onsale_shop_responses_total",
     "onsale_certificate_left_seconds": "exported only by nodes with TLS",
     "onsale_certificates_unusable": "exported only by nodes with TLS",
     "onsale_tls_refused_total": "exported only by nodes with TLS",
