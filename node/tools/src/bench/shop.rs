@@ -63,7 +63,6 @@ pub async fn measured(args: &Args) -> anyhow::Result<(String, String)> {
         args.visitors, args.nodes
     );
     figures["joins_per_s"] = json!(joins_per_s);
-    let mut resident = shop.usage()?.resident_bytes;
     for (name, places) in [("few", &places[..FEW]), ("many", &places[..])] {
         let (before, began) = (engine_calls(&metrics_address).await?, Instant::now());
         let reloads = reload(args, &shop, places).await? as f64;
@@ -79,10 +78,7 @@ pub async fn measured(args: &Args) -> anyhow::Result<(String, String)> {
         )?;
         figures[format!("{name}_reloads_per_s")] = json!(reloads);
         figures[format!("{name}_calls_per_s")] = json!(calls);
-        resident = resident.max(shop.usage()?.resident_bytes);
     }
-    writeln!(text, "  the instance uses {} MB", resident / 1_000_000)?;
-    figures["shop_mb"] = json!(resident / 1_000_000);
 
     for (name, path) in [
         ("page", format!("/en/e/{event}")),
@@ -103,6 +99,9 @@ pub async fn measured(args: &Args) -> anyhow::Result<(String, String)> {
         )?;
         figures[format!("{name}_bytes")] = json!(bytes);
     }
+    let peak_mb = shop.peak_bytes()?.div_ceil(1_000_000);
+    writeln!(text, "  the instance used at most {peak_mb} MB")?;
+    figures["shop_mb"] = json!(peak_mb);
     Ok((text, serde_json::to_string_pretty(&figures)?))
 }
 
@@ -241,7 +240,7 @@ async fn rate(
     request: &str,
     duration: Duration,
 ) -> anyhow::Result<(f64, f64)> {
-    let (before, began) = (server.usage()?.cpu, Instant::now());
+    let (before, began) = (server.cpu()?, Instant::now());
     let counts = try_join_all((0..args.concurrency()).map(|_| async move {
         let mut connection = Connection::open(&server.address).await?;
         let mut count = 0_u64;
@@ -252,7 +251,7 @@ async fn rate(
         anyhow::Ok(count)
     }));
     let count = counts.await?.iter().sum::<u64>() as f64;
-    let cpu = server.usage()?.cpu.saturating_sub(before);
+    let cpu = server.cpu()?.saturating_sub(before);
     Ok((
         count / began.elapsed().as_secs_f64(),
         cpu.as_secs_f64() * 1e6 / count,

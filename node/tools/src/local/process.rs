@@ -123,6 +123,16 @@ impl Process {
             resident_bytes,
         })
     }
+
+    /// Returns the highest resident memory since the process started.
+    pub fn peak_bytes(&self) -> io::Result<u64> {
+        let status = std::fs::read_to_string(format!("/proc/{}/status", self.child.id()))?;
+        let mut words = status
+            .split_whitespace()
+            .skip_while(|word| *word != "VmHWM:");
+        let kib: Option<u64> = words.nth(1).and_then(|word| word.parse().ok());
+        Ok(kib.ok_or(io::ErrorKind::InvalidData)? * 1024)
+    }
 }
 
 impl Drop for Process {

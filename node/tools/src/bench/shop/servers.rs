@@ -9,7 +9,7 @@ use anyhow::{Context as _, bail};
 
 use super::http::{Connection, Response};
 use crate::local::process::Process;
-use crate::local::{Local, READY_WITHIN, Usage, ports, secret};
+use crate::local::{Local, READY_WITHIN, ports, secret};
 
 pub struct Server {
     pub address: String,
@@ -31,7 +31,8 @@ impl Server {
         let (mut server, metrics) = Server::new()?;
         let config = server.directory.path().join("shop.toml");
         let settings = format!(
-            "[shop]\naddress = {:?}\napi_key = {key:?}\nsecrets = [{:?}]\ntrusted_proxies = [\"127.0.0.1\"]\n",
+            "[shop]\naddress = {:?}\napi_key = {key:?}\nsecrets = [{:?}]\ntrusted_proxies = [\"127.0.0.1\"]\n\
+             connections_max = 100000\n",
             server.address,
             secret()
         );
@@ -95,14 +96,15 @@ impl Server {
         Ok(Some(server))
     }
 
-    pub fn usage(&self) -> anyhow::Result<Usage> {
-        let mut total = Usage::default();
-        for process in &self.processes {
-            let usage = process.usage()?;
-            total.cpu += usage.cpu;
-            total.resident_bytes += usage.resident_bytes;
-        }
-        Ok(total)
+    pub fn cpu(&self) -> std::io::Result<Duration> {
+        self.processes
+            .iter()
+            .map(|process| process.usage().map(|usage| usage.cpu))
+            .sum()
+    }
+
+    pub fn peak_bytes(&self) -> std::io::Result<u64> {
+        self.processes.iter().map(Process::peak_bytes).sum()
     }
 
     /// Returns a server without processes, and a second available address.
