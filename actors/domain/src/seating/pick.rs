@@ -347,14 +347,15 @@ impl Seating {
         quantity: u16,
         split: bool,
     ) -> Result<Offer, Rejection> {
-        if let Some(run) = self.seats.best(choice, quantity) {
-            return Ok(Offer::Together(run));
-        }
+        let mut best = self.seats.best(choice, quantity);
         if choice.accessible && self.level >= 3 {
             let is_free = |seat| self.seats.state(seat) == Some(SeatState::Free);
-            if let Some(run) = self.seats.best_with_companions(choice, quantity, &is_free) {
-                return Ok(Offer::Together(run));
-            }
+            best = self
+                .seats
+                .best_with_companions(choice, quantity, best, &is_free);
+        }
+        if let Some(run) = best {
+            return Ok(Offer::Together(run));
         }
         let (free, held) = self.seats.free_and_held(choice);
         if free < u32::from(quantity) {

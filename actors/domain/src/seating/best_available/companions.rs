@@ -16,15 +16,20 @@ type Score = (u32, u32, u64);
 
 impl Seats {
     /// Returns the best seats for the party among those that `is_available` accepts.
+    ///
+    /// `marked` is the best choice of marked seats alone. It stands unless another uses fewer wheelchair places.
     #[cold]
     pub(crate) fn best_with_companions(
         &self,
         choice: &Choice<'_>,
         count: u16,
+        marked: Option<SeatRun>,
         is_available: &dyn Fn(SeatRef) -> bool,
     ) -> Option<SeatRun> {
-        if count > PARTY_MAX {
-            return None;
+        let score = marked.and_then(|run| self.score_party(choice, run, is_available));
+        let wheelchairs = score.map_or(u32::MAX, |score| score.0);
+        if count > PARTY_MAX || wheelchairs == 1 {
+            return marked;
         }
         let mut best: Option<(Score, u16, u32)> = None;
         choice.each_pool(&self.layout, |_, pool| {
@@ -40,6 +45,7 @@ impl Seats {
                         first,
                     };
                     if let Some(score) = self.score_party(choice, run, is_available)
+                        && score.0 < wheelchairs
                         && best.is_none_or(|best| (score, section, first) < best)
                     {
                         best = Some((score, section, first));
@@ -52,6 +58,7 @@ impl Seats {
             count,
             first,
         })
+        .or(marked)
     }
 
     /// Returns `None` unless the seats are available, adjacent and allowed, and include a wheelchair place.

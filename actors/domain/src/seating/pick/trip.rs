@@ -45,14 +45,23 @@ impl Seating {
         let windows = windows.filter(|window| window.iter().any(|one| one.is_wheelchair));
         let waste = |window: &&[Candidate]| window.iter().map(|one| one.waste).sum::<u32>();
         let together = windows.clone().filter(|window| is_together(window));
-        if choice.accessible && self.level >= 3 && together.clone().next().is_none() {
+        let together = together.min_by_key(waste);
+        if choice.accessible && self.level >= 3 {
+            let marked = together.and_then(<[Candidate]>::first).map(|one| SeatRun {
+                section: one.seat.section,
+                count: quantity,
+                first: one.seat.seat,
+            });
             let is_free = |head: SeatRef| {
                 let mut legs = roles.sections_of(head.section, Some(trip)).into_iter();
                 legs.all(|section| {
                     self.seats.state(SeatRef { section, ..head }) == Some(SeatState::Free)
                 })
             };
-            if let Some(run) = self.seats.best_with_companions(choice, quantity, &is_free) {
+            if let Some(run) = self
+                .seats
+                .best_with_companions(choice, quantity, marked, &is_free)
+            {
                 return Ok(vec![run]);
             }
         }
@@ -60,7 +69,7 @@ impl Seating {
             return Err(self.why_no_seats(roles, choice, (quantity, free as u32), trip));
         }
         let near = || windows.min_by_key(|window| (span(window), waste(window)));
-        let found = (together.min_by_key(waste)).or_else(|| split.then(near).flatten());
+        let found = together.or_else(|| split.then(near).flatten());
         let chosen = match found {
             Some(window) => Some(window.to_vec()),
             None if split => scattered(coaches.concat(), party),
