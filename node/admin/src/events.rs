@@ -161,10 +161,11 @@ impl Admin {
     async fn draw(&self, event: &NewEvent) -> Result<Blueprint, Problem> {
         let _turn = self.importing.acquire().await;
         let event = event.clone();
+        let level = self.parts.cluster.map().log_level();
         let (done, drawn) = oneshot::channel();
         let draw = async move {
             // Who asked may have gone.
-            let _gone = done.send(Blueprint::draw(&event));
+            let _gone = done.send(Blueprint::draw(&event, level));
         };
         self.parts.components.lanes.run("plan", Box::pin(draw));
         let unread = |_| Problem::new(Reason::Internal, "the seating plan could not be read");

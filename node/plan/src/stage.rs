@@ -200,6 +200,28 @@ fn called(plan: &Plan, name: &str) -> Result<Stage, PlanFault> {
     })
 }
 
+/// Returns the stage that a seat map shows, or `None` if its position is only assumed.
+///
+/// The copy of an event gives the focal point as coordinates, rounded to tenths, however the original found it.
+pub(super) fn shown(plan: &Plan, found: &Stage) -> Option<Stage> {
+    if found.label.is_some() || !found.is_chosen {
+        return found.label.is_some().then(|| found.clone());
+    }
+    let is_there = |stage: &Stage| (stage.x - found.x).hypot(stage.y - found.y) < 0.15;
+    let drawn = known(plan);
+    if is_there(&drawn) {
+        return drawn.label.is_some().then_some(drawn);
+    }
+    let labelled = areas(plan)
+        .map(|(zone, area)| (text_of(area), centre_of(zone, area)))
+        .filter(|(text, _)| !text.trim().is_empty() && convention::standing(text).is_none())
+        .map(|(text, centre)| named(text, centre))
+        .find(is_there);
+    labelled
+        .or(drawn.label.is_some().then_some(drawn))
+        .or_else(|| Some(found.clone()))
+}
+
 /// The area that is most clearly called a stage; of several the first.
 fn known(plan: &Plan) -> Stage {
     let seen = areas(plan).filter(|(_, area)| convention::standing(text_of(area)).is_none());

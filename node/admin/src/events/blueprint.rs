@@ -3,6 +3,7 @@
 
 use actors::codec::{rules, venue};
 use bytes::Bytes;
+use cluster::level::Level;
 use domain::Sale;
 use domain::ids::{IdempotencyKey, SeatRef};
 use domain::rejection::Rejection;
@@ -17,6 +18,8 @@ use crate::refusals::floors_beyond;
 
 /// More than the fields around them take.
 const ENTRY_AROUND: usize = 256;
+/// The log level from which a layout has its stage and shapes.
+const DRAWING_LEVEL: Level = 3;
 
 pub(super) struct Blueprint {
     pub venue: Venue,
@@ -35,7 +38,7 @@ pub(super) struct Blueprint {
 
 impl Blueprint {
     /// A large plan takes its time.
-    pub fn draw(event: &NewEvent) -> Result<Blueprint, Problem> {
+    pub fn draw(event: &NewEvent, level: Level) -> Result<Blueprint, Problem> {
         let options = Options {
             dedupe: event.dedupe,
             stage: event.stage.as_deref().map(StageChoice::from),
@@ -43,10 +46,11 @@ impl Blueprint {
         };
         let mut imported = plan::read(&event.plan, &options).map_err(|fault| invalid(&fault))?;
         let internal = |error: std::io::Error| Problem::new(Reason::Internal, error.to_string());
-        let (_, layout) = plan::layout_bytes(&imported.seat_map).map_err(internal)?;
+        let (_, drawn) = plan::layout_bytes(&imported.seat_map).map_err(internal)?;
         // The seed ignores the drawing, so that a creation begun by an earlier release can be retried.
         (imported.seat_map.stage, imported.seat_map.shapes) = (None, Vec::new());
-        let (etag, _) = plan::layout_bytes(&imported.seat_map).map_err(internal)?;
+        let (etag, plain) = plan::layout_bytes(&imported.seat_map).map_err(internal)?;
+        let layout = if level >= DRAWING_LEVEL { drawn } else { plain };
         if let Some(problem) = floors_beyond(&event.rules, seats_of(&imported.venue)) {
             return Err(problem);
         }
@@ -130,7 +134,7 @@ mod tests {
     }
 
     fn seed(event: &NewEvent) -> u64 {
-        let drawn = Blueprint::draw(event);
+        let drawn = Blueprint::draw(event, 3);
         drawn.unwrap_or_else(|why| panic!("{why}")).hash_seed
     }
 
@@ -157,9 +161,25 @@ mod tests {
     }
 
     #[test]
+    fn drawing_is_stored_from_log_level_3_and_keeps_the_seed() {
+        let event = event(plan::theatre().to_json());
+        let [before, after] = [2, 3].map(|level| {
+            let blueprint = Blueprint::draw(&event, level).map_err(drop).unwrap();
+            let (_, map) = plan::layout_from_bytes(&blueprint.layout).unwrap();
+            (map.stage.is_some(), blueprint.hash_seed)
+        });
+        assert_eq!([before, after], [(false, after.1), (true, before.1)]);
+    }
+
+    #[test]
     fn floors_that_the_venue_cannot_hold_are_refused_with_both_numbers() {
         let mut event = event(plan::bowl(500).to_json());
-        let seats = seats_of(&Blueprint::draw(&event).map_err(drop).expect("fits").venue);
+        let seats = seats_of(
+            &Blueprint::draw(&event, 3)
+                .map_err(drop)
+                .expect("fits")
+                .venue,
+        );
         let floor = |channel, floor| ChannelRules {
             channel: domain::ids::ChannelId(channel),
             floor,
@@ -167,11 +187,11 @@ mod tests {
             hold_ttl_ms: 0,
         };
         event.rules.channels = vec![floor(1, seats as u32), floor(2, 1)];
-        let problem = Blueprint::draw(&event).map(drop).expect_err("too many");
+        let problem = Blueprint::draw(&event, 3).map(drop).expect_err("too many");
         assert_eq!((problem.status, &*problem.reason), (422, "RULES_INVALID"));
         assert_eq!(problem.in_the_way["floors"], (seats + 1).to_string());
         assert_eq!(problem.in_the_way["seats"], seats.to_string());
         event.rules.channels.pop();
-        assert!(Blueprint::draw(&event).is_ok());
+        assert!(Blueprint::draw(&event, 3).is_ok());
     }
 }

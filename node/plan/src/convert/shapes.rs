@@ -15,11 +15,13 @@ const CORNERS_MAX: usize = 1_000;
 
 /// Returns the stage, unless its position is only assumed, and all other shapes except standing areas.
 pub(super) fn shapes(plan: &Plan, found: &Stage) -> (Option<Shape>, Vec<Shape>) {
+    let shown = stage::shown(plan, found);
+    let found = shown.as_ref().unwrap_or(found);
     let centre = Point {
         x: found.x,
         y: found.y,
     };
-    let is_known = (found.is_chosen || found.label.is_some()) && is_in_range(&centre);
+    let is_known = shown.is_some() && is_in_range(&centre);
     let mut stage = is_known.then(|| Shape {
         label: found.label.clone().unwrap_or_default(),
         x: centre.x as f32,
@@ -137,6 +139,24 @@ mod tests {
         let mut plan = theatre();
         plan.zones.remove(0);
         assert_eq!(map(&plan).stage, None);
+    }
+
+    #[test]
+    fn focal_point_keeps_the_drawn_stage_and_invents_none() {
+        let stage_with = |plan: &Plan, point: &str| {
+            let options = Options {
+                stage: Some(point.into()),
+                ..Options::default()
+            };
+            read(&plan.to_json(), &options).unwrap().seat_map.stage
+        };
+        let mut plan = theatre();
+        for point in ["160,40", "160,120"] {
+            assert_eq!(stage_with(&plan, point), map(&plan).stage);
+        }
+        plan.zones.remove(0);
+        assert_eq!(stage_with(&plan, "160,175"), None);
+        assert_eq!(stage_with(&plan, "160,10").map(|stage| stage.y), Some(10.0));
     }
 
     #[test]
