@@ -246,6 +246,7 @@ fn carry_out(
         Step::Note(note) => {
             client.put::<Applied>(&format!("{path}/note"), &Note { note })?;
         }
+        Step::Season(name) => warnings.extend(season::link(client, id, &name)?),
         Step::Arm(queue) => {
             _ = client.post::<serde_json::Value>(&format!("{path}/queue"), &queue)?
         }

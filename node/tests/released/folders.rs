@@ -219,6 +219,40 @@ fn an_upgrade_is_finished_once_every_node_is_there() {
     assert_eq!(hall.note, "Doors at seven");
 }
 
+#[test]
+fn season_file_applies_during_an_upgrade_and_links_its_events_afterwards() {
+    let opened = Opened::start(F52B6D6E, unpacked(&F52B6D6E.path("one-node.tar.zst")));
+    let (api, directory) = (opened.local.api(), tempfile::tempdir().unwrap());
+    let season = "name = 'Spring'\nplan = 'plan.toml'\nseason = [\
+        { name = 'A', starts_at = '2083-03-01T19:00:00Z' }, { name = 'B', starts_at = '2083-04-01T19:00:00Z' }]";
+    for (name, text) in [
+        ("season.toml", season),
+        ("plan.toml", "[[section]]\nname = 'Floor'\nplaces = 8"),
+    ] {
+        std::fs::write(directory.path().join(name), text).unwrap();
+    }
+    let apply = || {
+        let output = Command::new(ONSALE)
+            .args(["ctl", "--json", "events", "apply", "season.toml", "--yes"])
+            .env(
+                "ONSALE_URL",
+                format!("http://{}", opened.local.nodes()[0].http_address),
+            )
+            .env("ONSALE_KEY", opened.local.operator_key())
+            .current_dir(directory.path())
+            .output()
+            .unwrap();
+        let warnings = String::from_utf8_lossy(&output.stderr);
+        assert!(output.status.success(), "{warnings}");
+        let report: Value = serde_json::from_slice(&output.stdout).unwrap();
+        let event = api.event(report["event_ids"][1].as_u64().unwrap()).unwrap();
+        (event.entry.season, warnings.contains("upgrade finish"))
+    };
+    assert_eq!(apply(), (None, true));
+    api.finish_upgrade().unwrap();
+    assert_eq!(apply(), (Some("Spring".into()), false));
+}
+
 /// An evening of 2,000 visitors and 800 places, too large for the project.
 #[test]
 #[ignore = "external-data: needs ../shared/data/released"]

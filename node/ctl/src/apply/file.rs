@@ -70,7 +70,7 @@ impl EventFile {
             ends_at: self.ends_at.clone(),
             sale_opens_at: self.sale_opens_at.clone(),
             sale_closes_at: self.sale_closes_at.clone(),
-            season: self.season_name.clone(),
+            season: None,
         }
     }
 

@@ -56,10 +56,6 @@ pub fn difference(wanted: &EventFile, known: &EventEntry) -> ChangeEvent {
             &wanted.address.as_deref().map(one_line),
             kept_address.unwrap_or_default(),
         ),
-        season: text(
-            &wanted.season_name,
-            known.season.as_deref().unwrap_or_default(),
-        ),
         ends_at: time(&wanted.ends_at, &known.ends_at),
         sale_opens_at: time(&wanted.sale_opens_at, &known.sale_opens_at),
         sale_closes_at: time(&wanted.sale_closes_at, &known.sale_closes_at),
@@ -74,7 +70,6 @@ pub fn in_words(change: &ChangeEvent) -> String {
         ("organiser:", &change.organiser),
         ("time zone:", &change.time_zone),
         ("address:", &change.address),
-        ("season:", &change.season),
         ("starts at", &change.starts_at),
         ("ends at", &change.ends_at),
         ("sale opens at", &change.sale_opens_at),

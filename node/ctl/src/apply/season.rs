@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, bail};
 use domain::season::EVENTS_MAX;
+use onsale_api::problem::Problem;
 use serde::Deserialize;
 use serde_json::json;
 
@@ -64,6 +65,24 @@ pub fn run(client: &Client, path: &Path, said: &EventFile, yes: bool) -> anyhow:
         super::NOT_CONFIRMED
     };
     Ok(Shown::new(&report, tables.join("\n\n"))?.unchanged_if(is_unchanged, why))
+}
+
+/// Names an event's season. During an upgrade it returns a warning instead, because the file must still apply.
+pub fn link(client: &Client, event: u64, name: &str) -> anyhow::Result<Option<String>> {
+    // A node of an earlier release does not know the field.
+    let is_too_early = |problem: &Problem| {
+        problem.reason == "UPGRADE_UNFINISHED" || problem.detail.contains("unknown field")
+    };
+    let path = format!("/v1/events/{event}");
+    match client.patch::<serde_json::Value>(&path, &json!({ "season": name })) {
+        Err(error) if error.downcast_ref::<Problem>().is_some_and(is_too_early) => {
+            Ok(Some(format!(
+                "the built-in shop cannot offer event {event} in a season ticket yet. Apply the file again after \
+             `onsale ctl upgrade finish`"
+            )))
+        }
+        linked => linked.map(|_| None),
+    }
 }
 
 fn check(said: &EventFile) -> anyhow::Result<()> {

@@ -42,6 +42,7 @@ pub enum Step {
     },
     Policy(String),
     Note(String),
+    Season(String),
     Arm(ArmQueue),
     Move(MoveQueue),
     HighDemand,
@@ -122,6 +123,7 @@ impl fmt::Display for Step {
                 )
             }
             Step::HighDemand => write!(f, "switch high demand on"),
+            Step::Season(name) => write!(f, "add it to the season {name:?}"),
             Step::Open => write!(f, "open the sale"),
         }
     }
@@ -166,6 +168,7 @@ pub fn all(wanted: &Wanted) -> anyhow::Result<Plan> {
     steps.extend(wanted.policy.clone().map(Step::Policy));
     steps.extend(said.listing.clone().map(Step::Listing));
     steps.extend(said.note.clone().map(Step::Note));
+    steps.extend(said.season_name.clone().map(Step::Season));
     steps.extend(said.queue.as_ref().map(armed).transpose()?);
     let opens_at = said.sale_opens_at.clone().filter(|time| !time.is_empty());
     steps.extend(
@@ -261,6 +264,9 @@ pub fn differences(client: &Client, wanted: &Wanted, event: &EventSummary) -> an
     steps.extend(performance::other_listing(client, said, id)?.map(Step::Listing));
     let note = said.note.clone().filter(|note| *note != event.note);
     steps.extend(note.map(Step::Note));
+    if said.season_name != event.entry.season {
+        steps.extend(said.season_name.clone().map(Step::Season));
+    }
     if let Some(queue) = &said.queue {
         let path = format!("/v1/events/{id}/queue");
         let known: Option<Queue> = client.get_unless("NO_ROOM", &path)?;
