@@ -10,6 +10,7 @@ mod media;
 mod reminder;
 mod search;
 mod search_engines;
+mod shortcuts;
 mod status;
 
 use crate::prelude::*;

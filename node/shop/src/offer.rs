@@ -60,14 +60,15 @@ impl Offered {
         let own = names.iter().find(|name| language.matches(&name.language));
         if let Some(name) = self
             .listed_name(language, id)
-            .or(own.map(|own| own.name.as_str()))
+            .or(own.map(|own| own.name.as_str()).filter(|name| *name != id))
         {
             return name.to_owned();
         }
         let other = names
             .iter()
             .find(|name| matches!(name.language.as_str(), "" | "en"))
-            .or(names.first());
+            .or(names.first())
+            .filter(|other| other.name != id);
         let name = other.map_or_else(|| readable(id), |other| other.name.clone());
         // Only plain names are translated: "Child under 14" must keep its condition.
         language
@@ -88,6 +89,17 @@ impl Offered {
             .iter()
             .find(|one| Some(one.section) == section);
         Some(there.map_or(price.total, |one| one.total))
+    }
+
+    /// Returns the lowest price of the other ticket types, if it is below the advertised price.
+    pub fn concession(&self) -> Option<&api::AllInPrice> {
+        let advertised = self.event.prices.as_ref()?.all_in_least;
+        let categories = self.offer.categories.iter();
+        categories
+            .filter(|category| !category.add_on && category.tickets > category.accessible_tickets)
+            .flat_map(|category| category.prices.iter().skip(1))
+            .filter(|price| price.total < advertised)
+            .min_by_key(|price| price.total)
     }
 
     /// Returns the most tickets that one basket can have.
@@ -166,7 +178,7 @@ fn category_row(cx: &Context, offered: &Offered, category: &api::CategoryOffer) 
             div.grow {
                 div.row.between {
                     span {
-                        @if let Some(hex) = color.filter(|_| category.has_seats) { span.swatch style={ "--c:#" (hex) } {} " " }
+                        @if let Some(hex) = color.filter(|_| category.has_seats) { span.swatch style={ "--c:#" (hex) } {} "\u{2002}" }
                         b { (cx.name(event, &category.name)) } " "
                         @if category.add_on { (ui::badge(Tone::Info, cx.t("offer.add_on"))) " " }
                         @if event.phase() != api::EventPhase::Announced {
@@ -174,6 +186,8 @@ fn category_row(cx: &Context, offered: &Offered, category: &api::CategoryOffer) 
                                 (ui::badge(Tone::Warning, cx.t("offer.none_now")))
                             } @else if category.tickets == 0 {
                                 (ui::badge(Tone::Danger, cx.t("offer.sold_out")))
+                            } @else if category.tickets == category.accessible_tickets && offered.offer.tickets > category.tickets {
+                                (ui::badge(Tone::Warning, cx.t("offer.only_accessible")))
                             } @else if category.tickets <= FEW_TICKETS && event.stops.is_empty() {
                                 (ui::badge(Tone::Warning, cx.tf("offer.left", &[("n", &category.tickets)])))
                             }
@@ -182,7 +196,7 @@ fn category_row(cx: &Context, offered: &Offered, category: &api::CategoryOffer) 
                     span.price { (total(first)) }
                 }
                 @if let Some(rise) = rise(cx, offered, first) { div.small.muted { (rise) } }
-                @for price in &category.prices[1..] {
+                @for price in category.prices.iter().filter(|price| price.total != first.total) {
                     div.row.between.small.muted {
                         span { (offered.type_name(cx.language(), &price.ticket_type)) }
                         span { (total(price)) }

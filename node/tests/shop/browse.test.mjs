@@ -76,7 +76,10 @@ check(3, "events are found, shared and embedded", async ({ t, language, cluster,
   const { hold_id } = await cluster.call("POST", `/v1/events/${concert}/counter/holds`, { lines: [{ quantity: 19 }] });
   await cluster.call("POST", `/v1/events/${concert}/counter/orders`, { hold_id, payment_reference: "cash" });
 
-  await page.goto(url("/"));
+  await until("the sale counts as popular", async () => {
+    await page.goto(url("/"));
+    return (await titles(page))[0] === odd;
+  });
   assert.deepEqual(await titles(page), [odd, "Gala", "Les Misérables", odd, "Autumn fair", "Gala"]);
   await inspect(page, "home");
   await page.fill("input[name=q]", "miserables");
@@ -86,6 +89,8 @@ check(3, "events are found, shared and embedded", async ({ t, language, cluster,
   await press(page, "Les Misérables");
   await page.getByRole("heading", { name: text("browse.event.dates") }).waitFor();
   assert.equal((await page.innerText("main")).includes("池座"), language === "zh");
+  const amount = async (selector) => Number(/[\d.]+(?= EUR)/.exec(await page.innerText(selector))[0]);
+  assert.ok(await amount("#concession") < await amount("#price"), "a child's price is named, but not advertised");
   await inspect(page, "event");
   await page.context().grantPermissions(["clipboard-read", "clipboard-write"]);
   await page.click("#share");
@@ -97,12 +102,15 @@ check(3, "events are found, shared and embedded", async ({ t, language, cluster,
     ["kind=Exhibition", ["Autumn fair"]],
     [`from=${day(32)}&to=${day(32).replaceAll("-", "/")}`, ["Autumn fair"]],
     ["price=30,00&sort=popular", [odd, "Autumn fair"]],
-    ["q=nothing", []],
+    [`q=${{ en: "exhibitions", zh: "展览" }[language]}+berlin`, ["Autumn fair"]],
+    ["kind=concert&place=berlin", []],
   ]) {
     await page.goto(url(`/search?${query}`));
     assert.deepEqual(await titles(page), expected, query);
   }
   await inspect(page, "search-empty");
+  await press(page.locator(".applied"), /berlin/);
+  await page.waitForURL(url("/search?kind=concert"));
   assert.equal((await page.goto(url("/search?q=gala&from=soon&price=cheap"))).status(), 422);
   assert.deepEqual(await page.locator("[aria-invalid], [name=q]").evaluateAll((all) => all.map((input) => input.value)), ["gala", "soon", "cheap"]);
   await inspect(page, "search-invalid");
@@ -110,7 +118,7 @@ check(3, "events are found, shared and embedded", async ({ t, language, cluster,
   await page.goto(url(`/e/${concert}`));
   assert.deepEqual([await page.innerText("h1"), (await markup(page)).name], [odd, odd]);
   await page.goto(url(`/e/${fair}`));
-  await until("the cover has loaded", () => page.locator(".hero img").evaluate((image) => image.naturalWidth > 0));
+  await until("the cover has loaded", () => page.locator(".hero img").last().evaluate((image) => image.naturalWidth > 0));
   await inspect(page, "event-picture");
   assert.equal((await fetch(url(`/e/${draft}`))).status, 404);
   const read = async (address) => (await fetch(address)).text();
@@ -129,6 +137,13 @@ check(3, "events are found, shared and embedded", async ({ t, language, cluster,
   await press(page, text("browse.action.remind"));
   await page.getByText(text("browse.reminder.done")).waitFor();
   assert.ok((await cluster.email("ada@example.org", /Gala/)).links.includes(url(`/e/${gala}`)));
+
+  await cluster.ctl("returns", "cancel-event", gala, "--name", "Gala");
+  await until("the page shows the cancellation", async () => (await read(url(`/e/${gala}`))).includes("EventCancelled"));
+  await page.goto(url(`/e/${gala}`));
+  await page.reload();
+  assert.equal(await page.locator("#buy, #price").count(), 0);
+  await inspect(page, "event-cancelled");
 
   for (const [name, path] of [["embed-list", "/embed?limit=3"], ["embed-button", `/embed/${fair}`]]) {
     await page.goto(url(path));

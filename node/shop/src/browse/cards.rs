@@ -31,7 +31,7 @@ pub fn grid(cx: &Context, events: &[api::Event]) -> Markup {
 fn card(cx: &Context, event: &api::Event) -> Markup {
     html! {
         li.event-card {
-            (ui::poster(event, media::cover(cx, event).as_deref()))
+            (media::cover(cx, event, "lazy"))
             (ui::date_tile(cx, event))
             div.body {
                 h3 { a href=(event_url(cx, event)) { (cx.title(event)) } }
@@ -49,10 +49,10 @@ pub fn when_and_where(cx: &Context, event: &api::Event) -> Markup {
     html! {
         @if event.starts_at_ms != 0 {
             (cx.when(event))
-            @if event.performances > 1 { " · " (cx.tn("browse.more_dates", event.performances - 1)) }
             br;
         }
         (cx.place(event))
+        @if event.performances > 1 { span.more-dates { (cx.tn("browse.more_dates", event.performances - 1)) } }
     }
 }
 

@@ -70,7 +70,7 @@ pub fn facet_name<'a>(cx: &Context, facet: &'a api::Facet) -> &'a str {
 
 /// Translates the common kinds of events.
 pub fn kind_name(cx: &Context, kind: &str) -> String {
-    let known = cx.text(&format!("browse.kinds.{kind}"));
+    let known = cx.text(&format!("browse.kinds.{}", kind.to_lowercase()));
     known.map_or_else(|| offer::readable(kind), str::to_owned)
 }
 

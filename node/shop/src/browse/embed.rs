@@ -47,7 +47,7 @@ pub async fn button(cx: Context) -> Reply {
     let is_on_sale = Status::of(event) == Status::OnSale;
     let body = html! {
         h1.sr-only { (cx.title(event)) }
-        a.button.wide.primary[is_on_sale] href=(cards::event_url(&cx, event)) {
+        a.button.framed.wide.primary[is_on_sale] href=(cards::event_url(&cx, event)) {
             @if is_on_sale {
                 (cx.t("browse.action.buy"))
                 @if let Some(price) = status::price(&cx, event) { " · " (price) }
@@ -59,6 +59,7 @@ pub async fn button(cx: Context) -> Reply {
     Page::new(&cx, cx.title(event))
         .event(event.event_id)
         .embedded()
+        .style("browse.css")
         .show(body)
         .await
 }

@@ -40,7 +40,7 @@ pub async fn page(cx: Context) -> Reply {
         action => action,
     };
     let body = html! {
-        (hero(&cx, event, action))
+        (hero(&cx, &offered, action, !dates.0.is_empty()))
         (notices(&cx, &offered))
         div.split {
             div.stack.loose {
@@ -64,11 +64,11 @@ pub async fn page(cx: Context) -> Reply {
                     }
                 }
                 (dates)
+                @if !terms.0.is_empty() { section.card { h2 { (cx.t("browse.event.refunds")) } (terms) } }
             }
             @if !is_over {
-                div.stack {
+                div.stack.beside {
                     (good_to_know(&cx, &offered))
-                    @if !terms.0.is_empty() { section.card { h2 { (cx.t("browse.event.refunds")) } (terms) } }
                     (share(&cx, event))
                 }
             }
@@ -97,12 +97,13 @@ fn link(cx: &Context, event: &api::Event, page: &str) -> String {
     }
 }
 
-fn hero(cx: &Context, event: &api::Event, action: Option<(&str, &str)>) -> Markup {
+fn hero(cx: &Context, offered: &Offered, action: Option<(&str, &str)>, has_dates: bool) -> Markup {
+    let event = &offered.event;
     let kind = event.listing.as_ref().map_or("", |listing| &listing.kind);
     let place = cx.place(event);
     html! {
         header.hero {
-            (ui::poster(event, media::cover(cx, event).as_deref()))
+            (media::cover(cx, event, "eager"))
             div.body {
                 div.row {
                     @if !kind.is_empty() { p.eyebrow { (kind_name(cx, cx.name(event, kind))) } }
@@ -111,7 +112,10 @@ fn hero(cx: &Context, event: &api::Event, action: Option<(&str, &str)>) -> Marku
                 h1 { (cx.title(event)) }
                 ul.facts {
                     @if event.starts_at_ms != 0 {
-                        li { (ui::icon("calendar")) span { time datetime=(event.starts_at_local) { (period(cx, event)) } } }
+                        li { (ui::icon("calendar")) span {
+                            time datetime=(event.starts_at_local) { (period(cx, event)) }
+                            @if has_dates { a.more-dates href="#dates" { (cx.t("browse.event.dates")) } }
+                        } }
                     }
                     @if !place.is_empty() || !event.address.is_empty() {
                         li { (ui::icon("pin")) span { (place) small.detail { (event.address) } } }
@@ -130,9 +134,23 @@ fn hero(cx: &Context, event: &api::Event, action: Option<(&str, &str)>) -> Marku
                         a.button.primary id="buy" href=(link(cx, event, page)) { (label) }
                     }
                 }
+                @if let Some(text) = concession(cx, offered) { p.detail id="concession" { (ui::icon("tag")) " " (text) } }
             }
         }
     }
+}
+
+/// Names the cheapest concession. The advertised price leaves it out, because not everybody can have it.
+fn concession(cx: &Context, offered: &Offered) -> Option<String> {
+    let price = offered
+        .concession()
+        .filter(|_| !Status::of(&offered.event).is_over())?;
+    let name = offered.type_name(cx.language(), &price.ticket_type);
+    let amount = cx.money(price.total, &offered.offer.currency, offered.offer.decimals);
+    Some(cx.tf(
+        "browse.event.concession",
+        &[("name", &name), ("price", &amount)],
+    ))
 }
 
 fn period(cx: &Context, event: &api::Event) -> String {
@@ -172,7 +190,7 @@ fn notices(cx: &Context, Offered { event, offer }: &Offered) -> Markup {
     };
     html! {
         @if !text.is_empty() {
-            (ui::notice(Tone::Info, html! {
+            (ui::notice(if event.cancelled { Tone::Warning } else { Tone::Info }, html! {
                 (text)
                 @if let Some(room) = event.waiting_room.as_ref().filter(|room| status == Status::Announced && room.lobby_at_ms > now_ms()) {
                     " " (at("browse.notice.lobby", room.lobby_at_ms))
@@ -264,7 +282,7 @@ async fn other_dates(cx: &Context, event: &api::Event) -> Markup {
         .collect();
     html! {
         @if !others.is_empty() {
-            section.card {
+            section.card id="dates" {
                 h2 { (cx.t("browse.event.dates")) }
                 ul.list {
                     @for other in others {

@@ -1,28 +1,29 @@
 //! The home page: what is popular, what goes on sale soon, and what is on next.
 
-use super::cards;
-use super::catalogue::{Catalogue, facet_name, find, kind_name, search_url};
+use super::catalogue::{Catalogue, find, search_url};
+use super::{cards, shortcuts};
 use crate::prelude::*;
 
-const RAIL_SIZE: u32 = 4;
+const RAIL_SIZE: usize = 4;
 const NEXT_MAX: usize = 12;
-const KINDS_MAX: usize = 8;
 
 pub async fn page(cx: Context) -> Reply {
     let Catalogue { overview, all } = Catalogue::load(&cx).await?;
     let ordered = |order: api::EventOrder| api::SearchEventsRequest {
         order: order.into(),
-        page_size: RAIL_SIZE,
+        page_size: 2 * RAIL_SIZE as u32,
         ..all.clone()
     };
     let hot = find(&cx, ordered(api::EventOrder::Hot)).await?;
     let soon = find(&cx, ordered(api::EventOrder::Upcoming)).await?;
-    let hot: Vec<_> = hot
+    let mut hot: Vec<_> = hot
         .events
         .iter()
         .filter(|event| event.popularity > 0)
         .collect();
-    let soon: Vec<_> = soon.events.iter().collect();
+    hot.sort_by_key(|event| event.sold_out);
+    hot.truncate(RAIL_SIZE);
+    let soon: Vec<_> = soon.events.iter().take(RAIL_SIZE).collect();
     let next = &overview.events[..overview.events.len().min(NEXT_MAX)];
     let body = html! {
         section.banner {
@@ -33,13 +34,7 @@ pub async fn page(cx: Context) -> Reply {
                 button.button.primary { (cx.t("browse.search.submit")) }
             }
         }
-        @if overview.kinds.len() > 1 {
-            nav.chips aria-label=(cx.t("browse.search.kind")) {
-                @for kind in overview.kinds.iter().take(KINDS_MAX) {
-                    a.chip href=(search_url(&cx, &[("kind", &kind.value)])) { (kind_name(&cx, facet_name(&cx, kind))) }
-                }
-            }
-        }
+        (shortcuts::chips(&cx, &overview))
         @if overview.total > 1 {
             (cards::rail(&cx, cx.t("browse.home.hot"), Some(search_url(&cx, &[("sort", "popular")])), &hot))
             (cards::rail(&cx, cx.t("browse.home.soon"), Some(search_url(&cx, &[("sort", "soon")])), &soon))
@@ -53,9 +48,12 @@ pub async fn page(cx: Context) -> Reply {
                     a href=(cx.url("/search")) { (cx.t("browse.see_all")) }
                 }
                 (cards::grid(&cx, next))
+                @if overview.total as usize > next.len() {
+                    div.row.center { a.button href=(cx.url("/search")) { (cx.t("browse.all_events")) } }
+                }
             }
         }
     };
     let page = Page::new(&cx, cx.t("browse.home.next")).description(cx.t("browse.home.lead"));
-    page.show(body).await
+    page.style("browse.css").show(body).await
 }

@@ -52,12 +52,21 @@ fn all<'a>(cx: &Context, event: &'a api::Event) -> Vec<&'a api::EventMedium> {
     media
 }
 
-/// Returns the path of the first uploaded picture.
-pub fn cover(cx: &Context, event: &api::Event) -> Option<String> {
-    let first = all(cx, event)
+/// Renders the first uploaded picture, or else artwork. A blurred copy fills the space beside an upright poster.
+pub fn cover(cx: &Context, event: &api::Event, loading: &str) -> Markup {
+    let Some(first) = all(cx, event)
         .into_iter()
-        .find(|medium| !medium.upload_id.is_empty())?;
-    Some(picture_path(event.event_id, &first.upload_id))
+        .find(|medium| !medium.upload_id.is_empty())
+    else {
+        return ui::poster(event, None);
+    };
+    let path = picture_path(event.event_id, &first.upload_id);
+    html! {
+        div.poster.cover {
+            img.backdrop src=(path) alt="" loading=(loading);
+            img src=(path) alt=(first.caption) loading=(loading);
+        }
+    }
 }
 
 /// Returns the absolute URLs of all pictures, for search engines and link previews.

@@ -116,7 +116,15 @@ pub async fn page(cx: Context) -> Reply {
     let catalogue = Catalogue::load(&cx).await?;
     let query = Query::read(&cx, &catalogue);
     let results = if query.errors.is_empty() {
-        let found = find(&cx, query.request.clone()).await?;
+        let mut found = find(&cx, query.request.clone()).await?;
+        let words = with_listed_kinds(&cx, &catalogue.overview.kinds);
+        if found.total == 0 && words != query.request.words && words.len() <= TEXT_BYTES_MAX {
+            let request = api::SearchEventsRequest {
+                words,
+                ..query.request.clone()
+            };
+            found = find(&cx, request).await?;
+        }
         results(&cx, &found)
     } else {
         html! {}
@@ -124,6 +132,7 @@ pub async fn page(cx: Context) -> Reply {
     let body = html! {
         h1 { (cx.t("browse.search.title")) }
         (form(&cx, &catalogue.overview, &query))
+        @if query.errors.is_empty() { (applied(&cx, &catalogue.overview, &query)) }
         (results)
     };
     Page::new(&cx, cx.t("browse.search.title"))
@@ -132,6 +141,18 @@ pub async fn page(cx: Context) -> Reply {
         .status(if query.errors.is_empty() { 200 } else { 422 })
         .show(body)
         .await
+}
+
+/// Returns the search words, with "concerts" or the shop's own translation replaced by the kind that listings have.
+fn with_listed_kinds(cx: &Context, kinds: &[api::Facet]) -> String {
+    let words = cx.value("q").split_whitespace().map(|word| {
+        let singular = word.strip_suffix(['s', 'S']).unwrap_or(word);
+        let meant = kinds
+            .iter()
+            .find(|kind| kind_name(cx, &kind.value).eq_ignore_ascii_case(singular));
+        meant.map_or(word, |kind| &kind.value)
+    });
+    words.collect::<Vec<_>>().join(" ")
 }
 
 fn form(cx: &Context, facets: &api::SearchEventsResponse, query: &Query) -> Markup {
@@ -176,11 +197,13 @@ fn form(cx: &Context, facets: &api::SearchEventsResponse, query: &Query) -> Mark
             @if let Some(message) = ["q", "kind", "organiser"].into_iter().find_map(|name| query.error(name)) {
                 (ui::notice(Tone::Danger, message))
             }
-            @for name in ["sort", "series", "organiser"] {
+            // The other orders also leave events out, which a new search must not inherit.
+            @if cx.value("sort") == "price" { input type="hidden" name="sort" value="price"; }
+            @for name in ["series", "organiser"] {
                 @if !cx.value(name).is_empty() { input type="hidden" name=(name) value=(cx.value(name)); }
             }
             details.card open[!query.errors.is_empty()] {
-                summary { (cx.t("browse.search.filters")) @if active > 0 { " (" (active) ")" } }
+                summary { (cx.t("browse.search.filters")) }
                 div.filters {
                     (ui::select(cx, "kind", cx.t("browse.search.kind"), &kinds, ""))
                     (Field::new(cx, "place", cx.t("browse.search.place")).max(60).error(query.error("place")))
@@ -209,6 +232,48 @@ fn form(cx: &Context, facets: &api::SearchEventsResponse, query: &Query) -> Mark
     }
 }
 
+/// Shows each filter in use as a link that removes it.
+fn applied(cx: &Context, facets: &api::SearchEventsResponse, query: &Query) -> Markup {
+    let label = |name: &str| {
+        let value = cx.value(name);
+        let day = read_day(value).map(|day| cx.day(day)).unwrap_or_default();
+        match name {
+            "kind" => {
+                let facet = facets
+                    .kinds
+                    .iter()
+                    .find(|kind| kind.value.eq_ignore_ascii_case(value));
+                kind_name(cx, facet.map_or(value, |facet| facet_name(cx, facet)))
+            }
+            "from" => cx.tf("browse.search.from_day", &[("day", &day)]),
+            "to" => cx.tf("browse.search.to_day", &[("day", &day)]),
+            "price" => {
+                let currency = facets
+                    .currencies
+                    .iter()
+                    .find(|one| one.value == query.request.currency);
+                let price = currency.zip(query.request.price_most).map_or_else(
+                    || value.to_owned(),
+                    |(currency, most)| cx.money(most, &currency.value, currency.decimals),
+                );
+                cx.tf("browse.search.up_to", &[("price", &price)])
+            }
+            "series" => cx.t("browse.search.one_series").to_owned(),
+            _ => value.to_owned(),
+        }
+    };
+    let names = FILTERS.into_iter().chain(["series", "organiser"]);
+    html! {
+        div.row.applied {
+            @for name in names.filter(|name| !cx.value(name).is_empty()) {
+                a.chip href=(changed(cx, name, "")) {
+                    span.sr-only { (cx.t("browse.search.remove")) " " } (label(name)) (ui::icon("close"))
+                }
+            }
+        }
+    }
+}
+
 fn results(cx: &Context, found: &api::SearchEventsResponse) -> Markup {
     let orders = [
         ("", cx.t("browse.search.by_date")),
@@ -220,9 +285,9 @@ fn results(cx: &Context, found: &api::SearchEventsResponse) -> Markup {
     html! {
         div.row.between {
             h2 { (cx.tn("browse.search.found", found.total)) }
-            nav.chips aria-label=(cx.t("browse.search.sort")) {
+            nav.tabs.sort aria-label=(cx.t("browse.search.sort")) {
                 @for (order, label) in orders {
-                    a.chip href=(changed(cx, "sort", order)) aria-current=[(order == cx.value("sort")).then_some("true")] { (label) }
+                    a href=(changed(cx, "sort", order)) aria-current=[(order == cx.value("sort")).then_some("true")] { (label) }
                 }
             }
         }
