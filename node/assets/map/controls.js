@@ -42,7 +42,7 @@ function walk(painter, key) {
   if (next >= hall.size) return;
   painter.cursor = next;
   const [x, y] = painter.at(next);
-  const isSeen = x > 0 && y > 0 && x < canvas.width && y < canvas.height;
+  const isSeen = Math.min(x, y, canvas.width - x, canvas.height - y) > (painter.isZoomed ? 64 * devicePixelRatio : 0);
   painter.move(isSeen ? 0 : canvas.width / 2 - x, isSeen ? 0 : canvas.height / 2 - y);
 }
 
@@ -72,10 +72,11 @@ export function followPointers(painter, pick, hover) {
     painter.zoom(Math.hypot(x - other[0], y - other[1]) / (Math.hypot(before[0] - other[0], before[1] - other[1]) || 1), other[0], other[1]);
   };
   canvas.onpointerup = (event) => {
-    if (down.delete(event.pointerId) && travelled < 6 * devicePixelRatio) pick(seatAt(place(event)), place(event));
+    if (down.delete(event.pointerId) && travelled < 12 * devicePixelRatio) pick(seatAt(place(event)), place(event));
   };
   canvas.onpointercancel = (event) => down.delete(event.pointerId);
   canvas.addEventListener("wheel", (event) => {
+    if (!painter.isZoomed && event.deltaY > 0 && !event.ctrlKey) return;
     event.preventDefault();
     const [x, y] = place(event);
     painter.zoom(Math.exp(-event.deltaY * 0.0015), x, y);

@@ -24,7 +24,10 @@ export function inkOn(colour) {
 /** Returns the lowest and the highest value. @param {Iterable<number>} values */
 export function span(values) {
   let [low, high] = [Infinity, -Infinity];
-  for (const value of values) [low, high] = [Math.min(low, value), Math.max(high, value)];
+  for (const value of values) {
+    low = Math.min(low, value);
+    high = Math.max(high, value);
+  }
   return [low, high];
 }
 
@@ -40,8 +43,16 @@ export class Labels {
       const end = hall.first[section + 1] ?? hall.size;
       if (end === first) return [];
       const [[left, right], [top, bottom]] = [hall.x, hall.y].map((axis) => span(axis.subarray(first, end)));
-      const seat = hall.nearest((left + right) / 2, isAbove ? top : (top + bottom) / 2, first, end, Infinity);
-      return [{ section, size: end - first, x: isAbove ? (left + right) / 2 : hall.x[seat], y: hall.y[seat] }];
+      const seat = hall.nearest((left + right) / 2, (top + bottom) / 2, first, end, Infinity);
+      const next = Math.min(end - 1, seat + 1);
+      const angle = Math.atan((hall.y[next] - hall.y[seat]) / (hall.x[next] - hall.x[seat])) || 0;
+      // The section's extent along its rows and across them.
+      const [cos, sin] = [Math.cos(angle), Math.sin(angle)];
+      const [along, across] = [[cos, sin], [-sin, cos]].map(([a, b]) => span(hall.x.slice(first, end).map((x, at) => x * a + hall.y[first + at] * b)));
+      const [length, depth] = [along, across].map(([low, high]) => high - low + hall.pitch);
+      const [x, y] = isAbove ? [(left + right) / 2, top] : [hall.x[seat], hall.y[seat]];
+      const code = /(?:^|\s)(\w?\d{1,3}|\w)$/.exec(hall.sections[section].name)?.[1];
+      return [{ section, seat, size: end - first, x, y, bottom, angle, length, depth, code }];
     }).sort((a, b) => b.size - a.size);
   }
 
@@ -83,31 +94,56 @@ export class Labels {
     }
   }
 
-  /** Paints the name and note of each section that has room for them. */
-  paintSections() {
-    const { pen, hall, view, theme, canvas, spacing, noteOf } = this.painter;
+  /** Paints the name and note of each section that has room for them, or else its number.
+   * @param {(seat: number) => string} colourOf */
+  paintSections(colourOf) {
+    const { pen, hall, view, theme, canvas, spacing, blocksBelow, noteOf } = this.painter;
     if (!this.isAbove && spacing >= CLOSE_UP) return;
-    const size = (spacing < 8 ? 10 : 12) * devicePixelRatio;
-    const gap = this.isAbove ? 0 : size * 3;
+    const size = (this.isAbove && spacing < 6 ? 10 : 12) * devicePixelRatio;
+    const gap = this.isAbove ? 0 : size * 1.5;
     /** @type {number[][]} */
     const placed = [];
     for (const anchor of this.anchors) {
       let [x, y] = [anchor.x * view.scale + view.x, anchor.y * view.scale + view.y];
       if (x < 0 || y < 0 || x > canvas.width || y > canvas.height) continue;
+      if (!this.isAbove && anchor.code && anchor.length * view.scale < size * 8) {
+        // A plate hides seats, so it must be much smaller than its section.
+        const fitting = Math.min(size, Math.min(anchor.length * 0.42, anchor.depth * 0.85) * view.scale * (spacing < blocksBelow ? 1 : 0.4));
+        if (fitting < 6.5 * devicePixelRatio) continue;
+        pen.translate(x, y);
+        pen.rotate(anchor.angle);
+        pen.fillStyle = colourOf(anchor.seat);
+        if (spacing >= blocksBelow) this.#plate(0, 0, fitting * (0.6 * anchor.code.length + 0.4), fitting * 1.2);
+        write(pen, anchor.code, 0, 0, fitting, inkOn(pen.fillStyle));
+        pen.resetTransform();
+        continue;
+      }
       const parts = [hall.sections[anchor.section].name, noteOf(anchor.section)].filter(Boolean);
       const lines = this.isAbove && anchor.size > 60 ? [parts.join(" · ")] : parts;
       pen.font = font(size);
       const width = Math.min(canvas.width, Math.max(0, ...lines.map((line) => pen.measureText(line).width)) + size * 0.8);
       const height = size * (lines.length * 1.2 + 0.3);
       x = Math.max(width / 2, Math.min(canvas.width - width / 2, x));
-      if (this.isAbove) y -= height / 2 + hall.pitch * view.scale * 1.3;
+      if (this.isAbove) {
+        const offset = height / 2 + hall.pitch * view.scale * 0.6;
+        const { stage } = hall;
+        const coversStage = stage && (pen.isPointInPath(this.painter.path(stage.outline), x, y - offset - height / 2)
+          || Math.hypot(stage.x * view.scale + view.x - x, stage.y * view.scale + view.y - y + offset) < height * 2);
+        y = coversStage ? anchor.bottom * view.scale + view.y + offset : y - offset;
+      }
       if (placed.some(([px, py, w, h]) => Math.abs(px - x) < (w + width) / 2 + gap && Math.abs(py - y) < (h + height) / 2 + gap)) continue;
       placed.push([x, y, width, height]);
-      pen.fillStyle = theme.panel;
-      pen.beginPath();
-      (pen.roundRect ?? pen.rect).call(pen, x - width / 2, y - height / 2, width, height, size / 2);
-      pen.fill();
+      this.#plate(x, y, width, height);
       lines.forEach((line, at) => write(pen, line, x, y + (at - (lines.length - 1) / 2) * size * 1.2, size, at ? theme.quiet : theme.text, width));
     }
+  }
+
+  /** Clears the place for a label. @param {number} x @param {number} y @param {number} width @param {number} height */
+  #plate(x, y, width, height) {
+    const { pen, theme } = this.painter;
+    pen.fillStyle = theme.panel;
+    pen.beginPath();
+    (pen.roundRect ?? pen.rect).call(pen, x - width / 2, y - height / 2, width, height, 5 * devicePixelRatio);
+    pen.fill();
   }
 }

@@ -9,7 +9,8 @@ const SHAPED_FROM = 6;
 const WHEELCHAIR = new Path2D("M-1.5-7.5v.5M-1.5-4v5h5l2.5 5M-1.5-2h4M-4.5-1a4.3 4.3 0 1 0 6.5 5.5");
 const TICK = new Path2D("M-5 0l3.5 4 6.5-8");
 
-/** @typedef {{colours: string[], of: (seat: number) => number}} Colouring `of` is an index into the colours. */
+/** @typedef {{colours: string[], of: (seat: number) => number, ofArea?: (section: number) => number}} Colouring `of` and `ofArea` return
+ * an index into the colours. */
 
 export class Painter {
   /** @param {HTMLCanvasElement} canvas @param {import("./hall.js").Hall} hall @param {AbortSignal} signal
@@ -25,6 +26,11 @@ export class Painter {
     /** @type {Set<number>} */
     this.chosen = new Set();
     this.cursor = -1;
+    /** Below this spacing, rows merge into solid blocks. That needs the hall's labels, and whole repaints. */
+    this.blocksBelow = 0;
+    /** The scale at which the whole hall fits. */
+    this.scaleMin = 1;
+    this.onpaint = () => {};
     /** @type {Set<number>} */
     this.changed = new Set();
     this.isWholeDue = true;
@@ -48,16 +54,22 @@ export class Painter {
   }
 
   #resize() {
+    const { view, isZoomed, canvas: { width, height } } = this;
     this.canvas.width = Math.max(1, Math.round(this.canvas.clientWidth * devicePixelRatio));
     this.canvas.height = Math.max(1, Math.round(this.canvas.clientHeight * devicePixelRatio));
     this.fit();
+    if (isZoomed && view.scale > this.scaleMin) {
+      this.view = view;
+      this.move((this.canvas.width - width) / 2, (this.canvas.height - height) / 2);
+    }
     // A resized canvas is empty until it is painted.
     this.#paint();
   }
 
   fit() {
     const [[left, top, right, bottom], { width, height }] = [this.hall.box, this.canvas];
-    const scale = Math.min(width / (right - left), Math.max(1, height - 40 * devicePixelRatio) / (bottom - top), (48 * devicePixelRatio) / this.hall.pitch);
+    const scale = Math.min((width * 0.97) / (right - left), Math.max(1, height - (this.hall.stage ? 12 : 40) * devicePixelRatio) / (bottom - top), (48 * devicePixelRatio) / this.hall.pitch);
+    this.scaleMin = scale;
     this.view = { scale, x: (width - (right + left) * scale) / 2, y: (height - (bottom + top) * scale) / 2 };
     this.repaint();
   }
@@ -65,16 +77,22 @@ export class Painter {
   /** @param {number} factor */
   zoom(factor, x = this.canvas.width / 2, y = this.canvas.height / 2) {
     const view = this.view;
-    const scale = Math.min((96 * devicePixelRatio) / this.hall.pitch, Math.max(0.1 / this.hall.pitch, view.scale * factor));
+    const scale = Math.min((96 * devicePixelRatio) / this.hall.pitch, view.scale * factor);
+    if (scale <= this.scaleMin * 1.001) return this.fit();
     this.view = { scale, x: x - ((x - view.x) * scale) / view.scale, y: y - ((y - view.y) * scale) / view.scale };
+    this.move(0, 0);
+  }
+
+  /** Moves the hall, but never beyond the centre of the canvas. @param {number} right @param {number} down */
+  move(right, down) {
+    const { view, hall: { box }, canvas: { width, height } } = this;
+    view.x = Math.max(width / 2 - box[2] * view.scale, Math.min(width / 2 - box[0] * view.scale, view.x + right));
+    view.y = Math.max(height / 2 - box[3] * view.scale, Math.min(height / 2 - box[1] * view.scale, view.y + down));
     this.repaint();
   }
 
-  /** @param {number} right @param {number} down */
-  move(right, down) {
-    this.view.x += right;
-    this.view.y += down;
-    this.repaint();
+  get isZoomed() {
+    return this.view.scale > this.scaleMin;
   }
 
   /** The distance between two seats, in CSS pixels. */
@@ -111,21 +129,54 @@ export class Painter {
     }
     const colouring = this.colouring ?? { colours: STATES.map((state) => this.theme[state]), of: (/** @type {number} */ seat) => hall.state[seat] };
     const pitch = hall.pitch * this.view.scale;
-    // Gaps between seats of a pixel or two would wash the colours out.
-    const size = pitch < 3 ? Math.ceil(pitch) : pitch * 0.78;
+    // Gaps between seats of a pixel or two would wash the colours out, and overlaps would favour the seat painted last.
+    const size = pitch < 3 ? Math.max(1, pitch) : Math.round(pitch * 0.78);
     if (!isWhole) for (const seat of this.changed) this.#seat(seat, size, colouring, true);
-    else if (size < SHAPED_FROM) this.#dots(Math.round(size), colouring);
+    else if (this.spacing < this.blocksBelow) this.#blocks(pitch, colouring);
+    else if (size < this.#shapedFrom) this.#dots(size, colouring);
     else {
       pen.clearRect(0, 0, canvas.width, canvas.height);
       for (let seat = 0; seat < hall.size; seat++) this.#seat(seat, size, colouring, false);
     }
     if (isWhole) this.labels.paintBackground();
     hall.areas.forEach((area) => this.#area(area));
-    this.labels.paintSections();
-    for (const seat of this.chosen) this.#mark(seat, size, this.theme.text, true);
+    this.labels.paintSections((seat) => colouring.colours[colouring.of(seat)]);
+    for (const seat of this.chosen) this.#mark(seat, this.blocksBelow ? Math.max(size, 8 * devicePixelRatio) : size, this.theme.text, true);
     if (this.cursor >= 0) this.#mark(this.cursor, size * 1.3, this.theme.accent, false);
     [this.isWholeDue, this.frame] = [false, 0];
     this.changed.clear();
+    // While the whole hall is visible, a finger scrolls the page.
+    canvas.style.touchAction = this.isZoomed ? "none" : "pan-y";
+    this.onpaint();
+  }
+
+  get #shapedFrom() {
+    return this.blocksBelow ? 0 : SHAPED_FROM;
+  }
+
+  /** Paints adjacent seats of one colour as a thick line. Later colours cover earlier ones.
+   * @param {number} pitch @param {Colouring} colouring */
+  #blocks(pitch, { colours, of }) {
+    const { hall, pen, canvas } = this;
+    const paths = colours.map(() => new Path2D());
+    for (const { first, seats } of hall.rows) {
+      let isStart = true;
+      seats.forEach(({ aisle_after }, at) => {
+        const colour = of(first + at);
+        const isEnd = aisle_after || at === seats.length - 1 || of(first + at + 1) !== colour;
+        if (!isStart && !isEnd && at % 4) return;
+        const [x, y] = this.at(first + at);
+        if (isStart) paths[colour].moveTo(x, y);
+        if (!isStart || isEnd) paths[colour].lineTo(x + 0.01, y);
+        isStart = isEnd;
+      });
+    }
+    pen.clearRect(0, 0, canvas.width, canvas.height);
+    Object.assign(pen, { lineWidth: pitch * 1.9, lineCap: "square", lineJoin: "bevel" });
+    paths.forEach((path, at) => {
+      pen.strokeStyle = colours[at];
+      pen.stroke(path);
+    });
   }
 
   /** @param {number} size @param {Colouring} colouring */
@@ -140,11 +191,11 @@ export class Painter {
     const picture = pen.createImageData(width, height);
     const pixels = new Uint32Array(picture.data.buffer);
     for (let seat = 0; seat < hall.size; seat++) {
-      const x = Math.round(hall.x[seat] * view.scale + view.x - size / 2);
-      const y = Math.round(hall.y[seat] * view.scale + view.y - size / 2);
+      const x = hall.x[seat] * view.scale + view.x - size / 2;
+      const y = hall.y[seat] * view.scale + view.y - size / 2;
       if (x < 0 || y < 0 || x + size > width || y + size > height) continue;
       const colour = packed[of(seat)];
-      for (let down = 0; down < size; down++) for (let right = 0; right < size; right++) pixels[(y + down) * width + x + right] = colour;
+      for (let row = y | 0; row + 1 <= y + size; row++) for (let column = x | 0; column + 1 <= x + size; column++) pixels[row * width + column] = colour;
     }
     pen.putImageData(picture, 0, 0);
   }
@@ -156,10 +207,10 @@ export class Painter {
     const x = hall.x[seat] * view.scale + view.x;
     const y = hall.y[seat] * view.scale + view.y;
     if (x < -size || y < -size || x > this.canvas.width + size || y > this.canvas.height + size) return;
-    if (size < SHAPED_FROM) {
-      const side = Math.round(size);
+    if (size < this.#shapedFrom) {
+      const [left, top, right, bottom] = [x - size / 2, y - size / 2, x + size / 2, y + size / 2].map(Math.floor);
       pen.fillStyle = colours[of(seat)];
-      return pen.fillRect(Math.round(x - side / 2), Math.round(y - side / 2), side, side);
+      return pen.fillRect(left, top, right - left, bottom - top);
     }
     /** @param {string} colour @param {number} radius */
     const disc = (colour, radius) => {
@@ -206,7 +257,7 @@ export class Painter {
 
   /** A standing area is a bar along its longer side. @param {{section: number, outline: number[]}} area */
   #area({ section, outline }) {
-    const { pen, view, theme } = this;
+    const { pen, view, theme, colouring } = this;
     const [{ name, capacity }, counts] = [this.hall.sections[section], this.hall.countsOf(section)];
     const [xs, ys] = [view.x, view.y].map((shift, axis) => outline.filter((_, at) => at % 2 === axis).map((value) => value * view.scale + shift));
     const [left, top] = [Math.min(...xs), Math.min(...ys)];
@@ -218,14 +269,14 @@ export class Painter {
     if (height > width) pen.rotate(-Math.PI / 2);
     let from = -long / 2;
     for (const state of [SOLD, HELD, BLOCKED, FREE]) {
-      pen.fillStyle = theme[STATES[state]];
+      pen.fillStyle = colouring?.ofArea ? colouring.colours[colouring.ofArea(section)] : theme[STATES[state]];
       pen.fillRect(from, -short / 2, long, short);
       from += (long * counts[state]) / capacity;
     }
     const text = `${name}  ${this.noteOf(section)}`;
     pen.font = "600 20px system-ui, sans-serif";
     const size = Math.min(18 * devicePixelRatio, short * 0.4, (20 * long * 0.9) / pen.measureText(text).width);
-    if (size >= 7) write(pen, text, 0, 0, size, theme.panel);
+    if (size >= 7) write(pen, text, 0, 0, size, inkOn(String(pen.fillStyle)));
     pen.restore();
   }
 }

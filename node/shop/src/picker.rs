@@ -78,7 +78,7 @@ pub async fn picker(cx: &Context, picker: Picker<'_>) -> Result<Markup, Error> {
         Some(seats) if wanted == View::Map => (
             wanted,
             map::render(&form, seats),
-            chosen::render(&form, seats, &[]),
+            html! { (chosen::render(&form, seats, &[])) (map::legend(&form)) },
         ),
         Some(seats) => {
             let (main, listed) = list::render(&form, seats);
@@ -99,23 +99,26 @@ pub async fn picker(cx: &Context, picker: Picker<'_>) -> Result<Markup, Error> {
         link rel="stylesheet" href=(assets::url("seats.css"));
         @if view != wanted { (ui::notice(Tone::Warning, cx.t("seats.no_map"))) }
         @if cx.has("empty") { (ui::notice(Tone::Danger, cx.t("seats.empty"))) }
-        @if has_seats {
-            nav.tabs id="views" aria-label=(cx.t("seats.views")) {
-                @for (tab, label) in tabs {
-                    a.js-only[tab == View::Map] href=(form.choice.url_of(tab, picker.url))
-                        aria-current=[(tab == view).then_some("page")] { (label) }
-                }
-            }
-        }
         form.picker id="picker" method="post" action=(picker.url) {
             (cx.form_key())
             input type="hidden" name="view" value=(view.name());
             // Enter uses the first button, which must not be the one that changes the section.
             @if view == View::List { button hidden {} }
-            div.stack.picker-main { (main) }
+            div.stack.picker-main {
+                @if has_seats {
+                    nav.tabs id="views" aria-label=(cx.t("seats.views")) {
+                        @for (tab, label) in tabs {
+                            a.js-only[tab == View::Map] href=(form.choice.url_of(tab, picker.url))
+                                aria-current=[(tab == view).then_some("page")] { (label) }
+                        }
+                    }
+                }
+                (main)
+            }
             div.stack.picker-side {
                 (aside)
                 @if let Some(extra) = &picker.extra { (extra) }
+                @if view != View::Best { p.muted.small { (cx.t("seats.not_held")) } }
             }
             div.action-bar {
                 div.grow id="total" role="status" {}
@@ -132,6 +135,15 @@ impl Form<'_> {
         let mut available = Availability::load(self.cx, self.picker.event_id, &self.offered.offer)
             .await
             .ok()?;
+        let mut categories = 0..self.offered.offer.categories.len() as u32;
+        if !categories.all(|category| self.sells(category)) {
+            for (section, details) in (0..).zip(&plan.map.sections) {
+                let seats = (0..).zip(details.rows.iter().flat_map(|row| &row.seats));
+                for (seat, _) in seats.filter(|(_, seat)| !self.sells(seat.category)) {
+                    available.set(api::SeatRef { section, seat }, false);
+                }
+            }
+        }
         self.held().for_each(|seat| available.set(seat, true));
         // The refusal may be newer than the watch.
         if let Some(refusal) = self.picker.refusal
@@ -171,6 +183,15 @@ impl Form<'_> {
                 (first..first + count).map(move |seat| api::SeatRef { section, seat })
             },
         )
+    }
+
+    /// Returns false for add-ons, and for a category that has no price and that no promo code can unlock.
+    fn sells(&self, category: u32) -> bool {
+        let offer = &self.offered.offer;
+        let needs_price = !offer.currency.is_empty() && !offer.takes_codes;
+        let category = offer.categories.get(category as usize);
+        category
+            .is_some_and(|category| !(category.add_on || needs_price && category.prices.is_empty()))
     }
 
     fn tickets_max(&self) -> u32 {
@@ -252,7 +273,8 @@ impl Form<'_> {
                 let sections: Vec<_> = price.sections.iter().map(|one| (one.section, one.total)).collect();
                 json!({"total": price.total, "most": price.total_most, "once": price.order_fees, "sections": sections})
             });
-            json!({"name": self.name(&category.name), "color": self.color(index), "price": price})
+            let (name, color) = (self.name(&category.name), self.color(index));
+            json!({"name": name, "color": color, "closed": !self.sells(index), "price": price})
         });
         json!({
             "categories": categories.collect::<Vec<_>>(),

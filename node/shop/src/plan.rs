@@ -82,11 +82,6 @@ impl Plan {
         })
     }
 
-    pub fn has_wheelchair_places(&self) -> bool {
-        let rows = self.map.sections.iter().flat_map(|section| &section.rows);
-        rows.flat_map(|row| &row.seats).any(|seat| seat.accessible)
-    }
-
     pub fn category(&self, seat: api::SeatRef) -> Option<u32> {
         let section = self.map.sections.get(seat.section as usize)?;
         if section.rows.is_empty() {

@@ -3,7 +3,7 @@
 mod selection;
 
 use crate::offer::{self, Offered};
-use crate::picker::{Choice, Picker, picker};
+use crate::picker::{Area, Choice, Picker, picker};
 use crate::plan::availability::Availability;
 use crate::plan::{compact, plan};
 use crate::prelude::*;
@@ -82,12 +82,18 @@ impl Failure {
             .as_ref()
             .filter(|refusal| refusal.is("PRICE_ABOVE_MAXIMUM"));
         let new_total = too_high.and_then(|refusal| refusal.number("total"));
+        let is_full = refusal
+            .as_ref()
+            .is_some_and(|refusal| refusal.is("SOLD_OUT") || refusal.is("NOT_ENOUGH_ADJACENT"));
         let money = |amount| cx.money(amount, &offer.currency, offer.decimals);
         let message = match new_total.zip(shown) {
             Some((total, shown)) => cx.tf(
                 "seats.price_changed",
                 &[("total", &money(total)), ("shown", &money(shown))],
             ),
+            None if is_full && matches!(Choice::read(cx).area, Area::Wheelchair(_)) => {
+                cx.t("seats.no_wheelchair_place").to_owned()
+            }
             None => cx.recover(error)?,
         };
         Ok(Failure {
@@ -157,7 +163,7 @@ async fn show(
         });
     let content = html! {
         (ui::event_header(cx, event))
-        h1 { (title) }
+        h1.sr-only[!is_adding] { (title) }
         @if let Some(failure) = &failure { (ui::notice(Tone::Danger, failure.message.as_str())) }
         @if !held.is_empty() { (ui::notice(Tone::Info, cx.t("seats.replaces"))) }
         (body)

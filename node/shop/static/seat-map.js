@@ -10,6 +10,8 @@ const POLL_MS = 800;
 const RETRY_MS = 3000;
 /** The distance between seats, in CSS pixels, after zooming in on a section. */
 const TOUCH_SPACING = 32;
+/** Below the first spacing, sections are solid blocks. At the second, they have room for their names and prices. */
+const [BLOCK_SPACING, SECTION_SPACING] = [3.5, 7];
 
 /** @typedef {import("./hall.js").Shape} Shape */
 /** The format of `plan/compact.rs`.
@@ -17,7 +19,7 @@ const TOUCH_SPACING = 32;
  *   sections: (import("./hall.js").Section & {rows: [string, number][]})[]}} Plan */
 
 /** @type {{plan: string, seats: string, names: [string, string][], photos: [number, string][], held: number[][],
- *   tables: number[], texts: Record<string, string>}} */
+ *   soldOut?: number[], tables: number[], texts: Record<string, string>}} */
 const data = JSON.parse(byId("map-data").textContent ?? "");
 const { texts } = data;
 const canvas = /** @type {HTMLCanvasElement} */ (byId("map"));
@@ -64,13 +66,21 @@ function decode(plan) {
 const [planBytes, firstBits] = await Promise.all([load(data.plan), load(data.seats)]);
 const hall = decode(JSON.parse(new TextDecoder().decode(planBytes)));
 /** Each section's lowest price. */
-const notes = hall.sections.map(({ category }, section) => money(priceOf(category, section)));
+const notes = hall.sections.map(({ category }, section) => (data.soldOut?.includes(section) ? texts.sold_out : money(priceOf(category, section))));
 const painter = new Painter(canvas, hall, new AbortController().signal, (section) => notes[section]);
 painter.colouring = {
   get colours() {
     return [painter.theme.blocked, ...offer.categories.map(({ color }) => color)];
   },
   of: (seat) => (hall.state[seat] === FREE ? hall.category[seat] + 1 : 0),
+  ofArea: (section) => (data.soldOut?.includes(section) ? 0 : hall.sections[section].category + 1),
+};
+painter.blocksBelow = BLOCK_SPACING;
+painter.onpaint = () => {
+  if (!painter.isZoomed) return;
+  painter.onpaint = () => {};
+  // The map works without the guides.
+  import("./seat-zoom.js").then(({ addGuides }) => addGuides(painter), () => {});
 };
 const held = new Set(data.held.filter(([section]) => !hall.standing[section]).map(([section, seat]) => hall.first[section] + seat));
 /** While the form is on its way, the buyer's own hold must not look like somebody else's. */
@@ -99,6 +109,14 @@ function describe(seat) {
   const text = seat < 0 ? texts.map_hint : [...Object.values(facts(seat)), state].filter(Boolean).join(" · ");
   if (status.textContent !== text) status.textContent = text;
   canvas.style.cursor = seat < 0 ? "" : "pointer";
+}
+
+/** @param {number} seat */
+function describeSection(seat) {
+  const { section } = hall.locate(seat);
+  const text = [hall.sections[section].name, notes[section]].filter(Boolean).join(" · ");
+  if (status.textContent !== text) status.textContent = text;
+  canvas.style.cursor = "zoom-in";
 }
 
 /** Chooses a seat or its whole table, or undoes that. @param {number} seat */
@@ -131,11 +149,14 @@ function tap(seat, [x, y]) {
   const { view, pen } = painter;
   const area = hall.areas.find(({ outline }) => pen.isPointInPath(painter.path(outline), x, y));
   if (area && seat < 0) {
+    if (data.soldOut?.includes(area.section)) return;
     const url = new URL(byId("views").querySelectorAll("a")[0].href);
     url.searchParams.set("category", `s${area.section}`);
     location.assign(url);
   } else if (painter.spacing < CLOSE_UP) {
-    painter.show(hall.nearest((x - view.x) / view.scale, (y - view.y) / view.scale, 0, hall.size, Infinity), TOUCH_SPACING);
+    const nearest = hall.nearest((x - view.x) / view.scale, (y - view.y) / view.scale, 0, hall.size, Infinity);
+    painter.show(nearest, painter.spacing < BLOCK_SPACING ? SECTION_SPACING : TOUCH_SPACING);
+    describeSection(nearest);
   } else toggle(seat);
 }
 
@@ -169,7 +190,8 @@ function takeAvailability(bits) {
     /** @type {Set<number>} */
     const categories = new Set();
     for (let at = 0; at < count; at++) {
-      const state = bits[byte + (at >> 3)] & (1 << (at & 7)) || held.has(first + at) ? FREE : BLOCKED;
+      const isOffered = bits[byte + (at >> 3)] & (1 << (at & 7)) && !offer.categories[hall.category[first + at]].closed;
+      const state = isOffered || held.has(first + at) ? FREE : BLOCKED;
       if (state === FREE) categories.add(hall.category[first + at]);
       if (state !== hall.state[first + at]) painter.repaint();
       hall.state[first + at] = state;
@@ -199,7 +221,7 @@ const keys = followKeys(painter, toggle, (seat) => {
   if (painter.spacing < CLOSE_UP) painter.show(seat, TOUCH_SPACING);
   describe(seat);
 });
-followPointers(painter, tap, describe);
+followPointers(painter, tap, (seat) => (seat >= 0 && painter.spacing < CLOSE_UP ? describeSection(seat) : describe(seat)));
 for (const button of form.querySelectorAll("[data-key]")) button.addEventListener("click", keys[button.getAttribute("data-key") ?? ""]);
 viewer.addEventListener("toggle", showView);
 form.addEventListener("change", showChoice);

@@ -35,9 +35,12 @@ export function sketch(hall, seat) {
   const [halfWidth, halfDepth] = [0, 1].map((axis) => span(outline.map((corner) => corner[axis]))[1]);
   const isPitch = 4 * halfWidth * halfDepth > STAGE_AREA_MAX;
   const places = Array.from(hall.x, (x, at) => place(x, hall.y[at]));
-  const distances = places.map(([x, y]) => Math.hypot(Math.max(0, Math.abs(x) - halfWidth), Math.max(0, Math.abs(y) - halfDepth)));
-  const [front] = span(distances);
-  const floors = distances.map((distance) => (distance - front) * (isPitch ? 0.5 : 0.18));
+  const distances = places.map(([x, y]) => (isPitch ? Math.hypot(x, y) : Math.hypot(Math.max(0, Math.abs(x) - halfWidth), Math.max(0, Math.abs(y) - halfDepth))));
+  // Around a pitch, each direction has a front row of its own.
+  const directions = places.map(([x, y]) => (isPitch ? (Math.round((Math.atan2(y, x) / Math.PI) * 60) + 60) % 120 : 0));
+  const fronts = Array(120).fill(Infinity);
+  directions.forEach((direction, at) => (fronts[direction] = Math.min(fronts[direction], distances[at])));
+  const floors = distances.map((distance, at) => (distance - fronts[directions[at]]) * (isPitch ? 0.55 : 0.18) + (isPitch ? 2 : 0));
 
   const [[eyeX, eyeY], eyeZ, stageZ] = [places[seat], floors[seat] + EYES, isPitch ? 0 : 0.7];
   const [heading, tilt] = [Math.atan2(-eyeY, -eyeX), Math.atan2(eyeZ - stageZ, Math.hypot(eyeX, eyeY))];
@@ -71,6 +74,7 @@ export function sketch(hall, seat) {
   light.addColorStop(1, "#12121c");
   pen.fillStyle = light;
   pen.fillRect(0, 0, WIDTH, HEIGHT);
+  if (isPitch) polygon(outline.map(([x, y]) => [x * 2, y * 2, 0]), "#2b3038");
   outline.forEach((from, at) => {
     const to = outline[(at + 1) % outline.length];
     polygon([[...from, 0], [...to, 0], [...to, stageZ], [...from, stageZ]], "#5c4a38");

@@ -5,7 +5,7 @@
 /** @param {string} id */
 export const byId = (id) => /** @type {HTMLElement} */ (document.getElementById(id));
 export const form = /** @type {HTMLFormElement} */ (byId("picker"));
-/** @type {{categories: {name: string, color: string, price: Price | null}[], currency: string, decimals: number, max: number,
+/** @type {{categories: {name: string, color: string, closed: boolean, price: Price | null}[], currency: string, decimals: number, max: number,
  *   texts: Record<string, string>}} */
 export const offer = JSON.parse(byId("picker-data").textContent ?? "");
 

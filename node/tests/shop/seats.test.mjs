@@ -36,7 +36,7 @@ async function proceed(page) {
   return page.url().includes("/c/");
 }
 
-check(4, "a wheelchair place and two seats beside it are bought by keyboard", async ({ cluster, url, tab }) => {
+check(4, "a wheelchair place and two seats beside it are bought by keyboard", async ({ cluster, url, tab, text }) => {
   const [id, page] = [await cluster.event(), await tab()];
   await page.goto(url(`/e/${id}`));
   await tabTo(page, "#buy", "Enter");
@@ -51,6 +51,9 @@ check(4, "a wheelchair place and two seats beside it are bought by keyboard", as
   await page.waitForURL(/\/o\//);
   assert.deepEqual(await stalls(cluster, id, "sold"), [332, 333, 334]);
 
+  const late = await tab();
+  await late.goto(url(`/e/${id}/tickets?wheelchair=1`));
+
   // The list keeps the other companion seat for its wheelchair place.
   await page.goto(url(`/e/${id}/tickets?view=list`));
   await tabTo(page, ".rows details:last-child summary", "Enter");
@@ -60,6 +63,8 @@ check(4, "a wheelchair place and two seats beside it are bought by keyboard", as
   await tabTo(page, "[value='0.363']", "Space", "Enter");
   await page.waitForURL(/\/c\//);
   assert.deepEqual(await stalls(cluster, id, "held"), [361, 362, 363]);
+  assert.equal(await proceed(late), false);
+  await late.getByText(text("seats.no_wheelchair_place")).waitFor();
 });
 
 check(5, "a held seat turns grey in another browser within three seconds", async ({ cluster, url, tab, text }) => {
@@ -142,4 +147,50 @@ check(3, "a price that rose is shown before the last seats are held", async ({ c
   const late = await tab();
   await until("nothing is left", async () => (await late.goto(url(`/e/${id}/tickets`))) && late.getByText(text("seats.none_left")).isVisible());
   await inspect(late, "no-tickets");
+});
+
+const BOWL = {
+  plan: "config/plans/bowl.json",
+  prices: 'currency = "EUR"\ntype = { id = "adult" }\n[prices]\nClub = {}\n"Category 1" = 90\n"Category 2" = 70\n"Category 3" = 55\n"Category 4" = 40\nStanding = 25',
+};
+
+check(5, "taps lead from a stadium to a section and a seat, or to its terrace", async ({ cluster, url, tab, text }) => {
+  const [id, page] = [await cluster.event({ name: "Derby", ...BOWL }), await tab({ hasTouch: true })];
+  await openMap(page, url(`/e/${id}/tickets?view=map`));
+  const { width, height } = await page.locator("#map").boundingBox();
+  await page.tap("#map", { position: { x: width / 2, y: height / 2 + width / 4 } });
+  await page.locator("#map-status").getByText(/^Lower 11\d · 90.00 EUR$/).waitFor();
+  await page.waitForSelector(".overview");
+  await page.tap("#map");
+  // Turning the phone keeps the seat in the centre.
+  await page.setViewportSize({ width: 740, height: 360 });
+  await page.waitForFunction(() => document.querySelector("#map").width > 360);
+  await page.tap("#map");
+  await page.locator("#total").getByText("90.00 EUR").waitFor();
+
+  await page.setViewportSize({ width: 360, height: 740 });
+  await press(page, text("seats.zoom_fit"));
+  await page.waitForSelector(".overview", { state: "hidden" });
+  await page.tap("#map", { position: { x: width / 8, y: height / 2 } });
+  await page.locator("label:has(:checked)").getByText("West Terrace").waitFor();
+
+  // The club's seats are not for sale.
+  await press(page, text("seats.list"));
+  assert.doesNotMatch(await page.textContent("[name=part]"), /Club 213/);
+});
+
+check(15, "a fresh instance sells standing places while browsing is shed", async ({ t, cluster, url, tab, text }) => {
+  const [id, page] = [await cluster.event({ name: "Replay", ...BOWL }), await tab()];
+  await cluster.ctl("shed", "browsing", "--for", "10m");
+  try {
+    const fresh = await cluster.instance();
+    t.after(() => fresh.kill());
+    await page.goto(url(`/e/${id}/tickets?view=map`, fresh.url));
+    await page.getByText(text("seats.no_map")).waitFor();
+    await page.getByLabel("West Terrace").check();
+    assert.ok(await proceed(page));
+    await page.locator("#pay").getByText("50.00 EUR").waitFor();
+  } finally {
+    await cluster.ctl("shed", "--off");
+  }
 });

@@ -128,7 +128,8 @@ impl Choice {
                 quantity,
                 category: area.category(),
                 accessible: matches!(area, Area::Wheelchair(_)),
-                allow_split: self.allow_split,
+                // Each part of a split party would take a wheelchair place.
+                allow_split: self.allow_split && !matches!(area, Area::Wheelchair(_)),
                 ..Default::default()
             }),
             _ => Line::Seats(api::ChosenSeats {

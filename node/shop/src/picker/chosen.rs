@@ -50,7 +50,6 @@ pub fn render(form: &Form<'_>, seats: &Seats, listed: &[api::SeatRef]) -> Markup
         @if is_map {
             details.card id="seat-view" hidden { summary { (cx.t("seats.view")) } figure {} }
         }
-        p.muted.small { (cx.t("seats.not_held")) }
     }
 }
 

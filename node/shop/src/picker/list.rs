@@ -146,20 +146,20 @@ fn parts<'a>(form: &Form<'_>, seats: &'a Seats) -> Vec<Part<'a>> {
                 label: String::new(),
                 available: 0,
             };
-            let (mut available, mut cheapest, mut has_wheelchair) = (0, 0, false);
+            let (mut available, mut categories, mut has_wheelchair) = (0, BTreeSet::new(), false);
             for (_, seat) in part
                 .seats()
                 .filter(|(seat, _)| seats.available.contains(*seat))
             {
                 available += 1;
-                cheapest = seat.category.max(cheapest);
+                categories.insert(seat.category);
                 has_wheelchair |= seat.accessible;
             }
-            if available > 0 && form.all_in(cheapest).is_some() {
-                labels.push(cx.tf(
-                    "seats.from",
-                    &[("price", &form.price(cheapest, Some(section)))],
-                ));
+            let prices = categories
+                .into_iter()
+                .filter_map(|category| form.offered.price(category, Some(section)));
+            if let Some(lowest) = prices.min().filter(|_| !form.picker.hide_prices) {
+                labels.push(cx.tf("seats.from", &[("price", &form.money(lowest))]));
             }
             labels.extend(has_wheelchair.then(|| cx.t("seats.wheelchair").to_owned()));
             (part.label, part.available) = (labels.join(" · "), available);

@@ -43,7 +43,6 @@ pub fn render(form: &Form<'_>, seats: &Seats) -> Markup {
         "photos": photos(form, &seats.plan.map),
         "texts": Map::from_iter(texts),
     });
-    let categories = &form.offered.offer.categories;
     html! {
         @for url in [&plan_url, &seats_url] { link rel="preload" as="fetch" crossorigin href=(url); }
         @for (name, _) in onsale_assets::FILES { link rel="modulepreload" href=(assets::url(name)); }
@@ -57,9 +56,17 @@ pub fn render(form: &Form<'_>, seats: &Seats) -> Markup {
                 button type="button" data-key="0" aria-label=(cx.t("seats.zoom_fit")) { (ui::icon("undo")) }
             }
         }
-        ul.map-legend.small.js-only {
+        (ui::json_script("application/json", "map-data", &data))
+        script type="module" src=(assets::url("seat-map.js")) {}
+    }
+}
+
+pub fn legend(form: &Form<'_>) -> Markup {
+    let (cx, categories) = (form.cx, &form.offered.offer.categories);
+    html! {
+        ul.card.map-legend.small.js-only {
             @for (index, category) in (0..).zip(categories) {
-                @if category.has_seats {
+                @if form.sells(index) && (category.has_seats || category.tickets > 0) {
                     li { (form.swatch(index)) (form.name(&category.name)) " " b { (form.price(index, None)) } }
                 }
             }
@@ -68,8 +75,6 @@ pub fn render(form: &Form<'_>, seats: &Seats) -> Markup {
                 li { (ui::icon("wheelchair")) (cx.t("seats.wheelchair")) }
             }
         }
-        (ui::json_script("application/json", "map-data", &data))
-        script type="module" src=(assets::url("seat-map.js")) {}
     }
 }
 
