@@ -407,9 +407,10 @@ fn what_makes_a_ticket_stays_once_something_is_sold_but_batches_may_change() {
 #[test]
 fn an_inventory_is_stored_as_ever() {
     let sums = ["festival", "museum", "railway"].map(|name| {
-        // The sums are of the examples as they were released, with their dates in 2027.
+        // The sums are of the examples as they were released, with their dates in 2027 and no timetable.
         let released = |text: &str| text.replace("2083-", "2027-").replace("2084-", "2028-");
         let [plan, policy] = ["plans", "policies"].map(|part| released(&file(part, name)));
+        let policy = policy.replace("\ntimes = [\"06:24\"", "\n# ");
         let house = House::new(
             name,
             &plan,
