@@ -55,6 +55,10 @@ impl SaleState {
         if !self.trail.is_empty() {
             released = xxh3_64_with_seed(&self.trail.to_bytes(), released);
         }
+        if self.ended != self.released_endings() {
+            let order: Vec<u8> = self.ended.iter().map(|hold| hold.ending as u8).collect();
+            released = xxh3_64_with_seed(&order, released);
+        }
         let has_prices = !self.prices.lists.is_empty();
         let has_ticket_codes = self.gate != TicketCodes::default();
         let has_payments = !self.payments.is_empty();
@@ -116,6 +120,13 @@ impl SaleState {
         words.hasher.digest()
     }
 
+    /// Returns the ended holds in the order that the first release requires: the confirmed ones first.
+    pub fn released_endings(&self) -> Vec<EndedHold> {
+        let mut ended = self.ended.clone();
+        ended.sort_by_key(|hold| hold.ending != Ending::Confirmed);
+        ended
+    }
+
     /// Over what the first release knew of a sale, as it computed it.
     pub fn released_hash(&self) -> u64 {
         let SaleState {
@@ -131,7 +142,7 @@ impl SaleState {
             planes,
             holds,
             orders,
-            ended,
+            ended: _,
             successes,
             rejections,
             watermarks,
@@ -159,7 +170,7 @@ impl SaleState {
         hash_all(planes, &mut words, hash_planes);
         hash_all(holds, &mut words, hash_hold);
         hash_all(orders, &mut words, hash_order);
-        hash_all(ended, &mut words, hash_ended);
+        hash_all(&self.released_endings(), &mut words, hash_ended);
         hash_all(successes, &mut words, hash_success);
         hash_all(rejections, &mut words, hash_rejection);
         hash_all(

@@ -296,3 +296,19 @@ fn promo_codes_and_their_uses_are_restored() {
     assert!(sale.export() == clerk.sale.export());
     assert_eq!(sale.code_uses(&target(), "A-1"), 1);
 }
+
+/// Dumps keep the first release's format at every level.
+#[test]
+fn dump_is_readable_when_a_confirmation_follows_a_release() {
+    let mut clerk = Clerk::new();
+    clerk.sale.raise_level(3);
+    clerk.ask(Command::OpenSale);
+    for (step, hold) in [(0, 1), (3, 1), (0, 2), (4, 2)] {
+        clerk.step(step, hold);
+    }
+    let state = clerk.sale.export();
+    assert_ne!(state.ended, state.released_endings());
+    let dumped = restore(&to_proto(&state)).expect("reads");
+    assert_eq!(dumped.export().released_hash(), state.released_hash());
+    assert!(again(&bytes(&clerk.sale, 3)).export() == state);
+}
