@@ -52,6 +52,13 @@ pub fn opens_at_ms(sale: &Sale) -> u64 {
 
 impl Offer {
     pub fn of(sale: &Sale, channel: ChannelId, now_ms: u64) -> Offer {
+        let phase = sale.phase_at(now_ms);
+        // An announced sale is described as it will open, with its first batches.
+        let now_ms = if phase == Phase::Announced {
+            now_ms.max(opens_at_ms(sale))
+        } else {
+            now_ms
+        };
         let mut supply = sale.supply();
         let add_ons = supply.iter().filter(|place| place.is_add_on);
         let add_ons: Vec<Spot> = add_ons.map(spot).collect();
@@ -84,9 +91,8 @@ impl Offer {
             prices: sale.price_list().map(|(_, prices)| prices),
             stock: sale.rule_stock(),
             fares: (fares.clone().min().unwrap_or(1), fares.max().unwrap_or(1)),
-            at_ms: match sale.phase_at(now_ms) {
-                Phase::Announced => now_ms.max(opens_at_ms(sale)),
-                Phase::Open | Phase::Paused => now_ms,
+            at_ms: match phase {
+                Phase::Announced | Phase::Open | Phase::Paused => now_ms,
                 // The figures of a finished event must not change, or the archive would keep loading it.
                 Phase::Closed => sale.now_ms(),
             },
@@ -125,7 +131,8 @@ impl Offer {
 
     /// Returns the lowest all-in price of a category's first type, and the highest of any type.
     pub fn range(&self) -> Option<(i64, i64)> {
-        self.range_of(|place| place.available > 0)
+        self.range_of(|place| place.available > 0 && !place.is_accessible)
+            .or_else(|| self.range_of(|place| place.available > 0))
             .or_else(|| self.range_of(|_| true))
     }
 
@@ -156,6 +163,20 @@ impl Offer {
                 tickets: limit.min(places.iter().map(|place| place.available).sum()),
                 accessible_tickets: limit
                     .min(accessible.clone().map(|place| place.available).sum()),
+                ordinary_seats: places
+                    .iter()
+                    .filter(|place| place.is_seated && !place.is_accessible)
+                    .map(|place| place.available)
+                    .reduce(u32::saturating_add)
+                    .map(|seats| seats.min(limit)),
+                sections: places
+                    .chunk_by(|a, b| a.section == b.section)
+                    .map(|pools| pb::CategorySection {
+                        section: pools[0].section.into(),
+                        has_seats: pools[0].is_seated,
+                        tickets: limit.min(pools.iter().map(|pool| pool.available).sum()),
+                    })
+                    .collect(),
                 has_accessible: accessible.count() > 0,
                 has_seats: places.iter().any(|place| place.is_seated),
                 add_on,

@@ -4,6 +4,7 @@
 
 mod groups;
 mod products;
+mod quotes;
 mod season;
 mod slots;
 mod trips;
@@ -12,9 +13,14 @@ mod visit;
 use api::SectionKind;
 
 use self::products::Product;
-use self::visit::Visit;
-use crate::checkout::{Selection, place};
+use self::visit::{Problem, Visit};
+use crate::checkout::{Selection, place, with_codes};
 use crate::prelude::*;
+
+/// The parameters that choose a trip or a time slot.
+const CHOSEN: [&str; 4] = ["from", "to", "day", "slot"];
+/// Fees and taxes are rounded for the whole order, so it may cost this many minor units more for each further ticket.
+const ROUNDING: i64 = 2;
 
 pub fn routes(routes: &mut Routes) {
     routes.get("/e/{event}/places", page);
@@ -58,57 +64,135 @@ async fn page(cx: Context) -> Reply {
         Ok(visit) => visit,
         Err(elsewhere) => return Ok(Response::redirect(&elsewhere)),
     };
+    if cx.is_post() && cx.has("apply") {
+        let fields = cx
+            .fields()
+            .iter()
+            .map(|(name, value)| (name.as_str(), value.as_str()));
+        let kept = fields.filter(|(name, _)| {
+            name.starts_with("n.") || CHOSEN.contains(name) || *name == "wheelchair"
+        });
+        return Ok(Response::redirect(
+            &visit.url("places", &Vec::from_iter(kept)),
+        ));
+    }
     let mut inventory = visit::inventory(&cx, &visit.offered, None).await?;
     let trip = trips::chosen(&cx, &inventory);
-    let (chooser, products) = if inventory.stops.is_empty() {
+    let (chooser, mut products) = if inventory.stops.is_empty() {
         let (calendar, slot) = slots::calendar(&visit, &inventory);
         (calendar, products::list(&visit, &inventory, slot))
     } else if let Some(trip) = &trip {
         inventory = visit::inventory(&cx, &visit.offered, Some(trip.clone())).await?;
         let mut products = products::list(&visit, &inventory, None);
-        trips::set_fares(&visit, trip, &mut products).await;
+        quotes::set_fares(&visit, trip, &mut products).await;
         (trips::chooser(&visit, &inventory), products)
     } else {
         (trips::chooser(&visit, &inventory), Vec::new())
     };
-    let mut problem = None;
-    if cx.is_post() {
-        match hold(&visit, &products, trip).await {
+    let unlock = quotes::unlock(&visit, trip.clone(), &mut products);
+    let (has_code, mut problem) = match with_codes(&cx, visit.codes().len(), Box::pin(unlock)).await
+    {
+        Ok(is_accepted) => (is_accepted, None),
+        Err(error) => (false, Some(visit.problem(error, None)?)),
+    };
+    groups::narrow(&cx, &inventory, &mut products);
+    let has_products = !products.is_empty();
+    products.retain(|product| !product.prices.is_empty());
+    if cx.is_post() && problem.is_none() {
+        let shown = products::shown_total(&cx);
+        match hold(&visit, &products, trip, shown).await {
             Ok(checkout) => return Ok(Response::redirect(&checkout)),
-            Err(error) => problem = Some(cx.recover(error)?),
+            Err(error) => problem = Some(visit.problem(error, shown)?),
         }
     }
     let group = groups::explain(&visit, &inventory).await;
+    let links = links(&visit, &inventory).await;
     let body = html! {
+        @if has_code && problem.is_none() { (ui::notice(Tone::Success, cx.t("kinds.code_accepted"))) }
         (group)
+        @if cx.value("group").is_empty() { (links) }
         (chooser)
-        @if !products.is_empty() {
-            (cx.form(visit.url("places", &[]), html! {
-                (visit.hidden(&["from", "to", "day", "slot"]))
-                (products::cards(&visit, &products))
-                @if has_map(&visit.offered.offer, &inventory) {
-                    p { a href=(visit.url("tickets", &[("view", "map")])) { (cx.t("kinds.map_link")) } }
-                }
-                @if products.iter().any(|product| product.left > 0) || cx.is_post() { (visit.submit()) }
-            }))
-        }
+        @if has_products { (form(&visit, &products, problem.as_ref())) }
         (trips::timetable(&visit, &inventory))
     };
-    visit.show(cx.t("kinds.title"), problem, body).await
+    let header = ui::event_header(&cx, &visit.offered.event);
+    visit.show(header, cx.t("kinds.title"), problem, body).await
+}
+
+fn form(visit: &Visit, products: &[Product], problem: Option<&Problem>) -> Markup {
+    let (cx, offer) = (&visit.cx, &visit.offered.offer);
+    let order_fee = products
+        .iter()
+        .flat_map(|product| &product.prices)
+        .map(|price| price.order_fees)
+        .max();
+    let total = html! {
+        div.total.js-only id="total" role="status" data-currency=(offer.currency) data-decimals=(offer.decimals)
+            data-none=(cx.t("seats.none")) data-one=(cx.t("seats.tickets.one"))
+            data-other=(cx.t("seats.tickets.other")) { small.muted {} span.price {} }
+        script type="module" src=(crate::assets::url("kinds.js")) {}
+    };
+    let body = html! {
+        (visit.hidden(&CHOSEN))
+        @if products.is_empty() {
+            p { @if offer.takes_codes { (cx.t("kinds.code_required")) } @else { (cx.t("seats.none_left")) } }
+        }
+        (products::cards(visit, products))
+        @if let Some(fee) = order_fee {
+            p.small.muted {
+                (cx.t("offer.all_in"))
+                @if fee > 0 { " " (cx.tf("offer.order_fee", &[("fee", &visit.money(fee))])) }
+            }
+        }
+        (visit.code_field(products.is_empty()))
+        @if products.iter().any(|product| product.left > 0) || cx.is_post() { (visit.submit(problem, total)) }
+    };
+    cx.form(visit.url("places", &[]), body)
+}
+
+/// Links to the other ways of getting tickets.
+async fn links(visit: &Visit, inventory: &api::GetInventoryResponse) -> Markup {
+    let (cx, offer) = (&visit.cx, &visit.offered.offer);
+    let request = api::ListOffersRequest {
+        event_id: visit.event_id(),
+        ..Default::default()
+    };
+    let resale = cx.cached(request, 5).await;
+    let has_resale = resale.is_ok_and(|page| !page.offers.is_empty() || !page.next.is_empty());
+    let can_wait = offer.tickets == 0
+        && offer.next_batch_ms == 0
+        && visit.offered.event.waiting_room.is_none();
+    let has_map = has_map(offer, inventory) && offer.tickets > 0;
+    html! {
+        @if can_wait || has_map || has_resale {
+            div.row {
+                @if can_wait { a.button.primary href=(visit.url("waitlist", &[])) { (cx.t("seats.waitlist")) } }
+                @if has_map { a.button href=(visit.url("tickets", &[("view", "map")])) { (cx.t("kinds.map_link")) } }
+                @if has_resale { a.button href=(visit.url("resale", &[])) { (cx.t("seats.resale")) } }
+            }
+        }
+    }
 }
 
 async fn hold(
     visit: &Visit,
     products: &[Product],
     trip: Option<api::Trip>,
+    shown: Option<i64>,
 ) -> Result<String, Error> {
     let lines = products::lines(&visit.cx, products)?;
+    let tickets: i64 = lines
+        .iter()
+        .flat_map(|line| &line.tickets)
+        .map(|tickets| i64::from(tickets.count))
+        .sum();
+    let total_max = shown.map(|shown| shown.saturating_add(ROUNDING * (tickets - 1)));
     place(
         &visit.cx,
         Selection {
             lines,
             trip,
-            ..visit.selection()
+            ..visit.selection(total_max)
         },
     )
     .await

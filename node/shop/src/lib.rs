@@ -46,6 +46,7 @@ mod server;
 mod shop;
 mod sign_in;
 mod terms;
+mod timetable;
 mod token;
 mod ui;
 mod voucher;

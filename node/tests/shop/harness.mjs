@@ -137,7 +137,7 @@ export async function checkOut(page, { name = "Ada Lovelace", email = "ada@examp
   await page.fill("input[name=name]", name);
   await page.fill("input[name=email]", email);
   await page.click("#pay");
-  await page.waitForSelector("button[value=pay]");
+  await page.waitForSelector("button[value=pay]:not(#pay)");
 }
 
 /** Pays on the provider's page, and waits for the order. */

@@ -5,7 +5,36 @@ import assert from "node:assert/strict";
 import { buy, check, checkOut, inspect, pay, press, read, scan, soon, source } from "./harness.mjs";
 
 const day = (ahead) => soon(ahead * 86400).slice(0, 10);
-const stepper = (page, label) => page.getByRole("spinbutton", { name: label, exact: true });
+const stepper = (page, product, type = "adult") => page.locator(`input[aria-label^="${product},"][name$=".${type}"]`);
+const showsTotal = (page, amount) => page.locator("#total").getByText(amount).waitFor();
+
+const FLOOR = '[[section]]\nname = "Floor"\nplaces = 8';
+const floorPrices = (adult) => `currency = "EUR"
+  type = [{ id = "adult" }, { id = "fan", codes = ["FANCLUB"] }]
+  prices = { Floor = { adult = ${adult}, fan = 10 } }
+  fee = [{ name = "Service", amount = 1, per = "order" }]`;
+
+function train(cluster, language) {
+  const [plan, prices, policy] = ["plans", "prices", "policies"].map((directory) => `config/${directory}/railway.toml`);
+  return cluster.event({ name: `Train 71 (${language})`, plan, prices, policy, starts: `"${day(9)} 06:24"` });
+}
+
+function season(cluster, language) {
+  const prices = `${read("config/prices/season.toml")}\n[[rule]]\nid = "patron"\nkind = "percent"\noff = 50\ncodes = ["PATRON"]`;
+  return cluster.apply(cluster.write(`name = "Winter concerts (${language})"
+    venue = "The playhouse"
+    plan = "${source("config/plans/theatre.json")}"
+    prices = "${cluster.write(prices)}"
+    open = true
+    season = [{ name = "Haydn", starts_at = "${day(20)}T18:30:00Z" }, { name = "Mahler", starts_at = "${day(30)}T18:30:00Z" }]`));
+}
+
+async function applyCode(page, code) {
+  if (!(await page.isVisible("input[name=code]"))) await page.click("details:has(.promo) > summary");
+  await page.fill("input[name=code]", code);
+  await page.click("button[name=apply]");
+  await page.waitForURL(new RegExp(`code=${code}`));
+}
 
 const FESTIVAL = {
   name: "Summer festival",
@@ -42,11 +71,28 @@ async function finish(page, cluster, id, total) {
 }
 
 check(14, "standing tickets need no scripts", async ({ cluster, url, tab }) => {
-  const id = await cluster.event({ plan: '[[section]]\nname = "Floor"\nplaces = 8', prices: 'currency = "EUR"\ntype = { id = "adult" }\nprices = { Floor = 19 }' });
+  const id = await cluster.event({ plan: FLOOR, prices: floorPrices(18) });
   const page = await tab({ javaScriptEnabled: false });
   await page.goto(url(`/e/${id}/tickets`));
   await inspect(page, "standing");
   assert.equal(await finish(page, cluster, id, "19.00"), 1);
+});
+
+check(14, "a code unlocks a ticket type, and a higher price needs consent", async ({ cluster, url, tab, text }) => {
+  const id = await cluster.event({ plan: FLOOR, prices: floorPrices(18) });
+  const page = await tab();
+  await page.goto(url(`/e/${id}/tickets`));
+  await stepper(page, "Floor").fill("2");
+  await applyCode(page, "wrong");
+  await page.getByText(text("refusal.UNKNOWN_CODE")).waitFor();
+  await applyCode(page, "fanclub");
+  await stepper(page, "Floor", "fan").fill("1");
+  await showsTotal(page, "47.00");
+  await inspect(page, "unlocked");
+  await cluster.call("PUT", `/v1/events/${id}/prices`, floorPrices(20));
+  await page.click("#continue");
+  await page.getByText(text("seats.price_changed", { total: "51.00 EUR", shown: "47.00 EUR" })).waitFor();
+  await goToProvider(page, "51.00");
 });
 
 check(14, "a pass is bought with camping, which is refused alone", async ({ cluster, url, tab }) => {
@@ -54,15 +100,19 @@ check(14, "a pass is bought with camping, which is refused alone", async ({ clus
   const page = await tab();
   await page.goto(url(`/e/${id}/tickets`));
   await inspect(page, "passes");
-  await stepper(page, "Camping, Adult").fill("1");
+  await page.click("[data-table] [data-step='1']");
+  await showsTotal(page, "852.00");
+  await page.click("[data-table] [data-step='-1']");
+  await stepper(page, "Camping").fill("1");
   await page.click("#continue");
   await page.getByRole("alert").waitFor();
-  await stepper(page, "Weekend, Youth").fill("1");
+  await stepper(page, "Weekend", "youth").fill("1");
   assert.equal(await finish(page, cluster, id, "159.00"), 2);
 });
 
-check(14, "a time slot is chosen from a calendar", async ({ cluster, url, tab }) => {
+check(14, "a time slot is chosen from a calendar", async ({ cluster, language, url, tab }) => {
   const id = await cluster.event({
+    name: `Museum (${language})`,
     starts: `${day(1)}T23:00:00Z`,
     plan: read("config/plans/museum.toml").replace(/^days = .*/m, `days = [${[2, 3, 4, 40].map(day).join()}]`),
     prices: "config/prices/museum.toml",
@@ -73,39 +123,37 @@ check(14, "a time slot is chosen from a calendar", async ({ cluster, url, tab })
   await page.locator(`main a[href*="day=${day(3)}"]`).click();
   await page.waitForURL(/day=/);
   await press(page, "14:00");
-  await stepper(page, "Entry, Adult").fill("1");
+  await stepper(page, "Entry").fill("1");
   await inspect(page, "slots");
   assert.equal(await finish(page, cluster, id, "16.00"), 1);
   assert.match(await page.innerText(".ticket"), /14:00/);
 });
 
-check(14, "a trip has its own fare and times", async ({ cluster, url, tab, text }) => {
-  const [plan, prices, policy] = ["plans", "prices", "policies"].map((directory) => `config/${directory}/railway.toml`);
-  const id = await cluster.event({ name: "Train 71", plan, prices, policy, starts: `"${day(9)} 06:24"` });
+check(14, "a trip has its own fare and times", async ({ cluster, language, url, tab, text }) => {
+  const id = await train(cluster, language);
   const page = await tab();
   await page.goto(url(`/e/${id}/tickets?from=Kassel&to=Hannover`));
   await page.getByText(text("kinds.bad_trip")).waitFor();
   await page.selectOption("select[name=to]", "Mannheim");
-  await stepper(page, "Second, Adult").fill("1");
+  await stepper(page, "Second").fill("1");
   assert.match(await page.innerText(".stops"), /Kassel\s+08:37[^]+Mannheim\s+10:46/);
-  await page.getByText("42.00").waitFor();
+  await showsTotal(page, "42.00");
   await inspect(page, "trip");
   assert.equal(await finish(page, cluster, id, "42.00"), 1);
 });
 
 check(14, "a season ticket avoids seats that are sold on one of its dates", async ({ cluster, language, url, tab, text }) => {
-  const ids = await cluster.apply(cluster.write(`name = "Winter concerts (${language})"
-    plan = "${source("config/plans/theatre.json")}"
-    prices = "${source("config/prices/season.toml")}"
-    open = true
-    season = [{ name = "Haydn", starts_at = "${day(20)}T18:30:00Z" }, { name = "Mahler", starts_at = "${day(30)}T18:30:00Z" }]`));
+  const ids = await season(cluster, language);
   const page = await tab();
   await buy(page, url(`/e/${ids[1]}/tickets`), { quantity: 4 });
   await page.goto(url(`/e/${ids[1]}`));
   await press(page, text("kinds.season_link"));
   await page.getByText("90.00").first().waitFor();
+  await applyCode(page, "patron");
+  const price = await page.locator(".choice .price").first().innerText();
+  assert.ok(parseFloat(price) < 90, price);
   await inspect(page, "season");
-  assert.equal(await finish(page, cluster, ids[0], "90.00"), 1);
+  assert.equal(await finish(page, cluster, ids[0], price), 1);
   await page.goto(await page.locator("main nav a.chip").last().evaluate((link) => link.href));
   assert.equal(await checkIn(page, cluster, ids[1]), 1);
 });
@@ -113,7 +161,7 @@ check(14, "a season ticket avoids seats that are sold on one of its dates", asyn
 check(14, "an invited friend completes a group", async ({ cluster, url, tab, text }) => {
   const id = await cluster.event(FESTIVAL);
   const join = async (page, email) => {
-    await stepper(page, "Weekend, Crew").fill("1");
+    await stepper(page, "Weekend", "crew").fill("1");
     await goToProvider(page, "152.00", { email });
     await page.click("button[value=pay]");
   };
@@ -122,7 +170,19 @@ check(14, "an invited friend completes a group", async ({ cluster, url, tab, tex
   await join(founder, "founder@example.org");
   await friend.goto(await founder.getAttribute("#invitation", "href"));
   await friend.getByText(text("kinds.invited")).waitFor();
+  assert.equal(await stepper(friend, "Weekend").count(), 0);
   await inspect(friend, "invitation");
   await join(friend, "friend@example.org");
   assert.equal(await checkIn(friend, cluster, id), 1);
 });
+
+check(15, "a shop with empty caches sells passes, trips and seasons while browsing is shed", async ({ cluster, language, url, tab }) => {
+  const [festival, trip, [concert]] = [await cluster.event(FESTIVAL), await train(cluster, language), await season(cluster, language)];
+  await cluster.ctl("shed", "browsing", "--for", "10m");
+  const page = await tab();
+  for (const [path, product, total] of [[`${festival}/tickets`, "Weekend", "182.00"], [`${trip}/tickets?from=Kassel&to=Mannheim`, "Second", "42.00"], [`${concert}/season`, null, "90.00"]]) {
+    await page.goto(url(`/e/${path}`));
+    if (product) await stepper(page, product).fill("1");
+    await goToProvider(page, total);
+  }
+}, { cluster: {}, languages: ["en"] });

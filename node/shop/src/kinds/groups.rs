@@ -1,5 +1,6 @@
 //! Explains a group offer, or the state of the group to which the visitor was invited.
 
+use super::products::Product;
 use super::visit::Visit;
 use crate::prelude::*;
 
@@ -58,5 +59,21 @@ pub async fn explain(visit: &Visit, inventory: &api::GetInventoryResponse) -> Ma
                 a href=(cx.url(format!("/e/{}/tickets", visit.event_id()))) { (cx.t("kinds.new_group")) }
             },
         ),
+    }
+}
+
+/// Leaves an invited visitor only the tickets that join the group, and add-ons. The basket can take others later.
+pub fn narrow(cx: &Context, inventory: &api::GetInventoryResponse, products: &mut [Product]) {
+    let is_invited = !cx.value("group").is_empty() && cx.value("basket").is_empty();
+    let Some(terms) = inventory.groups.as_ref().filter(|_| is_invited) else {
+        return;
+    };
+    for product in products.iter_mut().filter(|product| !product.is_add_on) {
+        product.prices.retain(|price| {
+            terms
+                .ticket_types
+                .iter()
+                .any(|id| id.eq_ignore_ascii_case(&price.ticket_type))
+        });
     }
 }

@@ -1,6 +1,6 @@
 //! Turns sections into things to buy, shows a stepper for each ticket type, and reads the steppers as hold lines.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use api::SectionKind;
 use api::hold_line::Line;
@@ -21,14 +21,24 @@ pub struct Product {
     name: String,
     note: String,
     is_seated: bool,
-    is_add_on: bool,
+    pub is_add_on: bool,
     is_on_sale: bool,
     next_batch_ms: u64,
+    /// The seats of each table, if all tables have the same number.
+    table_size: Option<usize>,
     pub category: u32,
     pub sections: Vec<u32>,
     pub left: u32,
-    /// Each ticket type with its all-in price, if that is known.
-    pub prices: Vec<(String, Option<i64>)>,
+    pub prices: Vec<Price>,
+}
+
+pub struct Price {
+    pub ticket_type: String,
+    pub name: String,
+    /// The all-in price of one ticket, if it is known.
+    pub total: Option<i64>,
+    /// The part of it that an order pays only once.
+    pub order_fees: i64,
 }
 
 impl Product {
@@ -43,7 +53,16 @@ pub fn list(
     inventory: &api::GetInventoryResponse,
     slot_ms: Option<u64>,
 ) -> Vec<Product> {
-    let (map, offer) = (&visit.plan.map, &visit.offered.offer);
+    let offer = &visit.offered.offer;
+    let mut parts: BTreeMap<u32, Vec<_>> = BTreeMap::new();
+    for (category, sold) in (0_u32..).zip(&offer.categories) {
+        for part in &sold.sections {
+            parts
+                .entry(part.section)
+                .or_default()
+                .push((category, sold, part));
+        }
+    }
     let mut stocks = inventory.sections.clone();
     if stocks.is_empty() {
         let unrestricted = |section| api::SectionOffer {
@@ -52,34 +71,24 @@ pub fn list(
             is_on_sale: true,
             ..Default::default()
         };
-        stocks.extend((0..map.sections.len() as u32).map(unrestricted));
+        stocks.extend(parts.keys().copied().map(unrestricted));
     }
     stocks.retain(|stock| stock.starts_ms == 0 || Some(stock.starts_ms) == slot_ms);
     stocks.sort_by_key(|stock| (stock.kind() == SectionKind::Addition, stock.starts_ms == 0));
     let mut products: Vec<Product> = Vec::new();
     for stock in &stocks {
-        let Some(section) = map.sections.get(stock.section as usize) else {
+        let name = offer.section_names.get(stock.section as usize);
+        let Some((section_name, categories)) = name.zip(parts.get(&stock.section)) else {
             continue;
         };
-        let is_seated = !section.rows.is_empty();
-        let seats = section
-            .rows
-            .iter()
-            .flat_map(|row| &row.seats)
-            .map(|seat| seat.category);
-        let categories: BTreeSet<u32> = seats
-            .chain((!is_seated).then_some(section.category))
-            .collect();
-        for &category in &categories {
-            let Some(sold) = offer.categories.get(category as usize) else {
-                continue;
-            };
+        for &(category, sold, part) in categories {
+            let is_seated = part.has_seats;
             let is_leg = stock.kind() == SectionKind::Leg;
             let is_ordinary =
                 matches!(stock.kind(), SectionKind::Single | SectionKind::Unspecified)
                     && stock.starts_ms == 0
                     && sold.prices.iter().all(|price| price.sections.is_empty());
-            let own_name = visit.name(plain_name(&section.name, stock));
+            let own_name = visit.name(plain_name(section_name, stock));
             let (key, name) = if is_seated && (is_leg || is_ordinary) {
                 (format!("c{category}"), visit.name(&sold.name))
             } else if categories.len() > 1 {
@@ -95,20 +104,27 @@ pub fn list(
                 .position(|known| known.key == key)
                 .unwrap_or(products.len());
             if at == products.len() {
+                let sizes = table_sizes(visit, stock);
                 products.push(Product {
                     key,
                     name,
-                    note: note(visit, section, stock),
+                    note: note(visit, stock, is_seated),
+                    table_size: sizes.first().copied().filter(|_| sizes.len() == 1),
                     is_seated,
                     is_add_on: stock.kind() == SectionKind::Addition,
                     category,
-                    prices: prices(offer, sold, stock.section),
+                    prices: prices(visit, sold, stock.section),
                     ..Product::default()
                 });
             }
             let product = &mut products[at];
             product.sections.push(stock.section);
-            product.left = product.left.saturating_add(stock.tickets).min(sold.tickets);
+            let left = if is_leg {
+                stock.tickets
+            } else {
+                stock.tickets.min(part.tickets)
+            };
+            product.left = product.left.saturating_add(left).min(sold.tickets);
             product.is_on_sale |= stock.is_on_sale;
             product.next_batch_ms = [product.next_batch_ms, stock.next_batch_ms]
                 .into_iter()
@@ -117,7 +133,6 @@ pub fn list(
                 .unwrap_or(0);
         }
     }
-    products.retain(|product| !product.prices.is_empty());
     products
 }
 
@@ -138,48 +153,54 @@ fn plain_name<'a>(name: &'a str, stock: &api::SectionOffer) -> &'a str {
     plain.unwrap_or(name)
 }
 
-fn prices(
-    offer: &api::SaleOffer,
-    category: &api::CategoryOffer,
-    section: u32,
-) -> Vec<(String, Option<i64>)> {
-    if offer.currency.is_empty() {
-        return vec![(String::new(), None)];
-    }
+fn prices(visit: &Visit, category: &api::CategoryOffer, section: u32) -> Vec<Price> {
     let price = |price: &api::AllInPrice| {
         let own = price.sections.iter().find(|own| own.section == section);
-        (
-            price.ticket_type.clone(),
-            Some(own.map_or(price.total, |own| own.total)),
-        )
+        Price {
+            ticket_type: price.ticket_type.clone(),
+            name: visit.type_name(&price.ticket_type),
+            total: Some(own.map_or(price.total, |own| own.total)),
+            order_fees: price.order_fees,
+        }
     };
     let mut prices: Vec<_> = category.prices.iter().map(price).collect();
     // Camping that costs the same for everybody needs only one stepper.
-    if category.add_on && prices.iter().all(|(_, total)| *total == prices[0].1) {
+    if category.add_on && prices.iter().all(|price| price.total == prices[0].total) {
         prices.truncate(1);
     }
     prices
 }
 
-fn note(visit: &Visit, section: &api::Section, stock: &api::SectionOffer) -> String {
+fn table_sizes(visit: &Visit, stock: &api::SectionOffer) -> BTreeSet<usize> {
+    let plan = visit
+        .plan
+        .iter()
+        .filter(|_| stock.kind() == SectionKind::Tables);
+    plan.flat_map(|plan| plan.rows(stock.section))
+        .map(|(_, row)| row.seats.len())
+        .collect()
+}
+
+fn note(visit: &Visit, stock: &api::SectionOffer, is_seated: bool) -> String {
     let cx = &visit.cx;
     let related = stock
         .related
         .iter()
-        .filter_map(|index| visit.plan.map.sections.get(*index as usize));
+        .filter_map(|index| visit.offered.offer.section_names.get(*index as usize));
     let names =
-        Vec::from_iter(related.map(|related| visit.name(&related.name))).join(cx.t("kinds.comma"));
+        Vec::from_iter(related.map(|related| visit.name(related))).join(cx.t("kinds.comma"));
     match stock.kind() {
         SectionKind::Pass => cx.tf("kinds.includes", &[("names", &names)]),
         SectionKind::Addition if names.is_empty() => cx.t("kinds.with_any").into(),
         SectionKind::Addition => cx.tf("kinds.with", &[("names", &names)]),
+        SectionKind::Tables if visit.plan.is_none() => cx.t("kinds.whole_tables").into(),
         SectionKind::Tables => {
-            let sizes: BTreeSet<usize> = section.rows.iter().map(|row| row.seats.len()).collect();
-            let sizes = Vec::from_iter(sizes.iter().map(usize::to_string)).join(" / ");
+            let sizes =
+                Vec::from_iter(table_sizes(visit, stock).iter().map(usize::to_string)).join(" / ");
             cx.tf("kinds.tables", &[("sizes", &sizes)])
         }
         _ if stock.starts_ms > 0 => cx.date_time(stock.starts_ms, visit.zone()),
-        _ if section.rows.is_empty() => String::new(),
+        _ if !is_seated => String::new(),
         _ => cx.t("kinds.best_seats").into(),
     }
 }
@@ -188,32 +209,43 @@ pub fn cards(visit: &Visit, products: &[Product]) -> Markup {
     let cx = &visit.cx;
     html! {
         @for product in products {
-            section.card.product {
+            section.card.product data-table=[product.table_size.filter(|_| product.prices.len() == 1)] {
                 div {
                     @if product.is_add_on { p.eyebrow { (cx.t("kinds.add_on")) } }
                     div.row.between { h2 { (product.name) } (badge(visit, product)) }
                     @if !product.note.is_empty() { p.small.muted { (product.note) } }
                 }
                 ul.list {
-                    @for (at, (ticket_type, price)) in product.prices.iter().enumerate() {
-                        @let (field, type_name) = (product.field(ticket_type), visit.type_name(ticket_type));
-                        li {
-                            div.grow {
-                                @if product.prices.len() > 1 || price.is_none() { div { (type_name) } }
-                                @if let Some(price) = price { div.price { (visit.money(*price)) } }
-                                @else { div.small.muted { (cx.t("kinds.price_later")) } }
-                            }
-                            @if product.left > 0 || cx.number(&field).is_some_and(|asked| asked > 0) {
-                                @let preset = u32::from(products.len() == 1 && at == 0);
-                                (ui::stepper(cx, &field, &format!("{}, {type_name}", product.name), preset, 0, product.left.min(visit.tickets_max)))
-                            }
-                        }
+                    @for (at, price) in product.prices.iter().enumerate() {
+                        @let preset = if products.len() == 1 && at == 0 { product.table_size.unwrap_or(1) } else { 0 };
+                        (row(visit, product, price, preset as u32))
                     }
                 }
             }
         }
         @if visit.offered.offer.categories.iter().any(|category| category.has_accessible) {
             (ui::checkbox(cx, "wheelchair", cx.t("kinds.wheelchair")))
+        }
+    }
+}
+
+fn row(visit: &Visit, product: &Product, price: &Price, preset: u32) -> Markup {
+    let (cx, field) = (&visit.cx, product.field(&price.ticket_type));
+    let label = format!("{}, {}", product.name, price.name);
+    html! {
+        li {
+            div.grow {
+                @if product.prices.len() > 1 || !product.is_add_on { div { (price.name) } }
+                @if let Some(total) = price.total {
+                    div.price { @if total == 0 { (cx.t("offer.free")) } @else { (visit.money(total)) } }
+                    input type="hidden" name={ "shown." (field) } value={ (total) ":" (price.order_fees) };
+                } @else {
+                    div.small.muted { (cx.t("kinds.price_later")) }
+                }
+            }
+            @if product.left > 0 || cx.number(&field).is_some_and(|asked| asked > 0) {
+                (ui::stepper(cx, &field, &label, preset, 0, product.left.min(visit.tickets_max)))
+            }
         }
     }
 }
@@ -237,7 +269,7 @@ pub fn lines(cx: &Context, products: &[Product]) -> Result<Vec<api::HoldLine>, E
     let (mut lines, mut known) = (Vec::new(), BTreeSet::new());
     for product in products {
         let mut tickets = Vec::new();
-        for (ticket_type, _) in &product.prices {
+        for Price { ticket_type, .. } in &product.prices {
             let field = product.field(ticket_type);
             tickets.push(api::TicketCount {
                 ticket_type: ticket_type.clone(),
@@ -249,7 +281,7 @@ pub fn lines(cx: &Context, products: &[Product]) -> Result<Vec<api::HoldLine>, E
         if quantity == 0 {
             continue;
         }
-        tickets.retain(|tickets| tickets.count > 0 && !tickets.ticket_type.is_empty());
+        tickets.retain(|tickets| tickets.count > 0);
         let line = if product.is_seated {
             let is_listed = product.sections.len() <= LISTED_SECTIONS_MAX;
             Line::BestAvailable(api::BestAvailable {
@@ -286,4 +318,23 @@ pub fn lines(cx: &Context, products: &[Product]) -> Result<Vec<api::HoldLine>, E
         return Err(Error::Invalid(cx.t("kinds.none_chosen").into()));
     }
     Ok(lines)
+}
+
+/// Returns the total of the posted steppers at the prices that the form showed, if it showed all of them.
+pub fn shown_total(cx: &Context) -> Option<i64> {
+    let (mut total, mut order_fees) = (0_i64, 0);
+    for (field, _) in cx
+        .fields()
+        .iter()
+        .filter(|(field, _)| field.starts_with("n."))
+    {
+        let count = count(cx, field).ok()?;
+        if count > 0 {
+            let (price, once) = cx.value(&format!("shown.{field}")).split_once(':')?;
+            let (price, once): (i64, i64) = (price.parse().ok()?, once.parse().ok()?);
+            total = total.checked_add(price.checked_sub(once)?.checked_mul(count.into())?)?;
+            order_fees = once.max(order_fees);
+        }
+    }
+    total.checked_add(order_fees)
 }

@@ -5,8 +5,8 @@ mod suggestions;
 use api::hold_line::Line;
 use futures::future::try_join_all;
 
-use super::visit::{CARRIED, Visit, count};
-use crate::checkout::{Selection, place};
+use super::visit::{Problem, Visit, count};
+use crate::checkout::{Selection, place, with_codes};
 use crate::prelude::*;
 
 pub async fn page(cx: Context) -> Reply {
@@ -15,9 +15,10 @@ pub async fn page(cx: Context) -> Reply {
         .offer
         .season_event_ids
         .iter()
-        .map(|id| cx.event(*id))
+        .map(|id| crate::offer::load(&cx, *id))
         .collect();
-    let mut events = try_join_all(reads).await?;
+    let dates = try_join_all(reads).await?;
+    let mut events: Vec<&api::Event> = dates.iter().map(|date| &date.event).collect();
     events.retain(|event| !event.cancelled && event.phase() != api::EventPhase::Closed);
     let ids: Vec<u64> = events.iter().map(|event| event.event_id).collect();
     if ids.len() < 2 {
@@ -29,36 +30,63 @@ pub async fn page(cx: Context) -> Reply {
     };
     let (party, mut problem) = match party(&visit) {
         Ok(party) => (party, None),
-        Err(error) => (Vec::new(), Some(cx.recover(error)?)),
+        Err(error) => (Vec::new(), Some(visit.problem(error, None)?)),
     };
     if cx.is_post() && problem.is_none() {
-        match hold(&visit, &ids, &party).await {
+        let shown = cx
+            .value(&format!("shown.{}", cx.value("places")))
+            .parse()
+            .ok();
+        match hold(&visit, &ids, &party, shown).await {
             Ok(checkout) => return Ok(Response::redirect(&checkout)),
-            Err(error) => problem = Some(cx.recover(error)?),
+            Err(error) => problem = Some(visit.problem(error, shown)?),
         }
     }
-    let seats = if party.is_empty() {
-        html! {}
-    } else {
-        seat_form(&visit, &ids, &party).await?
-    };
+    let mut seats = html! {};
+    if !party.is_empty() {
+        match with_codes(
+            &cx,
+            visit.codes().len(),
+            Box::pin(priced(&visit, &ids, &party)),
+        )
+        .await
+        {
+            Ok(choices) => seats = seat_form(&visit, size(&party), &choices, problem.as_ref()),
+            Err(error) => problem = Some(visit.problem(error, None)?),
+        }
+    }
+    let name = visit.name(&offered.offer.season);
+    let prefix = format!("{name}: ");
     let body = html! {
         details.card open[events.len() <= 6] {
             summary { (cx.tf("kinds.season_dates", &[("n", &events.len())])) }
             ul.list {
                 @for event in &events {
-                    li { div.grow { b { (cx.title(event)) } div.small.muted { (cx.when(event)) } } }
+                    li {
+                        div.grow {
+                            b { (cx.title(event).trim_start_matches(prefix.as_str())) }
+                            div.small.muted { (cx.when(event)) }
+                        }
+                        span.small.muted { (event.venue) }
+                    }
                 }
             }
         }
         (party_form(&visit))
         (seats)
     };
-    let title = cx.tf(
-        "kinds.season_title",
-        &[("name", &visit.name(&offered.offer.season))],
-    );
-    visit.show(&title, problem, body).await
+    let title = cx.tf("kinds.season_title", &[("name", &name)]);
+    visit.show(html! {}, &title, problem, body).await
+}
+
+/// Places for the whole party.
+struct Choice {
+    /// `SECTION.FIRST_SEAT`, or `best.CATEGORY`.
+    value: String,
+    category: u32,
+    section: Option<u32>,
+    description: String,
+    total: Option<i64>,
 }
 
 /// Returns each ticket type with its field and its default count.
@@ -105,25 +133,25 @@ fn party_form(visit: &Visit) -> Markup {
     html! {
         form.card id="party" action={ (visit.url("season", &[])) "#party" } data-auto-submit {
             h2 { (cx.t("kinds.party")) }
-            (visit.hidden(&CARRIED))
+            (visit.hidden(&["group", "place"]))
             ul.list {
                 @for (name, field, default) in types(visit) {
                     @let label = visit.type_name(name);
                     li { span.grow { (label) } (ui::stepper(cx, &field, &label, default, 0, visit.tickets_max)) }
                 }
             }
-            @if visit.plan.has_wheelchair_places() { (ui::checkbox(cx, "wheelchair", cx.t("kinds.wheelchair"))) }
+            @if visit.offered.offer.categories.iter().any(|category| category.has_accessible) {
+                (ui::checkbox(cx, "wheelchair", cx.t("kinds.wheelchair")))
+            }
+            (visit.code_field(false))
             button.button.no-js-only { (cx.t("kinds.show_seats")) }
         }
     }
 }
 
-async fn seat_form(
-    visit: &Visit,
-    ids: &[u64],
-    party: &[api::TicketCount],
-) -> Result<Markup, Error> {
-    let cx = &visit.cx;
+/// Returns the places that are available on all dates, or `None` while the engine sheds the plan or the seats.
+async fn suggested(visit: &Visit, ids: &[u64], party: u32) -> Option<Vec<Choice>> {
+    let (cx, plan) = (&visit.cx, visit.plan.as_ref()?);
     let reads: Vec<_> = ids
         .iter()
         .map(|&event_id| {
@@ -136,77 +164,87 @@ async fn seat_form(
             )
         })
         .collect();
-    let dates = try_join_all(reads).await?;
+    let dates = try_join_all(reads).await.ok()?;
     let mut choices = Vec::new();
-    for (category, best) in
-        suggestions::find(&visit.plan.map, &dates, size(party), cx.has("wheelchair"))
-    {
-        let name = visit
-            .plan
-            .map
-            .categories
-            .get(category as usize)
-            .map(|category| visit.name(&category.name))
-            .unwrap_or_default();
+    for (category, best) in suggestions::find(&plan.map, &dates, party, cx.has("wheelchair")) {
         for places in best {
-            let total = match total(cx, ids, party, (category, places.section)).await {
-                Ok(total) => total,
-                Err(refusal) if refusal.is_unavailable() => return Err(refusal.into()),
-                // Some ticket type is not sold here.
-                Err(_) => continue,
-            };
             let names = api::NamedSeats {
                 section: visit.name(&places.names.section),
                 ..places.names
             };
-            let label = html! { span.grow { b { (name) } small { (cx.seats(&names)) } } span.price { (visit.money(total)) } };
-            choices.push((format!("{}.{}", places.section, places.first), label));
+            choices.push(Choice {
+                value: format!("{}.{}", places.section, places.first),
+                category,
+                section: Some(places.section),
+                description: cx.seats(&names),
+                total: None,
+            });
         }
     }
-    if choices.is_empty() {
-        return Ok(ui::notice(Tone::Warning, cx.t("kinds.no_season_seats")));
+    Some(choices)
+}
+
+/// Leaves the seats to the engine, which chooses them by the first date alone.
+fn best_available(visit: &Visit, party: u32) -> Vec<Choice> {
+    let categories = (0..).zip(&visit.offered.offer.categories);
+    categories
+        .filter(|(_, category)| category.has_seats && category.tickets >= party)
+        .map(|(category, _)| Choice {
+            value: format!("best.{category}"),
+            category,
+            section: None,
+            description: visit.cx.t("seats.best").into(),
+            total: None,
+        })
+        .collect()
+}
+
+async fn priced(
+    visit: &Visit,
+    ids: &[u64],
+    party: &[api::TicketCount],
+) -> Result<Vec<Choice>, Error> {
+    let suggested = suggested(visit, ids, size(party)).await;
+    let mut choices = Vec::new();
+    for choice in suggested.unwrap_or_else(|| best_available(visit, size(party))) {
+        let total = match total(visit, ids, party, &choice).await {
+            Ok(total) => Some(total),
+            Err(refusal) if refusal.is_unavailable() => None,
+            Err(refusal) if refusal.reason.contains("CODE") => return Err(refusal.into()),
+            // Some ticket type is not sold here.
+            Err(_) => continue,
+        };
+        choices.push(Choice { total, ..choice });
     }
-    let checked = choices
-        .iter()
-        .position(|(value, _)| value == cx.value("places"))
-        .unwrap_or(0);
-    Ok(cx.form(visit.url("season", &[]), html! {
-        @for (_, field, _) in types(visit) { (visit.hidden(&[&field])) }
-        (visit.hidden(&["wheelchair"]))
-        fieldset.choices {
-            legend { (cx.tn("kinds.season_seats", size(party))) }
-            @for (at, (value, label)) in choices.into_iter().enumerate() { (ui::choice("radio", "places", &value, at == checked, label)) }
-        }
-        (visit.submit())
-    }))
+    Ok(choices)
 }
 
 /// Returns what the party pays for all dates.
 async fn total(
-    cx: &Context,
+    visit: &Visit,
     ids: &[u64],
     party: &[api::TicketCount],
-    (category, section): (u32, u32),
+    choice: &Choice,
 ) -> Result<i64, Refusal> {
-    let lines: Vec<_> = party
-        .iter()
-        .map(|tickets| api::QuoteLine {
-            category,
-            tickets: Some(tickets.clone()),
-            section: Some(section),
-        })
-        .collect();
+    let line = |tickets: &api::TicketCount| api::QuoteLine {
+        category: choice.category,
+        tickets: Some(tickets.clone()),
+        section: choice.section,
+    };
+    let mut request = api::QuoteTicketsRequest {
+        lines: party.iter().map(line).collect(),
+        member: "season".into(),
+        codes: visit.codes(),
+        ..Default::default()
+    };
+    // A code may have a limit for each buyer. Other quotes are shared.
+    if !request.codes.is_empty() {
+        request.buyer = Bytes::copy_from_slice(&visit.cx.buyer());
+    }
     let mut quotes = Vec::new();
     for &event_id in ids {
-        quotes.push(cx.cached(
-            api::QuoteTicketsRequest {
-                event_id,
-                lines: lines.clone(),
-                member: "season".into(),
-                ..Default::default()
-            },
-            10,
-        ));
+        request.event_id = event_id;
+        quotes.push(visit.cx.cached(request.clone(), 5));
     }
     let quotes = try_join_all(quotes).await?;
     Ok(quotes
@@ -216,47 +254,89 @@ async fn total(
         .sum())
 }
 
-/// The form names the seats, so sending it again asks for the same hold.
-async fn hold(visit: &Visit, ids: &[u64], party: &[api::TicketCount]) -> Result<String, Error> {
-    let (cx, quantity) = (&visit.cx, size(party));
-    let line = cx
-        .value("places")
-        .split_once('.')
-        .and_then(|(section, first)| {
-            let (section, first): (u32, u32) = (section.parse().ok()?, first.parse().ok()?);
-            if visit
-                .plan
-                .map
-                .sections
-                .get(section as usize)?
-                .rows
-                .is_empty()
-            {
-                return Some(Line::GeneralAdmission(api::GeneralAdmission {
-                    section,
-                    quantity,
-                }));
+fn seat_form(visit: &Visit, party: u32, choices: &[Choice], problem: Option<&Problem>) -> Markup {
+    let cx = &visit.cx;
+    let posted = choices
+        .iter()
+        .find(|choice| choice.value == cx.value("places"));
+    let Some(checked) = posted.or(choices.first()) else {
+        return ui::notice(Tone::Warning, cx.t("kinds.no_season_seats"));
+    };
+    let label = |choice: &Choice| {
+        let category = visit.offered.offer.categories.get(choice.category as usize);
+        html! {
+            span.grow {
+                b { (visit.name(category.map_or("", |category| &category.name))) }
+                small { (choice.description) }
             }
-            let seats = (first..first.checked_add(quantity)?)
-                .map(|seat| api::SeatRef { section, seat })
-                .collect();
-            Some(Line::Seats(api::ChosenSeats { seats }))
-        });
-    if line.is_none() {
-        return Err(Error::Invalid(cx.t("kinds.none_chosen").into()));
+            @if let Some(total) = choice.total { span.price { (visit.money(total)) } }
+        }
+    };
+    let body = html! {
+        @for (_, field, _) in types(visit) { (visit.hidden(&[&field])) }
+        (visit.hidden(&["wheelchair"]))
+        fieldset.choices {
+            legend { (cx.tn("kinds.season_seats", party)) }
+            @for choice in choices {
+                (ui::choice("radio", "places", &choice.value, choice.value == checked.value, label(choice)))
+                input type="hidden" name={ "shown." (choice.value) } value=[choice.total];
+            }
+        }
+        p.small.muted { @if checked.total.is_some() { (cx.t("kinds.all_in")) } @else { (cx.t("kinds.price_later")) } }
+        (visit.submit(problem, html! {}))
+    };
+    cx.form(visit.url("season", &[]), body)
+}
+
+/// Reads the value of the posted choice.
+fn line(visit: &Visit, quantity: u32) -> Option<Line> {
+    let (section, number) = visit.cx.value("places").split_once('.')?;
+    let number: u32 = number.parse().ok()?;
+    if section == "best" {
+        return Some(Line::BestAvailable(api::BestAvailable {
+            quantity,
+            category: Some(number),
+            accessible: visit.cx.has("wheelchair"),
+            ..Default::default()
+        }));
     }
-    let lines = vec![api::HoldLine {
-        line,
-        tickets: party.to_vec(),
-    }];
-    place(
-        cx,
-        Selection {
-            lines,
-            other_event_ids: ids[1..].to_vec(),
-            basket: String::new(),
-            ..visit.selection()
-        },
-    )
-    .await
+    let section: u32 = section.parse().ok()?;
+    let mut parts = visit
+        .offered
+        .offer
+        .categories
+        .iter()
+        .flat_map(|category| &category.sections);
+    if !parts.find(|part| part.section == section)?.has_seats {
+        return Some(Line::GeneralAdmission(api::GeneralAdmission {
+            section,
+            quantity,
+        }));
+    }
+    let seats = (number..number.checked_add(quantity)?)
+        .map(|seat| api::SeatRef { section, seat })
+        .collect();
+    Some(Line::Seats(api::ChosenSeats { seats }))
+}
+
+async fn hold(
+    visit: &Visit,
+    ids: &[u64],
+    party: &[api::TicketCount],
+    shown: Option<i64>,
+) -> Result<String, Error> {
+    let line = line(visit, size(party));
+    if line.is_none() {
+        return Err(Error::Invalid(visit.cx.t("kinds.none_chosen").into()));
+    }
+    let selection = Selection {
+        lines: vec![api::HoldLine {
+            line,
+            tickets: party.to_vec(),
+        }],
+        other_event_ids: ids[1..].to_vec(),
+        basket: String::new(),
+        ..visit.selection(shown)
+    };
+    place(&visit.cx, selection).await
 }

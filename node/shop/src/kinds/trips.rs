@@ -1,6 +1,5 @@
-//! Two stops of a line, their fares, and the timetable.
+//! Two stops of a line, and the timetable.
 
-use super::products::Product;
 use super::visit::{CARRIED, Visit};
 use crate::prelude::*;
 
@@ -28,45 +27,8 @@ pub fn chosen(cx: &Context, line: &api::GetInventoryResponse) -> Option<api::Tri
     })
 }
 
-/// Replaces the price of the cheapest trip with that of this one. Without a quote, the checkout shows it first.
-pub async fn set_fares(visit: &Visit, trip: &api::Trip, products: &mut [Product]) {
-    for product in products {
-        for (ticket_type, price) in &mut product.prices {
-            let line = api::QuoteLine {
-                category: product.category,
-                tickets: Some(api::TicketCount {
-                    ticket_type: ticket_type.clone(),
-                    count: 1,
-                }),
-                section: product.sections.first().copied(),
-            };
-            let request = api::QuoteTicketsRequest {
-                event_id: visit.event_id(),
-                lines: vec![line],
-                trip: Some(trip.clone()),
-                ..Default::default()
-            };
-            let quote = visit.cx.cached(request, 2).await.ok();
-            *price = quote.and_then(|quote| Some(quote.price.as_ref()?.total));
-        }
-    }
-}
-
-/// Returns the time at a stop, with its date if the train has run past midnight.
 fn time(visit: &Visit, line: &api::GetInventoryResponse, stop: usize) -> Option<String> {
-    let (cx, zone, start_ms) = (&visit.cx, visit.zone(), visit.offered.event.starts_at_ms);
-    let minutes = line
-        .stop_minutes
-        .get(stop)
-        .copied()
-        .or((stop == 0).then_some(0))
-        .filter(|_| start_ms != 0)?;
-    let at_ms = start_ms + i64::from(minutes) * 60_000;
-    Some(if cx.date(at_ms, zone) == cx.date(start_ms, zone) {
-        cx.time(at_ms, zone)
-    } else {
-        cx.date_time(at_ms, zone)
-    })
+    crate::timetable::time(&visit.cx, &visit.offered.event, line, stop)
 }
 
 pub fn chooser(visit: &Visit, line: &api::GetInventoryResponse) -> Markup {

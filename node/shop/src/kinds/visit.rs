@@ -12,8 +12,17 @@ pub const CARRIED: [&str; 4] = ["basket", "group", "place", "code"];
 pub struct Visit {
     pub cx: Context,
     pub offered: Arc<Offered>,
-    pub plan: Arc<Plan>,
+    /// `None` while the engine sheds browsing.
+    pub plan: Option<Arc<Plan>>,
     pub tickets_max: u32,
+    pub is_open: bool,
+}
+
+/// Why the buyer's choice was refused.
+pub struct Problem {
+    message: String,
+    /// A higher total, which the buyer accepts by continuing.
+    new_total: Option<i64>,
 }
 
 impl Visit {
@@ -21,17 +30,21 @@ impl Visit {
     pub async fn begin(cx: &Context, event_id: u64) -> Result<Result<Visit, String>, Error> {
         let offered = crate::offer::load(cx, event_id).await?;
         let mut tickets_max = offered.tickets_max();
+        let mut is_open = offered.event.phase() == api::EventPhase::Open;
         if cx.value("basket").is_empty() {
             match gate(cx, event_id).await? {
                 Gate::Queue(path) => return Ok(Err(path)),
                 Gate::Open(pass) => {
+                    // A pass is newer than the cached phase.
+                    is_open |= pass.is_some();
                     tickets_max = pass.map_or(tickets_max, |pass| pass.tickets_max.min(tickets_max))
                 }
             }
         }
-        let plan = crate::plan::plan(cx, event_id).await?;
+        let plan = crate::plan::plan(cx, event_id).await.ok();
         Ok(Ok(Visit {
             cx: cx.clone(),
+            is_open: is_open && !offered.event.cancelled,
             offered,
             plan,
             tickets_max,
@@ -52,9 +65,6 @@ impl Visit {
     }
 
     pub fn type_name(&self, ticket_type: &str) -> String {
-        if ticket_type.is_empty() {
-            return self.cx.t("kinds.ticket").to_owned();
-        }
         self.offered.type_name(self.cx.language(), ticket_type)
     }
 
@@ -85,44 +95,85 @@ impl Visit {
         }
     }
 
-    /// Ends a form with the promo code and the button.
-    pub fn submit(&self) -> Markup {
-        let cx = &self.cx;
+    pub fn codes(&self) -> Vec<String> {
+        let code = self.cx.value("code");
+        Vec::from_iter((!code.is_empty()).then(|| code.to_owned()))
+    }
+
+    pub fn code_field(&self, is_open: bool) -> Markup {
+        let (cx, has_code) = (&self.cx, !self.codes().is_empty());
         html! {
-            @if self.offered.offer.takes_codes {
-                details open[!cx.value("code").is_empty()] {
+            @if self.offered.offer.takes_codes || has_code {
+                details open[is_open || has_code] {
                     summary { (cx.t("kinds.has_code")) }
-                    (Field::new(cx, "code", cx.t("kinds.code")).autocomplete("off").max(64))
+                    div.promo {
+                        (Field::new(cx, "code", cx.t("kinds.code")).autocomplete("off").max(64))
+                        button.button name="apply" value="1" { (cx.t("kinds.apply")) }
+                    }
                 }
-            }
-            div.action-bar {
-                span.small.muted.grow { (cx.t("kinds.all_in")) }
-                button.button.primary id="continue" { (cx.t("kinds.continue")) }
             }
         }
     }
 
+    /// Ends a form with its button, beside `total`.
+    pub fn submit(&self, problem: Option<&Problem>, total: Markup) -> Markup {
+        html! {
+            @if let Some(total) = problem.and_then(|problem| problem.new_total) {
+                input type="hidden" name="accepted" value=(total);
+            }
+            div.action-bar { (total) button.button.primary id="continue" { (self.cx.t("kinds.continue")) } }
+        }
+    }
+
     /// Returns what the request says of a hold, apart from its places.
-    pub fn selection(&self) -> Selection {
-        let code = self.cx.value("code");
+    pub fn selection(&self, total_max: Option<i64>) -> Selection {
+        let accepted: i64 = self.cx.value("accepted").parse().unwrap_or(0);
         Selection {
             event_id: self.event_id(),
-            codes: Vec::from_iter((!code.is_empty()).then(|| code.to_owned())),
+            codes: self.codes(),
+            total_max: total_max.map(|total| total.max(accepted)),
             group: self.cx.value("group").to_owned(),
             basket: self.cx.value("basket").to_owned(),
             ..Selection::default()
         }
     }
 
-    pub async fn show(&self, title: &str, problem: Option<String>, body: Markup) -> Reply {
+    /// Explains an error that the buyer can correct. `shown` is the total at the prices that the form showed.
+    pub fn problem(&self, error: Error, shown: Option<i64>) -> Result<Problem, Error> {
+        let new_total = match &error {
+            Error::Refused(refusal) if refusal.is("PRICE_ABOVE_MAXIMUM") => refusal.number("total"),
+            _ => None,
+        };
+        let message = match new_total.zip(shown) {
+            Some((total, shown)) => self.cx.tf(
+                "seats.price_changed",
+                &[("total", &self.money(total)), ("shown", &self.money(shown))],
+            ),
+            None => self.cx.recover(error)?,
+        };
+        Ok(Problem { message, new_total })
+    }
+
+    pub async fn show(
+        &self,
+        header: Markup,
+        title: &str,
+        problem: Option<Problem>,
+        body: Markup,
+    ) -> Reply {
+        let cx = &self.cx;
         let status = if problem.is_some() { 422 } else { 200 };
         let body = html! {
-            (ui::event_header(&self.cx, &self.offered.event))
+            (header)
             h1 { (title) }
-            @if let Some(problem) = problem { (ui::notice(Tone::Danger, problem)) }
-            (body)
+            @if let Some(problem) = problem { (ui::notice(Tone::Danger, problem.message)) }
+            @if self.is_open || cx.is_post() { (body) } @else {
+                (ui::empty("ticket", cx.t("seats.not_on_sale"), html! {
+                    a.button href=(cx.url(format!("/e/{}", self.event_id()))) { (cx.t("seats.back_to_event")) }
+                }))
+            }
         };
-        Page::new(&self.cx, title)
+        Page::new(cx, format!("{title} · {}", cx.title(&self.offered.event)))
             .event(self.event_id())
             .style("kinds.css")
             .narrow()

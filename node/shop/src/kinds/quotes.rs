@@ -1,0 +1,110 @@
+//! The prices that an offer does not list: the fares of one trip, and ticket types that a promo code unlocks.
+
+use super::products::{Price, Product};
+use super::visit::Visit;
+use crate::prelude::*;
+
+async fn one_ticket(
+    visit: &Visit,
+    product: &Product,
+    ticket_type: &str,
+    request: api::QuoteTicketsRequest,
+) -> Result<i64, Refusal> {
+    let lines = vec![api::QuoteLine {
+        category: product.category,
+        tickets: Some(api::TicketCount {
+            ticket_type: ticket_type.to_owned(),
+            count: 1,
+        }),
+        section: product.sections.first().copied(),
+    }];
+    let request = api::QuoteTicketsRequest {
+        event_id: visit.event_id(),
+        lines,
+        ..request
+    };
+    let quote = visit.cx.cached(request, 2).await?;
+    Ok(quote.price.as_ref().map_or(0, |price| price.total))
+}
+
+/// Replaces the price of the cheapest trip with that of this one. Without a quote, the checkout shows it first.
+pub async fn set_fares(visit: &Visit, trip: &api::Trip, products: &mut [Product]) {
+    for product in products {
+        for at in 0..product.prices.len() {
+            let request = api::QuoteTicketsRequest {
+                trip: Some(trip.clone()),
+                ..Default::default()
+            };
+            let total = one_ticket(visit, product, &product.prices[at].ticket_type, request).await;
+            product.prices[at].total = total.ok();
+        }
+    }
+}
+
+/// Adds the ticket types that the buyer's code unlocks. Returns whether the engine has accepted the code.
+pub async fn unlock(
+    visit: &Visit,
+    trip: Option<api::Trip>,
+    products: &mut [Product],
+) -> Result<bool, Error> {
+    let (codes, event_id) = (visit.codes(), visit.event_id());
+    if codes.is_empty() {
+        return Ok(false);
+    }
+    // While quotes are shed, the hold checks the code.
+    let Ok(list) = visit
+        .cx
+        .cached(api::GetPriceListRequest { event_id }, 5)
+        .await
+    else {
+        return Ok(false);
+    };
+    let request = api::QuoteTicketsRequest {
+        codes,
+        trip,
+        ..Default::default()
+    };
+    let mut is_accepted = false;
+    for product in products {
+        let listed = list.categories.get(product.category as usize);
+        for listed in listed.map_or(&[][..], |category| &category.prices) {
+            let is_public = listed.all_in.is_some();
+            if is_public && is_accepted {
+                continue;
+            }
+            let total = match one_ticket(visit, product, &listed.ticket_type, request.clone()).await
+            {
+                Ok(total) => Some(total),
+                Err(refusal) if refusal.reason.contains("CODE") => return Err(refusal.into()),
+                Err(_) => continue,
+            };
+            is_accepted = true;
+            if !is_public
+                && product
+                    .prices
+                    .iter()
+                    .all(|price| price.ticket_type != listed.ticket_type)
+            {
+                let order_fees = product.prices.first().map_or(0, |price| price.order_fees);
+                let name = type_name(visit, &list, &listed.ticket_type);
+                product.prices.push(Price {
+                    ticket_type: listed.ticket_type.clone(),
+                    name,
+                    total,
+                    order_fees,
+                });
+            }
+        }
+    }
+    Ok(is_accepted)
+}
+
+/// The offer has no names for the types that need a code.
+fn type_name(visit: &Visit, list: &api::GetPriceListResponse, id: &str) -> String {
+    let kind = list.ticket_types.iter().find(|kind| kind.ticket_type == id);
+    let name = [visit.cx.language().code(), "", "en"]
+        .into_iter()
+        .find_map(|language| kind?.names.get(language));
+    name.filter(|name| *name != id)
+        .map_or_else(|| visit.type_name(id), String::clone)
+}
