@@ -130,6 +130,16 @@ pub async fn picker(cx: &Context, picker: Picker<'_>) -> Result<Markup, Error> {
     })
 }
 
+/// Returns the sections without numbered seats, each with its category.
+pub fn standing_areas(
+    offer: &api::SaleOffer,
+) -> impl Iterator<Item = (u32, &api::CategorySection)> {
+    (0..).zip(&offer.categories).flat_map(|(index, category)| {
+        let areas = category.sections.iter().filter(|area| !area.has_seats);
+        areas.map(move |area| (index, area))
+    })
+}
+
 impl Form<'_> {
     async fn seats(&self, plan: &Arc<Plan>) -> Option<Seats> {
         let mut available = Availability::load(self.cx, self.picker.event_id, &self.offered.offer)

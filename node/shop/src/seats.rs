@@ -3,7 +3,7 @@
 mod selection;
 
 use crate::offer::{self, Offered};
-use crate::picker::{Area, Choice, Picker, picker};
+use crate::picker::{Area, Choice, Picker, picker, standing_areas};
 use crate::plan::availability::Availability;
 use crate::plan::{compact, plan};
 use crate::prelude::*;
@@ -154,13 +154,7 @@ async fn show(
         )
         .await;
     let has_resale = resale.is_ok_and(|page| !page.offers.is_empty() || !page.next.is_empty());
-    let has_places = offer.has_inventory
-        && plan(cx, event_id).await.is_ok_and(|plan| {
-            plan.map
-                .sections
-                .iter()
-                .any(|section| section.rows.is_empty())
-        });
+    let has_places = offer.has_inventory && standing_areas(offer).next().is_some();
     let content = html! {
         (ui::event_header(cx, event))
         h1.sr-only[!is_adding] { (title) }

@@ -19,7 +19,7 @@ const [BLOCK_SPACING, SECTION_SPACING] = [3.5, 7];
  *   sections: (import("./hall.js").Section & {rows: [string, number][]})[]}} Plan */
 
 /** @type {{plan: string, seats: string, names: [string, string][], photos: [number, string][], held: number[][],
- *   soldOut?: number[], tables: number[], texts: Record<string, string>}} */
+ *   soldOut: number[], tables: number[], texts: Record<string, string>}} */
 const data = JSON.parse(byId("map-data").textContent ?? "");
 const { texts } = data;
 const canvas = /** @type {HTMLCanvasElement} */ (byId("map"));
@@ -66,14 +66,14 @@ function decode(plan) {
 const [planBytes, firstBits] = await Promise.all([load(data.plan), load(data.seats)]);
 const hall = decode(JSON.parse(new TextDecoder().decode(planBytes)));
 /** Each section's lowest price. */
-const notes = hall.sections.map(({ category }, section) => (data.soldOut?.includes(section) ? texts.sold_out : money(priceOf(category, section))));
+const notes = hall.sections.map(({ category }, section) => (data.soldOut.includes(section) ? texts.sold_out : money(priceOf(category, section))));
 const painter = new Painter(canvas, hall, new AbortController().signal, (section) => notes[section]);
 painter.colouring = {
   get colours() {
     return [painter.theme.blocked, ...offer.categories.map(({ color }) => color)];
   },
   of: (seat) => (hall.state[seat] === FREE ? hall.category[seat] + 1 : 0),
-  ofArea: (section) => (data.soldOut?.includes(section) ? 0 : hall.sections[section].category + 1),
+  ofArea: (section) => (data.soldOut.includes(section) ? 0 : hall.sections[section].category + 1),
 };
 painter.blocksBelow = BLOCK_SPACING;
 painter.onpaint = () => {
@@ -149,7 +149,7 @@ function tap(seat, [x, y]) {
   const { view, pen } = painter;
   const area = hall.areas.find(({ outline }) => pen.isPointInPath(painter.path(outline), x, y));
   if (area && seat < 0) {
-    if (data.soldOut?.includes(area.section)) return;
+    if (data.soldOut.includes(area.section)) return;
     const url = new URL(byId("views").querySelectorAll("a")[0].href);
     url.searchParams.set("category", `s${area.section}`);
     location.assign(url);

@@ -194,3 +194,13 @@ check(15, "a fresh instance sells standing places while browsing is shed", async
     await cluster.ctl("shed", "--off");
   }
 });
+
+check(5, "the organiser's photo replaces the sketch of the view", async ({ cluster, url, tab, text }) => {
+  const page = await tab();
+  const { upload_id: upload } = await cluster.call("POST", "/v1/uploads", await page.screenshot());
+  const id = await cluster.event({ listing: { media: [{ upload, caption: "balcony" }] } });
+  await openMap(page, url(`/e/${id}/tickets?view=map&seat=3.0`));
+  await page.click("#seat-view summary");
+  await page.getByText(text("seats.photo")).waitFor();
+  await page.waitForFunction(() => document.querySelector("#seat-view img").naturalWidth > 0);
+}, { languages: ["en"] });

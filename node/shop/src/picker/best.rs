@@ -1,7 +1,7 @@
 //! The default view: a quantity and a price, for which the engine finds the best seats.
 
-use super::Form;
 use super::choice::Area;
+use super::{Form, standing_areas};
 use crate::plan::Plan;
 use crate::prelude::*;
 
@@ -91,32 +91,21 @@ fn entries<'a>(form: &'a Form<'a>, plan: Option<&'a Plan>) -> Vec<Entry<'a>> {
     let categories = || {
         (0_u32..)
             .zip(&offer.categories)
-            .filter(|(_, category)| !category.add_on)
+            .filter(|(index, _)| form.sells(*index))
     };
-    let free = form
-        .offered
-        .event
-        .seats
-        .as_ref()
-        .map_or(0, |seats| seats.free);
     let held = |category: u32| {
         let is_there =
             |seat: &api::SeatRef| plan.and_then(|plan| plan.category(*seat)) == Some(category);
         form.held().filter(is_there).count() as u32
     };
     let mut entries = Vec::new();
-    for (index, category) in categories().filter(|(_, category)| category.has_seats) {
-        // A quota caps both counts, and their difference then says nothing.
-        let is_capped = category.tickets == offer.tickets && offer.tickets < free;
-        let accessible = if is_capped {
-            0
-        } else {
-            category.accessible_tickets
+    for (index, category) in categories() {
+        let Some(seats) = category.ordinary_seats else {
+            continue;
         };
-        let tickets = category.tickets.saturating_sub(accessible) + held(index);
+        let tickets = seats + held(index);
         let needs_code = category.prices.is_empty() && !offer.currency.is_empty();
         let hint = match tickets {
-            _ if needs_code && !offer.takes_codes => continue,
             _ if needs_code => cx.t("seats.needs_code").to_owned(),
             ..=FEW => cx.tf("seats.few", &[("n", &tickets)]),
             _ => String::new(),
@@ -132,22 +121,21 @@ fn entries<'a>(form: &'a Form<'a>, plan: Option<&'a Plan>) -> Vec<Entry<'a>> {
         });
     }
     // Passes, add-ons and time slots have a picker of their own.
-    let plan = plan.filter(|_| !offer.has_inventory || form.picker.quantity.is_some());
-    let sections = (0_u32..).zip(plan.into_iter().flat_map(|plan| &plan.map.sections));
-    for (index, section) in sections.filter(|(_, section)| section.rows.is_empty()) {
-        let category = offer.categories.get(section.category as usize);
-        entries.extend(
-            category
-                .filter(|category| !category.add_on)
-                .map(|category| Entry {
-                    area: Area::Standing { section: index },
-                    category: section.category,
-                    section: Some(index),
-                    name: form.name(&section.name),
-                    hint: cx.t("seats.standing").to_owned(),
-                    tickets: category.tickets + held(section.category),
-                }),
-        );
+    if !offer.has_inventory || form.picker.quantity.is_some() {
+        for (category, area) in standing_areas(offer).filter(|(category, _)| form.sells(*category))
+        {
+            let section = area.section;
+            let name = offer.section_names.get(section as usize);
+            entries.push(Entry {
+                area: Area::Standing { section },
+                category,
+                section: Some(section),
+                name: form.name(name.map_or("", String::as_str)),
+                hint: cx.t("seats.standing").to_owned(),
+                tickets: area.tickets
+                    + form.held().filter(|seat| seat.section == section).count() as u32,
+            });
+        }
     }
     let accessible: Vec<_> = categories()
         .filter(|(_, category)| category.has_accessible)

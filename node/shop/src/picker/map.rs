@@ -3,7 +3,7 @@
 use serde_json::{Map, Value, json};
 
 use super::choice::View;
-use super::{Form, Seats};
+use super::{Form, Seats, standing_areas};
 use crate::prelude::*;
 use crate::{assets, offer};
 
@@ -34,7 +34,12 @@ pub fn render(form: &Form<'_>, seats: &Seats) -> Markup {
             Value::from(cx.text(&format!("seats.{key}"))),
         )
     });
+    let sold_out: Vec<u32> = standing_areas(&form.offered.offer)
+        .filter(|(category, area)| area.tickets == 0 || !form.sells(*category))
+        .map(|(_, area)| area.section)
+        .collect();
     let data = json!({
+        "soldOut": sold_out,
         "plan": plan_url,
         "seats": seats_url,
         "held": form.held().map(|seat| (seat.section, seat.seat)).collect::<Vec<_>>(),

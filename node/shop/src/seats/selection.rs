@@ -6,7 +6,7 @@ use api::hold_line::Line;
 
 use crate::checkout::Selection;
 use crate::offer::Offered;
-use crate::picker::{Area, Choice, TICKETS_MAX, View};
+use crate::picker::{Area, Choice, TICKETS_MAX, View, standing_areas};
 use crate::plan::availability::Availability;
 use crate::plan::{Plan, plan};
 use crate::prelude::*;
@@ -68,9 +68,8 @@ async fn parts(cx: &Context, offered: &Offered, choice: &Choice) -> Result<Vec<P
     let event_id = offered.event.event_id;
     if choice.view == View::Best {
         let category = match choice.area {
-            Area::Standing { section } => plan(cx, event_id)
-                .await?
-                .category(api::SeatRef { section, seat: 0 }),
+            Area::Standing { section } => standing_areas(&offered.offer)
+                .find_map(|(category, area)| (area.section == section).then_some(category)),
             Area::Wheelchair(_) if choice.count() > 1 + COMPANIONS_MAX => {
                 return Err(Error::Invalid(cx.t("seats.too_many_companions").to_owned()));
             }
