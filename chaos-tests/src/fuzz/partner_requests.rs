@@ -109,6 +109,8 @@ messages! {
     65 SendLinkRequest => query::<pb::SendLinkRequest>;
     66 GetRoomRequest => query::<pb::GetRoomRequest>;
     67 JoinWaitlistRequest => query::<pb::JoinWaitlistRequest>;
+    68 GetOfferRequest => query::<pb::GetOfferRequest>;
+    69 FinishTestPaymentRequest => query::<pb::FinishTestPaymentRequest>;
 }
 
 /// What is decoded is written so that it decodes to the same.

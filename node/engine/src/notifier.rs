@@ -31,6 +31,9 @@ pub trait Notifications: Send + Sync {
     fn queue_sign_in(&self, email: SignInEmail) -> Result<(), NotQueued>;
 
     fn carries_paper(&self, destination: &str) -> bool;
+
+    /// Returns whether one of a policy's destinations carries email, or the default if it lists none.
+    fn sends_email(&self, organiser: &str, listed: &[String]) -> bool;
 }
 
 /// Cheap to clone. It has no destinations until it is connected.
@@ -44,6 +47,12 @@ impl Notifier {
 
     pub fn queue_sign_in(&self, email: SignInEmail) -> Result<(), NotQueued> {
         self.0.get().ok_or(NotQueued::Busy)?.queue_sign_in(email)
+    }
+
+    pub fn sends_email(&self, organiser: &str, listed: &[String]) -> bool {
+        self.0
+            .get()
+            .is_some_and(|it| it.sends_email(organiser, listed))
     }
 
     pub fn carries_paper(&self, destination: &str) -> bool {

@@ -60,7 +60,7 @@ pub(crate) async fn get(
             )
         }
         Location::Here(replica) => {
-            let channel = reader.channel;
+            let (channel, skip_archive) = (reader.channel, message.skip_archive);
             let read = replica.read_or_note(
                 move |sale, now_ms| {
                     let parts = (Offer::of(sale, channel, now_ms), from_sale(sale, channel));
@@ -69,8 +69,7 @@ pub(crate) async fn get(
                         Some(parts),
                     )
                 },
-                // Anybody can open an old event's page, and that must not load its sale.
-                |noted: &ArchiveNote| Some((noted.figures.clone(), None)),
+                move |noted: &ArchiveNote| skip_archive.then(|| (noted.figures.clone(), None)),
             );
             let (summary, parts) = reads::in_time(until, read).await?;
             let offer = if let Some((tickets, mut offer)) = parts {
@@ -131,6 +130,8 @@ fn from_sale(sale: &Sale, channel: ChannelId) -> pb::SaleOffer {
         has_groups: sale.policy().groups.is_some(),
         // `add_node_settings` keeps those that carry paper.
         paper_carriers: sale.policy().destinations.clone(),
+        // `add_node_settings` checks that there is a server.
+        sends_email: !sale.policy().is_silent,
         rotating_code_only: sale.policy().is_rotating_only,
         real_names: privacy.real_names,
         contact_use: data_use(&privacy.contact),
@@ -207,9 +208,11 @@ fn add_node_settings(offer: &mut pb::SaleOffer, event: &pb::Event, partners: &Pa
             kind: kind.to_owned(),
         });
     offer.providers = offered.collect();
+    let notifier = &partners.config.notifier;
+    offer.sends_email &= notifier.sends_email(&event.organiser, &offer.paper_carriers);
     offer
         .paper_carriers
-        .retain(|name| !offer.rotating_code_only && partners.config.notifier.carries_paper(name));
+        .retain(|name| !offer.rotating_code_only && notifier.carries_paper(name));
     crate::season::events::add_to(offer, event.event_id, partners);
     offer.apple_wallet = wallets.signer.is_some() && !offer.rotating_code_only;
     offer.google_wallet = wallets.account.is_some();

@@ -13,22 +13,38 @@ pub struct Offered {
 }
 
 /// Returns the offer as of the last second, or an older one while the engine is unavailable.
+/// Of an archived event's offer it has only the currency.
 pub async fn load(cx: &Context, event_id: u64) -> Result<Arc<Offered>, Error> {
+    fetch(cx, event_id, true).await
+}
+
+/// Also loads an archived event, so it is only for visitors who have an order.
+pub async fn load_complete(cx: &Context, event_id: u64) -> Result<Arc<Offered>, Error> {
+    fetch(cx, event_id, false).await
+}
+
+async fn fetch(cx: &Context, event_id: u64, skip_archive: bool) -> Result<Arc<Offered>, Error> {
     let read = async {
         let request = api::GetOfferRequest {
             event_id,
+            skip_archive,
             ..Default::default()
         };
         let response = cx.call(request).await?;
         let bytes = 4 * prost::Message::encoded_len(&response);
-        let offered = Offered {
+        let mut offered = Offered {
             event: response.event.unwrap_or_default(),
             offer: response.offer.unwrap_or_default(),
         };
+        offered.event.takes_reminders &= offered.offer.sends_email;
         Ok::<_, Error>((offered, bytes))
     };
-    cx.memo(format!("offer/{event_id}"), Duration::from_secs(1), read)
-        .await
+    cx.memo(
+        format!("offer/{event_id}/{skip_archive}"),
+        Duration::from_secs(1),
+        read,
+    )
+    .await
 }
 
 impl Offered {

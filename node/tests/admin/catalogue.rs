@@ -113,11 +113,17 @@ fn any_node_finds_and_exports_an_event_of_another_and_says_what_a_list_lacks() {
             node + 1
         );
         until("the catalogue has its figures", || {
-            let found = get("/v1/catalogue?q=wanderlust&currency=eur&price_most=20")
+            let found = get("/v1/catalogue?q=wanderlust&currency=eur&price_most=25")
                 .send(node)
                 .json();
             (found["events"][0]["popularity"] == node + 1).then_some(())
         });
+        let cheaper = get("/v1/catalogue?q=wanderlust&currency=eur&price_most=20").send(node);
+        assert_eq!(
+            cheaper.json()["total"],
+            0,
+            "the category at 20 has no seats"
+        );
         let file = get(&format!("/v1/reports/orders?event={event}&format=csv")).send(node);
         assert!(file.header("content-disposition").starts_with("attachment"));
         assert_eq!(file.text().lines().count(), node + 2);

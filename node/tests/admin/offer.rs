@@ -4,7 +4,7 @@ use proto::channel::v1 as pb;
 use serde_json::json;
 
 use crate::admin::ask::until;
-use crate::admin::matrix::house::{House, OTHERS, OURS, best, id};
+use crate::admin::matrix::house::{House, OTHERS, OURS, ROOM, best, id};
 use crate::admin::profile::upload;
 
 const PRICES: &str = r#"currency = "EUR"
@@ -19,11 +19,14 @@ rule = [
 
 #[test]
 fn shops_are_told_what_they_can_sell() {
-    let house = House::start();
+    let house = House::start_with(|config| config.sale.rest_after_s = 1);
     all_in_prices_equal_the_total_of_a_hold(&house);
     seats_of_another_channel_are_sold_out(&house);
     listings_carry_pictures_names_and_facets(&house);
     events_are_found_by_what_their_buyers_also_bought(&house);
+    lowest_price_is_one_that_everybody_can_pay(&house);
+    reminders_need_no_policy(&house);
+    archived_offers_are_complete_unless_skipped(&house);
 }
 
 fn on_sale(house: &House) -> u64 {
@@ -40,6 +43,7 @@ fn get_offer(house: &House, event_id: u64, etag: &str) -> pb::GetOfferResponse {
             pb::GetOfferRequest {
                 event_id,
                 if_none_match,
+                skip_archive: false,
             },
         )
         .unwrap()
@@ -100,7 +104,11 @@ fn all_in_prices_equal_the_total_of_a_hold(house: &House) {
                 .map(|price| price.all_in)
                 .eq([Some(total), None])
         );
-        assert_eq!(house.hold(best(event_id, 1)).price.unwrap().total, total);
+        let hold = pb::PlaceHoldRequest {
+            tell_price: true,
+            ..best(event_id, 1)
+        };
+        assert_eq!(house.hold(hold).price.unwrap().total, total);
     }
     for (most, found) in [(10_000, 0), (12_000, 1)] {
         let request = pb::SearchEventsRequest {
@@ -210,4 +218,77 @@ fn events_are_found_by_what_their_buyers_also_bought(house: &House) {
             .eq([second])
             .then_some(())
     });
+}
+
+fn lowest_price_is_one_that_everybody_can_pay(house: &House) {
+    let plan = include_str!("../../../config/plans/theatre.json");
+    let event_id = house.done("POST", "/v1/events?name=Tosca", plan)["event_id"]
+        .as_u64()
+        .unwrap();
+    let prices = r#"currency = "EUR"
+type = [{ id = "adult" }, { id = "child" }]
+prices = { "Stalls front" = 30, Stalls = { adult = 20, child = 5 }, Boxes = 30, Balcony = 30 }"#;
+    house.done("PUT", &format!("/v1/events/{event_id}/prices"), prices);
+    house.done("POST", &format!("/v1/events/{event_id}/open"), "");
+    loop {
+        let response = get_offer(house, event_id, "");
+        let least = response.event.unwrap().prices.unwrap().all_in_least;
+        let stalls = &response.offer.unwrap().categories[1];
+        let ordinary = stalls.tickets - stalls.accessible_tickets;
+        assert!(stalls.accessible_tickets > 0);
+        assert_eq!(least, if ordinary > 0 { 2_000 } else { 3_000 });
+        if ordinary == 0 {
+            break;
+        }
+        let mut hold = best(event_id, 1);
+        hold.lines[0].line = Some(pb::hold_line::Line::BestAvailable(pb::BestAvailable {
+            quantity: ordinary.min(8),
+            category: Some(1),
+            allow_split: true,
+            ..Default::default()
+        }));
+        house.hold(hold);
+    }
+}
+
+fn reminders_need_no_policy(house: &House) {
+    let event_id = house.event(OURS);
+    let promises = || {
+        let response = get_offer(house, event_id, "");
+        (
+            response.event.unwrap().takes_reminders,
+            response.offer.unwrap().sends_email,
+        )
+    };
+    assert_eq!(promises(), (false, true));
+    house.done("POST", &format!("/v1/events/{event_id}/queue"), ROOM);
+    assert_eq!(promises(), (true, true));
+    house.done(
+        "PUT",
+        &format!("/v1/events/{event_id}/policy"),
+        "notifications = []",
+    );
+    assert_eq!(promises(), (false, false));
+}
+
+fn archived_offers_are_complete_unless_skipped(house: &House) {
+    let event_id = on_sale(house);
+    house.done("POST", &format!("/v1/events/{event_id}/close"), "");
+    let before = get_offer(house, event_id, "");
+    let brief = until("the event is archived", || {
+        let metrics = tools::local::api::metrics(&house.local.nodes()[0].http_address).ok()?;
+        metrics
+            .lines()
+            .find(|line| *line == "onsale_sale_resting 1")?;
+        let request = pb::GetOfferRequest {
+            event_id,
+            skip_archive: true,
+            ..Default::default()
+        };
+        let brief: pb::GetOfferResponse = house.ask_as_shop("get_offer", request).unwrap();
+        brief.offer.as_ref()?.categories.is_empty().then_some(brief)
+    });
+    assert_eq!(brief.event, before.event);
+    assert_eq!(get_offer(house, event_id, ""), before);
+    assert_eq!(before.offer.unwrap().categories[0].name, "Front");
 }

@@ -138,6 +138,10 @@ check(3, "events are found, shared and embedded", async ({ t, language, cluster,
   await page.getByText(text("browse.reminder.done")).waitFor();
   assert.ok((await cluster.email("ada@example.org", /Gala/)).links.includes(url(`/e/${gala}`)));
 
+  await cluster.call("PUT", `/v1/events/${gala}/policy`, 'notifications = ["paper"]');
+  await until("without email, the button is a calendar entry", async () => /id="buy" href="[^"]+sale\.ics"/.test(await read(url(`/e/${gala}`))));
+  assert.match(await read(url(`/e/${gala}/sale.ics`)), /BEGIN:VALARM/);
+
   await cluster.ctl("returns", "cancel-event", gala, "--name", "Gala");
   await until("the page shows the cancellation", async () => (await read(url(`/e/${gala}`))).includes("EventCancelled"));
   await page.goto(url(`/e/${gala}`));

@@ -36,6 +36,7 @@ pub async fn page(cx: Context) -> Reply {
     let description = cx.description(event);
     let action = match status::action(&cx, event) {
         Some(("waitlist", _)) if has_resale => Some(("resale", cx.t("browse.event.resale"))),
+        Some(("waitlist", _)) if !offered.offer.sends_email => None,
         Some(("tickets", _)) if offered.offer.currency.is_empty() => None,
         action => action,
     };
@@ -52,7 +53,7 @@ pub async fn page(cx: Context) -> Reply {
                     section.card {
                         h2 { (cx.t("browse.event.prices")) }
                         (offer::price_table(&cx, &offered))
-                        @if has_resale && status != Status::OnSale {
+                        @if has_resale && status != Status::OnSale && offered.offer.sends_email {
                             a.button href=(link(&cx, event, "waitlist")) { (ui::icon("bell")) (cx.t("browse.action.waitlist")) }
                         }
                         @if has_resale {

@@ -12,6 +12,9 @@ pub async fn page(cx: Context) -> Reply {
 
 pub async fn ask(cx: Context) -> Reply {
     let offered = catalogue::requested(&cx).await?;
+    if !offered.event.takes_reminders {
+        return show(&cx, &offered, None).await;
+    }
     let event_id = offered.event.event_id;
     match subscribe(&cx, event_id).await {
         Ok(()) => cx.redirect(format!("/e/{event_id}/remind?done=1")),

@@ -92,6 +92,10 @@ pub fn best(event_id: u64, quantity: u32) -> pb::PlaceHoldRequest {
 
 impl House {
     pub fn start() -> House {
+        House::start_with(|_| {})
+    }
+
+    pub fn start_with(adjust: fn(&mut Config)) -> House {
         let keys = issuer();
         // Nobody has an address, so nothing is written.
         let post = concat!(
@@ -116,6 +120,7 @@ impl House {
         base.sale.move_pause_max_ms = 20_000;
         base.node.log_filter = "info,onsale=trace".into();
         base.node.site = "west".into();
+        adjust(&mut base);
         let local = start(1, base);
         let runtime = Runtime::new().expect("a runtime");
         let address = format!("http://{}", local.nodes()[0].partner_address);

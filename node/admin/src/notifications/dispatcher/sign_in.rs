@@ -90,6 +90,15 @@ impl Notifications for Dispatcher {
         Ok(())
     }
 
+    fn sends_email(&self, organiser: &str, listed: &[String]) -> bool {
+        if listed.is_empty() {
+            return self.default_email(organiser, NO_SERVER) != NO_SERVER;
+        }
+        listed
+            .iter()
+            .any(|name| self.carries(name) == Some(Carries::Mail))
+    }
+
     fn carries_paper(&self, destination: &str) -> bool {
         self.carries(destination) == Some(Carries::Paper)
     }
