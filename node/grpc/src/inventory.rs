@@ -64,6 +64,16 @@ fn offers(
     let available = sale.availability(channel, trip, now_ms);
     let mut sections: Vec<pb::SectionOffer> = available.into_iter().map(offer).collect();
     describe(inventory, &mut sections);
+    if let Some((line, trip)) = line.zip(trip) {
+        for coach in &line.coaches {
+            let legs = coach.iter().take(trip.to.into()).skip(trip.from.into());
+            let legs: Vec<u32> = legs.copied().map(u32::from).collect();
+            let first = legs.first().copied();
+            if let Ok(at) = sections.binary_search_by_key(&first, |offer| Some(offer.section)) {
+                sections[at].leg_sections = legs;
+            }
+        }
+    }
     Ok(pb::GetInventoryResponse {
         sections,
         stops: line.map(|line| line.stops.clone()).unwrap_or_default(),

@@ -21,7 +21,6 @@ impl Sale {
     ) -> Served {
         holder.map_or(Ok(()), |holder| self.check_holder(holder))?;
         let (ticket, _) = self.check_handover(partner, (order, place), TransferPolicy::Gift)?;
-        holder.map_or(Ok(()), |holder| self.check_document(&ticket, holder))?;
 
         self.changing = true;
         if let Some(contact) = self.stub(ticket.number).and_then(|stub| stub.recipient) {
@@ -52,7 +51,7 @@ impl Sale {
         let number = self.orders.check_paid(order, partner)?.count();
         let ticket = self.ticket_of(order, place)?;
         let allowed = self.after_sale.policy_at(number).handover;
-        if allowed < way || self.is_high_demand() {
+        if allowed < way || way > TransferPolicy::None && self.is_high_demand() {
             return Err(Rejection::HandoverForbidden);
         }
         if self.desk().fate == EventStatus::Cancelled {

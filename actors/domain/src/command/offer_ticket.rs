@@ -38,7 +38,13 @@ impl Sale {
         price: Option<i64>,
         now_ms: u64,
     ) -> Result<(Ticket, i64), Rejection> {
-        let (ticket, allowed) = self.check_handover(partner, ticket, TransferPolicy::FaceValue)?;
+        // An offer from before high demand was switched on can still be withdrawn.
+        let way = if price.is_none() && self.is_high_demand() {
+            TransferPolicy::None
+        } else {
+            TransferPolicy::FaceValue
+        };
+        let (ticket, allowed) = self.check_handover(partner, ticket, way)?;
         let (priced, face) = self.face_value(&ticket)?;
         let most = if allowed == TransferPolicy::Free {
             AMOUNT_MAX
@@ -82,6 +88,9 @@ impl Sale {
         self.check_unused(ticket.order, &[*ticket])?;
         if self.level < 3 {
             return Ok(());
+        }
+        if self.is_high_demand() {
+            return Err(Rejection::HandoverForbidden);
         }
         self.check_resold_type(ticket, channel)?;
         self.check_separable(ticket)?;

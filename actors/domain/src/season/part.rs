@@ -73,22 +73,34 @@ impl Sale {
         season: Season,
         round: u32,
     ) -> Result<(), Rejection> {
+        self.check_part_refund(order, &season, self.now_ms)?;
+
+        self.put_season(order, season.pinned_for(round, self.now_ms));
+        Ok(())
+    }
+
+    /// Returns what cancelling a season ticket would refund for this event's part, unless the event would refuse.
+    pub(crate) fn check_part_refund(
+        &self,
+        order: OrderId,
+        season: &Season,
+        now_ms: u64,
+    ) -> Result<i64, Rejection> {
         // The first event would refund the whole share, including what staff have kept of it.
         if self.level >= 3 && season.share.is_some() && self.kept(order) > 0 {
             let refund = self.quote_take_back(order, &[]).unwrap_or(0).unsigned_abs();
             return Err(Rejection::RefundTooSmall { refund });
         }
         if season.standing == Standing::Sold && self.is_paid(order) {
-            let leaving = self.check_return(order, &[], season.terms.partner, self.now_ms)?;
+            let leaving = self.check_return(order, &[], season.terms.partner, now_ms)?;
             if leaving.kept() > 0 {
                 return Err(Rejection::RefundTooSmall {
                     refund: leaving.refund().unsigned_abs(),
                 });
             }
+            return Ok(leaving.refund());
         }
-
-        self.put_season(order, season.pinned_for(round, self.now_ms));
-        Ok(())
+        Ok(0)
     }
 
     /// Carries the decision out on a pinned part, and notes the result in `season`. Returns the seats sold or freed.

@@ -65,6 +65,7 @@ pub(super) fn get(
         final_ticket_types: terms.final_types,
         transfer: transfer.into(),
         full_refund_until_ms: terms.full_refund_until_ms,
+        season_refund: terms.season_refund,
         is_event_cancelled: sale.desk().fate == EventStatus::Cancelled,
         needs_document: sale.vault().terms().real_names,
     })

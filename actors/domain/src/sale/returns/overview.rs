@@ -20,6 +20,8 @@ pub struct BuyerTerms {
     pub transfer: TransferPolicy,
     /// The end of the full refund after a postponement.
     pub full_refund_until_ms: Option<u64>,
+    /// What cancelling its season ticket would refund for this order.
+    pub season_refund: Option<i64>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -106,6 +108,9 @@ impl Sale {
             });
         }
         if self.check_single(order, partner).is_err() {
+            terms.season_refund = self
+                .season(order)
+                .and_then(|season| self.check_part_refund(order, season, now_ms).ok());
             terms.transfer = terms.transfer.min(TransferPolicy::Gift);
             terms.tickets.iter_mut().for_each(|set| set.exchange = None);
         }

@@ -170,3 +170,28 @@ fn terms_of_a_hold_stay_with_its_order_and_are_paid() {
         }
     }
 }
+
+#[test]
+fn offer_from_before_high_demand_can_be_withdrawn_but_not_bought() {
+    let mut shop = Shop::new(TIERS);
+    let (order, price) = (shop.buy(1, ""), 5_000);
+    let ticket = shop.sale.tickets(order).unwrap()[0].number;
+    let offer = |price| Service::OfferTicket {
+        order,
+        place: 0,
+        price,
+    };
+    shop.serve(offer(Some(price))).unwrap();
+    let mut state = shop.sale.export();
+    let desk = &mut state.office.as_mut().unwrap().desk;
+    desk.room_options.is_high_demand = true;
+    shop.sale = domain::Sale::restore(state).unwrap();
+
+    let forbidden = Err(Rejection::HandoverForbidden);
+    assert_eq!(
+        shop.deal(Deal::Resale { ticket, price }, 0).map(drop),
+        forbidden
+    );
+    assert_eq!(shop.serve(offer(None)), Ok(()));
+    assert_eq!(shop.serve(offer(Some(price))), forbidden);
+}
