@@ -1,8 +1,9 @@
 //! Returning, exchanging, giving away and reselling tickets, and buying a resale offer.
 //!
-//! Each page shows a quote, and its form carries the quoted amounts, which the engine enforces. A repeated form must
+//! Each page shows a quote, and its form carries the quoted amounts, which are checked again. A repeated form must
 //! reach the engine with its key, so a handler that posts does not require the tickets to be in the order still.
 
+mod best_seats;
 mod deal;
 mod exchange;
 mod gift;
@@ -10,9 +11,10 @@ mod new_places;
 mod offers;
 mod refund;
 mod resell;
+mod reservation;
 
 use crate::offer::{self, Offered};
-use crate::order_link::{Order, place, ticket_name};
+use crate::order_link::{Order, place, ticket_title};
 use crate::prelude::*;
 use crate::{sign_in, terms};
 
@@ -55,7 +57,7 @@ impl<'a> Change<'a> {
             cx,
             event_id,
             order,
-            offered: offer::load(cx, event_id).await?,
+            offered: offer::load_complete(cx, event_id).await?,
             error: None,
         })
     }
@@ -78,6 +80,13 @@ impl<'a> Change<'a> {
 
     fn money(&self, amount: i64) -> String {
         money(self.cx, &self.offered, amount)
+    }
+
+    fn refund_changed(&self, was: i64) -> Error {
+        Error::Invalid(
+            self.cx
+                .tf("after.refund_changed", &[("was", &self.money(was))]),
+        )
     }
 
     /// Returns the places of the selected tickets, or that of the only ticket.
@@ -114,7 +123,7 @@ impl<'a> Change<'a> {
     fn label(&self, ticket: &api::Ticket) -> Markup {
         html! {
             span.grow {
-                b { (ticket_name(self.cx, ticket)) } br;
+                b { (ticket_title(self.cx, &self.offered.event, ticket)) } br;
                 span.small.muted {
                     (self.offered.type_name(self.cx.language(), &ticket.ticket_type))
                     @if !ticket.holder.is_empty() { " · " (ticket.holder) }
@@ -224,7 +233,7 @@ fn quoted(cx: &Context, name: &str) -> Result<i64, Error> {
 /// The person who gets a ticket, as a form names them.
 struct Person<'a> {
     cx: &'a Context,
-    needs_document: bool,
+    offer: &'a api::SaleOffer,
 }
 
 impl Person<'_> {
@@ -237,7 +246,7 @@ impl Person<'_> {
                 .is_none()
                 .then(|| cx.t("checkout.email_invalid")),
             "name" if is_missing => Some(cx.t("checkout.holder_missing")),
-            "document" if is_missing && self.needs_document => {
+            "document" if is_missing && self.offer.real_names => {
                 Some(cx.t("checkout.document_missing"))
             }
             _ => (value.chars().count() > NAME_MAX).then(|| cx.t("checkout.too_long")),
@@ -278,8 +287,9 @@ impl Person<'_> {
         };
         html! {
             (field("name", cx.t("checkout.name")).max(NAME_MAX))
-            (field("email", cx.t("checkout.email")).kind("email").max(254).hint(cx.t("after.email_hint")))
-            @if self.needs_document { (field("document", cx.t("checkout.document")).max(NAME_MAX)) }
+            @let email = field("email", cx.t("checkout.email")).kind("email").max(254);
+            @if self.offer.sends_email { (email.hint(cx.t("after.email_hint"))) } @else { (email) }
+            @if self.offer.real_names { (field("document", cx.t("checkout.document")).max(NAME_MAX)) }
         }
     }
 }

@@ -3,7 +3,7 @@
 use crate::prelude::*;
 use crate::{format, offer};
 
-pub const WHOLE_PPM: u32 = 1_000_000;
+const WHOLE_PPM: u32 = 1_000_000;
 
 pub async fn of_event(cx: &Context, event_id: u64, zone: &str) -> Markup {
     let terms = cx
@@ -149,13 +149,15 @@ impl Writer<'_> {
         html! {
             @if terms.tickets.len() > 1 { li { b { (cx.tf(which, &[("places", &places.join(cx.t("terms.comma")))])) } } }
             @if let Some(last) = set.refunds.last() {
-                li { (ui::icon("undo")) span {
-                    @for tier in &set.refunds { (self.refund(tier)) br; }
-                    span.muted {
-                        @if last.before_ms > Some(0) { (cx.t("terms.no_refund_later")) " " }
-                        @if self.has_fees && !terms.refunds_fees { (cx.t("terms.fees_kept")) }
-                    }
-                } }
+                @for (at, tier) in (1..).zip(&set.refunds) {
+                    li { (ui::icon("undo")) span {
+                        (self.refund(tier))
+                        @if at == set.refunds.len() { span.muted {
+                            @if last.before_ms > Some(0) { " " (cx.t("terms.no_refund_later")) }
+                            @if self.has_fees && !terms.refunds_fees { " " (cx.t("terms.fees_kept")) }
+                        } }
+                    } }
+                }
             } @else if !is_postponed {
                 li { (ui::icon("undo")) span { (cx.t("terms.no_refund")) } }
             }

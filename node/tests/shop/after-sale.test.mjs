@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 
-import { buy, check, checkOut, inspect, pay, press, read, scan, soon, source, until } from "./harness.mjs";
+import { buy, check, checkOut, hold, inspect, pay, press, read, scan, soon, source, until } from "./harness.mjs";
 
 const THEATRE = {
   prices: `currency = "EUR"
@@ -52,6 +52,37 @@ async function confirm(page, done) {
   await page.waitForURL(new RegExp(`done=${done}`));
 }
 
+/** Sends the page's form, as the first click of a double click does. */
+const send = (page) => page.locator("main form").evaluate((form) => fetch(form.action, { method: "POST", redirect: "manual", body: new URLSearchParams(new FormData(form)) }).then(() => {}));
+
+/** Creates an event with a waiting room that admits visitors. */
+async function withQueue(cluster, event) {
+  const id = await cluster.event({ ...event, open: false, tables: `${event.tables ?? ""}\n[queue]\nlobby_at = "${soon(-1)}"\nopens_at = "${soon(1800)}"` });
+  await until("the opening is moved", async () => (await cluster.fetch("PUT", `/v1/events/${id}/queue/times`, { lobby_at: soon(-60), opens_at: soon(1) })).ok);
+  await until("the lobby has closed", async () => (await cluster.call("GET", `/v1/events/${id}/queue`)).phase !== "gathering");
+  return id;
+}
+
+async function join(page, event) {
+  await page.goto(`${event}/queue`);
+  await go(page, "#join");
+}
+
+const waits = (page, url, expected) => until(`${url} leads to the queue: ${expected}`, async () => (await page.request.get(url)).url().includes("/q/") === expected);
+
+/** Refunds an amount on the event's only order. */
+async function goodwill(cluster, id, amount) {
+  const order = await until("the order is listed", async () => JSON.parse(await cluster.ctl("--json", "orders", "list", "--event", id)).orders[0]?.order_id);
+  await moves(cluster, [`refund ${amount}`], () => cluster.ctl("returns", "goodwill", id, order, amount, "--reason", "Late start"));
+}
+
+/** Buys one ticket, and opens the quote for reselling it at face value. */
+async function resell(page, url) {
+  await buy(page, url, { quantity: 1 });
+  await go(page, "a[href$='/resell?place=1']");
+  await go(page);
+}
+
 check(13, "a return refunds its quote, and asks again if that has shrunk", async ({ cluster, url, tab, text }) => {
   const [id, page] = [await cluster.event(THEATRE), await tab()];
   await buy(page, url(`/e/${id}/tickets`));
@@ -70,7 +101,7 @@ check(13, "a return refunds its quote, and asks again if that has shrunk", async
   await page.getByText(text("after.refund_changed")).waitFor();
   await inspect(page, "return-quote");
   await moves(cluster, ["refund 64.00"], async () => {
-    await page.locator("main form").evaluate((form) => fetch(form.action, { method: "POST", body: new URLSearchParams(new FormData(form)) }).then(() => {}));
+    await send(page);
     await confirm(page, "returned");
   });
   assert.deepEqual(await valid(cluster, id, old), [true, false]);
@@ -109,6 +140,41 @@ check(13, "an exchange refunds or charges its quote, also at the buyer's limit",
   await moves(cluster, ["charge 33.00"], () => page.click("#confirm").then(() => pay(page)));
   assert.deepEqual(await valid(cluster, id, [...all, ...(await codes(page))]), [false, true, false, true]);
 });
+
+/** Opens the quote for exchanging the only ticket for a given seat in the front row. */
+async function moveForward(page, order) {
+  await page.goto(`${order}/exchange?view=list&seat=0.0`);
+  await go(page);
+  await quotes(page, "3.00");
+}
+
+check(13, "the new seat is reserved during payment, or else the slower buyer is refunded", async ({ cluster, url, tab, text }) => {
+  const [page, rival] = [await tab(), await tab()];
+  for (const limit of [2, 1]) {
+    const id = await cluster.event({ ...THEATRE, tables: `[rules]\nbuyer_limit = ${limit}` });
+    const [order] = (await buy(page, url(`/e/${id}/tickets`), { quantity: 1 })).split("?");
+    const old = await codes(page);
+    await rival.goto(url(`/e/${id}/tickets?view=list&seat=0.0`));
+    await moveForward(page, order);
+    await page.click("#confirm");
+    await page.click("button[value=give-up]");
+    await page.getByText(text("after.not_paid")).waitFor();
+    await moveForward(page, order);
+    await send(page);
+    await page.context().clearCookies({ name: "deal" });
+    await go(page, "#confirm");
+    await go(rival);
+    assert.equal(rival.url().includes("/c/"), limit === 1);
+    if (limit === 2) {
+      await moves(cluster, ["charge 3.00"], () => pay(page));
+    } else {
+      await moves(cluster, ["charge 3.00", "refund 3.00"], () => page.click("button[value=pay]"));
+      await page.getByText(text("after.too_late")).waitFor();
+      await inspect(page, "exchange-refunded");
+    }
+    assert.deepEqual(await valid(cluster, id, old), [limit === 1]);
+  }
+}, { languages: ["en"] });
 
 check(13, "only the recipient of a gift gets its new code", async ({ cluster, language, url, tab, text }) => {
   const [id, page, friend] = [await cluster.event(THEATRE), await tab(), await tab()];
@@ -185,6 +251,38 @@ check(13, "a resale charges the buyer and refunds the seller as quoted", async (
   assert.deepEqual(await valid(cluster, id, [...all, ...(await codes(buyer))]), [false, false, true]);
 });
 
+check(13, "a seller is asked again if the refund shrinks", async ({ cluster, url, tab, text }) => {
+  const [id, page] = [await cluster.event(THEATRE), await tab()];
+  await resell(page, url(`/e/${id}/tickets`));
+  await goodwill(cluster, id, "41.00");
+  await go(page, "#confirm");
+  await page.getByText(text("after.refund_changed")).waitFor();
+  assert.match(await page.getByText(text("after.resell.profit")).innerText(), /39\.00.+41\.00/);
+  await confirm(page, "offered");
+  await page.goto(url(`/e/${id}/resale/1-1`));
+  await moves(cluster, ["charge 80.00", "refund 39.00"], () => checkOut(page).then(() => pay(page)));
+}, { languages: ["en"] });
+
+check(13, "a resale offer waits for the buyer's turn and counts towards the limit", async ({ cluster, url, tab, text }) => {
+  const [id, seller, buyer] = [await withQueue(cluster, { ...THEATRE, tables: "[rules]\nbuyer_limit = 1" }), await tab(), await tab()];
+  const [event, tickets, offer] = ["", "/tickets", "/resale/1-1"].map((path) => url(`/e/${id}${path}`));
+  await join(seller, event);
+  await waits(seller, tickets, false);
+  await resell(seller, tickets);
+  await confirm(seller, "offered");
+  await cluster.ctl("queue", "pause", id);
+  await join(buyer, event);
+  await waits(buyer, offer, true);
+  await cluster.ctl("queue", "resume", id);
+  await waits(buyer, tickets, false);
+  await hold(buyer, tickets, 1);
+  await buyer.goto(offer);
+  await buyer.fill("[name=name]", "Ada Lovelace");
+  await buyer.fill("[name=email]", "ada@example.org");
+  await go(buyer, "#pay");
+  await buyer.getByText(text("refusal.LIMIT_PER_BUYER")).waitFor();
+}, { languages: ["en"] });
+
 check(13, "a voucher pays for one order, and its rest for part of the next", async ({ cluster, url, tab }) => {
   const [id, page] = [await cluster.event(THEATRE), await tab()];
   await cluster.call("POST", `/v1/events/${id}/books/transfers`, { kind: "voucher_sold", amount: "100", code: "GIFT-ABCD-EFGH", reference: "v" });
@@ -205,6 +303,7 @@ check(13, "a voucher pays for one order, and its rest for part of the next", asy
 const OTHER_KINDS = {
   slot: {
     event: {
+      name: "Museum with exchanges",
       starts: `${day(1)}T23:00:00Z`,
       plan: read("config/plans/museum.toml").replace(/^days = .*/m, `days = [${[2, 3].map(day).join()}]`),
       prices: "config/prices/museum.toml",
@@ -222,14 +321,15 @@ const OTHER_KINDS = {
     tickets: ["Friday, Adult", "Camping, Adult"], choice: /^Weekend/, due: "100.00", shown: "Weekend",
   },
   trip: {
-    event: { plan: "config/plans/railway.toml", prices: "config/prices/railway.toml", policy: "config/policies/railway.toml", starts: `"${day(9)} 06:24"` },
-    query: "?from=Kassel&to=Frankfurt", tickets: ["Second, Adult"], filter: ["to", "Mannheim"], choice: /Second/, due: "12.00", shown: "Kassel → Mannheim",
+    event: { name: "Train with exchanges", plan: "config/plans/railway.toml", prices: "config/prices/railway.toml", policy: "config/policies/railway.toml", starts: `"${day(9)} 06:24"` },
+    query: "?from=Kassel&to=Frankfurt", tickets: ["Second, Adult"], filter: ["to", "Mannheim"], choice: /Second/, due: "12.00", shown: "Kassel → Mannheim · Coach 2, row 1, seat 1", hasQueue: true,
   },
 };
 
-for (const [kind, { event, query = "", time, tickets, filter, choice, due, shown }] of Object.entries(OTHER_KINDS)) {
+for (const [kind, { event, query = "", time, tickets, filter, choice, due, shown, hasQueue }] of Object.entries(OTHER_KINDS)) {
   check(13, `a ${kind} is exchanged for another`, async ({ cluster, url, tab }) => {
-    const [id, page] = [await cluster.event(event), await tab()];
+    const [id, page] = [await (hasQueue ? withQueue(cluster, event) : cluster.event(event)), await tab()];
+    if (hasQueue) await join(page, url(`/e/${id}`)).then(() => waits(page, url(`/e/${id}/tickets`), false));
     await page.goto(url(`/e/${id}/tickets${query}`));
     if (time) await Promise.all([page.waitForEvent("load"), press(page, time)]);
     for (const name of tickets) await page.getByRole("spinbutton", { name, exact: true }).fill("1");
@@ -250,7 +350,7 @@ for (const [kind, { event, query = "", time, tickets, filter, choice, due, shown
   }, { languages: ["en"] });
 }
 
-check(13, "a season ticket is returned as a whole", async ({ cluster, url, tab }) => {
+check(13, "a season ticket is returned as a whole", async ({ cluster, url, tab, text }) => {
   const [id] = await cluster.apply(cluster.write(`name = "Spring concerts"
     plan = "${source("config/plans/theatre.json")}"
     prices = "${source("config/prices/season.toml")}"
@@ -265,6 +365,10 @@ check(13, "a season ticket is returned as a whole", async ({ cluster, url, tab }
   await go(page, "a[href$='/return']");
   await quotes(page, "90.00");
   await inspect(page, "return-season");
-  await moves(cluster, ["refund 90.00"], () => confirm(page, "returned"));
+  await goodwill(cluster, id, "10.00");
+  await go(page, "#confirm");
+  await page.getByText(text("after.refund_changed")).waitFor();
+  await quotes(page, "80.00");
+  await moves(cluster, ["refund 80.00"], () => send(page).then(() => confirm(page, "returned")));
   assert.deepEqual(await valid(cluster, id, old), [false]);
 }, { languages: ["en"] });

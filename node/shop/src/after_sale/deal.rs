@@ -2,13 +2,13 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{money, quoted};
+use super::{money, quoted, reservation};
 use crate::offer::{self, Offered};
 use crate::order_link::OrderLink;
 use crate::prelude::*;
 use crate::{checkout, sandbox};
 
-/// Remembers the open payment, which has no hold by which it could be found.
+/// Remembers the open payment, which may have no hold by which it could be found.
 const COOKIE: &str = "deal";
 const PAYING: Duration = Duration::from_secs(600);
 
@@ -18,6 +18,8 @@ pub struct Purchase {
     pub link: OrderLink,
     /// The order whose tickets are exchanged.
     pub old: Option<OrderLink>,
+    /// The new places are held.
+    pub is_reserved: bool,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -53,6 +55,7 @@ impl Purchase {
         let order = api::StartPaymentRequest {
             event_id: link.event_id,
             idempotency_key: link.id(),
+hold_id: if self.is_reserved { reservation::hold_id(cx, link) } else { Bytes::new() },
             provider: cx.value("provider").into(),
             return_url: return_url.clone(),
             contact: (!contact.mail.is_empty()).then(|| Box::new(contact)),
@@ -75,6 +78,8 @@ impl Purchase {
             Err(refusal) if refusal.is("REFUND_TOO_SMALL") => {
                 return Err(changed("after.refund_changed", refund_least));
             }
+            // A repeated form differs from the first once its reservation has ended.
+            Err(refusal) if refusal.is("KEY_REUSED") => return Ok(Response::redirect(&return_url)),
             result => result?.payment,
         };
         let Some(payment) = payment else {
@@ -195,8 +200,13 @@ pub async fn outcome(cx: Context) -> Reply {
             payment.state(),
             api::PaymentState::Awaiting | api::PaymentState::Closing
         );
+    if purchase.is_reserved && !is_open {
+        reservation::release(&cx, link).await;
+    }
     let title = if is_open {
         cx.t("checkout.checking")
+    } else if purchase.old.is_some() {
+        cx.t("after.exchange.not_completed")
     } else {
         cx.t("after.not_completed")
     };

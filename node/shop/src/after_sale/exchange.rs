@@ -2,7 +2,7 @@
 
 use super::deal::{self, Purchase};
 use super::new_places::{NewPlaces, Proposal};
-use super::{Change, totals};
+use super::{Change, quoted, reservation, totals};
 use crate::order_link::coach;
 use crate::picker::Choice;
 use crate::plan::plan;
@@ -248,17 +248,19 @@ async fn confirmation(change: &Change<'_>, proposal: &Proposal) -> Result<Markup
 
 async fn submit(change: &Change<'_>, proposal: &Proposal) -> Reply {
     let (cx, order) = (change.cx, &change.order);
-    let deal = api::make_deal_request::Deal::Exchange(exchange(change, proposal)?);
+    let named = exchange(change, proposal)?;
     cx.limit(
         &EXCHANGES,
         sign_in::mailbox(&order.contact.mail).as_bytes(),
         1,
     )?;
-    let purchase = Purchase {
-        link: order.link.related(change.event_id, &cx.key("exchange")),
-        old: Some(order.link),
-    };
-    purchase
-        .make(cx, &change.offered, deal, order.contact.clone(), Vec::new())
-        .await
+    let link = order.link.related(change.event_id, &cx.key("exchange"));
+    let reserved = reservation::reserve(change, proposal, link, quoted(cx, "due")?).await?;
+    let purchase = Purchase { link, old: Some(order.link), is_reserved: reserved.is_some() };
+    let deal = api::make_deal_request::Deal::Exchange(reserved.unwrap_or(named));
+    let result = purchase.make(cx, &change.offered, deal, order.contact.clone(), Vec::new()).await;
+    if purchase.is_reserved && result.as_ref().is_err_and(|error| !error.is_unavailable()) {
+        reservation::release(cx, link).await;
+    }
+    result
 }

@@ -30,9 +30,14 @@ pub async fn page(cx: Context) -> Reply {
             .get_or_insert_with(|| cx.t("after.not_possible").into());
         return change.show(title, html! {}).await;
     }
+    let offered = Arc::clone(&change.offered);
+    // Nobody would get the new code.
+    if !offered.offer.sends_email {
+        return change.show(title, ui::notice(Tone::Info, cx.t("after.give.no_email"))).await;
+    }
     let person = Person {
         cx: &cx,
-        needs_document: change.offered.offer.real_names,
+        offer: &offered.offer,
     };
     let mut form = html! {
         h2 { (cx.t("after.give.who")) }

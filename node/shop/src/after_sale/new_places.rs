@@ -1,13 +1,14 @@
 //! Chooses the new places of an exchange: seats, a standing area, a time slot, a pass or a trip.
 //!
-//! The exchange names its places and has no hold. So it keeps the ticket types, needs no turn in a waiting room, and
-//! works for a buyer who has reached the ticket limit.
+//! Nothing is held yet. The exchange names its places, so it keeps the ticket types, needs no turn in a waiting room,
+//! and works for a buyer who has reached the ticket limit.
 
 use api::hold_line::Line;
 use serde::{Deserialize, Serialize};
 
 use super::Change;
-use crate::checkout;
+use super::best_seats::Search;
+use crate::plan::availability::Availability;
 use crate::order_link::coach;
 use crate::picker::{Choice, Picker, picker};
 use crate::plan::{Plan, plan};
@@ -288,37 +289,19 @@ impl NewPlaces {
 
     /// Turns the posted choice into places.
     pub async fn propose(&self, change: &Change<'_>) -> Result<Proposal, Error> {
-        let (cx, count) = (change.cx, self.tickets.len());
-        let mut seats: Vec<(u32, u32)> = match self.line(change)? {
-            Line::Seats(chosen) => chosen
-                .seats
-                .iter()
-                .map(|seat| (seat.section, seat.seat))
-                .collect(),
-            Line::GeneralAdmission(area) if self.trip.is_none() => {
-                let pass = find(&self.inventory, area.section)
-                    .filter(|offer| offer.kind() == api::SectionKind::Pass);
-                let sections = [
-                    &[area.section][..],
-                    pass.map_or(&[][..], |pass| &pass.related),
-                ]
-                .concat();
-                sections
-                    .into_iter()
-                    .flat_map(|section| vec![(section, 0); count])
-                    .collect()
-            }
-            line => self.best(cx, change.event_id, line).await?,
+        let chosen = match self.line(change)? {
+            Line::Seats(chosen) => chosen.seats,
+            Line::BestAvailable(wanted) => self.best(change, &wanted).await?,
+            Line::GeneralAdmission(area) => vec![api::SeatRef { section: area.section, seat: 0 }; self.tickets.len()],
         };
-        let (mut places, included) = (
-            self.tickets.clone(),
-            seats.split_off(count.min(seats.len())),
-        );
+        let mut places = self.tickets.clone();
+        let mut seats: Vec<_> = chosen.iter().map(|it| (it.section, it.seat)).collect();
         for (place, section) in &self.add_ons {
             places.push(*place);
             seats.push((*section, 0));
         }
-        seats.extend(included);
+        let included = chosen.iter().flat_map(|seat| self.places_of(*seat).skip(1));
+seats.extend(included.map(|it| (it.section, it.seat)));
         Ok(Proposal {
             places,
             seats,
@@ -353,42 +336,48 @@ impl NewPlaces {
         })
     }
 
-    /// Lets the engine choose, with a hold that is released at once.
-    async fn best(
-        &self,
-        cx: &Context,
-        event_id: u64,
-        line: Line,
-    ) -> Result<Vec<(u32, u32)>, Error> {
-        let request = api::PlaceHoldRequest {
-            event_id,
-            idempotency_key: cx.key("hold"),
-            buyer: cx.key("buyer"),
-            ttl_s: 30,
-            lines: vec![api::HoldLine {
-                line: Some(line),
-                tickets: Vec::new(),
-            }],
-            trip: self.trip.clone(),
-            ..Default::default()
+    /// Returns a ticket's place, then those that a pass includes or the same seat in the later legs of a trip.
+    fn places_of(&self, first: api::SeatRef) -> impl Iterator<Item = api::SeatRef> {
+        let others: &[u32] = match find(&self.inventory, first.section) {
+            Some(offer) if offer.kind() == api::SectionKind::Pass => &offer.related,
+            Some(offer) => offer.leg_sections.get(1..).unwrap_or_default(),
+            None => &[],
         };
-        let held = match checkout::hold(cx, request).await {
-            Err(Error::Refused(refusal)) if refusal.is("QUEUE_REQUIRED") => {
-                return Err(Error::Invalid(cx.t("after.exchange.by_hand").into()));
-            }
-            result => result?,
+        let others = others.iter().map(move |&section| api::SeatRef { section, ..first });
+        std::iter::once(first).chain(others)
+    }
+
+    /// Returns the old seats in each leg if the trip changes, since travellers may then keep them.
+    fn own_seats(&self, change: &Change<'_>) -> Vec<api::SeatRef> {
+        if self.trip == self.first.trip {
+            return Vec::new();
+        }
+        let is_exchanged = |(row, seat): (&api::Row, &api::Seat)| {
+            let mut old = self.tickets.iter().filter_map(|place| change.order.ticket(*place)?.seat.as_ref());
+            old.any(|named| named.row == row.label && named.first == seat.number)
         };
-        cx.call(api::ReleaseHoldRequest {
-            event_id,
-            idempotency_key: cx.key("release"),
-            hold_id: held.hold_id,
-        })
-        .await?;
-        Ok(held
-            .seats
-            .into_iter()
-            .flat_map(|run| (0..run.count).map(move |at| (run.section, run.first + at)))
-            .collect())
+        let seats = change.order.order.seats.iter().flat_map(|run| {
+            (run.first..run.first + run.count).map(|seat| api::SeatRef { section: run.section, seat })
+        });
+        seats.filter(|seat| self.plan.seat(*seat).is_some_and(is_exchanged)).collect()
+    }
+
+    async fn best(&self, change: &Change<'_>, wanted: &api::BestAvailable) -> Result<Vec<api::SeatRef>, Error> {
+        let (cx, offered) = (change.cx, &change.offered);
+        let available = Availability::load(cx, change.event_id, &offered.offer).await?;
+        let (own, sections) = (self.own_seats(change), self.inventory.sections.iter());
+        let tables = sections.filter(|offer| offer.kind() == api::SectionKind::Tables);
+        let search = Search {
+            map: &self.plan.map,
+            wanted,
+            tables: &Vec::from_iter(tables.map(|offer| offer.section)),
+            is_available: &|place, seat| {
+                (wanted.category == Some(seat.category) || offered.price(seat.category, None).is_some())
+                    && self.places_of(place).all(|it| available.contains(it) || own.contains(&it))
+            },
+            is_own: &|place| self.places_of(place).any(|it| own.contains(&it)),
+        };
+        search.find().ok_or_else(|| Error::Invalid(cx.t("after.exchange.no_seats").into()))
     }
 }
 

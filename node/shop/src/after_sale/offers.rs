@@ -6,6 +6,7 @@ use crate::offer::{self, Offered};
 use crate::order_link::OrderLink;
 use crate::plan::{Plan, plan};
 use crate::prelude::*;
+use crate::queue::{self, Gate};
 use crate::{sign_in, terms};
 
 /// A started payment blocks its offer for ten minutes. The limit is for each client and event.
@@ -33,6 +34,7 @@ pub async fn list(cx: Context) -> Reply {
     let pages_count = offers.len().div_ceil(PAGE_SIZE).max(1);
     let number = (cx.number("page").unwrap_or(1) as usize).clamp(1, pages_count);
     let title = cx.t("after.offers.title");
+ let needs_turn = needs_turn(&cx, event_id).await?;
     let body = html! {
         h1 { (title) }
         (ui::event_header(&cx, &offered.event))
@@ -42,6 +44,7 @@ pub async fn list(cx: Context) -> Reply {
             }))
         } @else {
             p.muted { (cx.t("after.offers.hint")) }
+            @if needs_turn { (ui::notice(Tone::Info, cx.t("after.offers.queue"))) }
             div.card { ul.list id="offers" {
                 @for offer in offers.iter().skip((number - 1) * PAGE_SIZE).take(PAGE_SIZE) {
                     li {
@@ -85,22 +88,36 @@ fn label(cx: &Context, offered: &Offered, plan: &Plan, offer: &api::Offer) -> Ma
     }
 }
 
+/// Returns whether a buyer would overtake people in the queue. A sold-out room admits nobody, so it has no turns.
+async fn needs_turn(cx: &Context, event_id: u64) -> Result<bool, Error> {
+    let room = queue::room(cx, event_id).await?;
+    Ok(room.is_some_and(|room| {
+        room.phase() != api::RoomPhase::SoldOut && room.lanes.iter().any(|lane| lane.waiting > 0)
+    }))
+}
+
 pub async fn page(cx: Context) -> Reply {
     let event_id = cx.id("event")?;
     let offered = offer::load(&cx, event_id).await?;
     let person = Person {
         cx: &cx,
-        needs_document: offered.offer.real_names,
+        offer: &offered.offer,
     };
+    let resumption = deal::resumption(&cx).await;
+    if resumption.is_none()
+        && needs_turn(&cx, event_id).await?
+        && let Gate::Queue(path) = queue::gate(&cx, event_id).await?
+    {
+        return Ok(Response::redirect(&path));
+    }
     let mut error = None;
-    if cx.is_post() {
+    if cx.is_post() && resumption.is_none() {
         match buy(&cx, &offered, &person).await {
             Ok(response) => return Ok(response),
             Err(failure) => error = Some(cx.recover(failure)?),
         }
     }
-    let main = if let Some(resumption) = deal::resumption(&cx).await {
-        error = None;
+    let main = if let Some(resumption) = resumption {
         resumption
     } else {
         form(&cx, &offered, &person).await?
@@ -184,20 +201,26 @@ async fn buy(cx: &Context, offered: &Offered, person: &Person<'_>) -> Reply {
     }
     let client = [&cx.client()[..], &offered.event.event_id.to_be_bytes()[..]].concat();
     cx.limit(&PURCHASES, &client, 1)?;
-    let holder = person.needs_document.then(|| api::Holder {
+    let holder = offered.offer.real_names.then(|| api::Holder {
         place: 1,
         name: contact.name.clone(),
         document: cx.value("document").into(),
         subject: contact.subject.clone(),
     });
+    // The ticket counts towards the same buyer limit as the visitor's others.
+    let buyer = match offered.event.waiting_room {
+        Some(_) => queue::buyer(cx, offered.event.event_id),
+        None => cx.buyer(),
+    };
     let resale = api::Resale {
         ticket: cx.param("ticket").into(),
         price,
-        buyer: Bytes::copy_from_slice(&cx.buyer()),
+        buyer: Bytes::copy_from_slice(&buyer),
     };
     let purchase = Purchase {
         link: OrderLink::new(offered.event.event_id, &cx.key("resale"), cx.buyer()),
         old: None,
+is_reserved: false,
     };
     purchase
         .make(

@@ -2,7 +2,6 @@
 
 use super::{Change, quoted, totals};
 use crate::prelude::*;
-use crate::terms::WHOLE_PPM;
 
 pub async fn page(cx: Context) -> Reply {
     let mut change = Change::open(&cx).await?;
@@ -64,10 +63,7 @@ async fn submit(change: &Change<'_>, places: &[u32]) -> Result<(), Error> {
         refund_least,
     };
     match cx.call(request).await {
-        Err(refusal) if refusal.is("REFUND_TOO_SMALL") => Err(Error::Invalid(cx.tf(
-            "after.refund_changed",
-            &[("was", &change.money(refund_least))],
-        ))),
+        Err(refusal) if refusal.is("REFUND_TOO_SMALL") => Err(change.refund_changed(refund_least)),
         result => Ok(result.map(drop)?),
     }
 }
@@ -97,94 +93,58 @@ fn confirmation(change: &Change<'_>, tickets: &Markup, quote: api::QuoteReturnRe
 
 /// The engine cancels a season ticket only if every date refunds its part in full.
 async fn season(mut change: Change<'_>) -> Reply {
-    let (cx, event_id, order_id) = (
-        change.cx,
-        change.order.details.season_event_id,
-        change.order.link.id(),
-    );
-    let title = cx.t("after.return.season");
+    let (cx, title) = (change.cx, change.cx.t("after.return.season"));
+    let notice = |text: &str| ui::notice(Tone::Info, text);
+    let Some(refunds) = season_refunds(&change).await? else {
+        return change.show(title, notice(cx.t("after.return.season_refused"))).await;
+    };
     if cx.is_post() {
-        let request = api::CancelSeasonRequest {
-            event_id,
-            idempotency_key: cx.key("season"),
-            order_id,
-        };
-        change.error = Some(match cx.call(request).await {
-            Ok(_) => return cx.redirect(change.path("?done=returned")),
-            Err(refusal) if refusal.is("REFUND_TOO_SMALL") => {
-                cx.t("after.return.season_refused").into()
-            }
-            Err(refusal) => cx.recover(refusal)?,
-        });
-        return change.show(title, html! {}).await;
-    }
-    let season = cx
-        .call(api::GetSeasonRequest {
-            event_id,
-            order_id,
-            with_orders: true,
-        })
-        .await?;
-    let mut parts = Vec::new();
-    for api::SeasonPart { event_id, order } in season.parts {
-        let Some(order) = order.filter(|order| order.state() == api::OrderState::Paid) else {
-            continue;
-        };
-        let terms = cx
-            .call(api::GetTermsRequest {
-                event_id,
-                order_id: order.order_id.clone(),
-                ..Default::default()
-            })
-            .await?;
-        if !refunds_in_full(&terms, &order) {
-            return change
-                .show(
-                    title,
-                    ui::notice(Tone::Info, cx.t("after.return.season_refused")),
-                )
-                .await;
+        let result = cancel_season(&change, &refunds).await;
+        if change.attempt(result)?.is_some() {
+            return cx.redirect(change.path("?done=returned"));
         }
-        parts.push(order);
     }
-    if parts.is_empty() {
-        return change
-            .show(title, ui::notice(Tone::Info, cx.t("after.not_possible")))
-            .await;
+    if refunds.is_empty() {
+        return change.show(title, notice(cx.t("after.not_possible"))).await;
     }
-    let tickets = html! { h2 { (cx.tn("after.return.dates", parts.len())) } p { (cx.t("after.return.season_hint")) } };
-    let refund = parts
-        .into_iter()
-        .filter_map(|order| order.price)
-        .map(|price| price.total)
-        .sum();
-    change
-        .show(
-            title,
-            confirmation(
-                &change,
-                &tickets,
-                api::QuoteReturnResponse {
-                    refund,
-                    ..Default::default()
-                },
-            ),
-        )
-        .await
+    let tickets = html! { h2 { (cx.tn("after.return.dates", refunds.len())) } p { (cx.t("after.return.season_hint")) } };
+    let quote = api::QuoteReturnResponse { refund: refunds.iter().sum(), ..Default::default() };
+    change.show(title, confirmation(&change, &tickets, quote)).await
 }
 
-fn refunds_in_full(terms: &api::GetTermsResponse, order: &api::GetOrderResponse) -> bool {
-    let has_fees = order
-        .price
-        .iter()
-        .flat_map(|price| &price.fees)
-        .any(|fee| fee.amount > 0);
-    let is_whole = |set: &api::TicketTerms| {
-        set.refunds
-            .first()
-            .is_some_and(|tier| tier.share_ppm == WHOLE_PPM && tier.fee == 0)
+/// Returns the refund for each remaining date, or `None` if one would refuse. It is empty once a cancellation has begun.
+async fn season_refunds(change: &Change<'_>) -> Result<Option<Vec<i64>>, Error> {
+    let request = api::GetSeasonRequest {
+        event_id: change.order.details.season_event_id,
+        order_id: change.order.link.id(),
+        with_orders: false,
     };
-    terms.is_event_cancelled
-        || terms.full_refund_until_ms.is_some()
-        || (terms.refunds_fees || !has_fees) && terms.tickets.iter().all(is_whole)
+    let (season, mut refunds) = (change.cx.call(request).await?, Vec::new());
+    if season.state() != api::SeasonState::Sold {
+        return Ok(Some(Vec::new()));
+    }
+    for part in season.parts {
+        let request = api::GetTermsRequest { event_id: part.event_id, order_id: change.order.link.id(), ..Default::default() };
+        match change.cx.call(request).await {
+            Err(refusal) if refusal.is("ORDER_CANCELLED") => {}
+            terms => refunds.push(terms?.season_refund),
+        }
+    }
+    Ok(refunds.into_iter().collect())
+}
+
+async fn cancel_season(change: &Change<'_>, refunds: &[i64]) -> Result<(), Error> {
+    let (cx, accepted) = (change.cx, quoted(change.cx, "refund")?);
+    if !refunds.is_empty() && refunds.iter().sum::<i64>() < accepted {
+        return Err(change.refund_changed(accepted));
+    }
+    let request = api::CancelSeasonRequest {
+        event_id: change.order.details.season_event_id,
+        idempotency_key: cx.key("season"),
+        order_id: change.order.link.id(),
+    };
+    match cx.call(request).await {
+        Err(refusal) if refusal.is("REFUND_TOO_SMALL") => Err(Error::Invalid(cx.t("after.return.season_refused").into())),
+        result => Ok(result.map(drop)?),
+    }
 }

@@ -27,7 +27,7 @@ pub async fn page(cx: Context) -> Reply {
         .ticket(place)
         .and_then(|ticket| ticket.offered_at)
     {
-        Some(price) => withdrawal(&change, place, price),
+        Some(price) => withdrawal(&change, place, price).await,
         None => {
             let result = offer(&change, place).await;
             change.attempt(result)?.unwrap_or_default()
@@ -109,18 +109,24 @@ fn confirmation(change: &Change<'_>, place: u32, quote: api::QuoteResaleResponse
             p.small.muted { (cx.t("after.refund_hint")) }
         }
         (ui::notice(Tone::Info, cx.t("after.resell.hint")))
+        input type="hidden" name="refund" value=(quote.refund);
+        input type="hidden" name="proceeds" value=(proceeds.1);
         input type="hidden" name="asking" value=(quote.price);
         button.button.primary.wide id="confirm" { (cx.tf("after.resell.confirm", &[("amount", &change.money(quote.total))])) }
         a.button.wide href={ (url) "&edit=1" } { (cx.t("after.resell.edit")) }
     })
 }
 
-fn withdrawal(change: &Change<'_>, place: u32, price: i64) -> Markup {
-    let cx = change.cx;
+async fn withdrawal(change: &Change<'_>, place: u32, price: i64) -> Markup {
+    let (cx, quote) = (change.cx, quote(change, place, Some(price)).await);
     cx.form(
         format!("{}?place={place}", cx.path()),
         html! {
             p { (cx.tf("after.resell.offered", &[("amount", &change.money(price))])) }
+            @match quote {
+                Ok(quote) => { (totals(cx, &change.offered, &[], (cx.t("after.resell.proceeds"), quote.refund + quote.profit))) }
+                Err(refusal) => { @if change.error.is_none() { (ui::notice(Tone::Warning, cx.explain(&refusal))) } }
+            }
             input type="hidden" name="withdraw" value="1";
             button.button.primary.wide id="confirm" { (cx.t("after.resell.withdraw")) }
         },
@@ -134,12 +140,23 @@ async fn submit(change: &Change<'_>, place: u32) -> Result<&'static str, Error> 
     let (price, done) = if cx.has("withdraw") {
         (None, "?done=withdrawn")
     } else {
+        let price = quoted(cx, "asking")?;
+        if change.order.ticket(place).is_some_and(|ticket| ticket.offered_at == Some(price)) {
+            return Ok("?done=offered");
+        }
+        let now = quote(change, place, Some(price)).await?;
+        for (name, amount) in [("proceeds", now.refund + now.profit), ("refund", now.refund)] {
+            let accepted = quoted(cx, name)?;
+            if amount < accepted {
+                return Err(change.refund_changed(accepted));
+            }
+        }
         cx.limit(
             &OFFERS,
             &[&order_id[..], &place.to_be_bytes()[..]].concat(),
             1,
         )?;
-        (Some(quoted(cx, "asking")?), "?done=offered")
+        (Some(price), "?done=offered")
     };
     let idempotency_key = cx.key("offer");
     cx.call(api::OfferTicketRequest {

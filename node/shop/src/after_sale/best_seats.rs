@@ -1,0 +1,125 @@
+//! Chooses seats for an exchange. The engine chooses only for a hold, which needs a turn in the waiting room.
+
+use crate::prelude::*;
+
+/// What the buyer asked for, and which seats can be had.
+pub struct Search<'a> {
+    pub map: &'a api::SeatMap,
+    pub wanted: &'a api::BestAvailable,
+    /// The sections whose rows are sold only as a whole.
+    pub tables: &'a [u32],
+    pub is_available: &'a dyn Fn(api::SeatRef, &api::Seat) -> bool,
+    /// Whether a traveller sits there already.
+    pub is_own: &'a dyn Fn(api::SeatRef) -> bool,
+}
+
+impl Search<'_> {
+    /// Returns adjacent seats or, if the party may split, the largest groups.
+    pub fn find(&self) -> Option<Vec<api::SeatRef>> {
+        let quantity = self.wanted.quantity as usize;
+        let (mut found, mut size) = (Vec::new(), quantity);
+        while size > 0 {
+            match self.adjacent(size, &found) {
+                Some(seats) => found.extend(seats),
+                None if self.wanted.allow_split => size -= 1,
+                None => break,
+            }
+            size = size.min(quantity - found.len());
+        }
+        (found.len() == quantity).then_some(found)
+    }
+
+    /// Prefers the buyer's own seats, then a clear view, then leaving no single seat, then the nearest to the stage.
+    fn adjacent(&self, size: usize, found: &[api::SeatRef]) -> Option<Vec<api::SeatRef>> {
+        let Search { map, wanted, .. } = *self;
+        let stage = map.stage.as_ref();
+        let (x, y) = stage.map_or((map.width / 2.0, 0.0), |it| (it.x.into(), it.y.into()));
+        let needs_wheelchair = wanted.accessible && found.is_empty();
+        let mut best = None;
+        for (section, details) in (0..).zip(&map.sections) {
+            if !wanted.sections.is_empty() && !wanted.sections.contains(&section) {
+                continue;
+            }
+            let mut places = (0..).map(|seat| api::SeatRef { section, seat });
+            for row in &details.rows {
+                let seats: Vec<_> = row.seats.iter().zip(&mut places).collect();
+                if self.tables.contains(&section) && seats.len() != size {
+                    continue;
+                }
+                let stretches = seats.split(|(seat, place)| {
+                    found.contains(place)
+                        || !(self.is_available)(*place, seat)
+                        || !wanted.accessible && seat.companion
+                });
+                for stretch in stretches.flat_map(|it| it.split_inclusive(|(seat, _)| seat.aisle_after)) {
+                    for (before, run) in stretch.windows(size).enumerate() {
+                        let seats = || run.iter().map(|(seat, _)| *seat);
+                        let wheelchairs = seats().filter(|seat| seat.accessible).count();
+                        let mut priced = seats().filter(|seat| seat.accessible == needs_wheelchair);
+                        if (wheelchairs > 0) != needs_wheelchair
+                            || priced.any(|seat| wanted.category.is_some_and(|it| it != seat.category))
+                        {
+                            continue;
+                        }
+                        let rank = (
+                            run.iter().filter(|(_, place)| !(self.is_own)(*place)).count(),
+                            wheelchairs,
+                            seats().any(|seat| seat.restricted_view),
+                            before == 1 || stretch.len() - before - size == 1,
+                            seats().map(|seat| (seat.x - x).hypot(seat.y - y)).sum::<f64>(),
+                        );
+                        if best.is_none_or(|(best, _)| rank < best) {
+                            best = Some((rank, run[0].1));
+                        }
+                    }
+                }
+            }
+        }
+        let (_, first) = best?;
+        let seats = (first.seat..).take(size);
+        Some(seats.map(|seat| api::SeatRef { seat, ..first }).collect())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// In `row`, `x` is taken, `o` is the buyer's, `w` is a wheelchair place, and an aisle follows `|`.
+    fn find(row: &str, quantity: u32, allow_split: bool, accessible: bool) -> Option<Vec<u32>> {
+        let seats = (0..).zip(row.chars()).map(|(at, mark)| api::Seat {
+            x: f64::from(at),
+            accessible: mark == 'w',
+            aisle_after: mark == '|',
+            ..Default::default()
+        });
+        let rows = vec![api::Row { seats: seats.collect(), ..Default::default() }];
+        let sections = vec![api::Section { rows, ..Default::default() }];
+        let mark = |place: api::SeatRef| row.as_bytes()[place.seat as usize];
+        let search = Search {
+            map: &api::SeatMap { sections, ..Default::default() },
+            wanted: &api::BestAvailable { quantity, allow_split, accessible, ..Default::default() },
+            tables: &[],
+            is_available: &|place, _| mark(place) != b'x',
+            is_own: &|place| mark(place) == b'o',
+        };
+        Some(search.find()?.iter().map(|place| place.seat).collect())
+    }
+
+    #[test]
+    fn parties_sit_together_unless_they_may_split() {
+        assert_eq!(find("|.x..", 2, false, false), Some(vec![3, 4]));
+        assert_eq!(find("...x..", 2, false, false), Some(vec![4, 5]));
+        assert_eq!(find("...oo.", 2, false, false), Some(vec![3, 4]));
+        assert_eq!(find(".x..", 3, false, false), None);
+        assert_eq!(find(".x..", 3, true, false), Some(vec![2, 3, 0]));
+        assert_eq!(find(".x..", 4, true, false), None);
+    }
+
+    #[test]
+    fn wheelchair_places_go_only_to_those_who_ask() {
+        assert_eq!(find("ww.", 2, true, false), None);
+        assert_eq!(find("ww.", 2, false, true), Some(vec![1, 2]));
+        assert_eq!(find("...", 2, true, true), None);
+    }
+}

@@ -1,0 +1,87 @@
+//! Holds the new places of an exchange while the buyer pays.
+//!
+//! A hold is subject to the waiting room, the buyer limit and the conditions of ticket types. If it is refused, or would
+//! change the price, the exchange names its places instead.
+
+use api::hold_line::Line;
+
+use super::Change;
+use super::new_places::Proposal;
+use crate::checkout;
+use crate::order_link::OrderLink;
+use crate::plan::plan;
+use crate::prelude::*;
+
+/// Returns the exchange without named places, if the hold of the order `new` has them for `due`.
+pub async fn reserve(
+    change: &Change<'_>,
+    proposal: &Proposal,
+    new: OrderLink,
+    due: i64,
+) -> Result<Option<api::Exchange>, Error> {
+    let (cx, event_id) = (change.cx, change.event_id);
+    if due <= 0 || change.offered.event.waiting_room.is_some() {
+        return Ok(None);
+    }
+    let plan = plan(cx, event_id).await?;
+    let line = |(place, &(section, seat)): (&u32, &(u32, u32))| {
+        let seat = api::SeatRef { section, seat };
+        let ticket_type = change.order.ticket(*place)?.ticket_type.clone();
+        Some(api::HoldLine {
+            line: Some(match plan.seat(seat) {
+                Some(_) => Line::Seats(api::ChosenSeats { seats: vec![seat] }),
+                None => Line::GeneralAdmission(api::GeneralAdmission { section, quantity: 1 }),
+            }),
+            tickets: vec![api::TicketCount { ticket_type, count: 1 }],
+        })
+    };
+    let Some(lines) = proposal.places.iter().zip(&proposal.seats).map(line).collect() else {
+        return Ok(None);
+    };
+    let trip = proposal.trip.clone();
+    let hold = api::PlaceHoldRequest {
+        event_id,
+        idempotency_key: hold_id(cx, new),
+        buyer: change.order.order.buyer.clone(),
+        lines,
+        trip: trip.map(|(from_stop, to_stop)| api::Trip { from_stop, to_stop }),
+        ..Default::default()
+    };
+    match checkout::hold(cx, hold).await {
+        Ok(_) => {}
+        Err(error) if error.is_unavailable() => return Err(error),
+        Err(_) => return Ok(None),
+    }
+    let exchange = api::Exchange {
+        order_id: change.order.link.id(),
+        places: proposal.places.clone(),
+        seats: Vec::new(),
+    };
+    let quote = api::QuoteDealRequest {
+        event_id,
+        hold_id: hold_id(cx, new),
+        deal: Some(api::quote_deal_request::Deal::Exchange(exchange.clone())),
+    };
+    match cx.call(quote).await {
+        Ok(quote) if quote.due == due => Ok(Some(exchange)),
+        Err(refusal) if refusal.is_unavailable() => Err(refusal.into()),
+        _ => {
+            release(cx, new).await;
+            Ok(None)
+        }
+    }
+}
+
+pub fn hold_id(cx: &Context, new: OrderLink) -> Bytes {
+    cx.derive_key(&new.order_id, "reservation")
+}
+
+/// Releases the places, so that the buyer can choose them again. If that fails, the hold expires.
+pub async fn release(cx: &Context, new: OrderLink) {
+    let request = api::ReleaseHoldRequest {
+        event_id: new.event_id,
+        idempotency_key: cx.derive_key(&new.order_id, "release"),
+        hold_id: hold_id(cx, new),
+    };
+    let _refusal = cx.call(request).await;
+}
