@@ -140,6 +140,7 @@ check(15, "pages and checkouts continue while browsing is shed", async ({ t, clu
     const fresh = await cluster.instance();
     t.after(() => fresh.kill());
     assert.equal((await fetch(url("/search", fresh.url))).status, 503);
+    assert.equal((await fetch(url(`/legal/terms?event=${id}`, fresh.url))).status, 200);
     await page.goto(page.url().replace(cluster.shop, fresh.url));
     await checkOut(page);
     await pay(page);
