@@ -15,9 +15,17 @@ pub fn variables(color: &str) -> Option<String> {
         .ok()?
         .try_into()
         .ok()?;
+    // A black or navy button would vanish in the dark theme.
+    let is_too_dark = luminance(brand) < luminance(DARK_BACKGROUND);
     let [brand, label, light, dark] = palette(brand).map(hex::encode);
+    let (fill, on_fill) = if is_too_dark {
+        (&dark, "000")
+    } else {
+        (&brand, label.as_str())
+    };
     Some(format!(
-        "--brand:#{brand};--on-brand:#{label};--accent-light:#{light};--accent-dark:#{dark}"
+        "--brand:#{brand};--on-brand:#{label};--accent-light:#{light};--accent-dark:#{dark};\
+         --brand-dark:#{fill};--on-brand-dark:#{on_fill}"
     ))
 }
 
@@ -69,6 +77,20 @@ fn luminance(color: Color) -> f64 {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_a_very_dark_color_changes_in_the_dark_theme() {
+        assert!(
+            variables("#b3202c")
+                .unwrap()
+                .contains("--brand-dark:#b3202c")
+        );
+        assert!(
+            !variables("#101840")
+                .unwrap()
+                .contains("--brand-dark:#101840")
+        );
+    }
 
     #[test]
     fn every_colour_gives_readable_text() {

@@ -114,6 +114,7 @@ impl Shop {
         let load = async {
             let request = api::GetOfferRequest {
                 event_id,
+                skip_archive: true,
                 ..Default::default()
             };
             let event = self.call(request).await?.event.ok_or(Error::NotFound)?;
