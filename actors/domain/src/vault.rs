@@ -96,6 +96,8 @@ pub enum Origin {
         order: OrderId,
         hold: Option<HoldId>,
         place: Option<u16>,
+        /// The name of the buying group that the order joins, or 0. Unlike a text, a number makes no entry larger.
+        group: u64,
     },
     /// The contact of the person to whom a ticket was given.
     Recipient {
@@ -139,7 +141,7 @@ pub(crate) struct VaultImage(VaultHeader, Pieces<Option<Kept>>);
 stored!(VaultState: ledger kept);
 stored!(VaultHeader: terms erased expired erasures readings);
 stored!(Kept: envelope partner by_staff origin replaces at_ms counted misses missed_ms);
-stored!(Origin: 1 Order { order }, 2 Ticket { order place }, 3 Reminder { row }, 4 Checkout { order hold place },
+stored!(Origin: 1 Order { order }, 2 Ticket { order place }, 3 Reminder { row }, 4 Checkout { order hold place group },
     5 Recipient { order place }, 6 Visitor { number is_waitlisted }, 10 Entrant { number }, 11 Waitlist { channel party });
 stored!(Reading: 1 Export, 2 List, 3 Order, 4 Kit);
 

@@ -26,9 +26,10 @@ pub(crate) async fn before_payment(
         payment.contact.as_deref(),
         &payment.holders,
     );
-    let Some(checkout) = checkout.map_err(status::bad_request)? else {
+    let Some(mut checkout) = checkout.map_err(status::bad_request)? else {
         return Ok(());
     };
+    checkout.group = payment.group_number;
     // Boxed, so that calls without a contact do not carry this future.
     Box::pin(store(
         entrance,
@@ -63,6 +64,7 @@ pub(crate) async fn store(
             hold: checkout.hold,
             contact,
             holders,
+            group: checkout.group,
         },
     });
     Sales::new(entrance.clone()).decide_for(request).await?;

@@ -130,6 +130,17 @@ fn wishes(request: &StartPaymentRequest, violations: &mut Violations) -> PageOpt
         options,
         ..
     } = request;
+    if request.group_number > 0
+        && request
+            .contact
+            .as_deref()
+            .is_none_or(|contact| *contact == Default::default())
+    {
+        violations.add(
+            "group_number",
+            "requires a contact. Without one, call JoinGroup after the payment",
+        );
+    }
     if return_url.len() > URL_BYTES_MAX {
         violations.add(
             "return_url",

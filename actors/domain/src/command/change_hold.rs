@@ -1,6 +1,7 @@
 //! `ChangeHold`: replaces a hold's seats, ticket types, promo codes or delivery in one step. The deadline stays.
 //!
 //! The new lines are decided like a `PlaceHold` for which the hold's own seats, limits and discounts are available.
+//! The hold keeps the price list and the time by which it was priced, unless it costs less now.
 //! Only additional tickets need a waiting-room pass. Watchers see only the seats that differ.
 
 use crate::change::{Change, Fact, SeatState};
@@ -11,7 +12,7 @@ use crate::hold_request::{HoldLine, PlaceHold};
 use crate::ids::{BuyerId, HoldId, SeatRef, VisitorId};
 use crate::orders::NewPrice;
 use crate::outcome::Done;
-use crate::price::PurchaseOptions;
+use crate::price::{Price, PurchaseOptions};
 use crate::rejection::Rejection;
 use crate::sale::{Sale, Way};
 use crate::seating::{Composed, Occasion, Picked, Weight};
@@ -89,7 +90,7 @@ impl Sale {
             ..request.clone()
         };
         let pick = |sale: &mut Sale, ask: &PlaceHold<'_>| {
-            sale.pick_instead(&request, ask, &old, change.by_post)
+            sale.pick_instead(&request, ask, &old, old_price.as_deref(), change.by_post)
         };
         let ask = change.ask(old.buyer);
         let picked = if self.may_lack_entry(self.now_ms) {
@@ -149,6 +150,7 @@ impl Sale {
         request: &Request<'_>,
         ask: &PlaceHold<'_>,
         old: &Hold,
+        old_price: Option<&Price>,
         by_post: bool,
     ) -> Result<(Picked, Option<NewPrice>), Rejection> {
         let Composed {
@@ -166,7 +168,7 @@ impl Sale {
             }
             self.seating
                 .check_limits(old.partner, old.buyer, old.channel, weight)?;
-            let price = self.price_of(request, ask, |_| heads, trip)?;
+            let price = self.price_instead_of(old_price, request, ask, |_| heads, trip)?;
             let priced = self.orders.prices().zip(price);
             priced
                 .map(|(prices, price)| {

@@ -16,6 +16,7 @@ impl Sale {
         (order, hold): (OrderId, Option<HoldId>),
         contact: Option<&Arc<Envelope>>,
         holders: &[(u16, Arc<Envelope>)],
+        group: u64,
     ) -> Served {
         at_most(holders.len(), CHECKOUT_HOLDERS_MAX)?;
         let contact = contact.map(|contact| (None, contact));
@@ -43,14 +44,23 @@ impl Sale {
         self.changing = true;
         self.take_checkout(order, |_, kept| kept.partner == partner);
         for (place, envelope) in people {
-            let origin = Origin::Checkout { order, hold, place };
+            let origin = Origin::Checkout {
+                order,
+                hold,
+                place,
+                group,
+            };
             self.keep((partner, false), origin, envelope, None, Vec::new());
         }
         served()
     }
 
-    /// Gives a new order the contact and the holders that were stored for it.
+    /// Gives a new order the group, the contact and the holders that were stored for it.
     pub(crate) fn apply_checkout(&mut self, order: OrderId) {
+        if let Some((partner, name)) = self.checkout_group(order) {
+            // The order stands even if its group has closed. It can still join another.
+            let _refusal = self.join_group(partner, order, &name);
+        }
         for kept in self.take_checkout(order, |_, _| true) {
             let Origin::Checkout { hold, place, .. } = kept.origin else {
                 continue;
@@ -65,6 +75,23 @@ impl Sale {
                 None => self.describe_order(partner, order, person, &String::new()),
             };
         }
+    }
+
+    /// Returns the buying group that was stored for a new order.
+    pub(super) fn checkout_group(&self, order: OrderId) -> Option<(PartnerId, String)> {
+        if !self.vault.has_checkouts() {
+            return None;
+        }
+        self.vault
+            .checkouts(order..=order)
+            .find_map(|(_, _, kept)| match kept.origin {
+                Origin::Checkout { hold, group, .. }
+                    if group > 0 && hold == self.orders.bill(order).map(|bill| bill.hold) =>
+                {
+                    Some((kept.partner, group.to_string()))
+                }
+                _ => None,
+            })
     }
 
     /// Removes the selected entries of an unpaid order from the vault, and returns them.

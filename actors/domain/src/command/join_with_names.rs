@@ -89,7 +89,8 @@ impl Sale {
 
     /// Returns whether a checkout would refuse this document. With passes or slots, that depends on what is bought.
     fn has_its_ticket(&self, document: Tag) -> bool {
-        self.vault.terms().real_names
+        self.is_high_demand()
+            && self.vault.terms().real_names
             && !self.seating.has_roles()
             && self
                 .held_by(document)

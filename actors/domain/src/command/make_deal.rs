@@ -173,7 +173,7 @@ impl Sale {
                 let id = old.order.id;
                 heritage = self
                     .case(old.order.id)
-                    .map(|case| (case.contact, case.referral.clone()));
+                    .map(|case| (case.contact, case.email_changes, case.referral.clone()));
                 chosen_at_ms = Some(self.chosen_at_ms(old.order.id));
                 holders.extend(old.tickets.iter().map(|ticket| {
                     (
@@ -239,8 +239,9 @@ impl Sale {
         }
         funds.push(Fund { source, amount });
         funds.retain(|fund| fund.amount > 0);
-        let (contact, referral) = heritage.unwrap_or_default();
+        let (contact, email_changes, referral) = heritage.unwrap_or_default();
         self.change_case(order, |case| {
+            case.email_changes = email_changes;
             (case.chosen_at_ms, case.lineage) = (chosen_at_ms, lineage.map(Box::new));
             (case.funds, case.at_partner, case.referral) = (funds, at_partner, referral)
         });
@@ -252,6 +253,7 @@ impl Sale {
         if let Some((seller, amount)) = premium {
             self.note_premium(order, seller, amount);
         }
+        let group = self.checkout_group(order);
         self.apply_checkout(order);
         let contact = contact.filter(|_| self.contact(order).is_none());
         if let Some(contact) = contact.filter(|number| self.vault.get(*number).is_some()) {
@@ -264,6 +266,9 @@ impl Sale {
         }
         if is_chosen {
             self.await_group(order);
+            if let Some((partner, name)) = group {
+                let _refusal = self.join_group(partner, order, &name);
+            }
         }
         seats.unwrap_or_default()
     }

@@ -135,6 +135,19 @@ impl Sale {
         heads: impl FnOnce(&Seating) -> Vec<SeatRef>,
         trip: Option<Trip>,
     ) -> Result<Option<NewPrice>, Rejection> {
+        self.price_instead_of(None, request, ask, heads, trip)
+    }
+
+    /// Works like `price_of` for a hold that may have an `earlier` price.
+    #[inline]
+    pub(super) fn price_instead_of(
+        &mut self,
+        earlier: Option<&crate::price::Price>,
+        request: &Request<'_>,
+        ask: &PlaceHold<'_>,
+        heads: impl FnOnce(&Seating) -> Vec<SeatRef>,
+        trip: Option<Trip>,
+    ) -> Result<Option<NewPrice>, Rejection> {
         if self.orders.prices().is_none() {
             let is_picky = |wishes: &PurchaseOptions| {
                 !wishes.tickets.is_empty() || wishes.codes.iter().any(|code| !code.is_empty())
@@ -171,7 +184,10 @@ impl Sale {
         let Some(prices) = self.orders.prices_mut() else {
             return Ok(None);
         };
-        let mut price = prices.check(&wanted)?;
+        let mut price = match earlier {
+            None => prices.check(&wanted)?,
+            Some(earlier) => prices.check_change(&wanted, earlier)?,
+        };
         if self.level < 3 {
             price.forget_codes();
         }

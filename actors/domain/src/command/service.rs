@@ -2,6 +2,8 @@
 //!
 //! Places are those of tickets in their order, counted from 0.
 
+mod envelopes;
+
 use std::sync::Arc;
 
 use super::{
@@ -229,6 +231,8 @@ pub enum Service {
         hold: Option<HoldId>,
         contact: Option<Arc<Envelope>>,
         holders: Vec<(u16, Arc<Envelope>)>,
+        /// See `Origin::Checkout`.
+        group: u64,
     },
     /// `GiveTicket` with the contact of the recipient.
     SendTicket {
@@ -240,6 +244,11 @@ pub enum Service {
     SetRoomOptions {
         high_demand: Option<bool>,
         message: Option<Vec<(String, String)>>,
+        /// Used only if this switches high demand on.
+        alias_secret: [u8; 32],
+    },
+    EndTurn {
+        visitor: VisitorId,
     },
     JoinWithNames {
         visitor: VisitorId,
@@ -326,10 +335,11 @@ services! {
     106 NoteDispute { order first status },
     110 AddCodes { target codes },
     111 RemoveCodes { target keys },
-    112 SetRoomOptions { high_demand message },
+    112 SetRoomOptions { high_demand message alias_secret },
     113 JoinWithNames { visitor class holders },
     114 JoinWaitlist { contact party },
-    117 DescribeCheckout { order hold contact holders },
+    115 EndTurn { visitor },
+    117 DescribeCheckout { order hold contact holders group },
     118 SendTicket { order place holder recipient },
     119 DescribeVisitor { visitor contact },
     120 DropCheckouts { orders },
@@ -341,50 +351,6 @@ services! {
 impl Service {
     pub(super) fn is_quoted_deal(&self) -> bool {
         matches!(self, Service::MakeDeal { ask } if matches!(ask.payer, super::Payer::Quoted { .. }))
-    }
-
-    /// Returns the personal data that the command brings.
-    pub fn envelope_mut(&mut self) -> Option<&mut Arc<Envelope>> {
-        use Service::*;
-        match self {
-            GiveTicket { holder, .. } | DescribeTicket { holder, .. } => holder.as_mut(),
-            DescribeOrder { contact, .. } => contact.as_mut(),
-            ResolveMessages { resolution } => resolution.contact.as_mut(),
-            AskReminder { contact } => Some(contact),
-            _ => None,
-        }
-    }
-
-    /// Returns the bytes that a retry repeats, where they are not the record's: each attempt is sealed under a new key.
-    pub fn as_asked(&self) -> Option<Vec<u8>> {
-        use CommandKind::*;
-        let may_be_sealed = matches!(
-            self.kind(),
-            GiveTicket
-                | SendTicket
-                | DescribeCheckout
-                | DescribeTicket
-                | DescribeOrder
-                | ResolveMessages
-        );
-        let mut asked = may_be_sealed.then(|| self.clone())?;
-        let envelopes: Vec<&mut Arc<Envelope>> = match &mut asked {
-            Service::DescribeCheckout {
-                contact, holders, ..
-            } => holders
-                .iter_mut()
-                .map(|(_, holder)| holder)
-                .chain(contact)
-                .collect(),
-            Service::SendTicket {
-                holder, recipient, ..
-            } => holder.iter_mut().chain([recipient]).collect(),
-            other => vec![other.envelope_mut()?],
-        };
-        for envelope in envelopes {
-            *envelope = Arc::new(envelope.as_asked());
-        }
-        Some(crate::stored::Stored::to_bytes(&asked))
     }
 }
 
@@ -449,14 +415,19 @@ impl Sale {
                 hold,
                 contact,
                 holders,
-            } => self.describe_checkout(partner, (*order, *hold), contact.as_ref(), holders),
+                group,
+            } => {
+                self.describe_checkout(partner, (*order, *hold), contact.as_ref(), holders, *group)
+            }
             DescribeVisitor { visitor, contact } => {
                 self.describe_visitor(partner, *visitor, contact)
             }
             SetRoomOptions {
                 high_demand,
                 message,
-            } => self.set_room_options(*high_demand, message.as_deref(), changes),
+                alias_secret,
+            } => self.set_room_options(*high_demand, message.as_deref(), *alias_secret, changes),
+            EndTurn { visitor } => self.end_turn(request, *visitor),
             JoinWithNames {
                 visitor,
                 class,

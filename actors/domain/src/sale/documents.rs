@@ -1,4 +1,4 @@
-//! Limits each identity document to one ticket of a real-name event, from log level 3 on.
+//! Limits each identity document to one ticket of a high-demand event.
 //!
 //! Add-ons do not count. If sections stand for days, time slots or legs, the limit applies to each section. A document
 //! that was entered for a payment is reserved while that payment can be made.
@@ -57,7 +57,7 @@ impl Sale {
     }
 
     fn check_claims(&self, claims: &[(Claim, Tag)]) -> Result<(), Rejection> {
-        if self.level < 3 || !self.vault.terms().real_names {
+        if !self.is_high_demand() || !self.vault.terms().real_names {
             return Ok(());
         }
         for (at, (new, document)) in claims.iter().enumerate() {
@@ -98,7 +98,10 @@ impl Sale {
 
     fn unpaid_claims(&self, document: Tag) -> impl Iterator<Item = Claim> {
         self.vault.tagged(document, 0).filter_map(move |number| {
-            let Origin::Checkout { order, hold, place } = self.vault.get(number)?.origin else {
+            let Origin::Checkout {
+                order, hold, place, ..
+            } = self.vault.get(number)?.origin
+            else {
                 return None;
             };
             let can_be_paid = match self.payment(order) {

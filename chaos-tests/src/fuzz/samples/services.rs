@@ -137,7 +137,7 @@ pub(super) fn contacts() -> [Service; 4] {
     let order = OrderId(31);
     let person = || Arc::new(Envelope { master: 1, key: vec![2], sealed: vec![3], print: 4, tags: Tags::default() });
     [
-        Service::DescribeCheckout { order, hold: Some(HoldId(2)), contact: None, holders: vec![(1, person())] },
+        Service::DescribeCheckout { order, hold: Some(HoldId(2)), contact: None, holders: vec![(1, person())], group: 7 },
         Service::SendTicket { order, place: 1, holder: None, recipient: person() },
         Service::DescribeVisitor { visitor: VisitorId(5), contact: person() },
         Service::DropCheckouts { orders: vec![order] },
@@ -145,10 +145,11 @@ pub(super) fn contacts() -> [Service; 4] {
 }
 
 #[rustfmt::skip] // A table.
-pub(super) fn waiting() -> [Service; 3] {
+pub(super) fn waiting() -> [Service; 4] {
     let person = || Arc::new(Envelope { master: 1, key: vec![2], sealed: vec![3], print: 4, tags: Tags::default() });
     [
-        Service::SetRoomOptions { high_demand: Some(true), message: Some(vec![("en".into(), "Hi".into())]) },
+        Service::SetRoomOptions { high_demand: Some(true), message: Some(vec![("en".into(), "Hi".into())]), alias_secret: [6; 32] },
+        Service::EndTurn { visitor: VisitorId(5) },
         Service::JoinWithNames { visitor: VisitorId(5), class: 2, holders: vec![person()] },
         Service::JoinWaitlist { contact: person(), party: 3 },
     ]

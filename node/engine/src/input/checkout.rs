@@ -21,6 +21,7 @@ pub struct Checkout {
     pub hold: Option<HoldId>,
     pub contact: Option<Person>,
     pub holders: Vec<(u16, Person)>,
+    pub group: u64,
 }
 
 impl Checkout {
@@ -45,6 +46,7 @@ impl Checkout {
             hold,
             contact: contact.map(|contact| check.contact(&format!("{prefix}contact"), contact)),
             holders: check.holders(&format!("{prefix}holders"), holders, tickets),
+            group: 0,
         });
         check.none(checkout)
     }

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use domain::after_sale::GroupStage;
 use domain::command::{ChangeHold, Command, HoldLine, PaymentReference, Service};
 use domain::ids::{BuyerId, HoldId, OrderId};
 use domain::outcome::{SeatRun, SeatRuns};
@@ -11,7 +12,8 @@ use domain::rules::SaleRules;
 use domain::sale::HoldNow;
 use domain::vault::{Envelope, Terms};
 
-use crate::policy::shop::{DAY_MS, Dice, PRICES, Shop, charge};
+use crate::policy::contacts::email;
+use crate::policy::shop::{DAY_MS, Dice, PARTNER, PRICES, Shop, charge};
 use crate::policy::vault::sealed;
 
 const LIST: &str = r#"currency = "EUR"
@@ -92,6 +94,80 @@ fn change_equals_a_release_and_a_new_hold_or_changes_nothing() {
         }
         assert!((20..180).contains(&accepted), "{accepted}");
     }
+}
+
+#[test]
+fn changed_hold_keeps_its_prices_unless_they_have_fallen() {
+    let end = jiff::Timestamp::from_millisecond(Shop::new("").now_ms as i64 + 1_000).unwrap();
+    let list = |price: u32, rest: &str| {
+        format!("currency = 'EUR'\nprices = {{ A = {price}, B = 1, C = 1 }}\n{rest}")
+    };
+    let resize = |shop: &mut Shop, hold, quantity| {
+        let lines = [HoldLine::General {
+            section: 0,
+            quantity,
+        }];
+        shop.ask(Command::ChangeHold(change(hold, &lines)))
+            .map(|()| total(shop, hold))
+    };
+    let early = format!(
+        "type = {{ id = 'adult' }}\nrule = {{ id = 'early', kind = 'percent', off = 10, until = {end} }}"
+    );
+    let mut shop = Shop::at_level(3, &list(100, &early), "");
+    let hold = shop.hold(0, 1, "");
+    shop.now_ms += 2_000;
+    assert_eq!(resize(&mut shop, hold, 3), Ok(27_000));
+    for (price, expected) in [(200, 18_000), (50, 10_000)] {
+        let other = Shop::at_level(3, &list(price, &early), "");
+        shop.ask(Command::SetPrices(other.sale.price_list().unwrap().1))
+            .unwrap();
+        assert_eq!(resize(&mut shop, hold, 2), Ok(expected));
+    }
+
+    let mut shop = Shop::at_level(
+        3,
+        &list(100, &format!("type = {{ id = 'adult', until = {end} }}")),
+        "",
+    );
+    let hold = shop.hold(0, 3, "");
+    shop.now_ms += 2_000;
+    assert_eq!(resize(&mut shop, hold, 2), Ok(20_000));
+    assert_eq!(
+        resize(&mut shop, hold, 3),
+        Err(Rejection::TicketTypeNotOnSale { ticket_type: 0 })
+    );
+}
+
+#[test]
+fn payment_joins_the_group_of_its_checkout_unless_that_is_closed() {
+    let mut shop = Shop::new("groups = { types = 'adult', buyers = 2, within = '48 h' }");
+    let orders = [1, 2, 3].map(|buyer| {
+        let (hold, lines) = (
+            HoldId(buyer),
+            [HoldLine::General {
+                section: 0,
+                quantity: 1,
+            }],
+        );
+        shop.ask(Command::PlaceHold(change(hold, &lines).ask(BuyerId(buyer))))
+            .unwrap();
+        shop.serve(Service::DescribeCheckout {
+            order: OrderId(hold.0),
+            hold: Some(hold),
+            contact: Some(email("ada")),
+            holders: Vec::new(),
+            group: 77,
+        })
+        .unwrap();
+        let order = start_payment(&mut shop, hold);
+        shop.pay(order)
+    });
+    let group = shop.sale.group(PARTNER, "77", shop.now_ms).unwrap();
+    assert_eq!(
+        (group.stage, &group.orders[..]),
+        (GroupStage::Complete, &orders[..2])
+    );
+    assert_eq!(shop.sale.gathering(orders[2]).unwrap().group, "");
 }
 
 #[test]
@@ -178,6 +254,21 @@ fn person(document: &str) -> Arc<Envelope> {
     sealed(document, |tags, tag| (tags.name, tags.document) = (1, tag))
 }
 
+fn with_high_demand(policy: &str) -> Shop {
+    let mut shop = with_real_names(3, policy);
+    // The switch itself needs a waiting room, which these tests would only have to pass.
+    let mut state = shop.sale.export();
+    state
+        .office
+        .as_mut()
+        .unwrap()
+        .desk
+        .room_options
+        .is_high_demand = true;
+    shop.sale = domain::Sale::restore(state).unwrap();
+    shop
+}
+
 fn with_real_names(level: u32, policy: &str) -> Shop {
     let mut shop = Shop::at_level(level, PRICES, policy);
     let terms = Arc::new(Terms {
@@ -195,12 +286,13 @@ fn name_holders(shop: &mut Shop, hold: HoldId, documents: &[&str]) -> Result<(),
         hold: Some(hold),
         contact: None,
         holders,
+        group: 0,
     })
 }
 
 #[test]
 fn document_has_one_ticket_until_that_is_returned_or_left_unpaid() {
-    let mut shop = with_real_names(3, "");
+    let mut shop = with_high_demand("");
     let in_use = |place| Err(Rejection::DocumentInUse { place });
     let (first, second) = (shop.hold(0, 2, ""), shop.hold(1, 1, ""));
     assert_eq!(name_holders(&mut shop, first, &["X1", "X1"]), in_use(2));
@@ -210,21 +302,24 @@ fn document_has_one_ticket_until_that_is_returned_or_left_unpaid() {
     shop.pay(order);
     assert_eq!(name_holders(&mut shop, second, &["X1"]), in_use(1));
 
-    let gift = || Service::GiveTicket {
-        order,
+    let unnamed = shop.buy(2, "");
+    let name = || Service::DescribeTicket {
+        order: unnamed,
         place: 1,
+        medium: None,
+        by_staff: false,
         holder: Some(person("X1")),
     };
-    assert_eq!(shop.serve(gift()), in_use(2));
+    assert_eq!(shop.serve(name()), in_use(2));
     shop.give_back(order, &[0]).unwrap();
     name_holders(&mut shop, second, &["X1"]).unwrap();
     shop.now_ms += DAY_MS;
-    shop.serve(gift()).unwrap();
+    shop.serve(name()).unwrap();
 }
 
 #[test]
-fn document_limit_spares_add_ons_and_level_2() {
-    let mut shop = with_real_names(3, "addition = { section = 'C' }");
+fn document_limit_spares_add_ons_and_events_without_high_demand() {
+    let mut shop = with_high_demand("addition = { section = 'C' }");
     let hold = shop.hold(0, 1, "");
     let lines = [0, 2].map(|section| HoldLine::General {
         section,
@@ -245,7 +340,7 @@ fn document_limit_spares_add_ons_and_level_2() {
         };
         assert_eq!(
             [0, 1].map(|place| shop.serve(name(place)).is_ok()),
-            [true, level == 2]
+            [true, true]
         );
     }
 }

@@ -29,6 +29,7 @@ fn describe(hold: HoldId, name: &str, place: u16) -> Service {
         hold: Some(hold),
         contact: Some(email(name)),
         holders: vec![(place, named(name))],
+        group: 0,
     }
 }
 

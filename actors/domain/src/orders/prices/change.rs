@@ -2,13 +2,58 @@
 
 use std::sync::Arc;
 
-use super::{NewPrice, Prices};
+use super::{NewPrice, Prices, Wanted};
 use crate::ids::{ChannelId, HoldId};
-use crate::price::{Price, PurchaseOptions};
+use crate::price::{Basket, Price, PurchaseOptions, Scratch, Unpriced};
 use crate::rejection::Rejection;
 use crate::seating::Buyer;
 
 impl Prices {
+    /// Prices a hold's new contents by the list and the time of its `earlier` price, unless they cost less now.
+    ///
+    /// The current list decides what can be bought, so a withdrawn code is refused. A type that has gone off sale can
+    /// stay in a hold, but the hold gets no more of it.
+    #[cold]
+    pub(crate) fn check_change(
+        &self,
+        wanted: &Wanted<'_>,
+        earlier: &Price,
+    ) -> Result<NewPrice, Rejection> {
+        let Price { version, at_ms, .. } = *earlier;
+        let list = &self.list(version).ok_or(Rejection::NoPrices)?.list;
+        let mut stock = Vec::new();
+        self.count_stock(version, Some(wanted.buyer), &[], &mut stock);
+        let basket = Basket {
+            now_ms: at_ms,
+            ..wanted.basket(&stock)
+        };
+        let locked = list.price_with_codes(&self.codes, &basket, &mut Scratch::default(), |_| {});
+        let current = &self.list(self.version()).ok_or(Rejection::NoPrices)?.list;
+        let count = |price: &Price, kind: u16| {
+            price
+                .tickets
+                .iter()
+                .filter(|paid| paid.kind == kind)
+                .count()
+        };
+        let adds_only_types_on_sale = |price: &Price| {
+            (0_u16..).zip(&list.types).all(|(kind, known)| {
+                count(price, kind) <= count(earlier, kind)
+                    || current
+                        .types
+                        .iter()
+                        .any(|it| it.id == known.id && it.is_on_sale(wanted.now_ms))
+            })
+        };
+        Ok(NewPrice(match (locked, self.quote(wanted, |_| {})) {
+            (Ok(locked), Ok(now)) if locked.total <= now.total => Price { version, ..locked },
+            (Ok(locked), Err(Unpriced::NotNow { .. })) if adds_only_types_on_sale(&locked) => {
+                Price { version, ..locked }
+            }
+            (_, now) => now?,
+        }))
+    }
+
     /// Undoes `give_back`.
     pub(crate) fn put_back(&mut self, hold: HoldId, price: Arc<Price>, buyer: Buyer) {
         self.count(&price, Some(buyer), true);
