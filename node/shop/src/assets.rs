@@ -18,7 +18,11 @@ static VERSION: LazyLock<String> = LazyLock::new(|| {
 });
 
 fn files() -> impl Iterator<Item = (&'static str, &'static [u8])> {
-    FILES.iter().chain(onsale_assets::FILES).copied()
+    FILES
+        .iter()
+        .chain(onsale_assets::FILES)
+        .chain(onsale_assets::DRAW)
+        .copied()
 }
 
 pub fn url(name: &str) -> String {

@@ -1,1 +1,0 @@
-../../place/draw.js
