@@ -27,6 +27,7 @@ mod describe_ticket;
 mod describe_visitor;
 mod drop_checkouts;
 mod end_lease;
+mod end_turn;
 mod erase_envelopes;
 mod expire_envelopes;
 mod expire_holds;
@@ -224,6 +225,7 @@ commands! {
     112 SetRoomOptions    "set_room_options" Operator Neither Remembered Other    3;
     113 JoinWithNames     "join_with_names"  Partner  Neither Repeated   Join     3;
     114 JoinWaitlist      "join_waitlist"    Partner  Neither Repeated   Other    3;
+    115 EndTurn           "end_turn"         Partner  Neither Repeated   Other    3;
     117 DescribeCheckout  "describe_checkout" Partner Neither Remembered Other    3;
     118 SendTicket        "send_ticket"      Partner  Neither Remembered Other    3;
     119 DescribeVisitor   "describe_visitor" Partner  Neither Repeated   Other    3;

@@ -17,6 +17,7 @@
 mod gone;
 mod index;
 mod lane;
+mod leaving;
 mod members;
 pub mod merkle;
 pub mod options;
@@ -45,7 +46,7 @@ use passes::Pass;
 use shuffle::Seed;
 pub use status::{Status, Turn};
 pub use visitors::VisitorPhase;
-use visitors::{Meant, Visitor, Visitors};
+use visitors::{Visitor, Visitors};
 
 /// Lanes of a room at most.
 pub const LANES_MAX: usize = 64;
@@ -190,6 +191,8 @@ pub struct WaitingRoom {
     lanes: Vec<Lane>,
     /// Over everybody who came before the lobby closed.
     tree: merkle::Tree,
+    /// If set, the evidence lists aliases instead of visitor keys. `RoomOptions` stores it.
+    alias_secret: Option<Hash>,
     shuffled_by: Option<Seed>,
     beacon: Option<Hash>,
     removals: Vec<Removal>,
@@ -218,6 +221,7 @@ impl WaitingRoom {
             is_paused: false,
             is_closed: false,
             tree: merkle::Tree::default(),
+            alias_secret: None,
             shuffled_by: None,
             beacon: None,
             removals: Vec::new(),
@@ -238,12 +242,18 @@ impl WaitingRoom {
         self
     }
 
-    /// Returns an empty room with another plan and this one's settings, until the lobby has closed.
-    pub(crate) fn with_plan(&self, hash_seed: u64, plan: Plan) -> Result<WaitingRoom, Refusal> {
+    /// Returns an empty room with a stricter plan, aliases and this one's settings, until the lobby has closed.
+    pub(crate) fn for_high_demand(
+        &self,
+        hash_seed: u64,
+        alias_secret: Hash,
+    ) -> Result<WaitingRoom, Refusal> {
         if self.phase != RoomPhase::Gathering {
             return Err(Refusal::LobbyClosed);
         }
+        let plan = self.plan.for_high_demand();
         let mut room = WaitingRoom::new(hash_seed, plan)?.with_own_keys(self.visitors.own_keys);
+        room.alias_secret = Some(alias_secret);
         (room.is_paused, room.is_closed) = (self.is_paused, self.is_closed);
         Ok(room)
     }
@@ -417,7 +427,8 @@ impl WaitingRoom {
         self.visitors
             .push(visitor, joined_s.unwrap_or(u32::MAX), before);
         if self.phase == RoomPhase::Gathering {
-            let leaf = shuffle::leaf(number, arrival.visitor, lane, arrival.party.max(1));
+            let listed = self.listed_as(number, arrival.visitor);
+            let leaf = shuffle::leaf(number, listed, lane, arrival.party.max(1));
             self.tree.push(leaf);
         }
         self.census.joined = self.census.joined.saturating_add(1);
@@ -426,122 +437,6 @@ impl WaitingRoom {
             number,
             is_new: true,
         })
-    }
-
-    /// Somebody goes away: nothing is left to do for who was let in already.
-    pub fn leave(
-        &mut self,
-        visitor: VisitorId,
-        partner: PartnerId,
-        now_ms: u64,
-    ) -> Result<(), Refusal> {
-        match self.visitors.find(visitor, partner) {
-            None => return Err(Refusal::UnknownVisitor),
-            Some((_, known)) if known.partner != partner => return Err(Refusal::ElsewhereAlready),
-            Some(_) => {}
-        }
-        self.take_away(visitor, partner, Reason::Left, now_ms)
-    }
-
-    /// Records that a visitor whose pass has ended has left, so that they can join again.
-    pub(crate) fn depart(&mut self, visitor: VisitorId, partner: PartnerId, at_ms: u64) {
-        if let Some((number, known)) = self.visitors.find(visitor, partner)
-            && matches!(known.phase(), VisitorPhase::Served | VisitorPhase::Expired)
-            && self.departed.insert(number)
-        {
-            self.removals.push(Removal {
-                number,
-                at_ms,
-                reason: Reason::Left,
-            });
-        }
-    }
-
-    /// Returns whether the visitor with this number waits or has a pass.
-    pub(crate) fn is_present(&self, number: u32) -> bool {
-        let phase = self.visitors.get(number).map(Visitor::phase);
-        matches!(phase, Some(VisitorPhase::Waiting | VisitorPhase::Admitted))
-    }
-
-    /// Makes the visitor with this number leave, if they are present.
-    pub(crate) fn withdraw(&mut self, number: u32, now_ms: u64) {
-        if let Some(known) = self
-            .visitors
-            .get(number)
-            .copied()
-            .filter(|_| self.is_present(number))
-        {
-            let _never_refused = self.leave(known.id(), known.partner, now_ms);
-        }
-    }
-
-    /// Takes somebody out by a rule, with a pass or without. Without a partner it must be clear who is meant.
-    pub fn remove(
-        &mut self,
-        visitor: VisitorId,
-        partner: Option<PartnerId>,
-        reason: u32,
-        now_ms: u64,
-    ) -> Result<(), Refusal> {
-        let partner = match (partner, self.visitors.meant_by(visitor)) {
-            (_, Meant::Nobody) => return Err(Refusal::UnknownVisitor),
-            (None, Meant::Several) => return Err(Refusal::SeveralVisitors),
-            (None, Meant::VisitorOf(partner)) | (Some(partner), _) => partner,
-        };
-        match self.visitors.find(visitor, partner) {
-            Some((_, known)) if known.partner != partner => Err(Refusal::ElsewhereAlready),
-            _ => self.take_away(visitor, partner, Reason::Rule(reason), now_ms),
-        }
-    }
-
-    fn take_away(
-        &mut self,
-        visitor: VisitorId,
-        partner: PartnerId,
-        reason: Reason,
-        now_ms: u64,
-    ) -> Result<(), Refusal> {
-        let Some((number, known)) = self.visitors.find(visitor, partner) else {
-            return Err(Refusal::UnknownVisitor);
-        };
-        let (phase, lane) = (known.phase(), known.lane);
-        match phase {
-            VisitorPhase::Left => return Ok(()),
-            VisitorPhase::Removed => return Err(self.removal_of(number)),
-            VisitorPhase::Served | VisitorPhase::Expired => return Ok(()),
-            VisitorPhase::Waiting => {
-                if let Some(lane) = self.lanes.get_mut(usize::from(lane)) {
-                    lane.drop_out(number);
-                }
-                self.census.waiting = self.census.waiting.saturating_sub(1);
-            }
-            VisitorPhase::Admitted => {
-                let spent = self.passes.remove(&number).map_or(0, |pass| pass.spent);
-                if spent == 0 {
-                    self.census.at_the_desk = self.census.at_the_desk.saturating_sub(1);
-                }
-                self.drop_ended();
-            }
-        }
-        let phase = match reason {
-            Reason::Left => {
-                self.census.left = self.census.left.saturating_add(1);
-                VisitorPhase::Left
-            }
-            Reason::Rule(_) => {
-                self.census.removed = self.census.removed.saturating_add(1);
-                VisitorPhase::Removed
-            }
-        };
-        self.visitors.set_phase(number, phase);
-        if !planted(Bug::RemovalUntold) {
-            self.removals.push(Removal {
-                number,
-                at_ms: now_ms,
-                reason,
-            });
-        }
-        Ok(())
     }
 
     /// Whether anybody may be let in while so many tickets are left.

@@ -81,6 +81,8 @@ pub struct Proof {
     pub status: Status,
     /// Empty for who came after the lobby had closed.
     pub path: Vec<Hash>,
+    /// Set if the evidence lists an alias.
+    pub salt: Option<Hash>,
     pub evidence: Evidence,
 }
 
@@ -177,6 +179,7 @@ impl Owner {
             path: room
                 .path(visitor, partner)
                 .map_or(Vec::new(), |(_, path)| path),
+            salt: room.salt(status.number),
             evidence: room.evidence(),
         })
     }

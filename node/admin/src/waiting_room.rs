@@ -5,14 +5,14 @@ use actors::SaleHandle;
 use actors::sale::RoomReport;
 use bytes::Bytes;
 use cluster::map::{PassKey as StoredKey, Trust as StoredTrust, TrustPurpose};
-use domain::command::{Command, CommandKind, Service};
+use domain::command::{Command, CommandKind};
 use domain::ids::{IdempotencyKey, SaleId};
 use domain::waiting_room::options::RoomOptions;
 use domain::waiting_room::shuffle::Seed;
 use domain::waiting_room::{LaneRules, Plan, RoomPhase};
 use onsale_api::operation::{Answer, NewRoom};
 use onsale_api::problem::{Problem, Reason};
-use onsale_api::requests::QueueLane;
+use onsale_api::requests::{QueueLane, QueueOptions};
 use onsale_api::{responses, timestamp};
 use onsale_audit::waiting_room::Evidence;
 use onsale_auth::pass::{PassKey, PassKeys as _, Purpose, Trust};
@@ -83,17 +83,31 @@ impl Admin {
     ) -> Answer<responses::Applied> {
         self.must_have_reached(CommandKind::SetRoomOptions.about().level)?;
         self.open_room(event_id, key, room).await?;
-        let switch = Service::SetRoomOptions {
+        let switch = QueueOptions {
             high_demand: Some(true),
             message: None,
         };
         // The second command's key differs from the call's in its random bits only.
-        self.command(
-            event_id,
-            IdempotencyKey(key.0 ^ 0x1e37_79b9_7f4a_7c15),
-            switch.into(),
-        )
-        .await
+        let key = IdempotencyKey(key.0 ^ 0x1e37_79b9_7f4a_7c15);
+        self.set_room_options(event_id, key, switch).await
+    }
+
+    pub async fn set_room_options(
+        &self,
+        event_id: u64,
+        key: IdempotencyKey,
+        options: QueueOptions,
+    ) -> Answer<responses::Applied> {
+        self.entry(event_id)?;
+        let secret = match options.high_demand {
+            Some(true) => {
+                self.room_secret("onsale aliases of an event", event_id, key)
+                    .await?
+            }
+            _ => [0; 32],
+        };
+        self.command(event_id, key, options.into_domain(secret)?)
+            .await
     }
 
     pub async fn move_room(
@@ -203,6 +217,17 @@ impl Admin {
 
     /// A room's seed: nobody's to guess, and the same again under the same key.
     pub(crate) async fn seed(&self, event_id: u64, key: IdempotencyKey) -> Answer<Seed> {
+        self.room_secret("onsale lobby seed of an event", event_id, key)
+            .await
+            .map(Seed)
+    }
+
+    async fn room_secret(
+        &self,
+        purpose: &str,
+        event_id: u64,
+        key: IdempotencyKey,
+    ) -> Answer<[u8; 32]> {
         if self.parts.place.pass_keys().is_empty() {
             self.make_pass_key().await?;
         }
@@ -213,13 +238,13 @@ impl Admin {
                 "this node has not received the signing key yet. Try again shortly",
             )
         })?;
-        let seed = Sha256::new()
-            .chain_update(b"onsale lobby seed of an event")
+        let hash = Sha256::new()
+            .chain_update(purpose)
             .chain_update(secret.secret)
             .chain_update(event_id.to_be_bytes())
             .chain_update(key.0.to_be_bytes())
             .finalize();
-        Ok(Seed(seed.into()))
+        Ok(hash.into())
     }
 }
 

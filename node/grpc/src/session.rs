@@ -198,15 +198,17 @@ impl Session {
                     .refuse(call_id, FailureReason::Busy, shed.retry_after_ms);
                 continue;
             }
-            let is_personal = match &call {
+            let is_unary_only = match &call {
                 Some(Call::StartPayment(start)) => {
                     start.contact.is_some() || !start.holders.is_empty()
                 }
-                Some(Call::Join(join)) => join.contact.is_some() || !join.holders.is_empty(),
+                Some(Call::Join(join)) => {
+                    join.contact.is_some() || !join.holders.is_empty() || join.rejoin
+                }
                 _ => false,
             };
-            if is_personal && room > 0 {
-                let why = "a session does not accept a contact or holders. Send this request as a unary call";
+            if is_unary_only && room > 0 {
+                let why = "a session does not accept a contact, holders or `rejoin`. Send this request as a unary call";
                 let violations = vec![FieldViolation::new("call", why)];
                 room -= self.keep_out(call_id, Obstacle::Malformed(violations));
                 continue;

@@ -11,15 +11,17 @@ mod watchers;
 use std::sync::Arc;
 
 use actors::codec::answer::Answer;
+use domain::command::{CommandKind, Service};
 use domain::ids::{SaleId, VisitorId};
 use domain::outcome::Done;
 use domain::rejection::Rejection;
+use domain::waiting_room::shuffle;
 use futures::StreamExt as _;
 use futures::stream::BoxStream;
 use onsale_api::rejection;
 use onsale_auth::enqueue::JoinPolicy;
 use onsale_auth::pass::{self, Claims};
-use onsale_engine::input::{self, NotTaken, Stamp, ToRecord, Violations};
+use onsale_engine::input::{self, NotTaken, Prepared, Stamp, ToRecord, Violations};
 use onsale_engine::routing::peer::Reader;
 use onsale_engine::routing::peer::passed_on;
 use onsale_engine::trace::CallSpan;
@@ -165,6 +167,20 @@ impl AdmissionService for Admission {
             let sound = message.to_record(stamp, &mut Vec::new());
             sound.map_err(status::bad_request)?;
             check.finish(until).await?;
+        }
+        if message.rejoin {
+            let level = CommandKind::EndTurn.about().level;
+            if partners.router.log_level() < level {
+                return Err(status::upgrade_unfinished(level));
+            }
+            let end = Prepared {
+                event_id: message.event_id,
+                key: None,
+                service: Service::EndTurn {
+                    visitor: one(&message.visitor)?,
+                },
+            };
+            Box::pin(self.decide(&end, stamp, until, None)).await?;
         }
         let (log_index, _) = match named {
             Some(call) => {
@@ -403,6 +419,12 @@ impl AdmissionService for Admission {
                 .map_or_else(Default::default, |seed| hash(&seed.0)),
             beacon: evidence.beacon.as_ref().map_or_else(Default::default, hash),
             party_size: proof.status.party.into(),
+            listed_as: shuffle::listed_as(visitor, proof.salt)
+                .0
+                .to_be_bytes()
+                .to_vec()
+                .into(),
+            salt: proof.salt.as_ref().map_or_else(Default::default, hash),
         }))
     }
 

@@ -112,8 +112,11 @@ pub async fn reschedule(call: Call) -> Response {
 }
 
 pub async fn options(call: Call) -> Response {
-    let options = call.json::<QueueOptions>()?.into_domain()?;
-    command(call, options).await
+    let options = call.json::<QueueOptions>()?;
+    decided(call, move |admin, event_id, key| async move {
+        admin.set_room_options(event_id, key, options).await
+    })
+    .await
 }
 
 pub async fn beacon(call: Call) -> Response {

@@ -1,6 +1,7 @@
 //! `SetRoomOptions`: sets the organiser's message, or switches high demand. `None` leaves one as it is.
 //!
-//! Switching high demand on also tightens the passes, lanes, buyer limit and privacy terms. Those stay afterwards.
+//! Switching high demand on also tightens the passes, lanes, buyer limit and privacy terms, and puts aliases into the
+//! evidence. All that stays afterwards.
 
 use std::sync::Arc;
 
@@ -15,6 +16,7 @@ impl Sale {
         &mut self,
         high_demand: Option<bool>,
         message: Option<&[(String, String)]>,
+        alias_secret: [u8; 32],
         changes: &mut Vec<Change>,
     ) -> Served {
         self.room().ok_or(Rejection::NoRoom)?;
@@ -25,7 +27,7 @@ impl Sale {
             at_most(text.len(), MESSAGE_BYTES_MAX)?;
         }
         if high_demand == Some(true) && !self.is_high_demand() {
-            self.tighten_for_high_demand(changes)?;
+            self.tighten_for_high_demand(alias_secret, changes)?;
         }
 
         self.changing = true;
@@ -42,17 +44,22 @@ impl Sale {
     }
 
     /// Changes nothing if it refuses.
-    fn tighten_for_high_demand(&mut self, changes: &mut Vec<Change>) -> Result<(), Rejection> {
+    fn tighten_for_high_demand(
+        &mut self,
+        alias_secret: [u8; 32],
+        changes: &mut Vec<Change>,
+    ) -> Result<(), Rejection> {
         let room = self.room().ok_or(Rejection::NoRoom)?;
         if room.census().joined > 0 {
             return Err(Rejection::VisitorsJoined);
         }
-        let room = room.with_plan(self.hash_seed, room.plan().for_high_demand())?;
+        let room = room.for_high_demand(self.hash_seed, alias_secret)?;
         let mut terms = self.vault.terms().clone();
         terms.real_names = true;
         self.set_privacy(&Arc::new(terms))?;
 
         self.room = Some(Box::new(room));
+        self.after_sale.desk.room_options.alias_secret = Some(alias_secret);
         let mut rules = self.seating.rules().clone();
         let limit = u32::from(HIGH_DEMAND_TICKETS);
         if !(1..=limit).contains(&rules.buyer_limit) {

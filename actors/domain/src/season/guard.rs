@@ -87,7 +87,7 @@ impl Sale {
             SetPrivacy { .. } | EraseEnvelopes { .. } | ExpireEnvelopes { .. } => Ok(()),
             RefundAmount { .. } | VoidTickets { .. } | SettleDebts { .. } => Ok(()),
             SetRoomOptions { .. } | JoinWithNames { .. } | JoinWaitlist { .. } => Ok(()),
-            DescribeVisitor { .. } | DropCheckouts { .. } => Ok(()),
+            DescribeVisitor { .. } | EndTurn { .. } | DropCheckouts { .. } => Ok(()),
             NoteReading { .. } | RecordCheck { .. } => Ok(()),
             SetPolicy { .. } | TakeBack { .. } | CancelEvent | PostponeEvent { .. } => Ok(()),
             ReportLease { .. } | EndLease { .. } | RecordTransfer { .. } => Ok(()),

@@ -173,7 +173,11 @@ impl Sale {
             return Err(StateFault::Idempotency);
         }
         if let Some(room) = room {
-            let room = WaitingRoom::restore(hash_seed, room).map_err(StateFault::Room)?;
+            let secret = office
+                .as_ref()
+                .and_then(|office| office.desk.room_options.alias_secret);
+            let room = WaitingRoom::restore_with_aliases(hash_seed, room, secret)
+                .map_err(StateFault::Room)?;
             sale.room = Some(Box::new(room));
         }
         if !sale.seating.restore_purposes(purposes) {

@@ -18,9 +18,11 @@ pub struct RoomOptions {
     pub is_high_demand: bool,
     /// The organiser's message to visitors, as pairs of language and text.
     pub message: Vec<(String, String)>,
+    /// Salts the aliases in the evidence. It is set with high demand, stays afterwards, and is never revealed.
+    pub alias_secret: Option<[u8; 32]>,
 }
 
-stored!(RoomOptions: is_high_demand message);
+stored!(RoomOptions: is_high_demand message alias_secret);
 
 impl Plan {
     /// Returns this plan with smaller passes and a slow lane. The other lanes keep their proportions.

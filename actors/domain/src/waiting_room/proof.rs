@@ -1,5 +1,7 @@
 //! What anybody can check a waiting room by: its evidence, and a visitor's own line in it.
 
+use sha2::{Digest as _, Sha256};
+
 use crate::ids::{PartnerId, VisitorId};
 use crate::waiting_room::WaitingRoom;
 use crate::waiting_room::lane::Lane;
@@ -32,9 +34,28 @@ impl WaitingRoom {
         Some((number, self.tree.path(u64::from(number), leaf)?))
     }
 
+    /// Returns the salt of a visitor's alias, if the room uses aliases. Only that visitor may learn it.
+    pub fn salt(&self, number: u32) -> Option<Hash> {
+        let secret = self.alias_secret?;
+        let hash = Sha256::new()
+            .chain_update(secret)
+            .chain_update(number.to_be_bytes());
+        Some(hash.finalize().into())
+    }
+
+    /// Returns the ID under which the evidence lists a visitor.
+    pub(super) fn listed_as(&self, number: u32, visitor: VisitorId) -> VisitorId {
+        shuffle::listed_as(visitor, self.salt(number))
+    }
+
     fn leaf(&self, number: u32) -> Hash {
         self.visitors.get(number).map_or([0; 32], |visitor| {
-            shuffle::leaf(number, visitor.id(), visitor.lane, visitor.party)
+            shuffle::leaf(
+                number,
+                self.listed_as(number, visitor.id()),
+                visitor.lane,
+                visitor.party,
+            )
         })
     }
 }

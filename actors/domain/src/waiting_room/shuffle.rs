@@ -69,6 +69,20 @@ impl Seed {
     }
 }
 
+/// Returns the visitor's key, or with a salt their alias: the first 16 bytes of SHA-256(salt ‖ key). The salt keeps
+/// readers from guessing a customer number, and the hash keeps the seller from giving one line to two visitors.
+pub fn listed_as(visitor: VisitorId, salt: Option<Hash>) -> VisitorId {
+    let Some(salt) = salt else { return visitor };
+    let hash: Hash = Sha256::new()
+        .chain_update(salt)
+        .chain_update(visitor.0.to_be_bytes())
+        .finalize()
+        .into();
+    VisitorId(u128::from_be_bytes(
+        hash.first_chunk().copied().unwrap_or_default(),
+    ))
+}
+
 /// A visitor's line in the list of the lobby.
 pub fn leaf(number: u32, visitor: VisitorId, lane: u8, party: u8) -> Hash {
     let mut line = [0; 22];

@@ -104,6 +104,14 @@ impl WaitingRoom {
 
     /// A room that goes on exactly as the exported one would have.
     pub fn restore(hash_seed: u64, state: RoomState) -> Result<WaitingRoom, RoomFault> {
+        WaitingRoom::restore_with_aliases(hash_seed, state, None)
+    }
+
+    pub(crate) fn restore_with_aliases(
+        hash_seed: u64,
+        state: RoomState,
+        alias_secret: Option<Hash>,
+    ) -> Result<WaitingRoom, RoomFault> {
         let RoomState {
             plan,
             phase,
@@ -129,6 +137,7 @@ impl WaitingRoom {
             is_paused: is_paused && !planted(Bug::PauseNotInSnapshot),
             is_closed,
             tree: merkle::Tree::default(),
+            alias_secret,
             shuffled_by: None,
             beacon,
             removals,
@@ -205,7 +214,8 @@ impl WaitingRoom {
         self.visitors.set_phase(number, phase);
         self.visitors.set_passed_with(number, passed_with);
         if is_of_lobby {
-            self.tree.push(shuffle::leaf(number, id, lane, party));
+            let listed = self.listed_as(number, id);
+            self.tree.push(shuffle::leaf(number, listed, lane, party));
         }
         let Census {
             joined,

@@ -128,7 +128,7 @@ impl WaitingRoom {
                 let visitor = self.visitors.get(number)?;
                 let lane = self.lanes.get(usize::from(visitor.lane))?;
                 Some(super::shuffle::Line {
-                    visitor: visitor.id(),
+                    visitor: self.listed_as(number, visitor.id()),
                     lane: visitor.lane,
                     place: lane.place(number)?,
                     party: visitor.party,

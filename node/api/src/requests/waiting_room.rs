@@ -174,7 +174,8 @@ impl QueueSettings {
 #[serde(deny_unknown_fields)]
 pub struct QueueOptions {
     /// Requires a sign-in and names before the draw, and forbids transfers. Switching it on also sets real-name
-    /// tickets, at most four tickets per person and a slow lane for suspected bots. It must precede the first visitor.
+    /// tickets, at most four tickets per person, a slow lane for suspected bots and aliases in the evidence.
+    /// It must precede the first visitor.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub high_demand: Option<bool>,
     /// A message to visitors, as plain text of up to 600 bytes by language, such as `en`. An empty object removes it.
@@ -183,7 +184,7 @@ pub struct QueueOptions {
 }
 
 impl QueueOptions {
-    pub fn into_domain(self) -> Result<Command<'static>, Problem> {
+    pub fn into_domain(self, alias_secret: [u8; 32]) -> Result<Command<'static>, Problem> {
         let (high_demand, message) = (
             self.high_demand,
             self.message.map(read_message).transpose()?,
@@ -191,6 +192,7 @@ impl QueueOptions {
         Ok(Service::SetRoomOptions {
             high_demand,
             message,
+            alias_secret,
         }
         .into())
     }

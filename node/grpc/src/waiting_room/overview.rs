@@ -10,6 +10,9 @@ use proto::channel::v1 as pb;
 
 use super::position;
 
+/// Until purchases show the demand, one in so many visitors is expected to buy a ticket.
+const VISITORS_PER_TICKET: u64 = 4;
+
 /// Reads the lanes, the draw and the organiser's options.
 pub fn of_sale(sale: &Sale, now_ms: u64) -> Option<pb::Room> {
     let (room, options) = (sale.room()?, &sale.desk().room_options);
@@ -42,6 +45,7 @@ pub fn with_view(room: pb::Room, view: &RoomView, flow: Option<Flow>) -> pb::Roo
         RoomPhase::Open if view.is_sold_out() => pb::RoomPhase::SoldOut,
         RoomPhase::Open => pb::RoomPhase::Admitting,
     };
+    let left = u64::from(view.free) + u64::from(view.held) + u64::from(view.later);
     let paused = position::is_paused(view);
     let wait = flow
         .filter(|_| !paused)
@@ -56,7 +60,7 @@ pub fn with_view(room: pb::Room, view: &RoomView, flow: Option<Flow>) -> pb::Roo
         pass_tickets: view.pass_tickets.into(),
         wait_per_visitor_us: wait.map(|(mean, _)| mean),
         wait_per_visitor_p90_us: wait.map(|(_, slow)| slow),
-        reach: position::reach(view),
+        reach: position::reach(view).or(Some(left * VISITORS_PER_TICKET)),
         ..room
     }
 }

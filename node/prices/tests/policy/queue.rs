@@ -10,7 +10,7 @@ use domain::rules::SaleRules;
 use domain::vault::Envelope;
 use domain::venue::{SectionPlan, Venue};
 use domain::waiting_room::shuffle::{self, Seed};
-use domain::waiting_room::{LaneRules, Plan, Status, Turn};
+use domain::waiting_room::{LaneRules, Plan, Status, Turn, merkle};
 
 use crate::policy::contacts::{email, to_guests};
 use crate::policy::shop::{DAY_MS, PARTNER, Shop};
@@ -70,6 +70,7 @@ fn switch(shop: &mut Shop, is_on: bool) -> Result<(), Rejection> {
     shop.serve(Service::SetRoomOptions {
         high_demand: Some(is_on),
         message: None,
+        alias_secret: [2; 32],
     })
 }
 
@@ -112,6 +113,46 @@ fn missed_turn_joins_again_after_leaving_from_level_3() {
         assert_eq!((room.census().expired, room.census().left), (1, 0));
         shuffle::verify(&room.evidence(), &room.lines()).unwrap();
     }
+}
+
+#[test]
+fn repeated_rejoin_takes_one_new_place() {
+    let shop = &mut with_lobby(3);
+    for number in 0..2 {
+        for _ in 0..3 {
+            shop.serve(Service::EndTurn { visitor: ADA }).unwrap();
+            join(shop, 1, &["Ada"]).unwrap();
+            assert_eq!(status(shop).number, number);
+        }
+        admit(shop);
+        shop.serve(Service::EndTurn { visitor: ADA }).unwrap();
+        assert!(matches!(status(shop).turn, Turn::Admitted { .. }));
+        shop.now_ms += 60_000;
+    }
+}
+
+#[test]
+fn evidence_of_high_demand_lists_aliases_that_each_visitor_can_check() {
+    let shop = &mut with_lobby(3);
+    switch(shop, true).unwrap();
+    join(shop, 1, &["Ada"]).unwrap();
+    switch(shop, false).unwrap();
+    join(shop, 2, &["Bob"]).unwrap();
+    admit(shop);
+    join(shop, 3, &["Eve"]).unwrap();
+
+    let room = shop.sale.room().unwrap();
+    let (evidence, lines) = (room.evidence(), room.lines());
+    shuffle::verify(&evidence, &lines).unwrap();
+    assert!(lines.len() == 3 && lines.iter().all(|line| line.visitor.0 > 3));
+    assert_ne!(room.salt(0), room.salt(1));
+    let leaf = shuffle::leaf(0, shuffle::listed_as(ADA, room.salt(0)), 1, 1);
+    let (_, path) = room.path(ADA, PARTNER).unwrap();
+    assert!(merkle::is_included(leaf, 0, 2, &path, &evidence.lobby_root));
+
+    let restored = Sale::restore(shop.sale.export()).unwrap();
+    let room = restored.room().unwrap();
+    assert_eq!((room.evidence(), room.lines()), (evidence, lines));
 }
 
 #[test]

@@ -1,0 +1,124 @@
+//! The ways out of a room: leaving, and removal by an operator. The evidence records both.
+
+use super::visitors::{Meant, Visitor};
+use super::{Reason, Refusal, Removal, VisitorPhase, WaitingRoom};
+use crate::bugs::{Bug, planted};
+use crate::ids::{PartnerId, VisitorId};
+
+impl WaitingRoom {
+    /// Somebody goes away: nothing is left to do for who was let in already.
+    pub fn leave(
+        &mut self,
+        visitor: VisitorId,
+        partner: PartnerId,
+        now_ms: u64,
+    ) -> Result<(), Refusal> {
+        match self.visitors.find(visitor, partner) {
+            None => return Err(Refusal::UnknownVisitor),
+            Some((_, known)) if known.partner != partner => return Err(Refusal::ElsewhereAlready),
+            Some(_) => {}
+        }
+        self.take_away(visitor, partner, Reason::Left, now_ms)
+    }
+
+    /// Records that a visitor whose pass has ended has left, so that they can join again.
+    pub(crate) fn depart(&mut self, visitor: VisitorId, partner: PartnerId, at_ms: u64) {
+        if let Some((number, known)) = self.visitors.find(visitor, partner)
+            && matches!(known.phase(), VisitorPhase::Served | VisitorPhase::Expired)
+            && self.departed.insert(number)
+        {
+            self.removals.push(Removal {
+                number,
+                at_ms,
+                reason: Reason::Left,
+            });
+        }
+    }
+
+    /// Returns whether the visitor with this number waits or has a pass.
+    pub(crate) fn is_present(&self, number: u32) -> bool {
+        let phase = self.visitors.get(number).map(Visitor::phase);
+        matches!(phase, Some(VisitorPhase::Waiting | VisitorPhase::Admitted))
+    }
+
+    /// Makes the visitor with this number leave, if they are present.
+    pub(crate) fn withdraw(&mut self, number: u32, now_ms: u64) {
+        if let Some(known) = self
+            .visitors
+            .get(number)
+            .copied()
+            .filter(|_| self.is_present(number))
+        {
+            let _never_refused = self.leave(known.id(), known.partner, now_ms);
+        }
+    }
+
+    /// Takes somebody out by a rule, with a pass or without. Without a partner it must be clear who is meant.
+    pub fn remove(
+        &mut self,
+        visitor: VisitorId,
+        partner: Option<PartnerId>,
+        reason: u32,
+        now_ms: u64,
+    ) -> Result<(), Refusal> {
+        let partner = match (partner, self.visitors.meant_by(visitor)) {
+            (_, Meant::Nobody) => return Err(Refusal::UnknownVisitor),
+            (None, Meant::Several) => return Err(Refusal::SeveralVisitors),
+            (None, Meant::VisitorOf(partner)) | (Some(partner), _) => partner,
+        };
+        match self.visitors.find(visitor, partner) {
+            Some((_, known)) if known.partner != partner => Err(Refusal::ElsewhereAlready),
+            _ => self.take_away(visitor, partner, Reason::Rule(reason), now_ms),
+        }
+    }
+
+    fn take_away(
+        &mut self,
+        visitor: VisitorId,
+        partner: PartnerId,
+        reason: Reason,
+        now_ms: u64,
+    ) -> Result<(), Refusal> {
+        let Some((number, known)) = self.visitors.find(visitor, partner) else {
+            return Err(Refusal::UnknownVisitor);
+        };
+        let (phase, lane) = (known.phase(), known.lane);
+        match phase {
+            VisitorPhase::Left => return Ok(()),
+            VisitorPhase::Removed => return Err(self.removal_of(number)),
+            VisitorPhase::Served | VisitorPhase::Expired => return Ok(()),
+            VisitorPhase::Waiting => {
+                if let Some(lane) = self.lanes.get_mut(usize::from(lane)) {
+                    lane.drop_out(number);
+                }
+                self.census.waiting = self.census.waiting.saturating_sub(1);
+            }
+            VisitorPhase::Admitted => {
+                let spent = self.passes.remove(&number).map_or(0, |pass| pass.spent);
+                if spent == 0 {
+                    self.census.at_the_desk = self.census.at_the_desk.saturating_sub(1);
+                }
+                self.drop_ended();
+            }
+        }
+        let phase = match reason {
+            Reason::Left => {
+                self.census.left = self.census.left.saturating_add(1);
+                VisitorPhase::Left
+            }
+            Reason::Rule(_) => {
+                self.census.removed = self.census.removed.saturating_add(1);
+                VisitorPhase::Removed
+            }
+        };
+        self.visitors.set_phase(number, phase);
+        if !planted(Bug::RemovalUntold) {
+            self.removals.push(Removal {
+                number,
+                at_ms: now_ms,
+                reason,
+            });
+        }
+        Ok(())
+    }
+}
