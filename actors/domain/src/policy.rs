@@ -197,6 +197,15 @@ impl Policy {
         self.sellers.iter().find(|seller| seller.partner == partner)
     }
 
+    /// Returns whether a partner's buyers get only rotating codes. The box office and points of sale print tickets.
+    pub fn is_rotating_only_for(&self, partner: PartnerId) -> bool {
+        self.is_rotating_only
+            && partner != PartnerId(0)
+            && self
+                .seller(partner)
+                .is_none_or(|it| it.kind != SellerKind::PointOfSale)
+    }
+
     pub fn referral(&self, code: &str) -> Option<&Referral> {
         (self.referrals.iter()).find(|referral| referral.code.eq_ignore_ascii_case(code))
     }

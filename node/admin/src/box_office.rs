@@ -80,6 +80,16 @@ impl Admin {
         let (event_id, (partner, channel), hold) = (request.event_id, seller(by), HoldId(key.0));
         let replica = self.leading_replica(event_id)?;
         self.must_have_reached(LEVEL)?;
+        if self
+            .look(&replica, move |sale, _| {
+                sale.policy().is_rotating_only_for(partner)
+            })
+            .await?
+        {
+            let why = "this partner cannot print tickets, because the event accepts only rotating codes. \
+                       Make it a point of sale in the event's policy";
+            return Err(Problem::bad_request(why).into());
+        }
         let mut record = Vec::new();
         request
             .to_record(Stamp { partner, channel }, &mut record)
@@ -220,7 +230,7 @@ impl Admin {
         let venue = self.venue(&self.leading_replica(event_id)?, key).await?;
         let print = move || {
             let tickets = whole.tickets.iter().map(|one| {
-                let code = one.is_buyers.then(|| one.code(&venue.key));
+                let code = one.is_printable().then(|| one.code(&venue.key));
                 PrintedTicket {
                     number: TicketId::short(one.ticket.number),
                     typed_number: TicketId::typed(event_id, one.ticket.number),

@@ -45,6 +45,10 @@ pub struct WholeTicket {
 }
 
 impl WholeTicket {
+    pub(crate) fn is_printable(&self) -> bool {
+        self.is_buyers && !self.listed.is_rotating_only
+    }
+
     pub fn code(&self, key: &EventKey) -> String {
         key.code(TicketId::from(&self.ticket), self.ticket.kind.unwrap_or(0))
     }
@@ -113,7 +117,7 @@ impl WholeOrder {
                 "is_blocked": whole.listed.is_blocked,
                 "entries": whole.listed.scans.iter().filter(|scan| !scan.exit).count(),
             });
-            if let Some(key) = key.filter(|_| whole.is_buyers) {
+            if let Some(key) = key.filter(|_| whole.is_printable()) {
                 ticket["code"] = whole.code(key).into();
             }
             ticket

@@ -115,6 +115,9 @@ fn find(sale: &Sale, event_id: u64, code: &str, now_ms: u64) -> Result<Found, St
         }
         .to_owned());
     }
+    if !said.is_rotating && sale.is_rotating_only(ticket.order) {
+        return Err("only the ticket's rotating code is valid".to_owned());
+    }
     if let Some(reason) = sale.barred(&ticket) {
         return Err(format!("the ticket is {}", reason.name()));
     }

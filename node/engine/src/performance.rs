@@ -75,11 +75,80 @@ impl Performance {
             .map_or(self.name.as_str(), |text| text.title.as_str())
     }
 
+    /// Returns the listing's translation of a name, such as a fee's or a stop's, or else the name.
+    pub fn translate<'a>(&'a self, name: &'a str, language: &str) -> &'a str {
+        let (tag, wanted) = (
+            language.to_lowercase().replace('_', "-"),
+            name.to_lowercase(),
+        );
+        let texts = self.listing.iter().flat_map(|listing| &listing.texts);
+        texts
+            .filter(|text| text.language.split('-').next() == tag.split('-').next())
+            .filter_map(|text| {
+                let listed = text
+                    .names
+                    .iter()
+                    .find(|it| it.name.to_lowercase() == wanted)?;
+                Some((text.language != tag, listed.text.as_str()))
+            })
+            .min()
+            .map_or(name, |(_, text)| text)
+    }
+
+    /// Translates a section's name. One such as `Coach 1 (Hamburg – Berlin)` is translated part by part.
+    pub fn translate_section(&self, name: &str, language: &str) -> String {
+        let whole = self.translate(name, language);
+        let trip = name
+            .strip_suffix(')')
+            .and_then(|rest| rest.split_once(" ("));
+        if let Some((coach, stops)) = trip.filter(|_| whole == name)
+            && let Some((from, to)) = stops.split_once(" – ")
+        {
+            let [coach, from, to] = [coach, from, to].map(|part| self.translate(part, language));
+            return format!("{coach} ({from} – {to})");
+        }
+        whole.to_owned()
+    }
+
     /// Returns the name with the start in the venue's time, which tells performances apart.
     pub fn label(&self) -> String {
         match self.starts_at_ms {
             Some(at_ms) => format!("{}, {}", self.name, self.zone.show(at_ms)),
             None => self.name.clone(),
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use proto::log::v1::{ListedName, ListedText};
+
+    use super::*;
+
+    #[test]
+    fn trip_is_translated_stop_by_stop() {
+        let names = [("coach 1", "1 车"), ("Berlin", "柏林")].map(|(name, text)| ListedName {
+            name: name.into(),
+            text: text.into(),
+        });
+        let texts = vec![ListedText {
+            language: "zh".into(),
+            names: names.into(),
+            ..Default::default()
+        }];
+        let listing = Some(Arc::new(PutListing {
+            texts,
+            ..Default::default()
+        }));
+        let train = Performance {
+            listing,
+            ..Default::default()
+        };
+        let name = "Coach 1 (Halle (Saale) – Berlin)";
+        assert_eq!(
+            train.translate_section(name, "zh_CN"),
+            "1 车 (Halle (Saale) – 柏林)"
+        );
+        assert_eq!(train.translate_section(name, "en"), name);
     }
 }

@@ -157,6 +157,7 @@ impl Sealed {
             contact_entry: entry(case.contact),
             tickets: actions.collect(),
             invoices: invoices(sale, event_id, id),
+            email_changes: case.email_changes,
             returned: case.returned,
             resale_profit: case.profit,
             is_disputed: sale.is_disputed(id),

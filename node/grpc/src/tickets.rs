@@ -88,7 +88,7 @@ impl Tickets {
                         let when = (
                             trip,
                             slot.map_or(0, |slot| slot.starts_ms),
-                            departs_ms(sale, ticket).unwrap_or(0),
+                            sale.departs_ms(ticket.place.section).unwrap_or(0),
                         );
                         (ticket.number, (sale.places_of_ticket(ticket), when))
                     });
@@ -226,16 +226,6 @@ impl Tickets {
         let answer = unary::ask(&partners.gateway, sale, record, until, None).await;
         status::of_answer(answer, partners.wall.now_ms()).map(|_| ())
     }
-}
-
-fn departs_ms(sale: &domain::Sale, ticket: &Kept) -> Option<u64> {
-    let minutes = sale
-        .inventory()
-        .line
-        .as_ref()?
-        .minutes
-        .get(usize::from(ticket.trip?.from))?;
-    Some(sale.event_starts_ms()? + u64::from(*minutes) * 60_000)
 }
 
 /// `draws` is `None` for a ticket without a static code.

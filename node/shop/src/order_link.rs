@@ -75,9 +75,9 @@ impl OrderLink {
     }
 
     /// Returns a link that ends all earlier ones once it is in the order's contact.
-    pub fn replacement(&self, browser: [u8; 16]) -> OrderLink {
+    pub fn replacement(&self, browser: [u8; 16], email_changes: u32) -> OrderLink {
         OrderLink {
-            revision: self.revision + 1,
+            revision: self.revision.max(email_changes) + 1,
             ..OrderLink::new(self.event_id, &self.order_id, browser)
         }
     }
@@ -131,7 +131,9 @@ impl Order {
         let is_owner = link.is_of_browser(cx)
             || sign_in::email(cx)
                 .is_some_and(|email| sign_in::address(&contact.mail) == Some(email));
-        if newest.is_some() && !is_owner {
+        // An erasure removes the newest link, but not the count of changes.
+        let is_outdated = details.contact.is_none() && shown.revision < details.email_changes;
+        if is_outdated || (newest.is_some() && !is_owner) {
             return Err(Error::Invalid(cx.t("orders.replaced_link").into()));
         }
         let mut tickets = tickets(cx, event_id, link.id(), Vec::new()).await?;
@@ -230,19 +232,24 @@ pub fn place(ticket: &api::Ticket) -> u32 {
         .unwrap_or(0)
 }
 
-/// Names a ticket's seat, after its trip if it has one.
-pub fn ticket_name(cx: &Context, ticket: &api::Ticket) -> String {
-    let mut seat = ticket.seat.clone().unwrap_or_default();
-    let Some(trip) = &ticket.trip else {
-        return cx.seats(&seat);
-    };
-    seat.section = coach(&seat.section, &trip.from_stop).to_owned();
-    format!(
-        "{} → {} · {}",
-        trip.from_stop,
-        trip.to_stop,
-        cx.seats(&seat)
-    )
+/// Names a ticket's seat in the visitor's language, after its trip if it has one.
+pub fn ticket_title(cx: &Context, event: &api::Event, ticket: &api::Ticket) -> String {
+    let (mut seat, trip) = (
+        ticket.seat.clone().unwrap_or_default(),
+        ticket.trip.as_ref(),
+    );
+    let section = trip.map_or(seat.section.as_str(), |trip| {
+        coach(&seat.section, &trip.from_stop)
+    });
+    seat.section = cx.name(event, section).to_owned();
+    let stops = trip.map(|trip| {
+        format!(
+            "{} → {} · ",
+            cx.name(event, &trip.from_stop),
+            cx.name(event, &trip.to_stop)
+        )
+    });
+    stops.unwrap_or_default() + &cx.seats(&seat)
 }
 
 /// Returns the name of a coach's section without its leg.

@@ -51,7 +51,7 @@ async fn event(cx: &Context, event_id: u64) -> Arc<api::Event> {
 }
 
 fn back_to_order(cx: &Context, order: &Order) -> Markup {
-    html! { p.no-print { a.button.quiet.small href=(cx.url(order.link.path(cx))) { (ui::icon("left")) (cx.t("orders.back")) } } }
+    html! { p.order-back.no-print { a.button.quiet.small href=(cx.url(order.link.path(cx))) { (ui::icon("left")) (cx.t("orders.back")) } } }
 }
 
 /// Returns the label and the explanation for an order without tickets.

@@ -2,10 +2,11 @@
 
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
+import { createHash, createHmac } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 
-import { buy, check, Cluster, inspect, press, scan, source, until } from "./harness.mjs";
+import { buy, check, checkOut, Cluster, each, inspect, pay, press, scan, soon, source, until } from "./harness.mjs";
 
 const POLICY = "config/policies/theatre.toml";
 
@@ -22,6 +23,13 @@ async function askForEmail(page, cluster, email) {
   await submit(page);
   const { links, data } = await cluster.email(email.toLowerCase(), /sign_in/);
   return { link: links[0], code: /[0-9A-Z]{5}-[0-9A-Z]{5}/.exec(data.text)[0] };
+}
+
+async function erase(page, url, text) {
+  await page.goto(url("/orders/erase"));
+  await page.check("input[name=confirm]");
+  await press(page, text("orders.data.erase"));
+  await page.getByText(text("orders.done.erased")).waitFor();
 }
 
 const enters = async (cluster, id, code) => (await cluster.call("POST", `/v1/events/${id}/gate/redeem`, { gate: "north", code })).passes;
@@ -70,9 +78,7 @@ check(12, "a sign-in on another device lists all orders", async ({ language, clu
   assert.equal(exported.personal_data[0].data.name, "Ada Lovelace");
   await page.goto(url("/orders/erase"));
   await inspect(page, "orders-erase");
-  await page.check("input[name=confirm]");
-  await press(page, text("orders.data.erase"));
-  await page.getByText(text("orders.done.erased")).waitFor();
+  await erase(page, url, text);
   await page.goto(order);
   assert.equal(await page.locator("article.ticket").count(), 2);
   assert.doesNotMatch(await page.content(), /Lovelace|twelve-/);
@@ -109,6 +115,21 @@ check(12, "a corrected address ends the old links and codes", async ({ language,
   await page.getByText("<b>Engines</b> Ltd, 1 High Street").waitFor();
   assert.equal(await page.innerText(".total dd"), total);
   await inspect(page, "invoice");
+
+  // A correction adds a credit note and an invoice, and the first document keeps its number.
+  const current = page.url().replace(/\/invoice.*/, "");
+  const number = async (position) => new RegExp(`${id}-[0-9a-f-]{38}`).exec(await (await fetch(`${current}/invoice/${position}`)).text())[0];
+  const first = await number(1);
+  await page.goto(`${current}/invoice`);
+  await page.fill("[name=invoice_to]", "2 High Street");
+  await submit(page);
+  assert.deepEqual(await Promise.all([1, 2, 3].map(number)), [1, 2, 3].map((position) => first.slice(0, -1) + position));
+
+  await page.goto(url("/orders"));
+  await page.goto((await askForEmail(page, cluster, email)).link);
+  await submit(page);
+  await erase(page, url, text);
+  assert.deepEqual([(await fetch(order)).status, (await fetch(current)).status], [422, 200]);
 });
 
 check(12, "one client cannot flood an inbox", async ({ cluster, url }) => {
@@ -125,7 +146,7 @@ check(14, "a ticket rotates offline, and prints with a Chinese name", async ({ l
   const [id, instance, page] = [await cluster.event({ policy: POLICY }), await cluster.instance(), await tab()];
   await buy(page, url(`/e/${id}/tickets`, instance.url), { name: "李雷", email: `door-${language}@example.org` });
   await inspect(page, "order");
-  const sheets = execFileSync("pdftotext", ["-", "-"], { input: await page.pdf(), encoding: "utf8" }).split("\f").slice(0, -1);
+  const sheets = execFileSync("pdftotext", ["-", "-"], { input: await page.pdf({ format: "A4" }), encoding: "utf8" }).split("\f").slice(0, -1);
   assert.deepEqual(sheets.map((sheet) => sheet.includes("李雷")), [true, true]);
 
   // The phone's clock is ten minutes slow.
@@ -139,8 +160,7 @@ check(14, "a ticket rotates offline, and prints with a Chinese name", async ({ l
   const code = () => scan(page.locator("#rotating svg"));
   const first = await code();
   await page.clock.fastForward(15_000);
-  const second = await code();
-  assert.notEqual(first, second);
+  const second = await until("the code changes", () => code().then((next) => next !== first && next));
   assert.ok(await enters(cluster, id, second));
 });
 
@@ -158,11 +178,40 @@ check(14, "a rotating-only ticket has no static code, and opens without scripts"
   const { qrPath } = await script("qr.js");
   assert.equal((await script("totp.js")).rotatingCode(pattern, key, Number(periodMs), Number(drawnMs)), code);
   assert.equal(qrPath(code), await page.getAttribute(".qr path", "d"));
-  for (const longer of [42, 43, 53].map((length) => code.padStart(length, "7"))) {
-    await page.locator(".qr path").evaluate((path, d) => path.setAttribute("d", d), qrPath(longer));
-    assert.equal(await scan(page.locator(".qr svg")), longer);
-  }
 }, { languages: ["en"] });
+
+check(14, "the browser's encoders agree with OpenSSL and ZBar", async () => {
+  const [{ rotatingCode }, { qrPath }] = await Promise.all(["totp.js", "qr.js"].map(script));
+  for (let round = 0; round < 1000; round++) {
+    const [key, counter] = [createHash("sha1").update(String(round)).digest(), round * 1_000_003];
+    const hash = createHmac("sha1", key).update(counter.toString(16).padStart(16, "0"), "hex").digest();
+    const password = String((hash.readUInt32BE(hash[19] & 15) & 0x7fffffff) % 1e8).padStart(8, "0");
+    assert.equal(rotatingCode("{totp_value_0}.{totp_timestamp_seconds}", key.toString("hex"), 15_000, counter * 15_000 + 14_999), `${password}.${counter * 15}`);
+  }
+  const [modules, scale] = [37, 4];
+  for (let length = 32; length <= 53; length++) {
+    const code = createHash("sha256").update(String(length)).digest("hex").slice(0, length);
+    const rows = qrPath(code).split(/M4 \d+\.5/).slice(1).map((row) => row.replace(/([hm])(\d+)( 0)?/g, (_, kind, count) => (kind === "h" ? "1" : "0").repeat(count)));
+    const lines = each(modules, (y) => `0000${rows[y - 4] ?? ""}`.padEnd(modules, "0").replace(/./g, "$& ".repeat(scale)).repeat(scale));
+    const input = `P1 ${modules * scale} ${modules * scale}\n${lines.join("\n")}\n`;
+    assert.equal(execFileSync("zbarimg", ["--quiet", "--raw", "--nodbus", "pbm:-"], { input, encoding: "utf8" }).trim(), code);
+  }
+}, { cluster: null, languages: ["en"] });
+
+check(14, "a trip's ticket and email have its departure and translated stops", async ({ cluster, url, tab }) => {
+  const [plan, prices, policy] = ["plans", "prices", "policies"].map((directory) => `config/${directory}/railway.toml`);
+  const listing = { texts: { zh: { title: "73 次列车", names: { Kassel: "卡塞尔", Mannheim: "曼海姆", "Coach 1": "一号车厢" } } } };
+  const id = await cluster.event({ name: "Train 73", plan, prices, policy, listing, starts: `"${soon(9 * 86400).slice(0, 10)} 06:24"` });
+  const page = await tab();
+  await page.goto(url(`/e/${id}/tickets?from=Kassel&to=Mannheim`));
+  await page.getByRole("spinbutton").first().fill("1");
+  await page.click("#continue");
+  await checkOut(page, { email: "trip@example.org" });
+  await pay(page);
+  for (const shown of [await page.innerText("article.ticket"), (await cluster.email("trip@example.org")).data.text]) {
+    for (const part of [/卡塞尔 . 曼海姆/, /一号车厢/, /08:37/]) assert.match(shown, part);
+  }
+}, { languages: ["zh"] });
 
 check(14, "wallet passes are plain links", async ({ t, cluster: shared, url, tab }) => {
   const [key, certificate] = ["pass.key", "pass.pem"].map((name) => join(shared.directory, name));

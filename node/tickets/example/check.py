@@ -147,6 +147,8 @@ class Scanner:
             return "invalid"
         if shown.generation < known.generation:
             return "revoked"
+        if ticket.get("is_rotating_only") and "." not in code:
+            return "invalid"
         if ticket.get("is_blocked"):
             return "blocked"
 

@@ -37,6 +37,9 @@ pub struct Listed {
     pub place: String,
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub is_blocked: bool,
+    /// Whether gates refuse the ticket's static code.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub is_rotating_only: bool,
     #[serde(skip_serializing_if = "String::is_empty")]
     pub holder: String,
     #[serde(skip_serializing_if = "String::is_empty")]
@@ -93,6 +96,7 @@ impl Listed {
             section: Some(ticket.place.section),
             place: String::new(),
             is_blocked: sale.barred(ticket).is_some(),
+            is_rotating_only: sale.is_rotating_only(ticket.order),
             scans: counted.map(Passage::from).collect(),
             holder: String::new(),
             medium: stub.medium,

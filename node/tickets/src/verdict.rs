@@ -154,6 +154,12 @@ fn judge(claim: &Claim, listed: &Listed, entry: &CheckInPolicy, passage: &Passag
                 "the ticket was reissued: ask for the new barcode",
             );
         }
+        if listed.is_rotating_only && !said.is_rotating {
+            return Verdict::refusal(
+                Reason::Invalid,
+                "only the rotating code is valid: ask for the mobile ticket",
+            );
+        }
     }
     let mut scan = Scan::from(passage);
     let before: Vec<Scan> = listed.scans.iter().map(Scan::from).collect();

@@ -133,3 +133,28 @@ fn without_a_network_a_real_name_is_compared_by_eye_and_a_nameless_ticket_stays_
         (false, "document_unknown")
     );
 }
+
+#[test]
+fn rotating_only_ticket_refuses_its_static_code() {
+    let ticket = id("1-1-0");
+    let tickets = vec![Listed {
+        id: ticket.to_string(),
+        is_rotating_only: true,
+        ..Listed::default()
+    }];
+    let mut scanner = Scanner::new(Kit {
+        orders: 1,
+        tickets,
+        ..key().code_keys().kit()
+    })
+    .unwrap();
+    let reasons = [
+        key().code(ticket, 0),
+        key().rotating(ticket).at(NOW_MS / 1_000),
+    ]
+    .map(|code| {
+        let claim = scanner.read(&code, NOW_MS).unwrap();
+        pass(&mut scanner, &claim, NOW_MS)
+    });
+    assert_eq!(reasons, ["invalid", ""]);
+}

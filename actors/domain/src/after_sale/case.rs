@@ -35,6 +35,8 @@ pub struct Case {
     pub invoices: Vec<Invoice>,
     /// The new order of each exchange, after the index of the reversal that took the old tickets back.
     pub exchanges: Vec<(u32, OrderId)>,
+    /// How often the partner has changed the email address. It outlives an erasure, and an exchange inherits it.
+    pub email_changes: u32,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -81,7 +83,7 @@ pub enum LeaseStage {
 }
 
 stored!(Case: gone funds heirs returned profit at_partner chosen_at_ms referral contact receipts lease gathering;
-    added 1: money lineage invoices exchanges);
+    added 1: money lineage invoices exchanges email_changes);
 stored!(Fund: source amount);
 stored!(Source: 1 Partner, 2 Payment { order }, 3 Voucher { key }, 4 Season { order });
 stored!(Lease: until_ms stage sold lost);

@@ -63,6 +63,11 @@ impl Sale {
             let origin = Origin::Order { order };
             let number = self.keep((partner, false), origin, contact, known.contact, counted);
             self.address(order, number);
+            if self.level >= 3 && known.contact.is_some() && new.mail != old.mail {
+                self.change_case(order, |case| {
+                    case.email_changes = case.email_changes.saturating_add(1)
+                });
+            }
         }
         served()
     }

@@ -6,7 +6,6 @@ use crate::check_in::{Bearer, Conflict, Reason};
 use crate::ids::{OrderId, SeatRef};
 use crate::order::OrderState;
 use crate::outcome::SeatRuns;
-use crate::policy::SellerKind;
 use crate::rejection::Rejection;
 use crate::sale::Sale;
 use crate::ticket::{Ticket, TicketNumber};
@@ -17,15 +16,23 @@ impl Sale {
         self.ticket_codes.secret
     }
 
-    /// Returns whether an order's buyer gets only rotating codes. Points of sale print, so theirs get static ones too.
+    /// Returns whether an order's tickets have only rotating codes.
     pub fn is_rotating_only(&self, order: OrderId) -> bool {
         self.orders.bill(order).is_some_and(|bill| {
             let policy = self.after_sale.policy_at(bill.sold.count());
-            policy.is_rotating_only
-                && policy
-                    .seller(bill.partner)
-                    .is_none_or(|it| it.kind != SellerKind::PointOfSale)
+            policy.is_rotating_only_for(bill.partner)
         })
+    }
+
+    /// Returns when the leg of a section departs, if its line has a timetable.
+    pub fn departs_ms(&self, section: u16) -> Option<u64> {
+        let line = self.inventory().line.as_ref()?;
+        let leg = line
+            .coaches
+            .iter()
+            .find_map(|legs| legs.iter().position(|it| *it == section))?;
+        let after_ms = u64::from(*line.minutes.get(leg)?).saturating_mul(60_000);
+        Some(self.event_starts_ms()?.saturating_add(after_ms))
     }
 
     /// Returns the places of runs one by one. Standing places have seat 0.

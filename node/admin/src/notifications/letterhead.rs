@@ -110,6 +110,7 @@ impl Letterhead {
             Some(last) if last.name != seat.section => through(seat.section, &last.name),
             _ => seat.section.to_owned(),
         };
+        let name = self.performance.translate_section(&name, language);
         let language = self.stationery.languages.find(language);
         language.seat(&name, seat.row, seat.first, self.tables.contains(&section))
     }

@@ -84,7 +84,7 @@ impl Draft {
                         .contact
                         .as_ref()
                         .is_some_and(|contact| contact.tags.paper_to != 0)
-                        && whole.tickets.iter().any(|ticket| ticket.is_buyers)
+                        && whole.tickets.iter().any(|ticket| ticket.is_printable())
                 })?)
             }
             (Carries::Accounting | Carries::Paper, _)

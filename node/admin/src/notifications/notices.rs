@@ -65,7 +65,7 @@ pub fn write(facts: &Facts, head: &Letterhead, to: &Person, format: Format) -> N
         dates: writer.dates(),
         short_date: writer.short_date(),
         time_zone: writer.zone_name().unwrap_or_default().to_owned(),
-        venue: performance.venue.clone(),
+        venue: performance.translate(&performance.venue, tag).to_owned(),
         address: performance.address.clone(),
         order_number: writer.order_number(),
         link: to.order_url.clone(),
@@ -329,7 +329,7 @@ impl Writer<'_> {
         }
     }
 
-    fn type_name<'n>(&self, names: &'n TypeNames) -> &'n str {
+    fn type_name<'n>(&'n self, names: &'n TypeNames) -> &'n str {
         let Some(((_, id), names)) = names.split_last() else {
             return "";
         };
@@ -347,6 +347,8 @@ impl Writer<'_> {
                 primary(tag) != "en",
             )
         });
-        best.map_or(id, |(_, name)| name)
+        let listed = self.head.performance.translate(id, self.tag);
+        best.filter(|(tag, _)| listed == id || primary(tag) == primary(self.tag))
+            .map_or(listed, |(_, name)| name)
     }
 }

@@ -88,7 +88,7 @@ pub struct PrintedTicket {
     pub ticket_type: String,
     pub place: String,
     pub holder: String,
-    /// Null if the ticket was transferred or is offered for resale.
+    /// Null if the ticket was transferred, is offered for resale, or has only a rotating code.
     pub code: Option<String>,
     /// The code as a QR code in SVG.
     pub drawn: Option<String>,

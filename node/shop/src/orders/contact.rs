@@ -16,12 +16,21 @@ struct Problem {
 impl Problem {
     fn of(cx: &Context, error: Error) -> Result<Problem, Error> {
         if let Error::Refused(refusal) = &error
-            && let Some(field) = refusal.fields.first().and_then(|field| field.strip_prefix("contact."))
+            && let Some(field) = refusal
+                .fields
+                .first()
+                .and_then(|field| field.strip_prefix("contact."))
             && let Some(message) = cx.text(&format!("orders.invalid.{field}"))
         {
-            return Ok(Problem { field: field.into(), message: message.into() });
+            return Ok(Problem {
+                field: field.into(),
+                message: message.into(),
+            });
         }
-        Ok(Problem { field: String::new(), message: cx.recover(error)? })
+        Ok(Problem {
+            field: String::new(),
+            message: cx.recover(error)?,
+        })
     }
 
     fn at(&self, field: &str) -> Option<&str> {
@@ -37,8 +46,14 @@ fn invalid(field: &str) -> Error {
 }
 
 fn required(cx: &Context, field: &str) -> Result<String, Error> {
-    let lines = cx.value(field).lines().map(str::trim).filter(|line| !line.is_empty());
-    Some(Vec::from_iter(lines).join(", ")).filter(|text| !text.is_empty()).ok_or_else(|| invalid(field))
+    let lines = cx
+        .value(field)
+        .lines()
+        .map(str::trim)
+        .filter(|line| !line.is_empty());
+    Some(Vec::from_iter(lines).join(", "))
+        .filter(|text| !text.is_empty())
+        .ok_or_else(|| invalid(field))
 }
 
 /// An order without postal delivery has not paid for it.
@@ -78,7 +93,7 @@ async fn change_address(cx: &Context, order: &Order) -> Result<OrderLink, Error>
         contact.paper_to = required(cx, "paper_to")?;
     }
     if sign_in::address(&contact.mail).as_ref() != Some(&email) {
-        link = link.replacement(cx.buyer());
+        link = link.replacement(cx.buyer(), order.details.email_changes);
         contact.order_url = cx.absolute_url(link.path(cx));
         // The old subject would let the new address export all data of the old one.
         contact.subject = sign_in::subject(cx, &email);
@@ -96,15 +111,31 @@ async fn reissue(cx: &Context, order: &Order) -> Result<(), Error> {
     let (link, first) = (order.link, order.details.season_event_id);
     let mut event_ids = vec![link.event_id];
     if first != 0 {
-        let season = cx.call(api::GetSeasonRequest { event_id: first, order_id: link.id(), with_orders: false }).await?;
+        let season = cx
+            .call(api::GetSeasonRequest {
+                event_id: first,
+                order_id: link.id(),
+                with_orders: false,
+            })
+            .await?;
         event_ids = season.parts.iter().map(|part| part.event_id).collect();
     }
     for event_id in event_ids {
         let all = tickets(cx, event_id, link.id(), Vec::new()).await?;
-        let places = Vec::from_iter(all.iter().filter(|it| !it.is_given && it.offered_at.is_none()).map(place));
+        let places = Vec::from_iter(
+            all.iter()
+                .filter(|it| !it.is_given && it.offered_at.is_none())
+                .map(place),
+        );
         for place in places {
             let idempotency_key = cx.key(&format!("reissue {place}"));
-            cx.call(api::ReissueTicketRequest { event_id, idempotency_key, order_id: link.id(), place }).await?;
+            cx.call(api::ReissueTicketRequest {
+                event_id,
+                idempotency_key,
+                order_id: link.id(),
+                place,
+            })
+            .await?;
         }
     }
     Ok(())
@@ -112,7 +143,9 @@ async fn reissue(cx: &Context, order: &Order) -> Result<(), Error> {
 
 pub async fn billing_page(cx: Context) -> Reply {
     let order = Order::open(&cx).await?;
-if let Some(redirect) = order.require_owner(&cx) { return Ok(redirect); }
+    if let Some(redirect) = order.require_owner(&cx) {
+        return Ok(redirect);
+    }
     let mut problem = Problem::default();
     if cx.is_post() {
         match request_invoice(&cx, &order).await {
@@ -126,7 +159,14 @@ if let Some(redirect) = order.require_owner(&cx) { return Ok(redirect); }
         (Field::new(&cx, "vat_number", cx.t("orders.invoice.vat_optional")).max(40).value(&order.contact.vat_number).error(problem.at("vat_number")))
         @if !order.details.invoices.is_empty() { p.muted.small { (cx.t("orders.invoice.correction")) } }
     };
-    show(&cx, &order, invoice::request_title(&cx, &order), &problem, fields).await
+    show(
+        &cx,
+        &order,
+        invoice::request_title(&cx, &order),
+        &problem,
+        fields,
+    )
+    .await
 }
 
 /// Returns the position of the invoice among the order's documents, counted from 1.
@@ -143,7 +183,11 @@ async fn request_invoice(cx: &Context, order: &Order) -> Result<usize, Error> {
     };
     save(cx, order, contact).await?;
     let documents = Order::open(cx).await?.details.invoices;
-    Ok(documents.iter().rposition(|it| !it.is_credit_note).ok_or_else(|| invalid("invoice_to"))? + 1)
+    Ok(documents
+        .iter()
+        .rposition(|it| !it.is_credit_note)
+        .ok_or_else(|| invalid("invoice_to"))?
+        + 1)
 }
 
 /// Each change sends the order's confirmation again.
@@ -160,7 +204,13 @@ async fn save(cx: &Context, order: &Order, contact: api::Contact) -> Result<(), 
     Ok(())
 }
 
-async fn show(cx: &Context, order: &Order, title: &str, problem: &Problem, fields: Markup) -> Reply {
+async fn show(
+    cx: &Context,
+    order: &Order,
+    title: &str,
+    problem: &Problem,
+    fields: Markup,
+) -> Reply {
     let form = cx.form(cx.path(), html! {
         (Field::new(cx, "name", cx.t("orders.contact.name")).autocomplete("name").required().max(120).value(&order.contact.name).error(problem.at("name")))
         (fields)
@@ -172,5 +222,11 @@ async fn show(cx: &Context, order: &Order, title: &str, problem: &Problem, field
         @if let Some(message) = problem.at("") { (ui::notice(Tone::Danger, message)) }
         div.card { (form) }
     };
-    Page::new(cx, title).event(order.link.event_id).narrow().status(if cx.is_post() { 422 } else { 200 }).show(body).await
+    Page::new(cx, title)
+        .event(order.link.event_id)
+        .narrow()
+        .style("orders.css")
+        .status(if cx.is_post() { 422 } else { 200 })
+        .show(body)
+        .await
 }

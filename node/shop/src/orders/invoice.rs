@@ -5,25 +5,45 @@ use crate::order_link::Order;
 use crate::prelude::*;
 
 pub fn title(cx: &Context, document: &api::Invoice) -> &'static str {
-    if document.is_credit_note { cx.t("orders.invoice.credit_note") } else { cx.t("orders.invoice.title") }
+    if document.is_credit_note {
+        cx.t("orders.invoice.credit_note")
+    } else {
+        cx.t("orders.invoice.title")
+    }
 }
 
 pub fn request_title(cx: &Context, order: &Order) -> &'static str {
-    if order.details.invoices.is_empty() { cx.t("orders.invoice.request") } else { cx.t("orders.invoice.correct") }
+    if order.details.invoices.is_empty() {
+        cx.t("orders.invoice.request")
+    } else {
+        cx.t("orders.invoice.correct")
+    }
 }
 
 pub async fn page(cx: Context) -> Reply {
-    let (index, order) = ((cx.id("number")? as usize).wrapping_sub(1), Order::open(&cx).await?);
+    let (index, order) = (
+        (cx.id("number")? as usize).wrapping_sub(1),
+        Order::open(&cx).await?,
+    );
     let document = order.details.invoices.get(index).ok_or(Error::NotFound)?;
     let event = event(&cx, order.link.event_id).await;
     let seller = cx.profile(event.event_id, cx.language()).await;
-    let date = |at_ms: u64| if at_ms == 0 { String::new() } else { cx.date(at_ms, &event.time_zone) };
+    let date = |at_ms: u64| {
+        if at_ms == 0 {
+            String::new()
+        } else {
+            cx.date(at_ms, &event.time_zone)
+        }
+    };
     let facts = [
         (cx.t("orders.invoice.id"), document.id.clone()),
         (cx.t("orders.invoice.refers_to"), document.refers_to.clone()),
         (cx.t("orders.invoice.issued"), date(document.issued_at_ms)),
         (cx.t("orders.invoice.service"), cx.title(&event).to_owned()),
-        (cx.t("orders.invoice.service_date"), date(document.service_at_ms)),
+        (
+            cx.t("orders.invoice.service_date"),
+            date(document.service_at_ms),
+        ),
     ];
     let body = html! {
         (back_to_order(&cx, &order))
@@ -43,7 +63,12 @@ pub async fn page(cx: Context) -> Reply {
         }
         p.no-print.js-only { button.button.primary type="button" data-print { (ui::icon("print")) (cx.t("orders.print")) } }
     };
-    Page::new(&cx, title(&cx, document)).event(event.event_id).narrow().style("orders.css").show(body).await
+    Page::new(&cx, title(&cx, document))
+        .event(event.event_id)
+        .narrow()
+        .style("orders.css")
+        .show(body)
+        .await
 }
 
 fn party(cx: &Context, role: &str, [name, address, vat_number]: [&str; 3]) -> Markup {
@@ -61,9 +86,19 @@ fn party(cx: &Context, role: &str, [name, address, vat_number]: [&str; 3]) -> Ma
 fn amounts(cx: &Context, order: &Order, event: &api::Event, document: &api::Invoice) -> Markup {
     let percent = |ppm: u32| format!("{}%", f64::from(ppm) / 10_000.0);
     let describe = |line: &api::InvoiceLine| {
-        let ticket = order.tickets.iter().find(|ticket| ticket.ticket_type == line.name);
-        let name = ticket.map_or_else(|| cx.name(event, &line.name).to_owned(), |it| ticket_card::type_name(cx, event, it));
-        cx.text(&format!("orders.invoice.line.{}", line.kind)).unwrap_or("{name}").replace("{name}", &name)
+        let ticket = order
+            .tickets
+            .iter()
+            .find(|ticket| ticket.ticket_type == line.name);
+        let unlisted = api::Ticket {
+            ticket_type: line.name.clone(),
+            ticket_type_name: line.name.clone(),
+            ..Default::default()
+        };
+        let name = ticket_card::type_name(cx, event, ticket.unwrap_or(&unlisted));
+        cx.text(&format!("orders.invoice.line.{}", line.kind))
+            .unwrap_or("{name}")
+            .replace("{name}", &name)
     };
     html! {
         table {

@@ -24,19 +24,38 @@ impl Entry {
     async fn of(cx: &Context, listed: api::ListedOrder) -> Entry {
         let (event_id, order) = (listed.event_id, listed.order.unwrap_or_default());
         let (path, mut summary) = if listed.gift_place > 0 {
-            (format!("/t/{}", last_segment(&listed.order_url)), cx.t("orders.gift_for_you").to_owned())
+            (
+                format!("/t/{}", last_segment(&listed.order_url)),
+                cx.t("orders.gift_for_you").to_owned(),
+            )
         } else {
-            let link = OrderLink::read(cx, &listed.order_url).unwrap_or_else(|_| OrderLink::new(0, &[], [0; 16]));
-            (link.related(event_id, &order.order_id).path(cx), cx.tf("orders.number", &[("number", &order.number)]))
+            let link = OrderLink::read(cx, &listed.order_url)
+                .unwrap_or_else(|_| OrderLink::new(0, &[], [0; 16]));
+            (
+                link.related(event_id, &order.order_id).path(cx),
+                cx.tf("orders.number", &[("number", &order.number)]),
+            )
         };
         if listed.ticket_count > 0 {
-            summary = format!("{summary} · {}", cx.tn("orders.tickets", listed.ticket_count));
+            summary = format!(
+                "{summary} · {}",
+                cx.tn("orders.tickets", listed.ticket_count)
+            );
         }
-        Entry { event: event(cx, event_id).await, path, summary, ending: ending(cx, &order).map(|[label, _]| label) }
+        Entry {
+            event: event(cx, event_id).await,
+            path,
+            summary,
+            ending: ending(cx, &order).map(|[label, _]| label),
+        }
     }
 
     async fn of_link(cx: &Context, link: OrderLink) -> Option<Entry> {
-        let request = api::GetOrderDetailsRequest { event_id: link.event_id, order_id: link.id(), with_actions: false };
+        let request = api::GetOrderDetailsRequest {
+            event_id: link.event_id,
+            order_id: link.id(),
+            with_actions: false,
+        };
         let details = cx.call(request).await.ok()?;
         let listed = api::ListedOrder {
             event_id: link.event_id,
@@ -50,7 +69,8 @@ impl Entry {
 
     fn is_upcoming(&self) -> bool {
         let (starts_ms, ends_ms) = (self.event.starts_at_ms, self.event.ends_at_ms);
-        self.ending.is_none() && (starts_ms == 0 || ends_ms.max(starts_ms + ASSUMED_LENGTH_MS) > now_ms() as i64)
+        self.ending.is_none()
+            && (starts_ms == 0 || ends_ms.max(starts_ms + ASSUMED_LENGTH_MS) > now_ms() as i64)
     }
 }
 
@@ -61,11 +81,20 @@ pub async fn page(cx: Context) -> Reply {
     };
     let title = cx.t("orders.title");
     let body = html! { h1 { (title) } (confirmation(&cx)) (body) };
-    Page::new(&cx, title).narrow().style("orders.css").show(body).await
+    Page::new(&cx, title)
+        .narrow()
+        .style("orders.css")
+        .show(body)
+        .await
 }
 
 async fn of_browser(cx: &Context) -> Markup {
-    let entries = join_all(recent::all(cx).into_iter().map(|link| Entry::of_link(cx, link))).await;
+    let entries = join_all(
+        recent::all(cx)
+            .into_iter()
+            .map(|link| Entry::of_link(cx, link)),
+    )
+    .await;
     html! {
         (section(cx, cx.t("orders.on_this_device"), &Vec::from_iter(entries.into_iter().flatten())))
         section.card {
@@ -78,10 +107,13 @@ async fn of_browser(cx: &Context) -> Markup {
 
 async fn of_buyer(cx: &Context, email: &str) -> Result<Markup, Error> {
     cx.limit(&LISTS, sign_in::mailbox(email).as_bytes(), 1)?;
-    let person = Some(api::Person { known_by: Some(api::person::KnownBy::Mail(email.into())) });
+    let person = Some(api::Person {
+        known_by: Some(api::person::KnownBy::Mail(email.into())),
+    });
     let found = cx.call(api::ListOrdersRequest { person }).await?;
     let entries = join_all(found.orders.into_iter().map(|listed| Entry::of(cx, listed))).await;
-    let (mut upcoming, earlier): (Vec<_>, Vec<_>) = entries.into_iter().partition(Entry::is_upcoming);
+    let (mut upcoming, earlier): (Vec<_>, Vec<_>) =
+        entries.into_iter().partition(Entry::is_upcoming);
     upcoming.sort_by_key(|entry| entry.event.starts_at_ms);
     Ok(html! {
         div.row.between {

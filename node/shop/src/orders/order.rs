@@ -3,7 +3,7 @@
 use futures::future::{join_all, join3};
 
 use super::{confirmation, ending, event, invoice, recent, ticket_card};
-use crate::order_link::{Order, OrderLink, place, ticket_name};
+use crate::order_link::{Order, OrderLink, place, ticket_title};
 use crate::prelude::*;
 use crate::terms;
 
@@ -19,13 +19,25 @@ pub async fn page(cx: Context) -> Reply {
     let link = OrderLink::read(&cx, cx.param("token"))?;
     let event = event(&cx, link.event_id).await;
     let order = match Order::open(&cx).await {
-        Err(Error::Refused(refusal)) if refusal.is("UNKNOWN_ORDER") => return unpaid(&cx, link, &event).await,
+        Err(Error::Refused(refusal)) if refusal.is("UNKNOWN_ORDER") => {
+            return unpaid(&cx, link, &event).await;
+        }
         order => order?,
     };
     recent::add(&cx, order.link);
     let terms = terms::of_order(&cx, link.event_id, &link.order_id, &event.time_zone);
-    let (terms, dates, profile) = join3(terms, season_dates(&cx, &order), cx.profile(link.event_id, cx.language())).await;
-    let view = View { cx: &cx, order: &order, event: &event, path: cx.url(order.link.path(&cx)) };
+    let (terms, dates, profile) = join3(
+        terms,
+        season_dates(&cx, &order),
+        cx.profile(link.event_id, cx.language()),
+    )
+    .await;
+    let view = View {
+        cx: &cx,
+        order: &order,
+        event: &event,
+        path: cx.url(order.link.path(&cx)),
+    };
     let has_tickets = !order.tickets.is_empty();
     let is_new = has_tickets && cx.value("done") == "paid";
     let title = match ending(&cx, &order.order) {
@@ -39,6 +51,12 @@ pub async fn page(cx: Context) -> Reply {
             div {
                 p.eyebrow { (cx.tf("orders.number", &[("number", &order.order.number)])) }
                 h1 { (title) }
+            }
+        }
+        @if is_new && !order.contact.mail.is_empty() {
+            p.muted.no-print {
+                (cx.tf("orders.booked_for", &[("email", &order.contact.mail)])) " "
+                a href={ (view.path) "/contact" } { (cx.t("orders.wrong_address")) }
             }
         }
         (confirmation(&cx))
@@ -57,17 +75,28 @@ pub async fn page(cx: Context) -> Reply {
             }
         }
     };
-    let page = Page::new(&cx, format!("{title} · {}", cx.title(&event))).event(link.event_id).style("orders.css");
+    let page = Page::new(&cx, format!("{title} · {}", cx.title(&event)))
+        .event(link.event_id)
+        .style("orders.css");
     let page = if is_new { page.step(3) } else { page };
     page.show(body).await
 }
 
 /// Shows the payment of an order that has not been placed.
 async fn unpaid(cx: &Context, link: OrderLink, event: &api::Event) -> Reply {
-    let response = cx.call(api::GetPaymentRequest { event_id: link.event_id, order_id: link.id() }).await?;
+    let response = cx
+        .call(api::GetPaymentRequest {
+            event_id: link.event_id,
+            order_id: link.id(),
+        })
+        .await?;
     let payment = response.payment.unwrap_or_default();
     let is_over = payment.state() == api::PaymentState::Over;
-    let title = if is_over { cx.t("orders.unpaid.over") } else { cx.t("orders.unpaid.checking") };
+    let title = if is_over {
+        cx.t("orders.unpaid.over")
+    } else {
+        cx.t("orders.unpaid.checking")
+    };
     let body = html! {
         (ui::event_header(cx, event))
         h1 { (title) }
@@ -91,8 +120,21 @@ async fn season_dates(cx: &Context, order: &Order) -> Markup {
     if event_id == 0 {
         return Markup::default();
     }
-    let season = cx.call(api::GetSeasonRequest { event_id, order_id: link.id(), with_orders: false }).await;
-    let mut events = join_all(season.unwrap_or_default().parts.into_iter().map(|part| event(cx, part.event_id))).await;
+    let season = cx
+        .call(api::GetSeasonRequest {
+            event_id,
+            order_id: link.id(),
+            with_orders: false,
+        })
+        .await;
+    let mut events = join_all(
+        season
+            .unwrap_or_default()
+            .parts
+            .into_iter()
+            .map(|part| event(cx, part.event_id)),
+    )
+    .await;
     events.sort_by_key(|event| event.starts_at_ms);
     html! {
         p.no-print { (cx.t("orders.season_hint")) }
@@ -109,7 +151,15 @@ async fn season_dates(cx: &Context, order: &Order) -> Markup {
 
 impl View<'_> {
     fn status(&self) -> Markup {
-        let (cx, Order { link, order, details, .. }) = (self.cx, self.order);
+        let (
+            cx,
+            Order {
+                link,
+                order,
+                details,
+                ..
+            },
+        ) = (self.cx, self.order);
         let group = serde_urlencoded::to_string([("group", &details.group)]).unwrap_or_default();
         html! {
             @if let Some([_, text]) = ending(cx, order) {
@@ -130,12 +180,17 @@ impl View<'_> {
 
     fn tickets(&self) -> Markup {
         let cx = self.cx;
-        let (own, others): (Vec<_>, Vec<_>) = self.order.tickets.iter().partition(|ticket| ticket.rotating.is_some());
+        let (own, others): (Vec<_>, Vec<_>) = self
+            .order
+            .tickets
+            .iter()
+            .partition(|ticket| ticket.rotating.is_some());
         html! {
+            @if own.is_empty() && !others.is_empty() { (ui::event_header(cx, self.event)) }
             @if !own.is_empty() { div.tickets { @for ticket in own { (self.ticket(ticket)) } } }
             @for ticket in others {
                 section.card.no-print {
-                    h2 { (ticket_name(cx, ticket)) }
+                    h2 { (ticket_title(cx, self.event, ticket)) }
                     @if let (false, Some(price)) = (ticket.is_given, ticket.offered_at) {
                         p { (cx.tf("orders.ticket.offered", &[("price", &self.order.money(cx, price))])) }
                         p { a.button.small href={ (self.path) "/resell?place=" (place(ticket)) } { (cx.t("orders.manage_offer")) } }
@@ -149,7 +204,10 @@ impl View<'_> {
 
     fn ticket(&self, ticket: &api::Ticket) -> Markup {
         let (cx, order) = (self.cx, self.order);
-        let (actions, own_page) = (order.actions(place(ticket)), cx.url(order.link.ticket(ticket).path(cx)));
+        let (actions, own_page) = (
+            order.actions(place(ticket)),
+            cx.url(order.link.ticket(ticket).path(cx)),
+        );
         let code = if ticket.code.is_empty() {
             html! { p.ticket-note { (cx.t("orders.ticket.rotating_only")) } }
         } else {
@@ -201,11 +259,16 @@ impl View<'_> {
         };
         let row = |label: &str, amount: i64| html! { @if amount != 0 { div { dt { (label) } dd { (order.money(cx, amount)) } } } };
         let tickets: i64 = price.tickets.iter().map(|ticket| ticket.price).sum();
-        let is_tax_added = price.total > tickets + price.fees.iter().map(|fee| fee.amount).sum::<i64>();
-        let pending = details.payment.as_ref().map_or(0, |payment| payment.refund_due).min(details.returned);
+        let is_tax_added =
+            price.total > tickets + price.fees.iter().map(|fee| fee.amount).sum::<i64>();
+        let pending = details
+            .payment
+            .as_ref()
+            .map_or(0, |payment| payment.refund_due)
+            .min(details.returned);
         html! {
             section.card {
-                h2 { (cx.t("orders.summary")) }
+                h2 { @if details.season_event_id == 0 { (cx.t("orders.summary")) } @else { (cx.t("orders.season_share")) } }
                 p.muted.small { (cx.tf("orders.placed", &[("date", &cx.date_time(order.order.placed_at_ms, &self.event.time_zone))])) }
                 dl.totals {
                     (row(&cx.tn("orders.tickets", price.tickets.len()), tickets))
@@ -232,7 +295,15 @@ impl View<'_> {
     }
 
     fn contact(&self) -> Markup {
-        let (cx, Order { contact, details, tickets, .. }) = (self.cx, self.order);
+        let (
+            cx,
+            Order {
+                contact,
+                details,
+                tickets,
+                ..
+            },
+        ) = (self.cx, self.order);
         html! {
             @if !contact.mail.is_empty() {
                 section.card {

@@ -10,7 +10,9 @@ const REQUESTS: Limit = Limit::new("personal_data", 10, Duration::from_secs(3_60
 
 fn person(cx: &Context, email: &str) -> Result<Option<api::Person>, Error> {
     cx.limit(&REQUESTS, sign_in::mailbox(email).as_bytes(), 1)?;
-    Ok(Some(api::Person { known_by: Some(api::person::KnownBy::Mail(email.into())) }))
+    Ok(Some(api::Person {
+        known_by: Some(api::person::KnownBy::Mail(email.into())),
+    }))
 }
 
 pub async fn export(cx: Context) -> Reply {
@@ -18,7 +20,11 @@ pub async fn export(cx: Context) -> Reply {
         return cx.redirect("/orders");
     };
     let person = person(&cx, &email)?;
-    let listed = cx.call(api::ListOrdersRequest { person: person.clone() }).await?;
+    let listed = cx
+        .call(api::ListOrdersRequest {
+            person: person.clone(),
+        })
+        .await?;
     let mut orders = Vec::new();
     for listed in listed.orders {
         if let (0, Some(order)) = (listed.gift_place, listed.order) {
@@ -45,7 +51,11 @@ fn entry(entry: &api::PersonalEntry) -> Value {
     // The checkout does not verify addresses, so a typing error would give a stranger these numbers.
     if let Some(document) = texts.get_mut("document") {
         let hidden = document.chars().count().saturating_sub(3);
-        *document = "*".repeat(hidden).chars().chain(document.chars().skip(hidden)).collect();
+        *document = "*"
+            .repeat(hidden)
+            .chars()
+            .chain(document.chars().skip(hidden))
+            .collect();
     }
     json!({
         "event_id": entry.event_id,
@@ -63,7 +73,11 @@ fn id(bytes: &[u8]) -> Option<String> {
 }
 
 fn timestamp(at_ms: u64) -> Option<String> {
-    Some(jiff::Timestamp::from_millisecond(at_ms.try_into().ok()?).ok()?.to_string())
+    Some(
+        jiff::Timestamp::from_millisecond(at_ms.try_into().ok()?)
+            .ok()?
+            .to_string(),
+    )
 }
 
 pub async fn erase(cx: Context) -> Reply {
@@ -96,5 +110,9 @@ pub async fn erase(cx: Context) -> Reply {
             }))
         }
     };
-    Page::new(&cx, title).narrow().status(if cx.is_post() { 422 } else { 200 }).show(body).await
+    Page::new(&cx, title)
+        .narrow()
+        .status(if cx.is_post() { 422 } else { 200 })
+        .show(body)
+        .await
 }

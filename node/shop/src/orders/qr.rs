@@ -14,12 +14,20 @@ const QUIET_ZONE: usize = 4;
 const MEDIUM_BYTES_MAX: usize = 42;
 
 pub fn static_code(code: &str, label: &str) -> Option<Markup> {
-    draw(bits::encode_auto(code.as_bytes(), EcLevel::M).ok()?, EcLevel::M, label)
+    draw(
+        bits::encode_auto(code.as_bytes(), EcLevel::M).ok()?,
+        EcLevel::M,
+        label,
+    )
 }
 
 pub fn rotating_code(rotating: &api::RotatingCode, now_ms: u64, label: &str) -> Option<Markup> {
     let code = value(rotating, now_ms)?;
-    let level = if code.len() <= MEDIUM_BYTES_MAX { EcLevel::M } else { EcLevel::L };
+    let level = if code.len() <= MEDIUM_BYTES_MAX {
+        EcLevel::M
+    } else {
+        EcLevel::L
+    };
     let mut bits = Bits::new(Version::Normal(3));
     bits.push_byte_data(code.as_bytes()).ok()?;
     bits.push_terminator(level).ok()?;
@@ -30,13 +38,21 @@ pub fn rotating_code(rotating: &api::RotatingCode, now_ms: u64, label: &str) -> 
 fn value(rotating: &api::RotatingCode, now_ms: u64) -> Option<String> {
     let period_ms = u64::from(rotating.period_ms);
     let counter = now_ms.checked_div(period_ms)?;
-    let key = hmac::Key::new(hmac::HMAC_SHA1_FOR_LEGACY_USE_ONLY, &hex::decode(&rotating.key).ok()?);
+    let key = hmac::Key::new(
+        hmac::HMAC_SHA1_FOR_LEGACY_USE_ONLY,
+        &hex::decode(&rotating.key).ok()?,
+    );
     let tag = hmac::sign(&key, &counter.to_be_bytes());
     let hash = tag.as_ref();
     let word = u32::from_be_bytes(*hash[usize::from(hash[19] & 15)..].first_chunk()?);
     let password = format!("{:08}", (word & 0x7fff_ffff) % 100_000_000);
     let seconds = (counter * period_ms / 1_000).to_string();
-    Some(rotating.value_pattern.replace("{totp_value_0}", &password).replace("{totp_timestamp_seconds}", &seconds))
+    Some(
+        rotating
+            .value_pattern
+            .replace("{totp_value_0}", &password)
+            .replace("{totp_timestamp_seconds}", &seconds),
+    )
 }
 
 /// The mask is fixed, because scoring all eight would take most of a page's time.
@@ -73,11 +89,19 @@ mod tests {
     #[test]
     fn rotating_code_follows_rfc_6238() {
         let rotating = api::RotatingCode {
-            value_pattern: "4294967295-65535-65535-9f3a21.{totp_value_0}.{totp_timestamp_seconds}".into(),
+            value_pattern: "4294967295-65535-65535-9f3a21.{totp_value_0}.{totp_timestamp_seconds}"
+                .into(),
             key: hex::encode("12345678901234567890"),
             period_ms: 30_000,
         };
-        assert!(value(&rotating, 1_111_111_109_000).unwrap().ends_with(".07081804.1111111080"));
-        assert!(rotating_code(&rotating, 1_111_111_109_000, "").is_some(), "the longest code fits");
+        assert!(
+            value(&rotating, 1_111_111_109_000)
+                .unwrap()
+                .ends_with(".07081804.1111111080")
+        );
+        assert!(
+            rotating_code(&rotating, 1_111_111_109_000, "").is_some(),
+            "the longest code fits"
+        );
     }
 }

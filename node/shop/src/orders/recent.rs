@@ -8,12 +8,15 @@ const ORDERS_MAX: usize = 8;
 
 /// Newest first.
 pub fn all(cx: &Context) -> Vec<OrderLink> {
-    cx.cookie(COOKIE).and_then(|token| cx.open(COOKIE, token).ok()).unwrap_or_default()
+    cx.cookie(COOKIE)
+        .and_then(|token| cx.open(COOKIE, token).ok())
+        .unwrap_or_default()
 }
 
 pub fn add(cx: &Context, link: OrderLink) {
     let mut links = all(cx);
-    if link.is_of_browser(cx) && links.iter().all(|known| known.order_id != link.order_id) {
+    if link.is_of_browser(cx) && !links.contains(&link) {
+        links.retain(|known| known.order_id != link.order_id);
         links.insert(0, link);
         links.truncate(ORDERS_MAX);
         cx.set_cookie(COOKIE, &cx.seal(COOKIE, &links, u64::MAX), None);

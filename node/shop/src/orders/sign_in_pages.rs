@@ -15,7 +15,11 @@ const CODE_LENGTH: usize = 10;
 
 /// An address over this limit has a code that still works, so the limit locks nobody out.
 const EMAILS: Limit = Limit::new("sign_in_emails", 3, Duration::from_secs(VALID_MINUTES * 60));
-const GUESSES: Limit = Limit::new("sign_in_guesses", 10, Duration::from_secs(VALID_MINUTES * 60));
+const GUESSES: Limit = Limit::new(
+    "sign_in_guesses",
+    10,
+    Duration::from_secs(VALID_MINUTES * 60),
+);
 
 /// The browser gets it sealed for the code page. Only the email has it sealed for the link page.
 #[derive(Serialize, Deserialize)]
@@ -33,10 +37,13 @@ impl Attempt {
     }
 
     fn resend_form(&self, cx: &Context) -> Markup {
-        cx.form(sign_in::url(cx, &self.next, self.event_id), html! {
-            input type="hidden" name="email" value=(self.email);
-            button.button.wide { (cx.t("sign_in.resend")) }
-        })
+        cx.form(
+            sign_in::url(cx, &self.next, self.event_id),
+            html! {
+                input type="hidden" name="email" value=(self.email);
+                button.button.wide { (cx.t("sign_in.resend")) }
+            },
+        )
     }
 }
 
@@ -45,12 +52,16 @@ fn event_id(cx: &Context) -> u64 {
 }
 
 fn next(cx: &Context) -> String {
-    Some(cx.value("next")).filter(|path| is_own_page(path)).map_or_else(|| cx.url("/orders"), String::from)
+    Some(cx.value("next"))
+        .filter(|path| is_own_page(path))
+        .map_or_else(|| cx.url("/orders"), String::from)
 }
 
 fn is_own_page(path: &str) -> bool {
     path.len() <= NEXT_BYTES_MAX
-        && path.bytes().all(|byte| byte.is_ascii_graphic() && byte != b'\\')
+        && path
+            .bytes()
+            .all(|byte| byte.is_ascii_graphic() && byte != b'\\')
         && Language::all().any(|language| path.starts_with(&format!("/{}/", language.code())))
 }
 
@@ -74,15 +85,30 @@ async fn show_address_page(cx: &Context, error: Option<&str>) -> Reply {
         }
         div.card { (address_form(cx, error)) }
     };
-    show(cx, event_id(cx), cx.t("sign_in.title"), error.is_some(), body).await
+    show(
+        cx,
+        event_id(cx),
+        cx.t("sign_in.title"),
+        error.is_some(),
+        body,
+    )
+    .await
 }
 
 pub async fn send(cx: Context) -> Reply {
     let Some(email) = sign_in::address(cx.value("email")) else {
         return show_address_page(&cx, Some(cx.t("sign_in.bad_email"))).await;
     };
-    let attempt = Attempt { email, next: next(&cx), event_id: event_id(&cx), minute: now_ms() / MINUTE_MS };
-    let code_page = format!("/sign-in/code/{}", cx.seal("sign-in code", &attempt, now_ms() + 24 * 60 * MINUTE_MS));
+    let attempt = Attempt {
+        email,
+        next: next(&cx),
+        event_id: event_id(&cx),
+        minute: now_ms() / MINUTE_MS,
+    };
+    let code_page = format!(
+        "/sign-in/code/{}",
+        cx.seal("sign-in code", &attempt, now_ms() + 24 * 60 * MINUTE_MS)
+    );
     if cx.limit(&EMAILS, attempt.email.as_bytes(), 1).is_err() {
         return cx.redirect(format!("{code_page}?limited=1"));
     }
@@ -91,7 +117,9 @@ pub async fn send(cx: Context) -> Reply {
     };
     cx.refund_limit(&EMAILS, attempt.email.as_bytes(), 1);
     let message = match error {
-        Error::Refused(refusal) if refusal.fields.iter().any(|field| field == "mail") => cx.t("sign_in.bad_email").into(),
+        Error::Refused(refusal) if refusal.fields.iter().any(|field| field == "mail") => {
+            cx.t("sign_in.bad_email").into()
+        }
         error => cx.recover(error)?,
     };
     show_address_page(&cx, Some(&message)).await
@@ -107,7 +135,10 @@ async fn send_email(cx: &Context, attempt: &Attempt) -> Result<(), Error> {
         mail: attempt.email.clone(),
         language: cx.language().code().into(),
         // The page checks the time, so that an old link can offer a new one.
-        url: cx.absolute_url(format!("/sign-in/link/{}", cx.seal("sign-in link", attempt, u64::MAX))),
+        url: cx.absolute_url(format!(
+            "/sign-in/link/{}",
+            cx.seal("sign-in link", attempt, u64::MAX)
+        )),
         code,
         valid_minutes: VALID_MINUTES as u32,
     };
@@ -117,12 +148,22 @@ async fn send_email(cx: &Context, attempt: &Attempt) -> Result<(), Error> {
 
 fn code(cx: &Context, email: &str, minute: u64) -> String {
     let hash = cx.keyed_hash("sign-in code", &[&minute.to_be_bytes(), email.as_bytes()]);
-    hash[..CODE_LENGTH].iter().map(|byte| char::from(ALPHABET[usize::from(byte % 32)])).collect()
+    hash[..CODE_LENGTH]
+        .iter()
+        .map(|byte| char::from(ALPHABET[usize::from(byte % 32)]))
+        .collect()
 }
 
 fn read_code(typed: &str) -> String {
-    let letters = typed.chars().map(sign_in::narrow).filter(char::is_ascii_alphanumeric);
-    letters.collect::<String>().to_ascii_uppercase().replace('O', "0").replace(['I', 'L'], "1")
+    let letters = typed
+        .chars()
+        .map(sign_in::narrow)
+        .filter(char::is_ascii_alphanumeric);
+    letters
+        .collect::<String>()
+        .to_ascii_uppercase()
+        .replace('O', "0")
+        .replace(['I', 'L'], "1")
 }
 
 /// Returns the minutes whose emails are valid. The clock of the instance that sent one may be slightly ahead.
@@ -136,7 +177,9 @@ fn check_code(cx: &Context, email: &str) -> Result<(), Error> {
     let blind = |code: String| cx.keyed_hash("sign-in guess", &[code.as_bytes()]);
     let typed = blind(read_code(cx.value("code")));
     let is_right = valid_minutes(now_ms()).any(|minute| blind(code(cx, email, minute)) == typed);
-    is_right.then_some(()).ok_or_else(|| Error::Invalid(cx.t("sign_in.bad_code").into()))
+    is_right
+        .then_some(())
+        .ok_or_else(|| Error::Invalid(cx.t("sign_in.bad_code").into()))
 }
 
 pub async fn code_page(cx: Context) -> Reply {
@@ -161,7 +204,14 @@ pub async fn code_page(cx: Context) -> Reply {
         }
         (attempt.resend_form(&cx))
     };
-    show(&cx, attempt.event_id, cx.t("sign_in.check_email"), error.is_some(), body).await
+    show(
+        &cx,
+        attempt.event_id,
+        cx.t("sign_in.check_email"),
+        error.is_some(),
+        body,
+    )
+    .await
 }
 
 /// Opening the link changes nothing, because email scanners open links too.
@@ -185,7 +235,14 @@ pub async fn link_page(cx: Context) -> Reply {
             (attempt.resend_form(&cx))
         }
     };
-    show(&cx, attempt.event_id, cx.t("sign_in.title"), !is_valid, body).await
+    show(
+        &cx,
+        attempt.event_id,
+        cx.t("sign_in.title"),
+        !is_valid,
+        body,
+    )
+    .await
 }
 
 pub async fn sign_out(cx: Context) -> Reply {
@@ -195,7 +252,10 @@ pub async fn sign_out(cx: Context) -> Reply {
 }
 
 async fn show(cx: &Context, event_id: u64, title: &str, has_failed: bool, body: Markup) -> Reply {
-    let page = Page::new(cx, title).event(event_id).narrow().status(if has_failed { 422 } else { 200 });
+    let page = Page::new(cx, title)
+        .event(event_id)
+        .narrow()
+        .status(if has_failed { 422 } else { 200 });
     page.show(html! { h1 { (title) } (body) }).await
 }
 
@@ -217,7 +277,13 @@ mod tests {
     #[test]
     fn sign_in_leads_only_to_this_shop() {
         assert!(is_own_page("/zh/o/abc/give?place=1"));
-        for path in ["", "//other.example/en/", "https://other.example", "/en/\\other.example", "/en/\r\nx: y"] {
+        for path in [
+            "",
+            "//other.example/en/",
+            "https://other.example",
+            "/en/\\other.example",
+            "/en/\r\nx: y",
+        ] {
             assert!(!is_own_page(path), "{path}");
         }
     }

@@ -20,18 +20,36 @@ async fn find(cx: &Context, link: TicketLink) -> Result<Option<Found>, Error> {
     let (event_id, mut pending) = (link.event_id, vec![Bytes::copy_from_slice(&link.order_id)]);
     for step in 0..ORDERS_MAX {
         let Some(order_id) = pending.pop() else { break };
-        let request = api::GetOrderDetailsRequest { event_id, order_id: order_id.clone(), with_actions: false };
+        let request = api::GetOrderDetailsRequest {
+            event_id,
+            order_id: order_id.clone(),
+            with_actions: false,
+        };
         let details = match cx.call(request).await {
             Err(refusal) if refusal.is("UNKNOWN_ORDER") => continue,
             details => details?,
         };
-        let gift = details.tickets.iter().find(|it| last_segment(&it.recipient_url) == cx.param("token"));
+        let gift = details
+            .tickets
+            .iter()
+            .find(|it| last_segment(&it.recipient_url) == cx.param("token"));
         let gift = gift.map(|ticket| ticket.place);
         if gift.is_some() || step == 0 {
-            let mut tickets = order_link::tickets(cx, event_id, order_id.clone(), vec![gift.unwrap_or(link.place)]).await?;
+            let mut tickets = order_link::tickets(
+                cx,
+                event_id,
+                order_id.clone(),
+                vec![gift.unwrap_or(link.place)],
+            )
+            .await?;
             if let Some(ticket) = tickets.pop() {
-                let is_valid = ticket.rotating.is_some() && (gift.is_some() || ticket.generation == link.generation);
-                return Ok(is_valid.then_some(Found { order_id, details, ticket }));
+                let is_valid = ticket.rotating.is_some()
+                    && (gift.is_some() || ticket.generation == link.generation);
+                return Ok(is_valid.then_some(Found {
+                    order_id,
+                    details,
+                    ticket,
+                }));
             }
         }
         pending.extend(details.order.unwrap_or_default().successor_order_ids);
@@ -42,7 +60,10 @@ async fn find(cx: &Context, link: TicketLink) -> Result<Option<Found>, Error> {
 pub async fn page(cx: Context) -> Reply {
     let link = TicketLink::read(&cx)?;
     let event = event(&cx, link.event_id).await;
-    let Some(Found { details, ticket, .. }) = find(&cx, link).await? else {
+    let Some(Found {
+        details, ticket, ..
+    }) = find(&cx, link).await?
+    else {
         return gone(&cx, &event).await;
     };
     let buttons = html! {
@@ -61,13 +82,26 @@ pub async fn page(cx: Context) -> Reply {
         p.center.small.no-print id="offline" role="status" data-saved=(cx.t("orders.ticket.saved")) data-unsaved=(cx.t("orders.ticket.unsaved")) {}
         p.center.muted.small.no-print { (cx.t("orders.ticket.link_hint")) }
     };
-    let page = Page::new(&cx, format!("{} · {}", cx.t("orders.ticket.title"), cx.title(&event))).event(link.event_id);
-    page.narrow().style("orders.css").script("ticket.js").preload("qr.js").preload("totp.js").show(body).await
+    let page = Page::new(
+        &cx,
+        format!("{} · {}", cx.t("orders.ticket.title"), cx.title(&event)),
+    )
+    .event(link.event_id);
+    page.narrow()
+        .style("orders.css")
+        .script("ticket.js")
+        .preload("qr.js")
+        .preload("totp.js")
+        .show(body)
+        .await
 }
 
 /// The static code, if there is one, is for paper and for browsers without scripts.
 fn codes(cx: &Context, ticket: &api::Ticket) -> Markup {
-    let (rotating, has_static) = (ticket.rotating.clone().unwrap_or_default(), !ticket.code.is_empty());
+    let (rotating, has_static) = (
+        ticket.rotating.clone().unwrap_or_default(),
+        !ticket.code.is_empty(),
+    );
     let now_ms = now_ms();
     html! {
         div.qr.no-print id="rotating" hidden[has_static] data-pattern=(rotating.value_pattern) data-key=(rotating.key)
@@ -89,7 +123,12 @@ async fn gone(cx: &Context, event: &api::Event) -> Reply {
         p.lead { @if event.cancelled { (cx.t("orders.event_cancelled")) } @else { (cx.t("orders.ticket.gone_hint")) } }
         p { a.button href=(cx.url("/orders")) { (cx.t("orders.find")) } }
     };
-    Page::new(cx, title).event(event.event_id).narrow().status(410).show(body).await
+    Page::new(cx, title)
+        .event(event.event_id)
+        .narrow()
+        .status(410)
+        .show(body)
+        .await
 }
 
 /// Serves the service worker from beside the tickets, which makes them its scope.
@@ -99,24 +138,48 @@ pub async fn worker(_: Context) -> Reply {
 }
 
 /// Returns the event, the order and the place of a ticket for which a wallet is offered.
-async fn for_wallet(cx: &Context, is_offered: fn(&Found) -> bool) -> Result<(u64, Bytes, u32), Error> {
+async fn for_wallet(
+    cx: &Context,
+    is_offered: fn(&Found) -> bool,
+) -> Result<(u64, Bytes, u32), Error> {
     let link = TicketLink::read(cx)?;
     cx.limit(&PASSES, cx.param("token").as_bytes(), 1)?;
     let found = find(cx, link).await?.ok_or(Error::ExpiredLink)?;
     if !is_offered(&found) {
         return Err(Error::NotFound);
     }
-    Ok((link.event_id, found.order_id, order_link::place(&found.ticket)))
+    Ok((
+        link.event_id,
+        found.order_id,
+        order_link::place(&found.ticket),
+    ))
 }
 
 pub async fn apple_pass(cx: Context) -> Reply {
-    let (event_id, order_id, place) = for_wallet(&cx, |found| found.details.has_apple_wallet).await?;
-    let pass = cx.call(api::GetApplePassRequest { event_id, order_id, place, ..Default::default() }).await?;
-    Ok(Response::new("application/vnd.apple.pkpass", pass.pkpass).download(&format!("ticket-{place}.pkpass")))
+    let (event_id, order_id, place) =
+        for_wallet(&cx, |found| found.details.has_apple_wallet).await?;
+    let pass = cx
+        .call(api::GetApplePassRequest {
+            event_id,
+            order_id,
+            place,
+            ..Default::default()
+        })
+        .await?;
+    Ok(Response::new("application/vnd.apple.pkpass", pass.pkpass)
+        .download(&format!("ticket-{place}.pkpass")))
 }
 
 pub async fn google_pass(cx: Context) -> Reply {
-    let (event_id, order_id, place) = for_wallet(&cx, |found| found.details.has_google_wallet).await?;
-    let pass = cx.call(api::GetGooglePassRequest { event_id, order_id, place, ..Default::default() }).await?;
+    let (event_id, order_id, place) =
+        for_wallet(&cx, |found| found.details.has_google_wallet).await?;
+    let pass = cx
+        .call(api::GetGooglePassRequest {
+            event_id,
+            order_id,
+            place,
+            ..Default::default()
+        })
+        .await?;
     Ok(Response::redirect(&pass.save_url))
 }

@@ -1,24 +1,38 @@
 //! The look of one ticket, on screen and on paper.
 
 use super::qr;
-use crate::order_link::ticket_name;
+use crate::order_link::ticket_title;
 use crate::prelude::*;
 
 /// A ticket without a holder shows the buyer's name, if that is given. `code` goes in the middle, and `buttons` at the end.
-pub fn card(cx: &Context, event: &api::Event, (ticket, buyer): (&api::Ticket, &str), code: Markup, buttons: Markup) -> Markup {
-    let mut named = ticket.clone();
-    for seat in named.seat.iter_mut().chain(&mut named.also) {
+pub fn card(
+    cx: &Context,
+    event: &api::Event,
+    (ticket, buyer): (&api::Ticket, &str),
+    code: Markup,
+    buttons: Markup,
+) -> Markup {
+    let mut additions = ticket.also.clone();
+    for seat in &mut additions {
         seat.section = cx.name(event, &seat.section).to_owned();
     }
     let when = match ticket.slot_starts_ms.max(ticket.departs_ms) {
         0 => cx.when(event),
         at_ms => cx.date_time(at_ms, &event.time_zone),
     };
-    let included = Vec::from_iter(named.also.iter().filter(|_| ticket.trip.is_none()).map(|seat| cx.seats(seat)));
+    let included = Vec::from_iter(
+        additions
+            .iter()
+            .filter(|_| ticket.trip.is_none())
+            .map(|seat| cx.seats(seat)),
+    );
     let facts = [
         (cx.t("orders.ticket.kind"), type_name(cx, event, ticket)),
         (cx.t("orders.ticket.holder"), ticket.holder.clone()),
-        (cx.t("orders.ticket.buyer"), if ticket.holder.is_empty() { buyer } else { "" }.to_owned()),
+        (
+            cx.t("orders.ticket.buyer"),
+            if ticket.holder.is_empty() { buyer } else { "" }.to_owned(),
+        ),
         (cx.t("orders.ticket.includes"), included.join(" · ")),
         (cx.t("orders.ticket.number"), ticket.typed_number.clone()),
     ];
@@ -26,11 +40,12 @@ pub fn card(cx: &Context, event: &api::Event, (ticket, buyer): (&api::Ticket, &s
         article.ticket {
             header {
                 p { b { (cx.title(event)) } }
-                h2 { (ticket_name(cx, &named)) }
-                p { (when) br; (cx.place(event)) }
+                h2 { (ticket_title(cx, event, ticket)) }
+                p { (when) br; (cx.place(event)) span.print-only { br; (event.address) } }
             }
             (code)
             footer {
+                @if event.test_mode { p { (ui::badge(Tone::Warning, cx.t("orders.ticket.test"))) } }
                 @if ticket.has_entered { p { (ui::badge(Tone::Info, cx.t("orders.ticket.used"))) } }
                 dl.ticket-facts {
                     @for (label, value) in facts {
@@ -49,10 +64,19 @@ pub fn static_code(cx: &Context, ticket: &api::Ticket) -> Markup {
 
 pub fn type_name(cx: &Context, event: &api::Event, ticket: &api::Ticket) -> String {
     let names = ticket.ticket_type_names.iter();
-    let own = names.filter(|(tag, _)| cx.language().matches(tag)).min().map(|(_, name)| name.as_str());
-    let listed = Some(cx.name(event, &ticket.ticket_type)).filter(|name| *name != ticket.ticket_type);
+    let own = names
+        .filter(|(tag, _)| cx.language().matches(tag))
+        .min()
+        .map(|(_, name)| name.as_str());
+    let listed =
+        Some(cx.name(event, &ticket.ticket_type)).filter(|name| *name != ticket.ticket_type);
     let mut letters = own.or(listed).unwrap_or(&ticket.ticket_type_name).chars();
-    letters.next().into_iter().flat_map(char::to_uppercase).chain(letters).collect()
+    letters
+        .next()
+        .into_iter()
+        .flat_map(char::to_uppercase)
+        .chain(letters)
+        .collect()
 }
 
 /// `path` is the ticket's page. The links need no cookie, because phones fetch passes outside the browser.
@@ -68,9 +92,21 @@ pub fn wallet_buttons(cx: &Context, details: &api::GetOrderDetailsResponse, path
 }
 
 /// Returns what keeps an order's tickets from opening a gate, and the advice for browsers inside other apps.
-pub fn warnings(cx: &Context, event: &api::Event, details: &api::GetOrderDetailsResponse) -> Markup {
+pub fn warnings(
+    cx: &Context,
+    event: &api::Event,
+    details: &api::GetOrderDetailsResponse,
+) -> Markup {
     let agent = cx.header("user-agent").unwrap_or_default();
-    let is_in_app = ["MicroMessenger", "AlipayClient", "Instagram", "FBAV", "; wv)"].iter().any(|app| agent.contains(app));
+    let is_in_app = [
+        "MicroMessenger",
+        "AlipayClient",
+        "Instagram",
+        "FBAV",
+        "; wv)",
+    ]
+    .iter()
+    .any(|app| agent.contains(app));
     html! {
         @if details.is_event_cancelled {
             (ui::notice(Tone::Warning, cx.t("orders.event_cancelled")))

@@ -96,6 +96,7 @@ fn address_leads_to_current_orders_and_their_codes() {
 
 fn list_follows_exchanges_gifts_and_new_addresses(night: &Night) {
     let old = night.wait(night.shop.buy(2)).order_id;
+    address(night, &old, "typo@example.org");
     address(night, &old, ADA);
     assert_eq!(details(night, &old).invoices[0].total, 10_000);
     let seats = vec![pb::SeatRun {
@@ -133,6 +134,10 @@ fn list_follows_exchanges_gifts_and_new_addresses(night: &Night) {
 
     address(night, &new, "eve@example.org");
     assert_eq!(list(night, ADA), [exchanged]);
+    assert_eq!(
+        [&old, &new].map(|order| details(night, order).email_changes),
+        [1, 2]
+    );
     night.wait(night.shop.give_back(&new, &[1, 2]));
     assert_eq!(
         list(night, "eve@example.org"),
@@ -157,6 +162,16 @@ fn rotating_only_withholds_static_codes(night: &Night, inbox: &Path) {
     assert_eq!(night.redeem("code", &printed.code), "");
     assert_eq!(actions(night, &earlier), [[false; 4]]);
     assert_eq!(actions(night, &later), [[true, true, true, false]]);
+
+    let (api, event) = (night.local.api(), night.event);
+    let cart = serde_json::json!({ "lines": [{ "quantity": 1 }] });
+    let cart: Value = api.post(event, "counter/holds", &cart).unwrap();
+    let sale = serde_json::json!({ "hold_id": cart["hold_id"], "payment_reference": "cash" });
+    let sold: Value = api.post(event, "counter/orders", &sale).unwrap();
+    assert_eq!(
+        night.redeem("code", sold["tickets"][0]["code"].as_str().unwrap()),
+        ""
+    );
 
     address(night, &later, "kim@example.org");
     let text = email(inbox, "kim@example.org");

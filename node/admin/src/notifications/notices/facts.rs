@@ -105,7 +105,7 @@ pub struct TicketFacts {
 #[derive(Clone, Default, PartialEq, Eq)]
 pub struct Terms {
     pub names: TypeNames,
-    /// The start of their slot, or of an entry that begins after the event has.
+    /// The start of their slot or trip, or of an entry that begins after the event has.
     pub own_start_ms: Option<u64>,
     /// The periods in which the gates admit them. 0 is an open end.
     pub entry_ms: BTreeSet<(u64, u64)>,
@@ -230,7 +230,18 @@ impl Facts {
             .filter_map(|one| Some((one.ticket.place.section, one.terms.own_start_ms?)));
         self.own_starts_ms = starts.collect();
         if tickets.is_empty() {
-            let sections = order.seats.as_slice().iter().map(|run| run.section);
+            // Only the first leg of a trip has a start of its own.
+            let first_legs = sale
+                .inventory()
+                .line
+                .as_ref()
+                .map(|_| sale.heads(&order.seats));
+            let sections = first_legs
+                .as_ref()
+                .unwrap_or(&order.seats)
+                .as_slice()
+                .iter()
+                .map(|run| run.section);
             let start = |section| {
                 Some((
                     section,
@@ -350,7 +361,9 @@ fn own_start_ms(sale: &Sale, section: u16, entry_ms: &BTreeSet<(u64, u64)>) -> O
         .find(|slot| slot.section == section);
     let first_ms = entry_ms.first().map(|(from_ms, _)| *from_ms);
     let later_ms = first_ms.filter(|from_ms| *from_ms > sale.section_starts_ms(section));
-    slot.map(|slot| slot.starts_ms).or(later_ms)
+    slot.map(|slot| slot.starts_ms)
+        .or(sale.departs_ms(section))
+        .or(later_ms)
 }
 
 fn bill(sale: &Sale, order: &Order, tickets: &[TicketFacts]) -> Option<Bill> {

@@ -55,7 +55,11 @@ impl Writer<'_> {
             )
         }));
         let fees = bill.fees.iter().filter(|(_, amount)| *amount != 0);
-        lines.extend(fees.map(|(name, amount)| line(name, *amount)));
+        lines.extend(
+            fees.map(|(name, amount)| {
+                line(self.head.performance.translate(name, self.tag), *amount)
+            }),
+        );
         lines.extend(optional("price.premium", bill.premium));
         lines.extend(optional("price.tax", bill.tax).filter(|_| bill.is_tax_added));
         lines.push(PriceLine {

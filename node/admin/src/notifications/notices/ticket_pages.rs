@@ -107,7 +107,9 @@ impl Writer<'_> {
                     .terms
                     .own_start_ms
                     .map_or_else(|| first_date.clone(), |at_ms| self.time(at_ms)),
-                venue: performance.venue.clone(),
+                venue: performance
+                    .translate(&performance.venue, self.tag)
+                    .to_owned(),
                 address: performance.address.clone(),
                 seat: place,
                 details,
