@@ -51,22 +51,29 @@ impl Search<'_> {
                         || !(self.is_available)(*place, seat)
                         || !wanted.accessible && seat.companion
                 });
-                for stretch in stretches.flat_map(|it| it.split_inclusive(|(seat, _)| seat.aisle_after)) {
+                for stretch in
+                    stretches.flat_map(|it| it.split_inclusive(|(seat, _)| seat.aisle_after))
+                {
                     for (before, run) in stretch.windows(size).enumerate() {
                         let seats = || run.iter().map(|(seat, _)| *seat);
                         let wheelchairs = seats().filter(|seat| seat.accessible).count();
                         let mut priced = seats().filter(|seat| seat.accessible == needs_wheelchair);
                         if (wheelchairs > 0) != needs_wheelchair
-                            || priced.any(|seat| wanted.category.is_some_and(|it| it != seat.category))
+                            || priced
+                                .any(|seat| wanted.category.is_some_and(|it| it != seat.category))
                         {
                             continue;
                         }
                         let rank = (
-                            run.iter().filter(|(_, place)| !(self.is_own)(*place)).count(),
+                            run.iter()
+                                .filter(|(_, place)| !(self.is_own)(*place))
+                                .count(),
                             wheelchairs,
                             seats().any(|seat| seat.restricted_view),
                             before == 1 || stretch.len() - before - size == 1,
-                            seats().map(|seat| (seat.x - x).hypot(seat.y - y)).sum::<f64>(),
+                            seats()
+                                .map(|seat| (seat.x - x).hypot(seat.y - y))
+                                .sum::<f64>(),
                         );
                         if best.is_none_or(|(best, _)| rank < best) {
                             best = Some((rank, run[0].1));
@@ -93,12 +100,26 @@ mod tests {
             aisle_after: mark == '|',
             ..Default::default()
         });
-        let rows = vec![api::Row { seats: seats.collect(), ..Default::default() }];
-        let sections = vec![api::Section { rows, ..Default::default() }];
+        let rows = vec![api::Row {
+            seats: seats.collect(),
+            ..Default::default()
+        }];
+        let sections = vec![api::Section {
+            rows,
+            ..Default::default()
+        }];
         let mark = |place: api::SeatRef| row.as_bytes()[place.seat as usize];
         let search = Search {
-            map: &api::SeatMap { sections, ..Default::default() },
-            wanted: &api::BestAvailable { quantity, allow_split, accessible, ..Default::default() },
+            map: &api::SeatMap {
+                sections,
+                ..Default::default()
+            },
+            wanted: &api::BestAvailable {
+                quantity,
+                allow_split,
+                accessible,
+                ..Default::default()
+            },
             tables: &[],
             is_available: &|place, _| mark(place) != b'x',
             is_own: &|place| mark(place) == b'o',

@@ -55,7 +55,11 @@ impl Purchase {
         let order = api::StartPaymentRequest {
             event_id: link.event_id,
             idempotency_key: link.id(),
-hold_id: if self.is_reserved { reservation::hold_id(cx, link) } else { Bytes::new() },
+            hold_id: if self.is_reserved {
+                reservation::hold_id(cx, link)
+            } else {
+                Bytes::new()
+            },
             provider: cx.value("provider").into(),
             return_url: return_url.clone(),
             contact: (!contact.mail.is_empty()).then(|| Box::new(contact)),

@@ -256,9 +256,15 @@ async fn submit(change: &Change<'_>, proposal: &Proposal) -> Reply {
     )?;
     let link = order.link.related(change.event_id, &cx.key("exchange"));
     let reserved = reservation::reserve(change, proposal, link, quoted(cx, "due")?).await?;
-    let purchase = Purchase { link, old: Some(order.link), is_reserved: reserved.is_some() };
+    let purchase = Purchase {
+        link,
+        old: Some(order.link),
+        is_reserved: reserved.is_some(),
+    };
     let deal = api::make_deal_request::Deal::Exchange(reserved.unwrap_or(named));
-    let result = purchase.make(cx, &change.offered, deal, order.contact.clone(), Vec::new()).await;
+    let result = purchase
+        .make(cx, &change.offered, deal, order.contact.clone(), Vec::new())
+        .await;
     if purchase.is_reserved && result.as_ref().is_err_and(|error| !error.is_unavailable()) {
         reservation::release(cx, link).await;
     }

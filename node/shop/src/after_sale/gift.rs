@@ -33,7 +33,9 @@ pub async fn page(cx: Context) -> Reply {
     let offered = Arc::clone(&change.offered);
     // Nobody would get the new code.
     if !offered.offer.sends_email {
-        return change.show(title, ui::notice(Tone::Info, cx.t("after.give.no_email"))).await;
+        return change
+            .show(title, ui::notice(Tone::Info, cx.t("after.give.no_email")))
+            .await;
     }
     let person = Person {
         cx: &cx,

@@ -8,9 +8,9 @@ use serde::{Deserialize, Serialize};
 
 use super::Change;
 use super::best_seats::Search;
-use crate::plan::availability::Availability;
 use crate::order_link::coach;
 use crate::picker::{Choice, Picker, picker};
+use crate::plan::availability::Availability;
 use crate::plan::{Plan, plan};
 use crate::prelude::*;
 
@@ -292,7 +292,13 @@ impl NewPlaces {
         let chosen = match self.line(change)? {
             Line::Seats(chosen) => chosen.seats,
             Line::BestAvailable(wanted) => self.best(change, &wanted).await?,
-            Line::GeneralAdmission(area) => vec![api::SeatRef { section: area.section, seat: 0 }; self.tickets.len()],
+            Line::GeneralAdmission(area) => vec![
+                api::SeatRef {
+                    section: area.section,
+                    seat: 0
+                };
+                self.tickets.len()
+            ],
         };
         let mut places = self.tickets.clone();
         let mut seats: Vec<_> = chosen.iter().map(|it| (it.section, it.seat)).collect();
@@ -301,7 +307,7 @@ impl NewPlaces {
             seats.push((*section, 0));
         }
         let included = chosen.iter().flat_map(|seat| self.places_of(*seat).skip(1));
-seats.extend(included.map(|it| (it.section, it.seat)));
+        seats.extend(included.map(|it| (it.section, it.seat)));
         Ok(Proposal {
             places,
             seats,
@@ -343,7 +349,9 @@ seats.extend(included.map(|it| (it.section, it.seat)));
             Some(offer) => offer.leg_sections.get(1..).unwrap_or_default(),
             None => &[],
         };
-        let others = others.iter().map(move |&section| api::SeatRef { section, ..first });
+        let others = others
+            .iter()
+            .map(move |&section| api::SeatRef { section, ..first });
         std::iter::once(first).chain(others)
     }
 
@@ -353,16 +361,28 @@ seats.extend(included.map(|it| (it.section, it.seat)));
             return Vec::new();
         }
         let is_exchanged = |(row, seat): (&api::Row, &api::Seat)| {
-            let mut old = self.tickets.iter().filter_map(|place| change.order.ticket(*place)?.seat.as_ref());
+            let mut old = self
+                .tickets
+                .iter()
+                .filter_map(|place| change.order.ticket(*place)?.seat.as_ref());
             old.any(|named| named.row == row.label && named.first == seat.number)
         };
         let seats = change.order.order.seats.iter().flat_map(|run| {
-            (run.first..run.first + run.count).map(|seat| api::SeatRef { section: run.section, seat })
+            (run.first..run.first + run.count).map(|seat| api::SeatRef {
+                section: run.section,
+                seat,
+            })
         });
-        seats.filter(|seat| self.plan.seat(*seat).is_some_and(is_exchanged)).collect()
+        seats
+            .filter(|seat| self.plan.seat(*seat).is_some_and(is_exchanged))
+            .collect()
     }
 
-    async fn best(&self, change: &Change<'_>, wanted: &api::BestAvailable) -> Result<Vec<api::SeatRef>, Error> {
+    async fn best(
+        &self,
+        change: &Change<'_>,
+        wanted: &api::BestAvailable,
+    ) -> Result<Vec<api::SeatRef>, Error> {
         let (cx, offered) = (change.cx, &change.offered);
         let available = Availability::load(cx, change.event_id, &offered.offer).await?;
         let (own, sections) = (self.own_seats(change), self.inventory.sections.iter());
@@ -372,12 +392,17 @@ seats.extend(included.map(|it| (it.section, it.seat)));
             wanted,
             tables: &Vec::from_iter(tables.map(|offer| offer.section)),
             is_available: &|place, seat| {
-                (wanted.category == Some(seat.category) || offered.price(seat.category, None).is_some())
-                    && self.places_of(place).all(|it| available.contains(it) || own.contains(&it))
+                (wanted.category == Some(seat.category)
+                    || offered.price(seat.category, None).is_some())
+                    && self
+                        .places_of(place)
+                        .all(|it| available.contains(it) || own.contains(&it))
             },
             is_own: &|place| self.places_of(place).any(|it| own.contains(&it)),
         };
-        search.find().ok_or_else(|| Error::Invalid(cx.t("after.exchange.no_seats").into()))
+        search
+            .find()
+            .ok_or_else(|| Error::Invalid(cx.t("after.exchange.no_seats").into()))
     }
 }
 

@@ -34,7 +34,7 @@ pub async fn list(cx: Context) -> Reply {
     let pages_count = offers.len().div_ceil(PAGE_SIZE).max(1);
     let number = (cx.number("page").unwrap_or(1) as usize).clamp(1, pages_count);
     let title = cx.t("after.offers.title");
- let needs_turn = needs_turn(&cx, event_id).await?;
+    let needs_turn = needs_turn(&cx, event_id).await?;
     let body = html! {
         h1 { (title) }
         (ui::event_header(&cx, &offered.event))
@@ -220,7 +220,7 @@ async fn buy(cx: &Context, offered: &Offered, person: &Person<'_>) -> Reply {
     let purchase = Purchase {
         link: OrderLink::new(offered.event.event_id, &cx.key("resale"), cx.buyer()),
         old: None,
-is_reserved: false,
+        is_reserved: false,
     };
     purchase
         .make(

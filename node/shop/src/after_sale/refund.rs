@@ -96,7 +96,9 @@ async fn season(mut change: Change<'_>) -> Reply {
     let (cx, title) = (change.cx, change.cx.t("after.return.season"));
     let notice = |text: &str| ui::notice(Tone::Info, text);
     let Some(refunds) = season_refunds(&change).await? else {
-        return change.show(title, notice(cx.t("after.return.season_refused"))).await;
+        return change
+            .show(title, notice(cx.t("after.return.season_refused")))
+            .await;
     };
     if cx.is_post() {
         let result = cancel_season(&change, &refunds).await;
@@ -108,8 +110,13 @@ async fn season(mut change: Change<'_>) -> Reply {
         return change.show(title, notice(cx.t("after.not_possible"))).await;
     }
     let tickets = html! { h2 { (cx.tn("after.return.dates", refunds.len())) } p { (cx.t("after.return.season_hint")) } };
-    let quote = api::QuoteReturnResponse { refund: refunds.iter().sum(), ..Default::default() };
-    change.show(title, confirmation(&change, &tickets, quote)).await
+    let quote = api::QuoteReturnResponse {
+        refund: refunds.iter().sum(),
+        ..Default::default()
+    };
+    change
+        .show(title, confirmation(&change, &tickets, quote))
+        .await
 }
 
 /// Returns the refund for each remaining date, or `None` if one would refuse. It is empty once a cancellation has begun.
@@ -124,7 +131,11 @@ async fn season_refunds(change: &Change<'_>) -> Result<Option<Vec<i64>>, Error> 
         return Ok(Some(Vec::new()));
     }
     for part in season.parts {
-        let request = api::GetTermsRequest { event_id: part.event_id, order_id: change.order.link.id(), ..Default::default() };
+        let request = api::GetTermsRequest {
+            event_id: part.event_id,
+            order_id: change.order.link.id(),
+            ..Default::default()
+        };
         match change.cx.call(request).await {
             Err(refusal) if refusal.is("ORDER_CANCELLED") => {}
             terms => refunds.push(terms?.season_refund),
@@ -144,7 +155,9 @@ async fn cancel_season(change: &Change<'_>, refunds: &[i64]) -> Result<(), Error
         order_id: change.order.link.id(),
     };
     match cx.call(request).await {
-        Err(refusal) if refusal.is("REFUND_TOO_SMALL") => Err(Error::Invalid(cx.t("after.return.season_refused").into())),
+        Err(refusal) if refusal.is("REFUND_TOO_SMALL") => {
+            Err(Error::Invalid(cx.t("after.return.season_refused").into()))
+        }
         result => Ok(result.map(drop)?),
     }
 }

@@ -141,11 +141,18 @@ async fn submit(change: &Change<'_>, place: u32) -> Result<&'static str, Error> 
         (None, "?done=withdrawn")
     } else {
         let price = quoted(cx, "asking")?;
-        if change.order.ticket(place).is_some_and(|ticket| ticket.offered_at == Some(price)) {
+        if change
+            .order
+            .ticket(place)
+            .is_some_and(|ticket| ticket.offered_at == Some(price))
+        {
             return Ok("?done=offered");
         }
         let now = quote(change, place, Some(price)).await?;
-        for (name, amount) in [("proceeds", now.refund + now.profit), ("refund", now.refund)] {
+        for (name, amount) in [
+            ("proceeds", now.refund + now.profit),
+            ("refund", now.refund),
+        ] {
             let accepted = quoted(cx, name)?;
             if amount < accepted {
                 return Err(change.refund_changed(accepted));

@@ -30,12 +30,24 @@ pub async fn reserve(
         Some(api::HoldLine {
             line: Some(match plan.seat(seat) {
                 Some(_) => Line::Seats(api::ChosenSeats { seats: vec![seat] }),
-                None => Line::GeneralAdmission(api::GeneralAdmission { section, quantity: 1 }),
+                None => Line::GeneralAdmission(api::GeneralAdmission {
+                    section,
+                    quantity: 1,
+                }),
             }),
-            tickets: vec![api::TicketCount { ticket_type, count: 1 }],
+            tickets: vec![api::TicketCount {
+                ticket_type,
+                count: 1,
+            }],
         })
     };
-    let Some(lines) = proposal.places.iter().zip(&proposal.seats).map(line).collect() else {
+    let Some(lines) = proposal
+        .places
+        .iter()
+        .zip(&proposal.seats)
+        .map(line)
+        .collect()
+    else {
         return Ok(None);
     };
     let trip = proposal.trip.clone();
