@@ -17,6 +17,7 @@ mod summary;
 
 pub use form::provider_choices;
 pub use holding::{Selection, held_seats, hold, place};
+pub use limits::with_codes;
 
 use crate::prelude::*;
 use basket::Basket;
@@ -94,6 +95,11 @@ async fn act(
         ("release", _) => basket.id.release(cx).await?,
         ("pay", Some(open)) => return payment::resume(cx, basket, &held, open).await,
         (_, Some(_)) => {}
+        ("choose", None) => {
+            // Otherwise the picker could not offer the same seats to a different party.
+            basket.id.release(cx).await?;
+            return Ok(Some(change::new_choice_url(cx, basket)));
+        }
         (_, None) => {
             let is_current = cx.value("contents") == basket.fingerprint();
             let held = if is_current {

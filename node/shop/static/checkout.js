@@ -87,6 +87,10 @@ async function update(form, action) {
     button?.click();
   } else if (response?.redirected) {
     location.replace(response.url);
+  } else {
+    waiting = undefined;
+    find("#notices")?.replaceChildren(/** @type {HTMLTemplateElement} */ (find("#not-sent")).content.cloneNode(true));
+    find("#notices")?.scrollIntoView({ block: "nearest" });
   }
 }
 

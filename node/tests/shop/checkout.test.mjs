@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { connect } from "node:http2";
 
-import { check, checkOut, hold, inspect, pay, scan, until } from "./harness.mjs";
+import { check, checkOut, hold, inspect, pay, scan, soon, source, until } from "./harness.mjs";
 
 const prices = `currency = "EUR"
 tax = 7
@@ -41,7 +41,9 @@ async function watchSeats(t, cluster, id) {
   const session = connect(`http://${cluster.nodes[0].partners}`);
   t.after(() => session.destroy());
   const stream = session.request({ ":method": "POST", ":path": "/onsale.channel.v1.SeatsService/WatchSeats", "content-type": "application/grpc", te: "trailers", authorization: `Bearer ${key}` });
-  stream.end(Buffer.from([0, 0, 0, 0, 3, 8, 128 + (id % 128), id >> 7]));
+  const varint = (n) => (n < 128 ? [n] : [128 + (n % 128), ...varint(Math.floor(n / 128))]);
+  const request = [8, ...varint(id)];
+  stream.end(Buffer.from([0, 0, 0, 0, request.length, ...request]));
   const counts = { freed: 0, held: 0, sold: 0 };
   let rest = Buffer.alloc(0);
   stream.on("data", (chunk) => {
@@ -75,9 +77,16 @@ check(2, "a buyer without scripts and cookies pays and prints", async ({ cluster
     await page.context().clearCookies();
     await page.click(selector);
   };
+  // A redirect brings along the cookies that it has just set.
+  const reloadAt = async (path) => {
+    await page.waitForURL(path);
+    await page.context().clearCookies();
+    await page.reload();
+  };
   await page.goto(url(`/e/${id}`));
   await click("#buy");
   await click("#continue");
+  await reloadAt(/\/c\//);
   await page.fill("[name=name]", "Ada <b>Lovelace</b>");
   await page.fill("[name=email]", "ada@example.org");
   await page.selectOption("#type1", "child");
@@ -86,7 +95,7 @@ check(2, "a buyer without scripts and cookies pays and prints", async ({ cluster
   assert.equal(await page.inputValue("[name=name]"), "Ada <b>Lovelace</b>");
   await click("#pay");
   await click("button[value=pay]");
-  await page.waitForURL(/\/o\//);
+  await reloadAt(/\/o\//);
   await page.emulateMedia({ media: "print" });
   const codes = await page.locator("article.ticket .qr").all();
   assert.equal(codes.length, 2);
@@ -126,12 +135,12 @@ check(6, "changing the basket frees no seat and loses no input", async ({ t, clu
   await until("the tickets are posted", () => cluster.messages("paper").some(({ all }) => all.includes("李雷") && all.includes(`1 Basket Road, ${language}`)));
 });
 
-check(6, "a real-name basket takes each document once, and survives a cancelled payment", async ({ cluster, url, tab, text }) => {
+check(6, "a real-name basket needs documents, and survives a cancelled payment", async ({ cluster, url, tab, text }) => {
   const id = await cluster.event({ prices });
   await cluster.ctl("privacy", "set", id, "--real-names", true);
   const page = await tab();
   await hold(page, url(`/e/${id}/tickets`), 3);
-  const fields = { name: "Ada", email: "ada@example.org", holder1: "Ada", document1: "X 123", holder2: "Bob", document2: "x123" };
+  const fields = { name: "Ada", email: "ada@example.org", holder1: "Ada", document1: "X 123", holder2: "Bob", document2: "--" };
   for (const [name, value] of Object.entries(fields)) await page.fill(`[name=${name}]`, value);
   await page.click("[name=remove][value='0']");
   await costs(page, 84);
@@ -144,6 +153,28 @@ check(6, "a real-name basket takes each document once, and survives a cancelled 
   await page.click("#pay");
   await pay(page);
   await page.locator("article.ticket", { hasText: "Bob" }).waitFor();
+});
+
+check(6, "a season's basket leads back to its picker, and reports a lost connection", async ({ cluster, url, tab, text, language }) => {
+  const [id] = await cluster.apply(cluster.write(`name = "Spring concerts (${language})"
+    plan = "${source("config/plans/theatre.json")}"
+    prices = "${cluster.write(prices)}"
+    open = true
+    season = [{ name = "Bach", starts_at = "${soon(20 * 86400)}" }, { name = "Ravel", starts_at = "${soon(30 * 86400)}" }]`));
+  const page = await tab();
+  await page.goto(url(`/e/${id}/season?n.adult=2&n.child=1`));
+  await page.click("#continue");
+  await costs(page, 212);
+  const chosen = await seats(page);
+  await inspect(page, "checkout-season");
+  await page.context().setOffline(true);
+  await page.click("#extend");
+  await page.getByText(text("checkout.not_sent")).waitFor();
+  await page.context().setOffline(false);
+  await page.click("#choose-again");
+  await page.click("#continue");
+  await costs(page, 212);
+  assert.deepEqual(await seats(page), chosen);
 });
 
 check(6, "one client holds only a few unpaid tickets", async ({ cluster, url, tab, text }) => {
@@ -218,6 +249,25 @@ check(8, "a buyer who pays and vanishes gets the tickets by email", async ({ clu
   assert.ok(await cluster.accepts(id, await scan(other.locator("article.ticket .qr").first())));
 }, { cluster: { webhooks: false } });
 
+check(8, "an invited buyer who pays and vanishes completes the group", async ({ cluster, url, tab }) => {
+  const id = await cluster.event({ prices, policy: 'groups = { types = "adult", buyers = 2, within = "48 h" }' });
+  const [founder, friend] = [await tab(), await tab()];
+  const begin = async (page, picker) => {
+    await page.goto(picker);
+    await page.getByRole("spinbutton").first().fill("1");
+    await page.click("#continue");
+    await checkOut(page);
+  };
+  await begin(founder, url(`/e/${id}/tickets`));
+  await founder.click("button[value=pay]");
+  await begin(friend, await founder.getAttribute("#invitation", "href"));
+  await inspect(founder, "checkout-group");
+  await fetch(friend.url(), { method: "POST", body: "do=pay", redirect: "manual" });
+  await until("the group is complete", async () => (await fetch(founder.url())).url.includes("/o/"));
+  await founder.reload();
+  assert.ok(await cluster.accepts(id, await scan(founder.locator("article.ticket .qr").first())));
+});
+
 check(9, "the warning is announced and extends ten times", async ({ cluster, url, tab, text }) => {
   const id = await cluster.event({ prices });
   const page = await tab();
@@ -268,6 +318,10 @@ check(9, "money that comes after a release is shown as refunded", async ({ clust
   await page.click("button[value=pay]");
   await page.waitForURL(/\/c\//);
   await setDown(false);
+  // A restarted node asks the provider at once, not after 30 seconds.
+  await cluster.nodes[0].kill();
+  await cluster.nodes[0].start();
   await page.getByText(text("checkout.refunded", { amount: "84.00 EUR" })).waitFor();
   assert.equal(await transactions(cluster, "refund"), 1);
+  await inspect(page, "checkout-refunded");
 }, { cluster: {} });

@@ -57,6 +57,8 @@ export class Cluster {
   directory = mkdtempSync(join(tmpdir(), "onsale-shop-"));
   programs = [];
   files = 0;
+  /** An event file with the name and start of an existing event would update that one. */
+  dates = 0;
 
   /** `config` is added to each node's file, and `shop` to its `[shop]` section. Without `webhooks`, all of them are lost. */
   static async start({ nodes = 1, config = "", shop = "limit_factor = 0", webhooks = true } = {}) {
@@ -148,7 +150,7 @@ export class Cluster {
   }
 
   /** Creates a published event, and returns its ID. `plan`, `prices` and `policy` are TOML texts or paths below `config/`. */
-  async event({ name = "Evening", plan = "config/plans/theatre.json", prices = "config/prices/theatre.toml", policy, starts = `${soon(90 * 86400).slice(0, 10)}T18:30:00Z`, open = true, top = "", tables = "", listing = {} } = {}) {
+  async event({ name = "Evening", plan = "config/plans/theatre.json", prices = "config/prices/theatre.toml", policy, starts = `${soon((90 + this.dates++) * 86400).slice(0, 10)}T18:30:00Z`, open = true, top = "", tables = "", listing = {} } = {}) {
     const parts = Object.entries({ plan, prices, policy }).filter(([, given]) => given);
     const [id] = await this.apply(this.write([
       `name = ${JSON.stringify(name)}\nvenue = "The playhouse"\ntime_zone = "Europe/Berlin"\nanother = true\nstarts_at = ${starts}\nopen = ${open}`,

@@ -131,6 +131,14 @@ impl Basket {
         format!("/c/{}", cx.seal(PURPOSE, &bare, u64::MAX))
     }
 
+    /// Returns the number of the buying group that this basket would found. It is never 0.
+    pub fn own_group(&self, cx: &Context) -> u64 {
+        let key = cx.derive_key(&self.id.hold, "group");
+        key[10..]
+            .iter()
+            .fold(1, |number, byte| number << 8 | u64::from(*byte))
+    }
+
     pub fn order_path(&self, cx: &Context, order_id: &[u8]) -> String {
         OrderLink::new(self.id.event_id, order_id, self.browser).path(cx)
     }

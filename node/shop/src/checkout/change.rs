@@ -1,5 +1,7 @@
 //! Applies the checkout form to the hold: ticket types, removed tickets, codes, delivery and more time.
 
+use std::collections::BTreeMap;
+
 use futures::future::join_all;
 
 use super::basket::{Basket, Ticket};
@@ -56,7 +58,7 @@ pub async fn apply(cx: &Context, basket: &mut Basket, held: Held) -> Result<Held
     Ok(held)
 }
 
-/// Removes a seat without moving the others to today's prices, if that is the only change and the engine agrees.
+/// Removes a seat, if that is the only change. Unlike `ChangeHold`, this also works while sales are paused.
 async fn release_seat(cx: &Context, basket: &Basket, wanted: &Basket) -> Result<bool, Error> {
     let mut rest = basket.tickets.clone();
     let removed = cx
@@ -152,4 +154,32 @@ pub fn picker_url(cx: &Context, basket: &Basket) -> String {
     }
     let query = serde_urlencoded::to_string(query).unwrap_or_default();
     cx.url(format!("/e/{}/tickets?{query}", basket.id.event_id))
+}
+
+/// Returns the picker for a new basket, with the party, the trip and the invitation of this one.
+pub fn new_choice_url(cx: &Context, basket: &Basket) -> String {
+    let mut query = BTreeMap::new();
+    if let Some((from, to)) = basket.trip.clone() {
+        query.extend([("from".to_owned(), from), ("to".to_owned(), to)]);
+    }
+    if !basket.group.is_empty() {
+        query.insert("group".into(), basket.group.clone());
+    }
+    let picker = if basket.id.is_season() {
+        for ticket in &basket.tickets {
+            let alike = basket
+                .tickets
+                .iter()
+                .filter(|it| it.ticket_type == ticket.ticket_type);
+            query.insert(
+                format!("n.{}", ticket.ticket_type),
+                alike.count().to_string(),
+            );
+        }
+        "season"
+    } else {
+        "tickets"
+    };
+    let query = serde_urlencoded::to_string(query).unwrap_or_default();
+    cx.url(format!("/e/{}/{picker}?{query}", basket.id.event_id).trim_end_matches('?'))
 }

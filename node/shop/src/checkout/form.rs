@@ -49,7 +49,6 @@ pub async fn show(cx: &Context, basket: &Basket, held: &Held, problems: &Problem
         super::group::condition(cx, held).await,
     );
     let body = html! {
-        h1 { (cx.t("checkout.title")) }
         (ui::event_header(cx, event))
         form id="checkout" class="stack" method="post" action=(cx.url(basket.path(cx))) {
             // Enter in a field presses the first button, which must not be the one that costs money.
@@ -58,8 +57,9 @@ pub async fn show(cx: &Context, basket: &Basket, held: &Held, problems: &Problem
                 (cx.form_key())
                 input type="hidden" name="contents" value=(basket.fingerprint());
             }
-            div.timer-bar { (summary::timer(cx, held)) }
+            div.timer-bar { h1 { (cx.t("checkout.title")) } (summary::timer(cx, held)) }
             div id="notices" class="stack" data-live { (problems.notice()) (note) (group) }
+            template id="not-sent" { (ui::notice(Tone::Danger, cx.t("checkout.not_sent"))) }
             div.split {
                 div.stack { (form.tickets()) (form.contact()) (form.holders()) (form.delivery()) (form.providers()) }
                 aside id="summary" class="card" role="region" aria-labelledby="summary-title" data-live {
@@ -105,7 +105,10 @@ impl Form<'_> {
             .min(held.offered.tickets_max());
         html! {
             section id="tickets" class="card" data-live {
-                h2 { (cx.tn("checkout.tickets", count)) }
+                div class="row between" {
+                    h2 { (cx.tn(if can_change { "checkout.tickets" } else { "checkout.season_tickets" }, count)) }
+                    span.price { (held.money(cx, held.price.total)) }
+                }
                 ul class="list basket" { @for at in 0..basket.tickets.len() { li { (self.ticket(at, can_change)) } } }
                 @if can_change {
                     div.row {
@@ -117,6 +120,12 @@ impl Form<'_> {
                         (self.update_button())
                     }
                     (self.codes())
+                } @else {
+                    div.row {
+                        button id="choose-again" class="button small" name="do" value="choose" formnovalidate {
+                            (ui::icon("left")) (cx.t("checkout.choose_others"))
+                        }
+                    }
                 }
             }
         }
@@ -289,6 +298,11 @@ impl Form<'_> {
             ..
         } = *self;
         let details = &basket.details;
+        let hint = if held.offered.offer.sends_email {
+            cx.t("checkout.email_hint")
+        } else {
+            cx.t("checkout.contact_hint")
+        };
         let email = sign_in::email(cx)
             .filter(|_| details.email.is_empty())
             .unwrap_or_else(|| details.email.clone());
@@ -298,7 +312,7 @@ impl Form<'_> {
                 (Field::new(cx, "name", cx.t("checkout.name")).autocomplete("name").required().max(NAME_MAX)
                     .value(&details.name).error(problems.of("name")))
                 (Field::new(cx, "email", cx.t("checkout.email")).kind("email").autocomplete("email").required()
-                    .max(254).hint(cx.t("checkout.email_hint")).value(&email).error(problems.of("email")))
+                    .max(254).hint(hint).value(&email).error(problems.of("email")))
                 (self.data_use(held.offered.offer.contact_use.as_ref()))
             }
         }
@@ -400,7 +414,9 @@ impl Form<'_> {
             ..
         } = *self;
         let (offer, hold) = (&held.offered.offer, &held.hold);
-        let digital = if offer.apple_wallet || offer.google_wallet {
+        let digital = if !offer.sends_email {
+            cx.t("checkout.on_screen")
+        } else if offer.apple_wallet || offer.google_wallet {
             cx.t("checkout.by_email_and_wallet")
         } else {
             cx.t("checkout.by_email")
@@ -423,7 +439,8 @@ impl Form<'_> {
                     }
                     div class="postal stack" {
                         (Field::new(cx, "address", cx.t("checkout.address")).multiline()
-                            .autocomplete("street-address").hint(cx.t("checkout.address_hint")).value(&basket.details.address).error(problems.of("address")))
+                            .autocomplete("street-address").hint(cx.t("checkout.address_hint"))
+                            .value(&basket.details.address).error(problems.of("address")))
                         (self.update_button())
                     }
                 } @else {
@@ -469,12 +486,12 @@ impl Form<'_> {
         let legal = |page: &str| cx.url(format!("/legal/{page}?event={}", basket.id.event_id));
         html! {
             h2 id="summary-title" { (cx.t("checkout.summary")) }
-            div class="conditions stack tight small" {
+            div class="conditions stack tight muted" {
                 (terms)
-                @if !cx.when(&held.offered.event).is_empty() { p { (cx.t("checkout.no_withdrawal")) } }
-                p { (cx.t("checkout.accept")) }
-                p.row {
-                    a href=(legal("terms")) target="_blank" { (cx.t("checkout.terms")) }
+                p {
+                    @if !cx.when(&held.offered.event).is_empty() { (cx.t("checkout.no_withdrawal")) " " }
+                    (cx.t("checkout.accept")) " "
+                    a href=(legal("terms")) target="_blank" { (cx.t("checkout.terms")) } " · "
                     a href=(legal("privacy")) target="_blank" { (cx.t("checkout.privacy")) }
                 }
             }

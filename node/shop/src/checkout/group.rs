@@ -1,4 +1,4 @@
-//! Group offers. Only a paid order can join a group, so the basket's link does that, and then shows the invitation.
+//! Group offers. An order joins its group when it is paid. The basket's link then shows the invitation.
 
 use super::basket::Basket;
 use super::state::Held;
@@ -104,7 +104,7 @@ async fn join(cx: &Context, basket: &Basket, order_id: Bytes) -> Result<Option<S
     if !details.is_waiting_for_group || !details.group.is_empty() {
         return Ok(details.is_waiting_for_group.then_some(details.group));
     }
-    let own = hex::encode(&cx.derive_key(&basket.id.hold, "group")[8..]);
+    let own = basket.own_group(cx).to_string();
     for group in [basket.group.clone(), own] {
         if group.is_empty() {
             continue;

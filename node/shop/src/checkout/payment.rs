@@ -118,12 +118,16 @@ fn request(
     }
 }
 
-/// Adds the buyer's contact and the holders.
+/// Adds the buyer's contact, the holders and the buying group.
 fn describe(cx: &Context, basket: &Basket, held: &Held, request: &mut api::StartPaymentRequest) {
     let problems = &mut Problems::default();
     let mut contact = contact(cx, &basket.details, held, problems);
-    // The basket's page adds the order to its buying group.
     let link = if held.offered.offer.has_groups {
+        request.group_number = basket
+            .group
+            .parse()
+            .unwrap_or_else(|_| basket.own_group(cx));
+        // The basket's page starts a new group if that one has closed.
         basket.lasting_path(cx)
     } else {
         basket.order_path(cx, &request.idempotency_key)

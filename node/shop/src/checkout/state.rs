@@ -5,7 +5,7 @@ use futures::future::join_all;
 use super::basket::Basket;
 use crate::offer::{self, Offered};
 use crate::prelude::*;
-use crate::voucher;
+use crate::{timetable, voucher};
 
 pub enum State {
     Held(Box<Held>),
@@ -27,6 +27,8 @@ pub struct Held {
     /// What the buyer's voucher pays.
     pub credit: i64,
     pub offered: Arc<Offered>,
+    /// The stops and times of a train trip.
+    pub trip: Option<String>,
 }
 
 impl Held {
@@ -59,12 +61,19 @@ impl Held {
                 .unwrap_or(0),
         };
         let offered = offer::load(cx, id.event_id).await?;
+        let trip = match &hold.trip {
+            Some(trip) => timetable::trip_times(cx, &offered.event, trip)
+                .await
+                .or_else(|| Some(format!("{} → {}", trip.from_stop, trip.to_stop))),
+            None => None,
+        };
         Ok(Held {
             hold,
             price,
             totals,
             credit,
             offered,
+            trip,
         })
     }
 

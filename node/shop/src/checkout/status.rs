@@ -3,7 +3,7 @@
 use super::basket::Basket;
 use super::details::Problems;
 use super::state::Held;
-use super::summary;
+use super::{change, summary};
 use crate::prelude::*;
 
 /// Polls without scripts. With them, `checkout.js` reloads the page only when `data-wait` changes.
@@ -11,12 +11,12 @@ fn refresh() -> Markup {
     html! { noscript { meta http-equiv="refresh" content="3"; } }
 }
 
-fn checking(cx: &Context, state: &str) -> Markup {
+fn checking(cx: &Context, state: &str, hint: &str) -> Markup {
     html! {
-        div class="stack center" data-wait=(state) {
+        div class="card center" data-wait=(state) {
             div.status-mark { span.spinner {} }
             h1 { (cx.t("checkout.checking")) }
-            p.muted { (cx.t("checkout.checking_hint")) }
+            p.muted { (hint) }
         }
     }
 }
@@ -25,13 +25,18 @@ pub async fn settling(cx: &Context, basket: &Basket) -> Reply {
     let page = summary::page(cx, basket, cx.t("checkout.checking"));
     page.narrow()
         .head(refresh())
-        .show(checking(cx, "settling"))
+        .show(checking(cx, "settling", cx.t("checkout.settling_hint")))
         .await
 }
 
 /// Leads back to the open payment, and offers no other.
 pub async fn paying(cx: &Context, basket: &Basket, held: &Held, problems: &Problems) -> Reply {
     let has_returned = cx.has("returned");
+    let hint = if held.offered.offer.sends_email {
+        cx.t("checkout.checking_hint")
+    } else {
+        cx.t("checkout.settling_hint")
+    };
     let buttons = html! {
         button id="resume" class={ "button wide" @if !has_returned { " primary" } } name="do" value="pay" {
             (cx.t("checkout.resume"))
@@ -43,7 +48,7 @@ pub async fn paying(cx: &Context, basket: &Basket, held: &Held, problems: &Probl
     basket.remember(&held.hold);
     let body = html! {
         @if has_returned {
-            (checking(cx, "paying"))
+            (checking(cx, "paying", hint))
         } @else {
             h1 data-wait="paying" { (cx.t("checkout.paying")) }
             p.muted { (cx.t("checkout.paying_hint")) }
@@ -71,15 +76,6 @@ pub async fn ended(cx: &Context, basket: &Basket, is_expired: bool, problems: &P
     };
     let event = cx.event(basket.id.event_id).await.ok();
     let money = summary::stray_money(cx, basket).await?;
-    let picker = format!(
-        "/e/{}/{}",
-        basket.id.event_id,
-        if basket.id.is_season() {
-            "season"
-        } else {
-            "tickets"
-        }
-    );
     let body = html! {
         @if let Some(event) = &event { (ui::event_header(cx, event)) }
         div class="card center" {
@@ -94,7 +90,7 @@ pub async fn ended(cx: &Context, basket: &Basket, is_expired: bool, problems: &P
                     }
                 }))
             }
-            a class="button wide" href=(cx.url(picker)) { (cx.t("checkout.choose_others")) }
+            a class="button wide" href=(change::new_choice_url(cx, basket)) { (cx.t("checkout.choose_others")) }
         }
     };
     summary::page(cx, basket, title).narrow().show(body).await

@@ -1,5 +1,7 @@
 //! The parts that the checkout form and the page of an open payment share: the timer, the seats and the totals.
 
+use std::collections::BTreeMap;
+
 use super::basket::Basket;
 use super::state::{self, Held, add_parts};
 use crate::offer;
@@ -56,7 +58,17 @@ pub fn seat_name(cx: &Context, held: &Held, ticket: &api::HeldTicket) -> String 
 pub fn totals(cx: &Context, basket: &Basket, held: &Held) -> Markup {
     let (offered, price, language) = (&held.offered, &held.price, cx.language());
     let mut discounts = Vec::new();
+    let mut types = BTreeMap::<&str, (u32, i64)>::new();
+    let seats = Vec::from_iter(
+        held.hold
+            .tickets
+            .iter()
+            .map(|ticket| seat_name(cx, held, ticket)),
+    );
     for ticket in &price.tickets {
+        let (count, amount) = types.entry(&ticket.ticket_type).or_default();
+        *count += 1;
+        *amount += ticket.list;
         add_parts(&mut discounts, &ticket.off);
     }
     let amounts = price
@@ -67,7 +79,7 @@ pub fn totals(cx: &Context, basket: &Basket, held: &Held) -> Markup {
     let added_tax = price.total - amounts.sum::<i64>();
     let row = |label: &str, amount: i64| {
         html! {
-            div { dt { (label) } dd { @if amount < 0 { "−" } (held.money(cx, amount.abs())) } }
+            div class="small muted" { dt { (label) } dd { @if amount < 0 { "−" } (held.money(cx, amount.abs())) } }
         }
     };
     html! {
@@ -79,12 +91,20 @@ pub fn totals(cx: &Context, basket: &Basket, held: &Held) -> Markup {
                 }
             } @else {
                 b { (cx.title(&offered.event)) } br;
-                span.muted { (cx.when(&offered.event)) }
+                span.muted {
+                    @if held.trip.is_some() && offered.event.starts_at_ms != 0 {
+                        (cx.date(offered.event.starts_at_ms, &offered.event.time_zone))
+                    } @else {
+                        (cx.when(&offered.event))
+                    }
+                }
             }
+            @if let Some(trip) = &held.trip { br; b { (trip) } }
+            @for same in seats.chunk_by(|a, b| a == b) { br; @if same.len() > 1 { (same.len()) " × " } (same[0]) }
         }
         dl.totals {
-            @for (ticket, price) in held.hold.tickets.iter().zip(&price.tickets) {
-                (row(&seat_name(cx, held, ticket), price.list))
+            @for (id, (count, amount)) in types {
+                (row(&format!("{count} × {}", offered.type_name(language, id)), amount))
             }
             @for discount in &discounts { (row(&offered.rule_name(language, &discount.name), -discount.amount)) }
             @for fee in price.fees.iter().filter(|fee| fee.amount > 0) {
@@ -95,7 +115,7 @@ pub fn totals(cx: &Context, basket: &Basket, held: &Held) -> Markup {
             div.total { dt { (cx.t("checkout.total")) } dd id="total" { (held.money(cx, held.due())) } }
         }
         @if price.tax > added_tax {
-            p class="small muted" { (cx.tf("checkout.tax_included", &[("tax", &held.money(cx, price.tax))])) }
+            p class="small muted tax" { (cx.tf("checkout.tax_included", &[("tax", &held.money(cx, price.tax))])) }
         }
         input type="hidden" name="total" value=(held.due());
     }
