@@ -303,7 +303,8 @@ fn dump_is_readable_when_a_confirmation_follows_a_release() {
     let mut clerk = Clerk::new();
     clerk.sale.raise_level(3);
     clerk.ask(Command::OpenSale);
-    for (step, hold) in [(0, 1), (3, 1), (0, 2), (4, 2)] {
+    // The clerk alternates between two partners, and each can end only its own hold.
+    for (step, hold) in [(0, 1), (0, 2), (3, 1), (4, 2)] {
         clerk.step(step, hold);
     }
     let state = clerk.sale.export();
