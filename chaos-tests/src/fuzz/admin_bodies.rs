@@ -85,6 +85,7 @@ pub const BODIES: &[&str] = &[
     "EmailPart",
     "EmailQuery",
     "TestMessage",
+    "QueueOptions",
 ];
 
 /// The first byte says which body the rest is; one stands for texts that are no bodies.
@@ -305,6 +306,9 @@ pub fn run(data: &[u8]) {
         68 => told(read::<requests::EmailPart>(&body), |_| Ok(())),
         69 => told(read::<requests::EmailQuery>(&body), |_| Ok(())),
         70 => told(read::<requests::TestMessage>(&body), |_| Ok(())),
+        71 => told(read::<requests::QueueOptions>(&body), |options| {
+            options.into_domain([7; 32]).map(drop)
+        }),
         _ => text(&body),
     }
 }
