@@ -12,6 +12,7 @@ mod join;
 mod names;
 mod overview;
 mod position;
+mod proof;
 mod waiting;
 mod waitlist;
 
@@ -44,6 +45,7 @@ pub fn routes(routes: &mut Routes) {
     routes.post("/e/{event}/queue/join", entrance::submit);
     routes.get("/q/{token}", waiting::page);
     routes.get("/q/{token}/status.json", waiting::status);
+    routes.get("/q/{token}/proof", proof::page);
     routes.post("/q/{token}/notify", waiting::notify);
     routes.post("/q/{token}/names", waiting::save_names);
     routes.post("/q/{token}/leave", waiting::leave);
@@ -57,17 +59,24 @@ pub async fn room(cx: &Context, event_id: u64) -> Result<Option<Arc<api::Room>>,
         return Ok(None);
     }
     let read = async {
-        let room = cx
+        let mut room = cx
             .call(api::GetRoomRequest { event_id })
             .await?
             .room
             .ok_or(Error::NotFound)?;
+        position::widen_wait(&mut room);
         let size = prost::Message::encoded_len(&room);
         Ok::<_, Error>((room, size))
     };
     cx.memo(format!("room {event_id}"), Duration::from_secs(1), read)
         .await
         .map(Some)
+}
+
+/// Returns the key under which this visitor buys through the event's waiting room.
+pub fn buyer(cx: &Context, event_id: u64) -> [u8; 16] {
+    Entry::of_visitor(cx, event_id)
+        .map_or_else(|| join::anonymous_key(cx, event_id), |entry| entry.visitor)
 }
 
 /// Claims the visitor's pass. The place comes from the parameter `place`, or else from the cookie.

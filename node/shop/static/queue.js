@@ -21,7 +21,7 @@ function write(id, text) {
  */
 const page = JSON.parse(element("queue").textContent ?? "");
 const language = document.documentElement.lang;
-const commitment = firstCommitment(`commitment ${page.url}`, page.room);
+const commitment = firstCommitment(`commitment ${page.event_id}`, page.room);
 const clockOffsetMs = page.now_ms - Date.now();
 const now = () => Date.now() + clockOffsetMs;
 const count = (/** @type {number} */ number) => number.toLocaleString(language);

@@ -1,9 +1,10 @@
 // The waiting room, high demand and the waiting list.
 
 import assert from "node:assert/strict";
+import { createHash } from "node:crypto";
 
 import { crowd, JOIN, LEAVE } from "./crowd.mjs";
-import { buy, check, checkOut, each, inspect, pay, soon, until } from "./harness.mjs";
+import { buy, check, checkOut, Cluster, each, freeAddresses, inspect, pay, soon, until } from "./harness.mjs";
 
 const CROWD = 100000;
 
@@ -94,6 +95,12 @@ check(11, "a place among 100,000 survives a reload, a minute offline and another
     assert.equal(await device.innerText("#ahead"), ahead);
   }
 
+  const last = await tab();
+  await last.goto(distant[0]);
+  await last.waitForSelector("#reach");
+  await inspect(last, "queue-out-of-reach");
+  await last.close();
+
   await until("most of the crowd has given up", async () => (await simulate(LEAVE, CROWD - 10), (await state()).waiting === 19));
   await cluster.ctl("queue", "resume", id);
   await wake(other, "#enter");
@@ -128,6 +135,34 @@ check(11, "a missed turn joins again", async ({ cluster, language, url, tab, tex
   await until("the visitor is admitted again", async () => (await state()).released === 2);
 });
 
+check(11, "an impatient visitor takes one place, with scripts or without", async ({ cluster, url, tab, text }) => {
+  const { id, state } = await lobby(cluster);
+  const [page, plain] = [await tab(), await tab({ javaScriptEnabled: false })];
+  await page.goto(url(`/e/${id}/queue`));
+  const submissions = await page.$eval("#join", (button) => {
+    let count = 0;
+    addEventListener("submit", (event) => (count += Number(!event.defaultPrevented)));
+    button.click();
+    button.click();
+    return count;
+  });
+  assert.equal(submissions, 1);
+  await heading(page, text("queue.lobby.title"));
+  await page.goto(url(`/e/${id}/queue`));
+  await page.click("#join");
+  await heading(page, text("queue.lobby.title"));
+
+  await plain.goto(url(`/e/${id}/queue`));
+  assert.ok(await plain.isHidden("#join"));
+  await plain.click("#to-form");
+  const body = new URLSearchParams({ _key: await plain.inputValue("input[name=_key]"), party: "2" });
+  const withoutCookies = await Promise.all(each(2, () => fetch(plain.url(), { method: "POST", body })));
+  await plain.click("#join");
+  await heading(plain, text("queue.lobby.title"));
+  assert.deepEqual(withoutCookies.map((response) => response.url), [plain.url(), plain.url()]);
+  assert.equal((await state()).joined, 2);
+});
+
 check(11, "high demand takes a sign-in and names, and each document once", async ({ cluster, language, url, tab, text }) => {
   const { id, state, draw } = await lobby(cluster, "high_demand = true");
   const anonymous = await fetch(url(`/e/${id}/queue/join`), { method: "POST", body: new URLSearchParams({ holder0: "Eve", document0: "X1" }) });
@@ -149,7 +184,11 @@ check(11, "high demand takes a sign-in and names, and each document once", async
   }
   const fan = await enter(`fan.${language}@example.org`, "李雷", "E1234567");
   await heading(fan, text("queue.lobby.title"));
+  await fan.locator("details:has(#proof) summary").click();
+  await fan.click("#proof");
   const visitor = await fan.textContent("#visitor");
+  assert.equal(createHash("sha256").update(await fan.textContent("#source"), "hex").digest("hex").slice(0, 32), visitor);
+  await inspect(fan, "queue-proof");
   const alias = await enter(`fan.${language}+2@example.org`, "Eve", "X1");
   await alias.getByText(text("queue.refusal.NAMES_DIFFER")).waitFor();
   const tout = await enter(`tout.${language}@example.org`, "Eve", "ｅ123 4567");
@@ -158,9 +197,12 @@ check(11, "high demand takes a sign-in and names, and each document once", async
   await inspect(tout, "queue-names");
   assert.equal((await state()).joined, 1);
 
+  await (await crowd(cluster, id))(JOIN, 1);
   await draw();
   const evidence = await cluster.call("GET", `/v1/events/${id}/queue/evidence`);
-  assert.deepEqual(evidence.content.visitors.map((line) => line.visitor), [visitor]);
+  const [own, numbered] = evidence.content.visitors.map((line) => line.visitor);
+  assert.equal(own, visitor);
+  assert.doesNotMatch(numbered, /0{16}/, "a key that is a customer number gets an alias");
   const page = await tab();
   await page.goto((await cluster.email(`fan.${language}@example.org`, /\/q\//)).links.find((link) => link.includes("/q/")));
   await takeSeats(page);
@@ -194,6 +236,38 @@ check(11, "a busy address meets a proof of work, and can leave", async ({ cluste
   assert.equal((await state()).left, 1);
   assert.match(await page.getAttribute("#again", "href"), /&code=FRIENDS$/);
 });
+
+check(11, "a CAPTCHA loads on demand, can be repeated, and gives way to a proof of work in an outage", async ({ t, url, tab, text }) => {
+  const [service] = await freeAddresses(1);
+  const cluster = await Cluster.start({ config: `[[access.captchas]]\nservice = "turnstile"\naddress = "http://${service}/turnstile"\nsite_key = "site"\nsecret = "test"\nasks = "everybody"` });
+  t.after(() => cluster.stop());
+  await cluster.program(["sandbox-captcha", "--listen", service, "--secret", "test"], `http://${service}`).start();
+  const { id, state } = await lobby(cluster);
+
+  for (const tokens of [["bad.1", "good.1"], ["gateway.1"]]) {
+    const page = await tab();
+    // A script on the shop's own origin stands in for the service's widget.
+    await page.addInitScript(() => document.addEventListener("readystatechange", () => document.querySelector("[data-script]")?.setAttribute("data-script", "/widget.js")));
+    await page.route("**/widget.js?*", (route) => route.fulfill({
+      contentType: "text/javascript",
+      body: `turnstile = { render: (_, { sitekey, callback }) => sitekey === "site" && callback("${tokens.shift()}") }; showWidget();`,
+    }));
+    await page.goto(url(`/e/${id}/queue`, cluster.shop));
+    await page.fill("input[name=email]", "human@example.org");
+    const [asked] = await Promise.all([page.waitForResponse(/\/join$/), page.click("#join")]);
+    assert.match(asked.headers()["content-security-policy"], /https:\/\/challenges\.cloudflare\.com/);
+    await page.waitForURL(/\/join$/);
+    if (tokens.length > 1) {
+      await page.click("#start");
+      await page.getByText(text("queue.challenge.refused")).waitFor();
+      await inspect(page, "queue-captcha");
+    }
+    assert.equal(tokens.length, 1);
+    await page.click("#start");
+    await page.getByText(text("queue.notify.done")).waitFor();
+  }
+  assert.equal((await state()).joined, 2);
+}, { cluster: null });
 
 check(11, "the waiting list gets an email when tickets are available again", async ({ cluster, language, url, tab, text }) => {
   const id = await cluster.event({ tables: "[[rules.channels]]\nchannel = 60000\ncap = 2" });

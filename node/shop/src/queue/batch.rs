@@ -96,8 +96,8 @@ pub async fn join(shop: &Shop, request: &api::JoinRequest) -> Result<api::Place,
     let key = (request.event_id, Duration::ZERO);
     let (reply, response) = oneshot::channel();
     let queues = shop.state::<Queues<api::JoinRequest, ()>>();
-    // A session takes no names, and a CAPTCHA service would delay the whole batch.
-    if !request.holders.is_empty() || !request.captcha_token.is_empty() {
+    // A session takes neither names nor `rejoin`, and a CAPTCHA service would delay the whole batch.
+    if request.rejoin || !request.holders.is_empty() || !request.captcha_token.is_empty() {
         drop(reply);
     } else if queues.push(key, (request.clone(), reply))? {
         let client = shop.clone();

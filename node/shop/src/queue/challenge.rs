@@ -40,12 +40,13 @@ pub async fn page(cx: &Context, entry: &Entry, asked: &Refusal) -> Reply {
     let mut page = Page::new(cx, title)
         .event(entry.event_id)
         .narrow()
+        .style("queue.css")
         .script("challenge.js");
     for origin in service.map_or(&[][..], |(_, _, origins)| origins) {
         page = page.allow(origin);
     }
     let body = html! {
-        form.card.center id="challenge" method="post" action=(cx.path())
+        form.card.center.queue id="challenge" method="post" action=(cx.path())
             data-challenge=(asked.get("challenge")) data-hardness=(asked.get("hardness")) data-visitor=(hex::encode(entry.visitor))
             data-captcha=(asked.get("captcha")) data-site-key=(asked.get("site_key")) data-action=(asked.get("action"))
             data-script=[service.map(|(_, script, _)| script)] {
@@ -57,7 +58,8 @@ pub async fn page(cx: &Context, entry: &Entry, asked: &Refusal) -> Reply {
                 button.button.primary.js-only id="start" type="button" { (cx.t("queue.challenge.start")) }
                 div id="widget" {}
             } @else {
-                p.js-only role="status" { span.spinner {} " " (cx.t("queue.challenge.working")) }
+                p.muted.js-only role="status" { (cx.t("queue.challenge.working")) }
+                p.js-only { span.spinner {} }
             }
             div id="failed" hidden { (ui::notice(Tone::Warning, cx.t("queue.challenge.failed"))) }
             noscript {

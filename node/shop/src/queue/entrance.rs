@@ -118,7 +118,7 @@ fn read_anonymous(cx: &Context, overview: &Overview) -> Result<(Entry, String), 
     let event_id = overview.event().event_id;
     let known = Entry::of_visitor(cx, event_id).unwrap_or_else(|| Entry {
         event_id,
-        visitor: join::pseudonym(cx, "queue visitor", event_id, &cx.buyer()),
+        visitor: join::anonymous_key(cx, event_id),
         ..Entry::default()
     });
     let party = join::typed_party(cx, overview.party_max())?;
@@ -174,7 +174,9 @@ async fn show(cx: &Context, overview: &Overview, is_private: bool, error: Option
                 @if room.high_demand && !is_private {
                     a.button.primary.wide id="sign-in" href=(url) { (cx.t("queue.join.sign_in")) }
                 } @else if error.is_some() || (early_s == 0 && (!room.closed || room.high_demand)) {
-                    (cx.form(&url, fields(cx, overview, is_private)))
+                    // A cached form cannot identify its visitor, so only a script keeps a double click from taking two places.
+                    div.js-only[!is_private] { (cx.form(&url, fields(cx, overview, is_private))) }
+                    @if !is_private { a.button.primary.wide.no-js-only id="to-form" href=(url) { (title) } }
                 }
                 @if !is_private && early_s == 0 { p.small.center { a href=(url) { (cx.t("queue.join.returning")) } } }
             }
@@ -216,7 +218,11 @@ fn fields(cx: &Context, overview: &Overview, is_private: bool) -> Markup {
                 b { (cx.t("queue.party")) }
                 (ui::stepper(cx, "party", cx.t("queue.party"), known.map_or(2, |known| known.party).min(most), 1, most))
             }
-            @if overview.is_sold_out() { (email(cx.t("queue.email")).required()) } @else { (email(cx.t("queue.email_optional"))) }
+            @if overview.offered.offer.sends_email {
+                @if overview.is_sold_out() { (email(cx.t("queue.email")).required()) } @else { (email(cx.t("queue.email_optional"))) }
+            } @else if overview.is_sold_out() {
+                (ui::notice(Tone::Warning, cx.t("queue.waitlist.no_email")))
+            }
         }
         button.button.primary.wide id="join" {
             @if overview.is_sold_out() { (cx.t("queue.waitlist.title")) } @else { (cx.t("queue.join.title")) }

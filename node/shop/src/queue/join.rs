@@ -16,6 +16,10 @@ pub fn pseudonym(cx: &Context, purpose: &str, event_id: u64, source: &[u8]) -> [
     std::array::from_fn(|at| hash[at])
 }
 
+pub fn anonymous_key(cx: &Context, event_id: u64) -> [u8; 16] {
+    pseudonym(cx, "queue visitor", event_id, &cx.buyer())
+}
+
 fn request(cx: &Context, entry: &Entry, email: &str) -> api::JoinRequest {
     let hash = |purpose: &str, source: [u8; 16]| {
         Bytes::copy_from_slice(&pseudonym(cx, purpose, entry.event_id, &source))
@@ -39,10 +43,10 @@ fn request(cx: &Context, entry: &Entry, email: &str) -> api::JoinRequest {
 
 /// Keeps the visitor's place, or takes a new one at the back if their turn is over. `email` may be empty.
 pub async fn take_place(cx: &Context, entry: &mut Entry, email: &str) -> Result<(), Error> {
-    let request = request(cx, entry, email);
+    let mut request = request(cx, entry, email);
     let mut place = batch::join(cx, &request).await?;
     if matches!(place.phase(), VisitorPhase::Served | VisitorPhase::Expired) {
-        leave(cx, entry).await?;
+        request.rejoin = true;
         place = batch::join(cx, &request).await?;
     }
     entry.has_contact &= place.number == entry.number;

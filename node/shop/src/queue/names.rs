@@ -26,7 +26,7 @@ pub fn fields(cx: &Context, count: u32, open: u32, known: &[Guest]) -> Markup {
             .any(|text| !text.is_empty());
         html! {
             @if at < open || is_filled {
-                fieldset { legend { (title) } (inputs) }
+                fieldset.stack.tight { legend.eyebrow { (title) } (inputs) }
             } @else {
                 details {
                     summary { (cx.tf("queue.names.add", &[("n", &(at + 1))])) }

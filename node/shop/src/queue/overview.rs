@@ -122,7 +122,7 @@ impl Overview {
             section.card {
                 h2 { (cx.t("queue.prices")) }
                 p id="prices" aria-live="polite" { (self.prices(cx)) }
-                div id="price-table" { (offer::price_table(cx, &self.offered)) }
+                div.stack id="price-table" { (offer::price_table(cx, &self.offered)) }
             }
         }
     }

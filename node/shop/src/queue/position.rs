@@ -8,6 +8,19 @@ use crate::prelude::*;
 pub const NEAR: u32 = 200;
 const MINUTE_US: u64 = 60_000_000;
 
+/// Turns the recent pace into a range for the future. The lower end matters most, because a visitor who trusts it may
+/// miss their turn. Admission starts slowly, so that end is lower still in the first minute.
+pub fn widen_wait(room: &mut api::Room) {
+    let Some(mean) = room.wait_per_visitor_us else {
+        return;
+    };
+    let is_starting = room.read_at_ms.saturating_sub(room.opens_at_ms) < 60_000;
+    room.wait_per_visitor_us = Some(if is_starting { mean / 4 } else { mean / 3 * 2 });
+    room.wait_per_visitor_p90_us = room
+        .wait_per_visitor_p90_us
+        .max(Some(mean.saturating_add(mean / 3)));
+}
+
 #[derive(Clone, Copy)]
 pub struct Position {
     pub place: u32,
@@ -96,6 +109,23 @@ impl Position {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn steady_pace_still_gives_a_range() {
+        for (read_at_ms, least) in [(5_000, 150), (60_000, 400)] {
+            let mut room = api::Room {
+                read_at_ms,
+                wait_per_visitor_us: Some(600),
+                wait_per_visitor_p90_us: Some(600),
+                ..Default::default()
+            };
+            widen_wait(&mut room);
+            assert_eq!(
+                room.wait_per_visitor_us.zip(room.wait_per_visitor_p90_us),
+                Some((least, 800))
+            );
+        }
+    }
 
     #[test]
     fn wait_counts_the_turns_of_other_lanes() {

@@ -185,6 +185,8 @@ async fn show(cx: &Context, visit: &Visit, error: Option<String>) -> Reply {
             (preparations(cx, visit))
             (overview.price_card(cx))
             (more(cx, visit))
+        } @else {
+            p.small.center { a href=(cx.url(visit.entry.path(cx) + "/proof")) { (cx.t("queue.draw.entry")) } }
         }
     };
     let mut page = Page::new(cx, format!("{title} · {}", cx.title(event)))
@@ -281,7 +283,7 @@ fn progress(cx: &Context, visit: &Visit) -> Markup {
     html! {
         section.card.center.queue {
             div.stack.tight aria-live="polite" { h1 id="title" { (title) } p.muted id="note" { (note) } }
-            div id="lobby" hidden[room.phase() != RoomPhase::Lobby] {
+            div.stack.tight id="lobby" hidden[room.phase() != RoomPhase::Lobby] {
                 p.figure id="countdown" role="timer" {}
                 p id="opening" { (overview.opening(cx)) }
             }
@@ -315,10 +317,11 @@ fn preparations(cx: &Context, visit: &Visit) -> Markup {
         (Field::new(cx, "email", cx.t("queue.email")).kind("email").autocomplete("email").required().max(254).hint(cx.t("queue.notify.hint")))
         button.button id="notify" { (ui::icon("mail")) (cx.t("queue.notify.submit")) }
     });
+    let sends_email = visit.overview.offered.offer.sends_email;
     html! {
-        @if entry.has_contact {
+        @if sends_email && entry.has_contact {
             details.card open[cx.has("email")] { summary { (cx.t("queue.notify.done")) } p.muted { (cx.t("queue.notify.change")) } (email) }
-        } @else {
+        } @else if sends_email {
             section.card { h2 { (cx.t("queue.notify.title")) } (email) }
         }
         @if entry.is_binding {
@@ -340,7 +343,7 @@ fn preparations(cx: &Context, visit: &Visit) -> Markup {
 }
 
 fn more(cx: &Context, visit: &Visit) -> Markup {
-    let (entry, room, path) = (&visit.entry, &visit.overview.room, visit.entry.path(cx));
+    let (room, path) = (&visit.overview.room, visit.entry.path(cx));
     html! {
         details.card {
             summary { (cx.t("queue.device.title")) }
@@ -351,10 +354,9 @@ fn more(cx: &Context, visit: &Visit) -> Markup {
             summary { (cx.t("queue.draw.title")) }
             p { (cx.t("queue.draw.note")) }
             dl.small.queue-proof {
-                dt { (cx.t("queue.draw.number")) } dd { (entry.number) }
-                dt { (cx.t("queue.draw.visitor")) } dd id="visitor" { (hex::encode(entry.visitor)) }
                 dt { (cx.t("queue.draw.commitment")) } dd { (hex::encode(&room.commitment)) }
             }
+            a.button id="proof" href=(cx.url(format!("{path}/proof"))) { (cx.t("queue.draw.entry")) }
         }
         details.card {
             summary { (cx.t("queue.leave.title")) }

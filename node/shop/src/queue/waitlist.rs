@@ -63,6 +63,7 @@ async fn show(cx: &Context, offered: &Offered, error: Option<String>) -> Reply {
     };
     let body = html! {
         (ui::event_header(cx, event))
+        @if !offered.offer.sends_email { (ui::notice(Tone::Warning, cx.t("queue.waitlist.no_email"))) }
         @if is_done {
             section.card.center {
                 div.status-mark.good { (ui::icon("check")) }

@@ -1,0 +1,40 @@
+//! The page with the values by which a visitor finds their line in the published evidence.
+
+use super::entry::Entry;
+use crate::prelude::*;
+
+/// A proof costs the engine about a thousand hashes.
+const PROOFS: Limit = Limit::new("queue_proof", 20, Duration::from_secs(60));
+
+pub async fn page(cx: Context) -> Reply {
+    let entry = Entry::of_path(&cx)?;
+    cx.limit(&PROOFS, &cx.client(), 1)?;
+    let proof = cx
+        .call(api::ProofRequest {
+            event_id: entry.event_id,
+            visitor: entry.key(),
+        })
+        .await?;
+    let title = cx.t("queue.draw.entry");
+    let body = html! {
+        section.card {
+            h1 { (title) }
+            p.muted { (cx.t("queue.draw.list")) }
+            dl.queue-proof {
+                dt { (cx.t("queue.draw.number")) } dd { (proof.number) }
+                dt { (cx.t("queue.draw.visitor")) } dd id="visitor" { (hex::encode(&proof.listed_as)) }
+                @if !proof.salt.is_empty() {
+                    dt { (cx.t("queue.draw.source")) } dd id="source" { (hex::encode(&proof.salt)) (hex::encode(entry.visitor)) }
+                }
+                dt { (cx.t("queue.draw.commitment")) } dd { (hex::encode(&proof.commitment)) }
+            }
+            a.button href=(cx.url(entry.path(&cx))) { (cx.t("queue.draw.back")) }
+        }
+    };
+    Page::new(&cx, title)
+        .event(entry.event_id)
+        .narrow()
+        .style("queue.css")
+        .show(body)
+        .await
+}
