@@ -1,7 +1,8 @@
 //! Seats a wheelchair user's party when the marked companion seats are too few, from log level 3 on.
 //!
 //! The party gets adjacent seats around a wheelchair place, including ordinary ones. The best choice uses the fewest
-//! wheelchair places, then the fewest ordinary seats, and then has the least weight.
+//! wheelchair places, then the fewest marked seats beside another available one, then the fewest ordinary seats, and
+//! then has the least weight.
 
 use super::Choice;
 use crate::ids::SeatRef;
@@ -11,8 +12,8 @@ use crate::seating::seats::Seats;
 /// A wheelchair user and three companions.
 const PARTY_MAX: u16 = 4;
 
-/// Wheelchair places, ordinary seats and weight.
-type Score = (u32, u32, u64);
+/// Wheelchair places taken, others that lose a neighbouring seat, ordinary seats and weight.
+type Score = (u32, u32, u32, u64);
 
 impl Seats {
     /// Returns the best seats for the party among those that `is_available` accepts.
@@ -69,8 +70,9 @@ impl Seats {
         is_available: &dyn Fn(SeatRef) -> bool,
     ) -> Option<Score> {
         let layout = &self.layout;
-        let (mut wheelchairs, mut ordinary, mut weight): Score = (0, 0, 0);
-        for seat in run.first..run.first.saturating_add(run.count.into()) {
+        let (mut wheelchairs, mut others, mut ordinary, mut weight): Score = (0, 0, 0, 0);
+        let party = run.first..run.first.saturating_add(run.count.into());
+        for seat in party.clone() {
             let seat = SeatRef {
                 section: run.section,
                 seat,
@@ -82,8 +84,23 @@ impl Seats {
                 return None;
             }
             if layout.is_accessible(stretch) {
-                let word = layout.wheelchair_word(stretch.word.saturating_add(offset >> 6));
-                wheelchairs = wheelchairs.saturating_add((word.wrapping_shr(offset) & 1) as u32);
+                let wheelchair_at = |offset: u32| {
+                    let word = layout.wheelchair_word(stretch.word.saturating_add(offset >> 6));
+                    (word.wrapping_shr(offset) & 1) as u32
+                };
+                wheelchairs = wheelchairs.saturating_add(wheelchair_at(offset));
+                for beside in [offset.wrapping_sub(1), offset.saturating_add(1)] {
+                    let other = SeatRef {
+                        seat: stretch.first_seat.saturating_add(beside),
+                        ..seat
+                    };
+                    if beside < u32::from(stretch.len)
+                        && !party.contains(&other.seat)
+                        && is_available(other)
+                    {
+                        others = others.saturating_add(wheelchair_at(beside));
+                    }
+                }
             } else {
                 ordinary = ordinary.saturating_add(1);
             }
@@ -93,6 +110,6 @@ impl Seats {
             let [before, after] = sums.first_chunk()?;
             weight = weight.saturating_add(after.saturating_sub(*before));
         }
-        (wheelchairs > 0).then_some((wheelchairs, ordinary, weight))
+        (wheelchairs > 0).then_some((wheelchairs, others, ordinary, weight))
     }
 }
