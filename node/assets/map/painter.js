@@ -5,6 +5,8 @@ import { Labels, inkOn, write } from "./labels.js";
 
 /** Below this many pixels a seat is a square of colour, written straight into the picture. */
 const SHAPED_FROM = 6;
+/** Keeps rounding errors from opening a gap where two squares meet exactly between pixels. */
+const NUDGE = 1e-6;
 /** Signs for a seat that is 24 units wide. */
 const WHEELCHAIR = new Path2D("M-1.5-7.5v.5M-1.5-4v5h5l2.5 5M-1.5-2h4M-4.5-1a4.3 4.3 0 1 0 6.5 5.5");
 const TICK = new Path2D("M-5 0l3.5 4 6.5-8");
@@ -191,8 +193,8 @@ export class Painter {
     const picture = pen.createImageData(width, height);
     const pixels = new Uint32Array(picture.data.buffer);
     for (let seat = 0; seat < hall.size; seat++) {
-      const x = hall.x[seat] * view.scale + view.x - size / 2;
-      const y = hall.y[seat] * view.scale + view.y - size / 2;
+      const x = hall.x[seat] * view.scale + view.x - size / 2 + NUDGE;
+      const y = hall.y[seat] * view.scale + view.y - size / 2 + NUDGE;
       if (x < 0 || y < 0 || x + size > width || y + size > height) continue;
       const colour = packed[of(seat)];
       for (let row = y | 0; row + 1 <= y + size; row++) for (let column = x | 0; column + 1 <= x + size; column++) pixels[row * width + column] = colour;
@@ -208,7 +210,7 @@ export class Painter {
     const y = hall.y[seat] * view.scale + view.y;
     if (x < -size || y < -size || x > this.canvas.width + size || y > this.canvas.height + size) return;
     if (size < this.#shapedFrom) {
-      const [left, top, right, bottom] = [x - size / 2, y - size / 2, x + size / 2, y + size / 2].map(Math.floor);
+      const [left, top, right, bottom] = [x - size / 2, y - size / 2, x + size / 2, y + size / 2].map((edge) => Math.floor(edge + NUDGE));
       pen.fillStyle = colours[of(seat)];
       return pen.fillRect(left, top, right - left, bottom - top);
     }
