@@ -245,12 +245,14 @@ fn season_file_applies_during_an_upgrade_and_links_its_events_afterwards() {
         let warnings = String::from_utf8_lossy(&output.stderr);
         assert!(output.status.success(), "{warnings}");
         let report: Value = serde_json::from_slice(&output.stdout).unwrap();
-        let event = api.event(report["event_ids"][1].as_u64().unwrap()).unwrap();
-        (event.entry.season, warnings.contains("upgrade finish"))
+        let path = format!("/v1/events/{}", report["event_ids"][1]);
+        let caller = Caller::new(&opened.local.nodes()[0].http_address);
+        let event = caller.read(opened.local.operator_key(), &path);
+        (event["season"].clone(), warnings.contains("upgrade finish"))
     };
-    assert_eq!(apply(), (None, true));
+    assert_eq!(apply(), (Value::Null, true));
     api.finish_upgrade().unwrap();
-    assert_eq!(apply(), (Some("Spring".into()), false));
+    assert_eq!(apply(), (json!("Spring"), false));
 }
 
 /// An evening of 2,000 visitors and 800 places, too large for the project.

@@ -84,6 +84,7 @@ fn month(visit: &Visit, days: &Days, chosen: Date) -> Markup {
         .split(',')
         .nth(chosen.month() as usize - 1)
         .unwrap_or_default();
+    let unavailable = cx.t("kinds.unavailable");
     let dates = std::iter::successors(Some(first), |day| day.tomorrow().ok())
         .take_while(|day| *day <= last);
     html! {
@@ -102,8 +103,9 @@ fn month(visit: &Visit, days: &Days, chosen: Date) -> Markup {
             @for day in dates {
                 @if let Some(slots) = days.get(&day) {
                     @let date = cx.date(slots.keys().next().copied().unwrap_or_default(), visit.zone());
-                    @let label = if has_tickets(slots) { date } else { format!("{date}, {}", cx.t("kinds.unavailable")) };
-                    a.full[!has_tickets(slots)] href={ (url(&day)) "#times" } aria-label=(label) aria-current=[(day == chosen).then_some("date")] { (day.day()) }
+                    @let label = if has_tickets(slots) { date } else { format!("{date}, {unavailable}") };
+                    a.full[!has_tickets(slots)] href={ (url(&day)) "#times" } aria-label=(label)
+                        aria-current=[(day == chosen).then_some("date")] { (day.day()) }
                 } @else {
                     span aria-hidden="true" { (day.day()) }
                 }

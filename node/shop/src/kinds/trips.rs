@@ -69,7 +69,8 @@ pub fn chooser(visit: &Visit, line: &api::GetInventoryResponse) -> Markup {
                 (ui::icon("train"))
                 b { (visit.name(&line.stops[from])) " → " (visit.name(&line.stops[to])) }
                 @if let Some(minutes) = minutes {
-                    span.muted { (cx.tf("kinds.duration", &[("hours", &(minutes / 60)), ("minutes", &(minutes % 60))])) }
+                    @let (hours, minutes) = (minutes / 60, minutes % 60);
+                    span.muted { (cx.tf("kinds.duration", &[("hours", &hours), ("minutes", &minutes)])) }
                 }
             }
         } @else {
