@@ -41,7 +41,9 @@ async fn render(cx: &Context, basket: &Basket, problems: &Problems) -> Reply {
         }
         State::Held(held) => form::show(cx, basket, &held, problems).await,
         State::Settling => status::settling(cx, basket).await,
-        State::Ended { is_expired } => status::ended(cx, basket, is_expired, problems).await,
+        state @ (State::Ended { .. } | State::Cancelled) => {
+            status::ended(cx, basket, &state, problems).await
+        }
         State::Ordered(order_id) => group::show_or_leave(cx, basket, order_id).await,
     }
 }
@@ -54,7 +56,7 @@ async fn submit(cx: Context) -> Reply {
     let mut problems = Problems::default();
     let outcome = match state::read(&cx, &basket).await? {
         State::Held(held) => act(&cx, &mut basket, *held, &mut problems).await,
-        State::Ended { .. } if cx.value("do") == "again" => {
+        State::Ended { .. } | State::Cancelled if cx.value("do") == "again" => {
             holding::again(&cx, &basket).await.map(Some)
         }
         _ => Ok(None),
@@ -102,6 +104,9 @@ async fn act(
         }
         (_, None) => {
             let is_current = cx.value("contents") == basket.fingerprint();
+            let has_new_conditions = action == "pay"
+                && !held.hold.is_event_cancelled
+                && cx.value("conditions") != summary::conditions(cx, basket, &held).await.1;
             let held = if is_current {
                 change::apply(cx, basket, held).await?
             } else {
@@ -110,9 +115,10 @@ async fn act(
             let shown = cx.value("total").parse::<i64>().unwrap_or(-1);
             let url = cx.url(basket.path(cx));
             return match action {
-                "add" => Ok(Some(change::picker_url(cx, basket))),
+                "add" => Ok(Some(change::picker_url(cx, basket, &held))),
                 "pay" if shown != held.due() => Ok(Some(format!("{url}?was={shown}"))),
                 _ if !is_current => Ok(Some(format!("{url}?note=changed"))),
+                "pay" if has_new_conditions => Ok(Some(format!("{url}?note=conditions"))),
                 "pay" => payment::start(cx, basket, &held, problems).await,
                 _ => Ok(None),
             };

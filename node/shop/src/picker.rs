@@ -265,17 +265,6 @@ impl Form<'_> {
         html! { span.swatch style={ "--c:" (self.color(category)) } {} }
     }
 
-    /// Returns what a buyer should know about a seat.
-    fn attributes(&self, seat: &api::Seat) -> String {
-        let all = [
-            seat.accessible.then(|| self.cx.t("seats.wheelchair")),
-            seat.companion.then(|| self.cx.t("seats.companion")),
-            seat.restricted_view
-                .then(|| self.cx.t("seats.restricted_view")),
-        ];
-        all.into_iter().flatten().collect::<Vec<_>>().join(" · ")
-    }
-
     fn script_data(&self) -> serde_json::Value {
         let (cx, offer) = (self.cx, &self.offered.offer);
         let categories = (0..).zip(&offer.categories).map(|(index, category)| {

@@ -63,6 +63,16 @@ async fn fetch(cx: &Context, event_id: u64) -> Result<(Plan, usize), Error> {
     }
 }
 
+/// Returns what a buyer should know about a seat.
+pub fn attributes(cx: &Context, seat: &api::Seat) -> String {
+    let all = [
+        seat.accessible.then(|| cx.t("seats.wheelchair")),
+        seat.companion.then(|| cx.t("seats.companion")),
+        seat.restricted_view.then(|| cx.t("seats.restricted_view")),
+    ];
+    all.into_iter().flatten().collect::<Vec<_>>().join(" · ")
+}
+
 impl Plan {
     /// Returns the rows of a section, each with the index of its first seat.
     pub fn rows(&self, section: u32) -> impl Iterator<Item = (u32, &api::Row)> {

@@ -22,7 +22,7 @@ pub fn routes(routes: &mut Routes) {
 
 async fn tickets(cx: Context) -> Reply {
     let event_id = cx.id("event")?;
-    let offered = offer::load(&cx, event_id).await?;
+    let offered = offer::requested(&cx).await?;
     let pass = match gate(&cx, event_id).await? {
         Gate::Open(pass) => pass,
         Gate::Queue(path) if cx.value("basket").is_empty() => return Ok(Response::redirect(&path)),
@@ -191,7 +191,7 @@ fn extra_fields(cx: &Context, offered: &Offered, failure: Option<&Failure>) -> M
         @if offered.offer.takes_codes || has_code {
             details.card open[has_code || offered.offer.ticket_types.is_empty()] {
                 summary { (cx.t("seats.have_code")) }
-                (Field::new(cx, "code", cx.t("seats.code")).autocomplete("off").max(64))
+                (Field::new(cx, "code", cx.t("seats.code")).hint(cx.t("seats.code_hint")).autocomplete("off").max(64))
             }
         }
         @if !others.is_empty() { p.muted.small { (cx.tf("seats.types_hint", &[("types", &others.join(" / "))])) } }

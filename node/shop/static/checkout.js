@@ -123,6 +123,22 @@ form?.addEventListener("keydown", (event) => {
 // A page from the back-forward cache shows a basket that may be paid by now.
 addEventListener("pageshow", (event) => event.persisted && form && update(form, "update"));
 
+// The link has only what was posted to it. The draft covers a reload, another language and going back from the provider.
+try {
+  const draft = new URLSearchParams(sessionStorage.getItem("contact") ?? "");
+  for (const name of ["name", "email", "address"]) {
+    const field = /** @type {HTMLInputElement | null} */ (find(`#checkout [name=${name}]`));
+    if (!field) continue;
+    if (field.value === field.defaultValue) field.value = draft.get(name) ?? field.value;
+    field.addEventListener("input", () => {
+      draft.set(name, field.value);
+      sessionStorage.setItem("contact", String(draft));
+    });
+  }
+} catch {
+  // Storage is switched off.
+}
+
 startTimer();
 setInterval(tick, 500);
 const state = find("[data-wait]")?.dataset.wait;

@@ -73,3 +73,10 @@ if (retry instanceof HTMLElement) {
   const delayMs = Number(retry.dataset.retryAfter) * 1000 * (1 + 2 * Math.random());
   setTimeout(() => (retry instanceof HTMLFormElement ? retry.requestSubmit() : location.reload()), delayMs);
 }
+
+// The checkout's draft must not reach the next user of a shared computer.
+try {
+  if (!/^\/[^/]+\/(c|sandbox)\//.test(location.pathname)) sessionStorage.removeItem("contact");
+} catch {
+  // Storage is switched off.
+}

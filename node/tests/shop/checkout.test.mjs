@@ -195,6 +195,65 @@ check(6, "one client holds only a few unpaid tickets", async ({ cluster, url, ta
   await hold(page, picker, 9);
 }, { cluster: { shop: "" }, languages: ["en"] });
 
+check(6, "one client gets only a part of a small free hall", async ({ cluster, url, tab }) => {
+  const id = await cluster.event({ plan: '[[section]]\nname = "Hall"\nrows = 3\nseats = 10', prices: 'currency = "EUR"\ntype = { id = "adult" }\nprices = { Hall = 0 }' });
+  const page = await tab();
+  for (const outcome of ["article.ticket", "#notices [role=alert]"]) {
+    await hold(page, url(`/e/${id}/tickets`), 10);
+    await page.fill("[name=name]", "Ada");
+    await page.fill("[name=email]", "ada@example.org");
+    await page.click("#pay");
+    await page.waitForSelector(outcome);
+  }
+}, { cluster: { shop: "" }, languages: ["en"] });
+
+check(6, "a refusal keeps the buyer's choices, and new terms need consent", async ({ cluster, url, tab, text }) => {
+  const id = await cluster.event({ policy: 'post = ["mail", "paper"]' });
+  const page = await tab({ javaScriptEnabled: false });
+  await page.goto(url(`/e/${id}/tickets?category=3&code=${"X".repeat(60)}`));
+  await page.click("#continue");
+  const unknown = await page.getByRole("alert").innerText();
+  await page.fill("[name=code]", "PRESS-2027");
+  await page.click("#continue");
+  await page.getByText(text("checkout.code_needs_more")).waitFor();
+  await page.click("#add");
+  assert.equal(await page.inputValue("[name=category]:checked"), "3");
+  await page.click("#continue");
+  await page.selectOption("#type1", "child");
+  await page.check("[value=post]");
+  await page.click("#codes summary");
+  await page.fill("[name=code]", "foes");
+  await page.click("#apply");
+  await page.getByText(unknown).waitFor();
+  assert.deepEqual([await page.inputValue("#type1"), await page.isChecked("[value=post]")], ["child", true]);
+
+  await page.goto(url(`/e/${id}/tickets?wheelchair=1`));
+  await page.click("#continue");
+  await page.locator("#tickets li", { hasText: text("seats.wheelchair") }).locator("[name=remove]").click();
+  await page.getByText(text("checkout.companion_first")).waitFor();
+  await page.fill("[name=name]", "Ada");
+  await page.fill("[name=email]", "ada@example.org");
+  await cluster.ctl("policy", "set", id, cluster.write('returns = { never = "adult" }'));
+  await page.click("#pay");
+  await page.getByText(text("checkout.conditions_changed")).waitFor();
+  await checkOut(page);
+});
+
+check(6, "a buyer whose provider is down starts again with the same details", async ({ cluster, url, tab, text }) => {
+  const page = await tab();
+  await hold(page, url(`/e/${await cluster.event({ prices })}/tickets`));
+  await checkOut(page, { name: "Ada" });
+  await cluster.provider.kill();
+  await page.goBack();
+  await page.waitForSelector("#resume");
+  await page.click("#release");
+  await page.getByText(text("checkout.cancelled_hint")).waitFor();
+  await page.click("#again");
+  await page.waitForFunction(() => document.querySelector("[name=name]")?.value === "Ada");
+  await page.goto(url("/orders"));
+  assert.equal(await page.evaluate(() => sessionStorage.length), 0);
+}, { cluster: {}, languages: ["en"] });
+
 check(7, "impatience leaves one hold, one order and one charge", async ({ t, cluster, url, tab }) => {
   const id = await cluster.event({ prices });
   const [page, seen, charges] = [await tab(), await watchSeats(t, cluster, id), await transactions(cluster, "charge")];

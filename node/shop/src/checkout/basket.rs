@@ -181,8 +181,7 @@ impl Basket {
 
     /// Identifies the tickets that a form showed, because its fields refer to them by position.
     pub fn fingerprint(&self) -> String {
-        let contents = format!("{:?}", (&self.tickets, &self.trip));
-        hex::encode(&digest(&SHA256, contents.as_bytes()).as_ref()[..8])
+        fingerprint(&(&self.tickets, &self.trip))
     }
 
     pub fn lines(&self) -> Vec<api::HoldLine> {
@@ -234,6 +233,10 @@ impl Basket {
             ..Default::default()
         }
     }
+}
+
+pub fn fingerprint(contents: &impl std::fmt::Debug) -> String {
+    hex::encode(&digest(&SHA256, format!("{contents:?}").as_bytes()).as_ref()[..8])
 }
 
 #[cfg(test)]

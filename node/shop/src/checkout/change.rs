@@ -18,6 +18,9 @@ pub async fn apply(cx: &Context, basket: &mut Basket, held: Held) -> Result<Held
         return Ok(held);
     }
     let mut wanted = edited(cx, basket);
+    if leaves_companion(&held, &wanted.tickets) {
+        return Err(Error::Invalid(cx.t("checkout.companion_first").into()));
+    }
     let (code, had_post) = (cx.value("code"), held.hold.by_post);
     let by_post = cx.value("delivery") == "post" && !held.offered.offer.paper_carriers.is_empty();
     let changed = async {
@@ -43,9 +46,6 @@ pub async fn apply(cx: &Context, basket: &mut Basket, held: Held) -> Result<Held
             Err(refusal) if refusal.is("PRICE_ABOVE_MAXIMUM") => {
                 Err(Error::Invalid(cx.t("checkout.code_costs_more").into()))
             }
-            Err(refusal) if refusal.fields.iter().any(|field| field == "codes") => {
-                Err(Refusal::new("UNKNOWN_CODE").into())
-            }
             Err(refusal) => Err(refusal.into()),
         }
     };
@@ -56,6 +56,23 @@ pub async fn apply(cx: &Context, basket: &mut Basket, held: Held) -> Result<Held
     let held = Held::read(cx, basket).await?;
     basket.remember(&held.hold);
     Ok(held)
+}
+
+/// Returns whether the basket would give up its last wheelchair place, but keep a companion seat.
+fn leaves_companion(held: &Held, wanted: &[Ticket]) -> bool {
+    let mut before = held
+        .hold
+        .tickets
+        .iter()
+        .filter_map(|it| held.seat(it.section, it.seat));
+    let after = || {
+        wanted
+            .iter()
+            .filter_map(|it| held.seat(it.section, it.seat))
+    };
+    before.any(|seat| seat.accessible)
+        && !after().any(|seat| seat.accessible)
+        && after().any(|seat| seat.companion)
 }
 
 /// Removes a seat, if that is the only change. Unlike `ChangeHold`, this also works while sales are paused.
@@ -147,8 +164,10 @@ pub async fn extend(cx: &Context, basket: &Basket, held: &Held) -> Result<(), Re
 }
 
 /// Returns the picker that adds tickets to this basket.
-pub fn picker_url(cx: &Context, basket: &Basket) -> String {
+pub fn picker_url(cx: &Context, basket: &Basket, held: &Held) -> String {
     let mut query = vec![("basket", basket.token(cx)), ("quantity", "1".into())];
+    let seated = held.hold.tickets.iter().find(|it| it.seat.is_some());
+    query.extend(seated.map(|ticket| ("category", ticket.category.to_string())));
     if let Some((from, to)) = basket.trip.clone() {
         query.extend([("from", from), ("to", to)]);
     }

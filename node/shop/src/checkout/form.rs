@@ -6,7 +6,7 @@ use super::limits::TICKETS_MAX;
 use super::state::Held;
 use super::summary::{self, seat_name};
 use crate::prelude::*;
-use crate::{sandbox, sign_in, terms};
+use crate::{sandbox, sign_in};
 
 struct Form<'a> {
     cx: &'a Context,
@@ -39,11 +39,7 @@ pub async fn show(cx: &Context, basket: &Basket, held: &Held, problems: &Problem
             .await
             .ok();
     }
-    let terms = if basket.id.is_season() {
-        html! { p { (cx.t("checkout.season_terms")) } }
-    } else {
-        terms::of_hold(cx, event.event_id, &basket.id.hold, &event.time_zone).await
-    };
+    let (terms, conditions) = summary::conditions(cx, basket, held).await;
     let (note, group) = (
         note(cx, basket, held).await?,
         super::group::condition(cx, held).await,
@@ -64,6 +60,7 @@ pub async fn show(cx: &Context, basket: &Basket, held: &Held, problems: &Problem
                 div.stack { (form.tickets()) (form.contact()) (form.holders()) (form.delivery()) (form.providers()) }
                 aside id="summary" class="card" role="region" aria-labelledby="summary-title" data-live {
                     (form.summary(&terms))
+                    input type="hidden" name="conditions" value=(conditions);
                 }
             }
         }
@@ -81,6 +78,7 @@ async fn note(cx: &Context, basket: &Basket, held: &Held) -> Result<Markup, Erro
     }
     Ok(match (cx.value("note"), cx.value("was").parse::<i64>()) {
         ("changed", _) => ui::notice(Tone::Info, cx.t("checkout.changed")),
+        ("conditions", _) => ui::notice(Tone::Warning, cx.t("checkout.conditions_changed")),
         ("replaced", _) => ui::notice(Tone::Info, cx.t("checkout.replaced")),
         (_, Ok(was)) if was >= 0 && was != held.due() => {
             let (was, now) = (held.money(cx, was), held.money(cx, held.due()));
@@ -94,6 +92,12 @@ async fn note(cx: &Context, basket: &Basket, held: &Held) -> Result<Markup, Erro
 }
 
 impl Form<'_> {
+    /// Returns a choice of a refused form, unless the tickets have changed since.
+    fn posted(&self, field: &str) -> Option<&str> {
+        let is_current = self.cx.value("contents") == self.basket.fingerprint();
+        (is_current && self.cx.has(field)).then(|| self.cx.value(field))
+    }
+
     fn tickets(&self) -> Markup {
         let Form {
             cx, basket, held, ..
@@ -151,13 +155,15 @@ impl Form<'_> {
             seat_name(cx, held, ticket),
             self.types(ticket.category as usize, current),
         );
+        let posted = self.posted(&format!("type{at}"));
+        let chosen = posted.filter(|id| types.contains(id)).unwrap_or(current);
         html! {
             div.grow {
                 b { (seat) }
                 @if can_change && types.len() > 1 {
                     select id={ "type" (at) } name={ "type" (at) }
                         aria-label=(cx.tf("checkout.type_of", &[("seat", &seat)])) data-update {
-                        @for id in types { option value=(id) selected[id == current] { (self.type_name(id)) } }
+                        @for id in types { option value=(id) selected[id == chosen] { (self.type_name(id)) } }
                     }
                 } @else {
                     span.muted { (self.type_name(current)) }
@@ -276,8 +282,11 @@ impl Form<'_> {
         else {
             return cx.t("checkout.code_applied").into();
         };
+        let tickets = self.held.hold.tickets.iter();
+        let mut types = tickets.flat_map(|ticket| self.types(ticket.category as usize, ""));
+        let is_offered = types.any(|id| id.eq_ignore_ascii_case(&unused.name));
         match unused.reason() {
-            Incomplete if self.listed_type(&unused.name).is_some() => cx.tf(
+            Incomplete if is_offered && self.listed_type(&unused.name).is_some() => cx.tf(
                 "checkout.code_unlocks",
                 &[("type", &self.type_name(&unused.name))],
             ),
@@ -414,6 +423,9 @@ impl Form<'_> {
             ..
         } = *self;
         let (offer, hold) = (&held.offered.offer, &held.hold);
+        let by_post = self
+            .posted("delivery")
+            .map_or(hold.by_post, |way| way == "post");
         let digital = if !offer.sends_email {
             cx.t("checkout.on_screen")
         } else if offer.apple_wallet || offer.google_wallet {
@@ -432,9 +444,9 @@ impl Form<'_> {
                 h2 id="delivery-title" { (cx.t("checkout.delivery")) }
                 @if !offer.paper_carriers.is_empty() && !basket.id.is_season() {
                     fieldset id="ways" class="choices" aria-labelledby="delivery-title" data-update data-live {
-                        (ui::choice("radio", "delivery", "email", !hold.by_post,
+                        (ui::choice("radio", "delivery", "email", !by_post,
                             way(cx.t("checkout.digital"), digital, 0)))
-                        (ui::choice("radio", "delivery", "post", hold.by_post,
+                        (ui::choice("radio", "delivery", "post", by_post,
                             way(cx.t("checkout.paper"), cx.t("checkout.by_post"), hold.postage)))
                     }
                     div class="postal stack" {

@@ -84,7 +84,7 @@ impl Unpaid {
         tickets: u32,
     ) -> Result<(), Error> {
         let available = offer::load(cx, id.event_id).await?.offer.tickets;
-        let max = (available / 2).clamp(PARTY, TICKETS_MAX);
+        let max = basket_max(available);
         if tickets > max {
             return Err(too_many(cx, max));
         }
@@ -140,6 +140,10 @@ impl Unpaid {
     }
 }
 
+fn basket_max(available: u32) -> u32 {
+    (available / 2).clamp(PARTY, TICKETS_MAX)
+}
+
 pub fn too_many(cx: &Context, max: u32) -> Error {
     Error::Invalid(cx.tn("checkout.too_many_tickets", max))
 }
@@ -153,7 +157,12 @@ pub async fn with_codes<T>(
     if codes > 0 {
         cx.limit(&WRONG_CODES, &cx.client(), codes as u32)?;
     }
-    let result = request.await;
+    let result = request.await.map_err(|error| match error {
+        Error::Refused(refusal) if refusal.fields.iter().any(|field| field == "codes") => {
+            Refusal::new("UNKNOWN_CODE").into()
+        }
+        error => error,
+    });
     if codes > 0 && !matches!(&result, Err(Error::Refused(refusal)) if refusal.is("UNKNOWN_CODE")) {
         cx.refund_limit(&WRONG_CODES, &cx.client(), codes as u32);
     }
@@ -169,6 +178,9 @@ pub async fn free_order<T>(
 ) -> Result<T, Error> {
     let client = [&cx.client()[..], &basket.id.event_id.to_be_bytes()[..]].concat();
     let (tickets, mailbox) = (basket.tickets.len() as u32, sign_in::mailbox(email));
+    // A full basket uses up the allowance, so a ticket counts for more in a small hall.
+    let available = offer::load(cx, basket.id.event_id).await?.offer.tickets;
+    let tickets = (tickets * TICKETS_MAX / basket_max(available)).min(TICKETS_MAX);
     cx.limit(&FREE_TICKETS, &client, tickets)?;
     cx.limit(&FREE_ORDERS, mailbox.as_bytes(), 1)
         .inspect_err(|_| cx.refund_limit(&FREE_TICKETS, &client, tickets))?;

@@ -1,9 +1,10 @@
-//! Asks the engine what has become of a basket. None of these calls is shed with browsing.
+//! Asks the engine what has become of a basket. It needs no call that is shed with browsing.
 
 use futures::future::join_all;
 
 use super::basket::Basket;
 use crate::offer::{self, Offered};
+use crate::plan::{Plan, plan};
 use crate::prelude::*;
 use crate::{timetable, voucher};
 
@@ -11,6 +12,8 @@ pub enum State {
     Held(Box<Held>),
     /// The provider, or the events of a season, have not answered yet.
     Settling,
+    /// The buyer has released the seats, so the payment cannot buy them, although the provider has not closed it yet.
+    Cancelled,
     Ordered(Bytes),
     Ended {
         is_expired: bool,
@@ -29,6 +32,8 @@ pub struct Held {
     pub offered: Arc<Offered>,
     /// The stops and times of a train trip.
     pub trip: Option<String>,
+    /// Missing without numbered seats, or if the engine sheds it.
+    plan: Option<Arc<Plan>>,
 }
 
 impl Held {
@@ -67,6 +72,11 @@ impl Held {
                 .or_else(|| Some(format!("{} → {}", trip.from_stop, trip.to_stop))),
             None => None,
         };
+        let plan = if offered.offer.has_seats {
+            plan(cx, id.event_id).await.ok()
+        } else {
+            None
+        };
         Ok(Held {
             hold,
             price,
@@ -74,7 +84,13 @@ impl Held {
             credit,
             offered,
             trip,
+            plan,
         })
+    }
+
+    pub fn seat(&self, section: u32, seat: Option<u32>) -> Option<&api::Seat> {
+        let seat = seat?;
+        Some(self.plan.as_ref()?.seat(api::SeatRef { section, seat })?.1)
     }
 
     pub fn due(&self) -> i64 {
@@ -169,8 +185,12 @@ pub async fn read(cx: &Context, basket: &Basket) -> Result<State, Error> {
     if !order_id.is_empty() && !id.is_season() {
         return Ok(State::Ordered(order_id.into()));
     }
-    if let Some(state) = paid(cx, basket).await? {
-        return Ok(state);
+    match paid(cx, basket).await? {
+        Some(State::Settling) if ending.is("HOLD_RELEASED") && !id.is_season() => {
+            return Ok(State::Cancelled);
+        }
+        Some(state) => return Ok(state),
+        None => {}
     }
     // The engine forgets old holds, and an order may have no payment or be refunded by now.
     if ending.is("UNKNOWN_HOLD") || ending.is("HOLD_CONFIRMED") {

@@ -2,7 +2,7 @@
 
 use super::basket::Basket;
 use super::details::Problems;
-use super::state::Held;
+use super::state::{Held, State};
 use super::{change, summary};
 use crate::prelude::*;
 
@@ -68,7 +68,8 @@ pub async fn paying(cx: &Context, basket: &Basket, held: &Held, problems: &Probl
     page.narrow().show(body).await
 }
 
-pub async fn ended(cx: &Context, basket: &Basket, is_expired: bool, problems: &Problems) -> Reply {
+pub async fn ended(cx: &Context, basket: &Basket, state: &State, problems: &Problems) -> Reply {
+    let is_expired = matches!(state, State::Ended { is_expired: true });
     let title = if is_expired {
         cx.t("checkout.expired")
     } else {
@@ -82,7 +83,13 @@ pub async fn ended(cx: &Context, basket: &Basket, is_expired: bool, problems: &P
             div.status-mark { (ui::icon(if is_expired { "clock" } else { "undo" })) }
             h1 { (title) }
             (problems.notice())
-            @if let Some(money) = money { (money) } @else { p.muted { (cx.t("checkout.ended_hint")) } }
+            @if let Some(money) = money {
+                (money)
+            } @else if matches!(state, State::Cancelled) {
+                p.muted data-wait="settling" { (cx.t("checkout.cancelled_hint")) }
+            } @else {
+                p.muted { (cx.t("checkout.ended_hint")) }
+            }
             @if !basket.tickets.is_empty() {
                 (cx.form(cx.url(basket.path(cx)), html! {
                     button id="again" class="button primary wide" name="do" value="again" {

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use super::basket::Basket;
+use super::basket::{Basket, fingerprint};
 use super::state::{self, Held, add_parts};
-use crate::offer;
 use crate::prelude::*;
+use crate::{offer, plan, terms};
 
 pub fn page(cx: &Context, basket: &Basket, title: &str) -> Page {
     Page::new(cx, title)
@@ -47,11 +47,24 @@ pub fn timer(cx: &Context, held: &Held) -> Markup {
 pub fn seat_name(cx: &Context, held: &Held, ticket: &api::HeldTicket) -> String {
     let mut name = ticket.name.clone().unwrap_or_default();
     name.section = cx.name(&held.offered.event, &name.section).to_owned();
-    if ticket.seat.is_some() {
-        cx.seats(&name)
-    } else {
-        name.section
+    let seat = held.seat(ticket.section, ticket.seat);
+    match seat.map(|seat| plan::attributes(cx, seat)) {
+        Some(notes) if !notes.is_empty() => format!("{} · {notes}", cx.seats(&name)),
+        _ if ticket.seat.is_some() => cx.seats(&name),
+        _ => name.section,
     }
+}
+
+/// Returns the refund terms, and a fingerprint of them, the date and the venue. The buyer agrees to those as shown.
+pub async fn conditions(cx: &Context, basket: &Basket, held: &Held) -> (Markup, String) {
+    let event = &held.offered.event;
+    let terms = if basket.id.is_season() {
+        html! { p { (cx.t("checkout.season_terms")) } }
+    } else {
+        terms::of_hold(cx, event.event_id, &basket.id.hold, &event.time_zone).await
+    };
+    let shown = fingerprint(&(&terms.0, event.starts_at_ms, &event.venue));
+    (terms, shown)
 }
 
 /// Returns what is bought and what it costs. The law wants both directly above the button.

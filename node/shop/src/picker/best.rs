@@ -79,7 +79,7 @@ pub fn options(form: &Form<'_>) -> Markup {
     html! {
         @if form.offered.offer.has_seats {
             div.card {
-                p { (cx.t("seats.best_hint")) }
+                p { @if cx.has("basket") { (cx.t("seats.add_hint")) } @else { (cx.t("seats.best_hint")) } }
                 (ui::checkbox(cx, "split", cx.t("seats.split")))
             }
         }

@@ -41,7 +41,7 @@ pub fn render(form: &Form<'_>, seats: &Seats, listed: &[api::SeatRef]) -> Markup
                     label.choice {
                         input type="checkbox" name="seat" value=(seat_value(seat))
                             checked[form.choice.seats.contains(&seat)] data-category=(details.category);
-                        span.grow { b { (name(seat)) } small { (form.attributes(details)) } }
+                        span.grow { b { (name(seat)) } small { (crate::plan::attributes(form.cx, details)) } }
                         span.price { (form.price(details.category, Some(seat.section))) }
                     }
                 }

@@ -98,7 +98,7 @@ fn render_row(form: &Form<'_>, seats: &Seats, section: u32, first: u32, row: &ap
             div.seats role="group" aria-label=(name) {
                 @for (seat, details) in all() {
                     @let is_available = seats.available.contains(seat);
-                    @let attributes = form.attributes(details);
+                    @let attributes = crate::plan::attributes(form.cx, details);
                     label {
                         input type="checkbox" name="seat" data-category=(details.category) value=(seat_value(seat))
                             checked[is_available && form.choice.seats.contains(&seat)] disabled[!is_available];
