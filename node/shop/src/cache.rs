@@ -61,6 +61,13 @@ impl Cache {
         self.entries().by_key.contains_key(key)
     }
 
+    /// Makes a value expire within `ttl`.
+    pub fn shorten(&self, key: &str, ttl: Duration) {
+        if let Some(entry) = self.entries().by_key.get_mut(key) {
+            entry.reload_at = entry.reload_at.min(Instant::now() + ttl);
+        }
+    }
+
     /// Returns the result of the last load, unless it has expired.
     pub fn fresh(&self, key: &str) -> Option<Result<Value, Error>> {
         let now = Instant::now();

@@ -22,6 +22,18 @@ pub struct Config {
     pub connections_max: usize,
 }
 
+impl Config {
+    /// Returns whether the shop's URL is meant for other machines.
+    pub fn is_published(&self) -> bool {
+        let url: hyper::Uri = self.public_url.parse().unwrap_or_default();
+        let host = url.host().unwrap_or_default().trim_matches(['[', ']']);
+        host != "localhost"
+            && !host
+                .parse()
+                .is_ok_and(|ip: std::net::IpAddr| ip.is_loopback())
+    }
+}
+
 impl Default for Config {
     fn default() -> Config {
         Config {

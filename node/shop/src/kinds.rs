@@ -59,7 +59,7 @@ fn has_map(offer: &api::SaleOffer, inventory: &api::GetInventoryResponse) -> boo
 }
 
 async fn page(cx: Context) -> Reply {
-    let event_id = cx.id("event")?;
+    let event_id = crate::offer::requested(&cx).await?.event.event_id;
     let visit = match Visit::begin(&cx, event_id).await? {
         Ok(visit) => visit,
         Err(elsewhere) => return Ok(Response::redirect(&elsewhere)),

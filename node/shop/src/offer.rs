@@ -18,6 +18,19 @@ pub async fn load(cx: &Context, event_id: u64) -> Result<Arc<Offered>, Error> {
     fetch(cx, event_id, true).await
 }
 
+/// Returns the offer of the event that the path names, unless it is hidden.
+pub async fn requested(cx: &Context) -> Result<Arc<Offered>, Error> {
+    let offered = load(cx, cx.id("event")?).await?;
+    if offered.is_hidden() {
+        return Err(Error::NotFound);
+    }
+    Ok(offered)
+}
+
+pub fn is_draft(event: &api::Event) -> bool {
+    event.listing.as_ref().is_some_and(|listing| listing.draft)
+}
+
 /// Also loads an archived event, so it is only for visitors who have an order.
 pub async fn load_complete(cx: &Context, event_id: u64) -> Result<Arc<Offered>, Error> {
     fetch(cx, event_id, false).await
@@ -37,6 +50,13 @@ async fn fetch(cx: &Context, event_id: u64, skip_archive: bool) -> Result<Arc<Of
             offer: response.offer.unwrap_or_default(),
         };
         offered.event.takes_reminders &= offered.offer.sends_email;
+        // A sandbox that is left in the configuration would give real tickets away.
+        if !offered.event.test_mode && cx.config().is_published() {
+            offered
+                .offer
+                .providers
+                .retain(|provider| provider.kind != "sandbox");
+        }
         Ok::<_, Error>((offered, bytes))
     };
     cx.memo(
@@ -48,6 +68,14 @@ async fn fetch(cx: &Context, event_id: u64, skip_archive: bool) -> Result<Arc<Of
 }
 
 impl Offered {
+    /// A draft has pages only once it sells, for those who are given the link.
+    pub fn is_hidden(&self) -> bool {
+        let event = &self.event;
+        is_draft(event)
+            && event.phase() == api::EventPhase::Announced
+            && event.waiting_room.is_none()
+    }
+
     fn listed_name(&self, language: Language, name: &str) -> Option<&str> {
         let texts = self.event.listing.iter().flat_map(|listing| &listing.texts);
         let mut names = texts

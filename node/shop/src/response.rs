@@ -15,6 +15,7 @@ use crate::language::weighted;
 
 /// The content security policy of everything but pages. A worker gets the policy of its script.
 const FILE_POLICY: &str = "default-src 'self'; frame-ancestors 'none'";
+const SHORT_LIVED: &str = "public, max-age=1";
 const GZIP_BYTES_MIN: usize = 512;
 
 pub type Reply = Result<Response, Error>;
@@ -60,6 +61,11 @@ impl Response {
     /// Lets caches keep the response for a year. Its URL must change with its content.
     pub fn immutable(self) -> Response {
         self.header("cache-control", "public, max-age=31536000, immutable")
+    }
+
+    /// Lets caches keep a public page for only a second, whatever its route allows.
+    pub fn short_lived(self) -> Response {
+        self.header("cache-control", SHORT_LIVED)
     }
 
     /// Makes the browser save the response as a file.
@@ -160,6 +166,10 @@ pub struct Public {
 }
 
 impl Public {
+    pub fn is_short_lived(&self) -> bool {
+        self.plain.headers[header::CACHE_CONTROL] == SHORT_LIVED
+    }
+
     pub fn send(&self, request: &HeaderMap) -> HttpResponse {
         let compressed = self.compressed.as_ref().filter(|_| accepts_gzip(request));
         let mut response = compressed.unwrap_or(&self.plain).clone();

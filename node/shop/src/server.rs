@@ -214,10 +214,12 @@ impl Server {
             let bytes = page.bytes();
             Ok::<_, Error>((Arc::new(page) as Value, bytes))
         });
-        self.0
-            .pages
-            .get(target(head), Duration::from_secs(ttl_s), load)
-            .await
+        let (pages, key) = (&self.0.pages, target(head));
+        let page = pages.get(key, Duration::from_secs(ttl_s), load).await?;
+        if page.downcast_ref().is_some_and(Public::is_short_lived) {
+            pages.shorten(key, Duration::from_secs(1));
+        }
+        Ok(page)
     }
 
     async fn post(&self, cx: &Context, route: &'static Route) -> Reply {

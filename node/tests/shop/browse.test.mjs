@@ -54,6 +54,7 @@ check(3, "one price from the list to the provider", async ({ language, cluster, 
 });
 
 check(3, "events are found, shared and embedded", async ({ t, language, cluster, url, tab, text }) => {
+  assert.equal((await fetch(url("/"))).headers.get("cache-control"), "public, max-age=1", "an empty shop soon shows its first event");
   const page = await tab();
   const day = (days) => soon(days * DAY).slice(0, 10);
   const small = (name, days, more) => cluster.event({ name, starts: `${day(days)}T18:30:00Z`, plan: HALL, prices: prices(10), ...more });
@@ -160,3 +161,24 @@ check(3, "events are found, shared and embedded", async ({ t, language, cluster,
     await page.waitForURL(url(`/e/${fair}`));
   }
 }, { cluster: {} });
+
+check(3, "drafts stay hidden, and a published shop has no sandbox for live events", async ({ language, cluster, url, text }) => {
+  const read = async (address) => (await fetch(address)).text();
+  const small = (more) => cluster.event({ plan: HALL, prices: prices(10), ...more });
+  const live = await small();
+  const trial = await small({ top: "test_mode = true" });
+  const draft = await small({ name: "Surprise", open: false, listing: { draft: true } });
+  for (const id of [live, draft]) await cluster.ctl("events", "change", id, "--season", `Winter ${language}`);
+  for (const path of ["tickets", "places", "season", "waitlist", "resale"]) assert.equal((await fetch(url(`/e/${draft}/${path}`))).status, 404, path);
+  assert.doesNotMatch(await read(url(`/e/${live}/season`)), /Surprise/);
+  assert.doesNotMatch((await fetch(url(`/embed/${draft}`))).headers.get("content-security-policy"), /frame-ancestors 'none'/);
+  assert.ok((await read(url(`/embed/${live}?code=SPRING`))).includes(`/e/${live}?code=SPRING"`));
+  assert.equal((await fetch(url(`/e/${live}/remind`))).url, url(`/e/${live}`));
+
+  const published = await cluster.instance({ publicUrl: "https://tickets.example" });
+  assert.match(await read(url(`/e/${trial}`, published.url)), /id="buy"/);
+  const unpayable = await read(url(`/e/${live}`, published.url));
+  assert.doesNotMatch(unpayable, /id="buy"/);
+  assert.ok(unpayable.includes(text("browse.notice.not_online")));
+  await published.kill();
+});

@@ -17,10 +17,7 @@ const READS_MAX: usize = 10;
 
 pub async fn list(cx: Context) -> Reply {
     let event_id = cx.id("event")?;
-    let (offered, plan) = (
-        offer::load(&cx, event_id).await?,
-        plan(&cx, event_id).await?,
-    );
+    let (offered, plan) = (offer::requested(&cx).await?, plan(&cx, event_id).await?);
     let (mut pages, mut from) = (Vec::new(), String::new());
     while pages.is_empty() || !from.is_empty() && pages.len() < READS_MAX {
         let page = cx
@@ -98,7 +95,7 @@ async fn needs_turn(cx: &Context, event_id: u64) -> Result<bool, Error> {
 
 pub async fn page(cx: Context) -> Reply {
     let event_id = cx.id("event")?;
-    let offered = offer::load(&cx, event_id).await?;
+    let offered = offer::requested(&cx).await?;
     let person = Person {
         cx: &cx,
         offer: &offered.offer,

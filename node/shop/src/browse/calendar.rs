@@ -1,13 +1,13 @@
 //! Calendar files (RFC 5545) for an event, and for the opening of its sale.
 
-use super::catalogue;
 use crate::format::zoned;
+use crate::offer;
 use crate::prelude::*;
 
 const LINE_BYTES_MAX: usize = 75;
 
 pub async fn event(cx: Context) -> Reply {
-    let offered = catalogue::requested(&cx).await?;
+    let offered = offer::requested(&cx).await?;
     let event = &offered.event;
     let place = [cx.place(event), event.address.clone()];
     let place: Vec<_> = place.into_iter().filter(|part| !part.is_empty()).collect();
@@ -23,7 +23,7 @@ pub async fn event(cx: Context) -> Reply {
 }
 
 pub async fn sale(cx: Context) -> Reply {
-    let offered = catalogue::requested(&cx).await?;
+    let offered = offer::requested(&cx).await?;
     let event = &offered.event;
     let title = escape(&cx.tf("browse.reminder.entry", &[("title", &cx.title(event))]));
     let alarm =

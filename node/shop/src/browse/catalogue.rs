@@ -1,6 +1,6 @@
-//! Decides which events the shop lists, and which have a page.
+//! Decides which events the shop lists.
 
-use crate::offer::{self, Offered};
+use crate::offer;
 use crate::prelude::*;
 
 pub const PAGE_SIZE: u32 = 24;
@@ -42,23 +42,6 @@ pub async fn find(
     request: api::SearchEventsRequest,
 ) -> Result<Arc<api::SearchEventsResponse>, Error> {
     Ok(cx.cached(request, FRESH_S).await?)
-}
-
-pub fn is_draft(event: &api::Event) -> bool {
-    event.listing.as_ref().is_some_and(|listing| listing.draft)
-}
-
-/// Returns the event that the path names. A draft has a page only once it sells, for those who are given the link.
-pub async fn requested(cx: &Context) -> Result<Arc<Offered>, Error> {
-    let offered = offer::load(cx, cx.id("event")?).await?;
-    let event = &offered.event;
-    if is_draft(event)
-        && event.phase() == api::EventPhase::Announced
-        && event.waiting_room.is_none()
-    {
-        return Err(Error::NotFound);
-    }
-    Ok(offered)
 }
 
 /// Returns the listings' name for a facet in the page's language.

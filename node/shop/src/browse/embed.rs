@@ -42,12 +42,26 @@ pub async fn list(cx: Context) -> Reply {
 }
 
 pub async fn button(cx: Context) -> Reply {
-    let offered = catalogue::requested(&cx).await?;
+    let offered = match crate::offer::requested(&cx).await {
+        Ok(offered) => offered,
+        // A browser would refuse to show the usual error page in a frame.
+        Err(error) if !error.is_unavailable() => {
+            let text = cx.t("browse.notice.not_online");
+            let body = html! { h1.sr-only { (text) } (ui::notice(Tone::Info, text)) };
+            return Page::new(&cx, text)
+                .embedded()
+                .style("browse.css")
+                .status(404)
+                .show(body)
+                .await;
+        }
+        Err(error) => return Err(error),
+    };
     let event = &offered.event;
-    let is_on_sale = Status::of(event) == Status::OnSale;
+    let is_on_sale = Status::of(event) == Status::OnSale && status::is_payable(&cx, &offered);
     let body = html! {
         h1.sr-only { (cx.title(event)) }
-        a.button.framed.wide.primary[is_on_sale] href=(cards::event_url(&cx, event)) {
+        a.button.framed.wide.primary[is_on_sale] href=(super::event::link(&cx, event, "")) {
             @if is_on_sale {
                 (cx.t("browse.action.buy"))
                 @if let Some(price) = status::price(&cx, event) { " · " (price) }

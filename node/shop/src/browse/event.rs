@@ -2,7 +2,7 @@
 
 use futures::future::join4;
 
-use super::catalogue::{self, find, kind_name, search_url};
+use super::catalogue::{find, kind_name, search_url};
 use super::status::{self, Status};
 use super::{cards, media, search_engines};
 use crate::offer::{self, Offered};
@@ -13,7 +13,7 @@ const DATES_MAX: u32 = 6;
 const RELATED_MAX: usize = 4;
 
 pub async fn page(cx: Context) -> Reply {
-    let offered = catalogue::requested(&cx).await?;
+    let offered = offer::requested(&cx).await?;
     let event = &offered.event;
     let status = Status::of(event);
     let is_over = status.is_over();
@@ -37,7 +37,7 @@ pub async fn page(cx: Context) -> Reply {
     let action = match status::action(&cx, event) {
         Some(("waitlist", _)) if has_resale => Some(("resale", cx.t("browse.event.resale"))),
         Some(("waitlist", _)) if !offered.offer.sends_email => None,
-        Some(("tickets", _)) if offered.offer.currency.is_empty() => None,
+        Some(("tickets", _)) if !status::is_payable(&cx, &offered) => None,
         action => action,
     };
     let body = html! {
@@ -53,7 +53,7 @@ pub async fn page(cx: Context) -> Reply {
                     section.card {
                         h2 { (cx.t("browse.event.prices")) }
                         (offer::price_table(&cx, &offered))
-                        @if has_resale && status != Status::OnSale && offered.offer.sends_email {
+                        @if has_resale && status != Status::OnSale && event.waiting_room.is_none() && offered.offer.sends_email {
                             a.button href=(link(&cx, event, "waitlist")) { (ui::icon("bell")) (cx.t("browse.action.waitlist")) }
                         }
                         @if has_resale {
@@ -87,8 +87,9 @@ pub async fn page(cx: Context) -> Reply {
 }
 
 /// Returns the path of one of the event's pages. A promo code in this page's link is passed on.
-fn link(cx: &Context, event: &api::Event, page: &str) -> String {
+pub fn link(cx: &Context, event: &api::Event, page: &str) -> String {
     let path = format!("{}/{page}", cards::event_url(cx, event));
+    let path = path.trim_end_matches('/').to_owned();
     match cx.value("code") {
         "" => path,
         code => format!(
@@ -129,7 +130,10 @@ fn hero(cx: &Context, offered: &Offered, action: Option<(&str, &str)>, has_dates
                 }
                 div.buy {
                     @if let Some(price) = status::price(cx, event) {
-                        p { b.price id="price" { (price) } small.detail { (cx.t("browse.event.all_in")) } }
+                        p {
+                            b.price id="price" { (price) }
+                            @if price != cx.t("offer.free") { small.detail { (cx.t("browse.event.all_in")) } }
+                        }
                     }
                     @if let Some((page, label)) = action {
                         a.button.primary id="buy" href=(link(cx, event, page)) { (label) }
@@ -169,7 +173,8 @@ fn period(cx: &Context, event: &api::Event) -> String {
 }
 
 /// Explains why tickets cannot be bought now, and a change of date.
-fn notices(cx: &Context, Offered { event, offer }: &Offered) -> Markup {
+fn notices(cx: &Context, offered: &Offered) -> Markup {
+    let Offered { event, offer } = offered;
     let at = |key: &'static str, at_ms: u64| {
         cx.tf(key, &[("time", &cx.date_time(at_ms, &event.time_zone))])
     };
@@ -182,7 +187,7 @@ fn notices(cx: &Context, Offered { event, offer }: &Offered) -> Markup {
         }
         Status::Announced => cx.t("browse.notice.announced").to_owned(),
         Status::Paused => cx.t("browse.notice.paused").to_owned(),
-        _ if offer.currency.is_empty() => cx.t("browse.notice.not_online").to_owned(),
+        _ if !status::is_payable(cx, offered) => cx.t("browse.notice.not_online").to_owned(),
         Status::NoneNow | Status::OnSale if offer.next_batch_ms > 0 => {
             at("browse.notice.batch", offer.next_batch_ms)
         }
@@ -252,7 +257,7 @@ fn share(cx: &Context, event: &api::Event) -> Markup {
     }
 }
 
-async fn has_resale(cx: &Context, event: &api::Event) -> bool {
+pub async fn has_resale(cx: &Context, event: &api::Event) -> bool {
     let request = api::ListOffersRequest {
         event_id: event.event_id,
         ..Default::default()

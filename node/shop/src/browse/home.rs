@@ -55,5 +55,11 @@ pub async fn page(cx: Context) -> Reply {
         }
     };
     let page = Page::new(&cx, cx.t("browse.home.next")).description(cx.t("browse.home.lead"));
-    page.style("browse.css").show(body).await
+    let response = page.style("browse.css").show(body).await?;
+    // Whoever looks at an empty shop is probably about to add its first event.
+    Ok(if next.is_empty() {
+        response.short_lived()
+    } else {
+        response
+    })
 }

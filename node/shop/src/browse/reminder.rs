@@ -1,17 +1,18 @@
 //! Asks for one email shortly before a sale opens.
 
-use super::{cards, catalogue};
-use crate::offer::Offered;
+use super::cards;
+use super::status::Status;
+use crate::offer::{self, Offered};
 use crate::prelude::*;
 use crate::sign_in;
 
 pub async fn page(cx: Context) -> Reply {
-    let offered = catalogue::requested(&cx).await?;
+    let offered = offer::requested(&cx).await?;
     show(&cx, &offered, None).await
 }
 
 pub async fn ask(cx: Context) -> Reply {
-    let offered = catalogue::requested(&cx).await?;
+    let offered = offer::requested(&cx).await?;
     if !offered.event.takes_reminders {
         return show(&cx, &offered, None).await;
     }
@@ -47,6 +48,9 @@ async fn subscribe(cx: &Context, event_id: u64) -> Result<(), Error> {
 
 async fn show(cx: &Context, offered: &Offered, error: Option<&str>) -> Reply {
     let event = &offered.event;
+    if !event.takes_reminders && Status::of(event) != Status::Announced {
+        return cx.redirect(format!("/e/{}", event.event_id));
+    }
     let event_url = cards::event_url(cx, event);
     let opens = cx.date_time(event.sale_opens_at_ms, &event.time_zone);
     let body = html! {

@@ -2,10 +2,10 @@
 
 use serde_json::{Value, json};
 
-use super::catalogue::is_draft;
 use super::media;
 use super::status::Status;
 use crate::format::{decimal, zoned};
+use crate::offer::is_draft;
 use crate::prelude::*;
 
 const SUMMARY_CHARS_MAX: usize = 200;

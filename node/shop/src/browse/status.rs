@@ -1,5 +1,6 @@
 //! What a visitor can do about an event now. Badges, the button and the markup for search engines all follow from it.
 
+use crate::offer::Offered;
 use crate::prelude::*;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -38,6 +39,16 @@ impl Status {
     pub fn is_over(self) -> bool {
         matches!(self, Status::Cancelled | Status::Ended)
     }
+}
+
+/// Returns whether a checkout could be completed. Without a provider, that takes a free ticket or a promo code.
+pub fn is_payable(cx: &Context, Offered { offer, .. }: &Offered) -> bool {
+    let mut prices = offer
+        .categories
+        .iter()
+        .flat_map(|category| &category.prices);
+    !offer.currency.is_empty()
+        && (!offer.providers.is_empty() || cx.has("code") || prices.any(|price| price.total == 0))
 }
 
 pub fn badges(cx: &Context, event: &api::Event) -> Markup {

@@ -10,7 +10,7 @@ use crate::checkout::{Selection, place, with_codes};
 use crate::prelude::*;
 
 pub async fn page(cx: Context) -> Reply {
-    let offered = crate::offer::load(&cx, cx.id("event")?).await?;
+    let offered = crate::offer::requested(&cx).await?;
     let reads: Vec<_> = offered
         .offer
         .season_event_ids
@@ -24,10 +24,16 @@ pub async fn page(cx: Context) -> Reply {
     if ids.len() < 2 {
         return cx.redirect(format!("/e/{}", offered.event.event_id));
     }
-    let visit = match Visit::begin(&cx, ids[0]).await? {
+    let mut visit = match Visit::begin(&cx, ids[0]).await? {
         Ok(visit) => visit,
         Err(elsewhere) => return Ok(Response::redirect(&elsewhere)),
     };
+    if dates.iter().any(|date| date.is_hidden()) {
+        (visit.offered, visit.is_open) = (offered, false);
+        return visit
+            .show(html! {}, cx.t("kinds.season_link"), None, html! {})
+            .await;
+    }
     let (party, mut problem) = match party(&visit) {
         Ok(party) => (party, None),
         Err(error) => (Vec::new(), Some(visit.problem(error, None)?)),

@@ -1,6 +1,7 @@
 //! The waiting list of an event without a waiting room.
 
 use super::join;
+use crate::browse::Status;
 use crate::offer::{self, Offered};
 use crate::prelude::*;
 use crate::sign_in;
@@ -8,21 +9,35 @@ use crate::sign_in;
 const PARTY_MAX: u32 = 20;
 
 pub async fn page(cx: Context) -> Reply {
-    let event_id = cx.id("event")?;
-    let offered = offer::load(&cx, event_id).await?;
-    if offered.event.waiting_room.is_some() {
-        return cx.redirect(format!("/e/{event_id}/queue"));
+    let offered = offer::requested(&cx).await?;
+    if let Some(path) = replacement(&offered.event) {
+        return cx.redirect(path);
     }
     show(&cx, &offered, None).await
 }
 
 pub async fn submit(cx: Context) -> Reply {
     let event_id = cx.id("event")?;
-    let offered = offer::load(&cx, event_id).await?;
+    let offered = offer::requested(&cx).await?;
+    if let Some(path) = replacement(&offered.event) {
+        return cx.redirect(path);
+    }
+    if !offered.offer.sends_email {
+        return cx.redirect(format!("/e/{event_id}/waitlist"));
+    }
     match add(&cx, &offered).await {
         Ok(()) => cx.redirect(format!("/e/{event_id}/waitlist?done=1")),
         Err(error) => show(&cx, &offered, Some(cx.recover(error)?)).await,
     }
+}
+
+/// Returns the page to show instead, if the event has no such list.
+fn replacement(event: &api::Event) -> Option<String> {
+    let path = format!("/e/{}", event.event_id);
+    if Status::of(event).is_over() {
+        return Some(path);
+    }
+    event.waiting_room.is_some().then(|| path + "/queue")
 }
 
 fn party_max(offered: &Offered) -> u32 {
@@ -56,15 +71,22 @@ async fn show(cx: &Context, offered: &Offered, error: Option<String>) -> Reply {
         cx.has("done") && error.is_none(),
         cx.url(format!("/e/{}", event.event_id)),
     );
-    let title = if is_done {
+    let title = if !offered.offer.sends_email {
+        cx.t("queue.waitlist.unavailable")
+    } else if is_done {
         cx.t("queue.sold_out.title")
     } else {
         cx.t("queue.waitlist.title")
     };
     let body = html! {
         (ui::event_header(cx, event))
-        @if !offered.offer.sends_email { (ui::notice(Tone::Warning, cx.t("queue.waitlist.no_email"))) }
-        @if is_done {
+        @if !offered.offer.sends_email {
+            section.card.center {
+                h1 { (title) }
+                p.muted { (cx.t("queue.waitlist.no_email")) }
+                a.button href=(event_url) { (cx.t("queue.back")) }
+            }
+        } @else if is_done {
             section.card.center {
                 div.status-mark.good { (ui::icon("check")) }
                 h1 { (title) }
