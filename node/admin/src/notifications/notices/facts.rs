@@ -9,7 +9,7 @@ use domain::after_sale::{
 use domain::ids::OrderId;
 use domain::order::Order;
 use domain::policy::RefundTier;
-use domain::rejection::Rejection;
+use domain::rejection::{Phase, Rejection};
 use domain::vault::Envelope;
 use domain::{Sale, Ticket, TicketNumber};
 use onsale_api::prices::price_message;
@@ -112,6 +112,7 @@ pub struct Terms {
     /// Each tier after its end.
     pub refunds: Vec<(u64, RefundTier)>,
     pub refunds_fees: bool,
+    pub is_pass: bool,
 }
 
 impl Terms {
@@ -180,6 +181,7 @@ impl Facts {
             OutboxTopic::EventMoved => (Occasion::Moved, None),
             OutboxTopic::GiftMoved { place } => (Occasion::Moved, Some(place)),
             OutboxTopic::Given { place, .. } => (Occasion::Issued(IssueReason::Gift), Some(place)),
+            OutboxTopic::Reminder if sale.phase() == Phase::Closed => return None,
             OutboxTopic::Reminder => (
                 Occasion::Reminder {
                     opens_at_ms: sale.reminder_times().map_or(0, |(_, opens_ms)| opens_ms),
@@ -324,7 +326,9 @@ fn tickets_of(sale: &Sale, order: OrderId) -> Vec<TicketFacts> {
                 let entry_ms =
                     entry_periods(sale, ticket.place.section, Some(sale.bearer(&ticket).kind));
                 let own_start_ms = own_start_ms(sale, ticket.place.section, &entry_ms);
+                let mut passes = sale.policy().inventory.passes.iter();
                 Arc::new(Terms {
+                    is_pass: passes.any(|pass| pass.section == ticket.place.section),
                     names,
                     own_start_ms,
                     entry_ms,

@@ -459,6 +459,26 @@ fn slot_ticket_has_its_own_time() {
 }
 
 #[test]
+fn pass_keeps_the_first_day_beside_a_later_day_ticket() {
+    let mut facts = facts(Occasion::Confirmation, 2);
+    facts.own_starts_ms.insert((0, START_MS + DAY_MS));
+    Arc::make_mut(&mut facts.tickets[0].terms).is_pass = true;
+    Arc::make_mut(&mut facts.tickets[1].terms).own_start_ms = Some(START_MS + DAY_MS);
+    let email = write(&facts, &head(), &ada(""), Format::Text).email();
+    assert_eq!(email.subject, "Your order: Twelfth Night, 1 Mar 2031 19:30");
+}
+
+#[test]
+fn season_ticket_promises_no_partial_refund() {
+    let facts = facts(Occasion::Issued(IssueReason::Season), 1);
+    let text = write(&facts, &head(), &ada(""), Format::Text).email().text;
+    assert!(
+        text.contains("as a whole") && !text.contains("80%"),
+        "{text}"
+    );
+}
+
+#[test]
 fn typed_text_stays_text() {
     let (mut head, mut to, mut facts) = (head(), ada(""), facts(Occasion::Confirmation, 1));
     let (performance, profile) = (&mut head.performance, &mut head.profile);
@@ -495,4 +515,33 @@ fn large_order_leaves_further_tickets_to_the_pdf() {
     .email();
     assert_eq!(email.inline.len(), NoticeTicket::SHOWN_MAX);
     assert!(email.html.contains("attached PDF: 3.") && email.html.len() < 50_000);
+}
+
+#[test]
+fn closed_sale_sends_no_reminder() {
+    use domain::after_sale::{OutboxEntry, OutboxTopic};
+    use domain::command::{Command, Request};
+    use domain::ids::{ChannelId, IdempotencyKey, PartnerId};
+    use domain::venue::{SectionPlan, Venue};
+
+    let sections = vec![SectionPlan::General {
+        capacity: 1,
+        category: 0,
+    }];
+    let mut sale = domain::Sale::new(&Venue { sections }, Default::default(), 1).unwrap();
+    let reminder = OutboxEntry {
+        at_ms: NOW_MS,
+        subject: 0,
+        what: OutboxTopic::Reminder,
+    };
+    assert!(Facts::of(&sale, reminder, None).is_some());
+    let close = Request {
+        partner: PartnerId(0),
+        channel: ChannelId(0),
+        key: IdempotencyKey(u128::from(NOW_MS) << 80 | 7 << 76 | 1),
+        hash: 0,
+        command: Command::CloseSale,
+    };
+    let outcome = sale.apply(NOW_MS, &close, &mut Vec::new());
+    assert!(Facts::of(&sale, reminder, None).is_none(), "{outcome:?}");
 }
