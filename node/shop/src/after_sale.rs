@@ -14,7 +14,7 @@ mod resell;
 mod reservation;
 
 use crate::offer::{self, Offered};
-use crate::order_link::{Order, place, ticket_title};
+use crate::order_link::{Order, at_ticket_time, place, ticket_title};
 use crate::prelude::*;
 use crate::{sign_in, terms};
 
@@ -64,8 +64,13 @@ impl<'a> Change<'a> {
 
     /// Returns a value, or keeps the first error for the page.
     fn attempt<T>(&mut self, result: Result<T, impl Into<Error>>) -> Result<Option<T>, Error> {
-        match result {
+        match result.map_err(Into::<Error>::into) {
             Ok(value) => Ok(Some(value)),
+            Err(Error::Refused(refusal)) if refusal.is("ADDITION_ALONE") => {
+                self.error
+                    .get_or_insert(self.cx.t("after.add_on_alone").into());
+                Ok(None)
+            }
             Err(error) => {
                 self.error.get_or_insert(self.cx.recover(error)?);
                 Ok(None)
@@ -190,7 +195,7 @@ impl<'a> Change<'a> {
         let cx = self.cx;
         let body = html! {
             h1 { (title) }
-            (ui::event_header(cx, &self.offered.event))
+            (ui::event_header(cx, &at_ticket_time(Arc::new(self.offered.event.clone()), &self.order.tickets)))
             @if let Some(error) = &self.error { (ui::notice(Tone::Danger, error)) }
             (body)
             p { a.button.quiet href=(cx.url(self.path(""))) { (ui::icon("left")) (cx.t("after.back")) } }

@@ -42,6 +42,8 @@ async function save() {
     await cache.addAll([...new Set(files)]);
     await cache.put(location.pathname, page);
     await navigator.serviceWorker.register("worker.js");
+    // A scope is a prefix, so this one covers /orders and /o/TOKEN.
+    await navigator.serviceWorker.register("worker.js", { scope: "../o" });
   }
   await navigator.serviceWorker.ready;
   return Boolean(await cache.match(location.pathname, { ignoreVary: true }));

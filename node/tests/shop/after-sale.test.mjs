@@ -350,6 +350,19 @@ for (const [kind, { event, query = "", time, tickets, filter, choice, due, shown
   }, { languages: ["en"] });
 }
 
+check(13, "a pass is not returned without its add-on", async ({ cluster, url, tab, text }) => {
+  const [plan, prices, policy] = ["plans", "prices", "policies"].map((directory) => `config/${directory}/festival.toml`);
+  const page = await tab();
+  await page.goto(url(`/e/${await cluster.event({ plan, prices, policy })}/tickets`));
+  await page.getByRole("spinbutton").first().fill("1");
+  await page.getByRole("spinbutton").last().fill("1");
+  await go(page);
+  await checkOut(page);
+  await pay(page);
+  await page.goto(`${page.url().split("?")[0]}/return?ticket=1`);
+  await page.getByText(text("after.add_on_alone")).waitFor();
+}, { languages: ["en"] });
+
 check(13, "a season ticket is returned as a whole", async ({ cluster, url, tab, text }) => {
   const [id] = await cluster.apply(cluster.write(`name = "Spring concerts"
     plan = "${source("config/plans/theatre.json")}"
@@ -362,6 +375,11 @@ check(13, "a season ticket is returned as a whole", async ({ cluster, url, tab, 
   await checkOut(page);
   await pay(page);
   const old = await codes(page);
+  for (const [path, warning] of [["/give", "after.give.season"], ["/invoice", "orders.invoice.season"]]) {
+    await go(page, `a[href*='${path}']`);
+    await page.getByText(text(warning)).waitFor();
+    await page.goBack();
+  }
   await go(page, "a[href$='/return']");
   await quotes(page, "90.00");
   await inspect(page, "return-season");

@@ -132,6 +132,31 @@ check(12, "a corrected address ends the old links and codes", async ({ language,
   assert.deepEqual([(await fetch(order)).status, (await fetch(current)).status], [422, 200]);
 });
 
+check(12, "a partly exchanged order does not open a successor that was corrected and erased", async ({ cluster, url, tab, text }) => {
+  const page = await tab();
+  const order = await buy(page, url(`/e/${await cluster.event()}/tickets`), { email: "split@example.org" });
+  await page.goto(`${order.split("?")[0]}/exchange?ticket=1`);
+  while (page.url().includes("/exchange")) await submit(page);
+  const correct = async (email) => {
+    await page.fill("input[name=email]", email);
+    await submit(page);
+  };
+  await press(page, text("orders.contact.change"));
+  await correct("successor@example.org");
+  await page.goto(url("/orders"));
+  await page.goto((await askForEmail(page, cluster, "successor@example.org")).link);
+  await submit(page);
+  await erase(page, url, text);
+
+  await page.goto(order);
+  for (const key of ["partly_exchanged", "remaining_total"]) await page.getByText(text(`orders.${key}`)).waitFor();
+  await press(page, text("orders.contact.change"));
+  await page.getByText(text("orders.contact.other_order")).waitFor();
+  await correct("remainder@example.org");
+  await page.getByText(text("orders.done.contact")).waitFor();
+  assert.equal(await page.getByText(text("orders.successor")).count(), 0);
+}, { languages: ["en"] });
+
 check(12, "one client cannot flood an inbox", async ({ cluster, url }) => {
   const ask = (email) => fetch(url("/sign-in"), { method: "POST", body: new URLSearchParams({ email }) });
   for (let count = 0; count < 10; count++) await ask("ada@example.org");
@@ -144,7 +169,7 @@ check(12, "one client cannot flood an inbox", async ({ cluster, url }) => {
 
 check(14, "a ticket rotates offline, and prints with a Chinese name", async ({ language, cluster, url, tab, text }) => {
   const [id, instance, page] = [await cluster.event({ policy: POLICY }), await cluster.instance(), await tab()];
-  await buy(page, url(`/e/${id}/tickets`, instance.url), { name: "李雷", email: `door-${language}@example.org` });
+  const order = await buy(page, url(`/e/${id}/tickets`, instance.url), { name: "李雷", email: `door-${language}@example.org` });
   await inspect(page, "order");
   const sheets = execFileSync("pdftotext", ["-", "-"], { input: await page.pdf({ format: "A4" }), encoding: "utf8" }).split("\f").slice(0, -1);
   assert.deepEqual(sheets.map((sheet) => sheet.includes("李雷")), [true, true]);
@@ -162,6 +187,13 @@ check(14, "a ticket rotates offline, and prints with a Chinese name", async ({ l
   await page.clock.fastForward(15_000);
   const second = await until("the code changes", () => code().then((next) => next !== first && next));
   assert.ok(await enters(cluster, id, second));
+
+  for (const start of [order, url("/orders", instance.url)]) {
+    await page.goto(start);
+    await page.getByText(text("orders.offline")).waitFor();
+    await page.click(".order-entry");
+    await page.locator("#rotating svg").waitFor();
+  }
 });
 
 check(14, "a rotating-only ticket has no static code, and opens without scripts", async ({ cluster, url, tab, text }) => {
@@ -210,6 +242,10 @@ check(14, "a trip's ticket and email have its departure and translated stops", a
   await pay(page);
   for (const shown of [await page.innerText("article.ticket"), (await cluster.email("trip@example.org")).data.text]) {
     for (const part of [/卡塞尔 . 曼海姆/, /一号车厢/, /08:37/]) assert.match(shown, part);
+  }
+  for (const link of [`${page.url().split("?")[0]}/return`, url("/orders")]) {
+    await page.goto(link);
+    assert.match(await page.innerText("main"), /08:37/);
   }
 }, { languages: ["zh"] });
 

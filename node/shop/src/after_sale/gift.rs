@@ -60,7 +60,11 @@ pub async fn page(cx: Context) -> Reply {
         }
     }
     let action = format!("{}?place={place}", cx.path());
-    let body = html! { div.card { (change.list(&[place])) (cx.form(action, form)) } };
+    let body = html! { div.card {
+        (change.list(&[place]))
+        @if change.order.details.season_event_id != 0 { (ui::notice(Tone::Warning, cx.t("after.give.season"))) }
+        (cx.form(action, form))
+    } };
     change.show(title, body).await
 }
 

@@ -81,6 +81,7 @@ pub async fn address_page(cx: Context) -> Reply {
                 .required().max(400).value(&order.contact.paper_to).error(problem.at("paper_to")))
         }
         (ui::checkbox(&cx, "reissue", cx.t("orders.contact.reissue")))
+        @if !order.order.successor_order_ids.is_empty() { (ui::notice(Tone::Warning, cx.t("orders.contact.other_order"))) }
     };
     show(&cx, &order, cx.t("orders.contact.change"), &problem, fields).await
 }
@@ -157,6 +158,10 @@ pub async fn billing_page(cx: Context) -> Reply {
         (Field::new(&cx, "invoice_to", cx.t("orders.invoice.address")).multiline().autocomplete("street-address").required().max(400)
             .hint(cx.t("orders.invoice.address_hint")).value(&order.contact.invoice_to).error(problem.at("invoice_to")))
         (Field::new(&cx, "vat_number", cx.t("orders.invoice.vat_optional")).max(40).value(&order.contact.vat_number).error(problem.at("vat_number")))
+        p.muted.small {
+            (cx.t("orders.invoice.delivery"))
+            @if order.details.season_event_id != 0 { " " (cx.t("orders.invoice.season")) }
+        }
         @if !order.details.invoices.is_empty() { p.muted.small { (cx.t("orders.invoice.correction")) } }
     };
     show(

@@ -3,7 +3,7 @@
 use futures::future::join_all;
 
 use super::{confirmation, ending, event, recent, sign_in_pages};
-use crate::order_link::{OrderLink, last_segment};
+use crate::order_link::{OrderLink, at_ticket_time, last_segment, tickets};
 use crate::prelude::*;
 use crate::sign_in;
 
@@ -11,6 +11,8 @@ use crate::sign_in;
 const LISTS: Limit = Limit::new("order_lists", 30, Duration::from_secs(60));
 /// How long after its start an event without an end counts as upcoming.
 const ASSUMED_LENGTH_MS: i64 = 12 * 3_600_000;
+/// The most orders in a list whose tickets are read for a time slot or departure.
+const TIMED_ORDERS_MAX: usize = 50;
 
 /// A line of the list.
 struct Entry {
@@ -21,7 +23,7 @@ struct Entry {
 }
 
 impl Entry {
-    async fn of(cx: &Context, listed: api::ListedOrder) -> Entry {
+    async fn of(cx: &Context, listed: api::ListedOrder, is_timed: bool) -> Entry {
         let (event_id, order) = (listed.event_id, listed.order.unwrap_or_default());
         let (path, mut summary) = if listed.gift_place > 0 {
             (
@@ -42,8 +44,14 @@ impl Entry {
                 cx.tn("orders.tickets", listed.ticket_count)
             );
         }
+        let mut event = event(cx, event_id).await;
+        if is_timed && listed.ticket_count > 0 {
+            let places = Vec::from_iter((listed.gift_place > 0).then_some(listed.gift_place));
+            let tickets = tickets(cx, event_id, order.order_id.clone(), places).await;
+            event = at_ticket_time(event, &tickets.unwrap_or_default());
+        }
         Entry {
-            event: event(cx, event_id).await,
+            event,
             path,
             summary,
             ending: ending(cx, &order).map(|[label, _]| label),
@@ -64,7 +72,7 @@ impl Entry {
             order_url: link.path(cx),
             ticket_count: details.tickets.len() as u32,
         };
-        Some(Entry::of(cx, listed).await)
+        Some(Entry::of(cx, listed, true).await)
     }
 
     fn is_upcoming(&self) -> bool {
@@ -111,7 +119,10 @@ async fn of_buyer(cx: &Context, email: &str) -> Result<Markup, Error> {
         known_by: Some(api::person::KnownBy::Mail(email.into())),
     });
     let found = cx.call(api::ListOrdersRequest { person }).await?;
-    let entries = join_all(found.orders.into_iter().map(|listed| Entry::of(cx, listed))).await;
+    let orders = found.orders.into_iter().enumerate();
+    let entries =
+        join_all(orders.map(|(index, listed)| Entry::of(cx, listed, index < TIMED_ORDERS_MAX)))
+            .await;
     let (mut upcoming, earlier): (Vec<_>, Vec<_>) =
         entries.into_iter().partition(Entry::is_upcoming);
     upcoming.sort_by_key(|entry| entry.event.starts_at_ms);

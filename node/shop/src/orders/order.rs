@@ -25,7 +25,12 @@ pub async fn page(cx: Context) -> Reply {
         order => order?,
     };
     recent::add(&cx, order.link);
-    let terms = terms::of_order(&cx, link.event_id, &link.order_id, &event.time_zone);
+    let terms = async {
+        match order.details.season_event_id {
+            0 => terms::of_order(&cx, link.event_id, &link.order_id, &event.time_zone).await,
+            _ => terms::of_season_order(&cx, link.event_id, link.id(), &event.time_zone).await,
+        }
+    };
     let (terms, dates, profile) = join3(
         terms,
         season_dates(&cx, &order),
@@ -64,6 +69,7 @@ pub async fn page(cx: Context) -> Reply {
         div.split.order {
             div.stack {
                 (view.status())
+                (successors(&cx, &order).await)
                 (view.tickets())
                 @if has_tickets && !profile.message.is_empty() { div.card { (ui::paragraphs(&profile.message)) } }
             }
@@ -112,6 +118,30 @@ async fn unpaid(cx: &Context, link: OrderLink, event: &api::Event) -> Reply {
     let page = Page::new(cx, title).event(link.event_id).narrow();
     let page = if is_over { page } else { page.refresh(3) };
     page.show(body).await
+}
+
+/// Links to the orders that this one's tickets were exchanged for.
+async fn successors(cx: &Context, order: &Order) -> Markup {
+    let (event_id, mut links) = (order.link.event_id, Vec::new());
+    for order_id in &order.order.successor_order_ids {
+        // After an erasure, a successor cannot tell this order's changes of address from its own.
+        if order.details.email_changes > 0 {
+            let request = api::GetOrderDetailsRequest {
+                event_id,
+                order_id: order_id.clone(),
+                with_actions: false,
+            };
+            let details = cx.call(request).await;
+            if !details.is_ok_and(|it| it.contact.is_some() || it.email_changes == 0) {
+                continue;
+            }
+        }
+        links.push(cx.url(order.link.related(event_id, order_id).path(cx)));
+    }
+    html! {
+        @if !links.is_empty() && !order.tickets.is_empty() { p.no-print { (cx.t("orders.partly_exchanged")) } }
+        @for link in links { a.button.primary.wide.no-print href=(link) { (ui::icon("swap")) (cx.t("orders.successor")) } }
+    }
 }
 
 /// Links to each date of a season ticket.
@@ -168,11 +198,6 @@ impl View<'_> {
                 (ticket_card::warnings(cx, self.event, details))
                 @if details.is_waiting_for_group && !details.group.is_empty() {
                     p { (cx.t("orders.group_invite")) " " span.code { (cx.absolute_url(format!("/e/{}/tickets?{group}", link.event_id))) } }
-                }
-            }
-            @for successor in &order.successor_order_ids {
-                a.button.primary.wide.no-print href=(cx.url(link.related(link.event_id, successor).path(cx))) {
-                    (ui::icon("swap")) (cx.t("orders.successor"))
                 }
             }
         }
@@ -266,6 +291,7 @@ impl View<'_> {
             .as_ref()
             .map_or(0, |payment| payment.refund_due)
             .min(details.returned);
+        let has_changed = details.returned > 0 || !order.order.successor_order_ids.is_empty();
         html! {
             section.card {
                 h2 { @if details.season_event_id == 0 { (cx.t("orders.summary")) } @else { (cx.t("orders.season_share")) } }
@@ -279,6 +305,9 @@ impl View<'_> {
                     (row(cx.t("orders.refund_pending"), pending))
                     (row(cx.t("orders.refunded"), details.returned - pending))
                     (row(cx.t("orders.resale_profit"), details.resale_profit))
+                }
+                @if (has_changed && !order.tickets.is_empty()) || details.returned > price.total {
+                    p.muted.small { (cx.t("orders.remaining_total")) }
                 }
                 div.order-menu {
                     @for (index, document) in details.invoices.iter().enumerate() {

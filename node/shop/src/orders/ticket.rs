@@ -80,6 +80,7 @@ pub async fn page(cx: Context) -> Reply {
         (ticket_card::warnings(&cx, &event, &details))
         div.single-ticket { (ticket_card::card(&cx, &event, (&ticket, ""), codes(&cx, &ticket), buttons)) }
         p.center.small.no-print id="offline" role="status" data-saved=(cx.t("orders.ticket.saved")) data-unsaved=(cx.t("orders.ticket.unsaved")) {}
+        template id="saved-heading" { h1 { (cx.t("orders.title")) } p { (cx.t("orders.offline")) } }
         p.center.muted.small.no-print { (cx.t("orders.ticket.link_hint")) }
     };
     let page = Page::new(
@@ -131,10 +132,11 @@ async fn gone(cx: &Context, event: &api::Event) -> Reply {
         .await
 }
 
-/// Serves the service worker from beside the tickets, which makes them its scope.
+/// Serves the service worker from beside the tickets, which makes them its default scope.
 pub async fn worker(_: Context) -> Reply {
     let script = crate::assets::content("ticket-worker.js").ok_or(Error::NotFound)?;
-    Ok(Response::new("text/javascript; charset=utf-8", script))
+    Ok(Response::new("text/javascript; charset=utf-8", script)
+        .header("service-worker-allowed", "/"))
 }
 
 /// Returns the event, the order and the place of a ticket for which a wallet is offered.
