@@ -13,6 +13,8 @@ mod search_engines;
 mod shortcuts;
 mod status;
 
+pub use self::event::has_resale;
+pub use self::status::Status;
 use crate::prelude::*;
 
 pub fn routes(routes: &mut Routes) {

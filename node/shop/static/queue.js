@@ -57,7 +57,7 @@ function show() {
   const ahead = isNear() ? (status.ahead ?? estimate) : Math.min(estimate, status.ahead ?? estimate);
   const before = aheadInRoom(room, lane(), ahead);
   write("ahead", count(before));
-  write("wait", wait(room, before, page.texts));
+  write("wait", status.skipped ? page.texts.unknown : wait(room, before, page.texts));
   write("skipped", status.skipped);
   Object.assign(element("progress"), { max: draw.place + 1, value: draw.place - ahead });
   reveal("position", true);

@@ -9,8 +9,8 @@ import { buy, check, checkOut, Cluster, each, freeAddresses, inspect, pay, soon,
 const CROWD = 100000;
 
 /** Creates an event whose lobby is open. */
-async function lobby(cluster, settings = "") {
-  const id = await cluster.event({ open: false, tables: `[queue]\nlobby_at = "${soon(-1)}"\nopens_at = "${soon(1800)}"\n${settings}` });
+async function lobby(cluster, settings = "", event = {}) {
+  const id = await cluster.event({ ...event, open: false, tables: `[queue]\nlobby_at = "${soon(-1)}"\nopens_at = "${soon(1800)}"\n${settings}` });
   const state = () => cluster.call("GET", `/v1/events/${id}/queue`);
   const draw = async () => {
     await until("the opening is moved", async () => (await cluster.fetch("PUT", `/v1/events/${id}/queue/times`, { lobby_at: soon(-60), opens_at: soon(1) })).ok);
@@ -104,6 +104,7 @@ check(11, "a place among 100,000 survives a reload, a minute offline and another
   await until("most of the crowd has given up", async () => (await simulate(LEAVE, CROWD - 10), (await state()).waiting === 19));
   await cluster.ctl("queue", "resume", id);
   await wake(other, "#enter");
+  await other.getByRole("link", { name: text("queue.turn.bought") }).waitFor();
   await inspect(other, "queue-turn");
   await plain.click("#refresh");
   await plain.waitForSelector("#enter");
@@ -286,4 +287,33 @@ check(11, "the waiting list gets an email when tickets are available again", asy
   const { rules } = await cluster.call("GET", `/v1/events/${id}`);
   await cluster.call("PUT", `/v1/events/${id}/rules`, { ...rules, channels: [] });
   assert.ok((await cluster.email(email)).links.includes(url(`/e/${id}`)));
+
+  await cluster.ctl("events", "close", id);
+  await until("the list has closed with the sale", async () => (await fetch(url(`/e/${id}/waitlist`))).url === url(`/e/${id}`));
+});
+
+check(11, "the waiting list promises no email if the event sends none", async ({ cluster, url, text }) => {
+  const id = await cluster.event({ policy: "post = []" });
+  const response = await fetch(url(`/e/${id}/waitlist`), { method: "POST", body: new URLSearchParams({ email: "silent@example.org" }) });
+  const html = await response.text();
+  assert.ok(html.includes(text("queue.waitlist.unavailable")) && !html.includes('id="join"'));
+});
+
+check(11, "a party that is too large for the remaining tickets gets no estimate", async ({ cluster, url, tab, text }) => {
+  const { id, state, draw } = await lobby(cluster, "", {
+    plan: 'name = "Club"\n[[section]]\nname = "Floor"\ncategory = "Floor"\nplaces = 3',
+    prices: 'currency = "EUR"\n[[type]]\nid = "adult"\n[prices]\nFloor = 10',
+  });
+  const join = async (party) => (await fetch(url(`/e/${id}/queue/join`), { method: "POST", body: new URLSearchParams({ party }) })).url;
+  const large = await join("4");
+  await draw();
+  await join("1");
+  await until("the smaller party is admitted", async () => (await state()).released === 1);
+  await until("the room has a pace", async () => (await (await fetch(url(`/e/${id}/room.json`))).json()).wait_us);
+  for (const javaScriptEnabled of [false, true]) {
+    const page = await tab({ javaScriptEnabled });
+    await page.goto(large);
+    await page.waitForSelector(javaScriptEnabled ? "#verified" : "#skipped");
+    assert.equal(await page.innerText("#wait"), text("queue.wait.unknown"));
+  }
 });

@@ -140,6 +140,7 @@ fn hero(cx: &Context, offered: &Offered, action: Option<(&str, &str)>, has_dates
                     }
                 }
                 @if let Some(text) = concession(cx, offered) { p.detail id="concession" { (ui::icon("tag")) " " (text) } }
+                @if offered.offer.has_groups && !Status::of(event).is_over() { p.detail { (ui::icon("info")) " " (cx.t("kinds.group_prices")) } }
             }
         }
     }

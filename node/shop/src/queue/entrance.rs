@@ -85,6 +85,10 @@ pub async fn submit(cx: Context) -> Reply {
                     .unwrap_or_default();
                 Error::Invalid(cx.tf("queue.names.queued", &[("name", &guest.name)]))
             }
+            Err(Error::Refused(refusal)) if refusal.is("DOCUMENT_IN_USE") => {
+                let person = refusal.number("place").unwrap_or(1);
+                Error::Invalid(cx.tf("queue.names.has_ticket", &[("n", &person)]))
+            }
             Err(error) => error,
         },
     };
@@ -145,6 +149,9 @@ async fn show(cx: &Context, overview: &Overview, is_private: bool, error: Option
     let (title, note) = match room.phase() {
         RoomPhase::Ended => overview.state(cx),
         _ if room.closed => (cx.t("queue.closed.title"), cx.t("queue.closed.note")),
+        RoomPhase::SoldOut if !overview.offered.offer.sends_email => {
+            (cx.t("queue.waitlist.title"), cx.t("queue.sold_out.note"))
+        }
         RoomPhase::SoldOut => (cx.t("queue.waitlist.title"), cx.t("queue.waitlist.note")),
         RoomPhase::Lobby => (cx.t("queue.join.title"), cx.t("queue.join.lobby")),
         _ => (cx.t("queue.join.title"), cx.t("queue.join.open")),
@@ -181,6 +188,7 @@ async fn show(cx: &Context, overview: &Overview, is_private: bool, error: Option
                 @if !is_private && early_s == 0 { p.small.center { a href=(url) { (cx.t("queue.join.returning")) } } }
             }
         }
+        (overview.resale_link(cx).await)
         @if is_selling { (overview.price_card(cx)) }
     };
     let mut page = Page::new(cx, format!("{title} · {}", cx.title(event)))

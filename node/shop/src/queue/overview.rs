@@ -117,6 +117,17 @@ impl Overview {
         }
     }
 
+    /// Resale offers need no pass, so the room admits nobody for them.
+    pub async fn resale_link(&self, cx: &Context) -> Markup {
+        let event = self.event();
+        let is_shown = self.is_sold_out() && crate::browse::has_resale(cx, event).await;
+        html! {
+            @if is_shown {
+                a.button.wide href=(cx.url(format!("/e/{}/resale", event.event_id))) { (ui::icon("swap")) (cx.t("browse.event.resale")) }
+            }
+        }
+    }
+
     pub fn price_card(&self, cx: &Context) -> Markup {
         html! {
             section.card {

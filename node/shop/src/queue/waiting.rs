@@ -182,6 +182,7 @@ async fn show(cx: &Context, visit: &Visit, error: Option<String>) -> Reply {
         (overview.announcement(cx))
         (card)
         @if is_waiting {
+            (overview.resale_link(cx).await)
             (preparations(cx, visit))
             (overview.price_card(cx))
             (more(cx, visit))
@@ -258,6 +259,9 @@ fn outcome(cx: &Context, visit: &Visit) -> (&'static str, Markup) {
             } @else {
                 a.button.primary.wide id="again" href={ (event) "/queue/join?" (query) } { (cx.t("queue.join.again")) }
             }
+            @if is_admitted || phase == VisitorPhase::Served {
+                p.small { a href=(cx.url("/orders")) { (cx.t("queue.turn.bought")) } }
+            }
         }
     };
     (title, card)
@@ -290,7 +294,9 @@ fn progress(cx: &Context, visit: &Visit) -> Markup {
             div.stack id="position" hidden[position.is_none()] {
                 dl.queue-numbers {
                     div { dt { (cx.t("queue.ahead")) } dd.figure id="ahead" { (cx.count(position.map_or(0, |it| it.before(room)))) } }
-                    div { dt { (cx.t("queue.wait.title")) } dd id="wait" { @if let Some(it) = position { (it.wait(cx, room)) } } }
+                    div { dt { (cx.t("queue.wait.title")) } dd id="wait" {
+                        @if let Some(it) = position.filter(|_| skipped.is_empty()) { (it.wait(cx, room)) } @else { (cx.t("queue.wait.unknown")) }
+                    } }
                 }
                 progress id="progress" aria-label=(cx.t("queue.progress")) max=(position.map_or(1, |it| it.place + 1))
                     value=(position.map_or(0, |it| it.place.saturating_sub(it.ahead))) {}
