@@ -116,6 +116,23 @@ impl Context {
             .map_or(raw, |name| &name.text)
     }
 
+    /// Like `name`, but also translates the parts of `Entry 2083-03-02 10:00` and `Coach 1 (Ulm – Paris)`.
+    pub fn section(&self, event: &api::Event, raw: &str) -> String {
+        let name = |part| self.name(event, part);
+        let leg = || {
+            let (coach, stops) = raw.strip_suffix(')')?.split_once(" (")?;
+            let (from, to) = stops.split_once(" – ")?;
+            Some(format!("{} ({} – {})", name(coach), name(from), name(to)))
+        };
+        let slot = || {
+            let (plain, start) = raw.split_at(raw.rmatch_indices(' ').nth(1)?.0);
+            start.trim().parse::<jiff::civil::DateTime>().ok()?;
+            Some(format!("{}{start}", name(plain)))
+        };
+        let by_parts = leg().or_else(slot).filter(|_| name(raw) == raw);
+        by_parts.unwrap_or_else(|| name(raw).to_owned())
+    }
+
     /// Formats adjacent seats, such as `Stalls, row C, seats 4–5`.
     pub fn seats(&self, seats: &api::NamedSeats) -> String {
         if seats.first.is_empty() && seats.count > 1 {

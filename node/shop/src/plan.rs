@@ -103,7 +103,7 @@ impl Plan {
     /// Returns "Stalls, row N, seat 31", or the section's name for a standing place.
     pub fn seat_name(&self, cx: &Context, event: &api::Event, seat: api::SeatRef) -> String {
         let section = self.map.sections.get(seat.section as usize);
-        let section = cx.name(event, section.map_or("", |section| &section.name));
+        let section = cx.section(event, section.map_or("", |section| &section.name));
         match self.seat(seat) {
             Some((row, seat)) => cx.tf(
                 "seats.name",
@@ -113,7 +113,7 @@ impl Plan {
                     ("seat", &seat.number),
                 ],
             ),
-            None => section.to_owned(),
+            None => section,
         }
     }
 }

@@ -46,6 +46,21 @@ pub async fn of_order(cx: &Context, event_id: u64, order_id: &[u8], zone: &str) 
     .await
 }
 
+/// Leaves out the refund tiers of the date, which apply only to single tickets.
+pub async fn of_season_order(cx: &Context, event_id: u64, order_id: Bytes, zone: &str) -> Markup {
+    let request = api::GetTermsRequest {
+        event_id,
+        order_id,
+        ..Default::default()
+    };
+    let mut terms = cx.call(request).await;
+    if let Ok(terms) = &mut terms {
+        terms.tickets.clear();
+    }
+    let others = render(cx, event_id, terms.as_ref(), zone).await;
+    html! { p { (cx.t("checkout.season_terms")) " " (cx.t("after.return.season_hint")) } (others) }
+}
+
 pub async fn of_offer(cx: &Context, event_id: u64, ticket: &str, zone: &str) -> Markup {
     read(
         cx,

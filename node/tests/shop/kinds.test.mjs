@@ -118,15 +118,22 @@ check(14, "a time slot is chosen from a calendar", async ({ cluster, language, u
     prices: "config/prices/museum.toml",
     policy: 'time_zone = "Europe/Berlin"\nslots = { early = "5 days", lasts = "30 min" }',
   });
+  await cluster.call("PUT", `/v1/events/${id}/listing`, { texts: { [language]: { title: "Museum", names: { Entry: "Visit" } } } });
   const page = await tab();
   await page.goto(url(`/e/${id}/tickets`));
   await page.locator(`main a[href*="day=${day(3)}"]`).click();
   await page.waitForURL(/day=/);
+  assert.equal(await stepper(page, "Yearly card").inputValue(), "0");
   await press(page, "14:00");
-  await stepper(page, "Entry").fill("1");
+  await stepper(page, "Visit").fill("1");
   await inspect(page, "slots");
-  assert.equal(await finish(page, cluster, id, "16.00"), 1);
-  assert.match(await page.innerText(".ticket"), /14:00/);
+  await page.click("#continue");
+  assert.match(await page.innerText("#pay"), /16\.00/);
+  assert.match(await page.innerText(".event-header"), /14:00/);
+  await checkOut(page);
+  await pay(page);
+  assert.equal(await checkIn(page, cluster, id), 1);
+  assert.match(await page.innerText(".ticket"), /Visit \S+ 14:00/);
 });
 
 check(14, "a trip has its own fare and times", async ({ cluster, language, url, tab, text }) => {
@@ -154,6 +161,7 @@ check(14, "a season ticket avoids seats that are sold on one of its dates", asyn
   assert.ok(parseFloat(price) < 90, price);
   await inspect(page, "season");
   assert.equal(await finish(page, cluster, ids[0], price), 1);
+  await page.getByText(text("after.return.season_hint")).waitFor();
   await page.goto(await page.locator("main nav a.chip").last().evaluate((link) => link.href));
   assert.equal(await checkIn(page, cluster, ids[1]), 1);
 });
@@ -166,6 +174,8 @@ check(14, "an invited friend completes a group", async ({ cluster, url, tab, tex
     await page.click("button[value=pay]");
   };
   const [founder, friend] = [await tab(), await tab()];
+  await founder.goto(url(`/e/${id}`));
+  await founder.getByText(text("kinds.group_prices")).waitFor();
   await founder.goto(url(`/e/${id}/tickets`));
   await join(founder, "founder@example.org");
   await friend.goto(await founder.getAttribute("#invitation", "href"));

@@ -174,7 +174,7 @@ fn judge(claim: &Claim, listed: &Listed, entry: &CheckInPolicy, passage: &Passag
     if listed.is_blocked {
         return Verdict::refusal(
             Reason::Blocked,
-            "the ticket is up for resale, or its payment is disputed",
+            "the ticket is up for resale, its payment is disputed, or its group is incomplete",
         );
     }
     let bearer = Bearer {

@@ -194,7 +194,10 @@ async fn confirmation(change: &Change<'_>, proposal: &Proposal) -> Result<Markup
                     "{} → {} · {}",
                     cx.name(event, from),
                     cx.name(event, to),
-                    name.replace(&leg.name, coach(&leg.name, from))
+                    name.replace(
+                        &cx.section(event, &leg.name),
+                        cx.name(event, coach(&leg.name, from))
+                    )
                 )
             }
             None => name,

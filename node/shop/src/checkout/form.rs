@@ -45,7 +45,7 @@ pub async fn show(cx: &Context, basket: &Basket, held: &Held, problems: &Problem
         super::group::condition(cx, held).await,
     );
     let body = html! {
-        (ui::event_header(cx, event))
+        (ui::event_header(cx, &held.dated_event))
         form id="checkout" class="stack" method="post" action=(cx.url(basket.path(cx))) {
             // Enter in a field presses the first button, which must not be the one that costs money.
             button id="update" hidden name="do" value="update" formnovalidate {}

@@ -30,6 +30,8 @@ pub struct Held {
     /// What the buyer's voucher pays.
     pub credit: i64,
     pub offered: Arc<Offered>,
+    /// The event with the time of the held slot or departure.
+    pub dated_event: api::Event,
     /// The stops and times of a train trip.
     pub trip: Option<String>,
     /// Missing without numbered seats, or if the engine sheds it.
@@ -78,6 +80,7 @@ impl Held {
             None
         };
         Ok(Held {
+            dated_event: timetable::at_held_time(cx, &offered, &hold).await,
             hold,
             price,
             totals,

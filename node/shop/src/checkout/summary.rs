@@ -46,7 +46,7 @@ pub fn timer(cx: &Context, held: &Held) -> Markup {
 
 pub fn seat_name(cx: &Context, held: &Held, ticket: &api::HeldTicket) -> String {
     let mut name = ticket.name.clone().unwrap_or_default();
-    name.section = cx.name(&held.offered.event, &name.section).to_owned();
+    name.section = cx.section(&held.offered.event, &name.section);
     let seat = held.seat(ticket.section, ticket.seat);
     match seat.map(|seat| plan::attributes(cx, seat)) {
         Some(notes) if !notes.is_empty() => format!("{} · {notes}", cx.seats(&name)),
@@ -59,7 +59,7 @@ pub fn seat_name(cx: &Context, held: &Held, ticket: &api::HeldTicket) -> String 
 pub async fn conditions(cx: &Context, basket: &Basket, held: &Held) -> (Markup, String) {
     let event = &held.offered.event;
     let terms = if basket.id.is_season() {
-        html! { p { (cx.t("checkout.season_terms")) } }
+        html! { p { (cx.t("checkout.season_terms")) " " (cx.t("after.return.season_hint")) } }
     } else {
         terms::of_hold(cx, event.event_id, &basket.id.hold, &event.time_zone).await
     };
@@ -106,9 +106,9 @@ pub fn totals(cx: &Context, basket: &Basket, held: &Held) -> Markup {
                 b { (cx.title(&offered.event)) } br;
                 span.muted {
                     @if held.trip.is_some() && offered.event.starts_at_ms != 0 {
-                        (cx.date(offered.event.starts_at_ms, &offered.event.time_zone))
+                        (cx.date(held.dated_event.starts_at_ms, &offered.event.time_zone))
                     } @else {
-                        (cx.when(&offered.event))
+                        (cx.when(&held.dated_event))
                     }
                 }
             }

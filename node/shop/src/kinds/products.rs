@@ -23,6 +23,8 @@ pub struct Product {
     is_seated: bool,
     pub is_add_on: bool,
     is_on_sale: bool,
+    /// False for what is sold beside time slots, such as a yearly card.
+    can_be_preset: bool,
     next_batch_ms: u64,
     /// The seats of each table, if all tables have the same number.
     table_size: Option<usize>,
@@ -73,6 +75,7 @@ pub fn list(
         };
         stocks.extend(parts.keys().copied().map(unrestricted));
     }
+    let has_slots = stocks.iter().any(|stock| stock.starts_ms > 0);
     stocks.retain(|stock| stock.starts_ms == 0 || Some(stock.starts_ms) == slot_ms);
     stocks.sort_by_key(|stock| (stock.kind() == SectionKind::Addition, stock.starts_ms == 0));
     let mut products: Vec<Product> = Vec::new();
@@ -111,6 +114,7 @@ pub fn list(
                     note: note(visit, stock, is_seated),
                     table_size: sizes.first().copied().filter(|_| sizes.len() == 1),
                     is_seated,
+                    can_be_preset: !has_slots || stock.starts_ms > 0,
                     is_add_on: stock.kind() == SectionKind::Addition,
                     category,
                     prices: prices(visit, sold, stock.section),
@@ -217,7 +221,7 @@ pub fn cards(visit: &Visit, products: &[Product]) -> Markup {
                 }
                 ul.list {
                     @for (at, price) in product.prices.iter().enumerate() {
-                        @let preset = if products.len() == 1 && at == 0 { product.table_size.unwrap_or(1) } else { 0 };
+                        @let preset = if products.len() == 1 && at == 0 && product.can_be_preset { product.table_size.unwrap_or(1) } else { 0 };
                         (row(visit, product, price, preset as u32))
                     }
                 }

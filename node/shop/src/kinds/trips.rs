@@ -65,6 +65,10 @@ pub fn chooser(visit: &Visit, line: &api::GetInventoryResponse) -> Markup {
             }
         }
         @if let Some((from, to)) = ends {
+            // The train may be late, so the trip stays on sale.
+            @if crate::timetable::stop_ms(&visit.offered.event, line, from).is_some_and(|at_ms| at_ms < now_ms() as i64) {
+                (ui::notice(Tone::Warning, cx.t("kinds.departed")))
+            }
             p.row {
                 (ui::icon("train"))
                 b { (visit.name(&line.stops[from])) " → " (visit.name(&line.stops[to])) }

@@ -123,7 +123,13 @@ impl Writer<'_> {
             .and_then(|purchase| purchase.refund_until_ms)
             .unwrap_or(self.facts.at_ms);
         let mut closing = Vec::new();
+        let keeps_fees = !terms.refunds_fees && bill.fees.iter().any(|(_, amount)| *amount > 0);
+        let is_season = purchase.is_some_and(|purchase| purchase.is_season);
         for (end_ms, tier) in terms.refunds.iter().filter(|(end_ms, _)| *end_ms > from_ms) {
+            // A season ticket is refunded in full or not at all.
+            if is_season && (keeps_fees || tier.share_ppm < WHOLE_PPM || tier.fee > 0) {
+                continue;
+            }
             if *end_ms == u64::MAX {
                 lines.push(language.text("terms.any_time").to_owned());
                 break;
@@ -158,7 +164,7 @@ impl Writer<'_> {
         if lines.is_empty() {
             return vec![language.text("terms.none").to_owned()];
         }
-        if !terms.refunds_fees && bill.fees.iter().any(|(_, amount)| *amount > 0) {
+        if keeps_fees {
             closing.push(language.text("terms.fees_kept"));
         }
         if bill.premium > 0 {

@@ -77,10 +77,12 @@ impl Writer<'_> {
             .iter()
             .map(|(section, at_ms)| (*at_ms, Some(*section)));
         let mut starts = BTreeMap::from_iter(own);
-        // A ticket with no times at all, such as an add-on, goes with the others.
+        // A ticket with no times at all, such as an add-on, goes with the others. A pass does not.
         let mut terms = facts.tickets.iter().map(|one| &one.terms);
         if starts.is_empty()
-            || terms.any(|terms| terms.own_start_ms.is_none() && terms.has_entry_times())
+            || terms.any(|terms| {
+                terms.own_start_ms.is_none() && (terms.is_pass || terms.has_entry_times())
+            })
         {
             let listed_ms = self
                 .head
