@@ -143,6 +143,31 @@ pub(crate) fn group(
     })
 }
 
+pub(crate) fn entry_period(
+    sale: &Sale,
+    section: u16,
+    ticket_type: &str,
+) -> Option<proto::channel::v1::EntryPeriod> {
+    let rules = sale.policy().entry.ways.iter().filter(|rule| {
+        (rule.sections.is_empty() || rule.sections.contains(&section))
+            && (rule.types.is_empty()
+                || rule
+                    .types
+                    .iter()
+                    .any(|it| it.eq_ignore_ascii_case(ticket_type)))
+    });
+    let from_ms = rules.clone().map(|rule| rule.from_ms).min().unwrap_or(0);
+    let ends = rules.map(|rule| rule.until_ms);
+    let until_ms = ends.max_by_key(|at_ms| (*at_ms == 0, *at_ms)).unwrap_or(0);
+    let is_add_on = sale
+        .inventory()
+        .additions
+        .iter()
+        .any(|it| it.section == section);
+    (from_ms > 0 || until_ms > 0 || !is_add_on)
+        .then_some(proto::channel::v1::EntryPeriod { from_ms, until_ms })
+}
+
 /// Returns a trip by the names of its stops.
 pub(crate) fn trip_message(sale: &Sale, Trip { from, to }: Trip) -> Option<pb::Trip> {
     let stop = |at: u16| {

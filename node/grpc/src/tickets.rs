@@ -27,7 +27,7 @@ use tickets::{EventKey, TicketId, svg};
 use tokio::time::Instant;
 use tonic::{Request, Response, Status};
 
-use crate::inventory::trip_message;
+use crate::inventory::{entry_period, trip_message};
 use crate::output::DRAWN_MAX;
 use crate::reads::{self, Consistency, Location};
 use crate::sales::{Sales, proved, read_id};
@@ -89,6 +89,7 @@ impl Tickets {
                             trip,
                             slot.map_or(0, |slot| slot.starts_ms),
                             sale.departs_ms(ticket.place.section).unwrap_or(0),
+                            entry_period(sale, ticket.place.section, sale.bearer(ticket).kind),
                         );
                         (ticket.number, (sale.places_of_ticket(ticket), when))
                     });
@@ -149,7 +150,8 @@ impl Tickets {
         let seats = self.seats(&replica, &places, until).await?;
         let code = move || {
             let tickets = kept.iter().zip(seats).zip(whens).map(
-                |((ticket, seats), (trip, slot_starts_ms, departs_ms))| Ticket {
+                |((ticket, seats), (trip, slot_starts_ms, departs_ms, entry))| Ticket {
+                    entry,
                     seat: seats.first().cloned(),
                     also: seats.into_iter().skip(1).collect(),
                     trip,

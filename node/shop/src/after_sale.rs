@@ -14,8 +14,9 @@ mod resell;
 mod reservation;
 
 use crate::offer::{self, Offered};
-use crate::order_link::{Order, at_ticket_time, place, ticket_title};
+use crate::order_link::{Order, place, ticket_title};
 use crate::prelude::*;
+use crate::timetable::at_ticket_time;
 use crate::{sign_in, terms};
 
 /// The engine reports what may be done with this many tickets of an order.
@@ -195,7 +196,7 @@ impl<'a> Change<'a> {
         let cx = self.cx;
         let body = html! {
             h1 { (title) }
-            (ui::event_header(cx, &at_ticket_time(Arc::new(self.offered.event.clone()), &self.order.tickets)))
+            (ui::event_header(cx, &at_ticket_time(&self.offered.event, &self.order.tickets)))
             @if let Some(error) = &self.error { (ui::notice(Tone::Danger, error)) }
             (body)
             p { a.button.quiet href=(cx.url(self.path(""))) { (ui::icon("left")) (cx.t("after.back")) } }

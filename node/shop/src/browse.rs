@@ -23,6 +23,7 @@ pub fn routes(routes: &mut Routes) {
     routes.public("/e/{event}", 5, event::page);
     routes.public("/e/{event}/event.ics", 5, calendar::event);
     routes.public("/e/{event}/sale.ics", 5, calendar::sale);
+    routes.get("/o/{token}/event.ics", calendar::order);
     routes.get("/e/{event}/remind", reminder::page);
     routes.post("/e/{event}/remind", reminder::ask);
     routes.public("/embed", 10, embed::list);

@@ -124,6 +124,7 @@ fn form(visit: &Visit, products: &[Product], problem: Option<&Problem>) -> Marku
     let order_fee = products
         .iter()
         .flat_map(|product| &product.prices)
+        .filter(|price| price.total != Some(0))
         .map(|price| price.order_fees)
         .max();
     let total = html! {
@@ -196,4 +197,5 @@ async fn hold(
         },
     )
     .await
+    .map_err(|error| products::name_shortage(&visit.cx, products, error))
 }

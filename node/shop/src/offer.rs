@@ -76,6 +76,18 @@ impl Offered {
             && event.waiting_room.is_none()
     }
 
+    /// Returns whether every ticket on public sale costs nothing.
+    pub fn is_free(&self) -> bool {
+        let mut prices = self
+            .offer
+            .categories
+            .iter()
+            .flat_map(|it| &it.prices)
+            .peekable();
+        prices.peek().is_some()
+            && prices.all(|it| it.total == 0 && it.sections.iter().all(|it| it.total == 0))
+    }
+
     fn listed_name(&self, language: Language, name: &str) -> Option<&str> {
         let texts = self.event.listing.iter().flat_map(|listing| &listing.texts);
         let mut names = texts
@@ -197,7 +209,7 @@ pub fn price_table(cx: &Context, offered: &Offered) -> Markup {
             @for category in priced.clone().take(CATEGORIES_MAX) { (category_row(cx, offered, category)) }
         }
         p.small.muted {
-            (cx.t("offer.all_in"))
+            @if !offered.is_free() { (cx.t("offer.all_in")) }
             @if order_fee > 0 { " " (cx.tf("offer.order_fee", &[("fee", &offered.amount(cx, order_fee))])) }
             @if priced.count() > CATEGORIES_MAX { " " (cx.t("offer.more_categories")) }
         }

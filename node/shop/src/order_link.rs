@@ -219,18 +219,6 @@ pub async fn tickets(
     }
 }
 
-/// Returns the event with the times of these tickets, if each has a time slot or a departure.
-pub fn at_ticket_time(mut event: Arc<api::Event>, tickets: &[api::Ticket]) -> Arc<api::Event> {
-    let times = tickets
-        .iter()
-        .map(|it| it.slot_starts_ms.max(it.departs_ms) as i64);
-    if let (Some(first @ 1..), Some(last)) = (times.clone().min(), times.max()) {
-        let own = Arc::make_mut(&mut event);
-        (own.starts_at_ms, own.ends_at_ms) = (first, last + 1);
-    }
-    event
-}
-
 pub fn last_segment(url: &str) -> &str {
     url.rsplit('/').next().unwrap_or_default()
 }

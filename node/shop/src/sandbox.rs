@@ -65,7 +65,7 @@ async fn show(cx: Context) -> Reply {
         button.button.quiet.wide name="choice" value="abandon" { (cx.t("sandbox.abandon")) }
     };
     let body = html! {
-        (ui::event_header(&cx, &offered.event))
+        p.center { b { (cx.title(&offered.event)) } }
         section.card.center {
             h1 { (cx.t("sandbox.name")) }
             p.figure { (total) }

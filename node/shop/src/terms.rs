@@ -95,8 +95,11 @@ async fn render(
     };
     let is_of_event = terms.tickets.iter().all(|set| set.places.is_empty());
     let mut final_types = Vec::new();
-    let mut has_fees = true;
+    let (mut has_fees, mut is_free) = (true, false);
     if let Ok(offered) = offer::load(cx, event_id).await {
+        // An order may have been paid for before the event became free.
+        let mut tiers = terms.tickets.iter().flat_map(|set| &set.refunds);
+        is_free = offered.is_free() && tiers.all(|tier| tier.refund.unwrap_or(0) == 0);
         // Types that are not on public sale stay unnamed.
         for public in &offered.offer.ticket_types {
             if is_of_event
@@ -123,16 +126,18 @@ async fn render(
         terms,
         zone,
         has_fees,
+        is_free,
     };
     let transfer = match terms.transfer() {
         api::TransferTerms::Unspecified | api::TransferTerms::None => cx.t("terms.personal"),
         api::TransferTerms::Gift => cx.t("terms.gift"),
+        api::TransferTerms::FaceValue if is_free => cx.t("terms.pass_on"),
         api::TransferTerms::FaceValue => cx.t("terms.face_value"),
         api::TransferTerms::Free => cx.t("terms.free"),
     };
     html! {
         ul.facts.terms {
-            @if let Some(until_ms) = terms.full_refund_until_ms {
+            @if let Some(until_ms) = terms.full_refund_until_ms.filter(|_| !is_free) {
                 li { (ui::icon("calendar")) span { (cx.tf("terms.postponed", &[("time", &cx.date_time(until_ms, zone))])) } }
             }
             @for set in &terms.tickets { (writer.tickets(set)) }
@@ -149,6 +154,7 @@ struct Writer<'a> {
     terms: &'a api::GetTermsResponse,
     zone: &'a str,
     has_fees: bool,
+    is_free: bool,
 }
 
 impl Writer<'_> {
@@ -163,7 +169,11 @@ impl Writer<'_> {
         };
         html! {
             @if terms.tickets.len() > 1 { li { b { (cx.tf(which, &[("places", &places.join(cx.t("terms.comma")))])) } } }
-            @if let Some(last) = set.refunds.last() {
+            @if self.is_free {
+                @if let Some(last) = set.refunds.last() {
+                    li { (ui::icon("undo")) span { (self.sentence("terms.return_unpaid", last)) } }
+                }
+            } @else if let Some(last) = set.refunds.last() {
                 @for (at, tier) in (1..).zip(&set.refunds) {
                     li { (ui::icon("undo")) span {
                         (self.refund(tier))
@@ -196,6 +206,9 @@ impl Writer<'_> {
     }
 
     fn exchange(&self, tier: &api::RefundTier) -> String {
+        if self.is_free && tier.fee == 0 {
+            return self.sentence("terms.exchange_unpaid", tier);
+        }
         let sentence = self.sentence(
             if tier.fee > 0 {
                 "terms.exchange_fee"

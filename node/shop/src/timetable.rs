@@ -1,7 +1,9 @@
-//! The times at which a train calls at its stops, and at which held tickets start.
+//! The times at which a train calls at its stops, and at which tickets start and end.
 
 use crate::offer::Offered;
 use crate::prelude::*;
+
+const DAY_MS: i64 = 24 * 3_600_000;
 
 /// Returns the time at a stop, with its date if the train has run past midnight.
 pub fn time(
@@ -46,13 +48,17 @@ pub fn stop_ms(event: &api::Event, line: &api::GetInventoryResponse, stop: usize
     (event.starts_at_ms != 0).then(|| event.starts_at_ms + i64::from(*minutes) * 60_000)
 }
 
-/// Returns the event with the times of a hold's slots or departure, if it has any.
+/// Returns the event with the times of a hold's days, slots or departure, if it has any.
 pub async fn at_held_time(
     cx: &Context,
     offered: &Offered,
     hold: &api::GetHoldResponse,
 ) -> api::Event {
-    let mut event = offered.event.clone();
+    let entries = hold.tickets.iter().filter_map(|ticket| ticket.entry);
+    let mut event = spanning(
+        &offered.event,
+        entries.map(|entry| entry_times(&offered.event, entry)),
+    );
     let request = api::GetInventoryRequest {
         event_id: event.event_id,
         trip: None,
@@ -65,7 +71,7 @@ pub async fn at_held_time(
                 .stops
                 .iter()
                 .position(|it| *it == trip.from_stop)?;
-            stop_ms(&event, &inventory, stop)
+            stop_ms(&offered.event, &inventory, stop)
         });
         let slots = inventory.sections.iter().filter(|slot| {
             slot.starts_ms > 0 && hold.tickets.iter().any(|it| it.section == slot.section)
@@ -76,4 +82,74 @@ pub async fn at_held_time(
         }
     }
     event
+}
+
+/// Returns the event with the times of these tickets.
+pub fn at_ticket_time(event: &api::Event, tickets: &[api::Ticket]) -> api::Event {
+    spanning(
+        event,
+        tickets.iter().filter_map(|it| ticket_times(event, it)),
+    )
+}
+
+/// Returns a ticket's start and end, or `None` if it goes with the other tickets.
+pub fn ticket_times(event: &api::Event, ticket: &api::Ticket) -> Option<(i64, i64)> {
+    match ticket.slot_starts_ms.max(ticket.departs_ms) as i64 {
+        0 => Some(entry_times(event, ticket.entry?)),
+        at_ms => Some((at_ms, at_ms + 1)),
+    }
+}
+
+fn entry_times(event: &api::Event, entry: api::EntryPeriod) -> (i64, i64) {
+    let start = event.starts_at_ms.max(entry.from_ms as i64);
+    let ends = [event.ends_at_ms, entry.until_ms as i64];
+    // On a single evening, the last admission is not the end.
+    if start == event.starts_at_ms && ends.iter().all(|end| end.saturating_sub(start) <= DAY_MS) {
+        return (start, event.ends_at_ms);
+    }
+    (
+        start,
+        ends.into_iter()
+            .filter(|end| *end > start)
+            .min()
+            .unwrap_or(start + 1),
+    )
+}
+
+fn spanning(event: &api::Event, times: impl Iterator<Item = (i64, i64)>) -> api::Event {
+    let mut event = event.clone();
+    if let Some(span) = times.reduce(|a, b| (a.0.min(b.0), a.1.max(b.1))) {
+        (event.starts_at_ms, event.ends_at_ms) = span;
+    }
+    event
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn entry_times_narrow_a_festival_but_not_an_evening() {
+        const HOUR_MS: i64 = DAY_MS / 24;
+        for (case, event_end, (from, until), expected) in [
+            ("evening", 15, (11, 13), (12, 15)),
+            ("evening without an end", 0, (11, 13), (12, 0)),
+            ("first day", 72, (11, 26), (12, 26)),
+            ("second day", 72, (36, 50), (36, 50)),
+            ("pass", 72, (0, 74), (12, 72)),
+            ("no rules", 72, (0, 0), (12, 72)),
+        ] {
+            let event = api::Event {
+                starts_at_ms: 12 * HOUR_MS,
+                ends_at_ms: event_end * HOUR_MS,
+                ..Default::default()
+            };
+            let entry = api::EntryPeriod {
+                from_ms: from * HOUR_MS as u64,
+                until_ms: until * HOUR_MS as u64,
+            };
+            let (start, end) = entry_times(&event, entry);
+            assert_eq!((start / HOUR_MS, end / HOUR_MS), expected, "{case}");
+        }
+    }
 }

@@ -110,6 +110,55 @@ check(14, "a pass is bought with camping, which is refused alone", async ({ clus
   assert.equal(await finish(page, cluster, id, "159.00"), 2);
 });
 
+check(14, "a day ticket shows its own day", async ({ cluster, language, url, tab }) => {
+  const id = await cluster.event({
+    ...FESTIVAL,
+    name: `Day tickets (${language})`,
+    starts: `${day(20)}T10:11:00Z`,
+    policy: `entry = [{ sections = "Friday" }, { sections = "Saturday", from = ${day(21)}T10:22:00Z, until = ${day(21)}T22:00:00Z }]`,
+  });
+  const page = await tab({ javaScriptEnabled: false });
+  const showsSaturday = async (selector) => assert.match(await page.innerText(selector), /1[12]:22/);
+  await page.goto(url(`/e/${id}/tickets`));
+  await stepper(page, "Saturday").fill("1");
+  await page.click("#continue");
+  await showsSaturday(".event-header");
+  await checkOut(page);
+  await pay(page);
+  await showsSaturday(".ticket");
+  const link = async (selector) => new URL(await page.getAttribute(selector, "href"), page.url()).href;
+  const calendar = await (await page.request.get(await link("a[href$='event.ics']"))).text();
+  const date = day(21).replaceAll("-", "");
+  assert.deepEqual(calendar.match(/DT(START|END):\w+/g), [`DTSTART:${date}T102200Z`, `DTEND:${date}T220000Z`]);
+  await page.goto(await link(".ticket a[href*='/t/']"));
+  await showsSaturday(".ticket");
+  await page.goto(url("/orders"));
+  await showsSaturday("main a[href*='/o/']");
+});
+
+check(14, "a free event mentions no money, and a shortage names its section", async ({ cluster, url, tab, text }) => {
+  const id = await cluster.event({
+    plan: `${FLOOR}\n[[section]]\nname = "Balcony"\nplaces = 1`,
+    prices: 'currency = "EUR"\ntype = [{ id = "adult" }]\nprices = { Floor = { adult = 0 }, Balcony = { adult = 0 } }',
+  });
+  const page = await tab();
+  const mentionsNoMoney = async () => assert.doesNotMatch(await page.innerText("main"), /\bfees\b|refund|税|服务费|票款|退款/i);
+  for (const path of [`/e/${id}`, `/e/${id}/tickets`]) {
+    await page.goto(url(path));
+    await mentionsNoMoney();
+  }
+  // The page is as it was when more were left.
+  await stepper(page, "Balcony").evaluate((input) => input.setAttribute("max", "2"));
+  for (const section of ["Floor", "Balcony"]) await stepper(page, section).fill("2");
+  await page.click("#continue");
+  const problem = text("refusal.SOLD_OUT_few", { free: 1 });
+  await page.getByText(text("kinds.shortage", { names: "Balcony", problem }), { exact: true }).waitFor();
+  await stepper(page, "Balcony").fill("1");
+  await page.click("#continue");
+  await page.waitForSelector("#checkout");
+  await mentionsNoMoney();
+});
+
 check(14, "a time slot is chosen from a calendar", async ({ cluster, language, url, tab }) => {
   const id = await cluster.event({
     name: `Museum (${language})`,

@@ -30,6 +30,14 @@ impl Unnamed {
             .collect();
         codes.sort_unstable();
         codes.dedup();
+        let ticket_type = |index: usize| {
+            let priced = priced.as_ref()?;
+            let kind = priced.price.tickets.get(index)?.kind;
+            Some(priced.by.list.types.get(usize::from(kind))?.id.as_str())
+        };
+        let tickets = details.tickets.iter().enumerate().map(|(index, ticket)| {
+            ticket_message(sale, ticket, ticket_type(index).unwrap_or_default())
+        });
         let response = pb::GetHoldResponse {
             hold_id: output::id(hold.id.0),
             buyer: output::id(hold.buyer.0),
@@ -38,7 +46,7 @@ impl Unnamed {
             now_ms,
             seats: output::runs(&hold.seats),
             names: Vec::new(),
-            tickets: details.tickets.iter().map(ticket_message).collect(),
+            tickets: tickets.collect(),
             trip: trip.map(|(trip, line)| pb::Trip {
                 from_stop: line.stops[usize::from(trip.from)].clone(),
                 to_stop: line.stops[usize::from(trip.to)].clone(),
@@ -94,12 +102,13 @@ impl Unnamed {
     }
 }
 
-fn ticket_message(ticket: &HeldTicket) -> pb::HeldTicket {
+fn ticket_message(sale: &Sale, ticket: &HeldTicket, ticket_type: &str) -> pb::HeldTicket {
     pb::HeldTicket {
         section: ticket.place.section.into(),
         seat: (!ticket.is_standing).then_some(ticket.place.seat),
         category: ticket.category.into(),
         is_add_on: ticket.is_add_on,
         name: None,
+        entry: crate::inventory::entry_period(sale, ticket.place.section, ticket_type),
     }
 }

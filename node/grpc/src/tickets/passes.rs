@@ -186,7 +186,9 @@ fn face(event: EventEntry, ticket: Ticket) -> Result<Face, Status> {
         number: seat.first,
     });
     let starts_ms = match ticket.slot_starts_ms.max(ticket.departs_ms) {
-        0 => event.starts_at_ms,
+        0 => event
+            .starts_at_ms
+            .max(ticket.entry.map_or(0, |entry| entry.from_ms as i64)),
         slot_ms => slot_ms as i64,
     };
     Ok(Face {
@@ -197,7 +199,7 @@ fn face(event: EventEntry, ticket: Ticket) -> Result<Face, Status> {
         address,
         // A time slot does not last until the end of the event.
         ends_at: ends_at_ms
-            .filter(|_| ticket.slot_starts_ms == 0)
+            .filter(|at_ms| ticket.slot_starts_ms == 0 && *at_ms > starts_ms)
             .map(|at_ms| zone.local(at_ms).to_string()),
         city: listing.city.clone(),
         starts_at: (starts_ms != 0).then(|| zone.local(starts_ms).to_string()),

@@ -1,25 +1,44 @@
-//! Calendar files (RFC 5545) for an event, and for the opening of its sale.
+//! Calendar files (RFC 5545) for an event, an order, and the opening of a sale.
+
+use std::collections::BTreeMap;
 
 use crate::format::zoned;
 use crate::offer;
+use crate::order_link::Order;
 use crate::prelude::*;
+use crate::timetable::ticket_times;
 
 const LINE_BYTES_MAX: usize = 75;
 
 pub async fn event(cx: Context) -> Reply {
     let offered = offer::requested(&cx).await?;
-    let event = &offered.event;
+    visits(&cx, &offered.event, &[])
+}
+
+pub async fn order(cx: Context) -> Reply {
+    let order = Order::open(&cx).await?;
+    let event = cx.event(order.link.event_id).await?;
+    visits(&cx, &event, &order.tickets)
+}
+
+/// Has an entry for each time at which a ticket starts, or else one for the event.
+fn visits(cx: &Context, event: &api::Event, tickets: &[api::Ticket]) -> Reply {
+    let mut times = BTreeMap::new();
+    for (start, end) in tickets.iter().filter_map(|it| ticket_times(event, it)) {
+        let latest = times.entry(start).or_insert(end);
+        *latest = end.max(*latest);
+    }
+    if times.is_empty() {
+        times.insert(event.starts_at_ms, event.ends_at_ms);
+    }
     let place = [cx.place(event), event.address.clone()];
     let place: Vec<_> = place.into_iter().filter(|part| !part.is_empty()).collect();
-    let mut lines = vec![
+    let lines = [
         format!("SUMMARY:{}", escape(cx.title(event))),
         format!("LOCATION:{}", escape(&place.join(", "))),
         format!("DESCRIPTION:{}", escape(cx.description(event))),
     ];
-    if event.ends_at_ms > event.starts_at_ms {
-        lines.push(format!("DTEND:{}", stamp(event.ends_at_ms)));
-    }
-    file(&cx, event, "event", event.starts_at_ms, &lines)
+    file(cx, event, "event", &times, &lines)
 }
 
 pub async fn sale(cx: Context) -> Reply {
@@ -32,19 +51,50 @@ pub async fn sale(cx: Context) -> Reply {
         &cx,
         event,
         "sale",
-        event.sale_opens_at_ms as i64,
+        &[(event.sale_opens_at_ms as i64, 0)].into(),
         &[format!("SUMMARY:{title}"), alarm],
     )
 }
 
-fn file(cx: &Context, event: &api::Event, name: &str, starts_ms: i64, lines: &[String]) -> Reply {
-    if starts_ms == 0 {
+fn file(
+    cx: &Context,
+    event: &api::Event,
+    name: &str,
+    times: &BTreeMap<i64, i64>,
+    lines: &[String],
+) -> Reply {
+    if times.contains_key(&0) {
         return Err(Error::NotFound);
     }
     let id = event.event_id;
-    let text = format!(
-        "BEGIN:VCALENDAR\nVERSION:2.0\nPRODID:-//Onsale//Shop//EN\nBEGIN:VEVENT\nUID:{name}-{id}@{host}\nDTSTAMP:{now}\n\
-         DTSTART:{start}\nSTATUS:{status}\nURL:{url}\n{lines}\nEND:VEVENT\nEND:VCALENDAR",
+    let mut parts = vec!["BEGIN:VCALENDAR\nVERSION:2.0\nPRODID:-//Onsale//Shop//EN".to_owned()];
+    for (&start, &end) in times {
+        let uid = if name == "event" && start != event.starts_at_ms {
+            format!("{name}-{id}-{start}")
+        } else {
+            format!("{name}-{id}")
+        };
+        parts.push(entry(cx, event, &uid, (start, end), lines));
+    }
+    let text = parts.join("\n") + "\nEND:VCALENDAR";
+    Ok(Response::new("text/calendar; charset=utf-8", fold(&text))
+        .download(&format!("{name}-{id}.ics")))
+}
+
+fn entry(
+    cx: &Context,
+    event: &api::Event,
+    uid: &str,
+    (starts_ms, ends_ms): (i64, i64),
+    lines: &[String],
+) -> String {
+    let (id, mut lines) = (event.event_id, lines.to_vec());
+    if ends_ms / 1000 > starts_ms / 1000 {
+        lines.push(format!("DTEND:{}", stamp(ends_ms)));
+    }
+    format!(
+        "BEGIN:VEVENT\nUID:{uid}@{host}\nDTSTAMP:{now}\n\
+         DTSTART:{start}\nSTATUS:{status}\nURL:{url}\n{lines}\nEND:VEVENT",
         host = cx.origin().rsplit('/').next().unwrap_or_default(),
         now = stamp(now_ms() as i64),
         start = stamp(starts_ms),
@@ -55,9 +105,7 @@ fn file(cx: &Context, event: &api::Event, name: &str, starts_ms: i64, lines: &[S
         },
         url = cx.absolute_url(format!("/e/{id}")),
         lines = lines.join("\n"),
-    );
-    Ok(Response::new("text/calendar; charset=utf-8", fold(&text))
-        .download(&format!("{name}-{id}.ics")))
+    )
 }
 
 fn stamp(at_ms: i64) -> String {

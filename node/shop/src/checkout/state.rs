@@ -30,7 +30,7 @@ pub struct Held {
     /// What the buyer's voucher pays.
     pub credit: i64,
     pub offered: Arc<Offered>,
-    /// The event with the time of the held slot or departure.
+    /// The event with the time of the held day, slot or departure.
     pub dated_event: api::Event,
     /// The stops and times of a train trip.
     pub trip: Option<String>,

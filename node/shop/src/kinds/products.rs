@@ -324,6 +324,32 @@ pub fn lines(cx: &Context, products: &[Product]) -> Result<Vec<api::HoldLine>, E
     Ok(lines)
 }
 
+/// Names the product of which too few are left. The engine gives only their number.
+pub fn name_shortage(cx: &Context, products: &[Product], error: Error) -> Error {
+    let refusal = match &error {
+        Error::Refused(refusal) if refusal.is("SOLD_OUT") => refusal,
+        _ => return error,
+    };
+    let free = refusal.number("free").unwrap_or(0);
+    let mut short = Vec::from_iter(products.iter().filter(|product| {
+        let counts = product
+            .prices
+            .iter()
+            .filter_map(|price| count(cx, &product.field(&price.ticket_type)).ok());
+        counts.map(i64::from).sum::<i64>() > free
+    }));
+    if short.iter().any(|it| i64::from(it.left) == free) {
+        short.retain(|it| i64::from(it.left) == free);
+    } else if short.len() != 1 {
+        return error;
+    }
+    let names = Vec::from_iter(short.iter().map(|it| it.name.as_str())).join(cx.t("terms.comma"));
+    Error::Invalid(cx.tf(
+        "kinds.shortage",
+        &[("names", &names), ("problem", &cx.explain(refusal))],
+    ))
+}
+
 /// Returns the total of the posted steppers at the prices that the form showed, if it showed all of them.
 pub fn shown_total(cx: &Context) -> Option<i64> {
     let (mut total, mut order_fees) = (0_i64, 0);

@@ -288,7 +288,7 @@ fn seat_form(visit: &Visit, party: u32, choices: &[Choice], problem: Option<&Pro
                 input type="hidden" name={ "shown." (choice.value) } value=[choice.total];
             }
         }
-        p.small.muted { @if checked.total.is_some() { (cx.t("kinds.all_in")) } @else { (cx.t("kinds.price_later")) } }
+        p.small.muted { @if checked.total > Some(0) { (cx.t("kinds.all_in")) } @else if checked.total.is_none() { (cx.t("kinds.price_later")) } }
         (visit.submit(problem, html! {}))
     };
     cx.form(visit.url("season", &[]), body)

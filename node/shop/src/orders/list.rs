@@ -3,9 +3,10 @@
 use futures::future::join_all;
 
 use super::{confirmation, ending, event, recent, sign_in_pages};
-use crate::order_link::{OrderLink, at_ticket_time, last_segment, tickets};
+use crate::order_link::{OrderLink, last_segment, tickets};
 use crate::prelude::*;
 use crate::sign_in;
+use crate::timetable::at_ticket_time;
 
 /// Each list searches every event.
 const LISTS: Limit = Limit::new("order_lists", 30, Duration::from_secs(60));
@@ -48,7 +49,7 @@ impl Entry {
         if is_timed && listed.ticket_count > 0 {
             let places = Vec::from_iter((listed.gift_place > 0).then_some(listed.gift_place));
             let tickets = tickets(cx, event_id, order.order_id.clone(), places).await;
-            event = at_ticket_time(event, &tickets.unwrap_or_default());
+            event = Arc::new(at_ticket_time(&event, &tickets.unwrap_or_default()));
         }
         Entry {
             event,
@@ -128,7 +129,7 @@ async fn of_buyer(cx: &Context, email: &str) -> Result<Markup, Error> {
     upcoming.sort_by_key(|entry| entry.event.starts_at_ms);
     Ok(html! {
         div.row.between {
-            p.muted { (cx.tf("sign_in.current", &[("email", &email)])) }
+            p.muted.grow { (cx.tf("sign_in.current", &[("email", &email)])) }
             (cx.form(cx.url("/sign-out"), html! { button.button.small { (cx.t("sign_in.sign_out")) } }))
         }
         @if upcoming.is_empty() && earlier.is_empty() {

@@ -6,6 +6,7 @@ use super::{confirmation, ending, event, invoice, recent, ticket_card};
 use crate::order_link::{Order, OrderLink, place, ticket_title};
 use crate::prelude::*;
 use crate::terms;
+use crate::timetable::at_ticket_time;
 
 /// The page of one order. `path` is its own, with the language.
 struct View<'a> {
@@ -211,7 +212,7 @@ impl View<'_> {
             .iter()
             .partition(|ticket| ticket.rotating.is_some());
         html! {
-            @if own.is_empty() && !others.is_empty() { (ui::event_header(cx, self.event)) }
+            @if own.is_empty() && !others.is_empty() { (ui::event_header(cx, &at_ticket_time(self.event, &self.order.tickets))) }
             @if !own.is_empty() { div.tickets { @for ticket in own { (self.ticket(ticket)) } } }
             @for ticket in others {
                 section.card.no-print {
@@ -260,8 +261,8 @@ impl View<'_> {
                         button.js-only type="button" data-print { (ui::icon("print")) (cx.t("orders.print")) }
                         p.no-js-only { (ui::icon("print")) (cx.t("orders.print_hint")) }
                     }
-                    @if self.event.starts_at_ms != 0 && order.tickets.iter().all(|ticket| ticket.slot_starts_ms == 0 && ticket.trip.is_none()) {
-                        a href=(cx.url(format!("/e/{}/event.ics", self.event.event_id))) { (ui::icon("calendar")) (cx.t("orders.calendar")) }
+                    @if self.event.starts_at_ms != 0 && order.tickets.iter().all(|ticket| ticket.trip.is_none() || ticket.departs_ms > 0) {
+                        a href={ (self.path) "/event.ics" } { (ui::icon("calendar")) (cx.t("orders.calendar")) }
                     }
                     a href=(cx.url(format!("/e/{}", self.event.event_id))) { (ui::icon("info")) (cx.t("orders.event")) }
                     @if details.tickets.iter().any(|ticket| ticket.can_exchange) {

@@ -3,6 +3,7 @@
 use super::qr;
 use crate::order_link::ticket_title;
 use crate::prelude::*;
+use crate::timetable::at_ticket_time;
 
 /// A ticket without a holder shows the buyer's name, if that is given. `code` goes in the middle, and `buttons` at the end.
 pub fn card(
@@ -16,10 +17,7 @@ pub fn card(
     for seat in &mut additions {
         seat.section = cx.name(event, &seat.section).to_owned();
     }
-    let when = match ticket.slot_starts_ms.max(ticket.departs_ms) {
-        0 => cx.when(event),
-        at_ms => cx.date_time(at_ms, &event.time_zone),
-    };
+    let when = cx.when(&at_ticket_time(event, std::slice::from_ref(ticket)));
     let included = Vec::from_iter(
         additions
             .iter()

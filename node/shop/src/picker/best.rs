@@ -50,7 +50,7 @@ pub fn render(form: &Form<'_>, plan: Option<&Plan>) -> Markup {
             } }
         }
         fieldset.choices {
-            legend { (if form.picker.hide_prices { cx.t("seats.where") } else { cx.t("seats.prices") }) }
+            legend { (if form.picker.hide_prices || form.offered.is_free() { cx.t("seats.where") } else { cx.t("seats.prices") }) }
             @for entry in &entries {
                 label.choice {
                     input type="radio" name="category" value=(entry.area.value()) checked[checked == Some(entry.area)]
