@@ -116,7 +116,13 @@ async fn page(cx: Context) -> Reply {
         (trips::timetable(&visit, &inventory))
     };
     let header = ui::event_header(&cx, &visit.offered.event);
-    visit.show(header, cx.t("kinds.title"), problem, body).await
+    let is_gone = visit.is_open && visit.offered.offer.tickets == 0 && inventory.stops.is_empty();
+    let title = if is_gone && products.iter().map(|product| product.left).max() == Some(0) {
+        "seats.none_left"
+    } else {
+        "kinds.title"
+    };
+    visit.show(header, cx.t(title), problem, body).await
 }
 
 fn form(visit: &Visit, products: &[Product], problem: Option<&Problem>) -> Markup {

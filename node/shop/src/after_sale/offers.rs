@@ -47,7 +47,7 @@ pub async fn list(cx: Context) -> Reply {
                     li {
                         (label(&cx, &offered, &plan, offer))
                         a.button.primary[!offer.is_taken] href=(cx.url(format!("/e/{event_id}/resale/{}", offer.ticket))) {
-                            span.sr-only { (cx.t("after.offers.buy")) " " } (money(&cx, &offered, offer.total))
+                            (cx.t("after.offers.buy")) " " (money(&cx, &offered, offer.total))
                         }
                     }
                 }
@@ -169,7 +169,7 @@ async fn form(cx: &Context, offered: &Offered, person: &Person<'_>) -> Result<Ma
         }
         section.card {
             h2 { (cx.t("checkout.summary")) }
-            div.stack.tight.small {
+            div.stack.tight.small.muted {
                 (terms)
                 p { (cx.t("after.offers.terms")) " " @if event.starts_at_ms > 0 { (cx.t("checkout.no_withdrawal")) " " } (cx.t("checkout.accept")) }
                 p.row {
