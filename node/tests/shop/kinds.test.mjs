@@ -115,7 +115,8 @@ check(14, "a day ticket shows its own day", async ({ cluster, language, url, tab
     ...FESTIVAL,
     name: `Day tickets (${language})`,
     starts: `${day(20)}T10:11:00Z`,
-    policy: `entry = [{ sections = "Friday" }, { sections = "Saturday", from = ${day(21)}T10:22:00Z, until = ${day(21)}T22:00:00Z }]`,
+    policy: `${FESTIVAL.policy}
+      entry = [{ sections = "Friday" }, { sections = "Saturday", from = ${day(21)}T10:22:00Z, until = ${day(21)}T22:00:00Z }]`,
   });
   const page = await tab({ javaScriptEnabled: false });
   const showsSaturday = async (selector) => assert.match(await page.innerText(selector), /1[12]:22/);
