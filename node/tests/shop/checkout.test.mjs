@@ -125,6 +125,10 @@ check(6, "changing the basket frees no seat and loses no input", async ({ t, clu
   await costs(page, 100);
   await page.click("#pay");
   await page.waitForSelector("[name=address][aria-invalid=true]");
+  await page.waitForLoadState();
+  assert.equal(await page.evaluate(() => getComputedStyle(document.documentElement).scrollPaddingTop), "144px", "focused fields clear the timer");
+  // axe counts a control that has scrolled halfway under the timer as too small.
+  await page.evaluate(() => scrollTo(0, 0));
   await inspect(page, "checkout");
   await page.fill("[name=address]", `1 Basket Road\n${language}`);
   await page.click("#pay");
